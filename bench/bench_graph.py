@@ -2,7 +2,7 @@
 
     speed     an epoch of HGCN's link prediction, against graph_in_pytorch.py
     scaling   its time and memory for ten times the edges
-    accuracy  ROC AUC of links by HGCN and the Euclidean GCN, for five seeds
+    accuracy  ROC AUC of links by HGCN and the Euclidean GCN, for five splits
     layers    PoincareFC against Linear
 
 Needs SciPy, and PyTorch for `speed`. Times are medians of runs that take turns, in CPU time on one
@@ -12,7 +12,7 @@ thread, or in wall time on a GPU. The networks have two layers of 16 columns.
 # mypy: disable-error-code="import-untyped,import-not-found"
 
 import argparse
-import functools
+import itertools
 import multiprocessing
 import pathlib
 import resource
@@ -24,14 +24,18 @@ from concurrent.futures import ProcessPoolExecutor
 
 import graph_sets
 import numpy as np
-from graph_sets import Edges, Graph
+import scipy.sparse
+from graph_sets import Graph
 
 import spiraltorch as st
 from spiraltorch import nn, optim
 
 # The dropout and weight decay that the authors state for HGCN. The GCN takes its own from there.
-SETTINGS = {"Cora": (0.5, 0.001), "Airport": (0.0, 0.0)}
-GCN_SETTINGS = {"Cora": (0.2, 0.0), "Airport": (0.0, 0.0)}
+# For the other graphs they are 0.
+SETTINGS = {"Cora": (0.5, 0.001)}
+GCN_SETTINGS = {"Cora": (0.2, 0.0)}
+
+Features = st.Tensor | st.SparseMatrix
 
 
 class HGCN(nn.Module):
@@ -43,7 +47,7 @@ class HGCN(nn.Module):
         )
         self.second = nn.HyperbolicGraphConv(16, 16, self.ball, dropout=dropout)
 
-    def forward(self, x: st.Tensor, adjacency: st.SparseMatrix) -> st.Tensor:
+    def forward(self, x: Features, adjacency: st.SparseMatrix) -> st.Tensor:
         return self.second(self.first(x, adjacency), adjacency)
 
     def squared_distances(self, a: st.Tensor, b: st.Tensor) -> st.Tensor:
@@ -56,21 +60,38 @@ class GCN(nn.Module):
         self.first, self.second = nn.GraphConv(features, 16), nn.GraphConv(16, 16)
         self.dropout = nn.Dropout(dropout)
 
-    def forward(self, x: st.Tensor, adjacency: st.SparseMatrix) -> st.Tensor:
+    def forward(self, x: Features, adjacency: st.SparseMatrix) -> st.Tensor:
         return self.second(self.dropout(self.first(x, adjacency).relu()), adjacency)
 
     def squared_distances(self, a: st.Tensor, b: st.Tensor) -> st.Tensor:
         return ((a - b) ** 2).sum(axis=1)
 
 
+def features_of(graph: Graph) -> Features:
+    is_dense = isinstance(graph.features, np.ndarray)
+    return st.Tensor(graph.features) if is_dense else st.SparseMatrix.from_scipy(graph.features)
+
+
+def sparse(graph: Graph) -> Graph:
+    return graph._replace(features=scipy.sparse.csr_array(graph.features))
+
+
+def split_of(graph: Graph, seed: int) -> tuple[Graph, st.EdgeSplit]:
+    """The graph of the training edges, 85% of all, and the split."""
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", ".*isolated node")
+        split = st.split_edges(graph.edges, graph.features.shape[0], seed=seed)
+    return graph._replace(edges=split.train.numpy()), split
+
+
 class Training:
     def __init__(self, graph: Graph, model: HGCN | GCN, decay: float = 0.0) -> None:
-        self.model, self.features = model, st.Tensor(graph.features)
+        self.model, self.features = model, features_of(graph)
         self.adjacency = st.SparseMatrix.from_edges(
-            graph.train, len(graph.features), self_loops=True, normalize="row"
+            graph.edges, self.features.rows, self_loops=True, normalize="row"
         )
-        self.edges = [st.IndexTensor(ends) for ends in graph.train.T]
-        self.ones, self.zeros = st.Tensor.ones(len(graph.train), 1), st.Tensor(len(graph.train), 1)
+        self.edges = [st.IndexTensor(ends) for ends in graph.edges.T]
+        self.ones, self.zeros = st.Tensor.ones(len(graph.edges), 1), st.Tensor(len(graph.edges), 1)
         self.optimizer = optim.Adam(model.parameters(), lr=0.01, weight_decay=decay)
 
     def distances(self, points: st.Tensor, ends: Sequence[st.IndexTensor]) -> st.Tensor:
@@ -87,14 +108,18 @@ class Training:
         self.optimizer.step()
         return loss.item()
 
-    def roc_aucs(self, splits: Sequence[tuple[Edges, Edges]]) -> list[float]:
+    def roc_aucs(self, split: st.EdgeSplit) -> list[float]:
+        """Those of the validation edges and of the test edges."""
         with st.no_grad():
             points = self.model.eval()(self.features, self.adjacency)
         self.model.train()
 
         found = []
-        for split in splits:
-            ends = ([st.IndexTensor(column) for column in pairs.T] for pairs in split)
+        for part in (
+            (split.validation, split.validation_negatives),
+            (split.test, split.test_negatives),
+        ):
+            ends = ([pairs[:, 0], pairs[:, 1]] for pairs in part)
             near, far = (np.sort(self.distances(points, both).numpy().ravel()) for both in ends)
             ranks = np.searchsorted(far, near, "left") + np.searchsorted(far, near, "right")
             found.append(float(1 - ranks.mean() / (2 * len(far))))
@@ -112,10 +137,6 @@ def milliseconds(steps: Sequence[Callable[[], object]], rounds: int, device: str
     return list(1e3 * np.median(times[3:], axis=0))
 
 
-def real_graphs(folder: pathlib.Path) -> dict[str, Graph]:
-    return {"Airport": graph_sets.airport(folder), "Cora": graph_sets.cora(folder)}
-
-
 def compare_epochs(graphs: dict[str, Graph], device: str, torch_device: str) -> None:
     import graph_in_pytorch
     import torch
@@ -124,7 +145,7 @@ def compare_epochs(graphs: dict[str, Graph], device: str, torch_device: str) -> 
     warnings.filterwarnings("ignore", "Sparse")
     print("| graph | curvature | SpiralTorch, ms | PyTorch, ms | speedup |\n|---|---|--:|--:|--:|")
     for name, graph in graphs.items():
-        dropout = SETTINGS.get(name, (0.0, 0.0))[0]
+        dropout = SETTINGS.get(name.split(",")[0], (0.0, 0.0))[0]
         for learnable in (False, True):
             ours = Training(graph, HGCN(graph.features.shape[1], learnable, dropout))
             matrix = ours.adjacency.to_scipy()
@@ -136,7 +157,11 @@ def compare_epochs(graphs: dict[str, Graph], device: str, torch_device: str) -> 
 
 def speed(options: argparse.Namespace) -> None:
     if options.device == "cpu":
-        graphs = real_graphs(options.data) | {"random": graph_sets.random_graph(300_000)}
+        airport, cora = (
+            split_of(read(options.data), 0)[0] for read in (graph_sets.airport, graph_sets.cora)
+        )
+        graphs = {"Airport": airport, "Cora": cora, "Cora, sparse features": sparse(cora)}
+        graphs["random"] = graph_sets.random_graph(300_000)
         compare_epochs(graphs, "cpu", "cpu")
     elif options.rehearse:
         compare_epochs({"random": graph_sets.random_graph(300)}, options.device, "cpu")
@@ -163,39 +188,43 @@ def scaling(_: argparse.Namespace) -> None:
         print(f"| {entries:,} | {took:.1f} | {memory:.0f} |", flush=True)
 
 
-def best_test_score(graph: Graph, model: HGCN | GCN, decay: float) -> float:
+def best_test_score(training: Training, split: st.EdgeSplit) -> float:
     """The test score at the best validation score, which may pause for 100 of 5,000 epochs."""
-    whole = st.SparseMatrix.from_edges(np.concatenate(graph[1:]), len(graph.features))
-    splits = [
-        (edges, whole.sample_negative_edges(len(edges), seed=i).numpy().astype(np.int64))
-        for i, edges in enumerate([graph.validation, graph.test])
-    ]
-
-    training, best, best_epoch = Training(graph, model, decay), [0.0, 0.0], 0
+    best, best_epoch = [0.0, 0.0], 0
     for epoch in range(1, 5001):
         training.epoch()
-        if epoch % 5 == 0 and (scores := training.roc_aucs(splits))[0] > best[0]:
+        if epoch % 5 == 0 and (scores := training.roc_aucs(split))[0] > best[0]:
             best, best_epoch = scores, epoch
         if epoch - best_epoch >= 100:
             break
     return best[1]
 
 
+def mean_and_deviation(scores: list[float]) -> str:
+    return f"{statistics.mean(scores):.3f} ± {statistics.stdev(scores):.3f}"
+
+
 def accuracy(options: argparse.Namespace) -> None:
-    print("| graph | model | ROC AUC |\n|---|---|--:|")
-    for name, graph in real_graphs(options.data).items():
-        columns = graph.features.shape[1]
-        models: dict[str, tuple[Callable[[float], HGCN | GCN], tuple[float, float]]] = {
-            "HGCN": (functools.partial(HGCN, columns, True), SETTINGS[name]),
-            "GCN": (functools.partial(GCN, columns), GCN_SETTINGS[name]),
-        }
-        for kind, (make, (dropout, decay)) in models.items():
-            scores = []
-            for seed in range(5):
-                st.manual_seed(seed)
-                scores.append(best_test_score(graph, make(dropout), decay))
-            mean, deviation = statistics.mean(scores), statistics.stdev(scores)
-            print(f"| {name} | {kind} | {mean:.3f} ± {deviation:.3f} |", flush=True)
+    airport = graph_sets.airport(options.data)
+    graphs = {
+        "Cora": sparse(graph_sets.cora(options.data)),
+        "Disease": graph_sets.disease(options.data),
+    }
+    print("| graph | HGCN | Euclidean GCN |\n|---|--:|--:|")
+    for name, graph in (graphs | {"Airport": airport, "Airport with degrees": airport}).items():
+        scores: dict[bool, list[float]] = {True: [], False: []}
+        for seed, is_hyperbolic in itertools.product(range(5), scores):
+            known, split = split_of(graph, seed)
+            if name.endswith("degrees"):
+                known = known._replace(
+                    features=graph_sets.with_degrees(known.features, known.edges)
+                )
+            dropout, decay = (SETTINGS if is_hyperbolic else GCN_SETTINGS).get(name, (0.0, 0.0))
+            st.manual_seed(seed)
+            columns = known.features.shape[1]
+            model = HGCN(columns, True, dropout) if is_hyperbolic else GCN(columns, dropout)
+            scores[is_hyperbolic].append(best_test_score(Training(known, model, decay), split))
+        print(f"| {name} | {' | '.join(map(mean_and_deviation, scores.values()))} |", flush=True)
 
 
 def layers(options: argparse.Namespace) -> None:

@@ -8,6 +8,7 @@ cancel, and stores the transposed matrix for the backward pass.
 
 from typing import Any
 
+import numpy as np
 import torch
 from graph_sets import Graph
 from torch import Tensor, nn
@@ -43,28 +44,40 @@ def mobius_add(x: Tensor, y: Tensor, kappa: Any) -> Tensor:
     return (1 + 2 * xy + yy) / divisor * x + (1 - xx) / divisor * y
 
 
+def both_ways(matrix: Any, device: str) -> list[Tensor]:
+    return [
+        torch.sparse_csr_tensor(a.indptr, a.indices, a.data, a.shape, device=device)
+        for a in (matrix, matrix.T.tocsr())
+    ]
+
+
 class Training(nn.Module):
     def __init__(self, graph: Graph, adjacency: Any, learnable: bool, dropout: float, device: str):
         super().__init__()
         self.dropout = dropout
-        self.features = torch.tensor(graph.features, device=device)
-        self.edges = torch.tensor(graph.train, device=device)
+        self.nodes, columns = graph.features.shape
+        if isinstance(graph.features, np.ndarray):
+            self.features = [torch.tensor(graph.features, device=device)]
+        else:
+            self.features = both_ways(graph.features, device)
+        self.edges = torch.tensor(graph.edges, device=device).long()
         self.labels = (torch.arange(2 * len(self.edges), device=device) < len(self.edges)).float()
-        self.matrices = [
-            torch.sparse_csr_tensor(a.indptr, a.indices, a.data, a.shape, device=device)
-            for a in (adjacency, adjacency.T.tocsr())
-        ]
+        self.matrices = both_ways(adjacency, device)
 
-        self.layers = nn.ModuleList([nn.Linear(self.features.shape[1], 16), nn.Linear(16, 16)])
+        self.layers = nn.ModuleList([nn.Linear(columns, 16), nn.Linear(16, 16)])
         self.log_curvature = nn.Parameter(torch.zeros(())) if learnable else None
         self.to(device)
         self.optimizer = torch.optim.Adam(self.parameters(), 0.01, fused=True)
 
     def squared_distances(self, pairs: Tensor) -> Tensor:
         kappa = 1.0 if self.log_curvature is None else self.log_curvature.exp()
-        root, tangents = kappa**0.5, self.features
+        root, tangents = kappa**0.5, self.features[0]
         for layer in self.layers:
-            product = functional.linear(tangents, functional.dropout(layer.weight, self.dropout))
+            weight = functional.dropout(layer.weight, self.dropout)
+            if tangents.is_sparse_csr:
+                product = SparseProduct.apply(*self.features, weight.T.contiguous())
+            else:
+                product = functional.linear(tangents, weight)
             points = mobius_add(expmap0(product, root), expmap0(layer.bias[None], root), kappa)
             tangents = SparseProduct.apply(*self.matrices, logmap0(points, root)).relu()
 
@@ -78,7 +91,7 @@ class Training(nn.Module):
     def epoch(self) -> float:
         """Its negative edges are random pairs, which it does not check against the graph."""
         self.optimizer.zero_grad()
-        pairs = torch.cat([self.edges, torch.randint_like(self.edges, len(self.features))])
+        pairs = torch.cat([self.edges, torch.randint_like(self.edges, self.nodes)])
         logits = 2 - self.squared_distances(pairs)
         loss = functional.binary_cross_entropy_with_logits(logits, self.labels)
         loss.backward()

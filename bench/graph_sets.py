@@ -1,6 +1,6 @@
-"""The graphs of bench_graph.py, split for link prediction as by Chami et al. (2019).
+"""The graphs of bench_graph.py, as Chami et al. (2019) have them.
 
-Cora and Airport are downloaded from the authors' repository unless the folder has them. They are
+Cora, Airport and Disease are downloaded from the authors' repository unless the folder has them. They are
 not shipped, because that repository states no licence.
 """
 
@@ -18,14 +18,13 @@ from numpy.typing import NDArray
 
 SOURCE = "https://raw.githubusercontent.com/HazyResearch/hgcn/a526385/data"
 
-Edges = NDArray[np.int64]
+Edges = NDArray[np.integer[Any]]
 
 
 class Graph(NamedTuple):
     features: NDArray[np.float32]
-    train: Edges
-    validation: Edges
-    test: Edges
+    edges: Edges
+    labels: NDArray[np.int64] | None = None
 
 
 class StoredGraph:
@@ -63,43 +62,54 @@ def unpickled(folder: pathlib.Path, name: str) -> Any:
         return DataUnpickler(file, encoding="latin1").load()
 
 
-def split(features: Any, pairs: Any) -> Graph:
-    """85, 5 and 10% of the undirected edges, the same for every seed of a model."""
-    edges = np.unique(np.sort(np.asarray(pairs), axis=1), axis=0)
-    edges = np.random.default_rng(1234).permutation(edges[edges[:, 0] != edges[:, 1]])
-    validation, test, train = np.split(edges, [len(edges) // 20, len(edges) * 3 // 20])
-    return Graph(np.ascontiguousarray(features, np.float32), train, validation, test)
-
-
 def unit_sums(x: Any) -> Any:
     sums = x.sum(1, keepdims=True)
-    return x / np.where(sums == 0, 1, sums)
+    return np.ascontiguousarray(x / np.where(sums == 0, 1, sums), np.float32)
 
 
 def cora(folder: pathlib.Path) -> Graph:
-    known, tested, graph = (
-        unpickled(folder, f"cora/ind.cora.{n}") for n in ("allx", "tx", "graph")
-    )
-    words = np.zeros((len(graph), known.shape[1]))
-    words[: known.shape[0]] = known.toarray()
-    words[np.loadtxt(fetched(folder, "cora/ind.cora.test.index"), dtype=int)] = tested.toarray()
-    return split(unit_sums(words), [(u, v) for u, others in graph.items() for v in others])
+    graph = unpickled(folder, "cora/ind.cora.graph")
+    tested = np.loadtxt(fetched(folder, "cora/ind.cora.test.index"), dtype=int)
+
+    def rows(kind: str) -> Any:
+        parts = [unpickled(folder, f"cora/ind.cora.{part}{kind}") for part in ("all", "t")]
+        known, rest = (scipy.sparse.csr_array(part).toarray() for part in parts)
+        out = np.zeros((len(graph), known.shape[1]))
+        out[: len(known)], out[tested] = known, rest
+        return out
+
+    edges = np.array([(u, v) for u, others in graph.items() for v in others])
+    return Graph(unit_sums(rows("x")), edges, rows("y").argmax(1))
 
 
 def airport(folder: pathlib.Path) -> Graph:
-    """As in the paper, the features include each node's degree in the training graph, up to 5."""
     stored = unpickled(folder, "airport/airport.p")
     number = {name: i for i, name in enumerate(stored._node)}
-    pairs = [(number[u], number[v]) for u, others in stored._adj.items() for v in others]
-    graph = split(unit_sums(np.array([node["feat"] for node in stored._node.values()])), pairs)
+    edges = [(number[u], number[v]) for u, others in stored._adj.items() for v in others]
+    features = np.array([node["feat"] for node in stored._node.values()])
+    return Graph(unit_sums(features), np.array(edges))
 
-    degrees = np.bincount(graph.train.ravel(), minlength=len(number)).clip(max=5)
-    features = np.hstack([graph.features, np.eye(6)[degrees], np.ones((len(number), 1))])
-    return graph._replace(features=features.astype(np.float32))
+
+def with_degrees(features: Any, edges: Edges) -> Any:
+    """Adds the authors' columns: a constant, and each node's degree up to 5 as indicators.
+
+    The degree 0 marks the nodes whose edges were all held out, and a model learns to avoid them.
+    """
+    degrees = np.bincount(edges.ravel(), minlength=len(features)).clip(max=5)
+    return np.hstack([features, np.eye(6)[degrees], np.ones((len(features), 1))], dtype=np.float32)
+
+
+def disease(folder: pathlib.Path) -> Graph:
+    """A tree of infections, whose features are not normalised."""
+    path = "disease_lp/disease_lp"
+    edges = np.loadtxt(fetched(folder, f"{path}.edges.csv"), dtype=np.int64, delimiter=",")
+    features = scipy.sparse.load_npz(fetched(folder, f"{path}.feats.npz")).toarray()
+    labels = np.load(fetched(folder, f"{path}.labels.npy")).astype(np.int64)
+    return Graph(features.astype(np.float32), edges, labels)
 
 
 def random_graph(entries: int) -> Graph:
     """A uniform graph whose adjacency matrix has about so many entries, 15 in each row."""
     rng, nodes = np.random.default_rng(0), entries // 15
-    edges = rng.integers(0, nodes, (7 * nodes, 2))
-    return Graph(0.1 * rng.standard_normal((nodes, 16), np.float32), edges, edges[:0], edges[:0])
+    edges = rng.integers(0, nodes, (7 * nodes, 2), np.int32)
+    return Graph(0.1 * rng.standard_normal((nodes, 16), np.float32), edges)

@@ -10,7 +10,7 @@ extern "C" void related(const char* text, const char* name, Log log, void* host)
       [&](std::string_view line) { log(host, std::string(line).c_str()); });
   st::HierarchyEmbedding embedding({.dim = 2, .objective = st::EmbeddingObjective::focused});
   embedding.fit(st::Hierarchy::read_text(text));
-  for (const auto& [near, distance] : embedding.nearest(name, 2)) log(host, near.c_str());
+  for (const auto& [other, distance] : embedding.nearest(name, 2)) log(host, other.c_str());
 } catch (const std::exception& error) {
   log(host, error.what());  // exceptions must not cross the C interface
 }

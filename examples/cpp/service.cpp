@@ -13,7 +13,7 @@ namespace st = spiraltorch;
 
 std::string neighbours(const st::HierarchyEmbedding& animals, const std::string& name) try {
   std::string line = name + ':';
-  for (const auto& [near, distance] : animals.nearest(name, 3)) line += ' ' + near;
+  for (const auto& [other, distance] : animals.nearest(name, 3)) line += ' ' + other;
   return line;
 } catch (const st::OutOfRange& unknown) {
   return unknown.what();

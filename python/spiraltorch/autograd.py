@@ -69,7 +69,10 @@ class Function:
 
     @staticmethod
     def backward(ctx: Any, *gradients: Any, **kwargs: Any) -> Any:
-        """Takes one gradient per result, and returns one gradient or None per argument."""
+        """Takes one gradient per result, and returns one gradient or None per argument.
+
+        It is called once for all results. An unused one has a gradient of zeros.
+        """
         raise _core.Unsupported("[Function] a subclass must define backward(ctx, ...)")
 
     @classmethod
@@ -86,15 +89,12 @@ class Function:
         # From here on, the graph owns the saved tensors.
         places = [i for i, x in enumerate(args) if isinstance(x, Tensor)]
         saved = [x for x in ctx.saved_tensors if x is not None]
-        call = _Backward(cls, ctx, places, results)
+        call = _Backward(cls, ctx, places)
         ctx.saved_tensors = ()
 
         inputs = [args[i] for i in places]
-        recorded = tuple(
-            _native._record_function(cls.__name__, result, inputs, saved, call.of_result(i))
-            for i, result in enumerate(results)
-        )
-        return recorded if isinstance(returned, tuple) else recorded[0]
+        recorded = _native._record_function(cls.__name__, results, inputs, saved, call)
+        return tuple(recorded) if isinstance(returned, tuple) else recorded[0]
 
 
 def _tensors_returned(name: str, method: str, returned: Any) -> list[Tensor]:
@@ -109,32 +109,21 @@ def _tensors_returned(name: str, method: str, returned: Any) -> list[Tensor]:
 
 
 class _Backward:
-    """Calls a function's `backward` for the gradient of one result, with zeros for the others."""
+    """Calls a function's `backward` with the gradients of all its results."""
 
-    def __init__(
-        self, function: type[Function], ctx: FunctionCtx, places: list[int], results: list[Tensor]
-    ) -> None:
+    def __init__(self, function: type[Function], ctx: FunctionCtx, places: list[int]) -> None:
         self.function = function
         self.ctx = ctx
         self.places = places
-        self.layouts = [(result.rows, result.cols, result.device) for result in results]
         self.is_saved = [x is not None for x in ctx.saved_tensors]
 
-    def of_result(self, index: int) -> Callable[[Tensor, list[Tensor]], list[Tensor | None]]:
-        def backward(gradient: Tensor, saved: list[Tensor]) -> list[Tensor | None]:
-            gradients = [
-                gradient if i == index else Tensor.zeros(rows, cols, device=device)
-                for i, (rows, cols, device) in enumerate(self.layouts)
-            ]
-
-            # Each pass has its own context, as several threads may share a graph.
-            ctx = FunctionCtx(self.ctx.needs_input_grad)
-            vars(ctx).update(vars(self.ctx))
-            remaining = iter(saved)
-            ctx.saved_tensors = tuple(next(remaining) if kept else None for kept in self.is_saved)
-            return self.checked(self.function.backward(ctx, *gradients))
-
-        return backward
+    def __call__(self, gradients: list[Tensor], saved: list[Tensor]) -> list[Tensor | None]:
+        # Each pass has its own context, as several threads may share a graph.
+        ctx = FunctionCtx(self.ctx.needs_input_grad)
+        vars(ctx).update(vars(self.ctx))
+        remaining = iter(saved)
+        ctx.saved_tensors = tuple(next(remaining) if kept else None for kept in self.is_saved)
+        return self.checked(self.function.backward(ctx, *gradients))
 
     def checked(self, returned: Any) -> list[Tensor | None]:
         name, count = self.function.__name__, len(self.ctx.needs_input_grad)
@@ -164,6 +153,9 @@ def gradcheck(
     from kinks. The step is eps·max(1, |x|), and an entry passes within atol + rtol·|numerical| plus
     the rounding error of float32. A mismatch raises `InvalidArgument`, which names the entry, or
     returns False without `raise_exception`. No `grad` changes.
+
+    To check a module's parameters, pass them as inputs: `gradcheck(lambda *_: model(x),
+    list(model.parameters()))`.
     """
     args = [inputs] if isinstance(inputs, Tensor) else list(inputs)
 

@@ -1,28 +1,37 @@
 // The native halves of spiraltorch.autograd: custom operations and gradcheck.
 #include <spiraltorch/ops/custom.hpp>
+#include <spiraltorch/tensor/joint_backward.hpp>
 #include <vector>
 
 #include "array_values.hpp"
+#include "tensor_parts.hpp"
 
 using st::Tensor;
 
 namespace {
 
-// Records `result`, which Python has computed. `backward` takes the gradient and the saved tensors.
-Tensor record_function(const std::string& name, const Tensor& result,
-                       const std::vector<Tensor>& inputs, const std::vector<Tensor>& saved,
-                       const nb::callable& backward) {
-  const st::autograd::Function function{
+bool has_functions = false;  // guarded by the interpreter's lock
+
+// Records results that Python has computed. `backward` takes their gradients and the saved tensors.
+std::vector<Tensor> record_function(const std::string& name, const std::vector<Tensor>& results,
+                                    const std::vector<Tensor>& inputs,
+                                    const std::vector<Tensor>& saved,
+                                    const nb::callable& backward) {
+  const st::autograd::MultiFunction function{
       name,
       [&](const std::vector<Tensor>& /*inputs*/, std::vector<Tensor>& kept) {
         kept = saved;
-        return result;
+        return results;
       },
-      [held = keep_alive(backward)](const st::BackwardContext& c) {
+      [held = keep_alive(backward)](std::vector<Tensor> gradients,
+                                    const std::vector<Tensor>& kept) {
+        // A gradient may be another operation's too, so the user's function gets a copy.
+        for (Tensor& gradient : gradients) gradient = gradient.clone();
         const Lock lock;
-        // The gradient may be another operation's too, so the user's function gets a copy.
-        return nb::cast<st::autograd::Gradients>((*held)(c.gradient.clone(), c.saved));
-      }};
+        return nb::cast<st::autograd::Gradients>((*held)(gradients, kept));
+      },
+      backward.ptr()};
+  has_functions = true;
   return function(inputs);
 }
 
@@ -37,6 +46,16 @@ bool check_gradients(const nb::callable& function, const std::vector<Tensor>& in
 }
 
 }  // namespace
+
+// A call that runs without the interpreter's lock may copy a handle between the collector's passes,
+// so cycles wait for a collection without one.
+int traverse_tensor(PyObject* self, visitproc visit, void* arg) {
+  Py_VISIT(Py_TYPE(self));
+  if (!has_functions || Unlock::calls > 0 || !nb::inst_ready(self)) return 0;
+  for (void* owner : st::detail::exclusive_owners(*nb::inst_ptr<Tensor>(self)))
+    Py_VISIT(static_cast<PyObject*>(owner));
+  return 0;
+}
 
 void bind_autograd(nb::module_& m) {
   m.def("_record_function", record_function);

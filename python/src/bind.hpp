@@ -108,10 +108,13 @@ class Free : NonCopyable {
 /// While it lives, other Python threads run, and what is computed looks for signals as Ctrl-C.
 class Unlock : NonCopyable {
  public:
-  Unlock() : watch_(watch_call()), state_(PyEval_SaveThread()) {}
+  Unlock() : watch_(watch_call()), state_((++calls, PyEval_SaveThread())) {}
   ~Unlock() {
     or_sleep([this] { PyEval_RestoreThread(state_); });
+    --calls;
   }
+
+  static inline int calls = 0;  ///< that are under way; guarded by the interpreter's lock
 
  private:
   std::shared_ptr<void> watch_;

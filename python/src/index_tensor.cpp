@@ -36,13 +36,18 @@ AnyDict array_interface(const IndexTensor& t) {
   return interface_of(*t.buffer(), t.shape(), is_narrow(t) ? "<i4" : "<i8", true);
 }
 
-std::int64_t get_item(const IndexTensor& t, const std::pair<std::int64_t, std::int64_t>& key) {
-  return t.at(key.first, key.second);
+std::int64_t get_item(const IndexTensor& t, const ElementKey& key) {
+  const auto [row, col] = element_of(key);
+  return t.at(row, col);
 }
 
 // A key of two numbers has the overload above.
-IndexTensor get_part(const IndexTensor& t,
-                     Given<"int | slice | tuple[int | slice, slice] | tuple[slice, int]"> key) {
+IndexTensor get_part(
+    const IndexTensor& t,
+    Given<
+        "int | slice | tuple[int | slice, slice] | tuple[slice, int] | spiraltorch.typing.Indices">
+        key) {
+  if (lists_rows(key)) return st::ops::select_index_rows(t, index_tensor_of("index", "rows", key));
   const auto [rows, cols] = read_key(key, t.shape());
   return st::ops::slice_indices(t, rows.slice, cols.slice);
 }

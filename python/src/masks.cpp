@@ -52,6 +52,16 @@ void set_mask_state(Mask& self, const MaskState& state) {
   new (&self) Mask(rows, cols, {first, first + bytes.size()});
 }
 
+Mask mask_rows(const Mask& x, Given<"spiraltorch.typing.Indices"> key) {
+  if (!lists_rows(key)) fail_type("index", key, "two numbers, or a list of rows");
+  const std::vector<std::int64_t> rows = index_tensor_of("index", "rows", key).data();
+  std::vector<std::uint8_t> values;
+  for (const std::int64_t row : rows) {
+    for (std::int64_t j = 0; j < x.cols(); ++j) values.push_back(x.at(row, j) ? 1 : 0);
+  }
+  return {std::ssize(rows), x.cols(), std::move(values)};
+}
+
 void bind_mask(nb::module_& m) {
   nb::class_<Mask> c(m, "Mask", nb::type_slots(buffer_slots<Mask, Mask, get_buffer>),
                      "A two-dimensional matrix of truth values: what a comparison of tensors "
@@ -73,10 +83,12 @@ void bind_mask(nb::module_& m) {
       "1 for true and 0 for false.");
   c.def(
       "__getitem__",
-      [](const Mask& x, const std::pair<std::int64_t, std::int64_t>& key) {
-        return x.at(key.first, key.second);
+      [](const Mask& x, const ElementKey& key) {
+        const auto [row, col] = element_of(key);
+        return x.at(row, col);
       },
       "key"_a);
+  c.def("__getitem__", mask_rows, "key"_a);
   c.def("__iter__", [](const Mask& x) -> nb::typed<nb::iterator, nb::typed<nb::list, bool>> {
     return nb::iter(lists_of(x));
   });

@@ -361,6 +361,9 @@ void bind_module_class(nb::module_& m) {
 
 std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows) {
   if (lengths.is_none()) return {};
+  st::require(class_name(lengths) != "SparseMatrix", st::Errc::unsupported, "forward",
+              "only graph layers take an adjacency matrix: call each as layer(x, adjacency) in a "
+              "module of your own, or in a loop over a ModuleList");
   if (!nb::isinstance<nb::iterable>(lengths)) {
     return st::Sequences::uniform(rows, integer("Sequences", "lengths", lengths));
   }

@@ -24,12 +24,21 @@ st::Tensor forward_on_graph(Layer& layer, const st::Tensor& input,
 }
 
 template <class Layer>
+st::Tensor forward_sparse(Layer& layer, const st::SparseMatrix& input,
+                          const st::SparseMatrix& adjacency) {
+  return layer.forward_sparse(input, adjacency);
+}
+
+template <class Layer>
 nb::class_<Layer, st::nn::Module> graph_layer_class(nb::module_& m, const char* name,
                                                     const char* doc) {
   nb::class_<Layer, st::nn::Module> c(m, name, nb::is_final(), doc);
-  c.def("forward", forward_on_graph<Layer>, "input"_a, "adjacency"_a,
-        "One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; "
-        "add self-loops and normalise it when you build it.");
+  c.def("forward", forward_sparse<Layer>, "input"_a, "adjacency"_a, Unlocked());
+  c.def(
+      "forward", forward_on_graph<Layer>, "input"_a, "adjacency"_a,
+      "One row for each row of the adjacency matrix, whose row i lists the input rows that node i "
+      "aggregates. Add self-loops and normalise it when you build it. If it is rectangular, "
+      "attention takes its nodes to be the first of the input. The input may be a SparseMatrix.");
   c.def_prop_ro("weight", [](const Layer& layer) { return layer.weight(); });
   c.def_prop_ro("bias", [](const Layer& layer) { return layer.bias(); });
   return c;
@@ -70,12 +79,16 @@ void bind_entailment_cones(nb::module_& m) {
            "aperture"_a = 0.1, "margin"_a = 1.0, "rim"_a = st::kBallMax);
   m.def(
       "entailment_energy",
-      [](const st::Tensor& parent, const st::Tensor& child,
-         const std::optional<st::PoincareBall>& ball, double aperture) {
-        return st::nn::entailment_energy(parent, child, ball.value_or(st::PoincareBall()),
-                                         aperture);
+      [](const st::Tensor& parent, const st::Tensor& child, const std::optional<AnyBall>& given,
+         double aperture) {
+        const AnyBall ball = given.value_or(st::PoincareBall());
+        const Unlock unlock;
+        return ball.index() == 0
+                   ? st::nn::entailment_energy(parent, child, std::get<0>(ball), aperture)
+                   : st::nn::learnable_entailment_energy(parent, child, *std::get<1>(ball),
+                                                         aperture);
       },
-      "parent"_a, "child"_a, "ball"_a = nb::none(), "aperture"_a = 0.1, Unlocked(),
+      "parent"_a, "child"_a, "ball"_a = nb::none(), "aperture"_a = 0.1,
       "(r, 1): the angle by which each child lies outside its parent's cone, and 0 inside it.");
 }
 

@@ -1,9 +1,11 @@
 // Binds SparseMatrix, and converts between it and SciPy's sparse matrices.
 #include <spiraltorch/hierarchy/hierarchy.hpp>
+#include <spiraltorch/ops/edge_split.hpp>
 #include <spiraltorch/ops/sparse.hpp>
 #include <spiraltorch/runtime/backend.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
 #include <tuple>
+#include <variant>
 
 #include "arrays.hpp"
 #include "integer_arrays.hpp"
@@ -92,6 +94,28 @@ SparseMatrix from_edges(Given<"Tensor | spiraltorch.typing.RowNumbers"> edges,
   return SparseMatrix::from_edges(pairs, nodes, options, values);
 }
 
+SparseMatrix from_edge_index(Given<"Tensor | spiraltorch.typing.RowNumbers"> edge_index,
+                             std::optional<std::variant<std::int64_t, ShapePair>> nodes,
+                             Given<"spiraltorch.typing.TensorLike | None"> weights, bool self_loops,
+                             const OptionalText& normalize) {
+  const IndexTensor ends = index_tensor_of("SparseMatrix", "edge_index", edge_index);
+  const auto values = weights.is_none() ? std::nullopt : std::optional(sparse_values_of(weights));
+  st::EdgeIndexOptions options{.self_loops = self_loops, .normalize = normalization_of(normalize)};
+  if (nodes && nodes->index() == 0) options.nodes = std::get<0>(*nodes);
+  if (nodes && nodes->index() == 1) std::tie(options.nodes, options.targets) = std::get<1>(*nodes);
+  const Unlock unlock;
+  return SparseMatrix::from_edge_index(ends, options, values);
+}
+
+std::pair<IndexTensor, std::vector<SparseMatrix>> sample_neighbors(
+    const SparseMatrix& a, GivenIndices targets, const std::vector<std::int64_t>& fanouts,
+    std::optional<std::uint64_t> seed) {
+  const IndexTensor nodes = index_tensor_of("sample_neighbors", "targets", targets);
+  const Unlock unlock;
+  st::SampledBlocks out = a.sample_neighbors(nodes, fanouts, seed);
+  return {std::move(out.nodes), std::move(out.blocks)};
+}
+
 SparseMatrix from_hierarchy(const st::Hierarchy& hierarchy, bool directed, bool self_loops,
                             const OptionalText& normalize) {
   const st::GraphOptions options{directed, self_loops, normalization_of(normalize)};
@@ -121,6 +145,22 @@ void bind_sparse_constructors(nb::class_<SparseMatrix>& c) {
       "largest number is the last node. A repeated edge counts once, or with the sum of its "
       "weights. A directed edge (i, j) sets only the entry (i, j). normalize is 'row' or "
       "'symmetric', and follows the self-loops.");
+  c.def_static(
+      "from_edge_index", from_edge_index, "edge_index"_a, "nodes"_a = nb::none(), nb::kw_only(),
+      "weights"_a = nb::none(), "self_loops"_a = false, "normalize"_a = nb::none(),
+      "The adjacency matrix of directed edges as PyTorch Geometric reads them.\n\n"
+      "A target aggregates its sources, and a repeated edge counts each time.\n\n"
+      "Parameters\n----------\n"
+      "edge_index : (2, m) integers\n    The sources, and then the targets.\n"
+      "nodes : int or (int, int), optional\n    The number of nodes, or those of the sources and "
+      "the targets of a bipartite graph.\n    By default the largest index is the last node.\n"
+      "weights : m numbers, optional\n    The weight of each edge; 1 by default.\n"
+      "self_loops : bool, default False\n    Whether a node without a loop gets one of weight 1.\n"
+      "normalize : {'row', 'symmetric'}, optional\n    Divides by the target's in-degree, or by "
+      "the "
+      "roots of those of both ends, as GCNConv does.\n\n"
+      "Returns\n-------\nSparseMatrix\n    With a row for each target and a column for each "
+      "source.");
   c.def_static(
       "from_hierarchy", from_hierarchy, "hierarchy"_a, nb::kw_only(), "directed"_a = false,
       "self_loops"_a = false, "normalize"_a = nb::none(),
@@ -162,6 +202,79 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
         "seed"_a = nb::none(), Unlocked(),
         "(count, 2) positions without an entry, drawn uniformly with replacement, and never from "
         "the diagonal of a square matrix. Without a seed it uses the process-wide generator.");
+  c.def("sample_neighbors", sample_neighbors, "targets"_a, "fanouts"_a, "seed"_a = nb::none(),
+        "Samples the part of the graph that layers need for a batch of nodes.\n\n"
+        "A self-loop always stays. The other values are scaled so that each sum is unbiased.\n\n"
+        "Parameters\n----------\n"
+        "targets : integers\n    The nodes of the batch. They may repeat.\n"
+        "fanouts : list of int\n    For each layer, from the first, the most neighbours of a node; "
+        "-1 for all.\n"
+        "seed : int, optional\n    By default the process-wide generator is used.\n\n"
+        "Returns\n-------\n"
+        "nodes : IndexTensor of shape (1, n)\n    The nodes whose features the first layer needs.\n"
+        "blocks : list of SparseMatrix\n    The matrix of each layer. The last has a row for each "
+        "target.\n\n"
+        ">>> a = SparseMatrix.from_edges([(0, 1), (1, 2), (2, 3)])\n"
+        ">>> nodes, blocks = a.sample_neighbors([0], [5, 5])\n"
+        ">>> nodes.data(), [block.shape() for block in blocks]\n([0, 1, 2], [(2, 3), (1, 2)])");
+}
+
+using SplitState = std::tuple<IndexTensor, IndexTensor, IndexTensor, IndexTensor, IndexTensor,
+                              std::int64_t, std::int64_t>;
+
+void bind_edge_split(nb::module_& m) {
+  using st::EdgeSplit;
+  nb::class_<EdgeSplit>(m, "EdgeSplit", "The result of `split_edges`, with two nodes in each row.")
+      .def_ro("train", &EdgeSplit::train, "The edges for the adjacency matrix and the loss.")
+      .def_ro("validation", &EdgeSplit::validation, "Held-out edges for choosing a model.")
+      .def_ro("test", &EdgeSplit::test, "Held-out edges for the final score.")
+      .def_ro("validation_negatives", &EdgeSplit::validation_negatives,
+              "As many pairs without an edge.")
+      .def_ro("test_negatives", &EdgeSplit::test_negatives, "As many other pairs without an edge.")
+      .def_ro("nodes", &EdgeSplit::nodes, "The number of nodes.")
+      .def_ro("isolated", &EdgeSplit::isolated,
+              "The held-out edges with an end that has no training edge.")
+      .def("__repr__",
+           [](const EdgeSplit& s) {
+             return st::text("EdgeSplit(train=", s.train.rows(),
+                             ", validation=", s.validation.rows(), ", test=", s.test.rows(), ")");
+           })
+      .def("__getstate__",
+           [](const EdgeSplit& s) -> SplitState {
+             return {s.train,          s.validation, s.test,    s.validation_negatives,
+                     s.test_negatives, s.nodes,      s.isolated};
+           })
+      .def("__setstate__", [](EdgeSplit& s, const SplitState& state) {
+        std::apply([&s](const auto&... parts) { new (&s) EdgeSplit{parts...}; }, state);
+      });
+  m.def(
+      "split_edges",
+      [](Given<"Tensor | spiraltorch.typing.RowNumbers"> edges, std::optional<std::int64_t> nodes,
+         double validation, double test, bool directed, std::optional<std::uint64_t> seed) {
+        const IndexTensor pairs = index_tensor_of("split_edges", "edges", edges);
+        const Unlock unlock;
+        return st::split_edges(pairs, {nodes, validation, test, directed, seed});
+      },
+      "edges"_a, "nodes"_a = nb::none(), nb::kw_only(), "validation"_a = 0.05, "test"_a = 0.1,
+      "directed"_a = false, "seed"_a = nb::none(),
+      "Splits edges for link prediction, so that no pair of nodes is in two parts.\n\n"
+      "Repeated edges count once, and self-loops are left out. A warning counts the held-out "
+      "edges\n"
+      "at nodes without a training edge, which only features can predict.\n\n"
+      "Parameters\n----------\n"
+      "edges : (m, 2) integers\n    The two nodes of each edge. Transpose an edge_index.\n"
+      "nodes : int, optional\n    By default the largest index is the last node.\n"
+      "validation, test : float, default 0.05 and 0.1\n    The fractions of the linked pairs that "
+      "are held out.\n"
+      "directed : bool, default False\n    Whether edges keep their direction. Both directions of "
+      "a "
+      "pair stay in one part.\n"
+      "seed : int, optional\n    By default the process-wide generator is used.\n\n"
+      "Returns\n-------\nEdgeSplit\n    The three parts, and negatives for the held-out ones.\n\n"
+      "Raises\n------\nInvalidArgument\n    If a part would be empty, or too few pairs lack an "
+      "edge.\n\n"
+      ">>> ring = [(i, (i + step) % 50) for i in range(50) for step in (1, 2, 3, 4)]\n"
+      ">>> split_edges(ring, seed=0)\nEdgeSplit(train=170, validation=10, test=20)");
 }
 
 }  // namespace
@@ -200,4 +313,5 @@ void bind_sparse(nb::module_& m) {
   c.def("to_scipy", to_scipy, "A copy as a scipy.sparse.csr_array.");
   c.def("__getstate__", sparse_state);
   c.def("__setstate__", set_sparse_state);
+  bind_edge_split(m);
 }

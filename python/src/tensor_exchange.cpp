@@ -72,7 +72,14 @@ void set_state(NewTensor self, const State& state) {
 
 }  // namespace
 
-nb::type_slots tensor_slots() { return nb::type_slots(buffer_slots<Tensor, Export, get_buffer>); }
+nb::type_slots tensor_slots() {
+  const PyType_Slot* buffer = buffer_slots<Tensor, Export, get_buffer>;
+  static const PyType_Slot kSlots[]{{Py_tp_traverse, reinterpret_cast<void*>(traverse_tensor)},
+                                    buffer[0],
+                                    buffer[1],
+                                    {0, nullptr}};
+  return nb::type_slots(kSlots);
+}
 
 void bind_tensor_exchange(nb::class_<Tensor>& c) {
   def_dlpack(c);

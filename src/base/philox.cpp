@@ -16,11 +16,12 @@ struct Global {
   std::mutex mutex;
   PhiloxState state;
   // A child goes on with the parent's stream, and the lock is held for two words alone.
-  Global() { system::at_fork(lock, unlock, unlock); }
   static void lock();
   static void unlock();
 };
-Global global;
+constinit Global global;  // before any static object of a program, which may set the seed
+[[maybe_unused]] const bool kIsForkSafe =
+    (system::at_fork(Global::lock, Global::unlock, Global::unlock), true);
 void Global::lock() { global.mutex.lock(); }
 void Global::unlock() { global.mutex.unlock(); }
 

@@ -189,6 +189,7 @@ constexpr std::array kFormats{
     Format{"csv", "a table of text", ".csv .tsv .txt .tab .dmp", true, nullptr, open_csv}};
 
 const Format* by_name(const char* op, std::string_view name) {
+  if (name == "tsv" || name == "skos") name = name == "tsv" ? "csv" : "turtle";  // as `write` says
   const auto* found = std::ranges::find_if(
       kFormats, [name](const Format& f) { return f.open != nullptr && f.name == name; });
   if (found != kFormats.end()) return found;
@@ -206,6 +207,12 @@ bool has_node_titles(std::string_view head) {
   std::ranges::replace(titles, '\t', ',');
   if (titles.starts_with("id,label,")) titles.erase(titles.find("label,"), sizeof "label");
   return titles == "id,path" || titles.starts_with("id,level_1,level_2,");
+}
+
+// Whether a text begins as the JSON of `write` does. Otherwise the format "json" means records.
+bool is_written_json(std::string_view head) {
+  const std::string_view line = head.substr(0, head.find('\n'));
+  return line.starts_with("{\"directed\":") || line.ends_with("\"children\":[");
 }
 
 // The first format that matches `head`, which is raw bytes or, with `is_text`, decoded text.
@@ -297,7 +304,8 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
   if (format == nullptr || format->text) {
     bytes = std::make_unique<Lookahead>(
         decoded(op, path, std::move(bytes), options.encoding, options.code));
-    const bool is_named_json = !options.format && format != nullptr && format->name == "json";
+    const bool is_named_json = format != nullptr && format->name == "json" &&
+                               (!options.format || is_written_json(bytes->ahead(kHead)));
     if (format == nullptr) format = by_content(bytes->ahead(kHead), true, options.graphs);
     const bool has_children =
         !options.keys.children.empty() && format != nullptr && format->name.starts_with("json");
@@ -306,7 +314,9 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
     check_format(op, path, *format, options.code);
   }
   check_options(op, *format, options);
-  return format->open({op, path, std::move(bytes), options, format->title});
+  TableOptions own = options;
+  if (options.format == "tsv" && !own.delimiter) own.delimiter = '\t';
+  return format->open({op, path, std::move(bytes), own, format->title});
 }
 
 }  // namespace spiraltorch::io

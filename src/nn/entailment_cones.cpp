@@ -40,6 +40,13 @@ Tensor entailment_energy(const Tensor& parent, const Tensor& child, const Poinca
   return (angle - opposite.atan2(adjacent)).relu();
 }
 
+// A change of units keeps angles.
+Tensor learnable_entailment_energy(const Tensor& parent, const Tensor& child,
+                                   const LearnableBall& ball, double aperture) {
+  return entailment_energy(ball.to_unit(parent), ball.to_unit(child),
+                           PoincareBall(-1.0, ball.rim()), aperture);
+}
+
 EntailmentConeLoss::EntailmentConeLoss(double curvature, double aperture, double margin, double rim)
     : ball_(curvature, rim), aperture_(aperture), margin_(margin) {
   check_positive(kConeLoss, "aperture", aperture);

@@ -1,6 +1,7 @@
 // What all graph layers share, and the Euclidean ones.
 #include "spiraltorch/nn/graph.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <utility>
 #include <vector>
@@ -33,14 +34,35 @@ GraphLayer::GraphLayer(const char* type, Shape weight, std::string name, bool bi
 Tensor GraphLayer::forward(const Tensor& input, const SparseMatrix& adjacency) {
   check_columns(type_, input, weight_.rows());
   check_same_device(type_, {&input, &weight_});
-  check_same_shape(type_, "adjacency matrix, with one row and column per input row",
-                   adjacency.shape(), {input.rows(), input.rows()});
-  if (adjacency.device() != input.device()) {
+  check_graph(input.shape(), input.device(), adjacency);
+  return propagate(input, adjacency);
+}
+
+Tensor GraphLayer::forward_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) {
+  check_same_shape(type_, "sparse input", input.shape(), {input.rows(), weight_.rows()});
+  check_graph(input.shape(), input.device(), adjacency);
+  return propagate_sparse(input, adjacency);
+}
+
+Tensor GraphLayer::propagate_sparse(const SparseMatrix& /*input*/,
+                                    const SparseMatrix& /*adjacency*/) {
+  fail(Errc::unsupported, type_, "the layer takes no sparse features: pass to_dense()");
+}
+
+void GraphLayer::check_graph(Shape input, DeviceId device, const SparseMatrix& adjacency) const {
+  // Attention needs the features of each row's own node.
+  if (adjacency.cols() != input.rows || (own_scores_ && adjacency.rows() > input.rows)) {
+    check_same_shape(type_,
+                     own_scores_
+                         ? "adjacency matrix, with a column per input row and at most as many rows"
+                         : "adjacency matrix, with a column per input row",
+                     adjacency.shape(), {std::min(adjacency.rows(), input.rows), input.rows});
+  }
+  if (adjacency.device() != device) {
     fail(Errc::device, type_,
          text("the adjacency matrix is on '", to_text(adjacency.device()), "' and the input on '",
-              to_text(input.device()), "': move the matrix with to()"));
+              to_text(device), "': move the matrix with to()"));
   }
-  return propagate(input, adjacency);
 }
 
 Tensor GraphLayer::forward(const Tensor& /*input*/) {
@@ -90,6 +112,11 @@ Tensor GraphConv::propagate(const Tensor& input, const SparseMatrix& adjacency) 
   return bias() ? sums + *bias() : sums;
 }
 
+Tensor GraphConv::propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) {
+  const Tensor sums = adjacency.matmul(input.matmul(weight()));
+  return bias() ? sums + *bias() : sums;
+}
+
 std::string GraphConv::repr() const { return constructor_text({}); }
 
 GraphAttention::GraphAttention(std::int64_t input_dim, std::int64_t output_dim, std::string name,
@@ -106,7 +133,14 @@ GraphAttention::GraphAttention(std::int64_t input_dim, std::int64_t output_dim, 
 }
 
 Tensor GraphAttention::propagate(const Tensor& input, const SparseMatrix& adjacency) {
-  const Tensor all = input.matmul(weight());
+  return attend(input.matmul(weight()), adjacency);
+}
+
+Tensor GraphAttention::propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) {
+  return attend(input.matmul(weight()), adjacency);
+}
+
+Tensor GraphAttention::attend(const Tensor& all, const SparseMatrix& adjacency) const {
   const std::int64_t width = all.cols() / options_.heads;
   Dropout dropout(training() ? options_.dropout : 0.0);
 

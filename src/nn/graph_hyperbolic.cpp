@@ -61,19 +61,37 @@ HyperbolicGraphLayer::HyperbolicGraphLayer(const char* type, Shape weight, AnyBa
   if (options_.output_ball) register_ball("output_ball", *options_.output_ball);
 }
 
+Tensor HyperbolicGraphLayer::dropped_weight() const {
+  return Dropout(training() ? options_.dropout : 0.0)(weight());
+}
+
 Tensor HyperbolicGraphLayer::propagate(const Tensor& input, const SparseMatrix& adjacency) {
+  const Tensor matrix = dropped_weight();
+  return options_.euclidean_input ? transform(input.matmul(matrix), nullptr, adjacency)
+                                  : transform(input, &matrix, adjacency);
+}
+
+Tensor HyperbolicGraphLayer::propagate_sparse(const SparseMatrix& input,
+                                              const SparseMatrix& adjacency) {
+  require(
+      options_.euclidean_input, Errc::invalid_value, "forward",
+      "a sparse input holds features and not points: build the layer with euclidean_input=True");
+  return transform(input.matmul(dropped_weight()), nullptr, adjacency);
+}
+
+Tensor HyperbolicGraphLayer::transform(const Tensor& input, const Tensor* matrix,
+                                       const SparseMatrix& adjacency) const {
   const BallUnits from(ball_);
   const PoincareBall unit = from.unit();
 
   // Transform the points. Features are their own logarithms, so they are multiplied directly.
-  const Tensor matrix = Dropout(training() ? options_.dropout : 0.0)(weight());
   const Tensor shift = bias() ? unit.expmap0(from.to_unit(*bias())) : Tensor();
   Tensor h;
-  if (options_.euclidean_input) {
-    h = unit.expmap0(from.to_unit(input.matmul(matrix)));
+  if (matrix == nullptr) {
+    h = unit.expmap0(from.to_unit(input));
     if (bias()) h = unit.mobius_add(h, shift);
   } else {
-    h = geometry::mobius_affine(unit, from.to_unit(input), matrix, bias() ? &shift : nullptr);
+    h = geometry::mobius_affine(unit, from.to_unit(input), *matrix, bias() ? &shift : nullptr);
   }
 
   // Aggregate and activate in the tangent space at the origin, which all balls share.
@@ -113,15 +131,15 @@ HyperbolicGraphAttention::HyperbolicGraphAttention(std::int64_t input_dim, std::
 
 Tensor HyperbolicGraphAttention::aggregate(const PoincareBall& ball, const Tensor& h,
                                            const SparseMatrix& adjacency) const {
-  Tensor at_origin = ball.logmap0(h);
-  if (adjacency.nnz() == 0) return at_origin;
-  const Tensor weights = attention(at_origin, adjacency, 0, kScoreSlope).values();
+  const Tensor targets = adjacency.rows() == h.rows() ? h : h.slice({0, adjacency.rows()}, {});
+  if (adjacency.nnz() == 0) return ball.logmap0(targets);
+  const Tensor weights = attention(ball.logmap0(h), adjacency, 0, kScoreSlope).values();
 
   const IndexTensor own = adjacency.row_indices();
   const Tensor towards =
       ball.logmap(ops::index_select(h, own), ops::index_select(h, adjacency.col_indices()));
-  const Tensor zeros(h.rows(), h.cols(), {.device = h.device()});
-  return ball.logmap0(ball.expmap(h, ops::index_add(zeros, own, towards * weights)));
+  const Tensor zeros(targets.rows(), h.cols(), {.device = h.device()});
+  return ball.logmap0(ball.expmap(targets, ops::index_add(zeros, own, towards * weights)));
 }
 
 }  // namespace spiraltorch::nn

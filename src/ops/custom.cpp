@@ -5,9 +5,12 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/joint_backward.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 
 namespace spiraltorch::autograd {
@@ -44,26 +47,67 @@ Gradients checked_gradients(const std::string& name, Gradients gradients,
   return gradients;
 }
 
-// Row k holds the derivatives of element k of `output` by the elements of `leaf`.
-std::vector<std::vector<float>> recorded_jacobian(const Tensor& leaf, const Tensor& output) {
+// A result gets a handle of its own, and memory of its own if it is an input or a parameter.
+Tensor own_result(const std::string& name, const Tensor& result,
+                  const std::vector<Tensor>& inputs) {
+  require(result.defined(), Errc::empty_input, name, "forward returned a tensor without a shape");
+  const bool is_input = std::ranges::any_of(
+      inputs, [&result](const Tensor& x) { return x.buffer() == result.buffer(); });
+  return is_input || result.requires_grad() ? result.detach().clone() : result.detach();
+}
+
+std::vector<InputLayout> layouts_of(const std::vector<Tensor>& tensors) {
+  std::vector<InputLayout> out;
+  out.reserve(tensors.size());
+  for (const Tensor& x : tensors) out.push_back({x.shape(), x.device()});
+  return out;
+}
+
+bool depends_on(const Tensor& output, const Tensor& leaf) {
+  const Tensor ones = Tensor::ones(output.rows(), output.cols(), {.device = output.device()});
+  return gradient_by(leaf, output, ones).has_value();
+}
+
+// While it lives, a tensor and all its handles have other values. Its own memory is not written.
+class Substitution : NonCopyable {
+ public:
+  Substitution(Tensor tensor, const Tensor& values)
+      : tensor_(std::move(tensor)),
+        own_(std::exchange(tensor_.impl()->storage, values.impl()->storage)) {}
+  ~Substitution() { tensor_.impl()->storage = own_; }
+
+ private:
+  Tensor tensor_;
+  std::shared_ptr<detail::Storage> own_;
+};
+
+// Row k holds the derivatives of element k of `output` by the elements of a leaf and its original.
+std::vector<std::vector<float>> recorded_jacobian(const Tensor& leaf,
+                                                  const std::optional<Tensor>& original,
+                                                  const Tensor& output) {
   std::vector<std::vector<float>> rows;
   for (std::int64_t k = 0; k < output.size(); ++k) {
     check_interrupt();
     Tensor unit(output.rows(), output.cols(), {.device = output.device()});
     unit.set(k / output.cols(), k % output.cols(), 1.0);
-    const std::optional<Tensor> gradient = gradient_by(leaf, output, unit);
-    rows.push_back(gradient ? gradient->data()
-                            : std::vector<float>(static_cast<std::size_t>(leaf.size())));
+    const Tensor zeros(leaf.rows(), leaf.cols(), {.device = leaf.device()});
+    Tensor sum = gradient_by(leaf, output, unit).value_or(zeros);
+    if (original) sum = sum + gradient_by(*original, output, unit).value_or(zeros);
+    rows.push_back(sum.data());
   }
   return rows;
 }
 
-// Describes the first entry of the Jacobian by input `which` that disagrees, if one does.
+// Describes the first entry of the Jacobian by input `which` that disagrees, if one does. That
+// input is a copy of `given`, which the function may read in its place.
 std::optional<std::string> find_mismatch(const CheckedFunction& function,
                                          std::vector<Tensor> inputs, std::size_t which,
-                                         const Tensor& output, const GradcheckOptions& options) {
+                                         const Tensor& given, const Tensor& output,
+                                         const GradcheckOptions& options) {
   const Tensor leaf = inputs[which];
-  const auto jacobian = recorded_jacobian(leaf, output);
+  const bool is_read = !depends_on(output, leaf) || depends_on(output, given);
+  const auto jacobian =
+      recorded_jacobian(leaf, is_read ? std::optional(given) : std::nullopt, output);
   const NoGrad guard;
   for (std::int64_t e = 0; e < leaf.size(); ++e) {
     check_interrupt();
@@ -71,6 +115,8 @@ std::optional<std::string> find_mismatch(const CheckedFunction& function,
     const auto evaluate = [&](float value) {
       inputs[which] = leaf.clone();
       inputs[which].set(at.rows, at.cols, value);
+      std::optional<Substitution> substitution;
+      if (is_read) substitution.emplace(given, inputs[which]);
       const Tensor result = function(inputs);
       check_same_shape("gradcheck", "result at a nearby input", result.shape(), output.shape());
       return result.data();
@@ -108,22 +154,40 @@ Tensor Function::operator()(const std::vector<Tensor>& inputs) const {
   Tensor result;
   {
     const NoGrad guard;
-    result = forward(inputs, saved);
-    require(result.defined(), Errc::empty_input, name, "forward returned a tensor without a shape");
-    // The result gets a handle of its own, and memory of its own if it is an input or a parameter.
-    const bool is_input = std::ranges::any_of(
-        inputs, [&result](const Tensor& x) { return x.buffer() == result.buffer(); });
-    result = is_input || result.requires_grad() ? result.clone() : result.detach();
+    result = own_result(name, forward(inputs, saved), inputs);
   }
-
-  std::vector<InputLayout> layouts;
-  layouts.reserve(inputs.size());
-  for (const Tensor& x : inputs) layouts.push_back({x.shape(), x.device()});
   return record(
       std::move(result), "custom function", inputs, saved,
-      [own = name, given = backward, layouts](const BackwardContext& c) {
+      [own = name, given = backward, layouts = layouts_of(inputs)](const BackwardContext& c) {
         return checked_gradients(own, given({c.gradient, c.saved, c.needed}), layouts, c.needed);
       });
+}
+
+std::vector<Tensor> MultiFunction::operator()(const std::vector<Tensor>& inputs) const {
+  require(forward && backward, Errc::invalid_value, name, "forward and backward are required");
+  std::vector<Tensor> saved;
+  std::vector<Tensor> results;
+  {
+    const NoGrad guard;
+    std::vector<Tensor> taken = inputs;  // two results must not share memory either
+    for (const Tensor& result : forward(inputs, saved)) {
+      results.push_back(own_result(name, result, taken));
+      taken.push_back(result);
+    }
+  }
+
+  const auto joint = [own = name, given = backward, of_inputs = layouts_of(inputs),
+                      of_results = layouts_of(results)](const Gradients& found, const auto& kept,
+                                                        const std::vector<bool>& needed) {
+    std::vector<Tensor> gradients;
+    for (const auto& [shape, device] : of_results) {
+      const std::optional<Tensor>& one = found[gradients.size()];
+      gradients.push_back(one ? *one : Tensor(shape.rows, shape.cols, {.device = device}));
+    }
+    return checked_gradients(own, given(gradients, kept), of_inputs, needed);
+  };
+  detail::record_results(results, "custom function", inputs, saved, {joint, owner});
+  return results;
 }
 
 bool gradcheck(const CheckedFunction& function, const std::vector<Tensor>& inputs,
@@ -144,7 +208,7 @@ bool gradcheck(const CheckedFunction& function, const std::vector<Tensor>& input
 
   for (std::size_t i = 0; i < leaves.size(); ++i) {
     if (!leaves[i].requires_grad()) continue;
-    const auto mismatch = find_mismatch(function, leaves, i, output, options);
+    const auto mismatch = find_mismatch(function, leaves, i, inputs[i], output, options);
     if (mismatch && options.raise_exception) fail(Errc::invalid_value, "gradcheck", *mismatch);
     if (mismatch) return false;
   }

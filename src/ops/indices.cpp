@@ -91,6 +91,19 @@ Tensor ops::to_tensor(const IndexTensor& x) {
   return {x.rows(), x.cols(), std::span<const float>(values), {.device = x.device()}};
 }
 
+IndexTensor ops::select_index_rows(const IndexTensor& x, const IndexTensor& rows) {
+  if (rows.rows() > 1 && rows.cols() > 1) {
+    fail(Errc::shape_mismatch, "index",
+         text("rows: got shape ", to_text(rows.shape()), ", expected one row or column"));
+  }
+  const IndexTensor host = x.to(DeviceId());
+  std::vector<std::int64_t> part;
+  for (const std::int64_t row : rows.data()) {
+    for (std::int64_t j = 0; j < x.cols(); ++j) part.push_back(host.at(row, j));
+  }
+  return IndexTensor::from_values(rows.size(), x.cols(), part, x.type(), x.device());
+}
+
 IndexTensor ops::slice_indices(const IndexTensor& x, Slice rows, Slice cols) {
   const Range down = resolve("slice", rows, x.rows());
   const Range across = resolve("slice", cols, x.cols());

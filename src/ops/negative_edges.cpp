@@ -47,6 +47,13 @@ std::vector<SparseMatrix::NodePair> listed_free_positions(const detail::SparsePa
 
 }  // namespace
 
+std::uint64_t detail::seed_or_drawn(std::optional<std::uint64_t> seed) {
+  if (seed) return *seed;
+  const PhiloxState start = reserve_random_words(4);
+  const PhiloxBlock words = philox_block(start.seed, start.block);
+  return std::uint64_t{words[0]} << 32U | words[1];
+}
+
 IndexTensor SparseMatrix::sample_negative_edges(std::int64_t count,
                                                 std::optional<std::uint64_t> seed) const {
   check_count("sample_negative_edges", "count", count, 0);

@@ -7,7 +7,9 @@
 #include "ops/sparse_pattern.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/ops/sparse.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -67,6 +69,26 @@ IndexTensor index_row(const Indices& indices, DeviceId device = {}) {
 
 }  // namespace
 
+detail::EdgeList detail::read_edges(std::string_view op, const IndexTensor& edges,
+                                    std::optional<std::int64_t> nodes) {
+  if (edges.cols() != 2 && edges.size() != 0) {
+    fail(Errc::shape_mismatch, op,
+         text("edges: got shape ", to_text(edges.shape()),
+              ", expected one row of two nodes per edge",
+              edges.rows() == 2 ? ". from_edge_index takes a row of sources and a row of targets; "
+                                  "to transpose a directed edge_index would reverse its edges here"
+                                : ""));
+  }
+  require(nodes || edges.size() != 0, Errc::empty_input, op,
+          "a graph without edges needs its number of nodes");
+  EdgeList out{
+      edges.data(),
+      nodes ? *nodes : std::clamp<std::int64_t>(edges.bounds().second, 0, kMostIndices - 1) + 1};
+  check_sparse_shape({out.nodes, out.nodes});
+  check_indices("edge", out.ends, out.nodes, 2);
+  return out;
+}
+
 SparseMatrix SparseMatrix::from_coo(const IndexTensor& rows, const IndexTensor& cols,
                                     const Tensor& values, Shape shape) {
   check_sparse_shape(shape);
@@ -80,9 +102,15 @@ SparseMatrix SparseMatrix::from_coo(const IndexTensor& rows, const IndexTensor& 
   check_indices("row of entry", row_list, shape.rows);
   check_indices("column of entry", col_list, shape.cols);
 
-  auto [pattern, entry_of] = detail::compress_positions(shape, row_list, col_list, given.device());
+  const detail::Positions positions = [&](const auto& put) {
+    for (std::size_t i = 0; i < row_list.size(); ++i) put(row_list[i], col_list[i]);
+  };
+  auto pattern = detail::compress_positions(shape, positions, given.device());
+  Indices entries;
+  entries.reserve(row_list.size());
+  positions([&](std::int64_t i, std::int64_t j) { entries.push_back(pattern->entry_at(i, j)); });
   const Tensor zeros = ops::zeros({pattern->entries(), 1}, given.device());
-  return {std::move(pattern), ops::index_add(zeros, entry_of.to(given.device()), given)};
+  return {std::move(pattern), ops::index_add(zeros, index_row(entries, given.device()), given)};
 }
 
 SparseMatrix SparseMatrix::from_csr(const IndexTensor& indptr, const IndexTensor& indices,
@@ -107,41 +135,74 @@ SparseMatrix SparseMatrix::from_csr(const IndexTensor& indptr, const IndexTensor
 SparseMatrix SparseMatrix::from_edges(const IndexTensor& edges, std::optional<std::int64_t> nodes,
                                       const GraphOptions& options,
                                       const std::optional<Tensor>& weights) {
-  if (edges.cols() != 2 && edges.size() != 0) {
-    fail(Errc::shape_mismatch, kSparse,
-         text("edges: got shape ", to_text(edges.shape()),
-              ", expected one row of two nodes per edge",
-              edges.rows() == 2 ? " (transpose an edge_index)" : ""));
-  }
-  require(nodes || edges.size() != 0, Errc::empty_input, kSparse,
-          "a graph without edges needs its number of nodes");
-  const Indices ends = edges.data();
-  const std::int64_t size =
-      nodes ? *nodes : std::clamp<std::int64_t>(edges.bounds().second, 0, kMostIndices - 1) + 1;
-  check_sparse_shape({size, size});
-  check_indices("edge", ends, size, 2);
+  auto [ends, size] = detail::read_edges(kSparse, edges, nodes);
+  const auto for_each_entry = [&, &ends = ends](const auto& put) {  // with the edge that it is from
+    for (std::size_t i = 0; i < ends.size(); i += 2) {
+      const auto edge = static_cast<std::int64_t>(i / 2);
+      put(ends[i], ends[i + 1], edge);
+      if (!options.directed && ends[i] != ends[i + 1]) put(ends[i + 1], ends[i], edge);
+    }
+  };
 
-  // List the entries, with the edge that each comes from.
+  // Without weights, repeated edges count once, and no list of the entries is needed.
+  if (!weights) {
+    const detail::Positions positions = [&, size = size](const auto& put) {
+      for_each_entry([&put](std::int64_t row, std::int64_t col, std::int64_t) { put(row, col); });
+      for (std::int64_t i = 0; options.self_loops && i < size; ++i) put(i, i);
+    };
+    const auto pattern = detail::compress_positions({size, size}, positions, default_device());
+    ends = Indices();
+    return SparseMatrix(pattern, column_of_ones(pattern->entries(), default_device()))
+        .normalize(options.normalize);
+  }
+
   Indices rows;
   Indices cols;
   Indices sources;
-  for (std::size_t i = 0; i < ends.size(); i += 2) {
-    const std::size_t directions = options.directed || ends[i] == ends[i + 1] ? 1 : 2;
-    for (std::size_t from = 0; from < directions; ++from) {
-      rows.push_back(ends[i + from]);
-      cols.push_back(ends[i + 1 - from]);
-      sources.push_back(static_cast<std::int64_t>(i / 2));
-    }
-  }
-
-  const DeviceId device = weights ? weights->device() : default_device();
-  const Tensor values = weights
-                            ? ops::index_select(value_column("weights", *weights, edges.size() / 2),
-                                                index_row(sources, device))
-                            : column_of_ones(std::ssize(rows), device);
-  SparseMatrix out = from_coo(index_row(rows), index_row(cols), values, {size, size});
-  if (!weights) out.values_ = column_of_ones(out.nnz(), device);  // repeated edges count once
+  for_each_entry([&](std::int64_t row, std::int64_t col, std::int64_t edge) {
+    rows.push_back(row);
+    cols.push_back(col);
+    sources.push_back(edge);
+  });
+  const Tensor values = ops::index_select(value_column("weights", *weights, edges.size() / 2),
+                                          index_row(sources, weights->device()));
+  const SparseMatrix out = from_coo(index_row(rows), index_row(cols), values, {size, size});
   return (options.self_loops ? out.with_self_loops() : out).normalize(options.normalize);
+}
+
+SparseMatrix SparseMatrix::from_edge_index(const IndexTensor& edge_index,
+                                           const EdgeIndexOptions& options,
+                                           const std::optional<Tensor>& weights) {
+  if (edge_index.rows() != 2) {
+    fail(Errc::shape_mismatch, kSparse,
+         text("edge_index: got shape ", to_text(edge_index.shape()),
+              ", expected a row of sources and a row of targets; from_edges takes a row per edge"));
+  }
+  const std::int64_t count = edge_index.cols();
+  require(options.nodes || count > 0, Errc::empty_input, kSparse,
+          "a graph without edges needs its number of nodes");
+  const std::int64_t sources = options.nodes.value_or(
+      std::clamp<std::int64_t>(edge_index.bounds().second, 0, kMostIndices - 1) + 1);
+  const Shape shape{options.targets.value_or(sources), sources};
+  require(shape.rows == sources || options.normalize != Normalization::symmetric,
+          Errc::invalid_value, kSparse, "a bipartite graph can only be normalised by row");
+
+  SparseMatrix out = from_coo(
+      ops::slice_indices(edge_index, {1, 2}, {}), ops::slice_indices(edge_index, {0, 1}, {}),
+      weights ? value_column("weights", *weights, count) : column_of_ones(count, default_device()),
+      shape);
+  if (options.self_loops) out = out.with_self_loops();
+  if (options.normalize != Normalization::symmetric || out.nnz() == 0)
+    return out.normalize(options.normalize);
+
+  // Both ends are scaled by their in-degree, and a source without one sends nothing.
+  const Tensor shares = out.normalize(Normalization::row).values();
+  const Tensor degrees = out.matmul(column_of_ones(sources, out.device()));
+  const Tensor zeros = ops::zeros(degrees.shape(), out.device());
+  const Tensor roots = ops::where(degrees > 0.0, degrees, zeros + 1.0).sqrt();
+  const Tensor inverses = ops::where(degrees > 0.0, 1.0 / roots, zeros);
+  return out.with_values(shares * ops::index_select(roots, out.row_indices()) *
+                         ops::index_select(inverses, out.col_indices()));
 }
 
 SparseMatrix SparseMatrix::from_edges(List<NodePair> edges, std::optional<std::int64_t> nodes,

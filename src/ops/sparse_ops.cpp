@@ -119,8 +119,8 @@ SparseMatrix SparseMatrix::normalize(Normalization kind) const {
   }
 
   const auto degrees = [this](const IndexTensor& groups, std::int64_t count) {
-    const Tensor sums = group_totals(values_, groups, count);
-    return ops::where(sums > 0.0, sums, detail::beside(sums, 1.0));
+    const Tensor sums = ops::index_add(ops::zeros({count, 1}, device()), groups, values_);
+    return ops::index_select(ops::where(sums > 0.0, sums, detail::beside(sums, 1.0)), groups);
   };
   const Tensor of_rows = degrees(pattern_->rows, rows());
   if (kind == Normalization::row) return {pattern_, values_ / of_rows};

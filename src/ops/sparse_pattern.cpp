@@ -4,6 +4,7 @@
 #include <numeric>
 #include <utility>
 
+#include "base/index.hpp"
 #include "base/process_limits.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -32,51 +33,52 @@ void check_offsets_fit(std::int64_t rows) {
 
 }  // namespace
 
-CompressedPositions compress_positions(Shape shape, std::span<const std::int64_t> rows,
-                                       std::span<const std::int64_t> cols, DeviceId device) {
+std::shared_ptr<const SparsePattern> compress_positions(Shape shape, const Positions& positions,
+                                                        DeviceId device) {
   check_offsets_fit(shape.rows);
   auto pattern = std::make_shared<SparsePattern>();
   pattern->shape = shape;
   pattern->offsets = IndexTensor::empty(1, shape.rows + 1, ElementType::i64);
   const auto offsets = host_elements<std::int64_t>(pattern->offsets);
 
-  // Group (column, given position) by row, by counting. Then offsets[i] is the end of row i.
+  // Group the columns by row, by counting. Then offsets[i] is the end of row i.
   std::ranges::fill(offsets, 0);
-  for (const std::int64_t row : rows) ++offsets[static_cast<std::size_t>(row) + 1];
+  positions([&](std::int64_t row, std::int64_t) { ++offsets[at(row) + 1]; });
   std::partial_sum(offsets.begin(), offsets.end(), offsets.begin());
-  std::vector<std::pair<std::int32_t, std::int32_t>> grouped(rows.size());
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    const auto place = static_cast<std::size_t>(offsets[static_cast<std::size_t>(rows[i])]++);
-    grouped[place] = {static_cast<std::int32_t>(cols[i]), static_cast<std::int32_t>(i)};
-  }
+  require(offsets.back() <= INT32_MAX, Errc::invalid_shape, "SparseMatrix",
+          "a sparse matrix holds fewer than 2^31 entries: split the graph");
+  std::vector<std::int32_t> columns(at(offsets.back()));
+  positions([&](std::int64_t row, std::int64_t col) {
+    columns[at(offsets[at(row)]++)] = static_cast<std::int32_t>(col);
+  });
 
-  // Sort each row, and give one entry to each of its distinct columns.
-  const IndexTensor entry_of = new_index_row(std::ssize(rows));
-  const auto entries = host_elements<std::int32_t>(entry_of);
-  std::vector<std::int64_t> entry_rows;
-  std::vector<std::int64_t> entry_cols;
-  auto first = grouped.begin();
+  // Sort each row, and move its distinct columns behind those of the rows before.
+  auto first = columns.begin(), end = columns.begin();
   for (std::int64_t row = 0; row < shape.rows; ++row) {
     if (row % 4096 == 0) check_interrupt();
-    std::int64_t& offset = offsets[static_cast<std::size_t>(row)];
-    const auto last = grouped.begin() + std::exchange(offset, std::ssize(entry_cols));
+    const auto last = columns.begin() + std::exchange(offsets[at(row)], end - columns.begin());
     std::sort(first, last);
-    for (auto at = first; at != last; ++at) {
-      if (at == first || at->first != entry_cols.back()) {
-        entry_rows.push_back(row);
-        entry_cols.push_back(at->first);
-      }
-      entries[static_cast<std::size_t>(at->second)] =
-          static_cast<std::int32_t>(entry_cols.size() - 1);
-    }
+    for (const std::int32_t col : std::span(first, std::unique(first, last))) *end++ = col;
     first = last;
   }
-  const std::int64_t count = offsets.back() = std::ssize(entry_cols);
+  const std::int64_t count = offsets.back() = end - columns.begin();
 
-  pattern->host_columns = IndexTensor::from_values(1, count, entry_cols, ElementType::i32, {});
+  pattern->host_columns = new_index_row(count);
+  std::copy(columns.begin(), end, host_elements<std::int32_t>(pattern->host_columns).begin());
+  columns = std::vector<std::int32_t>();
+  const IndexTensor rows = new_index_row(count);
+  const auto entries = host_elements<std::int32_t>(rows).begin();
+  for (std::int32_t row = 0; row < shape.rows; ++row)
+    std::fill(entries + offsets[at(row)], entries + offsets[at(row) + 1], row);
   pattern->columns = pattern->host_columns.to(device);
-  pattern->rows = IndexTensor::from_values(1, count, entry_rows, ElementType::i32, device);
-  return {std::move(pattern), entry_of};
+  pattern->rows = rows.to(device);
+  return pattern;
+}
+
+std::int64_t SparsePattern::entry_at(std::int64_t row, std::int64_t col) const {
+  const auto own = columns_of(row);
+  return host_elements<const std::int64_t>(offsets)[at(row)] +
+         (std::ranges::lower_bound(own, col) - own.begin());
 }
 
 std::span<const std::int32_t> SparsePattern::columns_of(std::int64_t row) const {
@@ -98,14 +100,17 @@ std::shared_ptr<const SparsePattern> SparsePattern::to(DeviceId device) const {
 
 const SparsePattern::Transposed& SparsePattern::transposed() const {
   return transposed_.get([this] {
-    auto [pattern, entry_of] = compress_positions({shape.cols, shape.rows}, host_columns.data(),
-                                                  rows.data(), rows.device());
+    const Positions turned = [this](const auto& put) {
+      for (std::int64_t row = 0; row < shape.rows; ++row) {
+        for (const std::int32_t col : columns_of(row)) put(col, row);
+      }
+    };
+    auto pattern = compress_positions({shape.cols, shape.rows}, turned, rows.device());
     const IndexTensor order = new_index_row(entries());
     const auto inverse = host_elements<std::int32_t>(order);
+    std::vector<std::int64_t> next = pattern->offsets.data();
     std::int32_t original = 0;
-    for (const std::int32_t entry : host_elements<const std::int32_t>(entry_of)) {
-      inverse[static_cast<std::size_t>(entry)] = original++;
-    }
+    turned([&](std::int64_t row, std::int64_t) { inverse[at(next[at(row)]++)] = original++; });
     return Transposed{std::move(pattern), order.to(rows.device())};
   });
 }

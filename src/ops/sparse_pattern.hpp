@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "base/lazy.hpp"
@@ -28,6 +31,8 @@ struct SparsePattern {
   [[nodiscard]] std::int64_t entries() const noexcept { return columns.size(); }
   /// The ascending columns of a row's entries.
   [[nodiscard]] std::span<const std::int32_t> columns_of(std::int64_t row) const;
+  /// The number of the first entry at or after a position.
+  [[nodiscard]] std::int64_t entry_at(std::int64_t row, std::int64_t col) const;
   [[nodiscard]] std::shared_ptr<const SparsePattern> to(DeviceId device) const;
   /// Computed at the first call.
   [[nodiscard]] const Transposed& transposed() const;
@@ -41,16 +46,25 @@ struct SparsePattern {
   mutable Lazy<std::vector<IndexTensor>> rotations_;
 };
 
-/// A pattern, and for each given position the number of its entry.
-struct CompressedPositions {
-  std::shared_ptr<const SparsePattern> pattern;
-  IndexTensor entry_of;
+/// The two ends of each edge, one after the other, and the number of nodes.
+struct EdgeList {
+  std::vector<std::int64_t> ends;
+  std::int64_t nodes;
 };
+/// Checks the arguments of `SparseMatrix::from_edges`.
+[[nodiscard]] EdgeList read_edges(std::string_view op, const IndexTensor& edges,
+                                  std::optional<std::int64_t> nodes);
 
-/// Sorts positions that lie inside `shape`, and merges repeated ones.
-[[nodiscard]] CompressedPositions compress_positions(Shape shape,
-                                                     std::span<const std::int64_t> rows,
-                                                     std::span<const std::int64_t> cols,
-                                                     DeviceId device);
+/// The seed, or else one from the process-wide generator.
+[[nodiscard]] std::uint64_t seed_or_drawn(std::optional<std::uint64_t> seed);
+
+/// Calls its argument with the row and the column of each position.
+using Positions = std::function<void(const std::function<void(std::int64_t, std::int64_t)>&)>;
+
+/// Sorts positions that lie inside `shape`, and merges repeated ones. It lists them twice, so that
+/// it needs no more memory than the result.
+[[nodiscard]] std::shared_ptr<const SparsePattern> compress_positions(Shape shape,
+                                                                      const Positions& positions,
+                                                                      DeviceId device);
 
 }  // namespace spiraltorch::detail

@@ -4,4 +4,4 @@ target_sources(spiraltorch
           mask.cpp repr.cpp row_gradient.cpp saved_foreign_memory.cpp tensor.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/autograd.hpp ${inc}/complex_tensor.hpp ${inc}/detail.hpp ${inc}/exchange.hpp
-               ${inc}/index_tensor.hpp ${inc}/mask.hpp ${inc}/recording.hpp ${inc}/row_gradient.hpp ${inc}/tensor.hpp)
+               ${inc}/index_tensor.hpp ${inc}/mask.hpp ${inc}/joint_backward.hpp ${inc}/recording.hpp ${inc}/row_gradient.hpp ${inc}/tensor.hpp)

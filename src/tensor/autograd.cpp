@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstring>
+#include <map>
 #include <unordered_map>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/joint_backward.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/early_gradients.hpp"
 #include "tensor/leaf_gradients.hpp"
@@ -23,6 +25,8 @@ namespace detail {
 struct GraphEdge {
   std::shared_ptr<GraphNode> node;
   std::shared_ptr<TensorImpl> leaf;
+  Shape shape;  // of the input, and so of its gradient
+  DeviceId device;
 };
 
 struct GraphNode : NonCopyable {
@@ -49,6 +53,7 @@ struct GraphNode : NonCopyable {
     saved.clear();
     foreign_memory.clear();
     backward = nullptr;
+    joint.reset();
   }
 
   // The same at the end of life; long chains are unlinked without recursion.
@@ -74,6 +79,10 @@ struct GraphNode : NonCopyable {
   std::vector<bool> needed;
   std::vector<Tensor> saved;
   BackwardFunction backward;
+  // An operation with several results has a node for each, whose only edge leads to a joint node.
+  std::optional<JointBackward> joint;
+  std::vector<std::weak_ptr<GraphNode>> results;   // of a joint node
+  std::optional<std::size_t> position;             // among them
   std::vector<SavedForeignMemory> foreign_memory;  // of those saved that others may write
   std::optional<Tensor> as_recorded;     // the result, where others may write its memory unseen
   std::atomic<bool> overwritten{false};  // the result, through another handle of its memory
@@ -138,6 +147,23 @@ void accumulate(std::optional<Tensor>& sum, Tensor part) {
   fail(Errc::graph, "backward",
        text("graph at '", op,
             "': got a freed graph, expected a live one (retain_graph keeps it for a second pass)"));
+}
+
+// A user's backward function may return anything, and kernels trust the shapes of gradients.
+void check_gradient(const GraphNode& node, const std::vector<std::optional<Tensor>>& parts,
+                    std::size_t i) {
+  if (i >= parts.size()) {
+    fail(Errc::length_mismatch, node.op,
+         text("backward returned ", parts.size(), " gradients for ", node.edges.size(),
+              " inputs: return one for each"));
+  }
+  const GraphEdge& edge = node.edges[i];
+  const std::optional<Tensor>& part = parts[i];
+  if (!part || (part->shape() == edge.shape && part->device() == edge.device)) return;
+  const std::string what = text("gradient that backward returned for tensor input ", i);
+  check_same_shape(node.op, what, part->shape(), edge.shape);
+  fail(Errc::device, node.op,
+       text(what, ": got device ", to_text(part->device()), ", expected ", to_text(edge.device)));
 }
 
 // Gradients found by one backward pass, added to the leaves only when all of it succeeded.
@@ -235,11 +261,20 @@ class Pass : NonCopyable {
     const Tensor gradient = *std::exchange(found, std::nullopt);
     std::optional<detail::RowGradient> rows;
     const GraphEdge& first = node.edges.front();
+    if (node.position) {
+      auto& gradients = at_results_[first.node.get()];
+      gradients.resize(first.node->results.size());
+      at_node_[numbers_.of(first.node.get())] = gradients[*node.position] = gradient;
+      return;
+    }
     const bool offered =
         takes_row_gradients && first.leaf != nullptr && !detail::has_sink(*first.leaf);
-    auto parts = node.backward({gradient, node.saved, needed, offered ? &rows : nullptr});
+    auto parts =
+        node.joint ? node.joint->function(std::exchange(at_results_[&node], {}), node.saved, needed)
+                   : node.backward({gradient, node.saved, needed, offered ? &rows : nullptr});
     if (rows) at_leaf(first.leaf).rows.push_back(*std::move(rows));
     for (std::size_t i = 0; i < node.edges.size(); ++i) {
+      if (needed[i]) check_gradient(node, parts, i);
       if (!needed[i] || !parts[i]) continue;
       Tensor part = *std::exchange(parts[i], std::nullopt);
       const GraphEdge& edge = node.edges[i];
@@ -256,8 +291,18 @@ class Pass : NonCopyable {
     }
   }
 
+  // A joint node lives as long as one of its results can be differentiated.
   void leave(bool frees) noexcept {
-    for (GraphNode* node : entered_) node->leave(frees);
+    for (GraphNode* node : entered_) {
+      if (node->results.empty()) node->leave(frees);
+    }
+    const auto is_done = [](const std::weak_ptr<GraphNode>& result) {
+      const auto node = result.lock();
+      return node == nullptr || node->is_freed();
+    };
+    for (GraphNode* node : entered_) {
+      if (!node->results.empty()) node->leave(frees && std::ranges::all_of(node->results, is_done));
+    }
   }
 
   detail::FoundGradient& at_leaf(const Leaf& leaf) {
@@ -271,6 +316,7 @@ class Pass : NonCopyable {
   bool frees_ = false;
   Numbers numbers_;
   std::vector<std::optional<Tensor>> at_node_;
+  std::map<const GraphNode*, std::vector<std::optional<Tensor>>> at_results_;  // by joint node
   Numbers leaf_numbers_;
   std::vector<detail::FoundGradient> leaves_;
 };
@@ -346,7 +392,8 @@ void connect(const Tensor& result, std::string_view op, const std::vector<Tensor
     // no gradient may go.
     const bool is_past = x.is_same(result) && from != nullptr && from->is_freed();
     node->needed.push_back(is_tracked(x));
-    node->edges.push_back({is_past ? nullptr : from, x.impl()->requires_grad ? x.impl() : nullptr});
+    node->edges.push_back({is_past ? nullptr : from, x.impl()->requires_grad ? x.impl() : nullptr,
+                           x.shape(), x.device()});
   }
   save(*node, saved);
   result.impl()->node = std::move(node);
@@ -375,8 +422,43 @@ Tensor record(Tensor result, std::string_view op, const std::vector<Tensor>& inp
               const std::vector<Tensor>& saved, BackwardFunction backward) {
   if (!recording || std::none_of(inputs.begin(), inputs.end(), is_tracked)) return result;
   for (const Tensor& x : inputs) check_unwritten(op, x);
+  // An input or a parameter that is returned as it is keeps its own place in the graph.
+  const auto is_result = [&result](const Tensor& x) { return x.is_same(result); };
+  if (result.impl()->requires_grad || std::ranges::any_of(inputs, is_result))
+    result = result.detach().clone();
   connect(result, op, inputs, saved, std::move(backward));
   return result;
+}
+
+void detail::record_results(const std::vector<Tensor>& results, std::string_view op,
+                            const std::vector<Tensor>& inputs, const std::vector<Tensor>& saved,
+                            JointBackward backward) {
+  const Tensor joint = record(Tensor(1, 1, {.device = DeviceId()}), op, inputs, saved, {});
+  GraphNode* node = joint.impl()->node.get();
+  if (node == nullptr) return;
+  node->joint = std::move(backward);
+  for (const Tensor& result : results) {
+    connect(result, op, {joint}, {}, {});
+    result.impl()->node->position = node->results.size();
+    node->results.push_back(result.impl()->node);
+  }
+}
+
+std::vector<void*> detail::exclusive_owners(const Tensor& x) {
+  if (x.impl().use_count() != 1 || x.impl()->node.use_count() != 1) return {};
+  std::vector<void*> out;
+  std::vector<const GraphNode*> pending{x.impl()->node.get()};
+  std::unordered_map<const GraphNode*, std::int64_t> uses;  // by the nodes that only x keeps alive
+  while (!pending.empty()) {
+    const GraphNode* node = pending.back();
+    pending.pop_back();
+    if (node->joint && node->joint->owner != nullptr) out.push_back(node->joint->owner);
+    for (const GraphEdge& edge : node->edges) {
+      if (edge.node != nullptr && ++uses[edge.node.get()] == edge.node.use_count())
+        pending.push_back(edge.node.get());
+    }
+  }
+  return out;
 }
 
 void record_change(const Tensor& target, std::string_view op, const std::vector<Tensor>& inputs,

@@ -20,6 +20,7 @@ if(NOT CMAKE_CXX_FLAGS MATCHES "sanitize=.*undefined")  # which checks objects b
 endif()
 spiraltorch_program(null_memory.cpp)
 if(SPIRALTORCH_TOOLKIT)
+  spiraltorch_program(before_main.cpp)
   spiraltorch_program(released.cpp)
 endif()
 spiraltorch_program(warning.cpp)

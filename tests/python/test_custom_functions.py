@@ -142,3 +142,82 @@ def test_gradcheck_names_a_wrong_entry():
     assert not gradcheck(lambda x: x.detach() * 2, leaf(1.0), raise_exception=False)
     with pytest.raises(st.InvalidArgument, match="no input requires a gradient"):
         gradcheck(slightly_off, st.Tensor(1, 2))
+
+
+class ClippedFork(st.autograd.Function):
+    @staticmethod
+    def forward(ctx, x):
+        ctx.save_for_backward(x)
+        return x, x
+
+    @staticmethod
+    def backward(ctx, a, b):
+        return (a + b).clamp(-1, 1)
+
+
+def test_backward_gets_the_gradients_of_all_results_in_one_call():
+    x = st.Tensor([[1.0]], requires_grad=True)
+    first, second = ClippedFork.apply(x)
+    (first + 3 * second.exp()).sum().backward()
+    assert x.grad.item() == 1.0
+    with st.no_grad():
+        x += 1  # the graph has released it
+
+
+def test_results_can_be_differentiated_one_after_the_other():
+    x = st.Tensor([[1.0]], requires_grad=True)
+    first, second = ClippedFork.apply(x)
+    (0.25 * first).backward()
+    (0.5 * second).backward()
+    assert x.grad.item() == 0.75
+    with pytest.raises(st.InvalidArgument, match="freed graph"):
+        first.backward()
+
+
+class Scale(st.autograd.Function):
+    @staticmethod
+    def forward(ctx, x, owner):
+        ctx.owner = owner
+        return x * owner.factor
+
+    @staticmethod
+    def backward(ctx, gradient):
+        return gradient * ctx.owner.factor, None
+
+
+def test_a_cycle_through_a_function_is_collected_once_it_is_unreachable():
+    class Owner:
+        factor = 2.0
+
+    x, owner = st.Tensor([[1.0]], requires_grad=True), Owner()
+    scaled = Scale.apply(x, owner)
+    owner.last = scaled * scaled
+    alive, later = weakref.ref(owner), owner.last + 1
+    del owner, scaled
+    gc.collect()
+    later.backward(retain_graph=True)
+    assert x.grad.item() == 8.0  # of 4·x²
+    del later
+    gc.collect()
+    assert alive() is None
+
+
+@pytest.mark.parametrize("gradient", [2.0, 100.0, None])
+def test_gradcheck_checks_the_parameters_that_a_function_reads_itself(gradient):
+    class Square(st.autograd.Function):
+        @staticmethod
+        def forward(ctx, x):
+            ctx.save_for_backward(x)
+            return x * x
+
+        @staticmethod
+        def backward(ctx, given):
+            return gradient and gradient * ctx.saved_tensors[0] * given
+
+    weight = st.nn.Parameter(st.Tensor([[1.0, 2.0]]))
+    living = weight * weight  # its graph forbids changes in place
+    for function in (lambda _: Square.apply(weight), lambda copy: copy + Square.apply(weight)):
+        is_right = st.autograd.gradcheck(function, [weight], raise_exception=False)
+        assert is_right == (gradient == 2.0)
+    living.sum().backward()
+    assert (weight.tolist(), weight.grad.tolist()) == ([[1.0, 2.0]], [[2.0, 4.0]])

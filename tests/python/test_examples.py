@@ -1,5 +1,6 @@
 """The examples run; their figures are taken by hand and stand in their headers."""
 
+import gzip
 import importlib.util
 import math
 import os
@@ -45,12 +46,48 @@ def test_a_graph_network_predicts_links_and_classifies_mammals(root):
     assert float(nodes.split()[2]) > 0.8  # of five classes
 
 
-def test_a_graph_network_reads_an_edge_list_with_labels(root, tmp_path):
+@pytest.mark.parametrize(
+    ("head", "row", "flags"),
+    [
+        ("# two cliques\n", "{}  {}\n", []),
+        ("Two cliques\n\nsource;kind;target\n", " {} ;knows;{}\n", ["--columns", "source,target"]),
+    ],
+)
+def test_a_graph_network_reads_edges_features_and_labels(root, tmp_path, head, row, flags):
     cliques = [(a, b) for a in range(40) for b in range(40) if a // 20 == b // 20]
-    (tmp_path / "edges").write_text("# two cliques\n" + "".join(f"{a}  {b}\n" for a, b in cliques))
-    (tmp_path / "labels").write_text("".join(f"{a},c{a // 20}\n" for a in range(40)))
-    out = run(root, "graph_network.py", tmp_path / "edges", "--labels", tmp_path / "labels")
-    assert out.splitlines()[::2] == ["40 nodes, 380 edges", "nodes: accuracy 1.000 in 2 classes"]
+    edges = head + "".join(row.format(a, b) for a, b in cliques)
+    (tmp_path / "edges.gz").write_bytes(gzip.compress(edges.encode()))
+    (tmp_path / "labels").write_text(
+        "node,class\n" + "".join(f"{a},c{a // 20}\n" for a in range(41))
+    )
+    (tmp_path / "features").write_text("".join(f"{a}\t{a // 20 - 0.5}\t0.1\n" for a in range(40)))
+    files = ["--labels", tmp_path / "labels", "--features", tmp_path / "features"]
+    out = run(root, "graph_network.py", tmp_path / "edges.gz", *files, *flags, "--epochs", "40")
+    assert out.splitlines()[1:] == [
+        "40 nodes, 380 edges",
+        "features: features for 40 of 40 nodes, in 40 lines",
+        "labels: labels for 40 of 40 nodes, in 42 lines",
+        "links: ROC AUC 1.000",
+        "nodes: accuracy 1.000 in 2 classes",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("head", "row", "advice"),
+    [("", "{},knows,{}\n", "--columns 0,2"), ("citing cited\n", "{} {}\n", None)],
+)
+def test_a_graph_network_misreads_no_table(root, tmp_path, head, row, advice):
+    ring = "".join(row.format(f"n{i}", f"n{(i + step) % 30}") for i in range(30) for step in (1, 2))
+    (tmp_path / "edges").write_text(head + ring)
+    words = [
+        sys.executable,
+        root / "examples/graph_network.py",
+        tmp_path / "edges",
+        "--epochs",
+        "1",
+    ]
+    done = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert advice in done.stderr if advice else "30 nodes, 60 edges" in done.stdout
 
 
 def test_wrong_targets_are_left_out(root):

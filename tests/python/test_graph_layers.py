@@ -218,3 +218,18 @@ def test_the_cone_loss_refuses_odd_columns_and_other_labels():
         nn.EntailmentConeLoss()(st.Tensor(1, 3), st.Tensor(1, 1))
     with pytest.raises(st.InvalidArgument, match="labels in"):
         nn.EntailmentConeLoss()(st.Tensor(1, 4), st.Tensor([-1.0]))
+
+
+def test_cones_take_a_learnable_ball():
+    parent, child = st.Tensor([[0.25, 0.0]]), st.Tensor([[0.3, 0.15]])
+    ball = nn.LearnableBall(-4.0)
+    expected = nn.entailment_energy(parent, child, st.PoincareBall(-4.0)).item()
+    assert nn.entailment_energy(parent, child, ball).item() == pytest.approx(expected, abs=1e-6)
+    assert st.autograd.gradcheck(
+        lambda _: nn.entailment_energy(parent, child, ball), ball.parameters()
+    )
+
+
+def test_sequential_says_that_it_takes_no_adjacency_matrix():
+    with pytest.raises(st.Unsupported, match="adjacency matrix"):
+        nn.Sequential(nn.GraphConv(3, 2))(st.Tensor(2, 3), st.SparseMatrix.from_edges([(0, 1)]))

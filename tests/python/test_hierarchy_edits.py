@@ -251,7 +251,10 @@ def test_a_collapsed_cycle_has_one_label_for_each_language(tmp_path):
     cyclic = Hierarchy.read(saved(tmp_path, "in.ttl", WORKSHOP + ":saws skos:broader :jigsaws ."))
     with pytest.warns(RuntimeWarning, match=r"merged into others \(1\)"):
         graph = skos_of(cyclic.without_cycles("collapse"), tmp_path)
-    assert set(graph.objects(V.saws, SKOS.prefLabel)) == {Literal("Saws", "en"), Literal("Sägen", "de")}
+    assert set(graph.objects(V.saws, SKOS.prefLabel)) == {
+        Literal("Saws", "en"),
+        Literal("Sägen", "de"),
+    }
     assert list(graph.objects(V.saws, SKOS.altLabel)) == [Literal("Jigsaws", "en")]
 
 
@@ -287,7 +290,9 @@ def test_titles_decide_how_a_sheet_is_read(tmp_path, text):
 
 
 def test_lists_of_children(tmp_path):
-    path = saved(tmp_path, "a.csv", "id,name,children\n1,Tools,2|3\n2,Saws,4\n3,Files,\n4,Jigsaws,\n")
+    path = saved(
+        tmp_path, "a.csv", "id,name,children\n1,Tools,2|3\n2,Saws,4\n3,Files,\n4,Jigsaws,\n"
+    )
     for options in ({}, {"columns": ("children", "id")}):
         tools = Hierarchy.read(path, **options)
         assert tools.path_text("4") == "Tools > Saws > Jigsaws"
@@ -307,7 +312,9 @@ def test_skos_of_a_table_meets_the_integrity_conditions(tmp_path):
     dogs = Hierarchy.read(saved(tmp_path, "a.csv", text + "2,1,Dogs,Dog,Dog|Hound,Hound\n"))
     with pytest.warns(RuntimeWarning, match=r"repeat another of their concept \(2\)"):
         graph = skos_of(dogs, tmp_path, base_iri=str(V), language="en")
-    labels = {p: set(graph.objects(V["2"], SKOS[p])) for p in ("prefLabel", "altLabel", "hiddenLabel")}
+    labels = {
+        p: set(graph.objects(V["2"], SKOS[p])) for p in ("prefLabel", "altLabel", "hiddenLabel")
+    }
     assert labels == {
         "prefLabel": {Literal("Dog", "en")},
         "altLabel": {Literal("Dogs", "en"), Literal("Hound", "en")},
@@ -356,7 +363,9 @@ def test_language_lookup_follows_rfc_4647(tmp_path, wanted, tags, found):
 
 
 def test_turtle_has_only_valid_tags_and_iris(tmp_path):
-    text = "id,parent,label,label_language\n1,,Animais,Portuguese\n2,1,Cães,pt-x\n3,1,Gatos,pt-x-a\n"
+    text = (
+        "id,parent,label,label_language\n1,,Animais,Portuguese\n2,1,Cães,pt-x\n3,1,Gatos,pt-x-a\n"
+    )
     with pytest.warns(RuntimeWarning, match=r"invalid language tags \(2\)"):
         graph = skos_of(Hierarchy.read(saved(tmp_path, "a.csv", text)), tmp_path)
     assert {label.language for label in graph.objects(None, SKOS.prefLabel)} == {None, "pt-x-a"}

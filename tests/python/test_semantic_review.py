@@ -338,7 +338,11 @@ def thesaurus(folder: Path, name: str, header: str, cells: str) -> Hierarchy:
         (("label,notation", "Knives,A1"), ("label,notation", "Lawn mowers,A1"), False),
         (("label", "Cloths"), ("label", "Clothes"), False),
         (("label", "Laths"), ("label", "Lathes"), False),
-        (("prefLabel@en,prefLabel@de", "Poison,Gift"), ("prefLabel@en,altLabel@de-AT", "Toxin,Gift"), True),
+        (
+            ("prefLabel@en,prefLabel@de", "Poison,Gift"),
+            ("prefLabel@en,altLabel@de-AT", "Toxin,Gift"),
+            True,
+        ),
         (("prefLabel@en,altLabel@en", "Poison,Toxin"), ("label", "Toxins"), True),
         (("label", "Benches No. 5"), ("label", "bench no 5"), True),
     ],

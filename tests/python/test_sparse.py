@@ -233,3 +233,16 @@ def test_shape_is_a_tuple_and_a_method():
     ):
         assert x.shape == x.shape() == type(x).shape(x) == np.shape(x) == (2, 1)
         assert (x.shape[0], repr(x.shape)) == (2, "(2, 1)")
+
+
+@pytest.mark.parametrize(
+    "rows", [[2, 0], [1], [-1, 0, 0], np.array([2, 0]), st.IndexTensor([2, 0])]
+)
+def test_a_list_selects_rows_of_index_tensors_and_masks(rows):
+    array = np.array([[10, -11], [20, 21], [-30, 31]])
+    expected = array[np.asarray(rows).ravel()]
+    assert st.IndexTensor(array)[rows].tolist() == expected.tolist()
+    assert (st.Tensor(array) > 0)[rows].tolist() == (expected > 0).tolist()
+    assert st.IndexTensor(array)[2, 0] == -30
+    with pytest.raises(IndexError):
+        st.IndexTensor(array)[[0, 3]]

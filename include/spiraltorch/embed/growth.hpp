@@ -15,7 +15,10 @@ namespace spiraltorch {
 /// The values of `ExtendOptions::refine`.
 struct EmbeddingRefine {
   static constexpr OptionWord none{"none"};
+#pragma push_macro("near")  // of <windows.h>
+#undef near
   static constexpr OptionWord near{"near"};
+#pragma pop_macro("near")
   static constexpr OptionWord all{"all"};
 };
 // NOLINTEND(readability-identifier-naming)

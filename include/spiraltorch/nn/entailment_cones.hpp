@@ -5,6 +5,7 @@
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
+#include "spiraltorch/nn/learnable_ball.hpp"
 #include "spiraltorch/nn/loss.hpp"
 
 namespace spiraltorch::nn {
@@ -17,6 +18,12 @@ namespace spiraltorch::nn {
 [[nodiscard]] SPIRALTORCH_API Tensor entailment_energy(const Tensor& parent, const Tensor& child,
                                                        const PoincareBall& ball = PoincareBall(),
                                                        double aperture = 0.1);
+
+/// The same in a ball whose curvature is trained.
+[[nodiscard]] SPIRALTORCH_API Tensor learnable_entailment_energy(const Tensor& parent,
+                                                                 const Tensor& child,
+                                                                 const LearnableBall& ball,
+                                                                 double aperture = 0.1);
 
 /// The mean of t·E + (1 − t)·max(0, margin − E) for the `entailment_energy` E.
 ///

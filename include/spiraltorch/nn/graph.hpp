@@ -14,9 +14,11 @@
 
 namespace spiraltorch::nn {
 
-/// A layer that takes one row per node and a square adjacency matrix, whose row i lists the nodes
-/// that node i aggregates. It uses the matrix as it is given: add self-loops and normalise it when
-/// you build it. The weight is (input_dim, output_dim), initialised as by Glorot & Bengio (2010).
+/// A layer that takes one row per node and an adjacency matrix, whose row i lists the nodes
+/// that node i aggregates. A rectangular matrix has a column for each input row and a row for each
+/// output row; attention takes its rows to be the first of the input's. It uses the matrix as it is
+/// given: add self-loops and normalise it when you build it. The weight is (input_dim, output_dim),
+/// initialised as by Glorot & Bengio (2010).
 class SPIRALTORCH_API GraphLayer : public Module {
  public:
   /// Returns one row per node. Throws `InvalidArgument` (`shape_mismatch`) if the input does not
@@ -25,6 +27,9 @@ class SPIRALTORCH_API GraphLayer : public Module {
   Tensor operator()(const Tensor& input, const SparseMatrix& adjacency) {
     return forward(input, adjacency);
   }
+  /// The same for sparse features, such as bags of words. A hyperbolic layer needs
+  /// `euclidean_input` for them, and else throws `InvalidArgument`.
+  Tensor forward_sparse(const SparseMatrix& input, const SparseMatrix& adjacency);
   /// Throws `Unsupported`: call the layer from a module that holds the graph.
   Tensor forward(const Tensor& input) final;
 
@@ -43,6 +48,9 @@ class SPIRALTORCH_API GraphLayer : public Module {
 
  private:
   virtual Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) = 0;
+  /// Throws `Unsupported`, unless it is overridden.
+  virtual Tensor propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency);
+  void check_graph(Shape input, DeviceId device, const SparseMatrix& adjacency) const;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
 
   const char* type_;
@@ -68,6 +76,7 @@ class SPIRALTORCH_API GraphConv final : public GraphLayer {
 
  private:
   Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) override;
+  Tensor propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) override;
 };
 
 /// Settings of `GraphAttention`.
@@ -91,6 +100,9 @@ class SPIRALTORCH_API GraphAttention final : public GraphLayer {
 
  private:
   Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) override;
+  Tensor propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) override;
+  /// Aggregates the rows of X·W.
+  [[nodiscard]] Tensor attend(const Tensor& all, const SparseMatrix& adjacency) const;
   GraphAttentionOptions options_;
 };
 
@@ -122,6 +134,11 @@ class SPIRALTORCH_API HyperbolicGraphLayer : public GraphLayer {
 
  private:
   Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) final;
+  Tensor propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) final;
+  /// Computes the layer from the features' product with the weight, or else from points.
+  [[nodiscard]] Tensor transform(const Tensor& input, const Tensor* matrix,
+                                 const SparseMatrix& adjacency) const;
+  [[nodiscard]] Tensor dropped_weight() const;
   /// Returns log₀(y) for the points h of `ball`.
   [[nodiscard]] virtual Tensor aggregate(const PoincareBall& ball, const Tensor& h,
                                          const SparseMatrix& adjacency) const = 0;

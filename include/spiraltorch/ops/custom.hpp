@@ -43,6 +43,20 @@ struct SPIRALTORCH_API Function {
 /// The result of a backward function.
 using Gradients = std::vector<std::optional<Tensor>>;
 
+/// A `Function` with several results. `backward` is called once for all of them, and gets zeros for
+/// those that were not used.
+struct SPIRALTORCH_API MultiFunction {
+  std::string name;  ///< for error messages
+  std::function<std::vector<Tensor>(const std::vector<Tensor>& inputs, std::vector<Tensor>& saved)>
+      forward;
+  std::function<Gradients(const std::vector<Tensor>& gradients, const std::vector<Tensor>& saved)>
+      backward;
+  void* owner = nullptr;  ///< for bindings: the object that `backward` keeps alive
+
+  /// Runs `forward` and records the operation. Throws as `Function` does.
+  [[nodiscard]] std::vector<Tensor> operator()(const std::vector<Tensor>& inputs) const;
+};
+
 /// Settings of `gradcheck`. The defaults suit float32.
 struct GradcheckOptions {
   double eps = 1e-3;  ///< the step of the central differences, times max(1, |x|)
@@ -54,8 +68,9 @@ struct GradcheckOptions {
 /// Compares the Jacobian of `function` by each input that requires a gradient with central
 /// differences, and returns whether they agree within atol + rtol·|numerical|, plus the rounding
 /// error of the difference. It calls `function` on copies, twice per input element, and changes no
-/// `grad`. Throws `InvalidArgument` if no input requires a gradient, or, with `raise_exception`, if
-/// an entry disagrees.
+/// `grad`. If `function` reads an input itself, as a module reads its parameters, that tensor has
+/// the nearby values during these calls. Throws `InvalidArgument` if no input requires a gradient,
+/// or, with `raise_exception`, if an entry disagrees.
 SPIRALTORCH_API bool gradcheck(const std::function<Tensor(const std::vector<Tensor>&)>& function,
                                const std::vector<Tensor>& inputs,
                                const GradcheckOptions& options = {});

@@ -28,6 +28,11 @@ namespace spiraltorch::ops {
 [[nodiscard]] SPIRALTORCH_API IndexTensor slice_indices(const IndexTensor& x, Slice rows,
                                                         Slice cols);
 
+/// Returns a copy of these rows, in time proportional to their number on the CPU. Negative ones
+/// count from the end. Throws `OutOfRange` for a row that x lacks.
+[[nodiscard]] SPIRALTORCH_API IndexTensor select_index_rows(const IndexTensor& x,
+                                                            const IndexTensor& rows);
+
 }  // namespace spiraltorch::ops
 
 namespace spiraltorch::detail {

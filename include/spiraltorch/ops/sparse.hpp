@@ -34,6 +34,17 @@ struct GraphOptions {
   Normalization normalize = Normalization::none;  ///< applied last
 };
 
+/// Settings of `SparseMatrix::from_edge_index`.
+struct EdgeIndexOptions {
+  std::optional<std::int64_t> nodes{};    ///< by default the largest index is the last node
+  std::optional<std::int64_t> targets{};  ///< of a bipartite graph, whose sources `nodes` counts
+  bool self_loops = false;                ///< see `SparseMatrix::with_self_loops`
+  /// Applied last. `symmetric` scales both ends of an edge by their in-degrees.
+  Normalization normalize = Normalization::none;
+};
+
+struct SampledBlocks;
+
 /// A float32 matrix in compressed sparse row (CSR) format.
 ///
 /// The positions of its entries are immutable, and sorted by row and then by column. Its values
@@ -75,6 +86,12 @@ class SPIRALTORCH_API SparseMatrix {
                                                std::optional<std::int64_t> nodes = {},
                                                const GraphOptions& options = {},
                                                const std::optional<Tensor>& weights = {});
+  /// Builds the adjacency matrix of a (2,m) tensor of sources and targets, as PyTorch Geometric
+  /// reads it: edges are directed, a target aggregates its sources, and a repeated edge counts each
+  /// time. Throws as `from_coo`, and also if `edge_index` has not two rows.
+  [[nodiscard]] static SparseMatrix from_edge_index(const IndexTensor& edge_index,
+                                                    const EdgeIndexOptions& options = {},
+                                                    const std::optional<Tensor>& weights = {});
   /// Builds the adjacency matrix of a `Hierarchy` from its weighted edges (child, parent). Row i
   /// belongs to `nodes()[i]`. It is a template so that tensors do not depend on hierarchies.
   template <class Graph>
@@ -132,12 +149,30 @@ class SPIRALTORCH_API SparseMatrix {
   [[nodiscard]] IndexTensor sample_negative_edges(std::int64_t count,
                                                   std::optional<std::uint64_t> seed = {}) const;
 
+  /// Samples the part of a graph that layers need for the nodes `targets` (Hamilton et al. 2017).
+  /// Layer i gets up to `fanouts[i]` neighbours of each node, drawn without replacement, or all for
+  /// −1. A self-loop always stays, and the other values are scaled so that each sum is unbiased.
+  /// The time does not depend on the size of the graph. Without a seed it uses the process-wide
+  /// generator. Throws `InvalidArgument` if the matrix is not square, `targets` or `fanouts` is
+  /// empty or a fanout is 0 or below −1, and `OutOfRange` for an unknown node.
+  [[nodiscard]] SampledBlocks sample_neighbors(const IndexTensor& targets,
+                                               const std::vector<std::int64_t>& fanouts,
+                                               std::optional<std::uint64_t> seed = {}) const;
+
  private:
   SparseMatrix(std::shared_ptr<const detail::SparsePattern> pattern, Tensor values) noexcept
       : pattern_(std::move(pattern)), values_(std::move(values)) {}
 
   std::shared_ptr<const detail::SparsePattern> pattern_;
   Tensor values_;
+};
+
+/// The result of `SparseMatrix::sample_neighbors`.
+struct SampledBlocks {
+  IndexTensor nodes;  ///< (1,n): those whose features the first layer needs; the targets come first
+  /// One rectangular matrix for each layer, from the first. Its rows are the first of its columns,
+  /// and the columns of the next one. The rows of the last are the targets.
+  std::vector<SparseMatrix> blocks;
 };
 
 }  // namespace spiraltorch

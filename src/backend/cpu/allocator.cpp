@@ -86,6 +86,11 @@ struct Cache {
 };
 Cache& cache() { return PerProcess<Cache>::get(); }
 
+// The caches outlive static objects, so a plug-in that is unloaded would lose their memory.
+const struct TrimOnUnload : NonCopyable {
+  ~TrimOnUnload() { (void)trim(); }
+} kTrimOnUnload{};
+
 void* take_cached(std::size_t size) {
   Cache& c = cache();
   const std::lock_guard lock(c.mutex);

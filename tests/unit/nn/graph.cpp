@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "spiraltorch/ops/custom.hpp"
+#include "spiraltorch/ops/edge_split.hpp"
+#include "spiraltorch/ops/gather.hpp"
 
 using namespace spiraltorch;
 
@@ -49,4 +51,34 @@ TEST_CASE("autograd::gradcheck: tells a right backward pass from a wrong one") {
     const Tensor x(1, 2, {0.5, 2}, {.requires_grad = true});
     CHECK(autograd::gradcheck(cube, {x}, {.raise_exception = false}) == (factor == 3.0));
   }
+}
+
+TEST_CASE("MultiFunction: one backward call gets the gradients of all results") {
+  const autograd::MultiFunction fork{
+      "fork",
+      [](const auto& inputs, auto&) {
+        return std::vector{inputs[0], inputs[0], inputs[0]};
+      },
+      [](const auto& g, const auto&) { return autograd::Gradients{g[0] * g[1] + g[2]}; }};
+  const Tensor x(1, 1, {1}, {.requires_grad = true});
+  const std::vector<Tensor> results = fork({x});
+  (2 * results[0] + 3 * results[1]).backward();
+  CHECK(x.grad()->item() == 6);
+}
+
+TEST_CASE("graphs: an edge index, its split, sparse features and a sampled block") {
+  const auto directed = SparseMatrix::from_edge_index(IndexTensor::from_values(2, 2, {0, 1, 2, 2}));
+  CHECK(directed.matmul(Tensor(3, 1, {1, 2, 4})).data() == std::vector<float>{0, 0, 3});
+
+  std::vector<std::int64_t> ring;
+  for (int i = 0; i < 200; ++i) ring.insert(ring.end(), {i % 40, (i % 40 + 1 + i / 40) % 40});
+  const EdgeSplit split = split_edges(IndexTensor::from_values(200, 2, ring), {.seed = 0});
+  CHECK(split.train.rows() == 170);
+  CHECK(split.test_negatives.rows() == 20);
+
+  nn::GraphConv layer(4, 3);
+  const SparseMatrix graph = path_graph();
+  const auto [nodes, blocks] = graph.sample_neighbors(IndexTensor::from_values(1, 1, {2}), {-1});
+  CHECK(layer(ops::index_select(graph.to_dense(), nodes), blocks[0])
+            .allclose(layer.forward_sparse(graph, graph).row(2)));
 }

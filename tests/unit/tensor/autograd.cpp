@@ -189,3 +189,26 @@ TEST_CASE("a graph freed by one of several threads is an error for the others") 
     CHECK(w.grad()->item() == 2.0 * done);
   }
 }
+
+TEST_CASE("record: a gradient that does not fit its input is refused, and changes nothing") {
+  using Gradients = std::vector<std::optional<Tensor>>;
+  const Tensor x = leaf({2, 3});
+  const auto returning = [&x](const Gradients& gradients) {
+    return record(Tensor(1, 1), "own", {x}, {}, [=](const BackwardContext&) { return gradients; });
+  };
+  CHECK_THROWS_WITH(returning({}).backward(), doctest::Contains("0 gradients for 1 inputs"));
+  CHECK_THROWS_WITH(returning({Tensor(32, 2)}).backward(), doctest::Contains("(32, 2)"));
+  CHECK_THROWS_WITH(returning({Tensor(1, 1)}).backward(), doctest::Contains("(1, 1)"));
+  CHECK(!x.grad());
+}
+
+TEST_CASE("record: a result that is also the input leaves the input's other uses alone") {
+  const Tensor x = leaf({1});
+  for (const Tensor& input : {x, x * 1.0}) {
+    const Tensor reversed = record(input, "reverse", {input}, {}, [](const BackwardContext& at) {
+      return std::vector<std::optional<Tensor>>{-at.gradient};
+    });
+    CHECK(gradient_by(x, reversed + 3 * input, Tensor::ones(1, 1))->item() == 2);
+  }
+  CHECK(x.is_leaf());
+}

@@ -1,0 +1,33 @@
+// Records an operation with several results. Programs use `autograd::MultiFunction`.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
+
+namespace spiraltorch::detail {
+
+/// The backward pass of such an operation.
+struct JointBackward {
+  using Gradients = std::vector<std::optional<Tensor>>;
+
+  /// Maps the gradients of the results, of which unused ones have none, to those of the inputs.
+  std::function<Gradients(const Gradients& gradients, const std::vector<Tensor>& saved,
+                          const std::vector<bool>& needed)>
+      function;
+  void* owner = nullptr;  ///< what `function` keeps alive, for a garbage collector
+};
+
+/// Like `record`, for results that are untracked and have no other handles.
+SPIRALTORCH_API void record_results(const std::vector<Tensor>& results, std::string_view op,
+                                    const std::vector<Tensor>& inputs,
+                                    const std::vector<Tensor>& saved, JointBackward backward);
+
+/// Returns the owners of the operations that this handle alone keeps alive.
+[[nodiscard]] SPIRALTORCH_API std::vector<void*> exclusive_owners(const Tensor& x);
+
+}  // namespace spiraltorch::detail
