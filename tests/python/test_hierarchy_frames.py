@@ -161,7 +161,7 @@ def test_too_many_rows_and_cycles_are_refused_before_writing(tmp_path):
 @pytest.mark.parametrize(
     "name, options, message",
     [
-        ("h.csv", {"layout": "level"}, "expected edges, levels, paths or closure"),
+        ("h.csv", {"layout": "level"}, "expected edges, levels, paths, closure or concepts"),
         ("h.json", {"layout": "levels"}, "layout applies only to csv"),
         ("h.csv", {"language": "de"}, "language applies only to skos"),
         ("h.csv", {"base_iri": "urn:x:"}, "base_iri applies only to skos"),

@@ -6,6 +6,7 @@
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
+#include "hierarchy/read/header.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "io/spellings.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -171,8 +172,10 @@ std::string parent_without_record(const HierarchyBuilder& builder) {
 }
 
 void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout) {
-  // An ordinary list of edges has no row for a root.
-  const bool lists_roots = layout.label && !builder.roots().empty();
+  // A list of edges needs no row for a root, and an export may refer to records that it lacks.
+  const bool is_written =
+      layout.label && Header{.titles = layout.titles}.title(*layout.label) == "label";
+  const bool lists_roots = (is_written || layout.has_children) && !builder.roots().empty();
   if (layout.parent_label || layout.relation || !(lists_roots || layout.has_statements())) return;
   std::vector<bool> has_row(at(builder.names().size()), false);
   for (const Edge& e : builder.edges()) has_row[at(e.child)] = true;
