@@ -30,7 +30,7 @@ inline std::pair<std::int64_t, std::int64_t> element_of(const ElementKey& key) {
   return out;
 }
 inline bool lists_rows(nb::handle key) {
-  const bool is_array = nb::hasattr(key, "shape") && nb::len(key.attr("shape")) > 0;
+  const bool is_array = nb::hasattr(key, "shape") && nb::len(nb::object(key.attr("shape"))) > 0;
   return is_array || nb::isinstance<nb::list>(key) || nb::isinstance<st::IndexTensor>(key);
 }
 /// Reads `t[key]`'s key as (rows, columns); TypeError for other keys, `out_of_range` for numbers.
