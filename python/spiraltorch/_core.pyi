@@ -685,7 +685,11 @@ class Mask:
     def to_tensor(self) -> Tensor:
         """1 for true and 0 for false."""
 
+    @overload
     def __getitem__(self, key: tuple[int, int]) -> bool: ...
+
+    @overload
+    def __getitem__(self, key: spiraltorch.typing.Indices) -> Mask: ...
 
     def __iter__(self) -> Iterator[list[bool]]: ...
 
@@ -1764,7 +1768,7 @@ class IndexTensor:
     def __getitem__(self, key: tuple[int, int]) -> int: ...
 
     @overload
-    def __getitem__(self, key: int | slice | tuple[int | slice, slice] | tuple[slice, int]) -> IndexTensor: ...
+    def __getitem__(self, key: int | slice | tuple[int | slice, slice] | tuple[slice, int] | spiraltorch.typing.Indices) -> IndexTensor: ...
 
     def to(self, device: str) -> IndexTensor:
         """The same tensor on a device."""
@@ -1878,6 +1882,33 @@ class SparseMatrix:
         """
 
     @staticmethod
+    def from_edge_index(edge_index: Tensor | spiraltorch.typing.RowNumbers, nodes: int | tuple[int, int] | None = None, *, weights: spiraltorch.typing.TensorLike | None | None = None, self_loops: bool = False, normalize: str | None = None) -> SparseMatrix:
+        """
+        The adjacency matrix of directed edges as PyTorch Geometric reads them.
+
+        A target aggregates its sources, and a repeated edge counts each time.
+
+        Parameters
+        ----------
+        edge_index : (2, m) integers
+            The sources, and then the targets.
+        nodes : int or (int, int), optional
+            The number of nodes, or those of the sources and the targets of a bipartite graph.
+            By default the largest index is the last node.
+        weights : m numbers, optional
+            The weight of each edge; 1 by default.
+        self_loops : bool, default False
+            Whether a node without a loop gets one of weight 1.
+        normalize : {'row', 'symmetric'}, optional
+            Divides by the target's in-degree, or by the roots of those of both ends, as GCNConv does.
+
+        Returns
+        -------
+        SparseMatrix
+            With a row for each target and a column for each source.
+        """
+
+    @staticmethod
     def from_hierarchy(hierarchy: Hierarchy, *, directed: bool = False, self_loops: bool = False, normalize: str | None = None) -> SparseMatrix:
         """
         The adjacency matrix of the weighted edges (child, parent), in the order of its nodes.
@@ -1934,6 +1965,34 @@ class SparseMatrix:
         (count, 2) positions without an entry, drawn uniformly with replacement, and never from the diagonal of a square matrix. Without a seed it uses the process-wide generator.
         """
 
+    def sample_neighbors(self, targets: spiraltorch.typing.Indices, fanouts: Sequence[int], seed: int | None = None) -> tuple[IndexTensor, list[SparseMatrix]]:
+        """
+        Samples the part of the graph that layers need for a batch of nodes.
+
+        A self-loop always stays. The other values are scaled so that each sum is unbiased.
+
+        Parameters
+        ----------
+        targets : integers
+            The nodes of the batch. They may repeat.
+        fanouts : list of int
+            For each layer, from the first, the most neighbours of a node; -1 for all.
+        seed : int, optional
+            By default the process-wide generator is used.
+
+        Returns
+        -------
+        nodes : IndexTensor of shape (1, n)
+            The nodes whose features the first layer needs.
+        blocks : list of SparseMatrix
+            The matrix of each layer. The last has a row for each target.
+
+        >>> a = SparseMatrix.from_edges([(0, 1), (1, 2), (2, 3)])
+        >>> nodes, blocks = a.sample_neighbors([0], [5, 5])
+        >>> nodes.data(), [block.shape() for block in blocks]
+        ([0, 1, 2], [(2, 3), (1, 2)])
+        """
+
     @property
     def rows(self) -> int:
         """Number of rows."""
@@ -1977,6 +2036,78 @@ class SparseMatrix:
     def __getstate__(self) -> tuple[IndexTensor, IndexTensor, Tensor, tuple[int, int]]: ...
 
     def __setstate__(self, arg: tuple[IndexTensor, IndexTensor, spiraltorch.typing.TensorLike, tuple[int, int]], /) -> None: ...
+
+class EdgeSplit:
+    """The result of `split_edges`, with two nodes in each row."""
+
+    @property
+    def train(self) -> IndexTensor:
+        """The edges for the adjacency matrix and the loss."""
+
+    @property
+    def validation(self) -> IndexTensor:
+        """Held-out edges for choosing a model."""
+
+    @property
+    def test(self) -> IndexTensor:
+        """Held-out edges for the final score."""
+
+    @property
+    def validation_negatives(self) -> IndexTensor:
+        """As many pairs without an edge."""
+
+    @property
+    def test_negatives(self) -> IndexTensor:
+        """As many other pairs without an edge."""
+
+    @property
+    def nodes(self) -> int:
+        """The number of nodes."""
+
+    @property
+    def isolated(self) -> int:
+        """The held-out edges with an end that has no training edge."""
+
+    def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[IndexTensor, IndexTensor, IndexTensor, IndexTensor, IndexTensor, int, int]: ...
+
+    def __setstate__(self, arg: tuple[IndexTensor, IndexTensor, IndexTensor, IndexTensor, IndexTensor, int, int], /) -> None: ...
+
+def split_edges(edges: Tensor | spiraltorch.typing.RowNumbers, nodes: int | None = None, *, validation: float = 0.05, test: float = 0.1, directed: bool = False, seed: int | None = None) -> EdgeSplit:
+    """
+    Splits edges for link prediction, so that no pair of nodes is in two parts.
+
+    Repeated edges count once, and self-loops are left out. A warning counts the held-out edges
+    at nodes without a training edge, which only features can predict.
+
+    Parameters
+    ----------
+    edges : (m, 2) integers
+        The two nodes of each edge. Transpose an edge_index.
+    nodes : int, optional
+        By default the largest index is the last node.
+    validation, test : float, default 0.05 and 0.1
+        The fractions of the linked pairs that are held out.
+    directed : bool, default False
+        Whether edges keep their direction. Both directions of a pair stay in one part.
+    seed : int, optional
+        By default the process-wide generator is used.
+
+    Returns
+    -------
+    EdgeSplit
+        The three parts, and negatives for the held-out ones.
+
+    Raises
+    ------
+    InvalidArgument
+        If a part would be empty, or too few pairs lack an edge.
+
+    >>> ring = [(i, (i + step) % 50) for i in range(50) for step in (1, 2, 3, 4)]
+    >>> split_edges(ring, seed=0)
+    EdgeSplit(train=170, validation=10, test=20)
+    """
 
 class Euclidean:
     """Euclidean space, as a parameter's manifold."""
@@ -2761,9 +2892,13 @@ class GraphConv(Module):
 
     def __init__(self, input_dim: int, output_dim: int, name: str = 'graph_conv', *, bias: bool = True) -> None: ...
 
+    @overload
+    def forward(self, input: SparseMatrix, adjacency: SparseMatrix) -> Tensor: ...
+
+    @overload
     def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
         """
-        One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; add self-loops and normalise it when you build it.
+        One row for each row of the adjacency matrix, whose row i lists the input rows that node i aggregates. Add self-loops and normalise it when you build it. If it is rectangular, attention takes its nodes to be the first of the input. The input may be a SparseMatrix.
         """
 
     @property
@@ -2779,9 +2914,13 @@ class GraphAttention(Module):
 
     def __init__(self, input_dim: int, output_dim: int, name: str = 'graph_attention', *, bias: bool = True, heads: int = 1, negative_slope: float = 0.2, dropout: float = 0.0) -> None: ...
 
+    @overload
+    def forward(self, input: SparseMatrix, adjacency: SparseMatrix) -> Tensor: ...
+
+    @overload
     def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
         """
-        One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; add self-loops and normalise it when you build it.
+        One row for each row of the adjacency matrix, whose row i lists the input rows that node i aggregates. Add self-loops and normalise it when you build it. If it is rectangular, attention takes its nodes to be the first of the input. The input may be a SparseMatrix.
         """
 
     @property
@@ -2800,9 +2939,13 @@ class HyperbolicGraphConv(Module):
         ball and output_ball are a PoincareBall or a LearnableBall. With euclidean_input, the input holds features and not points. dropout drops weights (DropConnect).
         """
 
+    @overload
+    def forward(self, input: SparseMatrix, adjacency: SparseMatrix) -> Tensor: ...
+
+    @overload
     def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
         """
-        One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; add self-loops and normalise it when you build it.
+        One row for each row of the adjacency matrix, whose row i lists the input rows that node i aggregates. Add self-loops and normalise it when you build it. If it is rectangular, attention takes its nodes to be the first of the input. The input may be a SparseMatrix.
         """
 
     @property
@@ -2829,9 +2972,13 @@ class HyperbolicGraphAttention(Module):
         ball and output_ball are a PoincareBall or a LearnableBall. With euclidean_input, the input holds features and not points. dropout drops weights (DropConnect).
         """
 
+    @overload
+    def forward(self, input: SparseMatrix, adjacency: SparseMatrix) -> Tensor: ...
+
+    @overload
     def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
         """
-        One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; add self-loops and normalise it when you build it.
+        One row for each row of the adjacency matrix, whose row i lists the input rows that node i aggregates. Add self-loops and normalise it when you build it. If it is rectangular, attention takes its nodes to be the first of the input. The input may be a SparseMatrix.
         """
 
     @property
@@ -2855,7 +3002,7 @@ class EntailmentConeLoss(Loss):
 
     def __init__(self, curvature: float = -1.0, *, aperture: float = 0.1, margin: float = 1.0, rim: float = 0.99999) -> None: ...
 
-def entailment_energy(parent: spiraltorch.typing.TensorLike, child: spiraltorch.typing.TensorLike, ball: PoincareBall | None = None, aperture: float = 0.1) -> Tensor:
+def entailment_energy(parent: spiraltorch.typing.TensorLike, child: spiraltorch.typing.TensorLike, ball: PoincareBall | LearnableBall | None = None, aperture: float = 0.1) -> Tensor:
     """
     (r, 1): the angle by which each child lies outside its parent's cone, and 0 inside it.
     """
@@ -5475,7 +5622,9 @@ class HierarchyDiff:
 
     @property
     def edited(self) -> list[str]:
-        """Nodes with another definition or other synonyms."""
+        """
+        Nodes with other statements, such as synonyms, translations, notes or mappings.
+        """
 
     @property
     def replaced_by(self) -> dict[str, list[str]]:

@@ -17,7 +17,10 @@ _native: Any = _core
 
 
 class FunctionCtx:
-    """Carries state from `forward` to `backward`. You may set further attributes on it."""
+    """Carries state from `forward` to `backward`. You may set further attributes on it.
+
+    `needs_input_grad` says for each argument of `forward` whether its gradient is needed.
+    """
 
     def __init__(self, needs_input_grad: tuple[bool, ...]) -> None:
         self.needs_input_grad = needs_input_grad
@@ -149,13 +152,26 @@ def gradcheck(
 ) -> bool:
     """Compares the gradients of `func(*inputs)` with central differences.
 
-    It checks the whole Jacobian by each input that requires a gradient, so use small tensors, away
-    from kinks. The step is eps·max(1, |x|), and an entry passes within atol + rtol·|numerical| plus
-    the rounding error of float32. A mismatch raises `InvalidArgument`, which names the entry, or
-    returns False without `raise_exception`. No `grad` changes.
+    It checks the whole Jacobian, so use small tensors, away from kinks. No `grad` changes.
 
-    To check a module's parameters, pass them as inputs: `gradcheck(lambda *_: model(x),
-    list(model.parameters()))`.
+    Parameters
+    ----------
+    func : callable
+        Returns a Tensor or a tuple of them.
+    inputs : Tensor or sequence
+        The arguments. Each tensor that requires a gradient is checked. To check a module, pass its
+        parameters: `gradcheck(lambda *_: model(x), list(model.parameters()))`.
+    eps : float, default 1e-3
+        The step is eps·max(1, |x|).
+    atol, rtol : float, default 1e-3 and 1e-2
+        An entry passes within atol + rtol·|numerical|, plus the rounding error of float32.
+    raise_exception : bool, default True
+        Whether a mismatch raises `InvalidArgument`, which names the entry.
+
+    Returns
+    -------
+    bool
+        Whether all entries pass.
     """
     args = [inputs] if isinstance(inputs, Tensor) else list(inputs)
 

@@ -84,22 +84,22 @@ def world_size() -> int:
 
 
 def all_reduce(tensor: TensorLike, op: str = "sum") -> None:
-    """In place: the 'sum', 'mean', 'max' or 'min' over all ranks."""
+    """Combines the `tensor` of all ranks in place, by the `op` 'sum', 'mean', 'max' or 'min'."""
     current().all_reduce(tensor, op)
 
 
 def broadcast(tensor: TensorLike, root: int = 0) -> None:
-    """In place: the tensor of rank `root`."""
+    """Overwrites `tensor` with that of the rank `root`, which has the same shape."""
     current().broadcast(tensor, root)
 
 
 def all_gather(tensor: TensorLike) -> Tensor:
-    """All ranks' tensors below each other, in the order of the ranks."""
+    """Returns the `tensor` of every rank, below each other in the order of the ranks."""
     return current().all_gather(tensor)
 
 
 def reduce_scatter(tensor: TensorLike, op: str = "sum") -> Tensor:
-    """This rank's block of the rows that `all_reduce` would give."""
+    """Returns this rank's block of the rows that `all_reduce(tensor, op)` would give."""
     return current().reduce_scatter(tensor, op)
 
 

@@ -42,23 +42,125 @@ void view_points(const Space& ball, const st::Tensor& points, GivenPath path,
   }
 }
 
+inline constexpr const char* kGroupMeansDoc =
+    "The Fréchet mean of each group of rows.\n\n"
+    "Parameters\n----------\n"
+    "x : Tensor of shape (r, c)\n"
+    "    Points.\n"
+    "groups : r integers\n"
+    "    The group of each row, from 0 to g - 1 with none left out.\n"
+    "weights : r numbers, optional\n"
+    "    The non-negative weight of each row; equal by default.\n"
+    "tol : float, default 1e-9\n"
+    "    The iteration ends when the scaled gradient is smaller.\n"
+    "max_iter : int, default 1000\n"
+    "    An error is raised after this many iterations.\n\n"
+    "Returns\n-------\n"
+    "Tensor of shape (g, c)\n"
+    "    The means, in the order of the groups.";
+
+inline constexpr const char* kBallViewDoc =
+    "Draws points in the unit disk, as an SVG file.\n\n"
+    "Parameters\n----------\n"
+    "points : Tensor of shape (r, c)\n"
+    "    The first two coordinates are drawn.\n"
+    "path : str or path\n"
+    "    The file to write.\n"
+    "names : r strings, optional\n"
+    "    Labels. One that would cover another or a point appears only as a tooltip.\n"
+    "values : r numbers, optional\n"
+    "    The values that colour the points.\n"
+    "line : bool, default False\n"
+    "    Whether geodesics join consecutive rows.\n"
+    "size : float, default 640\n"
+    "    The width and height in pixels.";
+
+inline constexpr const char* kBallMeanDoc =
+    "The point that minimises the weighted sum of squared distances.\n\n"
+    "Parameters\n----------\n"
+    "x : Tensor\n"
+    "    Points, one in each of r rows.\n"
+    "weights : r numbers, optional\n"
+    "    The non-negative weight of each row; equal by default.\n"
+    "tol : float, default 1e-9\n"
+    "    The iteration ends when the scaled gradient is smaller.\n"
+    "max_iter : int, default 1000\n"
+    "    An error is raised after this many iterations.\n\n"
+    "Returns\n-------\n"
+    "Tensor\n"
+    "    One row.";
+
+inline constexpr const char* kBallScalarDoc =
+    "Multiplies the distance of each point from the origin: t ⊗ x.\n\n"
+    "Parameters\n----------\n"
+    "t : float or Tensor of shape (r, 1)\n"
+    "    The factor, for all rows or for each.\n"
+    "x : Tensor\n"
+    "    Points, one in each of r rows.\n\n"
+    "Returns\n-------\n"
+    "Tensor\n"
+    "    Points, of the shape of `x`.";
+
+inline constexpr const char* kBallMidpointDoc =
+    "A weighted midpoint in closed form, which lies near the Fréchet mean.\n\n"
+    "Parameters\n----------\n"
+    "x : Tensor\n"
+    "    Points, one in each of r rows.\n"
+    "weights : r numbers, optional\n"
+    "    The non-negative weight of each row; equal by default.\n\n"
+    "Returns\n-------\n"
+    "Tensor\n"
+    "    One row: the normalised centroid on the hyperboloid.";
+
+inline constexpr const char* kBallMatvecDoc =
+    "A linear map in the tangent space at the origin: expmap0(logmap0(x) @ m).\n\n"
+    "Parameters\n----------\n"
+    "m : Tensor of shape (c, q)\n"
+    "    The matrix.\n"
+    "x : Tensor of shape (r, c)\n"
+    "    Points.\n\n"
+    "Returns\n-------\n"
+    "Tensor of shape (r, q)\n"
+    "    Points.";
+
 template <class Space, class... Bases>
 void def_ball_operations(nb::class_<Space, Bases...>& c) {
   c.def("rim", &Space::rim, "The largest √κ‖x‖ of a point.");
-  def_geodesics(c, "Exponential map at the origin: tanh(√κ‖v‖)/(√κ‖v‖)·v.");
-  def_model(c, {"t ⊗ x; t a number or an (r, 1) tensor.", "(1, c) normalised Lorentz centroid.",
-                "(1, c) minimiser of the weighted squared distances."});
+  def_geodesics(c,
+                "The exponential map at the origin, tanh(√κ‖v‖)/(√κ‖v‖)·v.\n\n"
+                "Parameters\n----------\n"
+                "v : Tensor of shape (r, c)\n"
+                "    Tangent vectors at the origin, such as ordinary features.\n\n"
+                "Returns\n-------\n"
+                "Tensor of shape (r, c)\n"
+                "    Points at the distance 2‖v‖ from the origin, clipped to the rim.");
+  def_model(c, {kBallScalarDoc, kBallMidpointDoc, kBallMeanDoc});
   c.def("project", &Space::project, "x"_a, Unlocked(),
-        "x, or its radial projection to the boundary.");
-  c.def("mobius_add", &Space::mobius_add, "x"_a, "y"_a, Unlocked(), "x ⊕ y.");
-  c.def("mobius_matvec", &Space::mobius_matvec, "m"_a, "x"_a, Unlocked(),
-        "exp_0(log_0(x)·m), m of shape (c, q).");
-  c.def("gyration", &Space::gyration, "a"_a, "b"_a, "v"_a, Unlocked(), "The rotation gyr[a, b]v.");
+        "Returns the rows of `x`, with those beyond the rim scaled back to it.");
+  c.def("mobius_add", &Space::mobius_add, "x"_a, "y"_a, Unlocked(),
+        "Möbius addition x ⊕ y, which moves y as the origin moves to x.\n\n"
+        "Parameters\n----------\n"
+        "x, y : Tensor\n"
+        "    Points, one in each row. A single row is repeated.\n\n"
+        "Returns\n-------\n"
+        "Tensor\n"
+        "    Points.");
+  c.def("mobius_matvec", &Space::mobius_matvec, "m"_a, "x"_a, Unlocked(), kBallMatvecDoc);
+  c.def("gyration", &Space::gyration, "a"_a, "b"_a, "v"_a, Unlocked(),
+        "Rotates the rows of `v` by gyr[a, b], for the points in the rows of `a` and `b`.");
   c.def("product_dist", &Space::product_dist, "x"_a, "y"_a, Unlocked(),
-        "Distance in the product of balls, one a row, as a number in double.");
-  c.def("conformal_factor", &Space::conformal_factor, "x"_a, Unlocked(), "(r, 1): 2/(1 - κ‖x‖²).");
+        "The distance in a product of balls, with one ball for each row.\n\n"
+        "Parameters\n----------\n"
+        "x, y : Tensor of shape (r, c)\n"
+        "    Points.\n\n"
+        "Returns\n-------\n"
+        "float\n"
+        "    The root of the sum of the rows' squared distances. It has no gradient.");
+  c.def("conformal_factor", &Space::conformal_factor, "x"_a, Unlocked(),
+        "Returns 2/(1 - κ‖x‖²) for the r points of `x`, as an (r, 1) tensor.");
   c.def("to_lorentz", &Space::to_lorentz, "x"_a, Unlocked(),
-        "(r, c + 1) points of the hyperboloid, time first.");
+        "Converts the (r, c) points `x` to (r, c + 1) points of the hyperboloid, time\n"
+        "first.");
   c.def(
       "group_means",
       [](const Space& ball, const st::Tensor& x,
@@ -74,11 +176,7 @@ void def_ball_operations(nb::class_<Space, Bases...>& c) {
         }
       },
       "x"_a, "groups"_a, "weights"_a = nb::none(), "tol"_a = 1e-9, "max_iter"_a = 1000,
-      "(g, c): row k is the Fréchet mean of the rows whose group is k. groups has one number a "
-      "row, from 0 to g - 1 with none left out.");
+      kGroupMeansDoc);
   c.def("view", view_points<Space>, "points"_a, "path"_a, "names"_a = nb::none(),
-        "values"_a = nb::none(), "line"_a = false, "size"_a = 640.0,
-        "Draws the first two coordinates of points in the unit disc, as an SVG file. Names and "
-        "values (colours) are one a row; line joins the rows by geodesics. A name that would cover "
-        "another one or a point is left out; resting the pointer on a point shows every name.");
+        "values"_a = nb::none(), "line"_a = false, "size"_a = 640.0, kBallViewDoc);
 }

@@ -187,11 +187,11 @@ void bind_encoding(nb::module_& m) {
           },
           "mark"_a, "A copy that reads all numbers of new rows with this decimal mark, '.' or ','.")
       .def("agrees_with", &TableEncoding::agrees_with, "other"_a,
-           "Whether both have the same input columns, scales, categories and classes.")
+           "Whether `other` has the same input columns, scales, categories and classes.")
       .def("to_json", &TableEncoding::to_json, Unlocked(), "The encoding as JSON.")
       .def_static(
           "from_json", [](const std::string& json) { return TableEncoding::from_json(json); },
-          Unlocked(), "json"_a, "Reads what to_json wrote.")
+          Unlocked(), "json"_a, "Reads the text `json` that `to_json` wrote.")
       .def("__getstate__", &TableEncoding::to_json)
       .def("__setstate__",
            [](TableEncoding& e, const std::string& json) {
@@ -232,15 +232,27 @@ void bind_table_class(nb::module_& m) {
             return loaders(t.holdout(part, value, stratify));
           },
           "share"_a, "seed"_a = 0, "stratify"_a = nb::none(),
-          "The rest, and round(share·rows) drawn by the seed for validation. The encoding is "
-          "fitted to the first part alone.")
+          "Splits the rows at random, with an encoding that is fitted to the training rows\n"
+          "alone.\n\n"
+          "Parameters\n----------\n"
+          "share : float\n"
+          "    The fraction of the rows that is held out.\n"
+          "seed : int, default 0\n"
+          "    The seed of the split.\n"
+          "stratify : bool, optional\n"
+          "    Whether each class gives the same fraction. By default it does if the target\n"
+          "    has classes.\n\n"
+          "Returns\n-------\n"
+          "(DataLoader, DataLoader)\n"
+          "    The training rows and the held-out rows.")
       .def(
           "parts",
           [](const Table& t, const std::vector<std::int64_t>& train) {
             return loaders(t.parts(train));
           },
           Unlocked(), "train"_a,
-          "The rows of these numbers, and all others, with an encoding fitted to the first.")
+          "Returns loaders of the rows whose numbers `train` lists, and of all others. The\n"
+          "encoding is fitted to the first.")
       .def("__repr__", &Table::repr);
 }
 

@@ -53,20 +53,26 @@ void bind_communicator(nb::module_& m) {
         self.all_reduce(tensor, op);
       },
       "tensor"_a, "op"_a = "sum", Unlocked(),
-      "In place: the 'sum', 'mean', 'max' or 'min' over all ranks, the same bytes on each.");
+      "Combines the tensors of all ranks in place, with an identical result on each.\n\n"
+      "Parameters\n----------\n"
+      "tensor : Tensor\n"
+      "    Of the same shape on every rank.\n"
+      "op : {'sum', 'mean', 'max', 'min'}, default 'sum'\n"
+      "    How the ranks' elements are combined.");
   c.def(
       "broadcast",
       [](const Communicator& self, st::Tensor& tensor, int root) { self.broadcast(tensor, root); },
-      "tensor"_a, "root"_a = 0, Unlocked(), "In place: the tensor of rank `root`.");
+      "tensor"_a, "root"_a = 0, Unlocked(),
+      "Overwrites `tensor` with that of the rank `root`, which has the same shape.");
   c.def("all_gather", &Communicator::all_gather, "tensor"_a, Unlocked(),
-        "All ranks' tensors below each other, in the order of the ranks.");
+        "Returns the `tensor` of every rank, below each other in the order of the ranks.");
   c.def("reduce_scatter", &Communicator::reduce_scatter, "tensor"_a, "op"_a = "sum", Unlocked(),
-        "This rank's block of the rows that `all_reduce` would give.");
+        "Returns this rank's block of the rows that `all_reduce(tensor, op)` would give.");
   c.def("barrier", &Communicator::barrier, Unlocked(), "Returns once every rank has called it.");
   c.def("split", &Communicator::split, "color"_a, Unlocked(),
         "A new group of the ranks that give the same color >= 0, in their order here.");
   c.def("abort", &Communicator::abort, "reason"_a = "by the program",
-        "Makes every rank's present or next call raise.");
+        "Makes every rank's current or next call raise a DeviceError. `reason` explains it.");
   c.def("close", &Communicator::close,
         "This rank makes no further call. The end of the process closes, too.");
   c.def(
@@ -88,13 +94,21 @@ void bind_start(nb::module_& m) {
       "local_rank"_a = nb::none(), "device"_a = nb::none(),
       "timeout"_a = st::distributed::InitOptions().timeout, Unlocked(),
       "Joins the processes that mpirun, srun or torchrun has started.\n\n"
-      "Until `close`, trainers and `fit` of embeddings use all ranks. Without a launcher there is "
-      "one.\n\n"
-      "- `backend`: 'nccl' for cuda, 'rccl' for hip, 'mpi' for any device; 'auto' goes by the "
-      "device.\n"
-      "- `rank`, `world_size`, `local_rank`: by default those of the launcher.\n"
-      "- `device`: a GPU without a number is that of `local_rank`.\n"
-      "- `timeout`: seconds that a rank waits for another.");
+      "Until `close`, trainers and `fit` of embeddings use all ranks. Without a launcher\n"
+      "there is one.\n\n"
+      "Parameters\n----------\n"
+      "backend : {'auto', 'mpi', 'nccl', 'rccl'}, default 'auto'\n"
+      "    'nccl' is for CUDA, 'rccl' for HIP, and 'mpi' for any device. 'auto' chooses\n"
+      "    by the device.\n"
+      "rank, world_size, local_rank : int, optional\n"
+      "    By default those of the launcher.\n"
+      "device : str, optional\n"
+      "    The device of this rank. A GPU without a number is that of `local_rank`.\n"
+      "timeout : float\n"
+      "    The seconds that a rank waits for another.\n\n"
+      "Returns\n-------\n"
+      "Communicator\n"
+      "    The group of all ranks.");
   m.def("is_initialized", st::distributed::is_initialized,
         "Whether the communicator of `init` is open.");
   m.def("current", st::distributed::current,
@@ -124,16 +138,23 @@ void bind_start(nb::module_& m) {
 }
 
 void bind_training(nb::module_& m) {
-  auto band = nb::class_<AboveBand>(m, "AboveBand",
-                                    "Compression of gradients: a rank sends the largest entries, "
-                                    "and adds the rest to its next gradient.")
-                  .def(nb::init<double, std::int64_t>(), "density"_a = AboveBand().density,
-                       "warmup_steps"_a = 0)
-                  .def_ro("density", &AboveBand::density,
-                          "The fraction of a bucket's entries that is sent, in (0, 1].")
-                  .def_ro("warmup_steps", &AboveBand::warmup_steps,
-                          "A trainer's first steps send all entries.")
-                  .def("__repr__", &AboveBand::repr);
+  auto band =
+      nb::class_<AboveBand>(
+          m, "AboveBand",
+          "Compression of gradients: a rank sends the largest entries, and adds the rest to\n"
+          "its next gradient.\n\n"
+          "Parameters\n----------\n"
+          "density : float\n"
+          "    The fraction of the entries that is sent, in (0, 1].\n"
+          "warmup_steps : int, default 0\n"
+          "    The number of first steps that send all entries.")
+          .def(nb::init<double, std::int64_t>(), "density"_a = AboveBand().density,
+               "warmup_steps"_a = 0)
+          .def_ro("density", &AboveBand::density,
+                  "The fraction of a bucket's entries that is sent, in (0, 1].")
+          .def_ro("warmup_steps", &AboveBand::warmup_steps,
+                  "A trainer's first steps send all entries.")
+          .def("__repr__", &AboveBand::repr);
   bind_state(band, &AboveBand::density, &AboveBand::warmup_steps);
   auto traffic = nb::class_<Traffic>(m, "Traffic",
                                      "The volume of gradients that a trainer's rank has sent, "
@@ -157,14 +178,18 @@ void bind_training(nb::module_& m) {
           "comm"_a, nb::kw_only(),
           "bucket_bytes"_a = st::distributed::DistributeOptions().bucket_bytes,
           "compression"_a = nb::none(), "shard"_a = true,
-          "Chooses the ranks that train together; without this call they are those of "
-          "`dist.init`.\n\n"
+          "Chooses the ranks that train together, which are otherwise those of `dist.init`.\n\n"
           "Every rank calls `train_epoch`, `fit` and `checkpoint`, which rank 0 writes.\n\n"
-          "- `bucket_bytes`: gradients travel in buckets of this size, while the backward pass "
-          "continues.\n"
-          "- `compression`: by default all entries are sent.\n"
-          "- `shard`: every rank has the same batches and takes its part; False: each brings its "
-          "own.")
+          "Parameters\n----------\n"
+          "comm : Communicator\n"
+          "    The ranks.\n"
+          "bucket_bytes : int\n"
+          "    Gradients are sent in buckets of this size, while the backward pass continues.\n"
+          "compression : AboveBand, optional\n"
+          "    By default all entries are sent.\n"
+          "shard : bool, default True\n"
+          "    Whether every rank has the same batches and takes its part. Otherwise each has\n"
+          "    its own batches.")
       .def_prop_ro("traffic", &st::ModuleTrainer::traffic,
                    "The gradients that this rank has sent.");
 }

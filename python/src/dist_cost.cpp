@@ -73,6 +73,22 @@ void bind_job(nb::module_& m) {
 
 }  // namespace
 
+constexpr const char* kCostDoc =
+    "Estimates what one epoch, step or call costs each rank.\n\n"
+    "Parameters\n----------\n"
+    "part : str\n"
+    "    'embedding', 'sharded embedding', 'evaluation', 'training', 'compressed\n"
+    "    training' or 'selection'.\n"
+    "ranks : int\n"
+    "    The number of ranks.\n"
+    "work : Workload, optional\n"
+    "    The sizes of the job; `Workload()` by default.\n"
+    "cluster : Cluster, optional\n"
+    "    The speed of a rank and its link; `Cluster()` by default.\n\n"
+    "Returns\n-------\n"
+    "Cost\n"
+    "    Times, bytes and memory.";
+
 void bind_dist_cost(nb::module_& m) {
   bind_job(m);
   auto cost =
@@ -89,7 +105,7 @@ void bind_dist_cost(nb::module_& m) {
                   "Peak memory of one rank, without the program's own.")
           .def_prop_ro("seconds", &Cost::seconds, "The sum of the four times.")
           .def("text", &Cost::text, "times"_a = 1,
-               "A description of the cost of that many epochs, steps or calls.")
+               "A description of the cost of `times` epochs, steps or calls.")
           .def("__repr__", &Cost::repr);
   bind_state(cost, &Cost::divided_seconds, &Cost::repeated_seconds, &Cost::transfer_seconds,
              &Cost::latency_seconds, &Cost::bytes_sent, &Cost::memory_bytes);
@@ -100,10 +116,7 @@ void bind_dist_cost(nb::module_& m) {
         return st::distributed::cost(part, ranks, work.value_or(Workload()),
                                      cluster.value_or(Cluster()));
       },
-      "part"_a, "ranks"_a, "work"_a = nb::none(), "cluster"_a = nb::none(),
-      "What a part costs on so many ranks, by a model.\n\n"
-      "The parts are 'embedding', 'sharded embedding', 'evaluation', 'training',\n'compressed "
-      "training' and 'selection'.");
+      "part"_a, "ranks"_a, "work"_a = nb::none(), "cluster"_a = nb::none(), kCostDoc);
   m.def(
       "simulate",
       [](const std::optional<Workload>& work, const std::optional<Cluster>& cluster,
@@ -112,6 +125,16 @@ void bind_dist_cost(nb::module_& m) {
                                          most_ranks);
       },
       "work"_a = nb::none(), "cluster"_a = nb::none(), "most_ranks"_a = 1024,
-      "A table of each part's time on 1, 2, 4, ... ranks, and where and why the part stops "
-      "scaling.");
+      "Estimates each part's time on 1, 2, 4, ... ranks, and where and why it stops\n"
+      "scaling.\n\n"
+      "Parameters\n----------\n"
+      "work : Workload, optional\n"
+      "    The sizes of the job; `Workload()` by default.\n"
+      "cluster : Cluster, optional\n"
+      "    The speed of a rank and its link; `Cluster()` by default.\n"
+      "most_ranks : int, default 1024\n"
+      "    The largest number of ranks.\n\n"
+      "Returns\n-------\n"
+      "str\n"
+      "    A table.");
 }

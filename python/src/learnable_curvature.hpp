@@ -15,6 +15,7 @@ void def_learnable_curvature(nb::class_<Space, st::nn::Module>& c) {
   c.def("frozen", &Space::frozen, Unlocked(),
         "The manifold of the current curvature, as a constant.");
   c.def("to_unit", &Space::to_unit, "x"_a, Unlocked(),
-        "Points, tangent vectors or distances in the manifold of curvature -1.");
-  c.def("from_unit", &Space::from_unit, "x"_a, Unlocked(), "The inverse of to_unit.");
+        "Returns √κ·x: the points, tangent vectors or distances `x` for curvature -1.");
+  c.def("from_unit", &Space::from_unit, "x"_a, Unlocked(),
+        "Returns x/√κ: the points, tangent vectors or distances `x` for this curvature.");
 }

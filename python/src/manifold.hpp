@@ -8,14 +8,38 @@
 
 // The bindings that PoincareBall, Lorentz and their learnable twins share.
 
+inline constexpr const char* kExpmapDoc =
+    "The exponential map: follows each tangent vector along a geodesic.\n\n"
+    "Parameters\n----------\n"
+    "x : Tensor\n"
+    "    Points, one in each row. A single row is repeated.\n"
+    "v : Tensor\n"
+    "    Tangent vectors at `x`, with as many columns.\n\n"
+    "Returns\n-------\n"
+    "Tensor\n"
+    "    The points that are reached.";
+
 /// The maps between points and tangent vectors, geodesics and distances.
 template <class Space, class... Bases>
 void def_geodesics(nb::class_<Space, Bases...>& c, const char* expmap0) {
   c.def("expmap0", &Space::expmap0, "v"_a, Unlocked(), expmap0);
-  c.def("logmap0", &Space::logmap0, "y"_a, Unlocked(), "Its inverse.");
-  c.def("expmap", &Space::expmap, "x"_a, "v"_a, Unlocked(), "Exponential map at x.");
+  c.def("logmap0", &Space::logmap0, "y"_a, Unlocked(),
+        "The logarithmic map at the origin, which inverts `expmap0`.\n\n"
+        "Parameters\n----------\n"
+        "y : Tensor\n"
+        "    Points, one in each row.\n\n"
+        "Returns\n-------\n"
+        "Tensor\n"
+        "    Tangent vectors at the origin, of the shape of `y`.");
+  c.def("expmap", &Space::expmap, "x"_a, "v"_a, Unlocked(), kExpmapDoc);
   c.def("logmap", &Space::logmap, "x"_a, "y"_a, Unlocked(),
-        "The tangent vector at x whose exponential is y.");
+        "The logarithmic map, which inverts `expmap`.\n\n"
+        "Parameters\n----------\n"
+        "x, y : Tensor\n"
+        "    Points, one in each row. A single row is repeated.\n\n"
+        "Returns\n-------\n"
+        "Tensor\n"
+        "    The tangent vectors at `x` that lead to `y`.");
   c.def(
       "geodesic",
       [](const Space& space, const st::Tensor& x, const st::Tensor& y, GivenOperand t) {
@@ -23,11 +47,36 @@ void def_geodesics(nb::class_<Space, Bases...>& c, const char* expmap0) {
         const Unlock unlock;
         return space.geodesic(x, y, at);
       },
-      "x"_a, "y"_a, "t"_a, "The point at t of the geodesic from x (0) to y (1).");
+      "x"_a, "y"_a, "t"_a,
+      "A point of the geodesic through two points.\n\n"
+      "Parameters\n----------\n"
+      "x, y : Tensor\n"
+      "    Points, one in each row. A single row is repeated.\n"
+      "t : float or Tensor of shape (r, 1)\n"
+      "    The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.\n\n"
+      "Returns\n-------\n"
+      "Tensor\n"
+      "    One point for each row.");
   c.def("dist", &Space::dist, "x"_a, "y"_a, "squared"_a = false, Unlocked(),
-        "(r, 1) geodesic distances.");
+        "The geodesic distances of corresponding rows.\n\n"
+        "Parameters\n----------\n"
+        "x, y : Tensor\n"
+        "    Points, one in each of r rows. A single row is repeated.\n"
+        "squared : bool, default False\n"
+        "    Whether to return the squares.\n\n"
+        "Returns\n-------\n"
+        "Tensor of shape (r, 1)\n"
+        "    The distances.");
   c.def("dist_matrix", &Space::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
-        "(r, s) distances of all pairs of rows; without y of x to itself.");
+        "The geodesic distances of all pairs of rows.\n\n"
+        "Parameters\n----------\n"
+        "x : Tensor\n"
+        "    Points, one in each of r rows.\n"
+        "y : Tensor, optional\n"
+        "    Points, one in each of s rows; `x` by default.\n\n"
+        "Returns\n-------\n"
+        "Tensor of shape (r, s)\n"
+        "    The distances.");
 }
 
 /// The docstrings that differ between the ball and the hyperboloid.
@@ -53,9 +102,25 @@ void def_value(nb::class_<Space>& c) {
 template <class Space, class... Bases>
 void def_model(nb::class_<Space, Bases...>& c, const ModelDocs& docs) {
   c.def("parallel_transport", &Space::parallel_transport, "x"_a, "y"_a, "v"_a, Unlocked(),
-        "v carried along the geodesic from x to y.");
+        "Moves tangent vectors along geodesics, and keeps their lengths and angles.\n\n"
+        "Parameters\n----------\n"
+        "x, y : Tensor\n"
+        "    The first and the last point, one in each row.\n"
+        "v : Tensor\n"
+        "    Tangent vectors at `x`.\n\n"
+        "Returns\n-------\n"
+        "Tensor\n"
+        "    Tangent vectors at `y`.");
   c.def("egrad2rgrad", &Space::egrad2rgrad, "x"_a, "g"_a, Unlocked(),
-        "Riemannian gradient of a Euclidean differential.");
+        "Converts Euclidean gradients to Riemannian ones.\n\n"
+        "Parameters\n----------\n"
+        "x : Tensor\n"
+        "    Points, one in each row.\n"
+        "g : Tensor\n"
+        "    The gradients by their coordinates, such as `x.grad`.\n\n"
+        "Returns\n-------\n"
+        "Tensor\n"
+        "    Tangent vectors at `x`.");
   c.def(
       "mobius_scalar",
       [](const Space& space, GivenOperand t, const st::Tensor& x) {

@@ -231,8 +231,9 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
         "other"_a, doc);
   };
   def("eq", st::ops::equal,
-      "Where elements are equal. == checks whether two names are one tensor.");
-  def("ne", st::ops::not_equal, "Where elements differ.");
+      "The Mask of the elements that equal `other`, which is a tensor, an array or a\n"
+      "number. == checks whether two names are one tensor.");
+  def("ne", st::ops::not_equal, "The Mask of the elements that differ from `other`; see `eq`.");
   m.def(
       "where",
       [](Given<"Mask | spiraltorch.typing.ListLike[bool]"> mask, GivenOperand a, GivenOperand b) {
@@ -248,6 +249,13 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
         return st::ops::where(*holds, *yes, *no);
       },
       "mask"_a, "a"_a, "b"_a,
-      "a where the mask is true, else b, with their gradients. A one-dimensional mask selects "
-      "rows.");
+      "Selects each element from one of two operands, with their gradients.\n\n"
+      "Parameters\n----------\n"
+      "mask : Mask or array of bool\n"
+      "    The condition. A one-dimensional mask selects rows.\n"
+      "a, b : Tensor, array or float\n"
+      "    The values where it is true, and where it is false.\n\n"
+      "Returns\n-------\n"
+      "Tensor\n"
+      "    Of the shape to which the three broadcast.");
 }

@@ -125,14 +125,21 @@ void bind_metric(nb::module_& m) {
           "Whether early stopping waits for larger values.")
       .def("fresh", fresh, "A new, empty metric of the same kind.")
       .def("update", update, "prediction"_a, "target"_a, "weight"_a = nb::none(),
-           "Accumulates a batch of predictions and targets.")
+           "Accumulates a batch.\n\n"
+           "Parameters\n----------\n"
+           "prediction : array\n"
+           "    The model's outputs, with one row for each sample.\n"
+           "target : array\n"
+           "    The true values or class numbers of these rows.\n"
+           "weight : array, optional\n"
+           "    The weight of each row; 1 by default.")
       .def(
           "merge",
           [](Metric& metric, const Metric& other) {
             if (const auto* own = written_in_python(metric)) fail_undefined("merge", *own);
             metric.merge(other);
           },
-          "other"_a, "Adds what another metric of the same kind has accumulated.")
+          "other"_a, "Adds what `other`, a metric of the same kind, has accumulated.")
       .def(
           "value",
           [](const Metric& metric) {
@@ -215,7 +222,12 @@ void bind_metrics(nb::module_& m) {
         return st::class_weights(numbers, classes, ignore_index);
       },
       "targets"_a, "classes"_a = nb::none(), nb::kw_only(), "ignore_index"_a = -100,
-      "n/(k*n_c) for each class c: weights with which k classes count equally, for CrossEntropy. "
-      "targets are class numbers, also (B, T) of tokens, rows of probabilities, or a loader. "
-      "The class number ignore_index is not counted.");
+      "The weights n/(k·n_c) with which k classes count equally, for `CrossEntropy`.\n\n"
+      "Parameters\n----------\n"
+      "targets : array or DataLoader\n"
+      "    Class numbers, also (B, T) of tokens, or rows of probabilities.\n"
+      "classes : int, optional\n"
+      "    The number of classes. By default it is taken from the targets.\n"
+      "ignore_index : int, default -100\n"
+      "    A class number that is not counted.");
 }

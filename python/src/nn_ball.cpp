@@ -16,10 +16,22 @@ namespace {
 void bind_learnable_ball(nb::module_& m) {
   nb::class_<LearnableBall, Module> c(
       m, "LearnableBall", nb::is_final(),
-      "A Poincaré ball whose curvature is trained. Its operations are PoincareBall's, with "
-      "gradients "
-      "by the curvature too; called as a layer it is expmap0.\n\n"
-      "from_unit(layer(to_unit(x))) runs a layer of curvature -1 in this ball.");
+      "A Poincaré ball whose curvature is trained.\n\n"
+      "It has the operations of `PoincareBall`, with gradients by the curvature too.\n"
+      "Called as a layer, it is `expmap0`. `from_unit(layer(to_unit(x)))` runs a layer of\n"
+      "curvature -1 in this ball.\n\n"
+      "Parameters\n----------\n"
+      "curvature : float, default -1.0\n"
+      "    The initial curvature, which is negative.\n"
+      "name : str\n"
+      "    The prefix of the parameters' names in `state_dict`.\n"
+      "rim : float, default 0.99999\n"
+      "    The largest √κ‖x‖ of a point, as in `PoincareBall`.\n\n"
+      "Examples\n--------\n"
+      ">>> ball = LearnableBall()\n"
+      ">>> ball.dist(ball(Tensor([[1.0, 2.0]])), ball(Tensor([[2.0, 1.0]]))).backward()\n"
+      ">>> ball.log_curvature.grad.shape()\n"
+      "(1, 1)");
   c.def(nb::init<double, std::string, double>(), "curvature"_a = -1.0, "name"_a = "ball",
         nb::kw_only(), "rim"_a = st::kBallMax, Unlocked());
   def_learnable_curvature(c);
@@ -28,12 +40,43 @@ void bind_learnable_ball(nb::module_& m) {
 
 }  // namespace
 
+constexpr const char* kPoincareBatchNormDoc =
+    "Batch normalisation in the ball (Lou et al. 2020).\n\n"
+    "It moves the batch's Fréchet mean to the bias, and scales its variance to the\n"
+    "weight's square. Training needs two rows or more. Evaluation uses running\n"
+    "statistics.\n\n"
+    "Parameters\n----------\n"
+    "dim : int\n"
+    "    The columns of the points.\n"
+    "curvature : float, default -1.0\n"
+    "    The negative curvature.\n"
+    "name : str\n"
+    "    The prefix of the parameters' names in `state_dict`.\n"
+    "eps : float, default 1e-5\n"
+    "    Added to the variance.\n"
+    "momentum : float, default 0.1\n"
+    "    The weight of a new batch in the running statistics.\n"
+    "rim : float, default 0.99999\n"
+    "    The largest √κ‖x‖ of a point, as in `PoincareBall`.";
+
 void bind_nn_ball(nb::module_& m) {
   bind_learnable_ball(m);
   nb::class_<PoincareFC, Module>(
       m, "PoincareFC", nb::is_final(),
-      "The fully connected layer of Hyperbolic Neural Networks++: a point by its distances from "
-      "hyperplanes, which are PoincareMLR's logits.")
+      "The fully connected layer of Hyperbolic Neural Networks++ (Shimizu et al. 2021).\n\n"
+      "It maps (r, input_dim) points to (r, output_dim) points, whose distances from the\n"
+      "coordinate hyperplanes are the logits of `PoincareMLR`.\n\n"
+      "Parameters\n----------\n"
+      "input_dim, output_dim : int\n"
+      "    The columns of the input and of the result.\n"
+      "curvature : float, default -1.0\n"
+      "    The negative curvature.\n"
+      "name : str\n"
+      "    The prefix of the parameters' names in `state_dict`.\n"
+      "gain : float, default 1.0\n"
+      "    Scales the initial weights.\n"
+      "rim : float, default 0.99999\n"
+      "    The largest √κ‖x‖ of a point, as in `PoincareBall`.")
       .def(
           "__init__",
           [](PoincareFC* self, std::int64_t in, std::int64_t out, double curvature,
@@ -46,10 +89,8 @@ void bind_nn_ball(nb::module_& m) {
       .def("curvature", &PoincareFC::curvature, "That of the ball.")
       .def_prop_ro("weight", &PoincareFC::weight)
       .def_prop_ro("offset", &PoincareFC::offset);
-  nb::class_<PoincareBatchNorm, Module>(
-      m, "PoincareBatchNorm", nb::is_final(),
-      "Batch normalisation in the ball: the batch's Fréchet mean goes to the bias, its variance to "
-      "the weight's square. In evaluation the running statistics are used.")
+  nb::class_<PoincareBatchNorm, Module>(m, "PoincareBatchNorm", nb::is_final(),
+                                        kPoincareBatchNormDoc)
       .def(
           "__init__",
           [](PoincareBatchNorm* self, std::int64_t dim, double curvature, std::string name,

@@ -20,9 +20,17 @@ void bind_packed(nb::module_& m) {
   using st::nn::Packed;
   nb::class_<Packed, Module>(
       m, "Packed", nb::is_final(),
-      "Runs a module on the tokens of a batch, one row per token, and gives the lengths to the "
-      "sequence layers in it. Each input row is a sequence of tokens of token_dim columns, or with "
-      "seq_len a token. Tokens equal to padding are left out.")
+      "Runs a module on the tokens of a batch, with one row for each token.\n\n"
+      "The sequence layers in the module get the sequences' lengths.\n\n"
+      "Parameters\n----------\n"
+      "module : Module\n"
+      "    The layers to run.\n"
+      "token_dim : int, default 1\n"
+      "    The columns of a token. Each input row is a sequence of such tokens.\n"
+      "seq_len : int, optional\n"
+      "    If given, each input row is a token, and this many rows are a sequence.\n"
+      "padding : float, optional\n"
+      "    Tokens equal to this value are left out.")
       .def(
           "__init__",
           [](Packed* self, const ModulePtr& module, std::int64_t token_dim,
@@ -39,6 +47,59 @@ void bind_packed(nb::module_& m) {
 
 }  // namespace
 
+constexpr const char* kTransformerBlockDoc =
+    "Self-attention and a feed-forward network, as in PyTorch's\n"
+    "TransformerEncoderLayer.\n\n"
+    "Each has a residual connection and a LayerNorm. The input has one row for each\n"
+    "token.\n\n"
+    "Parameters\n----------\n"
+    "dim : int\n"
+    "    The columns of a token.\n"
+    "heads : int\n"
+    "    The number of heads, which must divide `dim`.\n"
+    "dim_feedforward : int, optional\n"
+    "    The hidden units; 4·dim by default.\n"
+    "dropout : float, default 0.0\n"
+    "    Applies to both branches and the hidden layer, but not to attention weights.\n"
+    "activation : {'relu', 'gelu'}, default 'relu'\n"
+    "    The activation of the hidden layer.\n"
+    "layer_norm_eps : float, default 1e-5\n"
+    "    Added to the variance in each LayerNorm.\n"
+    "norm_first : bool, default False\n"
+    "    Whether to compute x + f(norm(x)) instead of norm(x + f(x)).\n"
+    "causal : bool, default False\n"
+    "    Whether a token attends only to itself and to earlier ones.\n\n"
+    "Examples\n--------\n"
+    ">>> TransformerBlock(16, 4)(Tensor.randn(8, 16), lengths=[5, 3]).shape()\n"
+    "(8, 16)";
+
+constexpr const char* kAttentionDoc =
+    "Scaled dot-product attention, softmax(q·kᵀ/√d)·v, within each sequence and head.\n\n"
+    "Parameters\n----------\n"
+    "q, k, v : Tensor of shape (tokens, D)\n"
+    "    The queries, keys and values of all sequences, below each other.\n"
+    "heads : int, default 1\n"
+    "    The number of heads, each with d = D/heads columns.\n"
+    "lengths : int or list of int, optional\n"
+    "    The rows of each sequence. By default they are those of a surrounding\n"
+    "    `nn.Packed`, or else all rows are one sequence.\n"
+    "causal : bool, default False\n"
+    "    Whether a token attends only to itself and to earlier ones.\n\n"
+    "Returns\n-------\n"
+    "Tensor of shape (tokens, D)\n"
+    "    The weighted values.";
+
+constexpr const char* kMultiheadDoc =
+    "Self-attention between an input and an output projection, on (tokens, dim)\n"
+    "tensors.\n\n"
+    "Parameters\n----------\n"
+    "dim : int\n"
+    "    The columns of a token.\n"
+    "heads : int\n"
+    "    The number of heads, which must divide `dim`.\n"
+    "causal : bool, default False\n"
+    "    Whether a token attends only to itself and to earlier ones.";
+
 void bind_nn_sequences(nb::module_& m) {
   m.def(
       "attention",
@@ -49,19 +110,12 @@ void bind_nn_sequences(nb::module_& m) {
         return st::ops::attention(q, k, v, options);
       },
       "q"_a, "k"_a, "v"_a, nb::kw_only(), "heads"_a = 1, "lengths"_a.none() = nb::none(),
-      "causal"_a = false,
-      "softmax(q·kᵀ/√d)·v within each sequence and head, of (tokens, D) tensors. lengths lists the "
-      "sequences' numbers of rows, or is one number for all. By default they are those of a "
-      "surrounding nn.Packed, or else all rows are one sequence.");
+      "causal"_a = false, kAttentionDoc);
   using st::nn::TransformerBlock;
-  sequence_layer<st::nn::MultiheadAttention>(
-      m, "MultiheadAttention", "Self-attention between an input and an output projection.")
+  sequence_layer<st::nn::MultiheadAttention>(m, "MultiheadAttention", kMultiheadDoc)
       .def(nb::init<std::int64_t, std::int64_t, bool>(), "dim"_a, "heads"_a, nb::kw_only(),
            "causal"_a = false);
-  sequence_layer<TransformerBlock>(
-      m, "TransformerBlock",
-      "Self-attention and a feed-forward network of 4·dim units by default, each with a residual "
-      "connection and a LayerNorm, as in PyTorch's TransformerEncoderLayer.")
+  sequence_layer<TransformerBlock>(m, "TransformerBlock", kTransformerBlockDoc)
       .def(
           "__init__",
           [](TransformerBlock* self, std::int64_t dim, std::int64_t heads,
@@ -74,17 +128,32 @@ void bind_nn_sequences(nb::module_& m) {
           "dim"_a, "heads"_a, "dim_feedforward"_a = nb::none(), nb::kw_only(), "dropout"_a = 0.0,
           "activation"_a = "relu", "layer_norm_eps"_a = 1e-5, "norm_first"_a = false,
           "causal"_a = false);
-  sequence_layer<st::nn::Residual>(m, "Residual", "x + module(x).")
+  sequence_layer<st::nn::Residual>(m, "Residual",
+                                   "Computes x + module(x), for a `module` that keeps the shape.")
       .def(nb::init<const ModulePtr&>(), "module"_a)
       .def_prop_ro("module", &st::nn::Residual::module);
   bind_packed(m);
-  sequence_layer<st::nn::LearnedPositions>(m, "LearnedPositions",
-                                           "Adds a trained vector for each position in a sequence.")
+  sequence_layer<st::nn::LearnedPositions>(
+      m, "LearnedPositions",
+      "Adds a trained vector for each position in a sequence.\n\n"
+      "Parameters\n----------\n"
+      "max_len : int\n"
+      "    The most tokens of a sequence.\n"
+      "dim : int\n"
+      "    The columns of a token.\n"
+      "name : str\n"
+      "    The prefix of the parameters' names in `state_dict`.")
       .def(nb::init<std::int64_t, std::int64_t, std::string>(), "max_len"_a, "dim"_a,
            "name"_a = "positions")
       .def_prop_ro("weight", &st::nn::LearnedPositions::weight);
   sequence_layer<st::nn::SinusoidalPositions>(
-      m, "SinusoidalPositions", "Adds sines and cosines of each position in a sequence.")
+      m, "SinusoidalPositions",
+      "Adds sines and cosines of each position in a sequence.\n\n"
+      "Parameters\n----------\n"
+      "max_len : int\n"
+      "    The most tokens of a sequence.\n"
+      "dim : int\n"
+      "    The columns of a token.")
       .def(nb::init<std::int64_t, std::int64_t>(), "max_len"_a, "dim"_a);
   sequence_layer<st::nn::MeanPooling>(m, "MeanPooling", "The mean of each sequence's tokens.")
       .def(nb::init<>());

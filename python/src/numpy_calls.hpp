@@ -148,5 +148,7 @@ void def_numpy_call(nb::class_<Class>& c, const char* name, bool keeps_gradient 
         }
       },
       nb::arg("axis") = nb::none(), nb::kw_only(), nb::arg("out").none(),
-      nb::arg("options: typing.Any"), "The overload that NumPy's function of the same name calls.");
+      nb::arg("options: typing.Any"),
+      "The overload that NumPy's function of the same name calls. `axis`, `out` and the\n"
+      "other `options` are NumPy's.");
 }

@@ -136,15 +136,29 @@ void set_sparse_state(SparseMatrix& self, const SparseState& state) {
   new (&self) SparseMatrix(sorted.with_values(values));
 }
 
+constexpr const char* kFromEdgesDoc =
+    "The adjacency matrix of a list of edges.\n\n"
+    "Parameters\n----------\n"
+    "edges : (m, 2) integers\n"
+    "    The two nodes of each edge.\n"
+    "nodes : int, optional\n"
+    "    The number of nodes. By default the largest index is the last node.\n"
+    "weights : m numbers, optional\n"
+    "    The weight of each edge. A repeated edge gets the sum, or without weights 1.\n"
+    "directed : bool, default False\n"
+    "    Whether the edge (i, j) sets only the entry (i, j), so that i aggregates j.\n"
+    "self_loops : bool, default False\n"
+    "    Whether to put a 1 where the diagonal has no entry.\n"
+    "normalize : {'row', 'symmetric'}, optional\n"
+    "    Applies `normalize` after the self-loops.\n\n"
+    "Returns\n-------\n"
+    "SparseMatrix\n"
+    "    With a row and a column for each node.";
+
 void bind_sparse_constructors(nb::class_<SparseMatrix>& c) {
-  c.def_static(
-      "from_edges", from_edges, "edges"_a, "nodes"_a = nb::none(), nb::kw_only(),
-      "weights"_a = nb::none(), "directed"_a = false, "self_loops"_a = false,
-      "normalize"_a = nb::none(),
-      "The adjacency matrix of an (m, 2) array or list of node numbers. Without nodes, the "
-      "largest number is the last node. A repeated edge counts once, or with the sum of its "
-      "weights. A directed edge (i, j) sets only the entry (i, j). normalize is 'row' or "
-      "'symmetric', and follows the self-loops.");
+  c.def_static("from_edges", from_edges, "edges"_a, "nodes"_a = nb::none(), nb::kw_only(),
+               "weights"_a = nb::none(), "directed"_a = false, "self_loops"_a = false,
+               "normalize"_a = nb::none(), kFromEdgesDoc);
   c.def_static(
       "from_edge_index", from_edge_index, "edge_index"_a, "nodes"_a = nb::none(), nb::kw_only(),
       "weights"_a = nb::none(), "self_loops"_a = false, "normalize"_a = nb::none(),
@@ -161,20 +175,48 @@ void bind_sparse_constructors(nb::class_<SparseMatrix>& c) {
       "roots of those of both ends, as GCNConv does.\n\n"
       "Returns\n-------\nSparseMatrix\n    With a row for each target and a column for each "
       "source.");
-  c.def_static(
-      "from_hierarchy", from_hierarchy, "hierarchy"_a, nb::kw_only(), "directed"_a = false,
-      "self_loops"_a = false, "normalize"_a = nb::none(),
-      "The adjacency matrix of the weighted edges (child, parent), in the order of its nodes.");
+  c.def_static("from_hierarchy", from_hierarchy, "hierarchy"_a, nb::kw_only(), "directed"_a = false,
+               "self_loops"_a = false, "normalize"_a = nb::none(),
+               "The adjacency matrix of a hierarchy.\n\n"
+               "Parameters\n----------\n"
+               "hierarchy : Hierarchy\n"
+               "    It gives the weighted edges (child, parent), and the order of the nodes.\n"
+               "directed : bool, default False\n"
+               "    Whether the edge (i, j) sets only the entry (i, j), so that i aggregates j.\n"
+               "self_loops : bool, default False\n"
+               "    Whether to put a 1 where the diagonal has no entry.\n"
+               "normalize : {'row', 'symmetric'}, optional\n"
+               "    Applies `normalize` after the self-loops.\n\n"
+               "Returns\n-------\n"
+               "SparseMatrix\n"
+               "    With a row and a column for each node.");
   c.def_static("from_coo", from_coo, "rows"_a, "cols"_a, "values"_a, "shape"_a,
-               "From the row, column and value of each entry; values at one position are summed.");
+               "A matrix from the position and value of each entry.\n\n"
+               "Parameters\n----------\n"
+               "rows, cols : nnz integers\n"
+               "    The positions. Values at one position are summed.\n"
+               "values : nnz numbers or Tensor\n"
+               "    The values. A Tensor keeps its device and its gradient.\n"
+               "shape : (int, int)\n"
+               "    The numbers of rows and columns.");
   c.def_static("from_csr", from_csr, "indptr"_a, "indices"_a, "values"_a, "shape"_a,
-               "From the three arrays of the compressed sparse row format.");
+               "A matrix from the three arrays of the compressed sparse row format.\n\n"
+               "Parameters\n----------\n"
+               "indptr : rows + 1 integers\n"
+               "    Row i has the entries from indptr[i] up to indptr[i + 1].\n"
+               "indices : nnz integers\n"
+               "    The column of each entry.\n"
+               "values : nnz numbers or Tensor\n"
+               "    The value of each entry.\n"
+               "shape : (int, int)\n"
+               "    The numbers of rows and columns.");
   c.def_static("from_scipy", from_scipy, "matrix"_a, "A copy of a SciPy sparse matrix or array.");
 }
 
 void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
   c.def("matmul", &SparseMatrix::matmul, "x"_a, Unlocked(),
-        "The product with a dense tensor, differentiable by it and by the values.");
+        "The (rows, k) product with the dense (cols, k) tensor `x`, also written `a @ x`.\n"
+        "It is differentiable by `x` and by the values.");
   c.def("__matmul__", &SparseMatrix::matmul, "x"_a, Unlocked());
   c.def(
       "__rmatmul__",
@@ -194,14 +236,26 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
         return a.normalize(normalization_of(kind));
       },
       "kind"_a = "symmetric", Unlocked(),
-      "Divides by the row sums ('row'), or by the roots of the row and column sums ('symmetric').");
+      "Scales the entries for aggregation. An empty row stays empty.\n\n"
+      "Parameters\n----------\n"
+      "kind : {'symmetric', 'row'}, default 'symmetric'\n"
+      "    'row' divides by the row's sum, which averages the neighbours. 'symmetric'\n"
+      "    divides by the roots of the row's and the column's sums (Kipf and Welling\n"
+      "    2017).");
   c.def("softmax", &SparseMatrix::softmax, Unlocked(), "The softmax of each row's stored entries.");
   c.def("transpose", &SparseMatrix::transpose, Unlocked(), "The transposed matrix.");
   c.def_prop_ro("T", &SparseMatrix::transpose, Unlocked(), "The transposed matrix.");
   c.def("sample_negative_edges", &SparseMatrix::sample_negative_edges, "count"_a,
         "seed"_a = nb::none(), Unlocked(),
-        "(count, 2) positions without an entry, drawn uniformly with replacement, and never from "
-        "the diagonal of a square matrix. Without a seed it uses the process-wide generator.");
+        "Draws positions without an entry, uniformly and with replacement.\n\n"
+        "Parameters\n----------\n"
+        "count : int\n"
+        "    The number of positions. None is on the diagonal of a square matrix.\n"
+        "seed : int, optional\n"
+        "    By default the process-wide generator is used.\n\n"
+        "Returns\n-------\n"
+        "IndexTensor of shape (count, 2)\n"
+        "    The row and column of each.");
   c.def("sample_neighbors", sample_neighbors, "targets"_a, "fanouts"_a, "seed"_a = nb::none(),
         "Samples the part of the graph that layers need for a batch of nodes.\n\n"
         "A self-loop always stays. The other values are scaled so that each sum is unbiased.\n\n"

@@ -42,12 +42,70 @@ void def_reduction(nb::class_<Tensor>& c, const char* name, Result (*f)(const Te
 
 }  // namespace
 
+constexpr const char* kArgmaxDoc =
+    "The position of the largest element, or of the first of equal ones.\n\n"
+    "Parameters\n----------\n"
+    "axis, dim : {None, 0, 1}\n"
+    "    Give one of the two. None gives the flattened index, 0 the row in each column,\n"
+    "    and 1 the column in each row.\n\n"
+    "Returns\n-------\n"
+    "IndexTensor\n"
+    "    The positions.";
+
+constexpr const char* kVarianceDoc =
+    "The variance of the elements.\n\n"
+    "Parameters\n----------\n"
+    "axis, dim : {None, 0, 1}\n"
+    "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
+    "    cols), and 1 each row to (rows, 1).\n"
+    "ddof : float, default 0\n"
+    "    The sum of n squares is divided by n - ddof. PyTorch's default is 1.";
+
+constexpr const char* kDeviationDoc =
+    "The standard deviation of the elements.\n\n"
+    "Parameters\n----------\n"
+    "axis, dim : {None, 0, 1}\n"
+    "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
+    "    cols), and 1 each row to (rows, 1).\n"
+    "ddof : float, default 0\n"
+    "    The sum of n squares is divided by n - ddof. PyTorch's default is 1.";
+
 void bind_tensor_reductions(nb::class_<Tensor>& c) {
-  def_reduction(c, "sum", st::ops::sum, "Sum over all, over rows (axis 0) or columns (axis 1).");
-  def_reduction(c, "mean", st::ops::mean, "Mean over all, over rows (axis 0) or columns (axis 1).");
-  def_reduction(c, "max", st::ops::max, "Largest element, NaN if there is one.");
-  def_reduction(c, "min", st::ops::min, "Smallest element, NaN if there is one.");
-  def_reduction(c, "norm", st::ops::norm, "Euclidean norm over all, over rows or columns.");
+  def_reduction(
+      c, "sum", st::ops::sum,
+      "The sum of the elements.\n\n"
+      "Parameters\n----------\n"
+      "axis, dim : {None, 0, 1}\n"
+      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
+      "    cols), and 1 each row to (rows, 1).");
+  def_reduction(
+      c, "mean", st::ops::mean,
+      "The mean of the elements.\n\n"
+      "Parameters\n----------\n"
+      "axis, dim : {None, 0, 1}\n"
+      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
+      "    cols), and 1 each row to (rows, 1).");
+  def_reduction(
+      c, "max", st::ops::max,
+      "The largest element, or NaN if there is one.\n\n"
+      "Parameters\n----------\n"
+      "axis, dim : {None, 0, 1}\n"
+      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
+      "    cols), and 1 each row to (rows, 1).");
+  def_reduction(
+      c, "min", st::ops::min,
+      "The smallest element, or NaN if there is one.\n\n"
+      "Parameters\n----------\n"
+      "axis, dim : {None, 0, 1}\n"
+      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
+      "    cols), and 1 each row to (rows, 1).");
+  def_reduction(
+      c, "norm", st::ops::norm,
+      "The Euclidean norm.\n\n"
+      "Parameters\n----------\n"
+      "axis, dim : {None, 0, 1}\n"
+      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
+      "    cols), and 1 each row to (rows, 1).");
   for (const char* name : {"sum", "mean", "max", "min"}) def_numpy_call(c, name, true);
   const auto def = [&c](const char* name, Tensor (*f)(const Tensor&, st::Axis, double),
                         const char* doc) {
@@ -61,13 +119,10 @@ void bind_tensor_reductions(nb::class_<Tensor>& c) {
         "axis"_a = nb::none(), nb::kw_only(), "ddof"_a = 0.0, "dim"_a = nb::none(), doc);
     def_numpy_call(c, name, true);
   };
-  def("var", st::ops::var,
-      "Variance over all, over rows (axis 0) or columns (axis 1): of n elements the squares' sum "
-      "is divided by n - ddof. PyTorch's is that with ddof=1.");
-  def("std", st::ops::stddev, "The standard deviation: the square root of var.");
-  def_reduction(c, "argmax", st::ops::argmax,
-                "The position of the largest element: its flattened index, its row in each column "
-                "(axis 0) or its column in each row (axis 1). Of equal ones the first.");
-  def_reduction(c, "argmin", st::ops::argmin, "The position of the smallest element; see argmax.");
+  def("var", st::ops::var, kVarianceDoc);
+  def("std", st::ops::stddev, kDeviationDoc);
+  def_reduction(c, "argmax", st::ops::argmax, kArgmaxDoc);
+  def_reduction(c, "argmin", st::ops::argmin,
+                "The position of the smallest element. `axis` and `dim` are as in `argmax`.");
   for (const char* name : {"argmax", "argmin"}) def_numpy_call(c, name);
 }

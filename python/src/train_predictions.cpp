@@ -25,11 +25,17 @@ using st::Tensor;
 namespace {
 
 constexpr const char* kPredict =
-    "A module's prediction for each row, as a Prediction: in evaluation mode, without a graph. "
-    "rows are a Tensor or anything that Tensor.from_array takes, a DataLoader (its epoch 0, "
-    "without the targets), or an iterable of batches. A module that was trained with a table's "
-    "loader takes new rows of it as well: a path, a data frame, a dict of columns or a list of "
-    "dicts.";
+    "Runs a module in evaluation mode, without recording gradients.\n\n"
+    "Parameters\n----------\n"
+    "module : Module\n"
+    "    The model.\n"
+    "rows : array, DataLoader or iterable of batches\n"
+    "    The inputs. A loader gives its epoch 0. A module that was trained with a\n"
+    "    table's loader also takes a path, a data frame, a dict of columns or a list of\n"
+    "    dicts.\n\n"
+    "Returns\n-------\n"
+    "Prediction\n"
+    "    The outputs, with classes and probabilities where they apply.";
 
 st::Scores scores_of(const std::string& name) {
   return parse_option<st::Scores>(
@@ -55,9 +61,20 @@ Result<"list[list[tuple[str | int, float]]]"> choices_of(const Prediction& predi
 }
 
 void bind_prediction(nb::module_& m) {
-  nb::class_<Prediction>(m, "Prediction",
-                         "A module's predictions: classes with names and probabilities, or "
-                         "numbers. What has no meaning for its outputs raises Unsupported.")
+  nb::class_<Prediction>(
+      m, "Prediction",
+      "A module's predictions: classes with names and probabilities, or numbers.\n\n"
+      "An attribute that has no meaning for the outputs raises Unsupported.\n\n"
+      "Parameters\n----------\n"
+      "outputs : array\n"
+      "    One row for each sample, and for classes one column for each class.\n"
+      "names : list of str, optional\n"
+      "    The names of the classes.\n"
+      "scores : {'logits', 'probabilities'}, default 'logits'\n"
+      "    What the outputs are.\n\n"
+      "Examples\n--------\n"
+      ">>> Prediction([[0.0, 2.0], [3.0, 1.0]], [\"cat\", \"dog\"]).labels\n"
+      "['dog', 'cat']")
       .def(
           "__init__",
           [](Prediction* self, GivenArray outputs, std::vector<std::string> names,
@@ -86,7 +103,8 @@ void bind_prediction(nb::module_& m) {
           },
           "The number that a regression gives each row.")
       .def("top", choices_of, "count"_a = 3,
-           "The most likely classes of each row as (label, probability), the most likely first.")
+           "The `count` most likely classes of each row as (label, probability), the best\n"
+           "first.")
       .def("__len__", &Prediction::rows)
       .def("__repr__", &Prediction::repr);
 }
@@ -150,7 +168,7 @@ ConfusionMatrix confusion(const Prediction& prediction, GivenTruth targets,
 void bind_confusion(nb::module_& m) {
   nb::class_<ConfusionMatrix> c(m, "ConfusionMatrix",
                                 "Counts of rows by true and predicted class.");
-  def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
+  def_drawing(c, "The plot as SVG.", "Writes the plot as an SVG file at `path`.");
   c.def_prop_ro("names", by_ref(&ConfusionMatrix::names), "The names of the classes.")
       .def_prop_ro("rows", &ConfusionMatrix::rows, "How many rows were compared.")
       .def_prop_ro("counts", &ConfusionMatrix::counts, "`counts[true class][predicted class]`.")
@@ -176,22 +194,32 @@ void bind_confusion(nb::module_& m) {
             }
             return out;
           },
-          "count"_a = 10, "(true class, predicted class, rows) of the errors, most rows first.")
+          "count"_a = 10,
+          "The `count` most frequent errors, as (true class, predicted class, rows).")
 
       .def("__str__", &ConfusionMatrix::text)
       .def("__repr__", &ConfusionMatrix::text);
   m.def("confusion_matrix", confusion, "prediction"_a, "targets"_a, nb::kw_only(),
         "ignore_index"_a = -100,
-        "Compares a Prediction with what is true: class numbers, names, or the loader that was "
-        "predicted. Class numbers may be (B, T) of tokens; those equal to ignore_index are left "
-        "out.");
+        "Counts rows by their true and their predicted class.\n\n"
+        "Parameters\n----------\n"
+        "prediction : Prediction\n"
+        "    As from `predict`.\n"
+        "targets : array, list of str or DataLoader\n"
+        "    The true class numbers, also (B, T) of tokens, or names, or the loader that\n"
+        "    was predicted.\n"
+        "ignore_index : int, default -100\n"
+        "    Rows with this class number are left out.\n\n"
+        "Returns\n-------\n"
+        "ConfusionMatrix\n"
+        "    The counts, with accuracy, precision and recall.");
 }
 
 void bind_curve(nb::module_& m) {
   nb::class_<LearningCurve> c(
       m, "LearningCurve",
       "The loss and each metric of a fit by epoch, with the best epoch marked.");
-  def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
+  def_drawing(c, "The plot as SVG.", "Writes the plot as an SVG file at `path`.");
   c.def_prop_ro("best_epoch", &LearningCurve::best_epoch, "The best epoch, or None.")
       .def_prop_ro(
           "series",
@@ -206,7 +234,8 @@ void bind_curve(nb::module_& m) {
 
       .def("__str__", &LearningCurve::text)
       .def("__repr__", &LearningCurve::text);
-  m.def("learning_curve", st::learning_curve, "history"_a, "The learning curve of a fit.");
+  m.def("learning_curve", st::learning_curve, "history"_a,
+        "Returns the learning curve of the `history` that `fit` returned.");
   class_of<st::History>()
       .def("curve", st::learning_curve, "The learning curve: str() for a terminal, view() a file.")
       .def("_repr_svg_", [](const st::History& h) { return st::learning_curve(h).svg(); });

@@ -40,7 +40,7 @@ TableFit. `rows` are anything that `dataset.from_table` takes, or its Table.
 - `random_state`, or `seed`: the random seed.
 - `progress`: True shows the progress.
 
-Further keywords are those of `dataset.from_table`: `points`, `kinds`, `skip` and so on.)";
+Further keywords, `columns`, are those of `dataset.from_table`: `points`, `kinds`, `skip` and so on.)";
 
 // One size alone is a list of one; None and 0 are no layers.
 std::vector<std::int64_t> sizes_of(const char* op, nb::handle given) {
@@ -87,8 +87,15 @@ Prediction predict(const TableModel& model,
 void bind_model(nb::module_& m) {
   nb::class_<TableModel, st::nn::Module>(
       m, "TableModel", nb::is_final(),
-      "A model for the rows of a table: a linear part and hidden layers whose outputs are summed. "
-      "Its file holds all that a prediction needs.")
+      "A model for the rows of a table: a linear part and hidden layers whose outputs are\n"
+      "summed. Its file holds all that a prediction needs.\n\n"
+      "Parameters\n----------\n"
+      "encoding : TableEncoding\n"
+      "    How rows become inputs, as in the `encoding` of a table's loader.\n"
+      "hidden : int or list of int or None, default (64,)\n"
+      "    The sizes of the hidden layers. None gives a linear model.\n"
+      "dropout : float, default 0.5\n"
+      "    Their dropout probability.")
       .def(
           "__init__",
           [](TableModel* self, const TableEncoding& encoding, GivenSizes hidden, double dropout) {
@@ -97,7 +104,8 @@ void bind_model(nb::module_& m) {
           },
           "encoding"_a, nb::kw_only(), "hidden"_a.none().sig("(64,)") = nb::make_tuple(64),
           "dropout"_a = 0.5)
-      .def_static("open", on_file(&TableModel::open), "path"_a, "Reads what save wrote.")
+      .def_static("open", on_file(&TableModel::open), "path"_a,
+                  "Reads the model that `save` wrote to `path`.")
       .def("predict", predict, "rows"_a, nb::kw_only(), "encoding"_a = nb::none(),
            "decimal"_a = nb::none(),
            "The model's predictions, as a Prediction: of a path, a data frame, a dict of columns "

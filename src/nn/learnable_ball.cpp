@@ -38,35 +38,10 @@ std::string LearnableBall::repr() const {
   return text("LearnableBall(", first_, ", name='", name_, "'", shown_rim(unit_), ")");
 }
 
-Tensor LearnableBall::curvature() const { return -log_curvature_.exp(); }
-Tensor LearnableBall::radius() const { return 1.0 / unit_factor(log_curvature_); }
 PoincareBall LearnableBall::frozen() const {
   return PoincareBall(-std::exp(log_curvature_.item()), rim());
 }
-Tensor LearnableBall::to_unit(const Tensor& x) const { return x * unit_factor(log_curvature_); }
-Tensor LearnableBall::from_unit(const Tensor& x) const { return x / unit_factor(log_curvature_); }
 
-Tensor LearnableBall::project(const Tensor& x) const {
-  return from_unit(unit_.project(to_unit(x)));
-}
-Tensor LearnableBall::expmap0(const Tensor& v) const {
-  return from_unit(unit_.expmap0(to_unit(v)));
-}
-Tensor LearnableBall::logmap0(const Tensor& y) const {
-  return from_unit(unit_.logmap0(to_unit(y)));
-}
-Tensor LearnableBall::expmap(const Tensor& x, const Tensor& v) const {
-  return from_unit(unit_.expmap(to_unit(x), to_unit(v)));
-}
-Tensor LearnableBall::logmap(const Tensor& x, const Tensor& y) const {
-  return from_unit(unit_.logmap(to_unit(x), to_unit(y)));
-}
-Tensor LearnableBall::mobius_add(const Tensor& x, const Tensor& y) const {
-  return from_unit(unit_.mobius_add(to_unit(x), to_unit(y)));
-}
-Tensor LearnableBall::geodesic(const Tensor& x, const Tensor& y, const Scalars& t) const {
-  return from_unit(unit_.geodesic(to_unit(x), to_unit(y), t));
-}
 Tensor LearnableBall::dist(const Tensor& x, const Tensor& y, bool squared) const {
   // Operands are often a row for each edge. On the CPU, where reading the curvature waits for
   // nothing, they are not rescaled.
@@ -80,9 +55,6 @@ Tensor LearnableBall::dist(const Tensor& x, const Tensor& y, bool squared) const
   const Tensor once = from_unit(unit_.dist(to_unit(x), to_unit(y), squared));
   return squared ? from_unit(once) : once;
 }
-Tensor LearnableBall::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) const {
-  return from_unit(unit_.dist_matrix(to_unit(x), y ? std::optional(to_unit(*y)) : std::nullopt));
-}
 Tensor LearnableBall::group_means(const Tensor& x, const IndexTensor& groups,
                                   const geometry::GroupMeansOptions& options) const {
   return from_unit(geometry::group_means(to_unit(x), groups, unit_, options));
@@ -94,32 +66,14 @@ Tensor LearnableBall::import(const Tensor& x) const { return from_unit(unit_.imp
 double LearnableBall::product_dist(const Tensor& x, const Tensor& y) const {
   return frozen().product_dist(x, y);
 }
-Tensor LearnableBall::mobius_scalar(const Scalars& t, const Tensor& x) const {
-  return from_unit(unit_.mobius_scalar(t, to_unit(x)));
-}
-Tensor LearnableBall::mobius_matvec(const Tensor& m, const Tensor& x) const {
-  return from_unit(unit_.mobius_matvec(m, to_unit(x)));
-}
-Tensor LearnableBall::gyromidpoint(const Tensor& x, const Weights& weights) const {
-  return from_unit(unit_.gyromidpoint(to_unit(x), weights));
-}
-Tensor LearnableBall::frechet_mean(const Tensor& x, const Weights& weights, double tol,
-                                   std::int64_t max_iter) const {
-  return from_unit(unit_.frechet_mean(to_unit(x), weights, tol, max_iter));
-}
-Tensor LearnableBall::conformal_factor(const Tensor& x) const {
-  return unit_.conformal_factor(to_unit(x));
-}
 
-// These are linear in their last operand, whose unit therefore does not matter.
-Tensor LearnableBall::parallel_transport(const Tensor& x, const Tensor& y, const Tensor& v) const {
-  return unit_.parallel_transport(to_unit(x), to_unit(y), v);
-}
-Tensor LearnableBall::egrad2rgrad(const Tensor& x, const Tensor& g) const {
-  return unit_.egrad2rgrad(to_unit(x), g);
-}
+// This is linear in its last operand, whose unit therefore does not matter.
 Tensor LearnableBall::gyration(const Tensor& a, const Tensor& b, const Tensor& v) const {
   return unit_.gyration(to_unit(a), to_unit(b), v);
 }
+
+#define LEARNABLE LearnableBall
+#include "nn/learnable_operations.inc"
+#undef LEARNABLE
 
 }  // namespace spiraltorch::nn

@@ -216,7 +216,10 @@ def test_gradcheck_checks_the_parameters_that_a_function_reads_itself(gradient):
 
     weight = st.nn.Parameter(st.Tensor([[1.0, 2.0]]))
     living = weight * weight  # its graph forbids changes in place
-    for function in (lambda _: Square.apply(weight), lambda copy: copy + Square.apply(weight)):
+    functions = [lambda _: Square.apply(weight)]
+    if gradient:  # beside its copy, a parameter without a gradient is a constant, as if detached
+        functions.append(lambda copy: copy + Square.apply(weight))
+    for function in functions:
         is_right = st.autograd.gradcheck(function, [weight], raise_exception=False)
         assert is_right == (gradient == 2.0)
     living.sum().backward()

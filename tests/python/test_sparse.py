@@ -185,7 +185,7 @@ LINE = SparseMatrix.from_edges([(0, 1)])
     [
         (lambda: SparseMatrix.from_edges([(0, 1), (1, 5)], 3), r"edge 1: got 5.*\[0, 3\)"),
         (lambda: SparseMatrix.from_edges([(0, -1)]), "edge 0: got -1"),
-        (lambda: SparseMatrix.from_edges([[0, 1, 2], [1, 2, 0]]), "transpose an edge_index"),
+        (lambda: SparseMatrix.from_edges([[0, 1, 2], [1, 2, 0]]), "from_edge_index takes"),
         (lambda: SparseMatrix.from_edges([]), "number of nodes"),
         (lambda: SparseMatrix.from_edges([(0, 1)], weights=[1, 2]), "weights: got shape"),
         (lambda: SparseMatrix.from_edges([(0, 1)], weights=[np.nan]), "finite"),

@@ -140,6 +140,7 @@ void Rows::take_statements(std::int32_t node, const io::Table& record) {
              cell(layout_.definition_language));
 
   for (const ConceptColumn& column : layout_.concept_columns) {
+    if (is_preferred(column)) (void)statements_.terms.intern(column.tag);  // in column order
     const bool is_list = record[column.column].kind == io::Cell::Kind::nested;
     add_items(statements_, node, column,
               is_list ? listed_texts(record.text(column.column))

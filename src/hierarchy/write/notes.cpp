@@ -154,7 +154,17 @@ NodeNotes concept_columns_of(const Hierarchy& h) {
     check_interrupt();
     collector.add_by_language(node);
   }
-  return collector.finish();
+  NodeNotes out = collector.finish();
+
+  // A node without the wanted language shows the first other one, so their order is kept.
+  constexpr std::string_view kLabel = "prefLabel@";
+  const auto is_label = [&](const auto& column) { return column.title.starts_with(kLabel); };
+  const auto first = std::ranges::find_if(out, is_label);
+  std::ranges::stable_sort(first, std::find_if_not(first, out.end(), is_label), {},
+                           [&](const auto& column) {
+                             return statements_of(h).terms.find(column.title.substr(kLabel.size()));
+                           });
+  return out;
 }
 
 NodeNotes notes_of(const Hierarchy& h) {
