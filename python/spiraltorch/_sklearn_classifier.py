@@ -32,15 +32,18 @@ def _texts(X: Any) -> Any:  # noqa: N803
 
 
 class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[misc]
-    """A hierarchical text classifier; the parameters are those of `PathClassifier`.
+    """A hierarchical text classifier.
 
-    `X` has a text, or a row of texts, for each sample. `y` has paths such as "Tools > Saws", or a
-    column for each level as in HiClass, with empty strings after a short path. `predict` returns
-    the same form. With `hierarchy`, labels name its nodes, and leaves without samples are classes
-    too. All samples are trained on; `hold` holds out a fraction to calibrate `predict_proba`.
-
-    `classes_` has a label for each column of `predict_proba`, and `classifier_` is the trained
-    `PathClassifier`.
+    Parameters
+    ----------
+    hierarchy : Hierarchy, optional
+        The taxonomy. Labels then name its nodes, and leaves without samples are classes too.
+    hold : float or None, default 0.0
+        The fraction of the samples that is held out to calibrate `predict_proba`.
+    encoder, dim, epochs, lr, dropout, soft, head, ngrams, column_weights, separator
+        As in `PathClassifier`.
+    random_state : int, RandomState or None, default 0
+        The random seed.
     """
 
     def __init__(
@@ -81,7 +84,21 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         return tags
 
     def fit(self, X: Any, y: Any, sample_weight: Any = None) -> HierarchicalClassifier:  # noqa: N803
-        """Trains on texts and their labels."""
+        """Trains on texts and their labels.
+
+        Afterwards `classes_` has a label for each column of `predict_proba`, and
+        `classifier_` is the trained `PathClassifier`.
+
+        Parameters
+        ----------
+        X : array or data frame
+            A text, or a row of texts, for each sample.
+        y : array or data frame
+            Paths such as "Tools > Saws", or a column for each level as in HiClass, with empty
+            strings after a short path.
+        sample_weight : array of shape (samples,), optional
+            Equal by default.
+        """
         options = self.get_params(deep=False)
         hierarchy, seed = options.pop("hierarchy"), options.pop("random_state")
         if hierarchy is not None and not isinstance(hierarchy, Hierarchy):
@@ -119,19 +136,19 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         self._rows = {paths[column]: row for row, column in enumerate(self._order)}
 
     def predict(self, X: Any) -> Any:  # noqa: N803
-        """The most likely label of each text, in the form of the training's `y`."""
+        """The most likely label of each text of `X`, in the form of the training's `y`."""
         check_is_fitted(self)
         paths = self.classifier_.predict_many(_texts(X)).paths
         return self._outputs[[self._rows[path] for path in paths]]
 
     def predict_proba(self, X: Any) -> Any:  # noqa: N803
-        """A row for each text with the probability of each of `classes_`."""
+        """A row for each text of `X`, with the probability of each of `classes_`."""
         check_is_fitted(self)
         shares = self.classifier_.predict_proba(_texts(X)).numpy()[:, self._order].astype(float)
         return shares / shares.sum(axis=1, keepdims=True)
 
     def score(self, X: Any, y: Any, sample_weight: Any = None) -> float:  # noqa: N803
-        """The fraction of the texts whose whole path is predicted."""
+        """The fraction of `X`, by `sample_weight`, whose whole path in `y` is predicted."""
         check_is_fitted(self)
         true = paths_of(y, self.separator, self.hierarchy_)
         predicted = self.classifier_.predict_many(_texts(X)).paths

@@ -72,9 +72,15 @@ def _overlap(
 def hierarchical_precision(y_true: Any, y_pred: Any, **options: Any) -> float:
     """The fraction of the nodes on the predicted paths that are on the true ones.
 
-    Labels are strings with `separator` (" > "), rows of levels, or nodes of `hierarchy`.
-    `average` is "micro", or "macro" for the mean over samples. As in HiClass, equal names count as
-    one node; with `namesakes="different"`, only if their whole paths are equal.
+    Parameters
+    ----------
+    y_true, y_pred : array or data frame
+        The true and the predicted labels: strings with `separator`, rows of levels, or nodes
+        of `hierarchy`.
+    **options
+        `separator` is " > " by default. `average` is "micro", or "macro" for the mean over
+        samples. As in HiClass, equal names count as one node; with `namesakes="different"`,
+        only if their whole paths are equal.
     """
     return _overlap(y_true, y_pred, (0, 1), **options)
 
@@ -82,20 +88,26 @@ def hierarchical_precision(y_true: Any, y_pred: Any, **options: Any) -> float:
 def hierarchical_recall(y_true: Any, y_pred: Any, **options: Any) -> float:
     """The fraction of the nodes on the true paths that are on the predicted ones.
 
-    The options are those of `hierarchical_precision`.
+    `y_true`, `y_pred` and the `options` are as in `hierarchical_precision`.
     """
     return _overlap(y_true, y_pred, (1, 0), **options)
 
 
 def hierarchical_f1(y_true: Any, y_pred: Any, **options: Any) -> float:
-    """The harmonic mean of `hierarchical_precision` and `hierarchical_recall`; same options."""
+    """The harmonic mean of `hierarchical_precision` and `hierarchical_recall`.
+
+    `y_true`, `y_pred` and the `options` are as in these.
+    """
     return _overlap(y_true, y_pred, (0.5, 0.5), **options)
 
 
 def tree_distance(
     y_true: Any, y_pred: Any, *, separator: str = " > ", hierarchy: Hierarchy | None = None
 ) -> float:
-    """The mean number of edges between prediction and label; all top levels share one root."""
+    """The mean number of edges between prediction and label. All top levels share one root.
+
+    `y_true`, `y_pred`, `separator` and `hierarchy` are as in `hierarchical_precision`.
+    """
     pairs = _pairs(y_true, y_pred, separator, hierarchy)
     shared = sum(a[: i + 1] == b[: i + 1] for a, b in pairs for i in range(min(len(a), len(b))))
     return (sum(len(a) + len(b) for a, b in pairs) - 2 * shared) / len(pairs)

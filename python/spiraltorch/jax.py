@@ -136,7 +136,7 @@ class Manifold:
         return array
 
     def dist(self, x: Any, y: Any, squared: bool = False) -> Any:
-        """The distance of each point of x to that of y."""
+        """The distance of each point of x to that of y, or with `squared` its square."""
         return self._rows("squared_dist" if squared else "dist", x, y)[..., 0]
 
     def dist_matrix(self, x: Any, y: Any = None) -> Any:
@@ -145,7 +145,7 @@ class Manifold:
         return self._run("dist_matrix", *operands)
 
     def expmap(self, x: Any, v: Any) -> Any:
-        """The exponential map at x."""
+        """The exponential map: follows the tangent vectors v from the points x."""
         return self._rows("expmap", x, v)
 
     def logmap(self, x: Any, y: Any) -> Any:
@@ -153,15 +153,15 @@ class Manifold:
         return self._rows("logmap", x, y)
 
     def expmap0(self, v: Any) -> Any:
-        """The exponential map at the origin."""
+        """The exponential map of the tangent vectors v at the origin."""
         return self._rows("expmap0", v)
 
     def logmap0(self, y: Any) -> Any:
-        """The logarithmic map at the origin."""
+        """The tangent vectors at the origin that lead to the points y."""
         return self._rows("logmap0", y)
 
     def project(self, x: Any) -> Any:
-        """Each point, or the nearest one of the manifold."""
+        """Each point of x, or the nearest one of the manifold."""
         return self._rows("project", x)
 
     def parallel_transport(self, x: Any, y: Any, v: Any) -> Any:
@@ -169,7 +169,7 @@ class Manifold:
         return self._rows("parallel_transport", x, y, v)
 
     def egrad2rgrad(self, x: Any, g: Any) -> Any:
-        """The Riemannian gradient at x of what `jax.grad` gives."""
+        """The Riemannian gradient at x, from the gradient g by its coordinates."""
         return self._rows("egrad2rgrad", x, g)
 
     def conformal_factor(self, x: Any) -> Any:
@@ -202,7 +202,7 @@ class Manifold:
         return result.reshape(*x.shape[:-1], result.shape[-1])
 
     def gyromidpoint(self, x: Any, weights: Any = None) -> Any:
-        """The centroid of the rows of x, weighted by a number each."""
+        """The centroid of the rows of x. `weights` has a non-negative number for each."""
         (x,) = self._points("gyromidpoint", x, axes=2)
         given = jnp.ones(len(x), np.float32) if weights is None else weights
         column = self._checked("gyromidpoint", given).reshape(-1, 1)
@@ -223,7 +223,7 @@ class PoincareBall(Manifold):
         return self._rows("gyration", a, b, v)
 
     def to_lorentz(self, x: Any) -> Any:
-        """(…, n + 1) points of the hyperboloid, time first."""
+        """Converts the points x to (…, n + 1) points of the hyperboloid, time first."""
         return self._rows("to_lorentz", x)
 
 
@@ -234,11 +234,11 @@ class Lorentz(Manifold):
     _time_columns = 1
 
     def from_poincare(self, p: Any) -> Any:
-        """Points of the ball, as points of the hyperboloid."""
+        """Converts the (…, n) points p of the ball to points of the hyperboloid."""
         return self._rows("from_poincare", p)
 
     def to_poincare(self, x: Any) -> Any:
-        """Points of the hyperboloid, as points of the ball."""
+        """Converts the points x of the hyperboloid to (…, n) points of the ball."""
         return self._rows("to_poincare", x)
 
 

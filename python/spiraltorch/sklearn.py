@@ -200,21 +200,32 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         self.cv = cv
 
     def fit(self, X: Any, y: Any = None) -> HierarchyEncoder:  # noqa: N803
-        """Computes the features of all nodes, and looks all categories up."""
+        """Computes the features of all nodes, and looks all categories up.
+
+        Parameters
+        ----------
+        X : array or data frame of shape (samples, columns)
+            The categories, as ids or labels of nodes.
+        y : array of shape (samples,), optional
+            The target, which only the method "target" needs.
+        """
         self._fit(X, y)
         return self
 
     def fit_transform(self, X: Any, y: Any = None) -> Any:  # noqa: N803
-        """`fit` and `transform`, except that "target" encodes each row by the other folds."""
+        """`fit(X, y)` and `transform(X)`, except that "target" encodes each row by other folds."""
         return self._fit(X, y)
 
     def transform(self, X: Any) -> Any:  # noqa: N803
-        """The features of all columns, side by side."""
+        """The features of all columns of `X`, side by side."""
         check_is_fitted(self, "_places")
         return self._encode(self._numbers(self._checked(X, reset=False)))
 
     def get_feature_names_out(self, input_features: Any = None) -> Any:
-        """The columns' names, each with a dimension, a node or a class: "animal_0" …"""
+        """The columns' names, each with a dimension, a node or a class: "animal_0" and so on.
+
+        `input_features` names the columns if `fit` saw no names.
+        """
         check_is_fitted(self, "_places")
         exact = self.method in _EXACT
         ends = self._ends if exact else [f"_{i}" for i in range(self._places.shape[1])]

@@ -50,6 +50,63 @@ st::PathReport trained(PathClassifier& self, F&& f) {
   return std::move(report);
 }
 
+constexpr const char* kClassifierDoc =
+    "Creates an untrained classifier.\n\n"
+    "Parameters\n----------\n"
+    "dim : int\n"
+    "    The dimension of the text vectors: 32, 64, … 1024.\n"
+    "epochs : int, optional\n"
+    "    By default 5, with the tree head 15, and more for few texts. For documents,\n"
+    "    which average over 40 words, it rises to 20 at 200 words.\n"
+    "lr : float\n"
+    "    Adagrad's initial learning rate, which decays to 0. Try 0.05 if the model\n"
+    "    memorises noisy labels through rare words.\n"
+    "dropout : float, default 0.5\n"
+    "    The n-gram dropout probability. For documents the default rises to 0.9, unless\n"
+    "    `epochs` is given.\n"
+    "soft : float, default 0.1\n"
+    "    The fraction of each target that the flat head spreads over its siblings, and\n"
+    "    less over more distant classes.\n"
+    "head : {'auto', 'flat', 'tree'}, default 'auto'\n"
+    "    'flat' is one softmax, 'tree' one for each parent, and 'auto' is flat up to\n"
+    "    5,000 classes.\n"
+    "hold : float, optional\n"
+    "    The fraction of the texts held out for calibration and the report. By default\n"
+    "    it is 5%, but at least 1,000 texts or 15%, whichever is less, at most 10,000\n"
+    "    texts, and none below 200. With 0 the confidences are not calibrated.\n"
+    "ngrams : int\n"
+    "    The largest vocabulary, which bounds the model's size. The most frequent\n"
+    "    n-grams are used.\n"
+    "column_weights : list of float, optional\n"
+    "    One for each column of text. By default they count equally, whatever their\n"
+    "    length.\n"
+    "feature_weight : float\n"
+    "    The weight of all features, relative to the texts.\n"
+    "separator : str\n"
+    "    Between the levels of a label that is one string. The spacing around '>' is\n"
+    "    free, but '->', '>=', 'age >50' and 'C>T' are not split.\n"
+    "seed, random_state : int\n"
+    "    The random seed, under either name.\n"
+    "encoder : SentenceEncoder, str or True, optional\n"
+    "    Also a model's name or folder, or True for the default model. It replaces the\n"
+    "    n-grams, and needs few examples or none. `dim`, `ngrams`, `dropout`, `soft`\n"
+    "    and `column_weights` then have no effect, and there are no features.\n"
+    "multilabel : bool, default False\n"
+    "    Whether a text may have several labels.\n"
+    "label_separator : str, optional\n"
+    "    Between the labels of one string; by default ';' or '|'. Labels that look like\n"
+    "    lists with commas cause a warning.\n"
+    "reject_off_topic : bool, default True\n"
+    "    With `multilabel`, whether an empty text, or one of which much less is\n"
+    "    recognised than of the labelled ones, gets no label. Empty columns do not\n"
+    "    count against a text, nor do unknown words beside a known name.\n\n"
+    "Examples\n--------\n"
+    ">>> classifier = PathClassifier()\n"
+    ">>> report = classifier.fit([\"claw hammer\", \"green tea\"], [\"Tools > Hand\", "
+    "\"Food\"])\n"
+    ">>> classifier.predict(\"hammer\").path\n"
+    "('Tools', 'Hand')";
+
 void bind_making(Class& c) {
   const st::PathClassifierOptions usual;
   c.def(
@@ -71,28 +128,7 @@ void bind_making(Class& c) {
       "feature_weight"_a = usual.feature_weight, "separator"_a = usual.separator,
       "seed"_a = usual.seed, "random_state"_a = nb::none(), "encoder"_a = nb::none(),
       "multilabel"_a = false, "label_separator"_a = "", "reject_off_topic"_a = true,
-      "Creates an untrained classifier.\n\n"
-      "- `dim`: the dimension of the text vectors: 32, 64, … 1024.\n"
-      "- `epochs`: by default 5, with the tree head 15, and more for few texts.\n"
-      "- `lr`: Adagrad's initial learning rate, which decays to 0.\n"
-      "- `dropout`: the n-gram dropout probability. For documents the default rises, unless "
-      "`epochs` is given.\n"
-      "- `soft`: label smoothing towards sibling classes, with the flat head.\n"
-      "- `head`: 'flat' is one softmax, 'tree' one for each parent, 'auto' flat up to 5,000 "
-      "classes.\n"
-      "- `hold`: the fraction of the texts held out for calibration and the report; by default "
-      "about 5 %.\n"
-      "- `ngrams`: the maximum vocabulary size; the most frequent n-grams are used.\n"
-      "- `column_weights`: one for each column of text; by default equal.\n"
-      "- `feature_weight`: the weight of all features, relative to the texts.\n"
-      "- `separator`: between the levels of a label that is one string.\n"
-      "- `random_state`, or `seed`: the random seed.\n"
-      "- `encoder`: a SentenceEncoder, a model's name or folder, or True for the default model. It "
-      "replaces the n-grams, and needs few examples or none.\n"
-      "- `multilabel`: a text may have several labels.\n"
-      "- `label_separator`: between the labels of one string; by default ';' or '|'.\n"
-      "- `reject_off_topic`: with `multilabel`, a text of which little is recognised gets no "
-      "label.");
+      kClassifierDoc);
 }
 
 void bind_properties(Class& c) {
@@ -143,6 +179,48 @@ void bind_properties(Class& c) {
   c.def("__repr__", &PathClassifier::repr);
 }
 
+constexpr const char* kClassifierFitDoc =
+    "Trains the classifier. A failure leaves it unchanged.\n\n"
+    "Parameters\n----------\n"
+    "texts : iterable\n"
+    "    Strings, or rows with one for each column. The first 65,536 bytes are used.\n"
+    "    Column names are stored, and later input is matched by them: extra columns are\n"
+    "    ignored, and a renamed one replaces the missing one with a warning.\n"
+    "labels : iterable\n"
+    "    For each text, the names of its path's levels, or one string with separators.\n"
+    "    Empty levels are dropped. Codes remain text, so 007 and 7 differ, and floats\n"
+    "    from 2⁵³ on are refused. With `multilabel`, a list of such labels for each\n"
+    "    text, or an indicator matrix, whose columns give the order of `classes`.\n"
+    "weights : numbers, optional\n"
+    "    The sample weights. Reported metrics are unweighted.\n"
+    "features : array, optional\n"
+    "    A row of numbers for each text. The columns are standardised.\n"
+    "hierarchy : Hierarchy, optional\n"
+    "    The taxonomy, which is stored in the model. A label then names a node by id,\n"
+    "    label or path, and '/' separates levels too. A leaf without texts is trained\n"
+    "    on its name, and is predicted less readily.\n"
+    "update : bool, default False\n"
+    "    Whether to continue the training, with new words and classes. It reports only\n"
+    "    on its own texts, and never holds out one that was trained on. It recalibrates\n"
+    "    if it covers half of the classes and has half as many validation texts as the\n"
+    "    last calibration. In a full vocabulary, frequent new n-grams replace the\n"
+    "    rarest ones, with a warning.\n"
+    "checkpoint : str or path, optional\n"
+    "    A file for the state of the training, also on Ctrl-C. Repeating the call\n"
+    "    resumes from it with an identical result, and removes it at the end.\n"
+    "checkpoint_seconds : float, default 30\n"
+    "    The time between two checkpoints.\n"
+    "suspects : int, default 20\n"
+    "    The most suspected label errors in the report.\n"
+    "unlabelled : iterable, optional\n"
+    "    Texts without labels, to which a classifier with an encoder adapts.\n"
+    "inner_nodes : bool, optional\n"
+    "    Whether the inner nodes of `hierarchy` are classes too. By default they are\n"
+    "    with an encoder and no examples.\n\n"
+    "Returns\n-------\n"
+    "PathReport\n"
+    "    The scores on held-out texts.";
+
 void bind_learning(Class& c) {
   const st::PathFitOptions usual;
   c.def(
@@ -171,22 +249,34 @@ void bind_learning(Class& c) {
       "features"_a = nb::none(), "hierarchy"_a = nb::none(), "update"_a = false,
       "checkpoint"_a = nb::none(), "checkpoint_seconds"_a = usual.checkpoint_seconds,
       "suspects"_a = usual.suspects, "unlabelled"_a = nb::none(), "inner_nodes"_a = nb::none(),
-      "Trains the classifier, and returns a report on held-out texts. A failure leaves it "
-      "unchanged.\n\n"
-      "- `texts`: strings, or rows with one for each column; a data frame too, whose columns are "
-      "later matched by name.\n"
-      "- `labels`: the names of each path's levels, or one string with separators. With "
-      "`multilabel`, a list of such labels for each text.\n"
-      "- `weights`, `features`: a number, and a row of numbers, for each text.\n"
-      "- `hierarchy`: labels name its nodes by id, label or path; a leaf without texts is trained "
-      "on its name.\n"
-      "- `update`: continues the training, with new words and classes.\n"
-      "- `checkpoint`: a checkpoint file; if it exists, the training resumes from it.\n"
-      "- `suspects`: the maximum number of suspected label errors in the report.\n"
-      "- `unlabelled`: texts without labels, to which a classifier with an encoder adapts.\n"
-      "- `inner_nodes`: whether the inner nodes of `hierarchy` are classes too; by default with an "
-      "encoder and no examples.");
+      kClassifierFitDoc);
 }
+
+constexpr const char* kFitFileDoc =
+    "Trains on a table, which may be sorted and larger than memory.\n\n"
+    "Beyond 64 MiB, the texts are shuffled through a temporary file in TMPDIR.\n\n"
+    "Parameters\n----------\n"
+    "path : str or path\n"
+    "    A table with a header, or a file in fastText's format, which needs no column\n"
+    "    names.\n"
+    "text : str or list of str\n"
+    "    The columns of text.\n"
+    "label : str or list of str\n"
+    "    The column of paths, or one column for each level. With `multilabel`, each\n"
+    "    column holds labels, or two or more columns of 0 and 1 (true and false, yes\n"
+    "    and no) are an indicator matrix. With any other value in the first 1,000 rows\n"
+    "    their cells are labels, with a warning; in a later row it is an error.\n"
+    "features : str or list of str, optional\n"
+    "    Columns of numbers or of lists of numbers. 'e*' selects columns by prefix.\n"
+    "weight : str, optional\n"
+    "    The column of sample weights.\n"
+    "delimiter, encoding, part : str, optional\n"
+    "    As in `Hierarchy.read`; detected by default.\n"
+    "hierarchy, update, checkpoint, checkpoint_seconds, suspects, unlabelled, inner_nodes\n"
+    "    As in `fit`.\n\n"
+    "Returns\n-------\n"
+    "PathReport\n"
+    "    The scores on held-out texts.";
 
 void bind_files(Class& c) {
   const st::PathFitOptions usual;
@@ -201,7 +291,14 @@ void bind_files(Class& c) {
         });
       },
       "path"_a, "text"_a = nb::none(), "label"_a = nb::none(), nb::kw_only(), "suspects"_a = 20,
-      "`evaluate` on a table, whose columns are by default those of the training.");
+      "Compares predictions with the labels of a table, as `evaluate` does.\n\n"
+      "Parameters\n----------\n"
+      "path : str or path\n"
+      "    The table, with a header.\n"
+      "text, label : str or list of str, optional\n"
+      "    Its columns; by default those of the training.\n"
+      "suspects : int, default 20\n"
+      "    The most suspected label errors in the report.");
   c.def(
       "fit_file",
       [](PathClassifier& self, GivenPath path, GivenNames text, GivenNames label,
@@ -232,10 +329,23 @@ void bind_files(Class& c) {
       "encoding"_a = nb::none(), "part"_a = nb::none(), "hierarchy"_a = nb::none(),
       "update"_a = false, "checkpoint"_a = nb::none(),
       "checkpoint_seconds"_a = usual.checkpoint_seconds, "suspects"_a = usual.suspects,
-      "unlabelled"_a = nb::none(), "inner_nodes"_a = nb::none(),
-      "`fit` from a table with a header, which may be larger than memory. `text`, `label`, "
-      "`features` and `weight` name its columns. A file in fastText's format needs none.");
+      "unlabelled"_a = nb::none(), "inner_nodes"_a = nb::none(), kFitFileDoc);
 }
+
+constexpr const char* kPredictPathDoc =
+    "Predicts the path of the most likely class.\n\n"
+    "Parameters\n----------\n"
+    "text : str, sequence or dict\n"
+    "    One text, or a row with one for each column.\n"
+    "threshold, sure : float, optional\n"
+    "    The path stops before the first level with a lower confidence. `sure` is the\n"
+    "    former name.\n"
+    "features : array, optional\n"
+    "    The text's row of numbers, if the training had them.\n\n"
+    "Returns\n-------\n"
+    "PathAnswer\n"
+    "    `path`, `confidences` for each level, `confidence`, and `complete`, which is\n"
+    "    false if the threshold shortened the path.";
 
 void bind_prediction(Class& c) {
   c.def(
@@ -250,9 +360,7 @@ void bind_prediction(Class& c) {
         });
       },
       "text"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0,
-      "features"_a = nb::none(),
-      "The path of the most likely class. It stops before the first level whose confidence is "
-      "below `threshold` (formerly `sure`).");
+      "features"_a = nb::none(), kPredictPathDoc);
   c.def(
       "predict_many",
       [](const PathClassifier& self, GivenRows texts, std::optional<double> threshold, double sure,
@@ -267,7 +375,20 @@ void bind_prediction(Class& c) {
             all, nb::hasattr(texts, "iloc") ? nb::getattr(texts, "index") : nb::none()};
       },
       "texts"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0,
-      "features"_a = nb::none(), "`predict` for many texts, on all threads.");
+      "features"_a = nb::none(),
+      "Predicts the path of each text, on all threads.\n\n"
+      "Parameters\n----------\n"
+      "texts : iterable\n"
+      "    Strings, or rows with one for each column of text. The columns of a data frame\n"
+      "    are matched by name.\n"
+      "threshold, sure : float, optional\n"
+      "    The path stops before the first level with a lower confidence. `sure` is the\n"
+      "    former name.\n"
+      "features : array, optional\n"
+      "    A row of numbers for each text, if the training had them.\n\n"
+      "Returns\n-------\n"
+      "PathAnswers\n"
+      "    A sequence of the results of `predict`, with `to_pandas()`.");
   c.def(
       "top",
       [](const PathClassifier& self, GivenRow text, std::int64_t k, GivenFeatures numbers) {
@@ -277,7 +398,8 @@ void bind_prediction(Class& c) {
         return asked(self, [&](auto& copy) { return copy.top(row, k, features); });
       },
       "text"_a, "k"_a = 5, nb::kw_only(), "features"_a = nb::none(),
-      "The k most likely classes, the best first.");
+      "The `k` most likely classes of `text`, the best first. `features` is as in\n"
+      "`predict`.");
 }
 
 void bind_all_classes(Class& c) {
@@ -292,8 +414,18 @@ void bind_all_classes(Class& c) {
         return asked(self, [&](auto& copy) { return copy.predict_labels(rows, question); });
       },
       "texts"_a, nb::kw_only(), "threshold"_a = nb::none(), "features"_a = nb::none(),
-      "Of a multi-label classifier: for each text the classes whose confidence reaches the "
-      "threshold, by default the model's. None of them is an ancestor of another.");
+      "Predicts the labels of each text, with a multi-label classifier.\n\n"
+      "Parameters\n----------\n"
+      "texts : iterable\n"
+      "    Strings, or rows with one for each column of text. The columns of a data frame\n"
+      "    are matched by name.\n"
+      "threshold : float, optional\n"
+      "    The least confidence of a label; by default the model's.\n"
+      "features : array, optional\n"
+      "    A row of numbers for each text, if the training had them.\n\n"
+      "Returns\n-------\n"
+      "list of list of PathAnswer\n"
+      "    At most 32 classes for each text. None is an ancestor of another.");
   c.def(
       "predict_proba",
       [](const PathClassifier& self, GivenRows texts, GivenFeatures numbers) {
@@ -303,7 +435,8 @@ void bind_all_classes(Class& c) {
         return asked(self, [&](auto& copy) { return copy.predict_proba(rows, features); });
       },
       "texts"_a, nb::kw_only(), "features"_a = nb::none(),
-      "A row for each text with the confidence of each of `classes`.");
+      "The confidence of each of `classes`, with a row for each of `texts`. `features` is\n"
+      "as in `predict_many`.");
 }
 
 void bind_diagnostics(Class& c) {
@@ -316,8 +449,9 @@ void bind_diagnostics(Class& c) {
         return asked(self, [&](auto& copy) { return copy.why(row, features); });
       },
       "text"_a, nb::kw_only(), "features"_a = nb::none(),
-      "The most influential words, the strongest first: each with what the predicted class loses "
-      "in confidence without it.");
+      "The most influential words of `text`, the strongest first, each with the\n"
+      "confidence that the predicted class loses without it. `features` is as in\n"
+      "`predict`.");
   c.def(
       "evaluate",
       [](const PathClassifier& self, GivenRows texts, GivenLabels labels, GivenFeatures numbers,
@@ -329,7 +463,20 @@ void bind_diagnostics(Class& c) {
                      [&](auto& copy) { return copy.evaluate(rows, paths, features, suspects); });
       },
       "texts"_a, "labels"_a, nb::kw_only(), "features"_a = nb::none(), "suspects"_a = 20,
-      "Compares predictions with labels, and returns a report.");
+      "Compares predictions with labels.\n\n"
+      "Parameters\n----------\n"
+      "texts : iterable\n"
+      "    Strings, or rows with one for each column of text. The columns of a data frame\n"
+      "    are matched by name.\n"
+      "labels : iterable\n"
+      "    As in `fit`. A label that is no class counts as an error.\n"
+      "features : array, optional\n"
+      "    A row of numbers for each text, if the training had them.\n"
+      "suspects : int, default 20\n"
+      "    The most suspected label errors in the report.\n\n"
+      "Returns\n-------\n"
+      "PathReport\n"
+      "    The scores.");
 }
 
 void bind_label_file(Class& c) {
@@ -357,10 +504,33 @@ void bind_label_file(Class& c) {
       "why"_a = 0, "guard_formulas"_a = false, "text"_a = nb::none(), "features"_a = nb::none(),
       "delimiter"_a = nb::none(), "encoding"_a = nb::none(), "part"_a = nb::none(),
       "lines"_a = false,
-      "Copies a table as CSV, TSV, Parquet or Feather, with columns for the predictions, for the "
-      "`top` "
-      "best classes and for `why` words. `text` and `features` are by default the columns of "
-      "`fit_file`. With `lines` the file has one text on each line. Returns the number of rows.");
+      "Copies a table row by row, and appends the predictions.\n\n"
+      "The new columns are path and confidence, and level_1, level_1_confidence and so\n"
+      "on. If one of the names exists, they get the prefix 'new_'.\n\n"
+      "Parameters\n----------\n"
+      "path : str or path\n"
+      "    The table.\n"
+      "out : str or path\n"
+      "    The CSV, TSV, Parquet or Feather file to write. The last two are built in\n"
+      "    memory, and keep the column types of such an input.\n"
+      "threshold, sure : float, optional\n"
+      "    The path stops before the first level with a lower confidence. `sure` is the\n"
+      "    former name.\n"
+      "top : int, default 0\n"
+      "    The number of most likely classes, in choice_1, choice_1_confidence and so on.\n"
+      "why : int, default 0\n"
+      "    The number of most influential words, in the column why.\n"
+      "guard_formulas : bool, default False\n"
+      "    As in `Hierarchy.write`.\n"
+      "text, features : str or list of str, optional\n"
+      "    The columns to read; by default those of the training.\n"
+      "delimiter, encoding, part : str, optional\n"
+      "    As in `Hierarchy.read`; detected by default.\n"
+      "lines : bool, default False\n"
+      "    Whether the file has one text on each line, and no header.\n\n"
+      "Returns\n-------\n"
+      "int\n"
+      "    The number of rows.");
 }
 
 void bind_storing(Class& c) {
@@ -369,7 +539,9 @@ void bind_storing(Class& c) {
       [](const PathClassifier& self, GivenPath path) {
         asked(self, [file = path_of(path)](auto& copy) { copy.save(file); });
       },
-      "path"_a, "Writes safetensors, with vectors in half precision.");
+      "path"_a,
+      "Writes the model to `path` as safetensors. Predictions are identical after\n"
+      "loading.");
   c.def_static(
       "load",
       [](GivenPath path, bool mmap, GivenEncoder encoder) {
@@ -379,9 +551,17 @@ void bind_storing(Class& c) {
         return PathClassifier::load(file, mmap, model);
       },
       "path"_a, nb::kw_only(), "mmap"_a = false, "encoder"_a = nb::none(),
-      "Reads what `save` wrote. With `mmap` the file is memory-mapped, so that processes share the "
-      "vectors. It may then be replaced (`save`, `mv`), but overwriting it in place (`cp`) can "
-      "crash the process. The recorded `encoder` is opened unless it is given.");
+      "Reads what `save` wrote.\n\n"
+      "Parameters\n----------\n"
+      "path : str or path\n"
+      "    The file.\n"
+      "mmap : bool, default False\n"
+      "    Whether to memory-map it, so that processes share the vectors. It may then be\n"
+      "    replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the\n"
+      "    process.\n"
+      "encoder : SentenceEncoder, optional\n"
+      "    Replaces the recorded encoder, for example on another device. A different\n"
+      "    model is refused.");
   c.def("__getstate__", [](const PathClassifier& self) {
     const auto bytes = asked(self, [](auto& copy) { return copy.to_bytes(); });
     return nb::bytes(bytes.data(), bytes.size());

@@ -162,7 +162,7 @@ void bind_path_report(nb::module_& m) {
   c.def("json", &PathReport::json, "The report as JSON.");
   c.def("svg", &PathReport::svg, "The tree, coloured by accuracy.");
   c.def("save", on_file(&PathReport::save), "path"_a,
-        "Writes `json()` or `svg()` to a name that ends so, else `text()`.");
+        "Writes `json()` or `svg()` if `path` has that extension, and else `text()`.");
   c.def("__repr__", &PathReport::text);
 }
 

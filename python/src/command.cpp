@@ -16,5 +16,10 @@ void bind_command(nb::module_& m) {
         return st::run_command(words, own_process);
       },
       "arguments"_a, "own_process"_a = false,
-      "Runs a command line of the program spiraltorch and returns its exit code.");
+      "Runs a command line of the program spiraltorch, and returns its exit code.\n\n"
+      "Parameters\n----------\n"
+      "arguments : list of str\n"
+      "    The words after the program's name.\n"
+      "own_process : bool, default False\n"
+      "    Whether Ctrl-C may end the process.");
 }

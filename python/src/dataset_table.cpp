@@ -26,23 +26,55 @@ namespace {
 
 constexpr const char* kName = "from_table";
 constexpr const char* kTable =
-    R"(A table whose column types are detected: numbers, categories, dates and texts, with missing values.
-Rows are a path, a data frame, a dict of columns or a list of dicts.
-
-- `target`: the column that is to be predicted, by name or number.
-- `kinds`: by name, columns that are something else than they seem: 'number', 'category', 'date',
-  'text' or 'skip'.
-- `skip`: columns that are no inputs.
-- `weight`: the column of sample weights.
-- `task`: 'classes' or 'number': what the target is.
-- `categories`: 'indicators', or 'indices' for an `Embedding`.
-- `points`: by name, columns whose values are nodes of a hierarchy, with its embedding.
-- `gaps`: further texts that mean a missing value.
-- `default_gaps`: whether 'NA', 'null', '?' and the like are missing values among classes,
-  categories and texts too. By default they are, unless `gaps` is an empty list.
-- `dates`: 'dmy' or 'mdy': how 03/04/2021 is meant.
-- `most_columns`: the most columns that sparse rows may have.
-- `delimiter`, `header`, `decimal`, `encoding`: how a file is read; detected by default.)";
+    "Reads a table, and detects the type of each column from the first 65,536 rows.\n\n"
+    "The header is the first row that has the target and all named columns; up to 50\n"
+    "title rows may precede it. Below it, a line that starts with # is data only if it\n"
+    "has as many cells as the other rows. Comments, ruler lines, further sheets and\n"
+    "rows without a target are skipped with a warning. In a target with more than 20\n"
+    "distinct numbers, a word such as 'unknown' counts as missing.\n\n"
+    "Classes, categories and names are compared as text: 007 is not 7, and long ids\n"
+    "keep every digit. Only in a column of plain integers do 7.0 and 7e0 equal 7.\n\n"
+    "Parameters\n----------\n"
+    "rows : path, data frame, dict of columns or list of dicts\n"
+    "    The unnamed index of a frame is no feature. A dict of Series or of dicts is\n"
+    "    joined by row label.\n"
+    "target : str or int\n"
+    "    The column to predict, by name or number.\n"
+    "kinds : dict, optional\n"
+    "    The type of a column by its name: 'number', 'category', 'date', 'text' or\n"
+    "    'skip'. By default, integers are categories in an id column such as parent_id,\n"
+    "    and in a column with three to six distinct values.\n"
+    "skip : list of str, optional\n"
+    "    Columns that are no inputs.\n"
+    "weight : str, optional\n"
+    "    The column of sample weights. `fit_table` divides them by their training mean.\n"
+    "task : {'classes', 'number'}, optional\n"
+    "    What an integer target is.\n"
+    "categories : {'indicators', 'indices'}, default 'indicators'\n"
+    "    One-hot columns, or one column of indices for an `Embedding`.\n"
+    "points : dict, optional\n"
+    "    The embedding of a column whose values are nodes of a hierarchy, by its name.\n"
+    "gaps : list of str, optional\n"
+    "    Further texts that mean a missing value.\n"
+    "dates : {'dmy', 'mdy'}, optional\n"
+    "    How 03/04/2021 is read. A column that contains 25.12.2021 is day-first in\n"
+    "    either case.\n"
+    "most_columns : int, default 4096\n"
+    "    The most columns that sparse rows may have.\n"
+    "delimiter, header, encoding : optional\n"
+    "    How a file is read; detected by default.\n"
+    "decimal : {',', '.'}, optional\n"
+    "    The decimal mark. By default the column decides, and then the other columns:\n"
+    "    next to 85,5 the cell 1.200 is 1200.\n"
+    "default_gaps : bool, optional\n"
+    "    Whether 'NA', 'null', '?' and the like are missing among classes, categories\n"
+    "    and texts too. By default they are, unless `gaps` is an empty list.\n\n"
+    "Returns\n-------\n"
+    "Table\n"
+    "    Print it to see each column's type and the reason.\n\n"
+    "Raises\n------\n"
+    "FormatError\n"
+    "    If two readings are equally plausible. The message shows both.";
 
 std::map<std::string, ColumnKind> kinds_of(const std::map<std::string, std::string>& given) {
   std::map<std::string, ColumnKind> out;

@@ -52,17 +52,40 @@ ShardedHierarchy read_shards(GivenShards paths,
 void bind_sharded_hierarchy(nb::module_& m) {
   nb::class_<ShardedHierarchy>(m, "ShardedHierarchy",
                                "A hierarchy of which each rank holds a part of the names.")
-      .def_static("read", read_shards, "paths"_a, "columns"_a = nb::none(), "header"_a = nb::none(),
-                  "delimiter"_a = nb::none(), "encoding"_a = nb::none(), nb::kw_only(),
-                  "comm"_a = nb::none(),
-                  "Tables of child and parent, or folders of them, read as by `Hierarchy.read`.\n\n"
-                  "Every rank names all files, and opens its part of them.\n\n"
-                  "- `columns`: child, parent and perhaps weight, by number or name. By default "
-                  "they are detected in the first file.\n"
-                  "- `header`: whether the first file has one; the others may repeat it.\n"
-                  "- `delimiter`: between the cells of a text.\n"
-                  "- `encoding`: by default UTF-8.\n"
-                  "- `comm`: whose ranks hold the shards.")
+      .def_static(
+          "read", read_shards, "paths"_a, "columns"_a = nb::none(), "header"_a = nb::none(),
+          "delimiter"_a = nb::none(), "encoding"_a = nb::none(), nb::kw_only(),
+          "comm"_a = nb::none(),
+          "Reads a hierarchy, of which each rank keeps a part.\n\n"
+          "A single file may have any format of `Hierarchy.read`. Several must be tables of\n"
+          "child and parent in CSV, TSV or JSON Lines, optionally compressed. Levels, and\n"
+          "parents given by label, are refused. A root marker such as NULL or 0 is a node if\n"
+          "any file has a record for it. Whether 2.0 means 2, and whether a|b is a list, is\n"
+          "decided for each file. A prefixed parent, such as t1_x2 for the record x2, is a\n"
+          "separate name.\n\n"
+          "Labels are stored and synonyms dropped. Training ignores weights, but each other\n"
+          "than 1 takes 16 bytes on one rank.\n\n"
+          "Parameters\n----------\n"
+          "paths : path or list of paths\n"
+          "    Files or folders. Every rank names all of them, and reads whole files. Folders\n"
+          "    are read recursively in name order, following links. READMEs, licences,\n"
+          "    checksums, names that start with . or _, and the output of `save` are ignored;\n"
+          "    any other skipped file gives a warning.\n"
+          "columns : tuple, optional\n"
+          "    Child, parent and perhaps weight, by number or name. By default they are\n"
+          "    detected in the first file, which may have only a header.\n"
+          "header : bool, optional\n"
+          "    Whether the first file has one. The others may repeat it in any column order,\n"
+          "    also as the last comment before the first record. A first record of known\n"
+          "    column names that no edge connects to an unambiguous name is an error if it is\n"
+          "    the header in another spelling, and otherwise an edge, with a warning. With\n"
+          "    False every record is an edge.\n"
+          "delimiter : str, optional\n"
+          "    The character between cells.\n"
+          "encoding : str, optional\n"
+          "    By default UTF-8.\n"
+          "comm : Communicator, optional\n"
+          "    The ranks; by default the current ones.")
       .def("__len__", &ShardedHierarchy::size)
       .def_prop_ro("pairs", &ShardedHierarchy::pairs,
                    "Pairs of a node and an ancestor, of all ranks.")
@@ -83,8 +106,10 @@ void bind_shard_files(nb::class_<ShardedEmbedding>& c) {
   c.def("save", on_file(&ShardedEmbedding::save), "folder"_a,
         "Writes files that HierarchyEmbedding.load reads, and their list, into a folder that all "
         "ranks see.");
-  c.def_static("load", on_file(&ShardedEmbedding::load), "folder"_a, "hierarchy"_a,
-               "Reads what `save` wrote, with any number of ranks.");
+  c.def_static(
+      "load", on_file(&ShardedEmbedding::load), "folder"_a, "hierarchy"_a,
+      "Reads the embedding of the sharded `hierarchy` that `save` wrote to `folder`, with\n"
+      "any number of ranks.");
 }
 
 void bind_sharded_embedding(nb::module_& m) {
@@ -103,33 +128,37 @@ void bind_sharded_embedding(nb::module_& m) {
       },
       "hierarchy"_a, "options"_a,
       nb::sig("def __init__(self, hierarchy: ShardedHierarchy, **options: typing.Any) -> None"),
-      "The options are those of HierarchyEmbedding.");
+      "Embeds the sharded `hierarchy`. The `options` are those of HierarchyEmbedding.");
   c.def(
       "plan",
       [](const ShardedEmbedding& self, const std::optional<st::distributed::Cluster>& cluster) {
         return self.plan(cluster.value_or(st::distributed::Cluster()));
       },
-      "cluster"_a = nb::none(), "What `fit` will do and cost, in words.");
+      "cluster"_a = nb::none(),
+      "Describes what `fit` will do, and its cost on `cluster`, which is `Cluster()` by\n"
+      "default.");
   c.def("fit", train_shards<&ShardedEmbedding::fit>, "progress"_a = nb::none(),
         "Trains from the start, and returns whether it ran to the end. Any rank's `progress` stops "
         "all.");
-  c.def(
-      "resume", train_shards<&ShardedEmbedding::resume>, "progress"_a = nb::none(),
-      "Resumes a stopped or loaded training. The result is bit-identical to an uninterrupted run.");
+  c.def("resume", train_shards<&ShardedEmbedding::resume>, "progress"_a = nb::none(),
+        "Resumes a stopped or loaded training, with the result of an uninterrupted one.\n"
+        "`progress` is as in `fit`.");
   c.def("evaluate", &ShardedEmbedding::evaluate, "sample"_a = nb::none(), "seed"_a = 0, Unlocked(),
-        "Ranks the ancestors of all nodes, or of a sample, exactly.");
+        "Ranks exactly the ancestors of all nodes, or of `sample` nodes that `seed`\n"
+        "selects.");
   c.def("nearest", &ShardedEmbedding::nearest, "name"_a, "k"_a = 10, Unlocked(),
-        "The k nearest other nodes among those of all ranks, with their distances.");
+        "The `k` nearest other nodes of `name` among those of all ranks, with their\n"
+        "distances.");
   c.def(
       "nearest_many",
       [](const ShardedEmbedding& self, const std::vector<std::string>& names, std::int64_t k) {
         return self.nearest_many(names, k);
       },
       "names"_a, "k"_a = 10, Unlocked(),
-      "The results of `nearest` for several nodes, in one exchange.");
+      "The results of `nearest(name, k)` for each of `names`, in one exchange.");
   c.def("gather", &ShardedEmbedding::gather, "names"_a = nb::none(), Unlocked(),
-        "The embedding of these nodes, in the hierarchy's order, on every rank. By default of all "
-        "nodes.");
+        "The embedding of the nodes `names`, or of all, in the hierarchy's order and on\n"
+        "every rank.");
   bind_shard_files(c);
   c.def_prop_ro(
       "options",
@@ -163,9 +192,19 @@ void bind_dist_shards(nb::module_& m) {
         return std::pair(found.rows, found.distances);
       },
       "local"_a.none(), "points"_a, "k"_a = 10, nb::kw_only(), "comm"_a = nb::none(),
-      "Rows and distances of the k nearest of each point among the indexes of all ranks.\n\n"
-      "Ranks hold consecutive rows, or None. All give the same points, and get the bytes of one "
-      "index.");
+      "Searches the indexes of all ranks, with the result that one index would give.\n\n"
+      "Parameters\n----------\n"
+      "local : Index or None\n"
+      "    This rank's part. Ranks hold consecutive rows.\n"
+      "points : array of shape (queries, dim)\n"
+      "    The queries, equal on all ranks.\n"
+      "k : int, default 10\n"
+      "    The number of neighbours.\n"
+      "comm : Communicator, optional\n"
+      "    The ranks; by default the current ones.\n\n"
+      "Returns\n-------\n"
+      "(rows, distances)\n"
+      "    Each of shape (queries, k).");
   m.def(
       "sharded_evaluate",
       [](const st::HierarchyEmbedding& embedding, const st::Hierarchy& hierarchy,
@@ -176,8 +215,14 @@ void bind_dist_shards(nb::module_& m) {
       },
       "embedding"_a, "hierarchy"_a, "sample"_a = nb::none(), "seed"_a = 0, nb::kw_only(),
       "relation"_a = "ancestors", "comm"_a = nb::none(), Unlocked(),
-      "`embedding.evaluate` where every rank holds the whole embedding, and ranks a part of the "
-      "nodes.");
+      "Evaluates an embedding, with each rank ranking a part of the nodes.\n\n"
+      "Parameters\n----------\n"
+      "embedding : HierarchyEmbedding\n"
+      "    The whole embedding, on every rank.\n"
+      "hierarchy, sample, seed, relation\n"
+      "    As in `HierarchyEmbedding.evaluate`.\n"
+      "comm : Communicator, optional\n"
+      "    The ranks; by default the current ones.");
   bind_sharded_hierarchy(m);
   bind_sharded_embedding(m);
 }

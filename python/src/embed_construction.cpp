@@ -36,9 +36,20 @@ void bind_embed_construction(nb::module_& m) {
       nb::sig("def embed(self, dim: int = 10, *, method: str = 'auto', progress: bool | "
               "collections.abc.Callable[[EmbeddingProgress], bool | None] | None = None, "
               "**options: typing.Any) -> HierarchyEmbedding"),
-      "Returns a fitted HierarchyEmbedding; `options` are those of its constructor. With "
-      "method='auto' the points are exact by construction. They are trained instead if an "
-      "option of the training is given, or, with a warning, if training scores higher.");
+      "Embeds the hierarchy in hyperbolic space.\n\n"
+      "Parameters\n----------\n"
+      "dim : int, default 10\n"
+      "    The number of dimensions.\n"
+      "method : {'auto', 'construct', 'train'}, default 'auto'\n"
+      "    'auto' constructs exact points. It trains them instead if an option of the\n"
+      "    training is given, or, with a warning, if training scores higher.\n"
+      "progress : bool or callable, optional\n"
+      "    True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.\n"
+      "**options\n"
+      "    Those of `HierarchyEmbedding`.\n\n"
+      "Returns\n-------\n"
+      "HierarchyEmbedding\n"
+      "    The fitted embedding.");
   m.def(
       "smallest_exact_dim",
       [](const st::Hierarchy& hierarchy, std::string dtype, std::uint64_t seed) {
@@ -46,6 +57,15 @@ void bind_embed_construction(nb::module_& m) {
         return st::smallest_exact_dim(hierarchy, {.seed = seed, .dtype = std::move(dtype)});
       },
       "hierarchy"_a, nb::kw_only(), "dtype"_a = usual.dtype, "seed"_a = usual.seed,
-      "The fewest dimensions, up to 20, in which the construction makes every node exact; None if "
-      "20 do not.");
+      "The fewest dimensions in which the construction makes every node exact.\n\n"
+      "Parameters\n----------\n"
+      "hierarchy : Hierarchy\n"
+      "    The hierarchy to embed.\n"
+      "dtype : str\n"
+      "    The precision of the points, as in `HierarchyEmbedding`.\n"
+      "seed : int\n"
+      "    The seed of the construction.\n\n"
+      "Returns\n-------\n"
+      "int or None\n"
+      "    None if 20 dimensions do not suffice.");
 }

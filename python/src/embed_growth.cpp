@@ -8,6 +8,22 @@
 
 using st::HierarchyEmbedding;
 
+constexpr const char* kExtendDoc =
+    "Follows a hierarchy that has changed: new nodes get points, and others keep\n"
+    "theirs.\n\n"
+    "Parameters\n----------\n"
+    "hierarchy : Hierarchy, path or list of edges\n"
+    "    The new version.\n"
+    "refine : {'near', 'all'}, optional\n"
+    "    Also moves the new nodes' relatives, or every node, where ranks improve.\n"
+    "epochs : int, default 3\n"
+    "    The passes of that refinement.\n"
+    "add : bool, default False\n"
+    "    Whether `hierarchy` holds only new edges, so that no node is removed.\n\n"
+    "Returns\n-------\n"
+    "EmbeddingGrowth\n"
+    "    The added, removed and moved nodes.";
+
 void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   using Growth = st::EmbeddingGrowth;
   auto growth = nb::class_<Growth>(m, "EmbeddingGrowth", "What `extend` changed, by name.")
@@ -26,11 +42,7 @@ void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         return e.extend(*hierarchy, {refine.value_or("none"), epochs, add});
       },
       "hierarchy"_a, "refine"_a = nb::none(), "epochs"_a = nb::none(), nb::kw_only(),
-      "add"_a = false,
-      "Follows a hierarchy that has changed: new nodes get points, all others keep theirs. "
-      "refine='near' may also move the new nodes' relatives, 'all' every node, where ranks get "
-      "better: `epochs` passes over these, 3 by default. With add=True the hierarchy holds new "
-      "edges only, and no node is removed.");
+      "add"_a = false, kExtendDoc);
 
   c.def(
       "add",
@@ -42,7 +54,15 @@ void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         return e.add(node, above, below);
       },
       "name"_a, "parents"_a = nb::tuple(), "children"_a = nb::tuple(),
-      "Adds one node and returns its row; all others keep their points.");
+      "Adds one node. All others keep their points.\n\n"
+      "Parameters\n----------\n"
+      "name : str\n"
+      "    The new node.\n"
+      "parents, children : node or list of nodes, optional\n"
+      "    The existing nodes directly above and below it.\n\n"
+      "Returns\n-------\n"
+      "int\n"
+      "    Its row.");
 
   c.def(
       "place",
@@ -52,5 +72,8 @@ void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         return e.place(above, below);
       },
       "parents"_a = nb::tuple(), "children"_a = nb::tuple(),
-      "The point that such a node would get, as a row of vectors.");
+      "The point that a new node would get, as a row of `vectors`.\n\n"
+      "Parameters\n----------\n"
+      "parents, children : node or list of nodes, optional\n"
+      "    The existing nodes directly above and below it.");
 }

@@ -66,6 +66,46 @@ void bind_guide(nb::module_& m) {
 
 }  // namespace
 
+constexpr const char* kReadPointsDoc =
+    "Reads points from word2vec's text format, CSV, rows of numbers or safetensors.\n\n"
+    "A numeric first column holds names if its values are quoted or are distinct\n"
+    "integers, and otherwise a coordinate. Codes such as 1.2 are read as names, with a\n"
+    "warning, if they cannot be coordinates and `names` is not given.\n\n"
+    "Parameters\n----------\n"
+    "path : str or path\n"
+    "    The file.\n"
+    "names : list of str, optional\n"
+    "    The name of each row, for a file without names.\n"
+    "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
+    "    The model in which the points are given.\n"
+    "curvature : float, default -1.0\n"
+    "    Its negative curvature.";
+
+constexpr const char* kExportVectorsDoc =
+    "Writes the points for a vector database.\n\n"
+    "Parameters\n----------\n"
+    "path : str or path\n"
+    "    The file.\n"
+    "for_ : {'numpy', 'faiss', 'qdrant', 'milvus', 'pgvector'}, default 'numpy'\n"
+    "    The first two get float32 rows as .npy. Qdrant gets JSON Lines with id,\n"
+    "    vector, and the name as payload. Milvus gets a JSON list of rows with id, name\n"
+    "    and vector, and pgvector CSV for COPY with id, name and embedding.\n\n"
+    "Returns\n-------\n"
+    "VectorGuide\n"
+    "    The metric, and the transformation of queries.";
+
+constexpr const char* kFromPointsDoc =
+    "An embedding of points that were trained elsewhere.\n\n"
+    "Parameters\n----------\n"
+    "names : list of str\n"
+    "    The name of each row.\n"
+    "points : array of shape (nodes, dim)\n"
+    "    They are stored in float64 if float32 would move them.\n"
+    "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
+    "    The model in which the points are given.\n"
+    "curvature : float, default -1.0\n"
+    "    Its negative curvature.";
+
 void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   bind_guide(m);
   c.def_static(
@@ -77,8 +117,7 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         return HierarchyEmbedding::from_points(std::move(names), rows,
                                                {std::move(manifold), curvature});
       },
-      "names"_a, "points"_a, "manifold"_a = "poincare", "curvature"_a = -1.0,
-      "An embedding of points that were trained elsewhere.");
+      "names"_a, "points"_a, "manifold"_a = "poincare", "curvature"_a = -1.0, kFromPointsDoc);
   c.def_static(
       "read_points",
       [](GivenPath path, std::optional<std::vector<std::string>> names, std::string manifold,
@@ -90,9 +129,9 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
             {std::move(manifold), curvature});
       },
       "path"_a, "names"_a = nb::none(), "manifold"_a = "poincare", "curvature"_a = -1.0,
-      "Reads points from word2vec's text format, CSV, rows of numbers or safetensors.");
+      kReadPointsDoc);
   c.def_static("from_gensim", from_gensim, "model"_a,
-               "An embedding of the points of a gensim PoincareModel.");
+               "An embedding of the points of `model`, a PoincareModel of gensim.");
   c.def(
       "export_table",
       [](const HierarchyEmbedding& e, GivenPath path, const std::optional<std::string>& format,
@@ -102,8 +141,14 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         st::export_table(e, file, format, guard_formulas);
       },
       "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
-      "A table with a header: id, label if the nodes have labels, and the coordinates x0, x1, ... "
-      "format: 'csv', 'tsv', 'parquet' or 'feather'; by default the extension selects it.");
+      "Writes a table with the columns id, label if there are labels, and x0, x1, …\n\n"
+      "Parameters\n----------\n"
+      "path : str or path\n"
+      "    The file. Text has up to 17 digits, and is read back exactly.\n"
+      "format : {'csv', 'tsv', 'parquet', 'feather'}, optional\n"
+      "    By default the extension selects it.\n"
+      "guard_formulas : bool, default False\n"
+      "    As in `Hierarchy.write`.");
   c.def(
       "export_vectors",
       [](const HierarchyEmbedding& e, GivenPath path, const std::string& engine) {
@@ -112,7 +157,5 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         const Unlock unlock;
         return st::export_vectors(e, file, engine);
       },
-      "path"_a, "for_"_a = "numpy",
-      "Writes the points for 'faiss', 'qdrant', 'milvus', 'pgvector' or 'numpy', and returns a "
-      "guide to querying them.");
+      "path"_a, "for_"_a = "numpy", kExportVectorsDoc);
 }

@@ -108,6 +108,44 @@ void bind_query(nb::class_<HierarchyEmbedding>& c, const char* function, const c
 
 }  // namespace
 
+constexpr const char* kClosestParentsDoc =
+    "Infers a node's most likely parents from the vectors, the best first.\n\n"
+    "Parameters\n----------\n"
+    "name : str or int\n"
+    "    The node, by id, label or path.\n"
+    "k : int, default 10\n"
+    "    Their number.\n"
+    "hierarchy : Hierarchy, optional\n"
+    "    The true edges. `in_hierarchy` then flags each correct node, and `missing`\n"
+    "    lists those that were not found.\n\n"
+    "Returns\n-------\n"
+    "EmbeddingGuess\n"
+    "    Pairs of name and distance.";
+
+constexpr const char* kAncestorsDoc =
+    "Infers a node's ancestors from the vectors, from the lowest to the root.\n\n"
+    "Parameters\n----------\n"
+    "name : str or int\n"
+    "    The node, by id, label or path.\n"
+    "hierarchy : Hierarchy, optional\n"
+    "    The true edges. `in_hierarchy` then flags each correct node, and `missing`\n"
+    "    lists those that were not found.\n\n"
+    "Returns\n-------\n"
+    "EmbeddingGuess\n"
+    "    Pairs of name and distance.";
+
+constexpr const char* kChildrenDoc =
+    "Infers the nodes whose most likely parent is this one, nearest first.\n\n"
+    "Parameters\n----------\n"
+    "name : str or int\n"
+    "    The node, by id, label or path.\n"
+    "hierarchy : Hierarchy, optional\n"
+    "    The true edges. `in_hierarchy` then flags each correct node, and `missing`\n"
+    "    lists those that were not found.\n\n"
+    "Returns\n-------\n"
+    "EmbeddingGuess\n"
+    "    Pairs of name and distance.";
+
 void bind_embed_predictions(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   bind_predicted_nodes(m);
   c.def(
@@ -128,21 +166,21 @@ void bind_embed_predictions(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         const Unlock unlock;
         return e.closest_parents(node, k, hierarchy);
       },
-      "name"_a, "k"_a = 10, "hierarchy"_a = nb::none(),
-      "Inferred from the vectors: the k most likely parents, best first. With a hierarchy the "
-      "result is compared with it.");
-  bind_query<&HierarchyEmbedding::ancestors>(
-      c, "ancestors",
-      "Inferred from the vectors: the path to the root, the lowest ancestor first. With a "
-      "hierarchy the result is compared with it.");
-  bind_query<&HierarchyEmbedding::children>(
-      c, "children",
-      "Inferred from the vectors: the nodes whose most likely parent is this one, nearest first. "
-      "With a hierarchy the result is compared with it.");
+      "name"_a, "k"_a = 10, "hierarchy"_a = nb::none(), kClosestParentsDoc);
+  bind_query<&HierarchyEmbedding::ancestors>(c, "ancestors", kAncestorsDoc);
+  bind_query<&HierarchyEmbedding::children>(c, "children", kChildrenDoc);
   bind_query<&HierarchyEmbedding::descendants>(
       c, "descendants",
-      "Inferred from the vectors: the nodes that have this one among their ancestors, nearest "
-      "first. With a hierarchy the result is compared with it.");
+      "Infers the nodes that have this one among their ancestors, nearest first.\n\n"
+      "Parameters\n----------\n"
+      "name : str or int\n"
+      "    The node, by id, label or path.\n"
+      "hierarchy : Hierarchy, optional\n"
+      "    The true edges. `in_hierarchy` then flags each correct node, and `missing`\n"
+      "    lists those that were not found.\n\n"
+      "Returns\n-------\n"
+      "EmbeddingGuess\n"
+      "    Pairs of name and distance.");
   c.def(
       "lowest_common_ancestor",
       [](const HierarchyEmbedding& e, const nb::args& names, const Hierarchy* hierarchy) {
@@ -156,6 +194,14 @@ void bind_embed_predictions(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "names"_a, "hierarchy"_a = nb::none(),
       nb::sig("def lowest_common_ancestor(self, *names: str | int, hierarchy: Hierarchy | None = "
               "None) -> EmbeddingGuess"),
-      "Inferred from the vectors: the lowest node that is an ancestor of all, or one of them "
-      "itself. With a hierarchy the result is compared with it.");
+      "Infers the lowest node above all given ones, which may be one of them.\n\n"
+      "Parameters\n----------\n"
+      "*names : str or int\n"
+      "    The nodes, by id, label or path.\n"
+      "hierarchy : Hierarchy, optional\n"
+      "    The true edges. `in_hierarchy` then flags each correct node, and `missing`\n"
+      "    lists those that were not found.\n\n"
+      "Returns\n-------\n"
+      "EmbeddingGuess\n"
+      "    Pairs of name and distance.");
 }

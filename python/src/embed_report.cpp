@@ -13,6 +13,27 @@ std::string quoted(const std::string& text) {
   return nb::cast<std::string>(nb::repr(nb::cast(text)));
 }
 
+constexpr const char* kCompareSettingsDoc =
+    "Trains and evaluates an embedding for each combination of settings.\n\n"
+    "Parameters\n----------\n"
+    "hierarchy : Hierarchy\n"
+    "    The hierarchy to embed.\n"
+    "dims : list of int\n"
+    "    The dimensions to try.\n"
+    "objectives : list of str\n"
+    "    The objectives to try.\n"
+    "sample : int\n"
+    "    The most nodes, which are drawn with their ancestors.\n"
+    "seed : int\n"
+    "    The seed of the sample.\n"
+    "like : HierarchyEmbedding, optional\n"
+    "    An embedding that has the other options.\n"
+    "progress : bool or callable, optional\n"
+    "    True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.\n\n"
+    "Returns\n-------\n"
+    "SettingsComparison\n"
+    "    The scores, with `advice`.";
+
 void bind_comparison(nb::module_& m) {
   using Setting = st::ComparedSetting;
   auto setting =
@@ -60,9 +81,7 @@ void bind_comparison(nb::module_& m) {
       },
       "hierarchy"_a, "dims"_a = usual.dims, "objectives"_a = usual.objectives,
       "sample"_a = usual.sample, "seed"_a = usual.seed, "like"_a = nb::none(),
-      "progress"_a = nb::none(),
-      "Trains in every objective and all dimensions on at most `sample` nodes, drawn by seed with "
-      "their ancestors, and evaluates each. The embedding `like` has the other options.");
+      "progress"_a = nb::none(), kCompareSettingsDoc);
 }
 
 void bind_report(nb::module_& m) {
@@ -135,7 +154,22 @@ void bind_embed_report(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       },
       "hierarchy"_a = nb::none(), "worst"_a = usual.worst, "sample"_a = nb::none(),
       "seed"_a = usual.seed, "compare"_a = usual.compare, "progress"_a = nb::none(),
-      "The nodes, depths and branches whose ancestors are found worst, and whether more dimensions "
-      "or the focused objective would help: `compare` trains these on a sample. The hierarchy "
-      "defaults to the embedding's own.");
+      "Finds the nodes, depths and branches whose ancestors are ranked worst.\n\n"
+      "Parameters\n----------\n"
+      "hierarchy : Hierarchy, optional\n"
+      "    By default the embedding's own.\n"
+      "worst : int\n"
+      "    The number of nodes to list.\n"
+      "sample : int, optional\n"
+      "    The number of nodes to rank, as in `evaluate`.\n"
+      "seed : int\n"
+      "    The seed of the samples.\n"
+      "compare : bool\n"
+      "    Whether to train more dimensions and the focused objective on a sample, to see\n"
+      "    if they would help.\n"
+      "progress : bool or callable, optional\n"
+      "    True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.\n\n"
+      "Returns\n-------\n"
+      "EmbeddingReport\n"
+      "    Print it.");
 }

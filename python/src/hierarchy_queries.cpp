@@ -174,12 +174,32 @@ void bind_similarity() {
   class_of<Of>()
       .def("similarity", similarity<Of>, "a"_a, "b"_a, "method"_a = "wu_palmer", nb::kw_only(),
            "by_index"_a = false,
-           "The similarity of two nodes in the hierarchy, or of arrays of them: 'wu_palmer', "
-           "'path', 'jaccard', 'lin' (all from 0 to 1) or 'resnik'.")
+           "The similarity of nodes by their common ancestors in the hierarchy.\n\n"
+           "Parameters\n----------\n"
+           "a, b : node or array of nodes\n"
+           "    Ids, labels or paths.\n"
+           "method : {'wu_palmer', 'path', 'jaccard', 'lin', 'resnik'}, default 'wu_palmer'\n"
+           "    The measure. All but 'resnik' range from 0 to 1.\n"
+           "by_index : bool, default False\n"
+           "    Whether the nodes are given by their `indices`.\n\n"
+           "Returns\n-------\n"
+           "float or array\n"
+           "    One value for each pair.")
       .def("most_similar", most_similar<Of>, "node"_a, "k"_a = 10, "among"_a = nb::none(),
            "method"_a = "wu_palmer",
-           "Up to k other nodes as (name, similarity), most similar first. among: 'leaves', or a "
-           "list of candidates.");
+           "The nodes that are most similar to one, by `similarity`.\n\n"
+           "Parameters\n----------\n"
+           "node : str or int\n"
+           "    An id, a label or a path.\n"
+           "k : int, default 10\n"
+           "    The most results.\n"
+           "among : 'leaves' or list of nodes, optional\n"
+           "    The candidates; by default all other nodes.\n"
+           "method : {'wu_palmer', 'path', 'jaccard', 'lin', 'resnik'}, default 'wu_palmer'\n"
+           "    The measure. All but 'resnik' range from 0 to 1.\n\n"
+           "Returns\n-------\n"
+           "list of (str, float)\n"
+           "    Names and similarities, the most similar first.");
 }
 
 void bind_lookups(nb::class_<Hierarchy>& c) {
@@ -219,7 +239,7 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
       [](const Hierarchy& h, const NodeArgument& node) {
         return h.path_text(h.index(node.text("path_text"), "path_text"));
       },
-      "node"_a, "The labels along `path`: 'Electronics > Audio'.");
+      "node"_a, "The labels along the `path` of `node`, such as 'Electronics > Audio'.");
   c.def(
       "find",
       [](const Hierarchy& h, const std::string& text, std::int64_t k) {
@@ -321,7 +341,7 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
       [](const Diff& d, GivenPath path) {
         unlocked([&, file = path_of(path)] { st::write_view(d, file); });
       },
-      "path"_a, "Writes an HTML page that shows the changes on the map.");
+      "path"_a, "Writes an HTML page to `path` that shows the changes on the map.");
   c.def("__len__", [](const Diff& d) { return d.changes.size(); });
   c.def("__repr__", [](const Diff& d) { return st::text("HierarchyDiff(", d.summary(), ')'); });
   c.def("__getstate__", [](const Diff& d) -> AnyTuple { return nb::make_tuple(d.older, d.newer); });
@@ -334,9 +354,15 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
         return unlocked([&, other = hierarchy_in(newer)] { return h.diff(*other); });
       },
       "new"_a,
-      "The added, removed, moved, renamed and edited nodes of a newer version. Nodes are matched "
-      "by id; "
-      "those without one by path, then by label, then by their children.");
+      "Compares the hierarchy with a newer version.\n\n"
+      "Nodes are matched by id, and those without one by path, then by label, then by\n"
+      "their children.\n\n"
+      "Parameters\n----------\n"
+      "new : Hierarchy, path or list of edges\n"
+      "    The newer version.\n\n"
+      "Returns\n-------\n"
+      "HierarchyDiff\n"
+      "    The added, removed, moved, renamed and edited nodes.");
 }
 
 }  // namespace
@@ -352,7 +378,7 @@ void bind_hierarchy_queries(nb::module_& m) {
   bind_relatives(c, "siblings", &Hierarchy::siblings,
                  "The other children of a node's parents, or the other roots.");
   bind_relatives(c, "path", &Hierarchy::path,
-                 "The nodes from a root down to this one, on the longest path.");
+                 "The nodes from a root down to `node`, on the longest path.");
   const auto pairwise = [&c](const char* op, auto query, const char* a, const char* b,
                              const char* doc) {
     c.def(op, query, nb::arg(a), nb::arg(b), nb::kw_only(), "by_index"_a = false,
@@ -361,11 +387,12 @@ void bind_hierarchy_queries(nb::module_& m) {
   };
   pairwise("is_ancestor", is_ancestor, "ancestor", "node", "Whether `ancestor` is above `node`.");
   pairwise("distance", distance, "a", "b",
-           "Edges on the shortest way through a common ancestor; None without one, inf in arrays.");
+           "The number of edges on the shortest way from a to b through a common ancestor.\n"
+           "Without one it is None, or inf in arrays.");
   pairwise("lowest_common_ancestors", common_ancestors, "a", "b",
            "The common ancestors with no other one below them, deepest first; a or b may be one.");
   pairwise("lowest_common_ancestor", common_ancestor, "a", "b",
-           "The first of `lowest_common_ancestors`, or None (-1 as an index).");
+           "The first of `lowest_common_ancestors(a, b)`, or None (-1 as an index).");
   bind_lookups(c);
   bind_concepts(c);
   bind_diff(m, c);
@@ -378,5 +405,6 @@ void bind_hierarchy_queries(nb::module_& m) {
         return nb::cast<nb::dict>(nb::module_::import_("json").attr("loads")(facts));
       },
       "path"_a,
-      "Describes any file that SpiralTorch reads or writes, as `spiraltorch info --json` does.");
+      "Describes the file at `path`, which may be any that SpiralTorch reads or writes,\n"
+      "as `spiraltorch info --json` does.");
 }

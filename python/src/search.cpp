@@ -135,11 +135,12 @@ Index::Found within(const Index& index, Given<"str | int | spiraltorch.typing.Po
 
 void bind_files(nb::class_<Index>& c) {
   c.def("save", on_file(&Index::save), "path"_a,
-        "safetensors with the points, their names and the tree.");
+        "Writes the points, their names and the tree to `path`, as safetensors.");
   c.def_static(
       "load", on_file(&Index::load), "path"_a,
-      "Maps what save wrote, or an embedding that was saved with index=True: processes share the "
-      "memory.");
+      "Opens the file at `path`, from `save` or from an embedding's `save(index=True)`.\n\n"
+      "It is memory-mapped, so processes share it. It may be replaced, but must not be\n"
+      "truncated.");
   c.def("__getstate__", [](const Index& index) {
     const auto bytes = unlocked([&] { return index.to_bytes(); });
     return nb::bytes(bytes.data(), bytes.size());
@@ -156,10 +157,56 @@ void bind_files(nb::class_<Index>& c) {
 
 }  // namespace
 
+constexpr const char* kNearestToDoc =
+    "The nearest other points of a named one.\n\n"
+    "Parameters\n----------\n"
+    "name : str\n"
+    "    The query.\n"
+    "k : int, default 10\n"
+    "    The most results.\n"
+    "ancestors : bool, default False\n"
+    "    Whether only points nearer to the origin than the query count.\n"
+    "rows : list of int or Boolean mask, optional\n"
+    "    The only rows that count. -1 is ignored.\n\n"
+    "Returns\n-------\n"
+    "list of (str, float)\n"
+    "    Names and distances, the nearest first.";
+
+constexpr const char* kWithinDoc =
+    "All points within a distance.\n\n"
+    "Parameters\n----------\n"
+    "point : str or array\n"
+    "    A name, or coordinates.\n"
+    "radius : float\n"
+    "    The largest hyperbolic distance.\n"
+    "ancestors : bool, default False\n"
+    "    Whether only points nearer to the origin than the query count.\n"
+    "rows : list of int or Boolean mask, optional\n"
+    "    The only rows that count. -1 is ignored.\n\n"
+    "Returns\n-------\n"
+    "list of (str, float)\n"
+    "    Names and distances, the nearest first.";
+
+constexpr const char* kIndexDoc =
+    "Indexes any points.\n\n"
+    "Parameters\n----------\n"
+    "points : array of shape (n, dim)\n"
+    "    One point in each row.\n"
+    "names : list of str, optional\n"
+    "    By default points are named by their rows.\n"
+    "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
+    "    The model in which the points are given.\n"
+    "curvature : float, default -1.0\n"
+    "    Its negative curvature.";
+
 void bind_search(nb::module_& m) {
-  auto c = nb::class_<Index>(
-      m, "Index",
-      "Exact nearest neighbours in hyperbolic space, over an embedding's nodes or any points.");
+  auto c = nb::class_<Index>(m, "Index",
+                             "Exact nearest neighbours in hyperbolic space.\n\n"
+                             "It indexes the nodes of an `embedding`, or any points.\n\n"
+                             "Examples\n--------\n"
+                             ">>> Index([[0, 0], [0.5, 0], [0.7, 0.1]], [\"animal\", \"dog\", "
+                             "\"pug\"]).nearest(\"pug\", 1)[0][0]\n"
+                             "'dog'");
   c.def(
       "__init__",
       [](Index* self, const st::HierarchyEmbedding& embedding) {
@@ -176,12 +223,9 @@ void bind_search(nb::module_& m) {
                                 names ? *std::move(names) : std::vector<std::string>()});
       },
       "points"_a, "names"_a = nb::none(), "manifold"_a = "poincare", "curvature"_a = -1.0,
-      "Points of the ball, or of the hyperboloid with manifold='lorentz'. Points without names are "
-      "called by their rows.");
+      kIndexDoc);
   c.def("nearest", nearest_to<nb::str>, "name"_a, "k"_a = 10, "ancestors"_a = false,
-        "rows"_a = nb::none(),
-        "The k nearest other points with their distances. `ancestors`: only points nearer the "
-        "origin; `rows`: only these, as numbers (-1 is ignored) or as a Boolean mask.");
+        "rows"_a = nb::none(), kNearestToDoc);
   c.def("nearest", nearest_to<RowName>, "row"_a, "k"_a = 10, "ancestors"_a = false,
         "rows"_a = nb::none(), "The k nearest other points of the point in this row.");
   c.def(
@@ -189,7 +233,7 @@ void bind_search(nb::module_& m) {
       "(rows, distances), each (queries, k), of the k nearest of each point, nearest first; or of "
       "each of several names, without these.");
   c.def("within", within, "point"_a, "radius"_a, "ancestors"_a = false, "rows"_a = nb::none(),
-        "All points up to this distance from a name or a point: pairs of name and distance.");
+        kWithinDoc);
   c.def(
       "add",
       [](Index& index, GivenPoints points, const Names& names) {
@@ -197,7 +241,9 @@ void bind_search(nb::module_& m) {
         const Unlock unlock;
         return index.add(rows, names ? *names : std::vector<std::string>());
       },
-      "points"_a, "names"_a = nb::none(), "Adds points and returns the row of the first.");
+      "points"_a, "names"_a = nb::none(),
+      "Inserts (n, dim) `points` with their optional `names`, and returns the row of the\n"
+      "first. Other threads may query meanwhile.");
   c.def(
       "row",
       [](const Index& index, const NodeArgument& name) { return index.row(name.text("row")); },

@@ -200,13 +200,26 @@ void set_encoder_state(SentenceEncoder& self, const PromptedState& state) {
   new (&self) SentenceEncoder(unpickled(model, opened(model).with_prompts(query, document)));
 }
 
+constexpr const char* kSentenceEncoderDoc =
+    "A pretrained sentence-transformers model, which runs on the library's own layers.\n\n"
+    "It supports BERT and DistilBERT with a WordPiece or Unigram tokenizer,\n"
+    "model.safetensors, and mean or first-token pooling. A folder's default prompt,\n"
+    "max_seq_length, truncation_side, truncate_dim and is_decoder apply; other settings\n"
+    "that would change the vectors are refused. With a vocabulary of over 100,000\n"
+    "tokens the file stays memory-mapped, so do not overwrite it in place.\n\n"
+    "Parameters\n----------\n"
+    "name_or_folder : str or path\n"
+    "    A folder, 'multilingual', or a name such as 'owner/model', which\n"
+    "    huggingface_hub downloads once.\n"
+    "device : str, optional\n"
+    "    Where the model runs; the default device otherwise.\n"
+    "revision : str, optional\n"
+    "    The model's commit. The default and the multilingual model have a fixed one.\n"
+    "curvature : float, default -1.0\n"
+    "    The curvature of the ball of `encode_z_space`.";
+
 void bind_sentence_encoder(nb::module_& m) {
-  nb::class_<SentenceEncoder, st::TextEncoder>(
-      m, "SentenceEncoder",
-      "A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece or Unigram "
-      "tokenizer. "
-      "It takes a folder, or a name such as 'multilingual' that is downloaded once through "
-      "huggingface_hub.")
+  nb::class_<SentenceEncoder, st::TextEncoder>(m, "SentenceEncoder", kSentenceEncoderDoc)
       .def(
           "__init__",
           [](SentenceEncoder* self, GivenPath model, const std::optional<std::string>& device,
@@ -219,15 +232,19 @@ void bind_sentence_encoder(nb::module_& m) {
           "name_or_folder"_a = st::kDefaultSentenceEncoder, nb::kw_only(), "device"_a = nb::none(),
           "revision"_a = nb::none(), "curvature"_a = -1.0)
       .def("encode", encoded<&SentenceEncoder::encode>, "texts"_a,
-           "One row per text, on the CPU. Texts are truncated to `max_length` tokens.")
+           "Returns one row for each of `texts`, on the CPU. Texts are truncated to\n"
+           "`max_length` tokens, with a warning the first time.")
       .def("encode_query", encoded<&SentenceEncoder::encode_query>, "texts"_a,
-           "`encode` with the model's prompt for queries, such as E5's 'query: ', if it has one.")
+           "Encodes `texts` with the model's prompt for queries, if it has one.\n\n"
+           "E5's 'query: ' is used if the model's name, config.json or README.md names E5.\n"
+           "With include_prompt false, prompts are left out.")
       .def("encode_document", encoded<&SentenceEncoder::encode_document>, "texts"_a,
-           "`encode` with the model's prompt for documents, if it has one.")
+           "Encodes `texts` with the model's prompt for documents, if it has one.")
       .def("without_prompts", &SentenceEncoder::without_prompts,
            "A copy that ignores these two prompts, as 0.2.0 did.")
       .def("with_prompts", &SentenceEncoder::with_prompts, "query"_a, "document"_a,
-           "A copy with other prompts. Indexes and classifiers store them.")
+           "A copy that puts `query` before queries and `document` before documents. Indexes\n"
+           "and classifiers store the prompts.")
       .def_prop_ro("query_prompt", &SentenceEncoder::query_prompt, "The prompt of `encode_query`.")
       .def_prop_ro("document_prompt", &SentenceEncoder::document_prompt,
                    "That of `encode_document`.")
@@ -294,12 +311,29 @@ void bind_grades(nb::class_<HierarchyMapping>& c) {
         "'exact', 'close' or 'broad' for a node's first counterpart, and None if it has none. Only "
         "equal names and confirmed pairs are exact.");
   c.def("reason", text_or_none<&HierarchyMapping::reason>, "node"_a,
-        "Why it has that tier, such as 'same label', 'similar names' or 'reviewed'.");
+        "Why `node` has its tier, such as 'same label', 'similar names' or 'reviewed'.");
   c.def("__getstate__", mapping_state).def("__setstate__", set_mapping_state);
   c.def("__setstate__", [](HierarchyMapping& self, const MappingState& state) {  // older pickles
     set_mapping_state(self, {state, {}, {}});
   });
 }
+
+constexpr const char* kWriteMappingDoc =
+    "Writes one row for each pair, with labels, rank and score.\n\n"
+    "A table of equivalences also has tier, reason, and a row for each unmatched node\n"
+    "of either side, which decides nothing. SSSOM has the reason in comment. OBO ids\n"
+    "and IRIs keep their meaning there, and other names get the prefixes source and\n"
+    "target. A warning names the columns, comments and metadata of a reviewed file that\n"
+    "are not carried over.\n\n"
+    "Parameters\n----------\n"
+    "path : str or path\n"
+    "    The file.\n"
+    "format : {'csv', 'tsv', 'sssom', 'sssom-names'}, optional\n"
+    "    By default it follows from the extension, which for SSSOM is .sssom.tsv.\n"
+    "    'sssom' identifies a node without an id by its path, and 'sssom-names' by its\n"
+    "    name.\n"
+    "guard_formulas : bool, default False\n"
+    "    As in `Hierarchy.write`.";
 
 void bind_mapping(nb::module_& m) {
   const auto keys = [](const HierarchyMapping& mapping) {
@@ -343,15 +377,24 @@ void bind_mapping(nb::module_& m) {
              const std::optional<std::string>& format, bool guard_formulas) {
             unlocked([&, file = path_of(path)] { mapping.write(file, format, guard_formulas); });
           },
-          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
-          "Writes one row per pair as 'csv', 'tsv' or 'sssom'. By default the format follows from "
-          "the extension, which for SSSOM is .sssom.tsv. SSSOM identifies a node without an id by "
-          "its path, and 'sssom-names' by its name.")
+          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false, kWriteMappingDoc)
       .def("__repr__", [](const HierarchyMapping& mapping) {
         return st::text("HierarchyMapping(", mapping.source.size(), " nodes to ",
                         mapping.target.size(), ")");
       });
 }
+
+constexpr const char* kEvaluateSuggestionsDoc =
+    "Estimates the accuracy of `suggest_parents` on a fifth of the leaves, at most\n"
+    "1,000.\n\n"
+    "Parameters\n----------\n"
+    "seed : int, default 0\n"
+    "    Selects what is held out.\n"
+    "definitions : bool, default False\n"
+    "    Whether the leaves keep their definitions and synonyms.\n\n"
+    "Returns\n-------\n"
+    "dict\n"
+    "    With top1, top5 and mrr.";
 
 void bind_estimates(nb::class_<SemanticIndex>& c) {
   c.def(
@@ -359,14 +402,21 @@ void bind_estimates(nb::class_<SemanticIndex>& c) {
       [](const SemanticIndex& x, std::uint64_t seed) {
         return scores_dict(unlocked([&] { return x.evaluate_search(seed); }));
       },
-      "seed"_a = 0, "The accuracy of searching the names alone for synonyms and definitions.");
+      "seed"_a = 0,
+      "Estimates the accuracy of `search`, with up to 1,000 synonyms and definitions as\n"
+      "queries against the names alone.\n\n"
+      "Parameters\n----------\n"
+      "seed : int, default 0\n"
+      "    Selects what is held out.\n\n"
+      "Returns\n-------\n"
+      "dict\n"
+      "    With top1, top5 and mrr.");
   c.def(
       "evaluate_suggestions",
       [](const SemanticIndex& x, std::uint64_t seed, bool definitions) {
         return scores_dict(unlocked([&] { return x.evaluate_suggestions(seed, definitions); }));
       },
-      "seed"_a = 0, nb::kw_only(), "definitions"_a = false,
-      "The accuracy of `suggest_parents` on held-out leaves, with or without their definitions.");
+      "seed"_a = 0, nb::kw_only(), "definitions"_a = false, kEvaluateSuggestionsDoc);
   c.def(
       "evaluate_audit",
       [](const SemanticIndex& x, std::uint64_t seed) {
@@ -378,7 +428,14 @@ void bind_estimates(nb::class_<SemanticIndex>& c) {
         return out;
       },
       "seed"_a = 0,
-      "Of leaves that are moved far or near, the fraction among the 2% most suspect nodes.");
+      "Estimates the recall of `audit`, by moving as many leaves as 1% of the nodes.\n\n"
+      "Parameters\n----------\n"
+      "seed : int, default 0\n"
+      "    Selects the moves.\n\n"
+      "Returns\n-------\n"
+      "dict\n"
+      "    far_recall and near_recall: of the leaves moved to any parent, or to a sibling\n"
+      "    of their parent, the fraction among the 2% most suspect nodes.");
   c.def(
       "evaluate_match",
       [](const SemanticIndex& x, GivenHierarchy other, GivenPairs confirmed, std::uint64_t seed) {
@@ -388,20 +445,82 @@ void bind_estimates(nb::class_<SemanticIndex>& c) {
         return scores_dict(unlocked([&] { return x.evaluate_match(target, pairs, seed); }));
       },
       "other"_a, "confirmed"_a, "seed"_a = 0,
-      "The accuracy of `match`, by two-fold cross-validation of the confirmed pairs.");
+      "Estimates the accuracy of `match`, by two-fold cross-validation of confirmed\n"
+      "pairs.\n\n"
+      "Parameters\n----------\n"
+      "other, confirmed\n"
+      "    As in `match`.\n"
+      "seed : int, default 0\n"
+      "    Selects what is held out.\n\n"
+      "Returns\n-------\n"
+      "dict\n"
+      "    With top1, top5 and mrr.");
 }
+
+constexpr const char* kMatchDoc =
+    "Finds each node's counterparts in another hierarchy. Scores are not probabilities.\n\n"
+    "Parameters\n----------\n"
+    "other : SemanticIndex, Hierarchy, path or list of edges\n"
+    "    The other hierarchy.\n"
+    "k : int, default 1\n"
+    "    The most counterparts of a node.\n"
+    "confirmed : dict, pairs, path or DataFrame, optional\n"
+    "    Reviewed pairs, which are taken as given and guide their relatives. A table\n"
+    "    needs the columns source and target; a column tier without any known word is\n"
+    "    ignored, with a warning. Of a node's confirming rows the best rank counts. In\n"
+    "    SSSOM, ties go to an exact match, then to the highest similarity score, the\n"
+    "    closest predicate and the highest confidence; prefixes come from the curie_map\n"
+    "    in the file or in the .sssom.yml beside it.\n"
+    "equivalent : bool, default False\n"
+    "    Whether to return only exact and close matches, one to one. Other nodes get an\n"
+    "    empty list. Otherwise a node that shares its parent's counterpart under\n"
+    "    another name is a broad match, and others are close.\n"
+    "threshold : float, default 0.75\n"
+    "    The least score of an equivalence. It trades recall for precision.\n"
+    "rejected : pairs, optional\n"
+    "    Pairs that must not match. (node, None) gives a node no counterpart.\n\n"
+    "Returns\n-------\n"
+    "HierarchyMapping\n"
+    "    For each node, ranked pairs of counterpart and score.";
 
 void bind_tasks(nb::class_<SemanticIndex>& c) {
   c.def("search", search, "texts"_a, "k"_a = 10,
-        "Up to k pairs of node and similarity for a text, or a list of those for several texts.");
+        "Finds the nodes that fit a text.\n\n"
+        "A node counts with its best text, and gains a little if its parent fits too.\n\n"
+        "Parameters\n----------\n"
+        "texts : str or list of str\n"
+        "    One query or several.\n"
+        "k : int, default 10\n"
+        "    The most results of a query.\n\n"
+        "Returns\n-------\n"
+        "list\n"
+        "    Pairs of node and similarity, the best first; for several texts a list of such\n"
+        "    lists.");
   c.def("suggest_parents", suggest_parents, "names"_a, "k"_a = 5, nb::kw_only(),
         "definitions"_a = nb::none(),
-        "Up to k pairs of parent and score for a new name, or a list of those for several names. "
-        "The parent None is the top level. `definitions` has a text or None for each name.");
-  c.def(
-      "audit", audit_of, "k"_a = 20, nb::kw_only(), "view"_a = nb::none(),
-      "Up to k suspect nodes, each with a better parent, and up to k likely duplicates. `view` is "
-      "the path of an HTML page that marks them.");
+        "Suggests parents for new nodes.\n\n"
+        "Parameters\n----------\n"
+        "names : str or list of str\n"
+        "    One name or several. One that is much longer than the nodes' names is read as\n"
+        "    name and definition if it has a colon, a dash, a parenthesis or \"is\".\n"
+        "k : int, default 5\n"
+        "    The most suggestions for a name.\n"
+        "definitions : list of str or None, optional\n"
+        "    One for each name. They help most if the nodes have definitions too.\n\n"
+        "Returns\n-------\n"
+        "list\n"
+        "    Pairs of parent and score, the best first; for several names a list of such\n"
+        "    lists. The parent None is the top level.");
+  c.def("audit", audit_of, "k"_a = 20, nb::kw_only(), "view"_a = nb::none(),
+        "Lists nodes that look misplaced, each with a better parent, and likely duplicates.\n\n"
+        "Parameters\n----------\n"
+        "k : int, default 20\n"
+        "    The most entries of each list.\n"
+        "view : str or path, optional\n"
+        "    An HTML page to write, which marks them on the map.\n\n"
+        "Returns\n-------\n"
+        "HierarchyAudit\n"
+        "    With `suspects` and `duplicates`.");
   c.def(
       "match",
       [](const SemanticIndex& x, GivenHierarchy other, std::int64_t k, GivenPairs confirmed,
@@ -413,14 +532,7 @@ void bind_tasks(nb::class_<SemanticIndex>& c) {
         return unlocked([&] { return x.match(target, options); });
       },
       "other"_a, "k"_a = 1, "confirmed"_a = nb::none(), nb::kw_only(), "equivalent"_a = false,
-      "threshold"_a = nb::none(), "rejected"_a = nb::none(),
-      "For each node, up to k counterparts in another hierarchy or index. Scores are not "
-      "probabilities.\n\n"
-      "- `confirmed`: a dict, pairs, or a reviewed file or DataFrame. Its pairs are taken as given "
-      "and guide their relatives, and its rejections stand.\n"
-      "- `equivalent`: only exact and close matches, one to one; other nodes get an empty list.\n"
-      "- `threshold`: the least score of these, by default 0.75.\n"
-      "- `rejected`: pairs that must not match; `(node, None)` gives a node no counterpart.");
+      "threshold"_a = nb::none(), "rejected"_a = nb::none(), kMatchDoc);
 }
 
 }  // namespace
@@ -442,9 +554,17 @@ void bind_semantic(nb::module_& m) {
   bind_mapping(m);
   nb::class_<SemanticIndex> c(
       m, "SemanticIndex",
-      "Search, placement, auditing and matching by the meaning of a hierarchy's names, synonyms "
-      "and definitions. `encoder` is a SentenceEncoder, a model's name or folder, or True for the "
-      "default model. Without one only spelling is compared: 'couch' does not find 'sofa'.");
+      "Search, placement, auditing and matching by the meaning of a hierarchy's texts.\n\n"
+      "Parameters\n----------\n"
+      "hierarchy : Hierarchy, path or list of edges\n"
+      "    Its labels, synonyms and definitions are indexed.\n"
+      "encoder : SentenceEncoder, str or True, optional\n"
+      "    Also a model's name or folder, or True for the default model. Without one only\n"
+      "    spelling is compared: 'couch' does not find 'sofa'.\n\n"
+      "Examples\n--------\n"
+      ">>> index = SemanticIndex([(\"Chairs\", \"Furniture\"), (\"Tables\", \"Furniture\")])\n"
+      ">>> index.search(\"chair\", k=1)[0][0]\n"
+      "'Chairs'");
   c.def(
       "__init__",
       [](SemanticIndex* self, GivenHierarchy hierarchy, GivenEncoder encoder) {
@@ -458,7 +578,8 @@ void bind_semantic(nb::module_& m) {
   c.def_prop_ro(
       "encoder", [](const SemanticIndex& x) { return x.encoder(); }, "The encoder, or None.");
   c.def("save", on_file(&SemanticIndex::save), "path"_a,
-        "Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.");
+        "Writes the hierarchy, the encoded texts, the refined ranker and the encoder's name\n"
+        "to `path`, as safetensors.");
   c.def_static(
       "load",
       [](GivenPath path, GivenEncoder encoder) {
@@ -467,8 +588,8 @@ void bind_semantic(nb::module_& m) {
         });
       },
       "path"_a, "encoder"_a = nb::none(),
-      "Reads what `save` wrote, and opens its encoder unless that is given. Another one is "
-      "refused.");
+      "Reads what `save` wrote to `path`, and opens its `encoder` unless that is given. A\n"
+      "different model is refused.");
   c.def_static(
       "_train_ranker",
       [](const std::vector<SemanticIndex>& indexes) {

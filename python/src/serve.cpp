@@ -46,13 +46,42 @@ void construct(PythonServer* self, const nb::args& files, std::string host, std:
 
 }  // namespace
 
+constexpr const char* kServerDoc =
+    "Serves a hierarchy over HTTP from background threads, as `spiraltorch serve` does.\n\n"
+    "It runs inside a `with` block, or between `start` and `stop`.\n\n"
+    "Parameters\n----------\n"
+    "*files : str or path\n"
+    "    A hierarchy or a saved index, an embedding and a classifier, or some of them,\n"
+    "    in any order.\n"
+    "host : str, default '127.0.0.1'\n"
+    "    The address. One that is not loopback needs `token` or `no_auth`.\n"
+    "port : int, default 8000\n"
+    "    0 selects any free port.\n"
+    "token : str, optional\n"
+    "    What clients must send as a bearer token or as their password.\n"
+    "no_auth : bool, default False\n"
+    "    Whether to serve other machines without a token.\n"
+    "allow_origins, allow_hosts : list of str\n"
+    "    Further values of the headers Origin and Host that are accepted.\n"
+    "encoder : SentenceEncoder, optional\n"
+    "    Makes search and suggestions use the meaning of names.\n"
+    "max_body : int, default 1048576\n"
+    "    The most bytes of a request's body.\n"
+    "max_batch : int, default 1000\n"
+    "    The most texts or queries of a batch.\n"
+    "max_connections : int, default 256\n"
+    "    The most connections at once.\n"
+    "timeout : float, default 10\n"
+    "    The seconds in which a client must send its request.\n"
+    "reload_interval : float, default 1\n"
+    "    The seconds between two checks for changed files.\n"
+    "access_log : bool, default False\n"
+    "    Whether to log each request, without its query and body.";
+
 void bind_serve(nb::module_& m) {
   nb::module_::import_("atexit").attr("register")(nb::cpp_function(&stop_all));
   const st::ServerOptions usual;
-  nb::class_<PythonServer>(
-      m, "Server",
-      "Serves a hierarchy over HTTP from background threads. It takes the files and options of "
-      "`spiraltorch serve`, and runs inside a `with` block or between `start` and `stop`.")
+  nb::class_<PythonServer>(m, "Server", kServerDoc)
       .def("__init__", construct, "files"_a, "host"_a = usual.host, "port"_a = usual.port,
            "token"_a = nb::none(), "no_auth"_a = false, "allow_origins"_a = nb::tuple(),
            "allow_hosts"_a = nb::tuple(), "encoder"_a = nb::none(), "max_body"_a = usual.max_body,

@@ -7,7 +7,8 @@
 
 using ColumnDict = Result<"dict[str, list[typing.Any]]">;
 inline constexpr const char* kColumnsDoc =
-    "The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.";
+    "The table of `to_pandas` as a dict of lists, with None for missing values. It\n"
+    "needs no pandas. A hierarchy's takes the same `layout`.";
 
 [[nodiscard]] ColumnDict columns_of(const st::ResultTable& table);
 [[nodiscard]] AnyResult frame_of(const st::ResultTable& table, nb::handle index = nb::none());

@@ -24,23 +24,45 @@ using st::dataset::TableEncoding;
 namespace {
 
 constexpr const char* kFitTable =
-    R"(Trains a model on a table and evaluates it on held-out rows. Returns a
-TableFit. `rows` are anything that `dataset.from_table` takes, or its Table.
-
-- `target`: the column that is to be predicted, by name or number.
-- `holdout`: the fraction of the rows that is held out for testing.
-- `test_rows`: the numbers of these rows instead. An empty list leaves them to `holdout`, and warns.
-- `hidden`: sizes of the layers beside the linear part; None: a linear model.
-- `dropout`: their dropout probability.
-- `epochs`: passes over the rows; by default as many as make 2,000 steps, from 10 to 200.
-- `batch_size`: rows a step; by default it grows with the rows.
-- `lr`: the learning rate.
-- `penalty`: the L2 penalty, as scikit-learn's 1/C for classes and Ridge's alpha for numbers.
-- `balanced`: whether classes count equally, whatever their rows.
-- `random_state`, or `seed`: the random seed.
-- `progress`: True shows the progress.
-
-Further keywords, `columns`, are those of `dataset.from_table`: `points`, `kinds`, `skip` and so on.)";
+    "Trains a model on a table, and evaluates it on held-out rows.\n\n"
+    "An option that has no effect gives a warning.\n\n"
+    "Parameters\n----------\n"
+    "rows : Table, or what `dataset.from_table` takes\n"
+    "    The data.\n"
+    "target : str or int\n"
+    "    The column to predict, by name or number.\n"
+    "holdout : float, default 0.2\n"
+    "    The fraction of the rows in the stratified test set; 0 trains on all rows.\n"
+    "    Preprocessing is fitted on the training rows only.\n"
+    "test_rows : list of int, optional\n"
+    "    The test rows instead, numbered from 0 among the rows with a target. An empty\n"
+    "    list leaves them to `holdout`, with a warning.\n"
+    "hidden : int or list of int or None, default (64,)\n"
+    "    The sizes of the layers beside the linear part. None gives logistic or ridge\n"
+    "    regression.\n"
+    "dropout : float, default 0.5\n"
+    "    Their dropout probability.\n"
+    "epochs : int, optional\n"
+    "    By default as many as make 2,000 steps, from 10 to 200.\n"
+    "batch_size : int, optional\n"
+    "    By default it grows with the table, from 16 to 256 rows.\n"
+    "lr : float, default 0.01\n"
+    "    The initial learning rate, which decays to 0.\n"
+    "penalty : float, default 1.0\n"
+    "    The L2 penalty λ of the linear part: scikit-learn's 1/C for classes, and\n"
+    "    Ridge's alpha for numbers. Hidden layers add 5λ/2·Σw² to the summed loss.\n"
+    "balanced : bool, default False\n"
+    "    Whether every class gets the same total weight.\n"
+    "seed, random_state : int, default 0\n"
+    "    The random seed, under either name. Results do not depend on the number of\n"
+    "    threads.\n"
+    "progress : bool or callable, default False\n"
+    "    As in `ModuleTrainer.fit`.\n"
+    "**columns\n"
+    "    The options of `dataset.from_table`, such as `kinds` and `skip`.\n\n"
+    "Returns\n-------\n"
+    "TableFit\n"
+    "    With `model` and `report`.";
 
 // One size alone is a list of one; None and 0 are no layers.
 std::vector<std::int64_t> sizes_of(const char* op, nb::handle given) {
@@ -108,9 +130,24 @@ void bind_model(nb::module_& m) {
                   "Reads the model that `save` wrote to `path`.")
       .def("predict", predict, "rows"_a, nb::kw_only(), "encoding"_a = nb::none(),
            "decimal"_a = nb::none(),
-           "The model's predictions, as a Prediction: of a path, a data frame, a dict of columns "
-           "or a list of dicts, with columns found by name; or of encoded rows. `encoding` and "
-           "`decimal` describe the rows if they differ from the training data.")
+           "Predicts each row, in order and independently of the others.\n\n"
+           "Rows with only missing values get a prediction, as do empty lines of a one-column\n"
+           "file; trailing empty rows are ignored. Types may differ from the training's: True\n"
+           "is 1, and the number 7 matches the category 007 if that is unambiguous.\n\n"
+           "Parameters\n----------\n"
+           "rows : path, data frame, dict of columns, list of dicts, or encoded rows\n"
+           "    Columns are matched by name, in any order. The header determines a file's\n"
+           "    delimiter.\n"
+           "encoding : str, optional\n"
+           "    By default that of the training, or UTF-8.\n"
+           "decimal : {',', '.'}, optional\n"
+           "    By default the training's mark, or the other if only that can parse a cell. An\n"
+           "    ambiguous cell such as 1,143 gets the other only if the delimiter has changed\n"
+           "    to one that goes with it, and the stored mark would give a value more than 30\n"
+           "    times outside the training range. Doubtful cells give a warning.\n\n"
+           "Returns\n-------\n"
+           "Prediction\n"
+           "    Labels and probabilities, or values.")
       .def_prop_ro("encoding", &TableModel::encoding, "How rows become inputs.")
       .def_prop_ro("classes", &TableModel::classes,
                    "Names of the classes; none where the target is a number.");

@@ -92,7 +92,17 @@ class Manifold(torch.nn.Module):
     def dist(
         self, x: torch.Tensor, y: torch.Tensor, squared: bool = False, *, keepdim: bool = False
     ) -> torch.Tensor:
-        """The distance of each point of x to that of y."""
+        """The geodesic distances of corresponding points.
+
+        Parameters
+        ----------
+        x, y : Tensor of shape (…, n)
+            Points. The leading axes are broadcast.
+        squared : bool, default False
+            Whether to return the squares.
+        keepdim : bool, default False
+            Whether the result keeps the last axis, with length 1.
+        """
         return self._numbers("squared_dist" if squared else "dist", keepdim, x, y)
 
     def dist_matrix(self, x: torch.Tensor, y: torch.Tensor | None = None) -> torch.Tensor:
@@ -100,7 +110,7 @@ class Manifold(torch.nn.Module):
         return self._rows("dist_matrix", x, x if y is None else y)
 
     def expmap(self, x: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
-        """The exponential map at x."""
+        """The exponential map: follows the tangent vectors v from the points x."""
         return self._rows("expmap", x, v)
 
     def logmap(self, x: torch.Tensor, y: torch.Tensor) -> torch.Tensor:
@@ -108,15 +118,15 @@ class Manifold(torch.nn.Module):
         return self._rows("logmap", x, y)
 
     def expmap0(self, v: torch.Tensor) -> torch.Tensor:
-        """The exponential map at the origin."""
+        """The exponential map of the tangent vectors v at the origin."""
         return self._rows("expmap0", v)
 
     def logmap0(self, y: torch.Tensor) -> torch.Tensor:
-        """The logarithmic map at the origin."""
+        """The tangent vectors at the origin that lead to the points y."""
         return self._rows("logmap0", y)
 
     def project(self, x: torch.Tensor) -> torch.Tensor:
-        """Each point, or the nearest one of the manifold."""
+        """Each point of x, or the nearest one of the manifold."""
         return self._rows("project", x)
 
     def parallel_transport(self, x: torch.Tensor, y: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
@@ -124,7 +134,7 @@ class Manifold(torch.nn.Module):
         return self._rows("parallel_transport", x, y, v)
 
     def egrad2rgrad(self, x: torch.Tensor, g: torch.Tensor) -> torch.Tensor:
-        """The Riemannian gradient at x of what PyTorch gives as a gradient."""
+        """The Riemannian gradient at x, from the gradient g by its coordinates."""
         return self._rows("egrad2rgrad", x, g)
 
     def geodesic(self, x: torch.Tensor, y: torch.Tensor, t: float | torch.Tensor) -> torch.Tensor:
@@ -132,7 +142,10 @@ class Manifold(torch.nn.Module):
         return self._rows("geodesic", x, y, column("geodesic", t, x))
 
     def conformal_factor(self, x: torch.Tensor, *, keepdim: bool = False) -> torch.Tensor:
-        """The length of a vector at x, divided by that of its coordinates in the ball."""
+        """The length of a vector at x, divided by that of its coordinates in the ball.
+
+        `keepdim` keeps the last axis.
+        """
         return self._numbers("conformal_factor", keepdim, x)
 
     def mobius_add(self, x: torch.Tensor, y: torch.Tensor) -> torch.Tensor:
@@ -152,7 +165,7 @@ class Manifold(torch.nn.Module):
         return result.reshape(*x.shape[:-1], result.shape[-1])
 
     def gyromidpoint(self, x: torch.Tensor, weights: torch.Tensor | None = None) -> torch.Tensor:
-        """The centroid of the rows of x, weighted by a number each."""
+        """The centroid of the rows of x. `weights` has a non-negative number for each."""
         x = checked("gyromidpoint", x)
         if weights is None:
             weights = x.new_ones(x.shape[0])
@@ -161,10 +174,10 @@ class Manifold(torch.nn.Module):
     # What optimisers ask, by geoopt's names.
 
     def assert_check_point(self, x: torch.Tensor) -> None:
-        """Accepts every finite tensor, because points outside are projected to the boundary."""
+        """Accepts every finite x, because points outside are projected to the boundary."""
 
     def projx(self, x: torch.Tensor) -> torch.Tensor:
-        """`project`."""
+        """The name of geoopt for `project(x)`."""
         return self.project(x)
 
     def inner(
@@ -175,39 +188,42 @@ class Manifold(torch.nn.Module):
         *,
         keepdim: bool = False,
     ) -> torch.Tensor:
-        """The inner product of tangent vectors at x."""
+        """The inner product of the tangent vectors u and v at x, or of u with itself.
+
+        `keepdim` keeps the last axis.
+        """
         raise NotImplementedError
 
     def component_inner(
         self, x: torch.Tensor, u: torch.Tensor, v: torch.Tensor | None = None
     ) -> torch.Tensor:
-        """`inner` of tangent vectors, with an axis kept."""
+        """`inner(x, u, v)` with the last axis kept."""
         return self.inner(x, u, v, keepdim=True)
 
     def norm(self, x: torch.Tensor, u: torch.Tensor, *, keepdim: bool = False) -> torch.Tensor:
-        """The length of tangent vectors at x."""
+        """The length of the tangent vectors u at x. `keepdim` keeps the last axis."""
         length = self.component_inner(x, u).clamp_min(LEAST_NORM**2).sqrt()
         return length if keepdim else length.squeeze(-1)
 
     def transp(self, x: torch.Tensor, y: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
-        """`parallel_transport`."""
+        """The name of geoopt for `parallel_transport(x, y, v)`."""
         return self.parallel_transport(x, y, v)
 
     def retr(self, x: torch.Tensor, u: torch.Tensor) -> torch.Tensor:
-        """`expmap`, which is exact."""
+        """The retraction `expmap(x, u)`, which is exact."""
         return self._rows("expmap", x, u)
 
     def expmap_transp(
         self, x: torch.Tensor, u: torch.Tensor, v: torch.Tensor
     ) -> tuple[torch.Tensor, torch.Tensor]:
-        """The point that u leads to, and v carried there."""
+        """The point that u leads to from x, and v carried there."""
         y = self.retr(x, u)
         return y, self.parallel_transport(x, y, v)
 
     def retr_transp(
         self, x: torch.Tensor, u: torch.Tensor, v: torch.Tensor
     ) -> tuple[torch.Tensor, torch.Tensor]:
-        """`expmap_transp`."""
+        """The same as `expmap_transp(x, u, v)`."""
         return self.expmap_transp(x, u, v)
 
     def extra_repr(self) -> str:
@@ -233,7 +249,14 @@ def column(name: str, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
 class PoincareBall(Manifold):
     """The Poincaré ball: (…, n) tensors of points within 1/√κ of the origin.
 
-    Points are clipped near the boundary, as in `spiraltorch.PoincareBall`.
+    Parameters
+    ----------
+    curvature : float or Tensor, default -1.0
+        The negative curvature -κ. Gradients go through a tensor too.
+    learnable : bool, default False
+        Whether it is a parameter, which stays negative.
+    rim : float, default 0.99999
+        Points are clipped to this √κ‖x‖, as in `spiraltorch.PoincareBall`.
     """
 
     name: ClassVar[str] = "Poincare ball"
@@ -253,7 +276,7 @@ class PoincareBall(Manifold):
         return self._rows("gyration", a, b, v)
 
     def to_lorentz(self, x: torch.Tensor) -> torch.Tensor:
-        """(…, n + 1) points of the hyperboloid, time first."""
+        """Converts the points x to (…, n + 1) points of the hyperboloid, time first."""
         return self._rows("to_lorentz", x)
 
     def inner(
@@ -264,12 +287,12 @@ class PoincareBall(Manifold):
         *,
         keepdim: bool = False,
     ) -> torch.Tensor:
-        """λ²⟨u, v⟩."""
+        """λ²⟨u, v⟩, with the conformal factor λ at x. `keepdim` keeps the last axis."""
         product = products(u, v).sum(-1, keepdim=keepdim)
         return self.conformal_factor(x, keepdim=keepdim) ** 2 * product
 
     def proju(self, x: torch.Tensor, u: torch.Tensor) -> torch.Tensor:
-        """Every vector is a tangent vector."""
+        """Returns u: every vector is tangent at x."""
         return u
 
 
@@ -283,11 +306,11 @@ class Lorentz(Manifold):
     name: ClassVar[str] = "Lorentz"
 
     def from_poincare(self, p: torch.Tensor) -> torch.Tensor:
-        """Points of the ball, as points of the hyperboloid."""
+        """Converts the (…, n) points p of the ball to points of the hyperboloid."""
         return self._rows("from_poincare", p)
 
     def to_poincare(self, x: torch.Tensor) -> torch.Tensor:
-        """Points of the hyperboloid, as points of the ball."""
+        """Converts the points x of the hyperboloid to (…, n) points of the ball."""
         return self._rows("to_poincare", x)
 
     def inner(
@@ -298,14 +321,20 @@ class Lorentz(Manifold):
         *,
         keepdim: bool = False,
     ) -> torch.Tensor:
-        """The Minkowski product: that of the spatial parts minus that of the times."""
+        """The Minkowski product of u and v, which does not depend on x.
+
+        It cancels for tangent vectors beyond radius 7 in float32; `norm` and
+        `component_inner` do not. `keepdim` keeps the last axis.
+        """
         return minkowski(u, v, keepdim)
 
     def component_inner(
         self, x: torch.Tensor, u: torch.Tensor, v: torch.Tensor | None = None
     ) -> torch.Tensor:
-        """`inner` of tangent vectors, with an axis kept. They are carried to the origin first,
-        where space and time do not cancel."""
+        """`inner(x, u, v)` of tangent vectors, with the last axis kept.
+
+        They are carried to the origin first, where space and time do not cancel.
+        """
         origin = x.new_zeros(x.shape[-1])
         u, w = (w if w is None else self._rows("parallel_transport", x, origin, w) for w in (u, v))
         return products(u, w).sum(-1, keepdim=True)

@@ -85,13 +85,24 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
 
 
 def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
-    """What `load_state_dict` of the same model in PyTorch takes: copies of the weights, with
-    PyTorch's names and layouts."""
+    """Copies the weights of a SpiralTorch `module` for the same model in PyTorch.
+
+    The result has PyTorch's names and layouts, and is what its `load_state_dict` takes.
+    """
     return {place.name: place.to_torch() for place in _places(module)}
 
 
 def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:
-    """Copies the weights of a `state_dict` of PyTorch in. Both must have the same names."""
+    """Copies the weights of a PyTorch model into the same SpiralTorch model.
+
+    Parameters
+    ----------
+    module : spiraltorch.nn.Module
+        The model that receives them.
+    state : dict
+        A `state_dict`, also from `torch.load` or `safetensors.torch.load_file`. Both models
+        must have the same names.
+    """
     places = {place.name: place for place in _places(module)}
     state = {name: x for name, x in state.items() if name.rpartition(".")[2] != FIXED_CURVATURE}
     missing, unexpected = sorted(places.keys() - state.keys()), sorted(state.keys() - places.keys())

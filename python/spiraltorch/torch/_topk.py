@@ -90,11 +90,30 @@ def topk(
     *,
     out: Selection | None = None,
 ) -> torch.return_types.topk:
-    """The k largest or smallest elements along an axis and their indices, as `torch.topk` returns
-    them. NaN counts as the largest value, and the values are differentiable.
+    """The k largest or smallest elements along an axis, as `torch.topk` returns them.
 
-    Equal elements come in the order of their indices. Types that float32 cannot hold exactly, and
-    devices other than the CPU and CUDA, are passed on to `torch.topk`.
+    NaN counts as the largest value, and equal elements come in the order of their indices.
+
+    Parameters
+    ----------
+    input : Tensor
+        Types that float32 cannot hold exactly, and devices other than the CPU and CUDA, are
+        passed on to `torch.topk`.
+    k : int
+        The number of elements.
+    dim : int, default -1
+        The axis.
+    largest : bool, default True
+        Whether to select the largest elements, or the smallest.
+    sorted : bool, default True
+        Whether the result must be in order.
+    out : (Tensor, Tensor), optional
+        Tensors that receive the result.
+
+    Returns
+    -------
+    (values, indices)
+        The values are differentiable, and have the input's type.
     """
     x = input
     if out is not None:
