@@ -464,80 +464,178 @@ class Tensor:
 
     @overload
     def sum(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
-        """Sum over all, over rows (axis 0) or columns (axis 1)."""
+        """
+        The sum of the elements.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
+            cols), and 1 each row to (rows, 1).
+        """
 
     @overload
     def sum(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     @overload
     def mean(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
-        """Mean over all, over rows (axis 0) or columns (axis 1)."""
+        """
+        The mean of the elements.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
+            cols), and 1 each row to (rows, 1).
+        """
 
     @overload
     def mean(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     @overload
     def max(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
-        """Largest element, NaN if there is one."""
+        """
+        The largest element, or NaN if there is one.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
+            cols), and 1 each row to (rows, 1).
+        """
 
     @overload
     def max(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     @overload
     def min(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
-        """Smallest element, NaN if there is one."""
+        """
+        The smallest element, or NaN if there is one.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
+            cols), and 1 each row to (rows, 1).
+        """
 
     @overload
     def min(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     def norm(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
-        """Euclidean norm over all, over rows or columns."""
+        """
+        The Euclidean norm.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
+            cols), and 1 each row to (rows, 1).
+        """
 
     @overload
     def var(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None) -> Tensor:
         """
-        Variance over all, over rows (axis 0) or columns (axis 1): of n elements the squares' sum is divided by n - ddof. PyTorch's is that with ddof=1.
+        The variance of the elements.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
+            cols), and 1 each row to (rows, 1).
+        ddof : float, default 0
+            The sum of n squares is divided by n - ddof. PyTorch's default is 1.
         """
 
     @overload
     def var(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     @overload
     def std(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None) -> Tensor:
-        """The standard deviation: the square root of var."""
+        """
+        The standard deviation of the elements.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
+            cols), and 1 each row to (rows, 1).
+        ddof : float, default 0
+            The sum of n squares is divided by n - ddof. PyTorch's default is 1.
+        """
 
     @overload
     def std(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     @overload
     def argmax(self, axis: int | None = None, *, dim: int | None = None) -> IndexTensor:
         """
-        The position of the largest element: its flattened index, its row in each column (axis 0) or its column in each row (axis 1). Of equal ones the first.
+        The position of the largest element, or of the first of equal ones.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None gives the flattened index, 0 the row in each column,
+            and 1 the column in each row.
+
+        Returns
+        -------
+        IndexTensor
+            The positions.
         """
 
     @overload
     def argmax(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     @overload
     def argmin(self, axis: int | None = None, *, dim: int | None = None) -> IndexTensor:
-        """The position of the smallest element; see argmax."""
+        """
+        The position of the smallest element. `axis` and `dim` are as in `argmax`.
+        """
 
     @overload
     def argmin(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     def eq(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
-        """Where elements are equal. == checks whether two names are one tensor."""
+        """
+        The Mask of the elements that equal `other`, which is a tensor, an array or a
+        number. == checks whether two names are one tensor.
+        """
 
     def ne(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
-        """Where elements differ."""
+        """The Mask of the elements that differ from `other`; see `eq`."""
 
     @overload
     def __getitem__(self, key: tuple[int, int]) -> TrackedNumber: ...
@@ -633,7 +731,10 @@ class Mask:
 
     @overload
     def any(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     @overload
     def all(self) -> bool:
@@ -641,7 +742,10 @@ class Mask:
 
     @overload
     def all(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     @overload
     def sum(self) -> int:
@@ -649,7 +753,10 @@ class Mask:
 
     @overload
     def sum(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """The overload that NumPy's function of the same name calls."""
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
 
     def count(self) -> int:
         """How many are true."""
@@ -717,7 +824,19 @@ class Mask:
 
 def where(mask: Mask | spiraltorch.typing.ListLike[bool], a: spiraltorch.typing.TensorLike | float, b: spiraltorch.typing.TensorLike | float) -> Tensor:
     """
-    a where the mask is true, else b, with their gradients. A one-dimensional mask selects rows.
+    Selects each element from one of two operands, with their gradients.
+
+    Parameters
+    ----------
+    mask : Mask or array of bool
+        The condition. A one-dimensional mask selects rows.
+    a, b : Tensor, array or float
+        The values where it is true, and where it is false.
+
+    Returns
+    -------
+    Tensor
+        Of the shape to which the three broadcast.
     """
 
 class ComplexTensor:
@@ -880,70 +999,312 @@ class PoincareBall:
         """The largest √κ‖x‖ of a point."""
 
     def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at the origin: tanh(√κ‖v‖)/(√κ‖v‖)·v."""
+        """
+        The exponential map at the origin, tanh(√κ‖v‖)/(√κ‖v‖)·v.
+
+        Parameters
+        ----------
+        v : Tensor of shape (r, c)
+            Tangent vectors at the origin, such as ordinary features.
+
+        Returns
+        -------
+        Tensor of shape (r, c)
+            Points at the distance 2‖v‖ from the origin, clipped to the rim.
+        """
 
     def logmap0(self, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """Its inverse."""
+        """
+        The logarithmic map at the origin, which inverts `expmap0`.
+
+        Parameters
+        ----------
+        y : Tensor
+            Points, one in each row.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at the origin, of the shape of `y`.
+        """
 
     def expmap(self, x: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at x."""
+        """
+        The exponential map: follows each tangent vector along a geodesic.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each row. A single row is repeated.
+        v : Tensor
+            Tangent vectors at `x`, with as many columns.
+
+        Returns
+        -------
+        Tensor
+            The points that are reached.
+        """
 
     def logmap(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """The tangent vector at x whose exponential is y."""
+        """
+        The logarithmic map, which inverts `expmap`.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+
+        Returns
+        -------
+        Tensor
+            The tangent vectors at `x` that lead to `y`.
+        """
 
     def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
-        """The point at t of the geodesic from x (0) to y (1)."""
+        """
+        A point of the geodesic through two points.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+        t : float or Tensor of shape (r, 1)
+            The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.
+
+        Returns
+        -------
+        Tensor
+            One point for each row.
+        """
 
     def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
-        """(r, 1) geodesic distances."""
+        """
+        The geodesic distances of corresponding rows.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each of r rows. A single row is repeated.
+        squared : bool, default False
+            Whether to return the squares.
+
+        Returns
+        -------
+        Tensor of shape (r, 1)
+            The distances.
+        """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
-        """(r, s) distances of all pairs of rows; without y of x to itself."""
+        """
+        The geodesic distances of all pairs of rows.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        y : Tensor, optional
+            Points, one in each of s rows; `x` by default.
+
+        Returns
+        -------
+        Tensor of shape (r, s)
+            The distances.
+        """
 
     def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """v carried along the geodesic from x to y."""
+        """
+        Moves tangent vectors along geodesics, and keeps their lengths and angles.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            The first and the last point, one in each row.
+        v : Tensor
+            Tangent vectors at `x`.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at `y`.
+        """
 
     def egrad2rgrad(self, x: spiraltorch.typing.TensorLike, g: spiraltorch.typing.TensorLike) -> Tensor:
-        """Riemannian gradient of a Euclidean differential."""
+        """
+        Converts Euclidean gradients to Riemannian ones.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each row.
+        g : Tensor
+            The gradients by their coordinates, such as `x.grad`.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at `x`.
+        """
 
     def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """t ⊗ x; t a number or an (r, 1) tensor."""
+        """
+        Multiplies the distance of each point from the origin: t ⊗ x.
+
+        Parameters
+        ----------
+        t : float or Tensor of shape (r, 1)
+            The factor, for all rows or for each.
+        x : Tensor
+            Points, one in each of r rows.
+
+        Returns
+        -------
+        Tensor
+            Points, of the shape of `x`.
+        """
 
     def gyromidpoint(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None) -> Tensor:
-        """(1, c) normalised Lorentz centroid."""
+        """
+        A weighted midpoint in closed form, which lies near the Fréchet mean.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+
+        Returns
+        -------
+        Tensor
+            One row: the normalised centroid on the hyperboloid.
+        """
 
     def frechet_mean(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
-        """(1, c) minimiser of the weighted squared distances."""
+        """
+        The point that minimises the weighted sum of squared distances.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+        tol : float, default 1e-9
+            The iteration ends when the scaled gradient is smaller.
+        max_iter : int, default 1000
+            An error is raised after this many iterations.
+
+        Returns
+        -------
+        Tensor
+            One row.
+        """
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """x, or its radial projection to the boundary."""
+        """Returns the rows of `x`, with those beyond the rim scaled back to it."""
 
     def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """x ⊕ y."""
+        """
+        Möbius addition x ⊕ y, which moves y as the origin moves to x.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+
+        Returns
+        -------
+        Tensor
+            Points.
+        """
 
     def mobius_matvec(self, m: spiraltorch.typing.TensorLike, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """exp_0(log_0(x)·m), m of shape (c, q)."""
+        """
+        A linear map in the tangent space at the origin: expmap0(logmap0(x) @ m).
+
+        Parameters
+        ----------
+        m : Tensor of shape (c, q)
+            The matrix.
+        x : Tensor of shape (r, c)
+            Points.
+
+        Returns
+        -------
+        Tensor of shape (r, q)
+            Points.
+        """
 
     def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """The rotation gyr[a, b]v."""
+        """
+        Rotates the rows of `v` by gyr[a, b], for the points in the rows of `a` and `b`.
+        """
 
     def product_dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> float:
-        """Distance in the product of balls, one a row, as a number in double."""
+        """
+        The distance in a product of balls, with one ball for each row.
+
+        Parameters
+        ----------
+        x, y : Tensor of shape (r, c)
+            Points.
+
+        Returns
+        -------
+        float
+            The root of the sum of the rows' squared distances. It has no gradient.
+        """
 
     def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """(r, 1): 2/(1 - κ‖x‖²)."""
+        """Returns 2/(1 - κ‖x‖²) for the r points of `x`, as an (r, 1) tensor."""
 
     def to_lorentz(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """(r, c + 1) points of the hyperboloid, time first."""
+        """
+        Converts the (r, c) points `x` to (r, c + 1) points of the hyperboloid, time
+        first.
+        """
 
     def group_means(self, x: spiraltorch.typing.TensorLike, groups: IndexTensor | spiraltorch.typing.Numbers, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
         """
-        (g, c): row k is the Fréchet mean of the rows whose group is k. groups has one number a row, from 0 to g - 1 with none left out.
+        The Fréchet mean of each group of rows.
+
+        Parameters
+        ----------
+        x : Tensor of shape (r, c)
+            Points.
+        groups : r integers
+            The group of each row, from 0 to g - 1 with none left out.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+        tol : float, default 1e-9
+            The iteration ends when the scaled gradient is smaller.
+        max_iter : int, default 1000
+            An error is raised after this many iterations.
+
+        Returns
+        -------
+        Tensor of shape (g, c)
+            The means, in the order of the groups.
         """
 
     def view(self, points: spiraltorch.typing.TensorLike, path: spiraltorch.typing.AnyPath, names: Sequence[str] | None = None, values: spiraltorch.typing.Numbers | None = None, line: bool = False, size: float = 640.0) -> None:
         """
-        Draws the first two coordinates of points in the unit disc, as an SVG file. Names and values (colours) are one a row; line joins the rows by geodesics. A name that would cover another one or a point is left out; resting the pointer on a point shows every name.
+        Draws points in the unit disk, as an SVG file.
+
+        Parameters
+        ----------
+        points : Tensor of shape (r, c)
+            The first two coordinates are drawn.
+        path : str or path
+            The file to write.
+        names : r strings, optional
+            Labels. One that would cover another or a point appears only as a tooltip.
+        values : r numbers, optional
+            The values that colour the points.
+        line : bool, default False
+            Whether geodesics join consecutive rows.
+        size : float, default 640
+            The width and height in pixels.
         """
 
 class WrappedNormal:
@@ -1011,55 +1372,232 @@ class Lorentz:
     def __hash__(self) -> int: ...
 
     def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at the origin."""
+        """
+        The exponential map at the origin.
+
+        Parameters
+        ----------
+        v : Tensor of shape (r, c + 1)
+            Tangent vectors at the origin. `lift` makes them of ordinary features.
+
+        Returns
+        -------
+        Tensor of shape (r, c + 1)
+            Points at the distance ‖v‖ from the origin.
+        """
 
     def logmap0(self, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """Its inverse."""
+        """
+        The logarithmic map at the origin, which inverts `expmap0`.
+
+        Parameters
+        ----------
+        y : Tensor
+            Points, one in each row.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at the origin, of the shape of `y`.
+        """
 
     def expmap(self, x: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at x."""
+        """
+        The exponential map: follows each tangent vector along a geodesic.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each row. A single row is repeated.
+        v : Tensor
+            Tangent vectors at `x`, with as many columns.
+
+        Returns
+        -------
+        Tensor
+            The points that are reached.
+        """
 
     def logmap(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """The tangent vector at x whose exponential is y."""
+        """
+        The logarithmic map, which inverts `expmap`.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+
+        Returns
+        -------
+        Tensor
+            The tangent vectors at `x` that lead to `y`.
+        """
 
     def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
-        """The point at t of the geodesic from x (0) to y (1)."""
+        """
+        A point of the geodesic through two points.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+        t : float or Tensor of shape (r, 1)
+            The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.
+
+        Returns
+        -------
+        Tensor
+            One point for each row.
+        """
 
     def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
-        """(r, 1) geodesic distances."""
+        """
+        The geodesic distances of corresponding rows.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each of r rows. A single row is repeated.
+        squared : bool, default False
+            Whether to return the squares.
+
+        Returns
+        -------
+        Tensor of shape (r, 1)
+            The distances.
+        """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
-        """(r, s) distances of all pairs of rows; without y of x to itself."""
+        """
+        The geodesic distances of all pairs of rows.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        y : Tensor, optional
+            Points, one in each of s rows; `x` by default.
+
+        Returns
+        -------
+        Tensor of shape (r, s)
+            The distances.
+        """
 
     def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """v carried along the geodesic from x to y."""
+        """
+        Moves tangent vectors along geodesics, and keeps their lengths and angles.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            The first and the last point, one in each row.
+        v : Tensor
+            Tangent vectors at `x`.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at `y`.
+        """
 
     def egrad2rgrad(self, x: spiraltorch.typing.TensorLike, g: spiraltorch.typing.TensorLike) -> Tensor:
-        """Riemannian gradient of a Euclidean differential."""
+        """
+        Converts Euclidean gradients to Riemannian ones.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each row.
+        g : Tensor
+            The gradients by their coordinates, such as `x.grad`.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at `x`.
+        """
 
     def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """t ⊗ x of the ball's points; t a number or an (r, 1) tensor."""
+        """
+        Multiplies the distance of each point from the origin: t ⊗ x.
+
+        Parameters
+        ----------
+        t : float or Tensor of shape (r, 1)
+            The factor, for all rows or for each.
+        x : Tensor
+            Points, one in each of r rows.
+
+        Returns
+        -------
+        Tensor
+            Points, of the shape of `x`.
+        """
 
     def gyromidpoint(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None) -> Tensor:
-        """(1, c + 1) normalised centroid."""
+        """
+        A weighted midpoint in closed form, which lies near the Fréchet mean.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+
+        Returns
+        -------
+        Tensor
+            One row: the normalised centroid on the hyperboloid.
+        """
 
     def frechet_mean(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
-        """(1, c + 1) minimiser of the weighted squared distances."""
+        """
+        The point that minimises the weighted sum of squared distances.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+        tol : float, default 1e-9
+            The iteration ends when the scaled gradient is smaller.
+        max_iter : int, default 1000
+            An error is raised after this many iterations.
+
+        Returns
+        -------
+        Tensor
+            One row.
+        """
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """X with its time recomputed; beyond radius 40/√κ scaled back."""
+        """
+        Returns `x` with its time recomputed, and scaled back from beyond the radius
+        40/√κ.
+        """
 
     def lift(self, t: spiraltorch.typing.TensorLike) -> Tensor:
-        """A column of zeros before t."""
+        """
+        Returns `t` with a column of zeros in front: tangent vectors at the origin.
+        """
 
     def drop(self, t: spiraltorch.typing.TensorLike) -> Tensor:
-        """t without its time column."""
+        """Returns `t` without its time, which is column 0."""
 
     def from_poincare(self, p: spiraltorch.typing.TensorLike) -> Tensor:
-        """Points of the ball, as points of the hyperboloid."""
+        """
+        Converts the (r, c) points `p` of the ball to (r, c + 1) points of the
+        hyperboloid.
+        """
 
     def to_poincare(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """Its inverse."""
+        """
+        Converts the (r, c + 1) points `x` of the hyperboloid to (r, c) points of the
+        ball.
+        """
 
     def from_poincare_tangent(self, p: spiraltorch.typing.TensorLike, w: spiraltorch.typing.TensorLike) -> Tensor:
         """Tangent vectors w at points p of the ball, carried to the hyperboloid."""
@@ -1068,16 +1606,45 @@ class Lorentz:
         """Tangent vectors v at x, carried to the ball."""
 
     def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """x ⊕ y of the ball's points."""
+        """
+        Möbius addition x ⊕ y, which moves y as the origin moves to x.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+
+        Returns
+        -------
+        Tensor
+            Points.
+        """
 
     def mobius_matvec(self, m: spiraltorch.typing.TensorLike, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """exp_0(log_0(x)·m) of the ball's points, m of shape (c, q)."""
+        """
+        A linear map in the tangent space at the origin.
+
+        Parameters
+        ----------
+        m : Tensor of shape (c, q)
+            The matrix.
+        x : Tensor of shape (r, c + 1)
+            Points.
+
+        Returns
+        -------
+        Tensor of shape (r, q + 1)
+            Points.
+        """
 
     def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
         """The rotation gyr[a, b]v of the ball's points."""
 
     def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """(r, 1): 1 + √κx₀, that of the ball's point."""
+        """
+        Returns 1 + √κx₀ for the r points of `x`: the (r, 1) conformal factors in the
+        ball.
+        """
 
 class OpenTopos:
     """A numeric guard: bounds on values, sizes and depth."""
@@ -1127,7 +1694,7 @@ class TensorBiome:
         """
 
     def view(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes the image of svg() to a file."""
+        """Writes the image of svg() to the file at `path`."""
 
     def absorb(self, label: str, tensor: spiraltorch.typing.TensorLike) -> None:
         """Absorbs with weight 1."""
@@ -1878,7 +2445,27 @@ class SparseMatrix:
     @staticmethod
     def from_edges(edges: Tensor | spiraltorch.typing.RowNumbers, nodes: int | None = None, *, weights: spiraltorch.typing.TensorLike | None | None = None, directed: bool = False, self_loops: bool = False, normalize: str | None = None) -> SparseMatrix:
         """
-        The adjacency matrix of an (m, 2) array or list of node numbers. Without nodes, the largest number is the last node. A repeated edge counts once, or with the sum of its weights. A directed edge (i, j) sets only the entry (i, j). normalize is 'row' or 'symmetric', and follows the self-loops.
+        The adjacency matrix of a list of edges.
+
+        Parameters
+        ----------
+        edges : (m, 2) integers
+            The two nodes of each edge.
+        nodes : int, optional
+            The number of nodes. By default the largest index is the last node.
+        weights : m numbers, optional
+            The weight of each edge. A repeated edge gets the sum, or without weights 1.
+        directed : bool, default False
+            Whether the edge (i, j) sets only the entry (i, j), so that i aggregates j.
+        self_loops : bool, default False
+            Whether to put a 1 where the diagonal has no entry.
+        normalize : {'row', 'symmetric'}, optional
+            Applies `normalize` after the self-loops.
+
+        Returns
+        -------
+        SparseMatrix
+            With a row and a column for each node.
         """
 
     @staticmethod
@@ -1911,18 +2498,56 @@ class SparseMatrix:
     @staticmethod
     def from_hierarchy(hierarchy: Hierarchy, *, directed: bool = False, self_loops: bool = False, normalize: str | None = None) -> SparseMatrix:
         """
-        The adjacency matrix of the weighted edges (child, parent), in the order of its nodes.
+        The adjacency matrix of a hierarchy.
+
+        Parameters
+        ----------
+        hierarchy : Hierarchy
+            It gives the weighted edges (child, parent), and the order of the nodes.
+        directed : bool, default False
+            Whether the edge (i, j) sets only the entry (i, j), so that i aggregates j.
+        self_loops : bool, default False
+            Whether to put a 1 where the diagonal has no entry.
+        normalize : {'row', 'symmetric'}, optional
+            Applies `normalize` after the self-loops.
+
+        Returns
+        -------
+        SparseMatrix
+            With a row and a column for each node.
         """
 
     @staticmethod
     def from_coo(rows: spiraltorch.typing.Indices, cols: spiraltorch.typing.Indices, values: spiraltorch.typing.TensorLike, shape: tuple[int, int]) -> SparseMatrix:
         """
-        From the row, column and value of each entry; values at one position are summed.
+        A matrix from the position and value of each entry.
+
+        Parameters
+        ----------
+        rows, cols : nnz integers
+            The positions. Values at one position are summed.
+        values : nnz numbers or Tensor
+            The values. A Tensor keeps its device and its gradient.
+        shape : (int, int)
+            The numbers of rows and columns.
         """
 
     @staticmethod
     def from_csr(indptr: spiraltorch.typing.Indices, indices: spiraltorch.typing.Indices, values: spiraltorch.typing.TensorLike, shape: tuple[int, int]) -> SparseMatrix:
-        """From the three arrays of the compressed sparse row format."""
+        """
+        A matrix from the three arrays of the compressed sparse row format.
+
+        Parameters
+        ----------
+        indptr : rows + 1 integers
+            Row i has the entries from indptr[i] up to indptr[i + 1].
+        indices : nnz integers
+            The column of each entry.
+        values : nnz numbers or Tensor
+            The value of each entry.
+        shape : (int, int)
+            The numbers of rows and columns.
+        """
 
     @staticmethod
     def from_scipy(matrix: Any) -> SparseMatrix:
@@ -1930,7 +2555,8 @@ class SparseMatrix:
 
     def matmul(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """
-        The product with a dense tensor, differentiable by it and by the values.
+        The (rows, k) product with the dense (cols, k) tensor `x`, also written `a @ x`.
+        It is differentiable by `x` and by the values.
         """
 
     def __matmul__(self, x: spiraltorch.typing.TensorLike) -> Tensor: ...
@@ -1947,7 +2573,14 @@ class SparseMatrix:
 
     def normalize(self, kind: str = 'symmetric') -> SparseMatrix:
         """
-        Divides by the row sums ('row'), or by the roots of the row and column sums ('symmetric').
+        Scales the entries for aggregation. An empty row stays empty.
+
+        Parameters
+        ----------
+        kind : {'symmetric', 'row'}, default 'symmetric'
+            'row' divides by the row's sum, which averages the neighbours. 'symmetric'
+            divides by the roots of the row's and the column's sums (Kipf and Welling
+            2017).
         """
 
     def softmax(self) -> SparseMatrix:
@@ -1962,7 +2595,19 @@ class SparseMatrix:
 
     def sample_negative_edges(self, count: int, seed: int | None = None) -> IndexTensor:
         """
-        (count, 2) positions without an entry, drawn uniformly with replacement, and never from the diagonal of a square matrix. Without a seed it uses the process-wide generator.
+        Draws positions without an entry, uniformly and with replacement.
+
+        Parameters
+        ----------
+        count : int
+            The number of positions. None is on the diagonal of a square matrix.
+        seed : int, optional
+            By default the process-wide generator is used.
+
+        Returns
+        -------
+        IndexTensor of shape (count, 2)
+            The row and column of each.
         """
 
     def sample_neighbors(self, targets: spiraltorch.typing.Indices, fanouts: Sequence[int], seed: int | None = None) -> tuple[IndexTensor, list[SparseMatrix]]:
@@ -2436,9 +3081,27 @@ class PoincareMLR(Module):
 
 class LearnableBall(Module):
     """
-    A Poincaré ball whose curvature is trained. Its operations are PoincareBall's, with gradients by the curvature too; called as a layer it is expmap0.
+    A Poincaré ball whose curvature is trained.
 
-    from_unit(layer(to_unit(x))) runs a layer of curvature -1 in this ball.
+    It has the operations of `PoincareBall`, with gradients by the curvature too.
+    Called as a layer, it is `expmap0`. `from_unit(layer(to_unit(x)))` runs a layer of
+    curvature -1 in this ball.
+
+    Parameters
+    ----------
+    curvature : float, default -1.0
+        The initial curvature, which is negative.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    rim : float, default 0.99999
+        The largest √κ‖x‖ of a point, as in `PoincareBall`.
+
+    Examples
+    --------
+    >>> ball = LearnableBall()
+    >>> ball.dist(ball(Tensor([[1.0, 2.0]])), ball(Tensor([[2.0, 1.0]]))).backward()
+    >>> ball.log_curvature.grad.shape()
+    (1, 1)
     """
 
     def __init__(self, curvature: float = -1.0, name: str = 'ball', *, rim: float = 0.99999) -> None: ...
@@ -2457,86 +3120,348 @@ class LearnableBall(Module):
         """The manifold of the current curvature, as a constant."""
 
     def to_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """Points, tangent vectors or distances in the manifold of curvature -1."""
+        """
+        Returns √κ·x: the points, tangent vectors or distances `x` for curvature -1.
+        """
 
     def from_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """The inverse of to_unit."""
+        """
+        Returns x/√κ: the points, tangent vectors or distances `x` for this curvature.
+        """
 
     def rim(self) -> float:
         """The largest √κ‖x‖ of a point."""
 
     def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at the origin: tanh(√κ‖v‖)/(√κ‖v‖)·v."""
+        """
+        The exponential map at the origin, tanh(√κ‖v‖)/(√κ‖v‖)·v.
+
+        Parameters
+        ----------
+        v : Tensor of shape (r, c)
+            Tangent vectors at the origin, such as ordinary features.
+
+        Returns
+        -------
+        Tensor of shape (r, c)
+            Points at the distance 2‖v‖ from the origin, clipped to the rim.
+        """
 
     def logmap0(self, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """Its inverse."""
+        """
+        The logarithmic map at the origin, which inverts `expmap0`.
+
+        Parameters
+        ----------
+        y : Tensor
+            Points, one in each row.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at the origin, of the shape of `y`.
+        """
 
     def expmap(self, x: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at x."""
+        """
+        The exponential map: follows each tangent vector along a geodesic.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each row. A single row is repeated.
+        v : Tensor
+            Tangent vectors at `x`, with as many columns.
+
+        Returns
+        -------
+        Tensor
+            The points that are reached.
+        """
 
     def logmap(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """The tangent vector at x whose exponential is y."""
+        """
+        The logarithmic map, which inverts `expmap`.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+
+        Returns
+        -------
+        Tensor
+            The tangent vectors at `x` that lead to `y`.
+        """
 
     def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
-        """The point at t of the geodesic from x (0) to y (1)."""
+        """
+        A point of the geodesic through two points.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+        t : float or Tensor of shape (r, 1)
+            The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.
+
+        Returns
+        -------
+        Tensor
+            One point for each row.
+        """
 
     def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
-        """(r, 1) geodesic distances."""
+        """
+        The geodesic distances of corresponding rows.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each of r rows. A single row is repeated.
+        squared : bool, default False
+            Whether to return the squares.
+
+        Returns
+        -------
+        Tensor of shape (r, 1)
+            The distances.
+        """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
-        """(r, s) distances of all pairs of rows; without y of x to itself."""
+        """
+        The geodesic distances of all pairs of rows.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        y : Tensor, optional
+            Points, one in each of s rows; `x` by default.
+
+        Returns
+        -------
+        Tensor of shape (r, s)
+            The distances.
+        """
 
     def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """v carried along the geodesic from x to y."""
+        """
+        Moves tangent vectors along geodesics, and keeps their lengths and angles.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            The first and the last point, one in each row.
+        v : Tensor
+            Tangent vectors at `x`.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at `y`.
+        """
 
     def egrad2rgrad(self, x: spiraltorch.typing.TensorLike, g: spiraltorch.typing.TensorLike) -> Tensor:
-        """Riemannian gradient of a Euclidean differential."""
+        """
+        Converts Euclidean gradients to Riemannian ones.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each row.
+        g : Tensor
+            The gradients by their coordinates, such as `x.grad`.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at `x`.
+        """
 
     def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """t ⊗ x; t a number or an (r, 1) tensor."""
+        """
+        Multiplies the distance of each point from the origin: t ⊗ x.
+
+        Parameters
+        ----------
+        t : float or Tensor of shape (r, 1)
+            The factor, for all rows or for each.
+        x : Tensor
+            Points, one in each of r rows.
+
+        Returns
+        -------
+        Tensor
+            Points, of the shape of `x`.
+        """
 
     def gyromidpoint(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None) -> Tensor:
-        """(1, c) normalised Lorentz centroid."""
+        """
+        A weighted midpoint in closed form, which lies near the Fréchet mean.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+
+        Returns
+        -------
+        Tensor
+            One row: the normalised centroid on the hyperboloid.
+        """
 
     def frechet_mean(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
-        """(1, c) minimiser of the weighted squared distances."""
+        """
+        The point that minimises the weighted sum of squared distances.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+        tol : float, default 1e-9
+            The iteration ends when the scaled gradient is smaller.
+        max_iter : int, default 1000
+            An error is raised after this many iterations.
+
+        Returns
+        -------
+        Tensor
+            One row.
+        """
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """x, or its radial projection to the boundary."""
+        """Returns the rows of `x`, with those beyond the rim scaled back to it."""
 
     def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """x ⊕ y."""
+        """
+        Möbius addition x ⊕ y, which moves y as the origin moves to x.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+
+        Returns
+        -------
+        Tensor
+            Points.
+        """
 
     def mobius_matvec(self, m: spiraltorch.typing.TensorLike, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """exp_0(log_0(x)·m), m of shape (c, q)."""
+        """
+        A linear map in the tangent space at the origin: expmap0(logmap0(x) @ m).
+
+        Parameters
+        ----------
+        m : Tensor of shape (c, q)
+            The matrix.
+        x : Tensor of shape (r, c)
+            Points.
+
+        Returns
+        -------
+        Tensor of shape (r, q)
+            Points.
+        """
 
     def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """The rotation gyr[a, b]v."""
+        """
+        Rotates the rows of `v` by gyr[a, b], for the points in the rows of `a` and `b`.
+        """
 
     def product_dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> float:
-        """Distance in the product of balls, one a row, as a number in double."""
+        """
+        The distance in a product of balls, with one ball for each row.
+
+        Parameters
+        ----------
+        x, y : Tensor of shape (r, c)
+            Points.
+
+        Returns
+        -------
+        float
+            The root of the sum of the rows' squared distances. It has no gradient.
+        """
 
     def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """(r, 1): 2/(1 - κ‖x‖²)."""
+        """Returns 2/(1 - κ‖x‖²) for the r points of `x`, as an (r, 1) tensor."""
 
     def to_lorentz(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """(r, c + 1) points of the hyperboloid, time first."""
+        """
+        Converts the (r, c) points `x` to (r, c + 1) points of the hyperboloid, time
+        first.
+        """
 
     def group_means(self, x: spiraltorch.typing.TensorLike, groups: IndexTensor | spiraltorch.typing.Numbers, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
         """
-        (g, c): row k is the Fréchet mean of the rows whose group is k. groups has one number a row, from 0 to g - 1 with none left out.
+        The Fréchet mean of each group of rows.
+
+        Parameters
+        ----------
+        x : Tensor of shape (r, c)
+            Points.
+        groups : r integers
+            The group of each row, from 0 to g - 1 with none left out.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+        tol : float, default 1e-9
+            The iteration ends when the scaled gradient is smaller.
+        max_iter : int, default 1000
+            An error is raised after this many iterations.
+
+        Returns
+        -------
+        Tensor of shape (g, c)
+            The means, in the order of the groups.
         """
 
     def view(self, points: spiraltorch.typing.TensorLike, path: spiraltorch.typing.AnyPath, names: Sequence[str] | None = None, values: spiraltorch.typing.Numbers | None = None, line: bool = False, size: float = 640.0) -> None:
         """
-        Draws the first two coordinates of points in the unit disc, as an SVG file. Names and values (colours) are one a row; line joins the rows by geodesics. A name that would cover another one or a point is left out; resting the pointer on a point shows every name.
+        Draws points in the unit disk, as an SVG file.
+
+        Parameters
+        ----------
+        points : Tensor of shape (r, c)
+            The first two coordinates are drawn.
+        path : str or path
+            The file to write.
+        names : r strings, optional
+            Labels. One that would cover another or a point appears only as a tooltip.
+        values : r numbers, optional
+            The values that colour the points.
+        line : bool, default False
+            Whether geodesics join consecutive rows.
+        size : float, default 640
+            The width and height in pixels.
         """
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class PoincareFC(Module):
     """
-    The fully connected layer of Hyperbolic Neural Networks++: a point by its distances from hyperplanes, which are PoincareMLR's logits.
+    The fully connected layer of Hyperbolic Neural Networks++ (Shimizu et al. 2021).
+
+    It maps (r, input_dim) points to (r, output_dim) points, whose distances from the
+    coordinate hyperplanes are the logits of `PoincareMLR`.
+
+    Parameters
+    ----------
+    input_dim, output_dim : int
+        The columns of the input and of the result.
+    curvature : float, default -1.0
+        The negative curvature.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    gain : float, default 1.0
+        Scales the initial weights.
+    rim : float, default 0.99999
+        The largest √κ‖x‖ of a point, as in `PoincareBall`.
     """
 
     def __init__(self, input_dim: int, output_dim: int, curvature: float = -1.0, name: str = 'poincare_fc', *, gain: float = 1.0, rim: float = 0.99999) -> None: ...
@@ -2554,7 +3479,26 @@ class PoincareFC(Module):
 
 class PoincareBatchNorm(Module):
     """
-    Batch normalisation in the ball: the batch's Fréchet mean goes to the bias, its variance to the weight's square. In evaluation the running statistics are used.
+    Batch normalisation in the ball (Lou et al. 2020).
+
+    It moves the batch's Fréchet mean to the bias, and scales its variance to the
+    weight's square. Training needs two rows or more. Evaluation uses running
+    statistics.
+
+    Parameters
+    ----------
+    dim : int
+        The columns of the points.
+    curvature : float, default -1.0
+        The negative curvature.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    eps : float, default 1e-5
+        Added to the variance.
+    momentum : float, default 0.1
+        The weight of a new batch in the running statistics.
+    rim : float, default 0.99999
+        The largest √κ‖x‖ of a point, as in `PoincareBall`.
     """
 
     def __init__(self, dim: int, curvature: float = -1.0, name: str = 'poincare_batch_norm', *, eps: float = 1e-05, momentum: float = 0.1, rim: float = 0.99999) -> None: ...
@@ -2578,11 +3522,40 @@ class PoincareBatchNorm(Module):
 
 def attention(q: spiraltorch.typing.TensorLike, k: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike, *, heads: int = 1, lengths: Iterable[int] | int | None = None, causal: bool = False) -> Tensor:
     """
-    softmax(q·kᵀ/√d)·v within each sequence and head, of (tokens, D) tensors. lengths lists the sequences' numbers of rows, or is one number for all. By default they are those of a surrounding nn.Packed, or else all rows are one sequence.
+    Scaled dot-product attention, softmax(q·kᵀ/√d)·v, within each sequence and head.
+
+    Parameters
+    ----------
+    q, k, v : Tensor of shape (tokens, D)
+        The queries, keys and values of all sequences, below each other.
+    heads : int, default 1
+        The number of heads, each with d = D/heads columns.
+    lengths : int or list of int, optional
+        The rows of each sequence. By default they are those of a surrounding
+        `nn.Packed`, or else all rows are one sequence.
+    causal : bool, default False
+        Whether a token attends only to itself and to earlier ones.
+
+    Returns
+    -------
+    Tensor of shape (tokens, D)
+        The weighted values.
     """
 
 class MultiheadAttention(Module):
-    """Self-attention between an input and an output projection."""
+    """
+    Self-attention between an input and an output projection, on (tokens, dim)
+    tensors.
+
+    Parameters
+    ----------
+    dim : int
+        The columns of a token.
+    heads : int
+        The number of heads, which must divide `dim`.
+    causal : bool, default False
+        Whether a token attends only to itself and to earlier ones.
+    """
 
     def __init__(self, dim: int, heads: int, *, causal: bool = False) -> None: ...
 
@@ -2593,7 +3566,35 @@ class MultiheadAttention(Module):
 
 class TransformerBlock(Module):
     """
-    Self-attention and a feed-forward network of 4·dim units by default, each with a residual connection and a LayerNorm, as in PyTorch's TransformerEncoderLayer.
+    Self-attention and a feed-forward network, as in PyTorch's
+    TransformerEncoderLayer.
+
+    Each has a residual connection and a LayerNorm. The input has one row for each
+    token.
+
+    Parameters
+    ----------
+    dim : int
+        The columns of a token.
+    heads : int
+        The number of heads, which must divide `dim`.
+    dim_feedforward : int, optional
+        The hidden units; 4·dim by default.
+    dropout : float, default 0.0
+        Applies to both branches and the hidden layer, but not to attention weights.
+    activation : {'relu', 'gelu'}, default 'relu'
+        The activation of the hidden layer.
+    layer_norm_eps : float, default 1e-5
+        Added to the variance in each LayerNorm.
+    norm_first : bool, default False
+        Whether to compute x + f(norm(x)) instead of norm(x + f(x)).
+    causal : bool, default False
+        Whether a token attends only to itself and to earlier ones.
+
+    Examples
+    --------
+    >>> TransformerBlock(16, 4)(Tensor.randn(8, 16), lengths=[5, 3]).shape()
+    (8, 16)
     """
 
     def __init__(self, dim: int, heads: int, dim_feedforward: int | None = None, *, dropout: float = 0.0, activation: str = 'relu', layer_norm_eps: float = 1e-05, norm_first: bool = False, causal: bool = False) -> None: ...
@@ -2604,7 +3605,7 @@ class TransformerBlock(Module):
         """
 
 class Residual(Module):
-    """x + module(x)."""
+    """Computes x + module(x), for a `module` that keeps the shape."""
 
     def __init__(self, module: Module) -> None: ...
 
@@ -2618,7 +3619,20 @@ class Residual(Module):
 
 class Packed(Module):
     """
-    Runs a module on the tokens of a batch, one row per token, and gives the lengths to the sequence layers in it. Each input row is a sequence of tokens of token_dim columns, or with seq_len a token. Tokens equal to padding are left out.
+    Runs a module on the tokens of a batch, with one row for each token.
+
+    The sequence layers in the module get the sequences' lengths.
+
+    Parameters
+    ----------
+    module : Module
+        The layers to run.
+    token_dim : int, default 1
+        The columns of a token. Each input row is a sequence of such tokens.
+    seq_len : int, optional
+        If given, each input row is a token, and this many rows are a sequence.
+    padding : float, optional
+        Tokens equal to this value are left out.
     """
 
     def __init__(self, module: Module, *, token_dim: int = 1, seq_len: int | None = None, padding: float | None = None) -> None: ...
@@ -2638,7 +3652,18 @@ class Packed(Module):
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class LearnedPositions(Module):
-    """Adds a trained vector for each position in a sequence."""
+    """
+    Adds a trained vector for each position in a sequence.
+
+    Parameters
+    ----------
+    max_len : int
+        The most tokens of a sequence.
+    dim : int
+        The columns of a token.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    """
 
     def __init__(self, max_len: int, dim: int, name: str = 'positions') -> None: ...
 
@@ -2651,7 +3676,16 @@ class LearnedPositions(Module):
     def weight(self) -> Parameter: ...
 
 class SinusoidalPositions(Module):
-    """Adds sines and cosines of each position in a sequence."""
+    """
+    Adds sines and cosines of each position in a sequence.
+
+    Parameters
+    ----------
+    max_len : int
+        The most tokens of a sequence.
+    dim : int
+        The columns of a token.
+    """
 
     def __init__(self, max_len: int, dim: int) -> None: ...
 
@@ -2754,9 +3788,18 @@ def fermi_dirac(distance: spiraltorch.typing.TensorLike, radius: float = 2.0, te
 
 class LearnableLorentz(Module):
     """
-    A hyperboloid whose curvature is trained. Its operations are Lorentz's, with gradients by the curvature too; called as a layer it is expmap0(lift(x)).
+    A hyperboloid whose curvature is trained.
 
-    from_unit(layer(to_unit(x))) runs a layer of curvature -1 on this hyperboloid.
+    It has the operations of `Lorentz`, with gradients by the curvature too. Called as
+    a layer, it is `expmap0(lift(x))`. `from_unit(layer(to_unit(x)))` runs a layer of
+    curvature -1 on this hyperboloid.
+
+    Parameters
+    ----------
+    curvature : float, default -1.0
+        The initial curvature, which is negative.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
     """
 
     def __init__(self, curvature: float = -1.0, name: str = 'lorentz') -> None: ...
@@ -2775,61 +3818,242 @@ class LearnableLorentz(Module):
         """The manifold of the current curvature, as a constant."""
 
     def to_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """Points, tangent vectors or distances in the manifold of curvature -1."""
+        """
+        Returns √κ·x: the points, tangent vectors or distances `x` for curvature -1.
+        """
 
     def from_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """The inverse of to_unit."""
+        """
+        Returns x/√κ: the points, tangent vectors or distances `x` for this curvature.
+        """
 
     def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at the origin."""
+        """
+        The exponential map at the origin.
+
+        Parameters
+        ----------
+        v : Tensor of shape (r, c + 1)
+            Tangent vectors at the origin. `lift` makes them of ordinary features.
+
+        Returns
+        -------
+        Tensor of shape (r, c + 1)
+            Points at the distance ‖v‖ from the origin.
+        """
 
     def logmap0(self, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """Its inverse."""
+        """
+        The logarithmic map at the origin, which inverts `expmap0`.
+
+        Parameters
+        ----------
+        y : Tensor
+            Points, one in each row.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at the origin, of the shape of `y`.
+        """
 
     def expmap(self, x: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at x."""
+        """
+        The exponential map: follows each tangent vector along a geodesic.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each row. A single row is repeated.
+        v : Tensor
+            Tangent vectors at `x`, with as many columns.
+
+        Returns
+        -------
+        Tensor
+            The points that are reached.
+        """
 
     def logmap(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """The tangent vector at x whose exponential is y."""
+        """
+        The logarithmic map, which inverts `expmap`.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+
+        Returns
+        -------
+        Tensor
+            The tangent vectors at `x` that lead to `y`.
+        """
 
     def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
-        """The point at t of the geodesic from x (0) to y (1)."""
+        """
+        A point of the geodesic through two points.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+        t : float or Tensor of shape (r, 1)
+            The position: 0 gives `x`, 0.5 the midpoint, and 1 gives `y`.
+
+        Returns
+        -------
+        Tensor
+            One point for each row.
+        """
 
     def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
-        """(r, 1) geodesic distances."""
+        """
+        The geodesic distances of corresponding rows.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each of r rows. A single row is repeated.
+        squared : bool, default False
+            Whether to return the squares.
+
+        Returns
+        -------
+        Tensor of shape (r, 1)
+            The distances.
+        """
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
-        """(r, s) distances of all pairs of rows; without y of x to itself."""
+        """
+        The geodesic distances of all pairs of rows.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        y : Tensor, optional
+            Points, one in each of s rows; `x` by default.
+
+        Returns
+        -------
+        Tensor of shape (r, s)
+            The distances.
+        """
 
     def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """v carried along the geodesic from x to y."""
+        """
+        Moves tangent vectors along geodesics, and keeps their lengths and angles.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            The first and the last point, one in each row.
+        v : Tensor
+            Tangent vectors at `x`.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at `y`.
+        """
 
     def egrad2rgrad(self, x: spiraltorch.typing.TensorLike, g: spiraltorch.typing.TensorLike) -> Tensor:
-        """Riemannian gradient of a Euclidean differential."""
+        """
+        Converts Euclidean gradients to Riemannian ones.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each row.
+        g : Tensor
+            The gradients by their coordinates, such as `x.grad`.
+
+        Returns
+        -------
+        Tensor
+            Tangent vectors at `x`.
+        """
 
     def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """t ⊗ x of the ball's points; t a number or an (r, 1) tensor."""
+        """
+        Multiplies the distance of each point from the origin: t ⊗ x.
+
+        Parameters
+        ----------
+        t : float or Tensor of shape (r, 1)
+            The factor, for all rows or for each.
+        x : Tensor
+            Points, one in each of r rows.
+
+        Returns
+        -------
+        Tensor
+            Points, of the shape of `x`.
+        """
 
     def gyromidpoint(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None) -> Tensor:
-        """(1, c + 1) normalised centroid."""
+        """
+        A weighted midpoint in closed form, which lies near the Fréchet mean.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+
+        Returns
+        -------
+        Tensor
+            One row: the normalised centroid on the hyperboloid.
+        """
 
     def frechet_mean(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
-        """(1, c + 1) minimiser of the weighted squared distances."""
+        """
+        The point that minimises the weighted sum of squared distances.
+
+        Parameters
+        ----------
+        x : Tensor
+            Points, one in each of r rows.
+        weights : r numbers, optional
+            The non-negative weight of each row; equal by default.
+        tol : float, default 1e-9
+            The iteration ends when the scaled gradient is smaller.
+        max_iter : int, default 1000
+            An error is raised after this many iterations.
+
+        Returns
+        -------
+        Tensor
+            One row.
+        """
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """X with its time recomputed; beyond radius 40/√κ scaled back."""
+        """
+        Returns `x` with its time recomputed, and scaled back from beyond the radius
+        40/√κ.
+        """
 
     def lift(self, t: spiraltorch.typing.TensorLike) -> Tensor:
-        """A column of zeros before t."""
+        """
+        Returns `t` with a column of zeros in front: tangent vectors at the origin.
+        """
 
     def drop(self, t: spiraltorch.typing.TensorLike) -> Tensor:
-        """t without its time column."""
+        """Returns `t` without its time, which is column 0."""
 
     def from_poincare(self, p: spiraltorch.typing.TensorLike) -> Tensor:
-        """Points of the ball, as points of the hyperboloid."""
+        """
+        Converts the (r, c) points `p` of the ball to (r, c + 1) points of the
+        hyperboloid.
+        """
 
     def to_poincare(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """Its inverse."""
+        """
+        Converts the (r, c + 1) points `x` of the hyperboloid to (r, c) points of the
+        ball.
+        """
 
     def from_poincare_tangent(self, p: spiraltorch.typing.TensorLike, w: spiraltorch.typing.TensorLike) -> Tensor:
         """Tangent vectors w at points p of the ball, carried to the hyperboloid."""
@@ -2838,22 +4062,73 @@ class LearnableLorentz(Module):
         """Tangent vectors v at x, carried to the ball."""
 
     def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """x ⊕ y of the ball's points."""
+        """
+        Möbius addition x ⊕ y, which moves y as the origin moves to x.
+
+        Parameters
+        ----------
+        x, y : Tensor
+            Points, one in each row. A single row is repeated.
+
+        Returns
+        -------
+        Tensor
+            Points.
+        """
 
     def mobius_matvec(self, m: spiraltorch.typing.TensorLike, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """exp_0(log_0(x)·m) of the ball's points, m of shape (c, q)."""
+        """
+        A linear map in the tangent space at the origin.
+
+        Parameters
+        ----------
+        m : Tensor of shape (c, q)
+            The matrix.
+        x : Tensor of shape (r, c + 1)
+            Points.
+
+        Returns
+        -------
+        Tensor of shape (r, q + 1)
+            Points.
+        """
 
     def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
         """The rotation gyr[a, b]v of the ball's points."""
 
     def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """(r, 1): 1 + √κx₀, that of the ball's point."""
+        """
+        Returns 1 + √κx₀ for the r points of `x`: the (r, 1) conformal factors in the
+        ball.
+        """
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class LorentzLinear(Module):
     """
-    The point of the hyperboloid whose spatial coordinates are xW + b. Sizes count spatial coordinates, so points have one more column.
+    A linear layer on the hyperboloid (Chen et al. 2022).
+
+    The result is the point whose spatial coordinates are xW + b.
+
+    Parameters
+    ----------
+    input_dim, output_dim : int
+        The numbers of spatial coordinates. A point has one more column.
+    curvature : float, default -1.0
+        The negative curvature.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    bias : bool, default True
+        Whether there is a b.
+    gain : float, default 1.0
+        Scales the initial weights.
+
+    Examples
+    --------
+    >>> space = Lorentz()
+    >>> points = space.expmap0(space.lift(Tensor.randn(5, 3)))
+    >>> LorentzLinear(3, 2)(points).shape()
+    (5, 3)
     """
 
     def __init__(self, input_dim: int, output_dim: int, curvature: float = -1.0, name: str = 'lorentz_linear', *, bias: bool = True, gain: float = 1.0) -> None: ...
@@ -2871,7 +4146,23 @@ class LorentzLinear(Module):
 
 class LorentzMLR(Module):
     """
-    Logits from signed distances to hyperplanes of the hyperboloid. dim counts spatial coordinates.
+    Multinomial logistic regression on the hyperboloid (Bdeir et al. 2024).
+
+    It maps (r, dim + 1) points to (r, classes) logits, which grow with the signed
+    distances to hyperplanes. Train it with `CrossEntropy`.
+
+    Parameters
+    ----------
+    dim : int
+        The number of spatial coordinates.
+    classes : int
+        The number of classes.
+    curvature : float, default -1.0
+        The negative curvature.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    gain : float, default 1.0
+        Scales the initial weights.
     """
 
     def __init__(self, dim: int, classes: int, curvature: float = -1.0, name: str = 'lorentz_mlr', *, gain: float = 1.0) -> None: ...
@@ -2888,7 +4179,24 @@ class LorentzMLR(Module):
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class GraphConv(Module):
-    """The graph convolution A·X·W + b (Kipf and Welling 2017)."""
+    """
+    The graph convolution A·X·W + b (Kipf and Welling 2017).
+
+    Parameters
+    ----------
+    input_dim, output_dim : int
+        The columns of the input and of the result.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    bias : bool, default True
+        Whether a bias is added.
+
+    Examples
+    --------
+    >>> adjacency = SparseMatrix.from_edges([(0, 1), (1, 2)], self_loops=True)
+    >>> GraphConv(4, 2)(Tensor.randn(3, 4), adjacency.normalize()).shape()
+    (3, 2)
+    """
 
     def __init__(self, input_dim: int, output_dim: int, name: str = 'graph_conv', *, bias: bool = True) -> None: ...
 
@@ -2898,7 +4206,22 @@ class GraphConv(Module):
     @overload
     def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
         """
-        One row for each row of the adjacency matrix, whose row i lists the input rows that node i aggregates. Add self-loops and normalise it when you build it. If it is rectangular, attention takes its nodes to be the first of the input. The input may be a SparseMatrix.
+        Aggregates each node's neighbours.
+
+        Parameters
+        ----------
+        input : Tensor or SparseMatrix of shape (n, input_dim)
+            One row for each node. Hyperbolic layers take sparse rows only with
+            `euclidean_input`.
+        adjacency : SparseMatrix of shape (m, n)
+            Row i lists the input rows that node i aggregates. Add self-loops and
+            normalise it when you build it. If m < n, attention takes the first m input
+            rows as its nodes.
+
+        Returns
+        -------
+        Tensor of shape (m, output_dim)
+            One row for each row of `adjacency`.
         """
 
     @property
@@ -2909,7 +4232,23 @@ class GraphConv(Module):
 
 class GraphAttention(Module):
     """
-    Graph attention (Veličković et al. 2018). Each head computes output_dim/heads of the columns, and dropout drops attention weights. The values of the adjacency matrix are ignored.
+    Graph attention (Veličković et al. 2018). It ignores the adjacency matrix's
+    values.
+
+    Parameters
+    ----------
+    input_dim, output_dim : int
+        The columns of the input and of the result.
+    name : str
+        The prefix of the parameters' names in `state_dict`.
+    bias : bool, default True
+        Whether a bias is added.
+    heads : int, default 1
+        The number of heads. Each computes output_dim/heads of the columns.
+    negative_slope : float, default 0.2
+        The slope of the scores' leaky ReLU.
+    dropout : float, default 0.0
+        The probability of dropping an attention weight in training.
     """
 
     def __init__(self, input_dim: int, output_dim: int, name: str = 'graph_attention', *, bias: bool = True, heads: int = 1, negative_slope: float = 0.2, dropout: float = 0.0) -> None: ...
@@ -2920,7 +4259,22 @@ class GraphAttention(Module):
     @overload
     def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
         """
-        One row for each row of the adjacency matrix, whose row i lists the input rows that node i aggregates. Add self-loops and normalise it when you build it. If it is rectangular, attention takes its nodes to be the first of the input. The input may be a SparseMatrix.
+        Aggregates each node's neighbours.
+
+        Parameters
+        ----------
+        input : Tensor or SparseMatrix of shape (n, input_dim)
+            One row for each node. Hyperbolic layers take sparse rows only with
+            `euclidean_input`.
+        adjacency : SparseMatrix of shape (m, n)
+            Row i lists the input rows that node i aggregates. Add self-loops and
+            normalise it when you build it. If m < n, attention takes the first m input
+            rows as its nodes.
+
+        Returns
+        -------
+        Tensor of shape (m, output_dim)
+            One row for each row of `adjacency`.
         """
 
     @property
@@ -2931,12 +4285,43 @@ class GraphAttention(Module):
 
 class HyperbolicGraphConv(Module):
     """
-    The hyperbolic graph convolution (HGCN, Chami et al. 2019): a linear map in the ball, aggregation in the tangent space at the origin, and a ReLU.
+    The hyperbolic graph convolution (HGCN, Chami et al. 2019): a linear map in the
+    ball, aggregation in the tangent space at the origin, and a ReLU.
+
+    Without a self-loop, an isolated node is mapped to the origin.
+
+    Examples
+    --------
+    >>> adjacency = SparseMatrix.from_edges([(0, 1), (1, 2)], self_loops=True)
+    >>> layer = HyperbolicGraphConv(4, 2, LearnableBall(), euclidean_input=True)
+    >>> layer(Tensor.randn(3, 4), adjacency.normalize("row")).shape()
+    (3, 2)
     """
 
     def __init__(self, input_dim: int, output_dim: int, ball: PoincareBall | LearnableBall | None = None, name: str = 'hyperbolic_graph_conv', *, output_ball: PoincareBall | LearnableBall | None = None, bias: bool = True, relu: bool = True, euclidean_input: bool = False, dropout: float = 0.0) -> None:
         """
-        ball and output_ball are a PoincareBall or a LearnableBall. With euclidean_input, the input holds features and not points. dropout drops weights (DropConnect).
+        Creates the layer.
+
+        Parameters
+        ----------
+        input_dim, output_dim : int
+            The columns of the input and of the result.
+        ball : PoincareBall or LearnableBall, optional
+            The ball of the input, with curvature -1 by default. A LearnableBall is
+            trained and saved with the layer, and several layers may share it.
+        name : str
+            The prefix of the parameters' names in `state_dict`.
+        output_ball : PoincareBall or LearnableBall, optional
+            The ball of the result; `ball` by default.
+        bias : bool, default True
+            Whether a bias is added.
+        relu : bool, default True
+            Whether a ReLU follows, in the tangent space at the origin.
+        euclidean_input : bool, default False
+            Whether the input holds features v, which stand for the points expmap0(v).
+            Otherwise it holds points, which are clipped to the ball.
+        dropout : float, default 0.0
+            The probability of dropping a weight in training (DropConnect).
         """
 
     @overload
@@ -2945,7 +4330,22 @@ class HyperbolicGraphConv(Module):
     @overload
     def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
         """
-        One row for each row of the adjacency matrix, whose row i lists the input rows that node i aggregates. Add self-loops and normalise it when you build it. If it is rectangular, attention takes its nodes to be the first of the input. The input may be a SparseMatrix.
+        Aggregates each node's neighbours.
+
+        Parameters
+        ----------
+        input : Tensor or SparseMatrix of shape (n, input_dim)
+            One row for each node. Hyperbolic layers take sparse rows only with
+            `euclidean_input`.
+        adjacency : SparseMatrix of shape (m, n)
+            Row i lists the input rows that node i aggregates. Add self-loops and
+            normalise it when you build it. If m < n, attention takes the first m input
+            rows as its nodes.
+
+        Returns
+        -------
+        Tensor of shape (m, output_dim)
+            One row for each row of `adjacency`.
         """
 
     @property
@@ -2964,12 +4364,37 @@ class HyperbolicGraphConv(Module):
 
 class HyperbolicGraphAttention(Module):
     """
-    Hyperbolic graph attention (Chami et al. 2019): a linear map in the ball, attention in each node's own tangent space, and a ReLU. The values of the adjacency matrix are ignored.
+    Hyperbolic graph attention (Chami et al. 2019): a linear map in the ball,
+    attention in each node's own tangent space, and a ReLU. The values of the
+    adjacency matrix are ignored.
+
+    Without a self-loop, an isolated node keeps its transformed point.
     """
 
     def __init__(self, input_dim: int, output_dim: int, ball: PoincareBall | LearnableBall | None = None, name: str = 'hyperbolic_graph_attention', *, output_ball: PoincareBall | LearnableBall | None = None, bias: bool = True, relu: bool = True, euclidean_input: bool = False, dropout: float = 0.0) -> None:
         """
-        ball and output_ball are a PoincareBall or a LearnableBall. With euclidean_input, the input holds features and not points. dropout drops weights (DropConnect).
+        Creates the layer.
+
+        Parameters
+        ----------
+        input_dim, output_dim : int
+            The columns of the input and of the result.
+        ball : PoincareBall or LearnableBall, optional
+            The ball of the input, with curvature -1 by default. A LearnableBall is
+            trained and saved with the layer, and several layers may share it.
+        name : str
+            The prefix of the parameters' names in `state_dict`.
+        output_ball : PoincareBall or LearnableBall, optional
+            The ball of the result; `ball` by default.
+        bias : bool, default True
+            Whether a bias is added.
+        relu : bool, default True
+            Whether a ReLU follows, in the tangent space at the origin.
+        euclidean_input : bool, default False
+            Whether the input holds features v, which stand for the points expmap0(v).
+            Otherwise it holds points, which are clipped to the ball.
+        dropout : float, default 0.0
+            The probability of dropping a weight in training (DropConnect).
         """
 
     @overload
@@ -2978,7 +4403,22 @@ class HyperbolicGraphAttention(Module):
     @overload
     def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
         """
-        One row for each row of the adjacency matrix, whose row i lists the input rows that node i aggregates. Add self-loops and normalise it when you build it. If it is rectangular, attention takes its nodes to be the first of the input. The input may be a SparseMatrix.
+        Aggregates each node's neighbours.
+
+        Parameters
+        ----------
+        input : Tensor or SparseMatrix of shape (n, input_dim)
+            One row for each node. Hyperbolic layers take sparse rows only with
+            `euclidean_input`.
+        adjacency : SparseMatrix of shape (m, n)
+            Row i lists the input rows that node i aggregates. Add self-loops and
+            normalise it when you build it. If m < n, attention takes the first m input
+            rows as its nodes.
+
+        Returns
+        -------
+        Tensor of shape (m, output_dim)
+            One row for each row of `adjacency`.
         """
 
     @property
@@ -2997,14 +4437,43 @@ class HyperbolicGraphAttention(Module):
 
 class EntailmentConeLoss(Loss):
     """
-    The margin loss of entailment cones (Ganea et al. 2018). Each row holds a parent's point and then its child's; the target is 1 for a true pair and 0 for a negative one.
+    The margin loss of entailment cones (Ganea et al. 2018).
+
+    Each row of the prediction holds a parent's point and then its child's. The target
+    t is 1 for a true pair and 0 for a negative one. The loss is the mean of t·E + (1
+    - t)·max(0, margin - E), for the `entailment_energy` E.
+
+    Parameters
+    ----------
+    curvature : float, default -1.0
+        The negative curvature.
+    aperture : float, default 0.1
+        The constant K of the half aperture asin(K(1 - κ‖x‖²)/(√κ‖x‖)).
+    margin : float, default 1.0
+        The angle by which a negative child should lie outside the cone.
+    rim : float, default 0.99999
+        The largest √κ‖x‖ of a point, as in `PoincareBall`.
     """
 
     def __init__(self, curvature: float = -1.0, *, aperture: float = 0.1, margin: float = 1.0, rim: float = 0.99999) -> None: ...
 
 def entailment_energy(parent: spiraltorch.typing.TensorLike, child: spiraltorch.typing.TensorLike, ball: PoincareBall | LearnableBall | None = None, aperture: float = 0.1) -> Tensor:
     """
-    (r, 1): the angle by which each child lies outside its parent's cone, and 0 inside it.
+    The angle by which each child lies outside its parent's cone, and 0 inside it.
+
+    Parameters
+    ----------
+    parent, child : Tensor of shape (r, c)
+        Points. A cone opens away from the origin.
+    ball : PoincareBall or LearnableBall, optional
+        Their ball, with curvature -1 by default.
+    aperture : float, default 0.1
+        The constant K of the half aperture asin(K(1 - κ‖x‖²)/(√κ‖x‖)).
+
+    Returns
+    -------
+    Tensor of shape (r, 1)
+        The angles, in radians.
     """
 
 class ParamGroup:
@@ -3312,7 +4781,7 @@ class SoT3DPlan:
         """An SVG image of the spiral from above, and of its height by step."""
 
     def view(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes the image of svg() to a file."""
+        """Writes the image of svg() to the file at `path`."""
 
     def steps(self) -> list[SoT3DStep]:
         """All steps."""
@@ -3376,7 +4845,7 @@ class Canvas(Tensor):
         """
 
     def view(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes the image of svg() to a file."""
+        """Writes the image of svg() to the file at `path`."""
 
 class ZSpaceProjector(Module):
     """
@@ -3653,7 +5122,7 @@ class TableEncoding:
 
     def agrees_with(self, other: TableEncoding) -> bool:
         """
-        Whether both have the same input columns, scales, categories and classes.
+        Whether `other` has the same input columns, scales, categories and classes.
         """
 
     def to_json(self) -> str:
@@ -3661,7 +5130,7 @@ class TableEncoding:
 
     @staticmethod
     def from_json(json: str) -> TableEncoding:
-        """Reads what to_json wrote."""
+        """Reads the text `json` that `to_json` wrote."""
 
     def __getstate__(self) -> str: ...
 
@@ -3725,35 +5194,88 @@ class Table:
 
     def holdout(self, share: float, seed: int = 0, stratify: bool | None = None) -> tuple[DataLoader, DataLoader]:
         """
-        The rest, and round(share·rows) drawn by the seed for validation. The encoding is fitted to the first part alone.
+        Splits the rows at random, with an encoding that is fitted to the training rows
+        alone.
+
+        Parameters
+        ----------
+        share : float
+            The fraction of the rows that is held out.
+        seed : int, default 0
+            The seed of the split.
+        stratify : bool, optional
+            Whether each class gives the same fraction. By default it does if the target
+            has classes.
+
+        Returns
+        -------
+        (DataLoader, DataLoader)
+            The training rows and the held-out rows.
         """
 
     def parts(self, train: Sequence[int]) -> tuple[DataLoader, DataLoader]:
         """
-        The rows of these numbers, and all others, with an encoding fitted to the first.
+        Returns loaders of the rows whose numbers `train` lists, and of all others. The
+        encoding is fitted to the first.
         """
 
     def __repr__(self) -> str: ...
 
 def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: Mapping[str, str] | None = None, skip: str | Iterable[str] | None = None, weight: str | None = None, task: str | None = None, categories: str = 'indicators', points: Mapping[str, HierarchyEmbedding | tuple[Sequence[str], Tensor]] | None = None, gaps: str | Iterable[str] | None = None, dates: str | None = None, most_columns: int = 4096, delimiter: str | None = None, header: bool | None = None, decimal: str | None = None, encoding: str | None = None, default_gaps: bool | None = None) -> Table:
     """
-    A table whose column types are detected: numbers, categories, dates and texts, with missing values.
-    Rows are a path, a data frame, a dict of columns or a list of dicts.
+    Reads a table, and detects the type of each column from the first 65,536 rows.
 
-    - `target`: the column that is to be predicted, by name or number.
-    - `kinds`: by name, columns that are something else than they seem: 'number', 'category', 'date',
-      'text' or 'skip'.
-    - `skip`: columns that are no inputs.
-    - `weight`: the column of sample weights.
-    - `task`: 'classes' or 'number': what the target is.
-    - `categories`: 'indicators', or 'indices' for an `Embedding`.
-    - `points`: by name, columns whose values are nodes of a hierarchy, with its embedding.
-    - `gaps`: further texts that mean a missing value.
-    - `default_gaps`: whether 'NA', 'null', '?' and the like are missing values among classes,
-      categories and texts too. By default they are, unless `gaps` is an empty list.
-    - `dates`: 'dmy' or 'mdy': how 03/04/2021 is meant.
-    - `most_columns`: the most columns that sparse rows may have.
-    - `delimiter`, `header`, `decimal`, `encoding`: how a file is read; detected by default.
+    The header is the first row that has the target and all named columns; up to 50
+    title rows may precede it. Below it, a line that starts with # is data only if it
+    has as many cells as the other rows. Comments, ruler lines, further sheets and
+    rows without a target are skipped with a warning. In a target with more than 20
+    distinct numbers, a word such as 'unknown' counts as missing.
+
+    Classes, categories and names are compared as text: 007 is not 7, and long ids
+    keep every digit. Only in a column of plain integers do 7.0 and 7e0 equal 7.
+
+    Parameters
+    ----------
+    rows : path, data frame, dict of columns or list of dicts
+        The unnamed index of a frame is no feature. A dict of Series or of dicts is
+        joined by row label.
+    target : str or int
+        The column to predict, by name or number.
+    kinds : dict, optional
+        The type of a column by its name: 'number', 'category', 'date', 'text' or
+        'skip'. By default, integers are categories in an id column such as parent_id,
+        and in a column with three to six distinct values.
+    skip : list of str, optional
+        Columns that are no inputs.
+    weight : str, optional
+        The column of sample weights. `fit_table` divides them by their training mean.
+    task : {'classes', 'number'}, optional
+        What an integer target is.
+    categories : {'indicators', 'indices'}, default 'indicators'
+        One-hot columns, or one column of indices for an `Embedding`.
+    points : dict, optional
+        The embedding of a column whose values are nodes of a hierarchy, by its name.
+    gaps : list of str, optional
+        Further texts that mean a missing value.
+    dates : {'dmy', 'mdy'}, optional
+        How 03/04/2021 is read. A column that contains 25.12.2021 is day-first in
+        either case.
+    most_columns : int, default 4096
+        The most columns that sparse rows may have.
+    delimiter, header, encoding : optional
+        How a file is read; detected by default.
+    decimal : {',', '.'}, optional
+        The decimal mark. By default the column decides, and then the other columns:
+        next to 85,5 the cell 1.200 is 1200.
+    default_gaps : bool, optional
+        Whether 'NA', 'null', '?' and the like are missing among classes, categories
+        and texts too. By default they are, unless `gaps` is an empty list.
+
+    Returns
+    -------
+    Table
+        Print it to see each column's type and the reason. If two readings are equally
+        plausible, an error shows both.
     """
 
 class Metric:
@@ -3775,10 +5297,21 @@ class Metric:
         """A new, empty metric of the same kind."""
 
     def update(self, *args: Any, **kwargs: Any) -> None:
-        """Accumulates a batch of predictions and targets."""
+        """
+        Accumulates a batch.
+
+        Parameters
+        ----------
+        prediction : array
+            The model's outputs, with one row for each sample.
+        target : array
+            The true values or class numbers of these rows.
+        weight : array, optional
+            The weight of each row; 1 by default.
+        """
 
     def merge(self, other: Metric) -> None:
-        """Adds what another metric of the same kind has accumulated."""
+        """Adds what `other`, a metric of the same kind, has accumulated."""
 
     def value(self) -> float:
         """The score of all batches so far; NaN without any."""
@@ -3795,7 +5328,16 @@ def metric_names() -> list[str]:
 
 def class_weights(targets: spiraltorch.typing.ArrayLike | DataLoader, classes: int | None = None, *, ignore_index: int = -100) -> list[float]:
     """
-    n/(k*n_c) for each class c: weights with which k classes count equally, for CrossEntropy. targets are class numbers, also (B, T) of tokens, rows of probabilities, or a loader. The class number ignore_index is not counted.
+    The weights n/(k·n_c) with which k classes count equally, for `CrossEntropy`.
+
+    Parameters
+    ----------
+    targets : array or DataLoader
+        Class numbers, also (B, T) of tokens, or rows of probabilities.
+    classes : int, optional
+        The number of classes. By default it is taken from the targets.
+    ignore_index : int, default -100
+        A class number that is not counted.
     """
 
 class BandEnergy:
@@ -4208,18 +5750,40 @@ class ModuleTrainer:
 
     def predict(self, module: Module, rows: spiraltorch.typing.AnyRows) -> Prediction:
         """
-        A module's prediction for each row, as a Prediction: in evaluation mode, without a graph. rows are a Tensor or anything that Tensor.from_array takes, a DataLoader (its epoch 0, without the targets), or an iterable of batches. A module that was trained with a table's loader takes new rows of it as well: a path, a data frame, a dict of columns or a list of dicts.
+        Runs a module in evaluation mode, without recording gradients.
+
+        Parameters
+        ----------
+        module : Module
+            The model.
+        rows : array, DataLoader or iterable of batches
+            The inputs. A loader gives its epoch 0. A module that was trained with a
+            table's loader also takes a path, a data frame, a dict of columns or a list of
+            dicts.
+
+        Returns
+        -------
+        Prediction
+            The outputs, with classes and probabilities where they apply.
         """
 
     def distribute(self, comm: Communicator, *, bucket_bytes: int = 16777216, compression: AboveBand | None = None, shard: bool = True) -> None:
         """
-        Chooses the ranks that train together; without this call they are those of `dist.init`.
+        Chooses the ranks that train together, which are otherwise those of `dist.init`.
 
         Every rank calls `train_epoch`, `fit` and `checkpoint`, which rank 0 writes.
 
-        - `bucket_bytes`: gradients travel in buckets of this size, while the backward pass continues.
-        - `compression`: by default all entries are sent.
-        - `shard`: every rank has the same batches and takes its part; False: each brings its own.
+        Parameters
+        ----------
+        comm : Communicator
+            The ranks.
+        bucket_bytes : int
+            Gradients are sent in buckets of this size, while the backward pass continues.
+        compression : AboveBand, optional
+            By default all entries are sent.
+        shard : bool, default True
+            Whether every rank has the same batches and takes its part. Otherwise each has
+            its own batches.
         """
 
     @property
@@ -4228,7 +5792,23 @@ class ModuleTrainer:
 
 class Prediction:
     """
-    A module's predictions: classes with names and probabilities, or numbers. What has no meaning for its outputs raises Unsupported.
+    A module's predictions: classes with names and probabilities, or numbers.
+
+    An attribute that has no meaning for the outputs raises Unsupported.
+
+    Parameters
+    ----------
+    outputs : array
+        One row for each sample, and for classes one column for each class.
+    names : list of str, optional
+        The names of the classes.
+    scores : {'logits', 'probabilities'}, default 'logits'
+        What the outputs are.
+
+    Examples
+    --------
+    >>> Prediction([[0.0, 2.0], [3.0, 1.0]], ["cat", "dog"]).labels
+    ['dog', 'cat']
     """
 
     def __init__(self, outputs: spiraltorch.typing.ArrayLike, names: Sequence[str] = [], scores: str = 'logits') -> None: ...
@@ -4261,7 +5841,8 @@ class Prediction:
 
     def top(self, count: int = 3) -> list[list[tuple[str | int, float]]]:
         """
-        The most likely classes of each row as (label, probability), the most likely first.
+        The `count` most likely classes of each row as (label, probability), the best
+        first.
         """
 
     def __len__(self) -> int: ...
@@ -4270,7 +5851,21 @@ class Prediction:
 
 def predict(module: Module, rows: spiraltorch.typing.AnyRows) -> Prediction:
     """
-    A module's prediction for each row, as a Prediction: in evaluation mode, without a graph. rows are a Tensor or anything that Tensor.from_array takes, a DataLoader (its epoch 0, without the targets), or an iterable of batches. A module that was trained with a table's loader takes new rows of it as well: a path, a data frame, a dict of columns or a list of dicts.
+    Runs a module in evaluation mode, without recording gradients.
+
+    Parameters
+    ----------
+    module : Module
+        The model.
+    rows : array, DataLoader or iterable of batches
+        The inputs. A loader gives its epoch 0. A module that was trained with a
+        table's loader also takes a path, a data frame, a dict of columns or a list of
+        dicts.
+
+    Returns
+    -------
+    Prediction
+        The outputs, with classes and probabilities where they apply.
     """
 
 class ConfusionMatrix:
@@ -4280,7 +5875,7 @@ class ConfusionMatrix:
         """The plot as SVG."""
 
     def view(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes it as an SVG file."""
+        """Writes the plot as an SVG file at `path`."""
 
     @property
     def names(self) -> list[str]:
@@ -4317,7 +5912,9 @@ class ConfusionMatrix:
         """For each class, the fraction of its rows that were predicted as it."""
 
     def most_confused(self, count: int = 10) -> list[tuple[str, str, int]]:
-        """(true class, predicted class, rows) of the errors, most rows first."""
+        """
+        The `count` most frequent errors, as (true class, predicted class, rows).
+        """
 
     def __str__(self) -> str: ...
 
@@ -4325,7 +5922,22 @@ class ConfusionMatrix:
 
 def confusion_matrix(prediction: Prediction, targets: spiraltorch.typing.ArrayLike | spiraltorch.typing.ListLike[str] | DataLoader, *, ignore_index: int = -100) -> ConfusionMatrix:
     """
-    Compares a Prediction with what is true: class numbers, names, or the loader that was predicted. Class numbers may be (B, T) of tokens; those equal to ignore_index are left out.
+    Counts rows by their true and their predicted class.
+
+    Parameters
+    ----------
+    prediction : Prediction
+        As from `predict`.
+    targets : array, list of str or DataLoader
+        The true class numbers, also (B, T) of tokens, or names, or the loader that
+        was predicted.
+    ignore_index : int, default -100
+        Rows with this class number are left out.
+
+    Returns
+    -------
+    ConfusionMatrix
+        The counts, with accuracy, precision and recall.
     """
 
 class LearningCurve:
@@ -4337,7 +5949,7 @@ class LearningCurve:
         """The plot as SVG."""
 
     def view(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes it as an SVG file."""
+        """Writes the plot as an SVG file at `path`."""
 
     @property
     def best_epoch(self) -> int | None:
@@ -4354,22 +5966,54 @@ class LearningCurve:
     def __repr__(self) -> str: ...
 
 def learning_curve(history: History) -> LearningCurve:
-    """The learning curve of a fit."""
+    """Returns the learning curve of the `history` that `fit` returned."""
 
 class TableModel(Module):
     """
-    A model for the rows of a table: a linear part and hidden layers whose outputs are summed. Its file holds all that a prediction needs.
+    A model for the rows of a table: a linear part and hidden layers whose outputs are
+    summed. Its file holds all that a prediction needs.
+
+    Parameters
+    ----------
+    encoding : TableEncoding
+        How rows become inputs, as in the `encoding` of a table's loader.
+    hidden : int or list of int or None, default (64,)
+        The sizes of the hidden layers. None gives a linear model.
+    dropout : float, default 0.5
+        Their dropout probability.
     """
 
     def __init__(self, encoding: TableEncoding, *, hidden: int | spiraltorch.typing.ListLike[int] | None = (64,), dropout: float = 0.5) -> None: ...
 
     @staticmethod
     def open(path: spiraltorch.typing.AnyPath) -> TableModel:
-        """Reads what save wrote."""
+        """Reads the model that `save` wrote to `path`."""
 
     def predict(self, rows: spiraltorch.typing.TensorLike | spiraltorch.typing.TableRows, *, encoding: str | None = None, decimal: str | None = None) -> Prediction:
         """
-        The model's predictions, as a Prediction: of a path, a data frame, a dict of columns or a list of dicts, with columns found by name; or of encoded rows. `encoding` and `decimal` describe the rows if they differ from the training data.
+        Predicts each row, in order and independently of the others.
+
+        Rows with only missing values get a prediction, as do empty lines of a one-column
+        file; trailing empty rows are ignored. Types may differ from the training's: True
+        is 1, and the number 7 matches the category 007 if that is unambiguous.
+
+        Parameters
+        ----------
+        rows : path, data frame, dict of columns, list of dicts, or encoded rows
+            Columns are matched by name, in any order. The header determines a file's
+            delimiter.
+        encoding : str, optional
+            By default that of the training, or UTF-8.
+        decimal : {',', '.'}, optional
+            By default the training's mark, or the other if only that can parse a cell. An
+            ambiguous cell such as 1,143 gets the other only if the delimiter has changed
+            to one that goes with it, and the stored mark would give a value more than 30
+            times outside the training range. Doubtful cells give a warning.
+
+        Returns
+        -------
+        Prediction
+            Labels and probabilities, or values.
         """
 
     @property
@@ -4456,23 +6100,50 @@ class TableFit:
 
 def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | None = None, *, holdout: float = 0.2, test_rows: Sequence[int] | None = [], hidden: int | spiraltorch.typing.ListLike[int] | None = (64,), dropout: float = 0.5, epochs: int | None = None, batch_size: int | None = None, lr: float = 0.01, penalty: float = 1.0, balanced: bool = False, seed: int = 0, progress: bool | Callable[[ProgressEvent], Any] = False, random_state: int | None = None, **columns: Any) -> TableFit:
     """
-    Trains a model on a table and evaluates it on held-out rows. Returns a
-    TableFit. `rows` are anything that `dataset.from_table` takes, or its Table.
+    Trains a model on a table, and evaluates it on held-out rows.
 
-    - `target`: the column that is to be predicted, by name or number.
-    - `holdout`: the fraction of the rows that is held out for testing.
-    - `test_rows`: the numbers of these rows instead. An empty list leaves them to `holdout`, and warns.
-    - `hidden`: sizes of the layers beside the linear part; None: a linear model.
-    - `dropout`: their dropout probability.
-    - `epochs`: passes over the rows; by default as many as make 2,000 steps, from 10 to 200.
-    - `batch_size`: rows a step; by default it grows with the rows.
-    - `lr`: the learning rate.
-    - `penalty`: the L2 penalty, as scikit-learn's 1/C for classes and Ridge's alpha for numbers.
-    - `balanced`: whether classes count equally, whatever their rows.
-    - `random_state`, or `seed`: the random seed.
-    - `progress`: True shows the progress.
+    An option that has no effect gives a warning.
 
-    Further keywords are those of `dataset.from_table`: `points`, `kinds`, `skip` and so on.
+    Parameters
+    ----------
+    rows : Table, or what `dataset.from_table` takes
+        The data.
+    target : str or int
+        The column to predict, by name or number.
+    holdout : float, default 0.2
+        The fraction of the rows in the stratified test set; 0 trains on all rows.
+        Preprocessing is fitted on the training rows only.
+    test_rows : list of int, optional
+        The test rows instead, numbered from 0 among the rows with a target. An empty
+        list leaves them to `holdout`, with a warning.
+    hidden : int or list of int or None, default (64,)
+        The sizes of the layers beside the linear part. None gives logistic or ridge
+        regression.
+    dropout : float, default 0.5
+        Their dropout probability.
+    epochs : int, optional
+        By default as many as make 2,000 steps, from 10 to 200.
+    batch_size : int, optional
+        By default it grows with the table, from 16 to 256 rows.
+    lr : float, default 0.01
+        The initial learning rate, which decays to 0.
+    penalty : float, default 1.0
+        The L2 penalty λ of the linear part: scikit-learn's 1/C for classes, and
+        Ridge's alpha for numbers. Hidden layers add 5λ/2·Σw² to the summed loss.
+    balanced : bool, default False
+        Whether every class gets the same total weight.
+    seed, random_state : int, default 0
+        The random seed, under either name. Results do not depend on the number of
+        threads.
+    progress : bool or callable, default False
+        As in `ModuleTrainer.fit`.
+    **columns
+        The options of `dataset.from_table`, such as `kinds` and `skip`.
+
+    Returns
+    -------
+    TableFit
+        With `model` and `report`.
     """
 
 class SpiralSession:
@@ -4763,12 +6434,30 @@ class Hierarchy:
 
     def to_columns(self, layout: str = 'edges') -> dict[str, list[Any]]:
         """
-        The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.
+        The table of `to_pandas` as a dict of lists, with None for missing values. It
+        needs no pandas. A hierarchy's takes the same `layout`.
         """
 
     def embed(self, dim: int = 10, *, method: str = 'auto', progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None, **options: Any) -> HierarchyEmbedding:
         """
-        Returns a fitted HierarchyEmbedding; `options` are those of its constructor. With method='auto' the points are exact by construction. They are trained instead if an option of the training is given, or, with a warning, if training scores higher.
+        Embeds the hierarchy in hyperbolic space.
+
+        Parameters
+        ----------
+        dim : int, default 10
+            The number of dimensions.
+        method : {'auto', 'construct', 'train'}, default 'auto'
+            'auto' constructs exact points. It trains them instead if an option of the
+            training is given, or, with a warning, if training scores higher.
+        progress : bool or callable, optional
+            True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.
+        **options
+            Those of `HierarchyEmbedding`.
+
+        Returns
+        -------
+        HierarchyEmbedding
+            The fitted embedding.
         """
 
     def parents(self, node: str | int) -> list[str]:
@@ -4787,7 +6476,7 @@ class Hierarchy:
         """The other children of a node's parents, or the other roots."""
 
     def path(self, node: str | int) -> list[str]:
-        """The nodes from a root down to this one, on the longest path."""
+        """The nodes from a root down to `node`, on the longest path."""
 
     def is_ancestor(self, ancestor: Iterable[str | int] | str | int, node: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
         """
@@ -4796,7 +6485,8 @@ class Hierarchy:
 
     def distance(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
         """
-        Edges on the shortest way through a common ancestor; None without one, inf in arrays. Also takes arrays of nodes, or with by_index=True of their `indices`.
+        The number of edges on the shortest way from a to b through a common ancestor.
+        Without one it is None, or inf in arrays. Also takes arrays of nodes, or with by_index=True of their `indices`.
         """
 
     def lowest_common_ancestors(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
@@ -4806,7 +6496,7 @@ class Hierarchy:
 
     def lowest_common_ancestor(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
         """
-        The first of `lowest_common_ancestors`, or None (-1 as an index). Also takes arrays of nodes, or with by_index=True of their `indices`.
+        The first of `lowest_common_ancestors(a, b)`, or None (-1 as an index). Also takes arrays of nodes, or with by_index=True of their `indices`.
         """
 
     def indices(self, nodes: Iterable[str | int] | str | int) -> Any:
@@ -4824,7 +6514,7 @@ class Hierarchy:
         """The node's definition where the file has one, else an empty string."""
 
     def path_text(self, node: str | int) -> str:
-        """The labels along `path`: 'Electronics > Audio'."""
+        """The labels along the `path` of `node`, such as 'Electronics > Audio'."""
 
     def find(self, text: str, k: int = 10) -> list[str]:
         """
@@ -4856,17 +6546,60 @@ class Hierarchy:
 
     def diff(self, new: Hierarchy | spiraltorch.typing.AnyPath | Any) -> HierarchyDiff:
         """
-        The added, removed, moved, renamed and edited nodes of a newer version. Nodes are matched by id; those without one by path, then by label, then by their children.
+        Compares the hierarchy with a newer version.
+
+        Nodes are matched by id, and those without one by path, then by label, then by
+        their children.
+
+        Parameters
+        ----------
+        new : Hierarchy, path or list of edges
+            The newer version.
+
+        Returns
+        -------
+        HierarchyDiff
+            The added, removed, moved, renamed and edited nodes.
         """
 
     def similarity(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, method: str = 'wu_palmer', *, by_index: bool = False) -> Any:
         """
-        The similarity of two nodes in the hierarchy, or of arrays of them: 'wu_palmer', 'path', 'jaccard', 'lin' (all from 0 to 1) or 'resnik'.
+        The similarity of nodes by their common ancestors in the hierarchy.
+
+        Parameters
+        ----------
+        a, b : node or array of nodes
+            Ids, labels or paths.
+        method : {'wu_palmer', 'path', 'jaccard', 'lin', 'resnik'}, default 'wu_palmer'
+            The measure. All but 'resnik' range from 0 to 1.
+        by_index : bool, default False
+            Whether the nodes are given by their `indices`.
+
+        Returns
+        -------
+        float or array
+            One value for each pair.
         """
 
     def most_similar(self, node: str | int, k: int = 10, among: Iterable[str | int] | str | None = None, method: str = 'wu_palmer') -> list[tuple[str, float]]:
         """
-        Up to k other nodes as (name, similarity), most similar first. among: 'leaves', or a list of candidates.
+        The nodes that are most similar to one, by `similarity`.
+
+        Parameters
+        ----------
+        node : str or int
+            An id, a label or a path.
+        k : int, default 10
+            The most results.
+        among : 'leaves' or list of nodes, optional
+            The candidates; by default all other nodes.
+        method : {'wu_palmer', 'path', 'jaccard', 'lin', 'resnik'}, default 'wu_palmer'
+            The measure. All but 'resnik' range from 0 to 1.
+
+        Returns
+        -------
+        list of (str, float)
+            Names and similarities, the most similar first.
         """
 
     def view(self, path: spiraltorch.typing.AnyPath, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None, language: str | None = None) -> None:
@@ -5124,7 +6857,28 @@ class HierarchyEmbedding:
 
     def report(self, hierarchy: Hierarchy | None = None, worst: int = 10, sample: int | None = None, seed: int = 0, compare: bool = True, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> EmbeddingReport:
         """
-        The nodes, depths and branches whose ancestors are found worst, and whether more dimensions or the focused objective would help: `compare` trains these on a sample. The hierarchy defaults to the embedding's own.
+        Finds the nodes, depths and branches whose ancestors are ranked worst.
+
+        Parameters
+        ----------
+        hierarchy : Hierarchy, optional
+            By default the embedding's own.
+        worst : int
+            The number of nodes to list.
+        sample : int, optional
+            The number of nodes to rank, as in `evaluate`.
+        seed : int
+            The seed of the samples.
+        compare : bool
+            Whether to train more dimensions and the focused objective on a sample, to see
+            if they would help.
+        progress : bool or callable, optional
+            True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.
+
+        Returns
+        -------
+        EmbeddingReport
+            Print it.
         """
 
     @overload
@@ -5162,27 +6916,94 @@ class HierarchyEmbedding:
 
     def closest_parents(self, name: str | int, k: int = 10, hierarchy: Hierarchy | None = None) -> EmbeddingGuess:
         """
-        Inferred from the vectors: the k most likely parents, best first. With a hierarchy the result is compared with it.
+        Infers a node's most likely parents from the vectors, the best first.
+
+        Parameters
+        ----------
+        name : str or int
+            The node, by id, label or path.
+        k : int, default 10
+            Their number.
+        hierarchy : Hierarchy, optional
+            The true edges. `in_hierarchy` then flags each correct node, and `missing`
+            lists those that were not found.
+
+        Returns
+        -------
+        EmbeddingGuess
+            Pairs of name and distance.
         """
 
     def ancestors(self, name: str | int, hierarchy: Hierarchy | None = None) -> EmbeddingGuess:
         """
-        Inferred from the vectors: the path to the root, the lowest ancestor first. With a hierarchy the result is compared with it.
+        Infers a node's ancestors from the vectors, from the lowest to the root.
+
+        Parameters
+        ----------
+        name : str or int
+            The node, by id, label or path.
+        hierarchy : Hierarchy, optional
+            The true edges. `in_hierarchy` then flags each correct node, and `missing`
+            lists those that were not found.
+
+        Returns
+        -------
+        EmbeddingGuess
+            Pairs of name and distance.
         """
 
     def children(self, name: str | int, hierarchy: Hierarchy | None = None) -> EmbeddingGuess:
         """
-        Inferred from the vectors: the nodes whose most likely parent is this one, nearest first. With a hierarchy the result is compared with it.
+        Infers the nodes whose most likely parent is this one, nearest first.
+
+        Parameters
+        ----------
+        name : str or int
+            The node, by id, label or path.
+        hierarchy : Hierarchy, optional
+            The true edges. `in_hierarchy` then flags each correct node, and `missing`
+            lists those that were not found.
+
+        Returns
+        -------
+        EmbeddingGuess
+            Pairs of name and distance.
         """
 
     def descendants(self, name: str | int, hierarchy: Hierarchy | None = None) -> EmbeddingGuess:
         """
-        Inferred from the vectors: the nodes that have this one among their ancestors, nearest first. With a hierarchy the result is compared with it.
+        Infers the nodes that have this one among their ancestors, nearest first.
+
+        Parameters
+        ----------
+        name : str or int
+            The node, by id, label or path.
+        hierarchy : Hierarchy, optional
+            The true edges. `in_hierarchy` then flags each correct node, and `missing`
+            lists those that were not found.
+
+        Returns
+        -------
+        EmbeddingGuess
+            Pairs of name and distance.
         """
 
     def lowest_common_ancestor(self, *names: str | int, hierarchy: Hierarchy | None = None) -> EmbeddingGuess:
         """
-        Inferred from the vectors: the lowest node that is an ancestor of all, or one of them itself. With a hierarchy the result is compared with it.
+        Infers the lowest node above all given ones, which may be one of them.
+
+        Parameters
+        ----------
+        *names : str or int
+            The nodes, by id, label or path.
+        hierarchy : Hierarchy, optional
+            The true edges. `in_hierarchy` then flags each correct node, and `missing`
+            lists those that were not found.
+
+        Returns
+        -------
+        EmbeddingGuess
+            Pairs of name and distance.
         """
 
     def transform(self, names: Iterable[str | int] | str | int) -> Tensor:
@@ -5209,37 +7030,126 @@ class HierarchyEmbedding:
 
     def extend(self, hierarchy: Hierarchy | spiraltorch.typing.AnyPath | Any, refine: str | None = None, epochs: int | None = None, *, add: bool = False) -> EmbeddingGrowth:
         """
-        Follows a hierarchy that has changed: new nodes get points, all others keep theirs. refine='near' may also move the new nodes' relatives, 'all' every node, where ranks get better: `epochs` passes over these, 3 by default. With add=True the hierarchy holds new edges only, and no node is removed.
+        Follows a hierarchy that has changed: new nodes get points, and others keep
+        theirs.
+
+        Parameters
+        ----------
+        hierarchy : Hierarchy, path or list of edges
+            The new version.
+        refine : {'near', 'all'}, optional
+            Also moves the new nodes' relatives, or every node, where ranks improve.
+        epochs : int, default 3
+            The passes of that refinement.
+        add : bool, default False
+            Whether `hierarchy` holds only new edges, so that no node is removed.
+
+        Returns
+        -------
+        EmbeddingGrowth
+            The added, removed and moved nodes.
         """
 
     def add(self, name: str | int, parents: Iterable[str | int] | str | int = (), children: Iterable[str | int] | str | int = ()) -> int:
-        """Adds one node and returns its row; all others keep their points."""
+        """
+        Adds one node. All others keep their points.
+
+        Parameters
+        ----------
+        name : str
+            The new node.
+        parents, children : node or list of nodes, optional
+            The existing nodes directly above and below it.
+
+        Returns
+        -------
+        int
+            Its row.
+        """
 
     def place(self, parents: Iterable[str | int] | str | int = (), children: Iterable[str | int] | str | int = ()) -> Tensor:
-        """The point that such a node would get, as a row of vectors."""
+        """
+        The point that a new node would get, as a row of `vectors`.
+
+        Parameters
+        ----------
+        parents, children : node or list of nodes, optional
+            The existing nodes directly above and below it.
+        """
 
     @staticmethod
     def from_points(names: Sequence[str], points: spiraltorch.typing.Points, manifold: str = 'poincare', curvature: float = -1.0) -> HierarchyEmbedding:
-        """An embedding of points that were trained elsewhere."""
+        """
+        An embedding of points that were trained elsewhere.
+
+        Parameters
+        ----------
+        names : list of str
+            The name of each row.
+        points : array of shape (nodes, dim)
+            They are stored in float64 if float32 would move them.
+        manifold : {'poincare', 'lorentz'}, default 'poincare'
+            The model in which the points are given.
+        curvature : float, default -1.0
+            Its negative curvature.
+        """
 
     @staticmethod
     def read_points(path: spiraltorch.typing.AnyPath, names: Sequence[str] | None = None, manifold: str = 'poincare', curvature: float = -1.0) -> HierarchyEmbedding:
         """
         Reads points from word2vec's text format, CSV, rows of numbers or safetensors.
+
+        A numeric first column holds names if its values are quoted or are distinct
+        integers, and otherwise a coordinate. Codes such as 1.2 are read as names, with a
+        warning, if they cannot be coordinates and `names` is not given.
+
+        Parameters
+        ----------
+        path : str or path
+            The file.
+        names : list of str, optional
+            The name of each row, for a file without names.
+        manifold : {'poincare', 'lorentz'}, default 'poincare'
+            The model in which the points are given.
+        curvature : float, default -1.0
+            Its negative curvature.
         """
 
     @staticmethod
     def from_gensim(model: Any) -> HierarchyEmbedding:
-        """An embedding of the points of a gensim PoincareModel."""
+        """An embedding of the points of `model`, a PoincareModel of gensim."""
 
     def export_table(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
         """
-        A table with a header: id, label if the nodes have labels, and the coordinates x0, x1, ... format: 'csv', 'tsv', 'parquet' or 'feather'; by default the extension selects it.
+        Writes a table with the columns id, label if there are labels, and x0, x1, …
+
+        Parameters
+        ----------
+        path : str or path
+            The file. Text has up to 17 digits, and is read back exactly.
+        format : {'csv', 'tsv', 'parquet', 'feather'}, optional
+            By default the extension selects it.
+        guard_formulas : bool, default False
+            As in `Hierarchy.write`.
         """
 
     def export_vectors(self, path: spiraltorch.typing.AnyPath, for_: str = 'numpy') -> VectorGuide:
         """
-        Writes the points for 'faiss', 'qdrant', 'milvus', 'pgvector' or 'numpy', and returns a guide to querying them.
+        Writes the points for a vector database.
+
+        Parameters
+        ----------
+        path : str or path
+            The file.
+        for_ : {'numpy', 'faiss', 'qdrant', 'milvus', 'pgvector'}, default 'numpy'
+            The first two get float32 rows as .npy. Qdrant gets JSON Lines with id,
+            vector, and the name as payload. Milvus gets a JSON list of rows with id, name
+            and vector, and pgvector CSV for COPY with id, name and embedding.
+
+        Returns
+        -------
+        VectorGuide
+            The metric, and the transformation of queries.
         """
 
     def __array__(self, *args: Any, **kwargs: Any) -> spiraltorch.typing.FloatArray: ...
@@ -5278,12 +7188,42 @@ class HierarchyEmbedding:
 
     def similarity(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, method: str = 'wu_palmer', *, by_index: bool = False) -> Any:
         """
-        The similarity of two nodes in the hierarchy, or of arrays of them: 'wu_palmer', 'path', 'jaccard', 'lin' (all from 0 to 1) or 'resnik'.
+        The similarity of nodes by their common ancestors in the hierarchy.
+
+        Parameters
+        ----------
+        a, b : node or array of nodes
+            Ids, labels or paths.
+        method : {'wu_palmer', 'path', 'jaccard', 'lin', 'resnik'}, default 'wu_palmer'
+            The measure. All but 'resnik' range from 0 to 1.
+        by_index : bool, default False
+            Whether the nodes are given by their `indices`.
+
+        Returns
+        -------
+        float or array
+            One value for each pair.
         """
 
     def most_similar(self, node: str | int, k: int = 10, among: Iterable[str | int] | str | None = None, method: str = 'wu_palmer') -> list[tuple[str, float]]:
         """
-        Up to k other nodes as (name, similarity), most similar first. among: 'leaves', or a list of candidates.
+        The nodes that are most similar to one, by `similarity`.
+
+        Parameters
+        ----------
+        node : str or int
+            An id, a label or a path.
+        k : int, default 10
+            The most results.
+        among : 'leaves' or list of nodes, optional
+            The candidates; by default all other nodes.
+        method : {'wu_palmer', 'path', 'jaccard', 'lin', 'resnik'}, default 'wu_palmer'
+            The measure. All but 'resnik' range from 0 to 1.
+
+        Returns
+        -------
+        list of (str, float)
+            Names and similarities, the most similar first.
         """
 
 class ComparedSetting:
@@ -5350,7 +7290,29 @@ class SettingsComparison:
 
 def compare_settings(hierarchy: Hierarchy, dims: Sequence[int] = [2, 3, 5, 10, 20], objectives: Sequence[str] = ['papers', 'focused'], sample: int = 2000, seed: int = 0, like: HierarchyEmbedding | None = None, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> SettingsComparison:
     """
-    Trains in every objective and all dimensions on at most `sample` nodes, drawn by seed with their ancestors, and evaluates each. The embedding `like` has the other options.
+    Trains and evaluates an embedding for each combination of settings.
+
+    Parameters
+    ----------
+    hierarchy : Hierarchy
+        The hierarchy to embed.
+    dims : list of int
+        The dimensions to try.
+    objectives : list of str
+        The objectives to try.
+    sample : int
+        The most nodes, which are drawn with their ancestors.
+    seed : int
+        The seed of the sample.
+    like : HierarchyEmbedding, optional
+        An embedding that has the other options.
+    progress : bool or callable, optional
+        True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.
+
+    Returns
+    -------
+    SettingsComparison
+        The scores, with `advice`.
     """
 
 class ReportedNode:
@@ -5541,7 +7503,21 @@ class EmbeddingGuess:
 
 def smallest_exact_dim(hierarchy: Hierarchy, *, dtype: str = 'float32', seed: int = 0) -> int | None:
     """
-    The fewest dimensions, up to 20, in which the construction makes every node exact; None if 20 do not.
+    The fewest dimensions in which the construction makes every node exact.
+
+    Parameters
+    ----------
+    hierarchy : Hierarchy
+        The hierarchy to embed.
+    dtype : str
+        The precision of the points, as in `HierarchyEmbedding`.
+    seed : int
+        The seed of the construction.
+
+    Returns
+    -------
+    int or None
+        None if 20 dimensions do not suffice.
     """
 
 class EmbeddingGrowth:
@@ -5647,7 +7623,8 @@ class HierarchyDiff:
 
     def to_columns(self) -> dict[str, list[Any]]:
         """
-        The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.
+        The table of `to_pandas` as a dict of lists, with None for missing values. It
+        needs no pandas. A hierarchy's takes the same `layout`.
         """
 
     def to_csv(self, guard_formulas: bool = False) -> str:
@@ -5656,7 +7633,7 @@ class HierarchyDiff:
         """
 
     def view(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes an HTML page that shows the changes on the map."""
+        """Writes an HTML page to `path` that shows the changes on the map."""
 
     def __len__(self) -> int: ...
 
@@ -5668,12 +7645,20 @@ class HierarchyDiff:
 
 def file_info(path: spiraltorch.typing.AnyPath) -> dict[str, Any]:
     """
-    Describes any file that SpiralTorch reads or writes, as `spiraltorch info --json` does.
+    Describes the file at `path`, which may be any that SpiralTorch reads or writes,
+    as `spiraltorch info --json` does.
     """
 
 class Index:
     """
-    Exact nearest neighbours in hyperbolic space, over an embedding's nodes or any points.
+    Exact nearest neighbours in hyperbolic space.
+
+    It indexes the nodes of an `embedding`, or any points.
+
+    Examples
+    --------
+    >>> Index([[0, 0], [0.5, 0], [0.7, 0.1]], ["animal", "dog", "pug"]).nearest("pug", 1)[0][0]
+    'dog'
     """
 
     @overload
@@ -5682,13 +7667,40 @@ class Index:
     @overload
     def __init__(self, points: spiraltorch.typing.Points, names: Sequence[str] | None = None, manifold: str = 'poincare', curvature: float = -1.0) -> None:
         """
-        Points of the ball, or of the hyperboloid with manifold='lorentz'. Points without names are called by their rows.
+        Indexes any points.
+
+        Parameters
+        ----------
+        points : array of shape (n, dim)
+            One point in each row.
+        names : list of str, optional
+            By default points are named by their rows.
+        manifold : {'poincare', 'lorentz'}, default 'poincare'
+            The model in which the points are given.
+        curvature : float, default -1.0
+            Its negative curvature.
         """
 
     @overload
     def nearest(self, name: str, k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> list[tuple[str, float]]:
         """
-        The k nearest other points with their distances. `ancestors`: only points nearer the origin; `rows`: only these, as numbers (-1 is ignored) or as a Boolean mask.
+        The nearest other points of a named one.
+
+        Parameters
+        ----------
+        name : str
+            The query.
+        k : int, default 10
+            The most results.
+        ancestors : bool, default False
+            Whether only points nearer to the origin than the query count.
+        rows : list of int or Boolean mask, optional
+            The only rows that count. -1 is ignored.
+
+        Returns
+        -------
+        list of (str, float)
+            Names and distances, the nearest first.
         """
 
     @overload
@@ -5703,11 +7715,30 @@ class Index:
 
     def within(self, point: str | int | spiraltorch.typing.Points, radius: float, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> list[tuple[str, float]]:
         """
-        All points up to this distance from a name or a point: pairs of name and distance.
+        All points within a distance.
+
+        Parameters
+        ----------
+        point : str or array
+            A name, or coordinates.
+        radius : float
+            The largest hyperbolic distance.
+        ancestors : bool, default False
+            Whether only points nearer to the origin than the query count.
+        rows : list of int or Boolean mask, optional
+            The only rows that count. -1 is ignored.
+
+        Returns
+        -------
+        list of (str, float)
+            Names and distances, the nearest first.
         """
 
     def add(self, points: spiraltorch.typing.Points, names: Sequence[str] | None = None) -> int:
-        """Adds points and returns the row of the first."""
+        """
+        Inserts (n, dim) `points` with their optional `names`, and returns the row of the
+        first. Other threads may query meanwhile.
+        """
 
     def row(self, name: str | int) -> int:
         """The row of a name."""
@@ -5731,12 +7762,15 @@ class Index:
     def __repr__(self) -> str: ...
 
     def save(self, path: spiraltorch.typing.AnyPath) -> None:
-        """safetensors with the points, their names and the tree."""
+        """Writes the points, their names and the tree to `path`, as safetensors."""
 
     @staticmethod
     def load(path: spiraltorch.typing.AnyPath) -> Index:
         """
-        Maps what save wrote, or an embedding that was saved with index=True: processes share the memory.
+        Opens the file at `path`, from `save` or from an embedding's `save(index=True)`.
+
+        It is memory-mapped, so processes share it. It may be replaced, but must not be
+        truncated.
         """
 
     def __getstate__(self) -> bytes: ...
@@ -5786,17 +7820,30 @@ class Communicator:
 
     def all_reduce(self, tensor: spiraltorch.typing.TensorLike, op: str = 'sum') -> None:
         """
-        In place: the 'sum', 'mean', 'max' or 'min' over all ranks, the same bytes on each.
+        Combines the tensors of all ranks in place, with an identical result on each.
+
+        Parameters
+        ----------
+        tensor : Tensor
+            Of the same shape on every rank.
+        op : {'sum', 'mean', 'max', 'min'}, default 'sum'
+            How the ranks' elements are combined.
         """
 
     def broadcast(self, tensor: spiraltorch.typing.TensorLike, root: int = 0) -> None:
-        """In place: the tensor of rank `root`."""
+        """
+        Overwrites `tensor` with that of the rank `root`, which has the same shape.
+        """
 
     def all_gather(self, tensor: spiraltorch.typing.TensorLike) -> Tensor:
-        """All ranks' tensors below each other, in the order of the ranks."""
+        """
+        Returns the `tensor` of every rank, below each other in the order of the ranks.
+        """
 
     def reduce_scatter(self, tensor: spiraltorch.typing.TensorLike, op: str = 'sum') -> Tensor:
-        """This rank's block of the rows that `all_reduce` would give."""
+        """
+        Returns this rank's block of the rows that `all_reduce(tensor, op)` would give.
+        """
 
     def barrier(self) -> None:
         """Returns once every rank has called it."""
@@ -5807,7 +7854,9 @@ class Communicator:
         """
 
     def abort(self, reason: str = 'by the program') -> None:
-        """Makes every rank's present or next call raise."""
+        """
+        Makes every rank's current or next call raise a DeviceError. `reason` explains it.
+        """
 
     def close(self) -> None:
         """This rank makes no further call. The end of the process closes, too."""
@@ -5824,12 +7873,25 @@ def init(backend: str = 'auto', *, rank: int | None = None, world_size: int | No
     """
     Joins the processes that mpirun, srun or torchrun has started.
 
-    Until `close`, trainers and `fit` of embeddings use all ranks. Without a launcher there is one.
+    Until `close`, trainers and `fit` of embeddings use all ranks. Without a launcher
+    there is one.
 
-    - `backend`: 'nccl' for cuda, 'rccl' for hip, 'mpi' for any device; 'auto' goes by the device.
-    - `rank`, `world_size`, `local_rank`: by default those of the launcher.
-    - `device`: a GPU without a number is that of `local_rank`.
-    - `timeout`: seconds that a rank waits for another.
+    Parameters
+    ----------
+    backend : {'auto', 'mpi', 'nccl', 'rccl'}, default 'auto'
+        'nccl' is for CUDA, 'rccl' for HIP, and 'mpi' for any device. 'auto' chooses
+        by the device.
+    rank, world_size, local_rank : int, optional
+        By default those of the launcher.
+    device : str, optional
+        The device of this rank. A GPU without a number is that of `local_rank`.
+    timeout : float
+        The seconds that a rank waits for another.
+
+    Returns
+    -------
+    Communicator
+        The group of all ranks.
     """
 
 def is_initialized() -> bool:
@@ -5855,7 +7917,15 @@ class Scope:
 
 class AboveBand:
     """
-    Compression of gradients: a rank sends the largest entries, and adds the rest to its next gradient.
+    Compression of gradients: a rank sends the largest entries, and adds the rest to
+    its next gradient.
+
+    Parameters
+    ----------
+    density : float
+        The fraction of the entries that is sent, in (0, 1].
+    warmup_steps : int, default 0
+        The number of first steps that send all entries.
     """
 
     def __init__(self, density: float = 0.01, warmup_steps: int = 0) -> None: ...
@@ -6066,7 +8136,7 @@ class Cost:
         """The sum of the four times."""
 
     def text(self, times: int = 1) -> str:
-        """A description of the cost of that many epochs, steps or calls."""
+        """A description of the cost of `times` epochs, steps or calls."""
 
     def __repr__(self) -> str: ...
 
@@ -6076,15 +8146,44 @@ class Cost:
 
 def cost(part: str, ranks: int, work: Workload | None = None, cluster: Cluster | None = None) -> Cost:
     """
-    What a part costs on so many ranks, by a model.
+    Estimates what one epoch, step or call costs each rank.
 
-    The parts are 'embedding', 'sharded embedding', 'evaluation', 'training',
-    'compressed training' and 'selection'.
+    Parameters
+    ----------
+    part : str
+        'embedding', 'sharded embedding', 'evaluation', 'training', 'compressed
+        training' or 'selection'.
+    ranks : int
+        The number of ranks.
+    work : Workload, optional
+        The sizes of the job; `Workload()` by default.
+    cluster : Cluster, optional
+        The speed of a rank and its link; `Cluster()` by default.
+
+    Returns
+    -------
+    Cost
+        Times, bytes and memory.
     """
 
 def simulate(work: Workload | None = None, cluster: Cluster | None = None, most_ranks: int = 1024) -> str:
     """
-    A table of each part's time on 1, 2, 4, ... ranks, and where and why the part stops scaling.
+    Estimates each part's time on 1, 2, 4, ... ranks, and where and why it stops
+    scaling.
+
+    Parameters
+    ----------
+    work : Workload, optional
+        The sizes of the job; `Workload()` by default.
+    cluster : Cluster, optional
+        The speed of a rank and its link; `Cluster()` by default.
+    most_ranks : int, default 1024
+        The largest number of ranks.
+
+    Returns
+    -------
+    str
+        A table.
     """
 
 def sharded_topk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: Communicator | None = None, shard: str = 'cols', sorted: bool = True, nan: str = 'last') -> RankResult:
@@ -6113,14 +8212,37 @@ def sharded_bottomk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm
 
 def sharded_nearest(local: Index | None, points: spiraltorch.typing.Points, k: int = 10, *, comm: Communicator | None = None) -> tuple[IndexTensor, Tensor]:
     """
-    Rows and distances of the k nearest of each point among the indexes of all ranks.
+    Searches the indexes of all ranks, with the result that one index would give.
 
-    Ranks hold consecutive rows, or None. All give the same points, and get the bytes of one index.
+    Parameters
+    ----------
+    local : Index or None
+        This rank's part. Ranks hold consecutive rows.
+    points : array of shape (queries, dim)
+        The queries, equal on all ranks.
+    k : int, default 10
+        The number of neighbours.
+    comm : Communicator, optional
+        The ranks; by default the current ones.
+
+    Returns
+    -------
+    (rows, distances)
+        Each of shape (queries, k).
     """
 
 def sharded_evaluate(embedding: HierarchyEmbedding, hierarchy: Hierarchy, sample: int | None = None, seed: int = 0, *, relation: str = 'ancestors', comm: Communicator | None = None) -> EmbeddingEvaluation:
     """
-    `embedding.evaluate` where every rank holds the whole embedding, and ranks a part of the nodes.
+    Evaluates an embedding, with each rank ranking a part of the nodes.
+
+    Parameters
+    ----------
+    embedding : HierarchyEmbedding
+        The whole embedding, on every rank.
+    hierarchy, sample, seed, relation
+        As in `HierarchyEmbedding.evaluate`.
+    comm : Communicator, optional
+        The ranks; by default the current ones.
     """
 
 class ShardedHierarchy:
@@ -6129,15 +8251,23 @@ class ShardedHierarchy:
     @staticmethod
     def read(paths: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath], columns: Sequence[int | str] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, *, comm: Communicator | None = None) -> ShardedHierarchy:
         """
-        Tables of child and parent, or folders of them, read as by `Hierarchy.read`.
+        Reads tables of child and parent, as `Hierarchy.read` does.
 
-        Every rank names all files, and opens its part of them.
-
-        - `columns`: child, parent and perhaps weight, by number or name. By default they are detected in the first file.
-        - `header`: whether the first file has one; the others may repeat it.
-        - `delimiter`: between the cells of a text.
-        - `encoding`: by default UTF-8.
-        - `comm`: whose ranks hold the shards.
+        Parameters
+        ----------
+        paths : path or list of paths
+            Files or folders. Every rank names all of them, and opens its part.
+        columns : tuple, optional
+            Child, parent and perhaps weight, by number or name. By default they are
+            detected in the first file.
+        header : bool, optional
+            Whether the first file has one. The others may repeat it.
+        delimiter : str, optional
+            The character between cells.
+        encoding : str, optional
+            By default UTF-8.
+        comm : Communicator, optional
+            The ranks; by default the current ones.
         """
 
     def __len__(self) -> int: ...
@@ -6165,10 +8295,15 @@ class ShardedEmbedding:
     """
 
     def __init__(self, hierarchy: ShardedHierarchy, **options: Any) -> None:
-        """The options are those of HierarchyEmbedding."""
+        """
+        Embeds the sharded `hierarchy`. The `options` are those of HierarchyEmbedding.
+        """
 
     def plan(self, cluster: Cluster | None = None) -> str:
-        """What `fit` will do and cost, in words."""
+        """
+        Describes what `fit` will do, and its cost on `cluster`, which is `Cluster()` by
+        default.
+        """
 
     def fit(self, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> bool:
         """
@@ -6177,23 +8312,31 @@ class ShardedEmbedding:
 
     def resume(self, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> bool:
         """
-        Resumes a stopped or loaded training. The result is bit-identical to an uninterrupted run.
+        Resumes a stopped or loaded training, with the result of an uninterrupted one.
+        `progress` is as in `fit`.
         """
 
     def evaluate(self, sample: int | None = None, seed: int = 0) -> EmbeddingEvaluation:
-        """Ranks the ancestors of all nodes, or of a sample, exactly."""
+        """
+        Ranks exactly the ancestors of all nodes, or of `sample` nodes that `seed`
+        selects.
+        """
 
     def nearest(self, name: str, k: int = 10) -> list[tuple[str, float]]:
         """
-        The k nearest other nodes among those of all ranks, with their distances.
+        The `k` nearest other nodes of `name` among those of all ranks, with their
+        distances.
         """
 
     def nearest_many(self, names: Sequence[str], k: int = 10) -> list[list[tuple[str, float]]]:
-        """The results of `nearest` for several nodes, in one exchange."""
+        """
+        The results of `nearest(name, k)` for each of `names`, in one exchange.
+        """
 
     def gather(self, names: Sequence[str] | None = None) -> HierarchyEmbedding:
         """
-        The embedding of these nodes, in the hierarchy's order, on every rank. By default of all nodes.
+        The embedding of the nodes `names`, or of all, in the hierarchy's order and on
+        every rank.
         """
 
     def save(self, folder: spiraltorch.typing.AnyPath) -> None:
@@ -6203,7 +8346,10 @@ class ShardedEmbedding:
 
     @staticmethod
     def load(folder: spiraltorch.typing.AnyPath, hierarchy: ShardedHierarchy) -> ShardedEmbedding:
-        """Reads what `save` wrote, with any number of ranks."""
+        """
+        Reads the embedding of the sharded `hierarchy` that `save` wrote to `folder`, with
+        any number of ranks.
+        """
 
     @property
     def options(self) -> dict[str, Any]:
@@ -6221,29 +8367,54 @@ class ShardedEmbedding:
 
 class SentenceEncoder(TextEncoder):
     """
-    A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece or Unigram tokenizer. It takes a folder, or a name such as 'multilingual' that is downloaded once through huggingface_hub.
+    A pretrained sentence-transformers model, which runs on the library's own layers.
+
+    It supports BERT and DistilBERT with a WordPiece or Unigram tokenizer,
+    model.safetensors, and mean or first-token pooling. A folder's default prompt,
+    max_seq_length, truncation_side, truncate_dim and is_decoder apply; other settings
+    that would change the vectors are refused. With a vocabulary of over 100,000
+    tokens the file stays memory-mapped, so do not overwrite it in place.
+
+    Parameters
+    ----------
+    name_or_folder : str or path
+        A folder, 'multilingual', or a name such as 'owner/model', which
+        huggingface_hub downloads once.
+    device : str, optional
+        Where the model runs; the default device otherwise.
+    revision : str, optional
+        The model's commit. The default and the multilingual model have a fixed one.
+    curvature : float, default -1.0
+        The curvature of the ball of `encode_z_space`.
     """
 
     def __init__(self, name_or_folder: spiraltorch.typing.AnyPath = 'sentence-transformers/all-MiniLM-L6-v2', *, device: str | None = None, revision: str | None = None, curvature: float = -1.0) -> None: ...
 
     def encode(self, texts: Iterable[str] | str) -> Tensor:
         """
-        One row per text, on the CPU. Texts are truncated to `max_length` tokens.
+        Returns one row for each of `texts`, on the CPU. Texts are truncated to
+        `max_length` tokens, with a warning the first time.
         """
 
     def encode_query(self, texts: Iterable[str] | str) -> Tensor:
         """
-        `encode` with the model's prompt for queries, such as E5's 'query: ', if it has one.
+        Encodes `texts` with the model's prompt for queries, if it has one.
+
+        E5's 'query: ' is used if the model's name, config.json or README.md names E5.
+        With include_prompt false, prompts are left out.
         """
 
     def encode_document(self, texts: Iterable[str] | str) -> Tensor:
-        """`encode` with the model's prompt for documents, if it has one."""
+        """Encodes `texts` with the model's prompt for documents, if it has one."""
 
     def without_prompts(self) -> SentenceEncoder:
         """A copy that ignores these two prompts, as 0.2.0 did."""
 
     def with_prompts(self, query: str, document: str) -> SentenceEncoder:
-        """A copy with other prompts. Indexes and classifiers store them."""
+        """
+        A copy that puts `query` before queries and `document` before documents. Indexes
+        and classifiers store the prompts.
+        """
 
     @property
     def query_prompt(self) -> str:
@@ -6296,7 +8467,8 @@ class HierarchyMapping:
 
     def to_columns(self) -> dict[str, list[Any]]:
         """
-        The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.
+        The table of `to_pandas` as a dict of lists, with None for missing values. It
+        needs no pandas. A hierarchy's takes the same `layout`.
         """
 
     def tier(self, node: str | int) -> str | None:
@@ -6306,7 +8478,7 @@ class HierarchyMapping:
 
     def reason(self, node: str | int) -> str | None:
         """
-        Why it has that tier, such as 'same label', 'similar names' or 'reviewed'.
+        Why `node` has its tier, such as 'same label', 'similar names' or 'reviewed'.
         """
 
     def __getstate__(self) -> tuple[tuple[Hierarchy, Hierarchy, list[list[tuple[str, float]]], list[bool], bool], list[tuple[str, str]], list[tuple[str, str, str, bool]]]: ...
@@ -6333,61 +8505,205 @@ class HierarchyMapping:
 
     def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
         """
-        Writes one row per pair as 'csv', 'tsv' or 'sssom'. By default the format follows from the extension, which for SSSOM is .sssom.tsv. SSSOM identifies a node without an id by its path, and 'sssom-names' by its name.
+        Writes one row for each pair, with labels, rank and score.
+
+        A table of equivalences also has tier, reason, and a row for each unmatched node
+        of either side, which decides nothing. SSSOM has the reason in comment. OBO ids
+        and IRIs keep their meaning there, and other names get the prefixes source and
+        target. A warning names the columns, comments and metadata of a reviewed file that
+        are not carried over.
+
+        Parameters
+        ----------
+        path : str or path
+            The file.
+        format : {'csv', 'tsv', 'sssom', 'sssom-names'}, optional
+            By default it follows from the extension, which for SSSOM is .sssom.tsv.
+            'sssom' identifies a node without an id by its path, and 'sssom-names' by its
+            name.
+        guard_formulas : bool, default False
+            As in `Hierarchy.write`.
         """
 
     def __repr__(self) -> str: ...
 
 class SemanticIndex:
     """
-    Search, placement, auditing and matching by the meaning of a hierarchy's names, synonyms and definitions. `encoder` is a SentenceEncoder, a model's name or folder, or True for the default model. Without one only spelling is compared: 'couch' does not find 'sofa'.
+    Search, placement, auditing and matching by the meaning of a hierarchy's texts.
+
+    Parameters
+    ----------
+    hierarchy : Hierarchy, path or list of edges
+        Its labels, synonyms and definitions are indexed.
+    encoder : SentenceEncoder, str or True, optional
+        Also a model's name or folder, or True for the default model. Without one only
+        spelling is compared: 'couch' does not find 'sofa'.
+
+    Examples
+    --------
+    >>> index = SemanticIndex([("Chairs", "Furniture"), ("Tables", "Furniture")])
+    >>> index.search("chair", k=1)[0][0]
+    'Chairs'
     """
 
     def __init__(self, hierarchy: Hierarchy | spiraltorch.typing.AnyPath | Any, encoder: SentenceEncoder | spiraltorch.typing.AnyPath | bool | None | None = None) -> None: ...
 
     def search(self, texts: Iterable[str] | str, k: int = 10) -> Any:
         """
-        Up to k pairs of node and similarity for a text, or a list of those for several texts.
+        Finds the nodes that fit a text.
+
+        A node counts with its best text, and gains a little if its parent fits too.
+
+        Parameters
+        ----------
+        texts : str or list of str
+            One query or several.
+        k : int, default 10
+            The most results of a query.
+
+        Returns
+        -------
+        list
+            Pairs of node and similarity, the best first; for several texts a list of such
+            lists.
         """
 
     def suggest_parents(self, names: Iterable[str] | str, k: int = 5, *, definitions: Iterable[str | None] | str | None | None = None) -> Any:
         """
-        Up to k pairs of parent and score for a new name, or a list of those for several names. The parent None is the top level. `definitions` has a text or None for each name.
+        Suggests parents for new nodes.
+
+        Parameters
+        ----------
+        names : str or list of str
+            One name or several. One that is much longer than the nodes' names is read as
+            name and definition if it has a colon, a dash, a parenthesis or "is".
+        k : int, default 5
+            The most suggestions for a name.
+        definitions : list of str or None, optional
+            One for each name. They help most if the nodes have definitions too.
+
+        Returns
+        -------
+        list
+            Pairs of parent and score, the best first; for several names a list of such
+            lists. The parent None is the top level.
         """
 
     def audit(self, k: int = 20, *, view: spiraltorch.typing.AnyPath | None = None) -> spiraltorch.semantic.Audit:
         """
-        Up to k suspect nodes, each with a better parent, and up to k likely duplicates. `view` is the path of an HTML page that marks them.
+        Lists nodes that look misplaced, each with a better parent, and likely duplicates.
+
+        Parameters
+        ----------
+        k : int, default 20
+            The most entries of each list.
+        view : str or path, optional
+            An HTML page to write, which marks them on the map.
+
+        Returns
+        -------
+        HierarchyAudit
+            With `suspects` and `duplicates`.
         """
 
     def match(self, other: Hierarchy | spiraltorch.typing.AnyPath | Any, k: int = 1, confirmed: Mapping[Any, Any] | Iterable[Any] | spiraltorch.typing.AnyPath | None | None = None, *, equivalent: bool = False, threshold: float | None = None, rejected: Mapping[Any, Any] | Iterable[Any] | None | None = None) -> HierarchyMapping:
         """
-        For each node, up to k counterparts in another hierarchy or index. Scores are not probabilities.
+        Finds each node's counterparts in another hierarchy. Scores are not probabilities.
 
-        - `confirmed`: a dict, pairs, or a reviewed file or DataFrame. Its pairs are taken as given and guide their relatives, and its rejections stand.
-        - `equivalent`: only exact and close matches, one to one; other nodes get an empty list.
-        - `threshold`: the least score of these, by default 0.75.
-        - `rejected`: pairs that must not match; `(node, None)` gives a node no counterpart.
+        Parameters
+        ----------
+        other : SemanticIndex, Hierarchy, path or list of edges
+            The other hierarchy.
+        k : int, default 1
+            The most counterparts of a node.
+        confirmed : dict, pairs, path or DataFrame, optional
+            Reviewed pairs, which are taken as given and guide their relatives. A table
+            needs the columns source and target; a column tier without any known word is
+            ignored, with a warning. Of a node's confirming rows the best rank counts. In
+            SSSOM, ties go to an exact match, then to the highest similarity score, the
+            closest predicate and the highest confidence; prefixes come from the curie_map
+            in the file or in the .sssom.yml beside it.
+        equivalent : bool, default False
+            Whether to return only exact and close matches, one to one. Other nodes get an
+            empty list. Otherwise a node that shares its parent's counterpart under
+            another name is a broad match, and others are close.
+        threshold : float, default 0.75
+            The least score of an equivalence. It trades recall for precision.
+        rejected : pairs, optional
+            Pairs that must not match. (node, None) gives a node no counterpart.
+
+        Returns
+        -------
+        HierarchyMapping
+            For each node, ranked pairs of counterpart and score.
         """
 
     def evaluate_search(self, seed: int = 0) -> dict[str, Any]:
         """
-        The accuracy of searching the names alone for synonyms and definitions.
+        Estimates the accuracy of `search`, with up to 1,000 synonyms and definitions as
+        queries against the names alone.
+
+        Parameters
+        ----------
+        seed : int, default 0
+            Selects what is held out.
+
+        Returns
+        -------
+        dict
+            With top1, top5 and mrr.
         """
 
     def evaluate_suggestions(self, seed: int = 0, *, definitions: bool = False) -> dict[str, Any]:
         """
-        The accuracy of `suggest_parents` on held-out leaves, with or without their definitions.
+        Estimates the accuracy of `suggest_parents` on a fifth of the leaves, at most
+        1,000.
+
+        Parameters
+        ----------
+        seed : int, default 0
+            Selects what is held out.
+        definitions : bool, default False
+            Whether the leaves keep their definitions and synonyms.
+
+        Returns
+        -------
+        dict
+            With top1, top5 and mrr.
         """
 
     def evaluate_audit(self, seed: int = 0) -> dict[str, Any]:
         """
-        Of leaves that are moved far or near, the fraction among the 2% most suspect nodes.
+        Estimates the recall of `audit`, by moving as many leaves as 1% of the nodes.
+
+        Parameters
+        ----------
+        seed : int, default 0
+            Selects the moves.
+
+        Returns
+        -------
+        dict
+            far_recall and near_recall: of the leaves moved to any parent, or to a sibling
+            of their parent, the fraction among the 2% most suspect nodes.
         """
 
     def evaluate_match(self, other: Hierarchy | spiraltorch.typing.AnyPath | Any, confirmed: Mapping[Any, Any] | Iterable[Any] | spiraltorch.typing.AnyPath | None, seed: int = 0) -> dict[str, Any]:
         """
-        The accuracy of `match`, by two-fold cross-validation of the confirmed pairs.
+        Estimates the accuracy of `match`, by two-fold cross-validation of confirmed
+        pairs.
+
+        Parameters
+        ----------
+        other, confirmed
+            As in `match`.
+        seed : int, default 0
+            Selects what is held out.
+
+        Returns
+        -------
+        dict
+            With top1, top5 and mrr.
         """
 
     @property
@@ -6400,13 +8716,15 @@ class SemanticIndex:
 
     def save(self, path: spiraltorch.typing.AnyPath) -> None:
         """
-        Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.
+        Writes the hierarchy, the encoded texts, the refined ranker and the encoder's name
+        to `path`, as safetensors.
         """
 
     @staticmethod
     def load(path: spiraltorch.typing.AnyPath, encoder: SentenceEncoder | spiraltorch.typing.AnyPath | bool | None | None = None) -> SemanticIndex:
         """
-        Reads what `save` wrote, and opens its encoder unless that is given. Another one is refused.
+        Reads what `save` wrote to `path`, and opens its `encoder` unless that is given. A
+        different model is refused.
         """
 
     def __repr__(self) -> str: ...
@@ -6478,7 +8796,8 @@ class PathAnswers:
 
     def to_columns(self) -> dict[str, list[Any]]:
         """
-        The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.
+        The table of `to_pandas` as a dict of lists, with None for missing values. It
+        needs no pandas. A hierarchy's takes the same `layout`.
         """
 
     def __getstate__(self) -> tuple[Any, ...]: ...
@@ -6600,7 +8919,9 @@ class PathReport:
         """The tree, coloured by accuracy."""
 
     def save(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes `json()` or `svg()` to a name that ends so, else `text()`."""
+        """
+        Writes `json()` or `svg()` if `path` has that extension, and else `text()`.
+        """
 
     def __repr__(self) -> str: ...
 
@@ -6613,22 +8934,62 @@ class PathClassifier:
         """
         Creates an untrained classifier.
 
-        - `dim`: the dimension of the text vectors: 32, 64, … 1024.
-        - `epochs`: by default 5, with the tree head 15, and more for few texts.
-        - `lr`: Adagrad's initial learning rate, which decays to 0.
-        - `dropout`: the n-gram dropout probability. For documents the default rises, unless `epochs` is given.
-        - `soft`: label smoothing towards sibling classes, with the flat head.
-        - `head`: 'flat' is one softmax, 'tree' one for each parent, 'auto' flat up to 5,000 classes.
-        - `hold`: the fraction of the texts held out for calibration and the report; by default about 5 %.
-        - `ngrams`: the maximum vocabulary size; the most frequent n-grams are used.
-        - `column_weights`: one for each column of text; by default equal.
-        - `feature_weight`: the weight of all features, relative to the texts.
-        - `separator`: between the levels of a label that is one string.
-        - `random_state`, or `seed`: the random seed.
-        - `encoder`: a SentenceEncoder, a model's name or folder, or True for the default model. It replaces the n-grams, and needs few examples or none.
-        - `multilabel`: a text may have several labels.
-        - `label_separator`: between the labels of one string; by default ';' or '|'.
-        - `reject_off_topic`: with `multilabel`, a text of which little is recognised gets no label.
+        Parameters
+        ----------
+        dim : int
+            The dimension of the text vectors: 32, 64, … 1024.
+        epochs : int, optional
+            By default 5, with the tree head 15, and more for few texts. For documents,
+            which average over 40 words, it rises to 20 at 200 words.
+        lr : float
+            Adagrad's initial learning rate, which decays to 0. Try 0.05 if the model
+            memorises noisy labels through rare words.
+        dropout : float, default 0.5
+            The n-gram dropout probability. For documents the default rises to 0.9, unless
+            `epochs` is given.
+        soft : float, default 0.1
+            The fraction of each target that the flat head spreads over its siblings, and
+            less over more distant classes.
+        head : {'auto', 'flat', 'tree'}, default 'auto'
+            'flat' is one softmax, 'tree' one for each parent, and 'auto' is flat up to
+            5,000 classes.
+        hold : float, optional
+            The fraction of the texts held out for calibration and the report. By default
+            it is 5%, but at least 1,000 texts or 15%, whichever is less, at most 10,000
+            texts, and none below 200. With 0 the confidences are not calibrated.
+        ngrams : int
+            The largest vocabulary, which bounds the model's size. The most frequent
+            n-grams are used.
+        column_weights : list of float, optional
+            One for each column of text. By default they count equally, whatever their
+            length.
+        feature_weight : float
+            The weight of all features, relative to the texts.
+        separator : str
+            Between the levels of a label that is one string. The spacing around '>' is
+            free, but '->', '>=', 'age >50' and 'C>T' are not split.
+        seed, random_state : int
+            The random seed, under either name.
+        encoder : SentenceEncoder, str or True, optional
+            Also a model's name or folder, or True for the default model. It replaces the
+            n-grams, and needs few examples or none. `dim`, `ngrams`, `dropout`, `soft`
+            and `column_weights` then have no effect, and there are no features.
+        multilabel : bool, default False
+            Whether a text may have several labels.
+        label_separator : str, optional
+            Between the labels of one string; by default ';' or '|'. Labels that look like
+            lists with commas cause a warning.
+        reject_off_topic : bool, default True
+            With `multilabel`, whether an empty text, or one of which much less is
+            recognised than of the labelled ones, gets no label. Empty columns do not
+            count against a text, nor do unknown words beside a known name.
+
+        Examples
+        --------
+        >>> classifier = PathClassifier()
+        >>> report = classifier.fit(["claw hammer", "green tea"], ["Tools > Hand", "Food"])
+        >>> classifier.predict("hammer").path
+        ('Tools', 'Hand')
         """
 
     @property
@@ -6676,68 +9037,260 @@ class PathClassifier:
 
     def fit(self, texts: Iterable[str | int | None | Sequence[str | int | None]] | None = None, labels: Iterable[Any] | None = None, *, weights: spiraltorch.typing.Numbers | None = None, features: spiraltorch.typing.TensorLike | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None, inner_nodes: bool | None = None) -> PathReport:
         """
-        Trains the classifier, and returns a report on held-out texts. A failure leaves it unchanged.
+        Trains the classifier. A failure leaves it unchanged.
 
-        - `texts`: strings, or rows with one for each column; a data frame too, whose columns are later matched by name.
-        - `labels`: the names of each path's levels, or one string with separators. With `multilabel`, a list of such labels for each text.
-        - `weights`, `features`: a number, and a row of numbers, for each text.
-        - `hierarchy`: labels name its nodes by id, label or path; a leaf without texts is trained on its name.
-        - `update`: continues the training, with new words and classes.
-        - `checkpoint`: a checkpoint file; if it exists, the training resumes from it.
-        - `suspects`: the maximum number of suspected label errors in the report.
-        - `unlabelled`: texts without labels, to which a classifier with an encoder adapts.
-        - `inner_nodes`: whether the inner nodes of `hierarchy` are classes too; by default with an encoder and no examples.
+        Parameters
+        ----------
+        texts : iterable
+            Strings, or rows with one for each column. The first 65,536 bytes are used.
+            Column names are stored, and later input is matched by them: extra columns are
+            ignored, and a renamed one replaces the missing one with a warning.
+        labels : iterable
+            For each text, the names of its path's levels, or one string with separators.
+            Empty levels are dropped. Codes remain text, so 007 and 7 differ, and floats
+            from 2⁵³ on are refused. With `multilabel`, a list of such labels for each
+            text, or an indicator matrix, whose columns give the order of `classes`.
+        weights : numbers, optional
+            The sample weights. Reported metrics are unweighted.
+        features : array, optional
+            A row of numbers for each text. The columns are standardised.
+        hierarchy : Hierarchy, optional
+            The taxonomy, which is stored in the model. A label then names a node by id,
+            label or path, and '/' separates levels too. A leaf without texts is trained
+            on its name, and is predicted less readily.
+        update : bool, default False
+            Whether to continue the training, with new words and classes. It reports only
+            on its own texts, and never holds out one that was trained on. It recalibrates
+            if it covers half of the classes and has half as many validation texts as the
+            last calibration. In a full vocabulary, frequent new n-grams replace the
+            rarest ones, with a warning.
+        checkpoint : str or path, optional
+            A file for the state of the training, also on Ctrl-C. Repeating the call
+            resumes from it with an identical result, and removes it at the end.
+        checkpoint_seconds : float, default 30
+            The time between two checkpoints.
+        suspects : int, default 20
+            The most suspected label errors in the report.
+        unlabelled : iterable, optional
+            Texts without labels, to which a classifier with an encoder adapts.
+        inner_nodes : bool, optional
+            Whether the inner nodes of `hierarchy` are classes too. By default they are
+            with an encoder and no examples.
+
+        Returns
+        -------
+        PathReport
+            The scores on held-out texts.
         """
 
     def evaluate_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, suspects: int = 20) -> PathReport:
         """
-        `evaluate` on a table, whose columns are by default those of the training.
+        Compares predictions with the labels of a table, as `evaluate` does.
+
+        Parameters
+        ----------
+        path : str or path
+            The table, with a header.
+        text, label : str or list of str, optional
+            Its columns; by default those of the training.
+        suspects : int, default 20
+            The most suspected label errors in the report.
         """
 
     def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, features: str | Sequence[str] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None, inner_nodes: bool | None = None) -> PathReport:
         """
-        `fit` from a table with a header, which may be larger than memory. `text`, `label`, `features` and `weight` name its columns. A file in fastText's format needs none.
+        Trains on a table, which may be sorted and larger than memory.
+
+        Beyond 64 MiB, the texts are shuffled through a temporary file in TMPDIR.
+
+        Parameters
+        ----------
+        path : str or path
+            A table with a header, or a file in fastText's format, which needs no column
+            names.
+        text : str or list of str
+            The columns of text.
+        label : str or list of str
+            The column of paths, or one column for each level. With `multilabel`, each
+            column holds labels, or two or more columns of 0 and 1 (true and false, yes
+            and no) are an indicator matrix. With any other value in the first 1,000 rows
+            their cells are labels, with a warning; in a later row it is an error.
+        features : str or list of str, optional
+            Columns of numbers or of lists of numbers. 'e*' selects columns by prefix.
+        weight : str, optional
+            The column of sample weights.
+        delimiter, encoding, part : str, optional
+            As in `Hierarchy.read`; detected by default.
+        hierarchy, update, checkpoint, checkpoint_seconds, suspects, unlabelled, inner_nodes
+            As in `fit`.
+
+        Returns
+        -------
+        PathReport
+            The scores on held-out texts.
         """
 
     def predict(self, text: str | Sequence[str | None] | Mapping[str, Any], *, threshold: float | None = None, sure: float = 0.0, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswer:
         """
-        The path of the most likely class. It stops before the first level whose confidence is below `threshold` (formerly `sure`).
+        Predicts the path of the most likely class.
+
+        Parameters
+        ----------
+        text : str, sequence or dict
+            One text, or a row with one for each column.
+        threshold, sure : float, optional
+            The path stops before the first level with a lower confidence. `sure` is the
+            former name.
+        features : array, optional
+            The text's row of numbers, if the training had them.
+
+        Returns
+        -------
+        PathAnswer
+            `path`, `confidences` for each level, `confidence`, and `complete`, which is
+            false if the threshold shortened the path.
         """
 
     def predict_many(self, texts: Iterable[str | int | None | Sequence[str | int | None]], *, threshold: float | None = None, sure: float = 0.0, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswers:
-        """`predict` for many texts, on all threads."""
+        """
+        Predicts the path of each text, on all threads.
+
+        Parameters
+        ----------
+        texts : iterable
+            Strings, or rows with one for each column of text. The columns of a data frame
+            are matched by name.
+        threshold, sure : float, optional
+            The path stops before the first level with a lower confidence. `sure` is the
+            former name.
+        features : array, optional
+            A row of numbers for each text, if the training had them.
+
+        Returns
+        -------
+        PathAnswers
+            A sequence of the results of `predict`, with `to_pandas()`.
+        """
 
     def top(self, text: str | Sequence[str | None] | Mapping[str, Any], k: int = 5, *, features: spiraltorch.typing.TensorLike | None = None) -> list[PathAnswer]:
-        """The k most likely classes, the best first."""
+        """
+        The `k` most likely classes of `text`, the best first. `features` is as in
+        `predict`.
+        """
 
     def predict_labels(self, texts: Iterable[str | int | None | Sequence[str | int | None]], *, threshold: float | None = None, features: spiraltorch.typing.TensorLike | None = None) -> list[list[PathAnswer]]:
         """
-        Of a multi-label classifier: for each text the classes whose confidence reaches the threshold, by default the model's. None of them is an ancestor of another.
+        Predicts the labels of each text, with a multi-label classifier.
+
+        Parameters
+        ----------
+        texts : iterable
+            Strings, or rows with one for each column of text. The columns of a data frame
+            are matched by name.
+        threshold : float, optional
+            The least confidence of a label; by default the model's.
+        features : array, optional
+            A row of numbers for each text, if the training had them.
+
+        Returns
+        -------
+        list of list of PathAnswer
+            At most 32 classes for each text. None is an ancestor of another.
         """
 
     def predict_proba(self, texts: Iterable[str | int | None | Sequence[str | int | None]], *, features: spiraltorch.typing.TensorLike | None = None) -> Tensor:
-        """A row for each text with the confidence of each of `classes`."""
+        """
+        The confidence of each of `classes`, with a row for each of `texts`. `features` is
+        as in `predict_many`.
+        """
 
     def why(self, text: str | Sequence[str | None] | Mapping[str, Any], *, features: spiraltorch.typing.TensorLike | None = None) -> list[tuple[str, float]]:
         """
-        The most influential words, the strongest first: each with what the predicted class loses in confidence without it.
+        The most influential words of `text`, the strongest first, each with the
+        confidence that the predicted class loses without it. `features` is as in
+        `predict`.
         """
 
     def evaluate(self, texts: Iterable[str | int | None | Sequence[str | int | None]], labels: Iterable[Any], *, features: spiraltorch.typing.TensorLike | None = None, suspects: int = 20) -> PathReport:
-        """Compares predictions with labels, and returns a report."""
+        """
+        Compares predictions with labels.
+
+        Parameters
+        ----------
+        texts : iterable
+            Strings, or rows with one for each column of text. The columns of a data frame
+            are matched by name.
+        labels : iterable
+            As in `fit`. A label that is no class counts as an error.
+        features : array, optional
+            A row of numbers for each text, if the training had them.
+        suspects : int, default 20
+            The most suspected label errors in the report.
+
+        Returns
+        -------
+        PathReport
+            The scores.
+        """
 
     def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, sure: float = 0.0, top: int = 0, why: int = 0, guard_formulas: bool = False, text: str | Sequence[str] | None = None, features: str | Sequence[str] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, lines: bool = False) -> int:
         """
-        Copies a table as CSV, TSV, Parquet or Feather, with columns for the predictions, for the `top` best classes and for `why` words. `text` and `features` are by default the columns of `fit_file`. With `lines` the file has one text on each line. Returns the number of rows.
+        Copies a table row by row, and appends the predictions.
+
+        The new columns are path and confidence, and level_1, level_1_confidence and so
+        on. If one of the names exists, they get the prefix 'new_'.
+
+        Parameters
+        ----------
+        path : str or path
+            The table.
+        out : str or path
+            The CSV, TSV, Parquet or Feather file to write. The last two are built in
+            memory, and keep the column types of such an input.
+        threshold, sure : float, optional
+            The path stops before the first level with a lower confidence. `sure` is the
+            former name.
+        top : int, default 0
+            The number of most likely classes, in choice_1, choice_1_confidence and so on.
+        why : int, default 0
+            The number of most influential words, in the column why.
+        guard_formulas : bool, default False
+            As in `Hierarchy.write`.
+        text, features : str or list of str, optional
+            The columns to read; by default those of the training.
+        delimiter, encoding, part : str, optional
+            As in `Hierarchy.read`; detected by default.
+        lines : bool, default False
+            Whether the file has one text on each line, and no header.
+
+        Returns
+        -------
+        int
+            The number of rows.
         """
 
     def save(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes safetensors, with vectors in half precision."""
+        """
+        Writes the model to `path` as safetensors. Predictions are identical after
+        loading.
+        """
 
     @staticmethod
     def load(path: spiraltorch.typing.AnyPath, *, mmap: bool = False, encoder: SentenceEncoder | spiraltorch.typing.AnyPath | bool | None | None = None) -> PathClassifier:
         """
-        Reads what `save` wrote. With `mmap` the file is memory-mapped, so that processes share the vectors. It may then be replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the process. The recorded `encoder` is opened unless it is given.
+        Reads what `save` wrote.
+
+        Parameters
+        ----------
+        path : str or path
+            The file.
+        mmap : bool, default False
+            Whether to memory-map it, so that processes share the vectors. It may then be
+            replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the
+            process.
+        encoder : SentenceEncoder, optional
+            Replaces the recorded encoder, for example on another device. A different
+            model is refused.
         """
 
     def __getstate__(self) -> bytes: ...
@@ -6750,7 +9303,39 @@ class PathClassifier:
 
 class Server:
     """
-    Serves a hierarchy over HTTP from background threads. It takes the files and options of `spiraltorch serve`, and runs inside a `with` block or between `start` and `stop`.
+    Serves a hierarchy over HTTP from background threads, as `spiraltorch serve` does.
+
+    It runs inside a `with` block, or between `start` and `stop`.
+
+    Parameters
+    ----------
+    *files : str or path
+        A hierarchy or a saved index, an embedding and a classifier, or some of them,
+        in any order.
+    host : str, default '127.0.0.1'
+        The address. One that is not loopback needs `token` or `no_auth`.
+    port : int, default 8000
+        0 selects any free port.
+    token : str, optional
+        What clients must send as a bearer token or as their password.
+    no_auth : bool, default False
+        Whether to serve other machines without a token.
+    allow_origins, allow_hosts : list of str
+        Further values of the headers Origin and Host that are accepted.
+    encoder : SentenceEncoder, optional
+        Makes search and suggestions use the meaning of names.
+    max_body : int, default 1048576
+        The most bytes of a request's body.
+    max_batch : int, default 1000
+        The most texts or queries of a batch.
+    max_connections : int, default 256
+        The most connections at once.
+    timeout : float, default 10
+        The seconds in which a client must send its request.
+    reload_interval : float, default 1
+        The seconds between two checks for changed files.
+    access_log : bool, default False
+        Whether to log each request, without its query and body.
     """
 
     def __init__(self, *files: spiraltorch.typing.AnyPath, host: str = '127.0.0.1', port: int = 8000, token: str | None = None, no_auth: bool = False, allow_origins: Sequence[str] = (), allow_hosts: Sequence[str] = (), encoder: SentenceEncoder | None = None, max_body: int = 1048576, max_batch: int = 1000, max_connections: int = 256, timeout: float = 10.0, reload_interval: float = 1.0, access_log: bool = False) -> None: ...
@@ -6785,5 +9370,12 @@ class Server:
 
 def run_command(arguments: list[spiraltorch.typing.AnyPath], own_process: bool = False) -> int:
     """
-    Runs a command line of the program spiraltorch and returns its exit code.
+    Runs a command line of the program spiraltorch, and returns its exit code.
+
+    Parameters
+    ----------
+    arguments : list of str
+        The words after the program's name.
+    own_process : bool, default False
+        Whether Ctrl-C may end the process.
     """

@@ -67,14 +67,19 @@ class Function:
 
     @staticmethod
     def forward(ctx: Any, *args: Any, **kwargs: Any) -> Any:
-        """Returns a tensor or a tuple of tensors. The arguments may be tensors or other values."""
+        """Returns a tensor or a tuple of tensors, and saves in `ctx` what `backward` needs.
+
+        The `args` are those of `apply`, and may be tensors or other values. There are no
+        `kwargs`.
+        """
         raise _core.Unsupported("[Function] a subclass must define forward(ctx, ...)")
 
     @staticmethod
     def backward(ctx: Any, *gradients: Any, **kwargs: Any) -> Any:
-        """Takes one gradient per result, and returns one gradient or None per argument.
+        """Returns one gradient or None for each argument of `forward`.
 
-        It is called once for all results. An unused one has a gradient of zeros.
+        It is called once, with `ctx` and the `gradients` of all results. An unused result has
+        a gradient of zeros. There are no `kwargs`.
         """
         raise _core.Unsupported("[Function] a subclass must define backward(ctx, ...)")
 

@@ -71,10 +71,8 @@ constexpr const char* kTable =
     "    and texts too. By default they are, unless `gaps` is an empty list.\n\n"
     "Returns\n-------\n"
     "Table\n"
-    "    Print it to see each column's type and the reason.\n\n"
-    "Raises\n------\n"
-    "FormatError\n"
-    "    If two readings are equally plausible. The message shows both.";
+    "    Print it to see each column's type and the reason. If two readings are equally\n"
+    "    plausible, an error shows both.";
 
 std::map<std::string, ColumnKind> kinds_of(const std::map<std::string, std::string>& given) {
   std::map<std::string, ColumnKind> out;

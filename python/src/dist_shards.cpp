@@ -19,9 +19,19 @@ void def_selection(nb::module_& m, const char* name, const char* first_line) {
   const std::string help =
       std::string(first_line) +
       "\n\n"
-      "The bytes are those of one tensor. With shard='cols' ranks hold consecutive columns, or "
-      "None,\n"
-      "and each gets the whole result. With 'rows' each gets that of its own rows.";
+      "The result is that of one process on the whole matrix.\n\n"
+      "Parameters\n----------\n"
+      "local : Tensor or None\n"
+      "    This rank's part of the matrix.\n"
+      "k : int\n"
+      "    The number of elements of each row.\n"
+      "comm : Communicator, optional\n"
+      "    The ranks; by default the current ones.\n"
+      "shard : {'cols', 'rows'}, default 'cols'\n"
+      "    With 'cols' the ranks hold consecutive columns, and each gets the whole\n"
+      "    result. With 'rows' each gets that of its own rows.\n"
+      "sorted, nan\n"
+      "    As in `spiraltorch.topk`.";
   m.def(
       (std::string("sharded_") + name).c_str(),
       [name](const std::optional<st::Tensor>& local, std::int64_t k, const GivenCommunicator& comm,

@@ -165,6 +165,11 @@ void add_statements(NodeNames& to, const Statements& from,
   for (const auto& [kind, count] : from.left_out) out->left_out[kind] += count;
   out->prefixes.insert(from.prefixes.begin(), from.prefixes.end());
 
+  // The order of the languages decides which one a node without the wanted language shows.
+  std::set<std::int32_t> tags;
+  for (const Statements::Row& row : from.rows) tags.insert(row.tag);
+  for (const std::int32_t tag : tags) (void)out->terms.intern(from.terms[tag]);
+
   // Links follow the nodes that they refer to. Blank nodes of two sources are different ones.
   std::vector<std::int32_t> old_nodes(at(from.terms.size()), -1);  // by term
   for (std::size_t i = 0; i < old_names.size() && !from.rows.empty(); ++i) {

@@ -43,22 +43,24 @@ def unnamed(arguments, doc):
 
 def test_native_functions_name_their_arguments(first_release):
     sources = [p for p in first_release if p.suffix in (".cpp", ".hpp") and p.exists()]
-    exempt = re.sub(r'"\s+"', "", "".join(p.read_text(encoding="utf-8") for p in sources))
+    exempt = "".join(p.read_text(encoding="utf-8") for p in sources)
+    exempt = re.sub(r'"\s+"|(?<=,)\s+(?=\[)', "", exempt)
     checked, missing = 0, {}
     for name, thing in vars(_core).items():
         for title, function, inherited in public_functions(name, thing):
             overloads = getattr(function, "__nb_signature__", ())
-            doc = "\n".join(text for _, text, *_ in overloads if text) + inherited
-            beginning = doc.split("\n")[0][:40] or f'"{title.split(".")[-1]}"'
-            if name.startswith("_") or not overloads or f'"{name}"' in exempt and not doc:
-                continue
-            if beginning in exempt:
+            own = "\n".join(text for _, text, *_ in overloads if text)
+            doc = f"{own}\n{inherited}".strip()
+            marks = [doc.split("\n")[0][:40]] if doc else [f'"{name}"']
+            if title == name:
+                marks.append(f'"{name}",[')  # a function whose docstring is composed
+            if name.startswith("_") or not overloads or any(mark in exempt for mark in marks):
                 continue
             signatures = "".join(signature for signature, *_ in overloads)
             checked += 1
             if names := unnamed(re.findall(r"[(,] ?\*{0,2}(\w+): ", signatures), doc):
                 missing[title] = names
-    assert not missing
+    assert not missing, str(missing)
     assert checked > 300
 
 
