@@ -17,6 +17,12 @@ _ALSO = {"float": {"int", "bool"}, "int": {"bool"}, "Sequence": {"list", "tuple"
 _PLAIN = {"str", "bytes", "int", "float", "bool", "list", "tuple", "dict", "set", "NoneType"}
 _OPEN = re.compile(r"\btyping\.|\babc\.(?!Sequence)|\bobject\b|^$")
 
+# What to write for keywords that other libraries' functions of these names have.
+_INSTEAD = {
+    ("topk", "largest"): "For the smallest values, call bottomk",
+    ("topk", "dim"): "It selects along each row; for columns, transpose the tensor",
+}
+
 
 def _short(name: str) -> str:
     return re.sub(r"\b(?:\w+\.)+(?=\w)", "", name).replace("NoneType", "None")
@@ -91,4 +97,5 @@ def explain(message: str) -> str:
         owner = _short(positional[0])
         name = owner if name == "__init__" else f"{owner}.{name}"
     problems = dict.fromkeys(_problem(spec, positional, keywords) for spec in specs)
-    return f"{name}() " + ", or ".join(problems)
+    hints = [_INSTEAD[name, word] for word, _ in keywords if (name, word) in _INSTEAD]
+    return ". ".join([f"{name}() " + ", or ".join(problems), *hints])

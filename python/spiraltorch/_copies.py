@@ -40,8 +40,7 @@ _REASONS = {
     "PathReport": "keep its text, report.json()",
     "ShardedEmbedding": "embedding.save(folder) stores it, and gather() gives one to pickle",
     "ShardedHierarchy": "its ranks hold it together: read its files again",
-    "TableFit": "pickle its model, and keep its report's text",
-    "TableReport": "keep its text, str(report)",
+    "TableFit": "pickle its model and its report",
     "SpiralSession": "a session holds a device of this process: make one there with its settings",
 }
 
@@ -317,7 +316,7 @@ def _copy_loader(self: DataLoader, memo: Any = None) -> DataLoader:
 
 def _refuse(self: Any) -> NoReturn:
     name = type(self).__name__
-    why = _REASONS.get(name, "what it holds belongs to this process: keep what it was made from")
+    why = _REASONS.get(name, "it cannot be stored: keep what it was made from")
     raise TypeError(f"[pickle] {name}: {why}")
 
 

@@ -1,3 +1,4 @@
+#include "barycenter.hpp"
 #include "bind.hpp"
 #include "cells.hpp"
 #include "classify.hpp"
@@ -52,5 +53,6 @@ NB_MODULE(_core, m) {
   bind_hierarchy_view(m);
   bind_serve(m);
   bind_command(m);
+  bind_result_copies();
   install_columnar_codec();
 }

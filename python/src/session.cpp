@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "arrays.hpp"
+#include "barycenter.hpp"
 #include "device.hpp"
 #include "rank.hpp"
 #include "train.hpp"
@@ -33,7 +34,7 @@ constexpr const char* kSessionOptions =
 - `beta_j`: how much the coupling weighs.
 - `topos`: a guard for tapes and traces.
 - `coupling`: the coupling matrix of barycenters.
-- `seed`: resets the process-wide random numbers.)";
+- `seed`: calls `manual_seed` once. All sessions share that generator, so the last seed applies.)";
 
 void construct(SpiralSession* self, std::optional<std::string> device, double curvature,
                double hyper_learning_rate, double fallback_learning_rate, double entropy_weight,
@@ -59,6 +60,21 @@ st::SpiralDifferentialTrace trace(const SpiralSession& s, const Tensor& seed,
   return s.trace(seed, trace_plan_options(*sot));
 }
 
+LazyBarycenter session_barycenter(const SpiralSession& s, GivenTensors densities,
+                                  GivenNumbers weights, std::optional<double> entropy_weight,
+                                  std::optional<double> beta_j, std::optional<Tensor> coupling,
+                                  const std::string& mode, std::optional<Tensor> positions,
+                                  bool reweight, bool progress) {
+  s.check_open("barycenter");
+  const auto kind = st::parse_barycenter_mode(mode);
+  const double own = kind == st::BarycenterMode::geometric ? s.entropy_weight() : 0.0;
+  return solve_barycenter(
+      densities, weights,
+      {entropy_weight.value_or(own), beta_j.value_or(s.beta_j()),
+       coupling ? coupling : s.coupling(), kind, std::move(positions), reweight},
+      progress);
+}
+
 void bind_builder(nb::module_& m) {
   constexpr auto kSelf = nb::rv_policy::none;
   nb::class_<Builder>(m, "SpiralSessionBuilder",
@@ -78,7 +94,8 @@ void bind_builder(nb::module_& m) {
       .def("entropy_weight", &Builder::entropy_weight, "value"_a, kSelf,
            "How much barycenters are smoothed.")
       .def("beta_j", &Builder::beta_j, "value"_a, kSelf, "How much the coupling weighs.")
-      .def("seed", &Builder::seed, "value"_a, kSelf, "Resets the process-wide random numbers.")
+      .def("seed", &Builder::seed, "value"_a, kSelf,
+           "Makes build call manual_seed. All sessions share that generator.")
       .def("strict", &Builder::strict, "value"_a, kSelf,
            "Whether an absent device is an error instead of the CPU.")
       .def("coupling", &Builder::coupling, "tensor"_a = nb::none(), kSelf,
@@ -110,7 +127,8 @@ void bind_training(nb::class_<SpiralSession>& c) {
       },
       "rows"_a, "cols"_a, "top_k"_a = 8, "mid_k"_a = 8, "bottom_k"_a = 8, "here_tolerance"_a = 1e-5,
       "weights"_a = nb::make_tuple(1.0, 1.0, 1.0), "by"_a = "entry",
-      "A RoundtableSchedule whose plans are for the session's device.");
+      "A RoundtableSchedule whose plans are for the session's device. `rows`, `cols` and `mid_k` "
+      "only size its `plans`, and do not change the bands.");
   c.def(
       "prepare_module",
       [](const SpiralSession& s, nb::handle module) {
@@ -201,28 +219,27 @@ void bind_session(nb::module_& m) {
   c.def(
       "builder", [](const SpiralSession& s) { return Builder(s.options()); },
       "A builder filled with this session's options.");
-  c.def(
-      "barycenter",
-      [](const SpiralSession& s, GivenTensors densities, GivenNumbers weights,
-         std::optional<double> entropy_weight, std::optional<double> beta_j,
-         std::optional<Tensor> coupling, const std::string& mode, std::optional<Tensor> positions,
-         bool reweight) {
-        const auto list = tensors_of(densities);
-        const auto given = optional_numbers("barycenter", weights);
-        const auto kind = st::parse_barycenter_mode(mode);
-        const Unlock unlock;
-        return s.barycenter(list, given, entropy_weight, beta_j, coupling, kind, positions,
-                            reweight);
-      },
-      "densities"_a, "weights"_a = nb::none(), "entropy_weight"_a = nb::none(),
-      "beta_j"_a = nb::none(), "coupling"_a = nb::none(), "mode"_a = "geometric",
-      "positions"_a = nb::none(), "reweight"_a = false,
-      "Barycenter of densities; None means the session's value.");
+  c.def("barycenter", session_barycenter, "densities"_a, "weights"_a = nb::none(),
+        "entropy_weight"_a = nb::none(), "beta_j"_a = nb::none(), "coupling"_a = nb::none(),
+        "mode"_a = "geometric", "positions"_a = nb::none(), "reweight"_a = false, nb::kw_only(),
+        "progress"_a = true,
+        "Computes the weighted average of densities, as a ZSpaceBarycenter.\n\n"
+        "`z_space_barycenter` describes the arguments and the result. `entropy_weight`, `beta_j` "
+        "and `coupling` default to the session's; its entropy weight does not apply to transport.");
   c.def("hypergrad", &SpiralSession::hypergrad, "rows"_a, "cols"_a,
         "A tape of the session's curvature, learning rate and guard.");
-  c.def("align_hypergrad", &SpiralSession::align_hypergrad, "hypergrad"_a, "barycenter"_a,
-        Unlocked(), "Adds the barycenter's path to the tape.");
-  c.def("trace", trace, "seed"_a, "sot"_a = nb::none(), "A differential trace over a seed.");
+  c.def(
+      "align_hypergrad",
+      [](const SpiralSession& s, st::Hypergrad& tape, GivenBarycenter barycenter) {
+        s.align_hypergrad(tape, barycenter_of("align_hypergrad", barycenter));
+      },
+      "hypergrad"_a, "barycenter"_a,
+      "Makes the tape's apply move towards a barycenter, by way of its stages. It takes the result "
+      "of `barycenter` or of `z_space_barycenter`.");
+  c.def("trace", trace, "seed"_a, "sot"_a = nb::none(),
+        "Starts a trace that explains a model's output for the input `seed`. `sot` spaces the "
+        "path's steps by a spiral: a dict of generate_plan's options, with 'steps' (by default the "
+        "size of `seed`, at most 64) for total_steps.");
   bind_training(c);
   c.def("__repr__", &SpiralSession::repr);
   bind_builder(m);

@@ -70,20 +70,30 @@ void def_block(nb::class_<SoT3DStep>& c, const std::string& kind) {
 }
 
 void bind_step(nb::module_& m) {
-  nb::class_<SoT3DStep> c(m, "SoT3DStep", "One step of a spiral plan.");
+  nb::class_<SoT3DStep> c(
+      m, "SoT3DStep",
+      "One step of a spiral plan. The steps are grouped into macro blocks, these into "
+      "meso blocks, and these into micro blocks. For each kind a step has its block's "
+      "index and length, its position in the block, its phase (that position from 0 to "
+      "1), and reflection, which is true for the block's last step.");
   c.def_ro("index", &SoT3DStep::index);
   c.def_ro("angle", &SoT3DStep::angle);
   c.def_ro("radius", &SoT3DStep::radius);
   c.def_ro("x", &SoT3DStep::x);
   c.def_ro("y", &SoT3DStep::y);
   c.def_ro("height", &SoT3DStep::height);
-  c.def_ro("z_track", &SoT3DStep::z_track);
+  c.def_ro("z_track", &SoT3DStep::z_track,
+           "The steadily rising part of the height, without the oscillation within blocks.");
   c.def_ro("curvature", &SoT3DStep::curvature);
   def_block<&SoT3DStep::macro>(c, "macro");
   def_block<&SoT3DStep::meso>(c, "meso");
   def_block<&SoT3DStep::micro>(c, "micro");
-  c.def_prop_ro("meso_role", [](const SoT3DStep& s) { return std::string(s.meso_role()); });
-  c.def_prop_ro("micro_role", [](const SoT3DStep& s) { return std::string(s.micro_role()); });
+  c.def_prop_ro(
+      "meso_role", [](const SoT3DStep& s) { return std::string(s.meso_role()); },
+      "A label that cycles with meso_index: explore, structure, verify. It affects nothing.");
+  c.def_prop_ro(
+      "micro_role", [](const SoT3DStep& s) { return std::string(s.micro_role()); },
+      "A label that cycles with micro_index: diverge, ground, design, test. It affects nothing.");
   c.def(
       "position", [](const SoT3DStep& s) { return std::tuple(s.x, s.y, s.height); },
       "(x, y, height).");
@@ -143,7 +153,7 @@ void bind_plan(nb::module_& m) {
         "(n, 9): radius, angle, height, curvature, macro, meso and micro phase, meso_gain, "
         "micro_gain.");
   c.def("reflection_tensor", &SoT3DPlan::reflection_tensor, Unlocked(),
-        "(n, 3): macro, meso and micro reflections as 0 and 1.");
+        "(n, 3): 1 where a step is the last of its macro, meso and micro block, else 0.");
   c.def("role_tensor", &SoT3DPlan::role_tensor, Unlocked(),
         "(n, 2): meso index mod 3, micro index mod 4.");
   c.def("macro_summary_tensor", &SoT3DPlan::macro_summary_tensor, Unlocked(),
@@ -167,8 +177,9 @@ void bind_canvas(nb::module_& m) {
 void bind_projector(nb::module_& m) {
   nb::class_<ZSpaceProjector, st::nn::Module> c(
       m, "ZSpaceProjector", nb::is_final(),
-      "Rows of numbers, texts, spirals and biomes as points of the ball: guarded, clipped to the "
-      "topos' saturation, mapped by the exponential map at the origin. Rows are multiplied by "
+      "Rows of numbers, texts, spirals and biomes as points of the ball: guarded, scaled down "
+      "until no entry exceeds the topos' saturation, and mapped by the exponential map at the "
+      "origin. Rows are multiplied by "
       "scale before the map; with inverse, forward maps points back.");
   c.def(
       "__init__",

@@ -3,6 +3,7 @@
 #include <spiraltorch/zspace/differential_trace.hpp>
 
 #include "arrays.hpp"
+#include "barycenter.hpp"
 #include "spiraltorch/base/text.hpp"
 
 using st::DifferentialResonance;
@@ -56,9 +57,9 @@ void view(const DifferentialResonance& r, GivenPath path,
 void bind_resonance(nb::module_& m) {
   nb::class_<DifferentialResonance> c(
       m, "DifferentialResonance",
-      "The values of a trace, along one path: the flow is the path, the functor the model, then "
-      "the barycenter's energies and the tower of levels. contributions() attributes the model's "
-      "output to its inputs.");
+      "The results of a trace. contributions() attributes the model's output to its inputs. "
+      "Methods named flow and path describe the path, functor the model, and infinity and tower "
+      "the reference tensors of with_infinity.");
   c.def("homotopy_flow", &DifferentialResonance::homotopy_flow,
         "(r, c), path: the seed moved along the deformations' geodesics.");
   c.def("commutator", &DifferentialResonance::commutator,
@@ -71,9 +72,9 @@ void bind_resonance(nb::module_& m) {
   c.def("recursive_objective", &DifferentialResonance::recursive_objective,
         "(1, 5), barycenter energies: objectives of its stages.");
   c.def("infinity_projection", &DifferentialResonance::infinity_projection,
-        "(r, c), tower: mean of its levels.");
+        "(r, c): the mean of the reference tensors of with_infinity.");
   c.def("infinity_energy", &DifferentialResonance::infinity_energy,
-        "(1, L), tower: |curvature| times squared norm of each level.");
+        "(1, L): |curvature| times the squared norm of each reference tensor.");
   c.def(
       "path_points", &DifferentialResonance::path_points,
       "(n*r, c): the path's n points, one below the other; between two of them it runs straight.");
@@ -85,7 +86,7 @@ void bind_resonance(nb::module_& m) {
         "(n, 1): distance of each point from the barycenter's density, if that has the seed's "
         "shape.");
   c.def("path_tower_distances", &DifferentialResonance::path_tower_distances,
-        "(n, L): the same from each level of the tower.");
+        "(n, L): distance of each point from each reference tensor of with_infinity.");
   c.def("contributions", &DifferentialResonance::contributions,
         "(r, c): each input's contribution to the change in the output.");
   c.def("unexplained", &DifferentialResonance::unexplained,
@@ -119,7 +120,9 @@ void bind_trace(nb::module_& m) {
                     "Evaluates a model along a path, to attribute its output at the seed to the "
                     "inputs (integrated gradients). Setters return the trace.")
       .def("deform", &Trace::deform, "generator"_a, "direction"_a, kSelf, Unlocked(),
-           "Appends a geodesic step along generator∘direction.")
+           "Extends the path by a geodesic of the ball, whose initial velocity is the elementwise "
+           "product generator * direction. The input and the baseline must lie inside the ball; "
+           "otherwise resonate projects them and warns.")
       .def(
           "via",
           [](Trace& t, const Tensor& kernel, std::optional<Tensor> source,
@@ -134,8 +137,14 @@ void bind_trace(nb::module_& m) {
       .def("compared_with", &Trace::compared_with, "reference"_a, kSelf, Unlocked(),
            "Where the path starts: a typical input, of the seed's shape or one row for all.")
       .def("across", &Trace::across, "topos"_a, kSelf, "The guard of this trace.")
-      .def("with_barycenter", &Trace::with_barycenter, "barycenter"_a, kSelf,
-           "Installs a solved barycenter.")
+      .def(
+          "with_barycenter",
+          [](Trace& t, GivenBarycenter barycenter) -> Trace& {
+            return t.with_barycenter(barycenter_of("with_barycenter", barycenter));
+          },
+          "barycenter"_a, kSelf,
+          "Sets a barycenter as a reference: the result has its objectives and the path's "
+          "distances from it.")
       .def(
           "with_barycenter_from",
           [](Trace& t, GivenNumbers weights, GivenTensors densities) -> Trace& {
@@ -144,7 +153,8 @@ void bind_trace(nb::module_& m) {
             const Unlock unlock;
             return t.with_barycenter_from(given, list);
           },
-          "weights"_a, "densities"_a, kSelf, "Solves one with the session's settings.")
+          "weights"_a, "densities"_a, kSelf,
+          "Computes a barycenter with the session's settings, and sets it as with_barycenter does.")
       .def(
           "with_barycenter_with",
           [](Trace& t, GivenNumbers weights, GivenTensors densities,
@@ -166,7 +176,8 @@ void bind_trace(nb::module_& m) {
             return t.with_infinity(list, given);
           },
           "levels"_a, "curvatures"_a = nb::none(), kSelf,
-          "The tower: tensors of the seed's shape and a curvature for each.")
+          "Sets reference tensors of the seed's shape, the levels. The result has their mean, "
+          "their squared norms times |curvatures|, and the path's distances from them.")
       .def("resonate", &Trace::resonate, Unlocked(), "Evaluates the trace along its path.")
       .def("resonate_with_hypergrad", &Trace::resonate_with_hypergrad, "hypergrad"_a, Unlocked(),
            "The same, and the barycenter's path onto the tape.")

@@ -79,7 +79,9 @@ void bind_roundtable(nb::module_& m) {
   c.def_prop_ro("rows", &RoundtableSchedule::rows, "Rows that the plans are for.");
   c.def_prop_ro("cols", &RoundtableSchedule::cols, "Columns that the plans are for.");
   c.def_prop_ro("top_k", [](const RoundtableSchedule& s) { return s.options().top_k; });
-  c.def_prop_ro("mid_k", [](const RoundtableSchedule& s) { return s.options().mid_k; });
+  c.def_prop_ro(
+      "mid_k", [](const RoundtableSchedule& s) { return s.options().mid_k; },
+      "The k of the midk plan in `plans`. It does not change the bands.");
   c.def_prop_ro("bottom_k", [](const RoundtableSchedule& s) { return s.options().bottom_k; });
   c.def_prop_ro("here_tolerance",
                 [](const RoundtableSchedule& s) { return s.options().here_tolerance; });

@@ -5,6 +5,7 @@
 #include <spiraltorch/zspace/tensor_biome.hpp>
 
 #include "arrays.hpp"
+#include "barycenter.hpp"
 #include "drawing.hpp"
 #include "objects.hpp"
 #include "stored.hpp"
@@ -39,7 +40,8 @@ void bind_topos(nb::module_& m) {
       .def("saturate_tensor", &st::OpenTopos::saturate_tensor, "tensor"_a, Unlocked(),
            "Cuts the elements to the bound, in place.")
       .def("rewrite", &st::OpenTopos::rewrite, "label"_a, "tensor"_a, Unlocked(),
-           "The same on a copy.")
+           "Returns a copy with the elements clipped to the saturation. Raises as guard_tensor "
+           "does.")
       .def("__repr__", &st::OpenTopos::repr);
 }
 
@@ -55,7 +57,8 @@ void bind_biome(nb::module_& m) {
   c.def(nb::init<st::OpenTopos, bool>(), "topos"_a, "points"_a = false)
       .def("absorb", &st::TensorBiome::absorb, "label"_a, "tensor"_a, "Absorbs with weight 1.")
       .def("absorb_weighted", &st::TensorBiome::absorb_weighted, "label"_a, "tensor"_a, "weight"_a,
-           "Stores the guard's rewrite of the tensor under a label.")
+           "Stores a copy of the tensor under a label, with its entries clipped to the guard's "
+           "saturation.")
       .def(
           "canopy",
           [](const st::TensorBiome& b, const std::string& mode) {
@@ -216,15 +219,6 @@ void bind_ngram_encoder(nb::module_& m) {
       });
 }
 
-std::vector<st::BarycenterIntermediate> stages_of(nb::handle list) {
-  if (PySequence_Check(list.ptr()) == 0 || PyUnicode_Check(list.ptr())) {
-    throw nb::type_error("[accumulate_barycenter_path] expected a sequence of intermediates");
-  }
-  std::vector<st::BarycenterIntermediate> out;
-  for (nb::handle item : list) out.push_back(nb::cast<st::BarycenterIntermediate>(item));
-  return out;
-}
-
 void bind_tape(nb::module_& m) {
   using st::Hypergrad;
   nb::class_<Hypergrad>(m, "Hypergrad",
@@ -273,81 +267,10 @@ void bind_tape(nb::module_& m) {
           },
           "encoder"_a, "text"_a, "Makes apply move the weights towards the text's point.")
       .def("apply", &Hypergrad::apply, "weights"_a,
-           "Riemannian gradient step of the weights in place; empties the buffer.")
+           "Takes a Riemannian gradient step of the weights in place, then one step towards all "
+           "targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of "
+           "the way to their mean. Empties the buffer and drops the targets.")
       .def("__repr__", &Hypergrad::repr);
-}
-
-AnyDict as_dict(const st::ZSpaceBarycenter& b) {
-  nb::dict d;
-  d["density"] = b.density.clone();
-  d["kl_energy"] = b.kl_energy;
-  d["entropy"] = b.entropy;
-  d["coupling_energy"] = b.coupling_energy;
-  d["objective"] = b.objective;
-  d["effective_weight"] = b.effective_weight;
-  d["intermediates"] = b.intermediates;
-  return d;
-}
-
-void bind_barycenter(nb::module_& m) {
-  using Stage = st::BarycenterIntermediate;
-  using Barycenter = st::ZSpaceBarycenter;
-  nb::class_<Stage>(m, "BarycenterIntermediate",
-                    "A stage between the weighted mean (interpolation 0) and the barycenter (1).")
-      .def_ro("interpolation", &Stage::interpolation)
-      .def_prop_ro("density", [](const Stage& s) { return s.density.clone(); })
-      .def_ro("kl_energy", &Stage::kl_energy)
-      .def_ro("entropy", &Stage::entropy)
-      .def_ro("objective", &Stage::objective)
-      .def(
-          "as_tuple",
-          [](const Stage& s) -> nb::typed<nb::tuple, double, Tensor, double, double, double> {
-            return nb::make_tuple(s.interpolation, s.density.clone(), s.kl_energy, s.entropy,
-                                  s.objective);
-          },
-          "(interpolation, density, kl_energy, entropy, objective).")
-      .def("__repr__", &Stage::repr);
-  nb::class_<Barycenter>(m, "ZSpaceBarycenter", "The barycenter of densities and its energies.")
-      .def_prop_ro("density", [](const Barycenter& b) { return b.density.clone(); })
-      .def_ro("kl_energy", &Barycenter::kl_energy)
-      .def_ro("entropy", &Barycenter::entropy)
-      .def_ro("coupling_energy", &Barycenter::coupling_energy)
-      .def_ro("objective", &Barycenter::objective)
-      .def_ro("effective_weight", &Barycenter::effective_weight)
-      .def_ro("weights", &Barycenter::weights, "Of the densities, after reweighting.")
-      .def(
-          "intermediates", [](const Barycenter& b) { return b.intermediates; },
-          "Five stages with objectives that do not increase.")
-      .def("as_dict", as_dict, "Everything by name.")
-      .def("view", on_file(&Barycenter::view), "path"_a, "colors"_a = nb::none(),
-           "Draws the stages into an SVG file: curves, heat maps, or with colors bars of them.")
-      .def("__repr__", &Barycenter::repr);
-  m.def(
-      "z_space_barycenter",
-      [](GivenTensors densities, GivenNumbers weights, double entropy_weight, double beta_j,
-         std::optional<Tensor> coupling, const std::string& mode, std::optional<Tensor> positions,
-         bool reweight) {
-        const auto list = tensors_of(densities);
-        const auto given = optional_numbers("barycenter", weights);
-        const auto kind = st::parse_barycenter_mode(mode);
-        const auto out = unlocked([&] {
-          return st::z_space_barycenter(list, given,
-                                        {.entropy_weight = entropy_weight,
-                                         .beta_j = beta_j,
-                                         .coupling = std::move(coupling),
-                                         .mode = kind,
-                                         .positions = std::move(positions),
-                                         .reweight = reweight});
-        });
-        AnyDict result = as_dict(out);
-        if (reweight) result["weights"] = out.weights;
-        return result;
-      },
-      "densities"_a, "weights"_a = nb::none(), "entropy_weight"_a = 0.0, "beta_j"_a = 0.0,
-      "coupling"_a = nb::none(), "mode"_a = "geometric", "positions"_a = nb::none(),
-      "reweight"_a = false,
-      "Barycenter of densities, as a dict: mode 'geometric' mixes, 'transport' moves them. With "
-      "reweight, a density counts less the more it disagrees with those coupled to it.");
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "data/batch_sharding.hpp"
 
 #include <array>
+#include <tuple>
 #include <utility>
 
 #include "base/checksum.hpp"
@@ -89,6 +90,21 @@ std::optional<Sample> peek_sample(DataLoader& loader) {
       source, std::make_unique<PeekedStream>(first, std::move(stream)));
   loader = DataLoader::Plan::loader(std::move(plan));
   return first;
+}
+
+bool repeats_shuffle(const DataLoader& earlier, const DataLoader& next) {
+  const DataLoader::Plan& a = DataLoader::Plan::of(earlier);
+  const DataLoader::Plan& b = DataLoader::Plan::of(next);
+  if (&a == &b || a.source != b.source || a.epoch != b.epoch + 1) return false;
+  const auto settings = [](const Order& o) {
+    return std::tie(o.kind, o.seed, o.n, o.world, o.fraction, o.chosen);
+  };
+  const Order* x = a.order.get();
+  const Order* y = b.order.get();
+  for (; x != nullptr && y != nullptr; x = x->before.get(), y = y->before.get()) {
+    if (settings(*x) != settings(*y)) return false;
+  }
+  return x == y && last_shuffle(b.order) != nullptr;
 }
 
 }  // namespace spiraltorch::data

@@ -27,4 +27,8 @@ struct BatchSharding {
 /// one whose next pass still has that sample.
 [[nodiscard]] std::optional<Sample> peek_sample(DataLoader& loader);
 
+/// Whether `next` is another loader, whose next epoch repeats the shuffled order that `earlier` has
+/// just delivered.
+[[nodiscard]] bool repeats_shuffle(const DataLoader& earlier, const DataLoader& next);
+
 }  // namespace spiraltorch::data

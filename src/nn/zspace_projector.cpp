@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <limits>
 
 #include "base/type.hpp"
 #include "nn/init.hpp"
@@ -23,6 +24,13 @@ void check_curvature_of(std::string_view op, std::string_view what, double got, 
 Tensor guarded(const OpenTopos& topos, Tensor x) {
   topos.guard_tensor("ZSpaceProjector", x);
   return x;
+}
+
+// Scales each row down until no entry exceeds the saturation. Clipping entries would turn the row.
+Tensor shortened(const OpenTopos& topos, const Tensor& x) {
+  const double bound = std::min<double>(topos.saturation(), std::numeric_limits<float>::max());
+  const Tensor largest = x.abs().max(Axis::cols).clamp(bound, {});
+  return x * (largest.detach().clamp({}, bound) / largest);
 }
 
 }  // namespace
@@ -75,9 +83,8 @@ Tensor ZSpaceProjector::forward(const Tensor& input) {
 }
 
 Tensor ZSpaceProjector::project(const Tensor& x) const {
-  const Tensor clipped = x.clamp(-topos_.saturation(), topos_.saturation());
-  return PoincareBall(curvature())
-      .expmap0(options_.scale == 1.0 ? clipped : clipped * options_.scale);
+  const Tensor rows = shortened(topos_, x);
+  return PoincareBall(curvature()).expmap0(options_.scale == 1.0 ? rows : rows * options_.scale);
 }
 
 Tensor ZSpaceProjector::encode_text(std::string_view text, std::optional<std::int64_t> dim) const {
@@ -91,7 +98,7 @@ Tensor ZSpaceProjector::project_spiral(const SoT3DPlan& plan, std::optional<doub
     return project(guarded(topos_, plan.as_tensor()));
   }
   const std::array parts{plan.as_points(curvature(), radius), Tensor::zeros(plan.total_steps(), 1)};
-  return topos_.rewrite("project_spiral", Tensor::cat_cols(parts));
+  return shortened(topos_, guarded(topos_, Tensor::cat_cols(parts)));
 }
 
 Canvas ZSpaceProjector::canvas(const SoT3DPlan& plan, std::optional<double> radius) const {
@@ -102,7 +109,7 @@ Tensor ZSpaceProjector::reimport_biome(const TensorBiome& biome) const {
   require(!biome.is_empty(), Errc::empty_input, "reimport_biome", "the biome is empty");
   check_curvature_of("reimport_biome", "biome", biome.topos().curvature(), curvature());
   if (!biome.points()) return project(guarded(topos_, biome.canopy()));
-  return topos_.rewrite("reimport_biome", biome.canopy(CanopyMode::gyro));
+  return shortened(topos_, guarded(topos_, biome.canopy(CanopyMode::gyro)));
 }
 
 std::string ZSpaceProjector::repr() const {

@@ -1,5 +1,6 @@
 #include "spiraltorch/session/spiral_session.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <utility>
 
@@ -18,6 +19,7 @@ namespace spiraltorch {
 namespace {
 
 constexpr const char* kName = "SpiralSession";
+constexpr std::int64_t kDefaultSteps = 64;  // of a trace's spiral, whose radius grows exponentially
 
 void check_options(const SessionOptions& o) {
   check_curvature(kName, o.curvature);
@@ -123,7 +125,7 @@ SpiralDifferentialTrace SpiralSession::trace(const Tensor& seed,
                                      options_.topos});
   if (!plan) return out;
   const SoT3DPlan spiral(
-      plan->steps.value_or(seed.size()),
+      plan->steps.value_or(std::min(seed.size(), kDefaultSteps)),
       {plan->base_radius, plan->radial_growth, plan->base_height, plan->meso_gain, plan->micro_gain,
        parse_spacing("trace", plan->spacing)});
   if (spiral.total_steps() > 0) out.attach_sot_plan(std::make_shared<const SoT3DPlan>(spiral));

@@ -7,6 +7,7 @@
 
 #include "base/checks.hpp"
 #include "base/long_call.hpp"
+#include "data/batch_sharding.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
@@ -279,6 +280,13 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
                                        const train::EpochHooks& hooks, train::Replica* replica) {
   std::string untrained = train::advice_on_parameters(hooks.op, *trained, options.optimizer.get());
   advise(nn::doubtful(*trained, loss));
+  if (module == trained && !to_finish && loader && source.loader() &&
+      data::repeats_shuffle(*loader, *source.loader())) {
+    advise(
+        text('[', hooks.op,
+             "] this epoch repeats the last one's shuffled order, because each new loader starts "
+             "at epoch 0: call shuffle, batched and prefetch once, before the loop"));
+  }
   module = trained;
   module->train();
   first_tape.reset();

@@ -93,6 +93,23 @@ Tensor approached(const Manifold& manifold, const Tensor& from, std::span<const 
   return from.add(inside[leg.end].sub(from).scale(part));
 }
 
+// The mean, in the tangent space at `from`, of the steps towards all targets. Each covers as much
+// of its path as that many steps towards one target would.
+Tensor approached_all(const Manifold& manifold, const Tensor& from,
+                      const std::vector<std::vector<Tensor>>& targets, double rate) {
+  const auto count = static_cast<double>(targets.size());
+  const double share = rate < 1.0 ? -std::expm1(count * std::log1p(-rate)) : 1.0;
+  const auto* ball = std::get_if<PoincareBall>(&manifold);
+  Tensor mean = from.scale(0.0);
+  for (std::vector<Tensor> stages : targets) {
+    for (Tensor& stage : stages) stage = stage.to(from.device());
+    Tensor end = approached(manifold, from, stages, share);
+    if (targets.size() == 1) return end;
+    mean = mean.add((ball != nullptr ? ball->logmap(from, end) : end.sub(from)).scale(1.0 / count));
+  }
+  return ball != nullptr ? ball->expmap(from, mean) : from.add(mean);
+}
+
 // The depth bounds texts, whose length has nothing to do with the tape's.
 OpenTopos default_topos(double curvature, std::int64_t size) {
   return OpenTopos(curvature, 1e-6, 1e6, std::max<std::int64_t>(4096, 4 * size), size);
@@ -336,10 +353,7 @@ Tensor Hypergrad::stepped(const Tensor& weights) const {
     launch(OpId::ball_sgd_step, in, {&out, 1},
            BallSgdStepCall{.ball = {-curvature_, rim_}, .rate = learning_rate_});
   }
-  for (std::vector<Tensor> stages : ways_) {
-    for (Tensor& stage : stages) stage = stage.to(weights.device());
-    next = approached(manifold(), next, stages, std::min(learning_rate_, 1.0));
-  }
+  if (!ways_.empty()) next = approached_all(manifold(), next, ways_, learning_rate_);
   zspace::check_finite("apply", "updated weights", next);
   return next;
 }

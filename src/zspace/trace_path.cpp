@@ -36,6 +36,20 @@ Tensor matrix(const std::vector<double>& numbers, std::int64_t rows, DeviceId de
   return {rows, std::ssize(numbers) / rows, std::span<const double>(numbers), {.device = device}};
 }
 
+// Returns the point at which a path has the input or the baseline. `ball` is null for flat paths.
+Tensor entered(std::string_view what, const Tensor& given, const PoincareBall* ball,
+               const std::optional<OpenTopos>& guard) {
+  Tensor point = ball != nullptr ? ball->import(given) : given;
+  if (!point.allclose(given, 1e-4, 0.0)) {
+    warn(text("[resonate] the ", what, " lies outside the ball, where deform cannot start, so the ",
+              "trace explains its projection onto the ball. Scale it down, or leave out deform"));
+  } else if (guard && !guard->rewrite("path", point).allclose(point, 1e-4, 0.0)) {
+    warn(text("[resonate] the ", what, " exceeds the guard's saturation, so the trace explains a ",
+              "clipped point. Scale it down, or raise the saturation"));
+  }
+  return point;
+}
+
 }  // namespace
 
 struct SpiralDifferentialTrace::Path {
@@ -46,11 +60,11 @@ struct SpiralDifferentialTrace::Path {
 SpiralDifferentialTrace::Path SpiralDifferentialTrace::path() const {
   const PoincareBall ball(settings_.curvature);
   const bool bends = !deformations_.empty();
-  const Tensor seed = bends ? ball.import(seed_) : seed_;
+  const Tensor seed = entered("input", seed_, bends ? &ball : nullptr, settings_.topos);
   std::vector<std::function<Tensor(double)>> parts;
   if (reference_ || !bends) {
-    Tensor start = reference_ ? *reference_ : seed_.scale(0.0);
-    if (bends) start = ball.import(start);
+    const Tensor start = entered("baseline", reference_ ? *reference_ : seed_.scale(0.0),
+                                 bends ? &ball : nullptr, settings_.topos);
     parts.emplace_back(
         [start, seed](double t) { return t == 1.0 ? seed : start.add(seed.sub(start).scale(t)); });
   }

@@ -45,9 +45,9 @@ struct ProjectorOptions {
   bool inverse = false;
 };
 
-/// Rows of numbers, texts, spirals and biomes as points of the ball: guarded, clipped to the topos'
-/// saturation, mapped by the exponential map at the origin. In `forward` the topos' `max_volume`
-/// limits a row, not the batch.
+/// Rows of numbers, texts, spirals and biomes as points of the ball: guarded, scaled down until no
+/// entry exceeds the topos' saturation, and mapped by the exponential map at the origin. In
+/// `forward` the topos' `max_volume` limits a row, not the batch.
 ///
 /// Errors: `curvature_mismatch` for a topos, encoder or biome of another curvature; what the topos'
 /// guard throws; `empty_input` for an empty biome or plan.

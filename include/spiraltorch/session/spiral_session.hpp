@@ -30,13 +30,13 @@ struct SessionOptions {
   double beta_j = 0.0;                   ///< how much the coupling J weighs
   std::optional<OpenTopos> topos{};      ///< guard of tapes and traces; none by default
   std::optional<Tensor> coupling{};      ///< J of barycenters
-  std::optional<std::uint64_t> seed{};   ///< resets the process-wide random numbers
+  std::optional<std::uint64_t> seed{};   ///< calls `manual_seed`, for all sessions
   bool strict = false;                   ///< an absent device is an error instead of the CPU
 };
 
 /// Options of a trace's spiral plan.
 struct TracePlanOptions {
-  std::optional<std::int64_t> steps{};  ///< default: the seed's rows·cols; 0: no plan
+  std::optional<std::int64_t> steps{};  ///< default: the seed's size, at most 64; 0: no plan
   double base_radius = 1.0;
   double radial_growth = 0.05;
   double base_height = 1.0;

@@ -60,6 +60,7 @@ class SPIRALTORCH_API ConfusionMatrix {
   void view(const std::string& path) const;
 
  private:
+  friend struct ResultFields;  // for Python's pickles
   [[nodiscard]] std::vector<double> sums(bool of_truth) const;
   [[nodiscard]] std::vector<double> shares_of(const std::vector<double>& wholes) const;
   [[nodiscard]] std::string table(bool numbered) const;

@@ -36,6 +36,7 @@ class SPIRALTORCH_API LearningCurve {
   void view(const std::string& path) const;
 
  private:
+  friend struct ResultFields;  // for Python's pickles
   std::vector<Series> series_;
   std::optional<std::int64_t> best_;
 };

@@ -66,6 +66,7 @@ class SPIRALTORCH_API Prediction {
   [[nodiscard]] std::string repr() const;
 
  private:
+  friend struct ResultFields;  // for Python's pickles
   /// Checks that the outputs are finite, and that supposed logits are not probabilities.
   void check_scores(std::string_view op) const;
   [[nodiscard]] std::int64_t count_classes(std::string_view op) const;

@@ -14,8 +14,8 @@
 
 namespace spiraltorch {
 
-/// One stage between the weighted mean of the densities (α = 0) and their barycenter (α = 1); with
-/// transport, between the first density and the barycenter.
+/// One stage between the weighted mean of the densities on their common cells (α = 0) and their
+/// barycenter (α = 1); with transport, between the first density and the barycenter.
 struct BarycenterIntermediate {
   double interpolation;  ///< α
   Tensor density;
@@ -32,8 +32,8 @@ struct BarycenterIntermediate {
 /// increase.
 struct ZSpaceBarycenter {
   Tensor density;
-  double kl_energy;  ///< Σ W_u KL(ρ‖ρ̂_u); with transport, Σ W_u · squared distance moved
-  double entropy;    ///< S(ρ)
+  double kl_energy;         ///< Σ W_u KL(ρ‖ρ̂_u); with transport, Σ W_u W₂²(ρ, ρ̂_u)
+  double entropy;           ///< S(ρ)
   double coupling_energy;   ///< C
   double objective;         ///< F(ρ) = kl_energy − γ S + C
   double effective_weight;  ///< W + γ
@@ -60,33 +60,43 @@ struct BarycenterOptions {
   double beta_j = 0.0;               ///< β
   std::optional<Tensor> coupling{};  ///< J, (M, M)
   BarycenterMode mode = BarycenterMode::geometric;
-  /// With transport, (N, d): where the N cells lie, row by row; by default on a grid of step 1.
+  /// With transport, (N, d): where the N cells lie, row by row; by default on a grid of step 1. One
+  /// row of N numbers puts the cells on a line.
   std::optional<Tensor> positions{};
-  /// Multiplies W_u by exp(−β Σ_v J_uv D_uv), D_uv = KL(ρ̂_u‖ρ̂_v) + KL(ρ̂_v‖ρ̂_u), and restores the
-  /// sum of the weights: a density counts less the more it disagrees with those coupled to it.
+  /// Multiplies W_u by exp(−β Σ_v J_uv D_uv) and restores the sum of the weights: a density counts
+  /// less the more it differs from those coupled to it.
   bool reweight = false;
+  /// Whether to compute all five stages. Otherwise `intermediates` holds only the last one, the
+  /// barycenter, which with transport takes about a quarter of the time.
+  bool intermediates = true;
 };
 
-/// argmin over the simplex of Σ W_u KL(ρ‖ρ̂_u) − γ S(ρ) + C in closed form: the one-sided KL
-/// centroid (logarithmic opinion pool), tempered by W/(W+γ) (Genest & Zidek 1986; Nielsen & Nock
-/// 2009). Densities are of one shape, each divided by its mass; a cell without any counts as the
-/// least of the others, 1e-12 at most. Weights default to 1. C tells how
-/// far the densities are apart, Σ β J_uv (KL(ρ̂_u‖ρ̂_v) + KL(ρ̂_v‖ρ̂_u)) / 2: it does not move the
-/// result, but `reweight` does.
+/// Computes the weighted average of densities. They are of one shape, and each is divided by its
+/// mass. Weights default to 1.
 ///
-/// With `BarycenterMode::transport` the density whose mass is, by squared distance, the least way
-/// from all: a peak at 12 and one at 52 meet at 32. Stage α is the barycenter for the weights
-/// (1 − α)·e₁ + α·W/ΣW, so that [0, 1] leads from the first density to the second. One row or
-/// column of cells is solved exactly, cells as evenly filled intervals (Agueh & Carlier 2011);
-/// several rows, and `positions`, by entropic transport without its blur, with energies within some
-/// percent.
+/// The geometric mode minimises Σ W_u KL(ρ‖ρ̂_u) − γ S(ρ) in closed form, ρ ∝ Π ρ̂_u^(W_u/(W+γ))
+/// (Genest & Zidek 1986; Nielsen & Nock 2009). So ρ is 0 wherever a density of positive weight is.
+/// If no cell is left, it warns, and empty cells count as their density's least share, 1e-12 at
+/// most.
+///
+/// `BarycenterMode::transport` minimises Σ W_u W₂²(ρ, ρ̂_u), where W₂² is the least mean squared
+/// distance by which mass must move between cells (Agueh & Carlier 2011): a peak at 12 and one at
+/// 52 meet at 32. Stage α is the barycenter for the weights (1 − α)·e₁ + α·W/ΣW, so that [0, 1]
+/// leads from the first density to the second. `kl_energy` is that sum for the returned density,
+/// within 1%. The call reports to a `ProgressScope` and can be interrupted. Grids, also those that
+/// `positions` form in any order, may have 2²⁰ cells and 8,192 along an axis. For other positions
+/// the number of cells times the number of cells with mass may be 2²⁴.
+///
+/// The coupling energy C = β/2 Σ J_uv D_uv measures how much the densities differ, and does not
+/// move the result. D_uv is W₂²(ρ̂_u, ρ̂_v) with transport. Otherwise it is KL(ρ̂_u‖ρ̂_v) +
+/// KL(ρ̂_v‖ρ̂_u), in which empty cells count as above, so that it is finite.
 ///
 /// Errors, in this order: `empty_input`; `length_mismatch`; `non_finite` (γ, β, weights);
 /// `invalid_value` (a weight < 0, all 0); `degenerate_barycenter` (W + γ ≤ 0); `shape_mismatch`;
 /// `non_finite`, `invalid_value` (entries; zero mass); J: `shape_mismatch`, `non_finite`;
-/// positions: `invalid_value` (without transport; over 2048 cells), `shape_mismatch`, `non_finite`.
-/// γ ≠ 0 with transport is `invalid_value`. Sums and energies that overflow double are
-/// `non_finite`.
+/// positions: `invalid_value` (without transport), `shape_mismatch`, `non_finite`; `invalid_value`
+/// (too many cells). γ ≠ 0 with transport is `invalid_value`. Sums and energies that overflow
+/// double are `non_finite`.
 [[nodiscard]] SPIRALTORCH_API ZSpaceBarycenter
 z_space_barycenter(List<Tensor> densities, const std::optional<std::vector<double>>& weights = {},
                    const BarycenterOptions& options = {});

@@ -42,7 +42,8 @@ struct TraceSettings {
 /// at zeros; a trace of kernels alone has a path only if it is given a reference. With
 /// deformations, reference and seed enter the ball as `PoincareBall::import` has it. A spiral plan
 /// says where its points lie; by default they make 32 even steps. Ends of deformations are points
-/// too. A guard bounds each point.
+/// too. A guard bounds each point. `resonate` warns if the ball or the guard moves the reference or
+/// the seed.
 ///
 /// `resonate` evaluates the model, a barycenter and a tower of levels along that path. Setters
 /// return the trace; a failed one leaves it unchanged. All tensors given are copied and must be

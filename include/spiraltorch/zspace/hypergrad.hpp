@@ -93,7 +93,8 @@ class SPIRALTORCH_API Hypergrad {
   void approach_text(const TextEncoder& encoder, std::string_view text);
   /// Riemannian SGD in place (Bonnabel 2013): w ← project(exp_w(−η g/λ_w²)) row by row after
   /// import; a zero row of the buffer leaves an imported row bit for bit. In flat space w ← w − ηg.
-  /// Steps towards paths and texts follow, in the order in which these came.
+  /// One step towards all paths and texts follows: the mean of the steps towards each, which for n
+  /// targets cover 1 − (1 − η)ⁿ of the way. Their order does not matter.
   /// Then the buffer is zero. `non_finite` also where a step overflows.
   void apply(Tensor& weights);
   /// The two halves of `apply`, so that the steps of several tapes are taken all or none: what the

@@ -88,6 +88,7 @@ class SPIRALTORCH_API DifferentialResonance {
 
  private:
   friend class SpiralDifferentialTrace;
+  friend struct ResultFields;  // for Python's pickles
   explicit DifferentialResonance(Tensor seed) : seed_(std::move(seed)) {}
   [[nodiscard]] const Tensor* find(std::string_view name) const;
   /// A copy; `empty_input` names what the trace lacks.

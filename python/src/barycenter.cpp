@@ -1,0 +1,229 @@
+#include "barycenter.hpp"
+
+#include <spiraltorch/base/progress.hpp>
+#include <utility>
+
+#include "progress_end.hpp"
+#include "stored.hpp"
+
+using st::Tensor;
+
+namespace {
+
+constexpr std::size_t kStages = 5;
+constexpr double kQuietSeconds = 2.0;  // shorter calls show no progress bar
+
+constexpr const char* kBarycenterHelp = R"(Computes the weighted average of densities.
+
+Parameters
+----------
+densities : sequence of M tensors or arrays of one shape
+    Non-negative masses on N cells. Each is divided by its sum, which gives p[u].
+weights : sequence of M floats, default=None
+    The weights W[u] >= 0, by default all 1.
+entropy_weight : float, default=0.0
+    Smooths the result if positive, and sharpens it if negative. Must be 0 for transport.
+beta_j : float, default=0.0
+    The factor of `coupling`. For transport, choose about 1 / (squared distance of an outlier).
+coupling : (M, M) tensor, default=None
+    J[u, v] says how much the difference D[u, v] between two densities counts. D is the
+    symmetric Kullback-Leibler divergence, or for transport the squared Wasserstein distance.
+mode : {'geometric', 'transport'}, default='geometric'
+    'geometric' returns prod(p[u] ** (W[u] / (sum(W) + entropy_weight))), normalised, which is 0
+    wherever one density is. It warns if the densities have no cell in common. 'transport' moves
+    the mass, and minimises the weighted sum of squared Wasserstein distances.
+positions : (N, d) or (N,) tensor, default=None
+    For transport, the coordinates of the cells in row-major order; by default their row and
+    column. Positions that form a full grid, as the bins of a colour histogram do, are much faster.
+reweight : bool, default=False
+    Multiplies W[u] by exp(-beta_j * sum(J[u, v] * D[u, v] for v)), and restores the sum of W.
+progress : bool, default=True
+    Shows a progress bar if the call takes more than two seconds.
+
+Returns
+-------
+dict
+    'density' is the barycenter, which sums to 1. 'kl_energy' is sum(W[u] * KL(density, p[u])), or
+    for transport sum(W[u] * squared Wasserstein distance) within 1%. 'entropy' is the density's,
+    in nats. 'coupling_energy' is beta_j / 2 * sum(J * D). 'objective' is kl_energy -
+    entropy_weight * entropy + coupling_energy. 'effective_weight' is sum(W) + entropy_weight.
+    'intermediates' are five stages that end at the barycenter; for transport they are computed
+    when first read. With `reweight`, 'weights' are those that were used.
+
+Raises
+------
+InvalidArgument
+    For negative masses or weights, or too many cells for transport. A grid may have 2**20 cells,
+    and 8,192 along an axis. For other positions, N times the cells with mass may be 2**24.)";
+
+st::ZSpaceBarycenter solved(const LazyBarycenter& s) {
+  nb::object bar;
+  if (s.progress && s.options.mode == st::BarycenterMode::transport) {
+    bar = nb::module_::import_("spiraltorch._progress").attr("embedding_bar")();
+  }
+  const auto end = bar.is_valid() ? end_of(bar) : nullptr;
+  const Unlock unlock;
+  const st::ProgressScope scope([&bar](const st::CallProgress& p) {
+    if (!bar.is_valid() || p.seconds < kQuietSeconds) return;
+    const Lock lock;
+    bar.attr("show_phase")(p);
+  });
+  return st::z_space_barycenter(s.densities, s.weights, s.options);
+}
+
+std::vector<LazyStage> lazy_stages(const LazyBarycenter& b) {
+  std::vector<LazyStage> out(kStages, {nb::find(b)});
+  for (std::size_t k = 0; k < kStages; ++k) out[k].index = k;
+  return out;
+}
+
+AnyDict barycenter_dict(const LazyBarycenter& lazy) {
+  const st::ZSpaceBarycenter& b = lazy.known;
+  nb::dict d;
+  d["density"] = b.density.clone();
+  d["kl_energy"] = b.kl_energy;
+  d["entropy"] = b.entropy;
+  d["coupling_energy"] = b.coupling_energy;
+  d["objective"] = b.objective;
+  d["effective_weight"] = b.effective_weight;
+  d["intermediates"] = lazy_stages(lazy);
+  return d;
+}
+
+template <class T>
+auto of_stage(T st::BarycenterIntermediate::*member) {
+  return [member](const LazyStage& stage) -> T { return stage.get().*member; };
+}
+
+template <class T>
+auto of_result(T st::ZSpaceBarycenter::*member) {
+  return [member](const LazyBarycenter& b) -> T { return b.known.*member; };
+}
+
+void bind_stage(nb::module_& m) {
+  using Stage = st::BarycenterIntermediate;
+  nb::class_<LazyStage>(m, "BarycenterIntermediate",
+                        "A stage between the weighted mean (interpolation 0), or for transport the "
+                        "first density, and the barycenter (1). `z_space_barycenter` describes "
+                        "its energies.")
+      .def_prop_ro("interpolation", of_stage(&Stage::interpolation))
+      .def_prop_ro("density", [](const LazyStage& s) { return s.get().density.clone(); })
+      .def_prop_ro("kl_energy", of_stage(&Stage::kl_energy))
+      .def_prop_ro("entropy", of_stage(&Stage::entropy))
+      .def_prop_ro("objective", of_stage(&Stage::objective))
+      .def(
+          "as_tuple", [](const LazyStage& s) { return s.get().as_tuple(); },
+          "(interpolation, density, kl_energy, entropy, objective).")
+      .def("__repr__", [](const LazyStage& s) {
+        if (nb::cast<const LazyBarycenter&>(s.of).densities.empty()) return s.get().repr();
+        const double alpha = static_cast<double>(s.index) / (kStages - 1);
+        return st::text("BarycenterIntermediate(interpolation=", alpha, ")");
+      });
+}
+
+void bind_result(nb::module_& m) {
+  using Found = st::ZSpaceBarycenter;
+  nb::class_<LazyBarycenter>(
+      m, "ZSpaceBarycenter",
+      "The barycenter of densities and its energies, which `z_space_barycenter` describes.")
+      .def_prop_ro("density", [](const LazyBarycenter& b) { return b.known.density.clone(); })
+      .def_prop_ro("kl_energy", of_result(&Found::kl_energy))
+      .def_prop_ro("entropy", of_result(&Found::entropy))
+      .def_prop_ro("coupling_energy", of_result(&Found::coupling_energy))
+      .def_prop_ro("objective", of_result(&Found::objective))
+      .def_prop_ro("effective_weight", of_result(&Found::effective_weight))
+      .def_prop_ro("weights", of_result(&Found::weights), "Of the densities, after reweighting.")
+      .def("intermediates", lazy_stages,
+           "Five stages with objectives that do not increase. For transport they are computed when "
+           "one is first read.")
+      .def("as_dict", barycenter_dict, "Everything by name.")
+      .def(
+          "view",
+          [](LazyBarycenter& b, GivenPath path, const std::optional<Tensor>& colors) {
+            on_file (&Found::view)(b.whole(), path, colors);
+          },
+          "path"_a, "colors"_a = nb::none(),
+          "Draws the stages into an SVG file: curves, heat maps, or with colors bars of them.")
+      .def("__repr__", [](const LazyBarycenter& b) { return b.known.repr(); });
+}
+
+}  // namespace
+
+st::ZSpaceBarycenter LazyBarycenter::whole() {
+  if (!densities.empty()) {
+    LazyBarycenter all = *this;  // another thread may finish first
+    all.options.intermediates = true;
+    known.intermediates = solved(all).intermediates;
+    densities.clear();
+  }
+  return known;
+}
+
+st::BarycenterIntermediate LazyStage::get() const {
+  auto& result = nb::cast<LazyBarycenter&>(of);
+  const auto& stages = result.known.intermediates;
+  return index + 1 == kStages ? stages.at(stages.size() - 1)
+                              : result.whole().intermediates.at(index);
+}
+
+LazyBarycenter solve_barycenter(GivenTensors densities, GivenNumbers weights,
+                                st::BarycenterOptions options, bool progress) {
+  options.intermediates = options.mode == st::BarycenterMode::geometric;
+  LazyBarycenter out{{},
+                     tensors_of(densities),
+                     optional_numbers("barycenter", weights),
+                     std::move(options),
+                     progress};
+  out.known = solved(out);
+  if (out.options.intermediates) out.densities.clear();
+
+  // The caller may change the arguments before the stages are computed.
+  for (Tensor& density : out.densities) density = density.detach().clone();
+  for (auto* given : {&out.options.coupling, &out.options.positions}) {
+    if (*given) *given = (*given)->detach().clone();
+  }
+  return out;
+}
+
+st::ZSpaceBarycenter barycenter_of(const char* op, nb::handle given) {
+  if (nb::isinstance<LazyBarycenter>(given)) return nb::cast<LazyBarycenter&>(given).whole();
+  std::vector<LazyStage> stages;
+  if (!nb::isinstance<nb::dict>(given) ||
+      !nb::try_cast(given.attr("get")("intermediates"), stages) || stages.empty()) {
+    raise_type_error("[", op, "] barycenter: expected a ZSpaceBarycenter, or the dict that ",
+                     "z_space_barycenter returns");
+  }
+  return nb::cast<LazyBarycenter&>(stages[0].of).whole();
+}
+
+std::vector<st::BarycenterIntermediate> stages_of(nb::handle list) {
+  if (PySequence_Check(list.ptr()) == 0 || PyUnicode_Check(list.ptr())) {
+    throw nb::type_error("[accumulate_barycenter_path] expected a sequence of intermediates");
+  }
+  std::vector<st::BarycenterIntermediate> out;
+  for (const nb::handle item : list) out.push_back(nb::cast<LazyStage>(item).get());
+  return out;
+}
+
+void bind_barycenter(nb::module_& m) {
+  bind_stage(m);
+  bind_result(m);
+  m.def(
+      "z_space_barycenter",
+      [](GivenTensors densities, GivenNumbers weights, double entropy_weight, double beta_j,
+         std::optional<Tensor> coupling, const std::string& mode, std::optional<Tensor> positions,
+         bool reweight, bool progress) {
+        const nb::object kept = nb::cast(
+            solve_barycenter(densities, weights,
+                             {entropy_weight, beta_j, std::move(coupling),
+                              st::parse_barycenter_mode(mode), std::move(positions), reweight},
+                             progress));
+        const auto& out = nb::cast<const LazyBarycenter&>(kept);
+        AnyDict result = barycenter_dict(out);
+        if (reweight) result["weights"] = out.known.weights;
+        return result;
+      },
+      "densities"_a, "weights"_a = nb::none(), "entropy_weight"_a = 0.0, "beta_j"_a = 0.0,
+      "coupling"_a = nb::none(), "mode"_a = "geometric", "positions"_a = nb::none(),
+      "reweight"_a = false, nb::kw_only(), "progress"_a = true, kBarycenterHelp);
+}

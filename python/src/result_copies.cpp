@@ -1,0 +1,144 @@
+// Pickles and copies of plain results, as nested tuples of their fields. Stored pickles depend on
+// the order of these fields.
+#include <spiraltorch/data/table.hpp>
+#include <spiraltorch/data/table_encoding.hpp>
+#include <spiraltorch/embed/vectors.hpp>
+#include <spiraltorch/nn/module.hpp>
+#include <spiraltorch/sot/plan.hpp>
+#include <spiraltorch/train/confusion.hpp>
+#include <spiraltorch/train/fit_table.hpp>
+#include <spiraltorch/train/learning_curve.hpp>
+#include <spiraltorch/train/prediction.hpp>
+#include <spiraltorch/zspace/resonance.hpp>
+#include <tuple>
+#include <type_traits>
+
+#include "barycenter.hpp"
+#include "rank.hpp"
+#include "train.hpp"
+
+// A structured binding must name all fields, so a new one does not compile until it is listed.
+#define SPIRALTORCH_FIELDS(Type, ...)                                \
+  static auto of(Type& x) { /* NOLINT(bugprone-macro-parentheses) */ \
+    auto& [__VA_ARGS__] = x;                                         \
+    return std::tie(__VA_ARGS__);                                    \
+  }
+
+namespace spiraltorch {
+struct ResultFields;
+}
+
+/// `of` ties the fields of a result, and `blank` makes one whose fields are then set.
+struct spiraltorch::ResultFields {
+  SPIRALTORCH_FIELDS(LazyBarycenter, known, densities, weights, options, progress)
+  SPIRALTORCH_FIELDS(LazyStage, result, index)
+  SPIRALTORCH_FIELDS(BarycenterIntermediate, alpha, density, energy, entropy, objective)
+  SPIRALTORCH_FIELDS(ZSpaceBarycenter, density, energy, entropy, coupling, objective, weight,
+                     stages, weights)
+  SPIRALTORCH_FIELDS(BarycenterOptions, gamma, beta, coupling, mode, positions, reweight, stages)
+  SPIRALTORCH_FIELDS(DifferentialResonance, seed, values, outputs, unexplained, mixes_rows)
+  SPIRALTORCH_FIELDS(Launch, kernel, grid, block, shared_bytes)
+  SPIRALTORCH_FIELDS(RankResult, values, indices, plan, trace)
+  SPIRALTORCH_FIELDS(SpiralBlock, index, length, position, phase, reflection)
+  SPIRALTORCH_FIELDS(SoT3DStep, index, angle, radius, re, im, height, z, bend, macro, meso, micro)
+  SPIRALTORCH_FIELDS(MacroSummary, index, start, length, ideal, reflection, gain, curvature)
+  SPIRALTORCH_FIELDS(nn::LoadReport, missing, unexpected)
+  SPIRALTORCH_FIELDS(dataset::EncodedColumn, name, kind, first, width, categories, indices)
+  SPIRALTORCH_FIELDS(dataset::EncodedTarget, name, classes, mean, deviation)
+  SPIRALTORCH_FIELDS(dataset::TableColumn, name, kind, missing, examples, why)
+  SPIRALTORCH_FIELDS(ProgressEvent, ended, epoch, epochs, batch, batches, stats, validation, left)
+  SPIRALTORCH_FIELDS(Prediction, outputs, names, scores)
+  SPIRALTORCH_FIELDS(Confusion, truth, predicted, rows)
+  SPIRALTORCH_FIELDS(ConfusionMatrix, names, cells, weights, rows, weighted)
+  SPIRALTORCH_FIELDS(LearningCurve::Series, name, training, validation)
+  SPIRALTORCH_FIELDS(LearningCurve, series, best_epoch)
+  SPIRALTORCH_FIELDS(VectorGuide, engine, metric, shrink, n, width, candidates, recall, r, lorentz)
+  SPIRALTORCH_FIELDS(TableReport, table, trained, tested, metrics, baseline, confusion, history,
+                     seconds, weight, positive, untested, untrained)
+
+  template <class T>
+  static T blank() {
+    if constexpr (std::is_same_v<T, DifferentialResonance> || std::is_same_v<T, Prediction>) {
+      return T(Tensor(1, 1));
+    } else if constexpr (std::is_same_v<T, ConfusionMatrix>) {
+      return T(std::vector<std::int64_t>{0}, std::vector<std::int64_t>{0}, {""});
+    } else if constexpr (std::is_same_v<T, LearningCurve>) {
+      return T({{"loss", {0.0}, {}}}, {});
+    } else {
+      return T{};
+    }
+  }
+};
+
+namespace {
+
+using Fields = st::ResultFields;
+template <class T>
+concept Record = requires(T& x) {
+  Fields::of(x);
+};
+template <class T>
+concept Records = requires(T& x) {
+  Fields::of(x.emplace_back());
+};
+
+template <class T>
+nb::object packed(T& x) {
+  if constexpr (Record<T>) {
+    return std::apply([](auto&... field) { return nb::make_tuple(packed(field)...); },
+                      Fields::of(x));
+  } else if constexpr (Records<T>) {
+    nb::list out;
+    for (auto& item : x) out.append(packed(item));
+    return nb::object(std::move(out));
+  } else if constexpr (std::is_enum_v<T>) {
+    return nb::cast(static_cast<int>(x));
+  } else if constexpr (std::is_same_v<T, st::SharedPlan>) {
+    return nb::cast(PyRankPlan{x});
+  } else {
+    return nb::cast(x, nb::rv_policy::copy);
+  }
+}
+
+template <class T>
+void unpack(nb::handle state, T& x) {
+  if constexpr (Record<T>) {
+    auto fields = Fields::of(x);
+    st::require(nb::len(state) == std::tuple_size_v<decltype(fields)>, st::Errc::invalid_value,
+                "pickle", "the result is damaged: it has another number of fields");
+    std::size_t next = 0;
+    std::apply([&](auto&... field) { (unpack(nb::object(state[next++]), field), ...); }, fields);
+  } else if constexpr (Records<T>) {
+    x.clear();
+    for (const nb::handle item : state) unpack(item, x.emplace_back());
+  } else if constexpr (std::is_enum_v<T>) {
+    x = static_cast<T>(nb::cast<int>(state));
+  } else if constexpr (std::is_same_v<T, st::SharedPlan>) {
+    x = nb::cast<const PyRankPlan&>(state).plan;
+  } else {
+    x = nb::cast<T>(state);
+  }
+}
+
+template <class... Results>
+void bind_fields() {
+  const auto bind = []<class T>(nb::class_<T> c) {
+    c.def("__getstate__", [](T& x) -> AnyTuple { return nb::borrow<nb::tuple>(packed(x)); });
+    c.def("__setstate__", [](T& x, const AnyTuple& state) {
+      T made = Fields::blank<T>();
+      unpack(state, made);
+      new (&x) T(std::move(made));
+    });
+  };
+  (bind(class_of<Results>()), ...);
+}
+
+}  // namespace
+
+void bind_result_copies() {
+  namespace dataset = st::dataset;
+  bind_fields<LazyBarycenter, LazyStage, st::DifferentialResonance, st::Launch, st::RankResult,
+              st::SoT3DStep, st::MacroSummary, st::nn::LoadReport, dataset::EncodedColumn,
+              dataset::EncodedTarget, dataset::TableColumn, st::ProgressEvent, st::Prediction,
+              st::ConfusionMatrix, st::LearningCurve, st::VectorGuide, st::TableReport>();
+}
