@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <limits>
 #include <numeric>
 
+#include "base/long_call.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/transport.hpp"
+#include "zspace/transport_plan.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -83,29 +85,27 @@ void check_positions(const BarycenterOptions& options, std::int64_t cells) {
   const Tensor& places = *options.positions;
   require(options.mode == BarycenterMode::transport, Errc::invalid_value, kName,
           "positions cannot be used with the mode 'geometric'");
-  if (cells > zspace::kMostPositions) {
-    fail(Errc::invalid_value, kName,
-         text("positions: got ", cells, " cells, expected at most ", zspace::kMostPositions));
-  }
-  check_same_shape(kName, "positions", places.shape(), {cells, places.cols()});
+  const Shape expected{cells, places.rows() == 1 && cells > 1 ? 1 : places.cols()};
+  if (places.shape() != Shape{1, cells})
+    check_same_shape(kName, "positions", places.shape(), expected);
   zspace::check_finite(kName, "positions", places);
 }
 
-// Shares of the mass. A cell without any would empty the barycenter's: it gets a share that is less
-// than all others.
-Numbers normalised(const Tensor& density) {
-  const auto data = density.data();
-  const double mass = std::accumulate(data.begin(), data.end(), 0.0);
-  Numbers out(data.size());
-  double least = kFloor;
-  for (std::size_t i = 0; i < out.size(); ++i) {
-    out[i] = data[i] / mass;
-    if (out[i] > 0.0) least = std::min(least, out[i]);
+Numbers normalised(Numbers masses) {
+  const double total = std::accumulate(masses.begin(), masses.end(), 0.0);
+  for (double& v : masses) v /= total;
+  return masses;
+}
+
+// Gives empty cells a share that is less than all others, so that divergences are finite.
+std::vector<Numbers> filled(std::vector<Numbers> shares) {
+  for (Numbers& share : shares) {
+    double least = kFloor;
+    for (const double v : share) least = v > 0.0 ? std::min(least, v) : least;
+    std::replace(share.begin(), share.end(), 0.0, least);
+    share = normalised(std::move(share));
   }
-  std::replace(out.begin(), out.end(), 0.0, least);
-  const double total = std::accumulate(out.begin(), out.end(), 0.0);
-  for (double& v : out) v /= total;
-  return out;
+  return shares;
 }
 
 // KL(p‖q) = Σ (p ln(p/q) − p + q): each term is ≥ 0, so rounding cannot make the sum negative.
@@ -132,36 +132,45 @@ double symmetric_divergence(const Numbers& p, const Numbers& log_p, const Number
   return sum;
 }
 
-double coupling_energy(const std::vector<Numbers>& shares, const std::vector<Numbers>& logs,
-                       const BarycenterOptions& options) {
-  if (!options.coupling) return 0.0;
+// The pairs u > v whose difference counts.
+using Pairs = std::vector<std::pair<std::size_t, std::size_t>>;
+Pairs coupled_pairs(const BarycenterOptions& options, std::size_t count) {
+  Pairs out;
+  if (!options.coupling || options.beta_j == 0.0) return out;
   const auto j = options.coupling->data();
-  double sum = 0.0;
-  for (std::size_t u = 0; u < shares.size(); ++u) {
+  for (std::size_t u = 0; u < count; ++u) {
     for (std::size_t v = 0; v < u; ++v) {
-      const double weight = static_cast<double>(j[u * shares.size() + v]) +
-                            static_cast<double>(j[v * shares.size() + u]);
-      if (weight == 0.0) continue;
-      sum += weight * symmetric_divergence(shares[u], logs[u], shares[v], logs[v]);
+      if (j[u * count + v] != 0 || j[v * count + u] != 0) out.emplace_back(u, v);
     }
   }
-  return 0.5 * options.beta_j * sum;
+  return out;
+}
+
+// Σ_v J_uv D_uv for each density u.
+Numbers disagreements(const std::vector<Numbers>& shares, const Pairs& pairs,
+                      const BarycenterOptions& options,
+                      const std::optional<zspace::Transport>& transport) {
+  Numbers out(shares.size(), 0.0);
+  if (pairs.empty()) return out;
+  const auto j = options.coupling->data();
+  const auto full = transport ? std::vector<Numbers>() : filled(shares);
+  std::vector<Numbers> logs(full.size());
+  std::ranges::transform(full, logs.begin(), zspace::logarithms);
+  for (const auto& [u, v] : pairs) {
+    const double d = transport ? transport->distance(u, v)
+                               : symmetric_divergence(full[u], logs[u], full[v], logs[v]);
+    out[u] += j[u * out.size() + v] * d;
+    out[v] += j[v * out.size() + u] * d;
+  }
+  return out;
 }
 
 // In logarithms, since the factors of all densities may underflow together.
-Numbers reweighted(Numbers weights, const std::vector<Numbers>& shares,
-                   const std::vector<Numbers>& logs, const BarycenterOptions& options) {
-  const auto j = options.coupling->data();
+Numbers reweighted(Numbers weights, const Numbers& disagreement, double beta) {
   const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
   for (std::size_t u = 0; u < weights.size(); ++u) {
-    double disagreement = 0.0;
-    for (std::size_t v = 0; v < weights.size(); ++v) {
-      const double coupling = j[u * weights.size() + v];
-      if (coupling == 0.0) continue;
-      disagreement += coupling * symmetric_divergence(shares[u], logs[u], shares[v], logs[v]);
-    }
-    zspace::check_finite(kName, "beta_j times the disagreement", options.beta_j * disagreement);
-    weights[u] = std::log(weights[u]) - options.beta_j * disagreement;
+    zspace::check_finite(kName, "beta_j times the disagreement", beta * disagreement[u]);
+    weights[u] = std::log(weights[u]) - beta * disagreement[u];
   }
   const double top = *std::max_element(weights.begin(), weights.end());
   double sum = 0.0;
@@ -171,10 +180,11 @@ Numbers reweighted(Numbers weights, const std::vector<Numbers>& shares,
 }
 
 // exp(a/W_e)/Z by log-sum-exp; the maximum goes first, since a/W_e overflows for a small W_e.
-Numbers pooled(const std::vector<Numbers>& logs, const Numbers& weights, double effective) {
-  Numbers a(logs[0].size(), 0.0);
-  for (std::size_t u = 0; u < logs.size(); ++u) {
-    for (std::size_t i = 0; i < a.size(); ++i) a[i] += weights[u] * logs[u][i];
+Numbers pooled(const std::vector<Numbers>& shares, const Numbers& weights, double effective) {
+  Numbers a(shares[0].size(), 0.0);
+  for (std::size_t u = 0; u < shares.size(); ++u) {
+    if (weights[u] == 0.0) continue;
+    for (std::size_t i = 0; i < a.size(); ++i) a[i] += weights[u] * std::log(shares[u][i]);
   }
   const double top = *std::max_element(a.begin(), a.end());
   double z = 0.0;
@@ -183,17 +193,17 @@ Numbers pooled(const std::vector<Numbers>& logs, const Numbers& weights, double 
   return a;
 }
 
-Numbers weighted_mean(const std::vector<Numbers>& shares, const Numbers& weights, double total) {
+// The weighted mean on the cells that all densities of positive weight have, and 0 elsewhere.
+Numbers common_mean(const std::vector<Numbers>& shares, const Numbers& weights, double total) {
   Numbers out(shares[0].size(), 0.0);
-  for (std::size_t u = 0; u < shares.size(); ++u) {
-    for (std::size_t i = 0; i < out.size(); ++i) out[i] += weights[u] / total * shares[u][i];
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    bool common = true;
+    for (std::size_t u = 0; u < shares.size(); ++u) {
+      out[i] += weights[u] / total * shares[u][i];
+      common = common && (weights[u] == 0.0 || shares[u][i] > 0.0);
+    }
+    if (!common) out[i] = 0.0;
   }
-  return out;
-}
-
-Numbers logarithms(const Numbers& p) {
-  Numbers out(p.size());
-  std::transform(p.begin(), p.end(), out.begin(), [](double v) { return std::log(v); });
   return out;
 }
 
@@ -202,39 +212,29 @@ Tensor as_tensor(const Numbers& p, Shape shape, DeviceId device) {
 }
 
 // Straight from the weighted mean to the minimiser.
-std::vector<zspace::TransportStage> geometric_stages(const std::vector<Numbers>& shares,
-                                                     const std::vector<Numbers>& logs,
+std::vector<zspace::TransportStage> geometric_stages(std::vector<Numbers> shares,
                                                      const Numbers& weights, double total,
-                                                     double effective) {
-  const Numbers best = pooled(logs, weights, effective);
-  const Numbers start = weighted_mean(shares, weights, total);
+                                                     double effective,
+                                                     std::span<const double> alphas) {
+  Numbers start = common_mean(shares, weights, total);
+  if (std::ranges::max(start) == 0.0) {
+    warn(
+        "[barycenter] no cell has mass in all densities, so their geometric mean is undefined and "
+        "this result is arbitrary. To move mass between cells, use the mode 'transport'");
+    shares = filled(std::move(shares));
+    start = common_mean(shares, weights, total);
+  }
+  start = normalised(std::move(start));
+  const Numbers best = pooled(shares, weights, effective);
   std::vector<zspace::TransportStage> out;
-  for (const double alpha : kAlphas) {
+  for (const double alpha : alphas) {
     Numbers p(best.size());
     for (std::size_t i = 0; i < p.size(); ++i) p[i] = (1.0 - alpha) * start[i] + alpha * best[i];
     double energy = 0.0;
-    for (std::size_t u = 0; u < shares.size(); ++u) energy += weights[u] * divergence(p, shares[u]);
+    for (std::size_t u = 0; u < shares.size(); ++u) {
+      if (weights[u] > 0.0) energy += weights[u] * divergence(p, shares[u]);
+    }
     out.push_back({std::move(p), energy});
-  }
-  return out;
-}
-
-// Shares without the floor: transport needs no logarithms of them.
-std::vector<zspace::TransportStage> moved_stages(std::span<const Tensor> densities,
-                                                 const Numbers& weights,
-                                                 const std::optional<Tensor>& positions) {
-  std::vector<Numbers> shares;
-  for (const Tensor& density : densities) {
-    const auto data = density.data();
-    shares.emplace_back(data.begin(), data.end());
-    const double mass = std::accumulate(shares.back().begin(), shares.back().end(), 0.0);
-    for (double& v : shares.back()) v /= mass;
-  }
-  auto out = zspace::transport_stages({shares, weights, densities[0].shape(), positions}, kAlphas);
-  // Energies do not increase, as each stage gives the sum more weight: where they seem to, it is
-  // the last digits of entropic transport, which tests compare with linear programs.
-  for (std::size_t k = 1; k < out.size(); ++k) {
-    out[k].energy = std::min(out[k].energy, out[k - 1].energy);
   }
   return out;
 }
@@ -274,29 +274,46 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
   check_coupling(options, densities.size());
   check_positions(options, shape.size());
   std::vector<Numbers> shares;
-  std::vector<Numbers> logs;
   for (const Tensor& density : densities) {
-    shares.push_back(normalised(density));
-    logs.push_back(logarithms(shares.back()));
+    const auto data = density.data();
+    shares.push_back(normalised({data.begin(), data.end()}));
   }
-  const double coupling = coupling_energy(shares, logs, options);
+  const auto alphas = std::span(kAlphas).last(options.intermediates ? kAlphas.size() : 1);
+  const Pairs pairs = coupled_pairs(options, shares.size());
+  const LongCall call(kName, zspace::Transport::kUnits * (std::ssize(pairs) + std::ssize(alphas)));
+  std::optional<zspace::Transport> transport;
+  if (options.mode == BarycenterMode::transport) {
+    transport.emplace(shares, shape,
+                      options.positions ? options.positions->data() : std::vector<float>());
+  }
+
+  // How much the densities differ, and what that does to their weights.
+  const Numbers differences = disagreements(shares, pairs, options, transport);
+  const double coupling =
+      0.5 * options.beta_j * std::accumulate(differences.begin(), differences.end(), 0.0);
   const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
   const double effective = total + options.entropy_weight;
-  if (options.reweight) weights = reweighted(weights, shares, logs, options);
-  const auto solved = options.mode == BarycenterMode::transport
-                          ? moved_stages(densities, weights, options.positions)
-                          : geometric_stages(shares, logs, weights, total, effective);
+  if (options.reweight) weights = reweighted(weights, differences, options.beta_j);
+
+  std::vector<zspace::TransportStage> solved;
+  if (transport) {
+    for (const double alpha : alphas) solved.push_back(transport->stage(weights, alpha));
+  } else {
+    solved = geometric_stages(std::move(shares), weights, total, effective, alphas);
+  }
   std::vector<BarycenterIntermediate> stages;
-  double bound = std::numeric_limits<double>::infinity();
   for (std::size_t k = 0; k < solved.size(); ++k) {
     const auto& [p, energy] = solved[k];
     const double entropy = entropy_of(p);
     const double objective = energy - options.entropy_weight * entropy + coupling;
     zspace::check_finite(kName, "objective", objective);
-    // Objectives do not increase by convexity: where they seem to, it is rounding.
-    bound = std::min(bound, objective);
     stages.push_back(
-        {kAlphas[k], as_tensor(p, shape, densities[0].device()), energy, entropy, bound});
+        {alphas[k], as_tensor(p, shape, densities[0].device()), energy, entropy, objective});
+  }
+  // Objectives do not increase, by convexity. Where they seem to, it is rounding to digits or
+  // cells.
+  for (std::size_t k = stages.size() - 1; k > 0; --k) {
+    stages[k - 1].objective = std::max(stages[k - 1].objective, stages[k].objective);
   }
   const BarycenterIntermediate& last = stages.back();
   return {last.density.clone(), last.kl_energy, last.entropy, coupling,

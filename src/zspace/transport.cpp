@@ -4,6 +4,10 @@
 #include <cmath>
 #include <numeric>
 
+#include "base/long_call.hpp"
+#include "zspace/deblur.hpp"
+#include "zspace/transport_plan.hpp"
+
 namespace spiraltorch::zspace {
 namespace {
 
@@ -99,24 +103,94 @@ TransportStage line_barycenter(const std::vector<std::vector<double>>& shares,
   return out;
 }
 
+constexpr std::int64_t kMargin = 2;  // cells around an image that its blur reaches
+// The blur adds ε to an image's mean squared distance, and the grid up to ½. From this value on,
+// that is less than 1%.
+constexpr double kFar = 75.0;
+constexpr std::int64_t kMixUnits = Transport::kUnits * 3 / 4;  // the rest is for the energy
+constexpr double kLeastFactor = 1e-9;  // a lighter density does not take part in a barycenter
+
+// ε for an image, in squared cells. A narrow kernel keeps single cells apart. A wider one suits
+// smooth densities, whose cells it stretches more evenly.
+double blur_for(const Numbers& image, std::size_t cols) {
+  constexpr double kForSmooth = 0.8;
+  constexpr double kForRough = 0.5;
+  double variation = 0.0;  // 2 for a single cell
+  for (std::size_t i = 0; i < image.size(); ++i) {
+    if (i % cols > 0) variation += 0.5 * std::abs(image[i] - image[i - 1]);
+    if (i >= cols) variation += 0.5 * std::abs(image[i] - image[i - cols]);
+  }
+  return std::lerp(kForSmooth, kForRough, std::min(1.0, variation));
+}
+
 }  // namespace
 
-std::vector<TransportStage> transport_stages(const TransportProblem& problem,
-                                             std::span<const double> alphas) {
-  const auto& weights = problem.weights;
-  const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
-  const bool line = !problem.positions && (problem.shape.rows == 1 || problem.shape.cols == 1);
-  std::optional<EntropicBarycenter> solver;
-  if (!line) solver.emplace(problem);
-  std::vector<TransportStage> out;
-  for (const double alpha : alphas) {
-    std::vector<double> mix(weights.size());
-    for (std::size_t u = 0; u < mix.size(); ++u) {
-      mix[u] = alpha * (weights[u] / total) + (u == 0 ? 1.0 - alpha : 0.0);
-    }
-    out.push_back(line ? line_barycenter(problem.shares, mix, weights) : solver->solve(mix));
+Transport::Transport(const std::vector<Numbers>& shares, Shape shape,
+                     std::span<const float> positions)
+    : shares_(shares) {
+  if (!positions.empty()) {
+    cells_.emplace(positions, shares);
+  } else if (shape.rows > 1 && shape.cols > 1) {
+    cells_.emplace(shape, shares.size());
+    image_cols_ = static_cast<std::size_t>(shape.cols);
   }
-  return out;
+}
+
+double Transport::distance(std::size_t u, std::size_t v) const {
+  if (!cells_) return line_barycenter({shares_[u], shares_[v]}, {1.0, 0.0}, {0.0, 1.0}).energy;
+  return TransportPlan(*cells_, shares_[u], shares_[v], kUnits).solve_exactly();
+}
+
+std::pair<Numbers, std::optional<double>> Transport::mixed(const Numbers& factors) const {
+  std::vector<const Numbers*> densities;
+  Numbers used;
+  for (std::size_t u = 0; u < factors.size(); ++u) {
+    if (!(factors[u] > kLeastFactor)) continue;
+    densities.push_back(&shares_[u]);
+    used.push_back(factors[u]);
+  }
+  if (used.size() == 1) {
+    LongCall::step(kMixUnits);
+    return {*densities[0], std::nullopt};
+  }
+  const double sum = std::reduce(used.begin(), used.end());
+  for (double& factor : used) factor /= sum;
+
+  const bool image = image_cols_ > 0;
+  double blur = 0.0;
+  for (std::size_t u = 0; image && u < used.size(); ++u) {
+    blur += used[u] * blur_for(*densities[u], image_cols_);
+  }
+  TransportPlan plan(*cells_, densities, used, image ? kMargin : 0, kMixUnits);
+  const double cost = image ? plan.solve_at(blur) - blur : plan.solve_exactly();
+  const Numbers found = image ? deblurred(*cells_, plan, blur) : plan.arrived();
+
+  const Region& region = plan.target();
+  Numbers density(shares_[0].size(), 0.0);
+  const double mass = std::reduce(found.begin(), found.end());
+  for (std::size_t z = 0; z < found.size(); ++z) {
+    if (region.cells[z] != Region::kOutside) density[region.cells[z]] = found[z] / mass;
+  }
+  return {std::move(density), !image || cost > kFar ? std::optional(cost) : std::nullopt};
+}
+
+TransportStage Transport::stage(const Numbers& weights, double alpha) const {
+  const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
+  Numbers factors(weights.size());
+  for (std::size_t u = 0; u < factors.size(); ++u) {
+    factors[u] = alpha * (weights[u] / total) + (u == 0 ? 1.0 - alpha : 0.0);
+  }
+  if (!cells_) return line_barycenter(shares_, factors, weights);
+
+  auto [density, cost] = mixed(factors);
+  if (cost && alpha == 1.0) return {std::move(density), total * *cost};
+  double energy = 0.0;
+  const std::int64_t units = (kUnits - kMixUnits) / std::ssize(weights);
+  for (std::size_t u = 0; u < weights.size(); ++u) {
+    if (!(weights[u] > 0) || density == shares_[u]) continue;
+    energy += weights[u] * TransportPlan(*cells_, shares_[u], density, units).solve_exactly();
+  }
+  return {std::move(density), energy};
 }
 
 }  // namespace spiraltorch::zspace

@@ -2,195 +2,265 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 #include <numeric>
+#include <utility>
+
+#include "base/long_call.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 
 namespace spiraltorch::zspace {
 namespace {
 
-constexpr double kNarrower = 0.35;       // of ε, from one scale to the next
-constexpr double kEnoughBetween = 3e-3;  // unmatched mass at which the next scale begins
-constexpr std::size_t kMostBetween = 30;
-// Cells with positions get a far smaller ε than grids, at which potentials hardly move: the wider
-// scales must be solved more closely.
-constexpr std::size_t kCloserWithPositions = 10;
+constexpr double kNarrower = 3.0;  // the ratio of one ε to the next
+constexpr std::size_t kHistory = 6;
+constexpr int kMostSteps = 1000;      // at one ε
+constexpr double kOverRelaxed = 2.0;  // the longest multiple of Sinkhorn's step that is stable
+
+double dot(const Numbers& a, const Numbers& b) {
+  return std::transform_reduce(a.begin(), a.end(), b.begin(), 0.0);
+}
+
+Numbers plus(Numbers a, double factor, const Numbers& b) {
+  for (std::size_t i = 0; i < a.size(); ++i) a[i] += factor * b[i];
+  return a;
+}
+
+Numbers on_region(const Numbers& density, const Region& region) {
+  Numbers out;
+  for (const std::size_t cell : region.cells) out.push_back(density[cell]);
+  const double mass = std::reduce(out.begin(), out.end());
+  for (double& v : out) v /= mass;
+  return out;
+}
 
 }  // namespace
 
-TransportPlan::TransportPlan(const SoftCosts& costs, const std::vector<Numbers>& masses,
-                             const Numbers& factors)
-    : costs_(costs), masses_(masses), factors_(factors), direct_(factors.empty()) {
-  for (const Numbers& mass : masses) {
-    log_masses_.emplace_back(mass.size());
-    std::transform(mass.begin(), mass.end(), log_masses_.back().begin(),
-                   [](double m) { return m > 0 ? std::log(m) : kEmpty; });
-    potentials_.emplace_back(mass.size(), 0.0);
-  }
-  log_a_ = log_masses_;
-  reached_.resize(masses.size());
+Numbers logarithms(Numbers masses) {
+  for (double& v : masses) v = v > 0 ? std::log(v) : kEmpty;
+  return masses;
 }
 
-// ln of the mass that each cell of u gives over the mass that it has.
-void TransportPlan::ratio(std::size_t u, Numbers& out) const {
-  if (direct_) {
-    costs_.sum(log_a_[1 - u], 1.0 / epsilon_, out);
-  } else {
-    Numbers others(masses_[u].size(), 0.0);
-    for (std::size_t v = 0; v < reached_.size(); ++v) {
-      if (v == u) continue;
-      for (std::size_t i = 0; i < others.size(); ++i) others[i] += reached_[v][i];
+TransportPlan::TransportPlan(const TransportCells& cells,
+                             const std::vector<const Numbers*>& densities, Numbers factors,
+                             std::int64_t margin, std::int64_t units)
+    : cells_(cells), units_(units), factors_(std::move(factors)) {
+  for (const Numbers* density : densities) add_source(*density);
+  target_ = cells.between(sources_, factors_, margin);
+}
+
+TransportPlan::TransportPlan(const TransportCells& cells, const Numbers& from, const Numbers& to,
+                             std::int64_t units)
+    : cells_(cells),
+      units_(units),
+      factors_{1.0},
+      target_(cells.destination(to)),
+      wanted_(on_region(to, target_)),
+      log_wanted_(logarithms(wanted_)),
+      extent_(std::max(cells.extent(target_), kLeastExtent)) {
+  add_source(from);
+}
+
+void TransportPlan::add_source(const Numbers& density) {
+  sources_.push_back(cells_.support(density));
+  masses_.push_back(on_region(density, sources_.back()));
+  log_masses_.push_back(logarithms(masses_.back()));
+  cost_ = extent_ = std::max(extent_, cells_.extent(sources_.back()));
+}
+
+// g_u, which includes the logarithm of a given target's mass.
+Numbers TransportPlan::attraction(const Numbers& potentials, std::size_t u) const {
+  Numbers out = log_wanted_;
+  out.resize(target_.cells.size());
+  const double scale = 1.0 / std::sqrt(factors_[u]);
+  for (std::size_t z = 0; z < out.size(); ++z) out[z] += scale * potentials[u * out.size() + z];
+  return out;
+}
+
+TransportPlan::Point TransportPlan::evaluate(Numbers potentials) const {
+  check_interrupt();
+  Point out;
+  std::vector<Numbers> logs;  // of the mass that each source brings to each cell
+  for (std::size_t u = 0; u < sources_.size(); ++u) {
+    const Numbers g = attraction(potentials, u);
+    const Numbers sums = cells_.soft_sums(g, target_, sources_[u], 1.0 / epsilon_);
+    out.value += factors_[u] * dot(masses_[u], sums);
+    Numbers sent = plus(log_masses_[u], -1.0, sums);
+    logs.push_back(
+        plus(cells_.soft_sums(std::move(sent), sources_[u], target_, 1.0 / epsilon_), 1.0, g));
+  }
+  out.value -= dot(wanted_, potentials);
+  out.potentials = std::move(potentials);
+  compare(logs, out);
+  return out;
+}
+
+// Finds the gradient, and the step sizes that turn it into Sinkhorn's step.
+void TransportPlan::compare(const std::vector<Numbers>& logs, Point& point) const {
+  constexpr double kTiny = 1e-9;      // keeps the ratio defined where all sources agree
+  constexpr double kNothing = -70.0;  // logarithm of a mass that is too small to matter
+  const std::size_t n = target_.cells.size();
+  // Cells that hold too little to matter take shorter steps, or they would overshoot.
+  const double least = 3.0 * tolerance_ / static_cast<double>(n);
+  point.gradient.resize(point.potentials.size());
+  point.arrived.resize(n);
+  point.step_sizes.resize(n);
+  Numbers brought(logs.size());
+  for (std::size_t z = 0; z < n; ++z) {
+    double mean_log = 0.0;
+    for (std::size_t u = 0; u < logs.size(); ++u) {
+      brought[u] = logs[u][z] > kNothing ? std::exp(logs[u][z]) : 0.0;
+      point.arrived[z] += factors_[u] * brought[u];
+      mean_log += factors_[u] * logs[u][z];
     }
-    costs_.sum(others, factors_[u] / epsilon_, out);
-  }
-  for (std::size_t i = 0; i < out.size(); ++i) out[i] += potentials_[u][i];
-}
-
-void TransportPlan::move(std::size_t u, const Numbers& by, double factor) {
-  for (std::size_t i = 0; i < by.size(); ++i) {
-    if (masses_[u][i] > 0) potentials_[u][i] -= factor * by[i];
-    log_a_[u][i] = log_masses_[u][i] + potentials_[u][i];
-  }
-  if (!direct_) costs_.sum(log_a_[u], factors_[u] / epsilon_, reached_[u]);
-}
-
-// One round of projections; the mass that was not matched before.
-double TransportPlan::step() {
-  double most = 0.0;
-  Numbers by;
-  for (std::size_t u = 0; u < masses_.size(); ++u) {
-    ratio(u, by);
-    double off = 0.0;
-    for (std::size_t i = 0; i < by.size(); ++i) {
-      if (masses_[u][i] > 0) off += masses_[u][i] * std::abs(std::expm1(std::min(by[i], 50.0)));
+    const double goal = wanted_.empty() ? point.arrived[z] : wanted_[z];
+    const double log_goal = wanted_.empty() ? mean_log : log_wanted_[z];
+    double difference = kTiny * goal;
+    double log_difference = kTiny;
+    for (std::size_t u = 0; u < logs.size(); ++u) {
+      point.gradient[u * n + z] = std::sqrt(factors_[u]) * (brought[u] - goal);
+      point.error += factors_[u] * std::abs(brought[u] - goal);
+      difference = std::max(difference, std::abs(brought[u] - goal));
+      log_difference = std::max(log_difference, std::abs(logs[u][z] - log_goal));
     }
-    most = std::max(most, off);
-    move(u, by, relaxation_);
+    point.step_sizes[z] = kOverRelaxed * log_difference / (difference + least * log_difference);
   }
-  return most;
 }
 
-std::vector<TransportPlan::Numbers> TransportPlan::potentials() const {
-  std::vector<Numbers> out = potentials_;
-  for (Numbers& potential : out) {
-    for (double& v : potential) v *= epsilon_;
+// The two loops of L-BFGS (Nocedal 1980). The result points uphill.
+Numbers TransportPlan::direction(const std::deque<Secant>& history) const {
+  Numbers out = now_.gradient;
+  Numbers parts;
+  for (const Secant& s : history) {
+    parts.push_back(dot(s.step, out) / s.curvature);
+    out = plus(std::move(out), -parts.back(), s.change);
+  }
+  const std::size_t n = now_.step_sizes.size();
+  for (std::size_t first = 0; first < out.size(); first += n) {
+    for (std::size_t z = 0; z < n; ++z) out[first + z] *= now_.step_sizes[z];
+  }
+  for (std::size_t k = history.size(); k-- > 0;) {
+    const double back = dot(history[k].change, out) / history[k].curvature;
+    out = plus(std::move(out), parts[k] - back, history[k].step);
   }
   return out;
 }
 
-// The best over-relaxation for the rate at which errors fall under the present one (Young 1954;
-// for transport, Thibault et al. 2021).
-double TransportPlan::relaxed(const std::vector<double>& errors) const {
-  constexpr std::size_t kSpan = 5;
-  const double last = errors.back();
-  const double rate = relaxation_ == 1.0
-                          ? last / errors[errors.size() - 2]
-                          : std::pow(last / errors[errors.size() - 1 - kSpan], 1.0 / kSpan);
-  double squared = std::min(rate, 0.9995);
-  if (relaxation_ > 1.0) {
-    if (squared <= relaxation_ - 1.0 + 1e-3) return relaxation_;
-    const double sum = squared + relaxation_ - 1.0;
-    squared = sum * sum / (relaxation_ * relaxation_ * squared);
-  }
-  return std::min(most_relaxation_, 2.0 / (1.0 + std::sqrt(1.0 - std::min(squared, 0.9998))));
-}
-
-// Steps at the present ε. Where over-relaxation does not pay, it is taken back and bounded.
-void TransportPlan::settle(double enough, std::size_t most) {
-  constexpr std::size_t kEvery = 10;
-  relaxation_ = 1.0;
-  most_relaxation_ = 2.0;
-  std::vector<double> errors;
-  std::vector<Numbers> retained;
-  double error_kept = 0.0;
-  while (errors.size() < most) {
-    errors.push_back(step());
-    if (errors.back() < enough) return;
-    if (errors.size() % kEvery != 6) continue;
-    if (!retained.empty() && !(errors.back() < error_kept)) {
-      most_relaxation_ = 1.0 + 0.5 * (relaxation_ - 1.0);
-      relaxation_ = 1.0;
-      potentials_ = retained;
-      refresh();
-      continue;
+// Takes one step that meets Wolfe's conditions, if there is one. Long steps carry mass between
+// shapes that lie far apart, where Sinkhorn's iteration stalls.
+bool TransportPlan::search(std::deque<Secant>& history) {
+  constexpr int kMostTrials = 25;
+  const Numbers up = direction(history);
+  const double slope = dot(up, now_.gradient);
+  const double rounding = 1e-12 * (1.0 + std::abs(now_.value) + extent_ / epsilon_);
+  double low = 0.0;
+  double high = std::numeric_limits<double>::infinity();
+  double length = 1.0;
+  for (int trial = 0; trial < kMostTrials && slope > 0; ++trial) {
+    Point next = evaluate(plus(now_.potentials, -length, up));
+    const double left = dot(up, next.gradient);
+    if (!(next.value <= now_.value - 1e-4 * length * slope + rounding)) {
+      high = length;
+    } else if (left > 0.95 * slope) {
+      low = length;
+    } else {
+      history.push_front({plus(next.potentials, -1.0, now_.potentials),
+                          plus(next.gradient, -1.0, now_.gradient), length * (slope - left)});
+      if (history.size() > kHistory) history.pop_back();
+      now_ = std::move(next);
+      return true;
     }
-    // Where errors stand still, potentials have far to go: the mass left over gets a plan of its
-    // own.
-    const double before = errors[errors.size() - 5];
-    if (relaxation_ == 1.0 && std::abs(errors.back() - before) < 1e-3 * before) return;
-    retained = potentials_;
-    error_kept = errors.back();
-    relaxation_ = relaxed(errors);
+    length = std::isinf(high) ? 4.0 * length : low + 0.3 * (high - low);
   }
+  return false;
 }
 
-void TransportPlan::refresh() {
-  const Numbers none(masses_[0].size(), 0.0);
-  for (std::size_t u = 0; u < masses_.size(); ++u) move(u, none, 0.0);
+// Solves for an ε, starting from the last one's potentials. `last` is the ε expected at the end.
+void TransportPlan::descend(double epsilon, double last) {
+  now_.potentials.resize(sources_.size() * target_.cells.size());
+  for (double& v : now_.potentials) v *= epsilon_ / epsilon;
+  epsilon_ = epsilon;
+
+  // Unmatched mass may change the cost by 1% if it has far to go. Large problems settle for more.
+  const double size = 1e-6 * static_cast<double>(target_.cells.size());
+  tolerance_ = std::clamp(0.01 * cost_ / extent_, std::min(1e-4, size * size), 2e-3);
+  now_ = evaluate(std::move(now_.potentials));
+  const double first_error = now_.error;
+  std::deque<Secant> history;
+  for (int step = 0; step < kMostSteps && now_.error > tolerance_; ++step) {
+    const double left = std::log(now_.error / tolerance_) / std::log(first_error / tolerance_);
+    report(0.9 * std::sqrt(last / epsilon / std::pow(kNarrower, left)));  // steps grow as 1/√ε
+    if (search(history)) continue;
+    if (history.empty()) break;
+    history.clear();
+  }
+
+  // The derivative of s·dual(s) at 1 is the cost, corrected to first order for unmatched mass.
+  constexpr double kBy = 0.01;
+  const double rise = (1.0 + kBy) * dual(1.0 + kBy) - (1.0 - kBy) * dual(1.0 - kBy);
+  cost_ = std::max(0.0, rise / (2.0 * kBy));
 }
 
-void TransportPlan::solve(double first, double last, double enough) {
-  const auto cells = static_cast<double>(masses_[0].size());
-  const auto most = static_cast<std::size_t>(std::clamp(4e5 / cells, 60.0, 500.0));
-  const std::size_t closer = costs_.is_grid() ? 1 : kCloserWithPositions;
-  const auto rescale = [this](double factor) {
-    for (Numbers& potential : potentials_) {
-      for (double& v : potential) v *= factor;
+void TransportPlan::report(double fraction) {
+  const auto done =
+      static_cast<std::int64_t>(std::min(fraction, 1.0) * static_cast<double>(units_));
+  LongCall::step(std::max(done, reported_) - reported_);
+  reported_ = std::max(done, reported_);
+}
+
+// The dual objective of the present potentials for ε/sharpness: a lower bound on the least cost.
+double TransportPlan::dual(double sharpness) const {
+  double sum = 0.0;
+  for (std::size_t u = 0; u < sources_.size(); ++u) {
+    Numbers g = attraction(now_.potentials, u);
+    for (double& v : g) v *= sharpness;
+    sum += dot(wanted_, g);
+    sum -= factors_[u] *
+           dot(masses_[u], cells_.soft_sums(g, target_, sources_[u], sharpness / epsilon_));
+  }
+  return sum * epsilon_ / sharpness;
+}
+
+double TransportPlan::solve_at(double epsilon) {
+  const int scales = static_cast<int>(std::log(extent_ / epsilon) / std::log(kNarrower));
+  for (int k = scales - 1; k >= 0; --k) descend(epsilon * std::pow(kNarrower, k), epsilon);
+  report(1.0);
+  return cost_;
+}
+
+double TransportPlan::solve_exactly() {
+  constexpr double kSharp = 16.0;
+  constexpr double kGap = 0.008;  // between the cost and its lower bound
+  const double zero = std::max(1e-12 * extent_, cells_.negligible());
+  for (double epsilon = extent_ / kNarrower;; epsilon /= kNarrower) {
+    descend(epsilon, std::max(zero, kGap * cost_ / kNarrower));
+    const double lower = std::max(0.0, dual(kSharp));
+    if (cost_ - lower < std::max(zero, kGap * lower) || epsilon < zero) break;
+  }
+  report(1.0);
+  return cost_;
+}
+
+// The mean is the derivative of a soft sum whose terms are tilted by the coordinate.
+Numbers TransportPlan::mean_origins(std::size_t axis) const {
+  constexpr double kTilt = 1e-3;
+  Numbers out(target_.cells.size(), 0.0);
+  for (std::size_t u = 0; u < sources_.size(); ++u) {
+    const Region& source = sources_[u];
+    const Numbers sums =
+        cells_.soft_sums(attraction(now_.potentials, u), target_, source, 1.0 / epsilon_);
+    Numbers coordinates;
+    for (std::int64_t x = 0; x < std::ssize(sums); ++x) {
+      const auto [row, col] = std::div(x, source.box[1].count);
+      coordinates.push_back(static_cast<double>(source.box[axis].first + (axis == 0 ? row : col)));
     }
-    refresh();
-  };
-  epsilon_ = std::max(first, last);
-  rescale(1.0 / epsilon_);
-  while (epsilon_ > last) {
-    settle(kEnoughBetween / static_cast<double>(closer), std::min(most, kMostBetween * closer));
-    const double next = std::max(last, kNarrower * epsilon_);
-    const double factor = epsilon_ / next;
-    epsilon_ = next;
-    rescale(factor);
-  }
-  settle(enough, most);
-}
-
-std::vector<TransportPlan::Numbers> TransportPlan::trim() {
-  Numbers by;
-  for (std::size_t u = 0; u < masses_.size(); ++u) {
-    ratio(u, by);
-    for (double& v : by) v = std::max(0.0, v);
-    move(u, by, 1.0);
-  }
-  std::vector<Numbers> left = masses_;
-  for (std::size_t u = 0; u < masses_.size(); ++u) {
-    ratio(u, by);
-    for (std::size_t i = 0; i < by.size(); ++i) {
-      left[u][i] = masses_[u][i] > 0 ? -masses_[u][i] * std::expm1(std::min(0.0, by[i])) : 0.0;
+    for (const double tilt : {kTilt, -kTilt}) {
+      const Numbers sent = plus(plus(log_masses_[u], -1.0, sums), tilt, coordinates);
+      out = plus(std::move(out), 0.5 * factors_[u] / tilt,
+                 cells_.soft_sums(sent, source, target_, 1.0 / epsilon_));
     }
   }
-  return left;
-}
-
-void transport_all(const SoftCosts& costs, std::vector<std::vector<double>> masses,
-                   const TransportTask& task,
-                   const std::function<void(const TransportPlan&, double)>& visit) {
-  constexpr int kMostParts = 8;
-  double share = 1.0;
-  for (int part = 0; part < kMostParts && share > task.enough; ++part) {
-    TransportPlan plan(costs, masses, task.factors);
-    const bool started = part == 0 && task.start;
-    if (started) plan.start(*task.start);
-    // The last part takes a kernel so wide that it matches all.
-    plan.solve(started ? task.started_at : costs.farthest(),
-               part + 1 < kMostParts ? task.epsilon : costs.farthest(),
-               std::min(kEnoughBetween, task.enough / share));
-    std::vector<std::vector<double>> left = plan.trim();
-    const double rest = std::accumulate(left[0].begin(), left[0].end(), 0.0);
-    visit(plan, share * (1.0 - rest));
-    share *= rest;
-    if (!(rest > 0)) break;
-    for (std::vector<double>& mass : left) {
-      const double sum = std::accumulate(mass.begin(), mass.end(), 0.0);
-      if (!(sum > 0)) return;
-      for (double& v : mass) v /= sum;
-    }
-    masses = std::move(left);
-  }
+  return out;
 }
 
 }  // namespace spiraltorch::zspace

@@ -1,69 +1,76 @@
-// Multi-marginal Sinkhorn iterations in the log domain.
+// Entropic optimal transport from several densities to one.
 #pragma once
 
-#include <functional>
+#include <deque>
 #include <vector>
 
-#include "zspace/soft_costs.hpp"
+#include "zspace/transport_cells.hpp"
 
 namespace spiraltorch::zspace {
 
-constexpr double kEmpty = -1e200;  ///< stands for the logarithm of 0
+/// Returns the logarithms of masses, with `kEmpty` for 0.
+[[nodiscard]] Numbers logarithms(Numbers masses);
 
-/// Entropic transport between several masses and a free centre z: the plan is proportional to
-/// Π_u exp(log_a_u(x_u) − factor_u·|x_u − z|²/ε). Without factors, between two masses:
-/// exp(log_a_0(x) + log_a_1(y) − |x − y|²/ε).
+/// Plans that move the cell x of source u to z in proportion to exp(g_u(z) − |x − z|²/ε). The
+/// potentials g_u minimise the convex semi-dual problem (Cuturi & Peyré 2016), so that all sources
+/// arrive as one density. The method is L-BFGS with Sinkhorn's step as its preconditioner.
 class TransportPlan {
  public:
-  using Numbers = std::vector<double>;
-  TransportPlan(const SoftCosts& costs, const std::vector<Numbers>& masses, const Numbers& factors);
+  /// To the barycenter of `densities`, whose `factors` sum to 1. `margin` leaves room for its blur.
+  /// Solving advances the current `LongCall` by `units`.
+  TransportPlan(const TransportCells& cells, const std::vector<const Numbers*>& densities,
+                Numbers factors, std::int64_t margin, std::int64_t units);
+  /// From one density to another.
+  TransportPlan(const TransportCells& cells, const Numbers& from, const Numbers& to,
+                std::int64_t units);
 
-  /// Set the initial potentials, and get those of the solution, in units of the cost.
-  void start(const std::vector<Numbers>& potentials) { potentials_ = potentials; }
-  [[nodiscard]] std::vector<Numbers> potentials() const;
-  /// Solves with ε-scaling, from `first` down to `last`, until the unmatched mass is below
-  /// `enough`.
-  void solve(double first, double last, double enough);
-  /// Scales the plan down so that no cell gives more mass than it has. Returns the remaining
-  /// masses.
-  [[nodiscard]] std::vector<Numbers> trim();
+  /// Lowers ε step by step down to `epsilon`, and returns the plans' mean squared distance.
+  double solve_at(double epsilon);
+  /// Lowers ε until the mean squared distance is within 1% of the least, and returns it.
+  double solve_exactly();
 
-  [[nodiscard]] const Numbers& log_a(std::size_t u) const { return log_a_[u]; }
-  [[nodiscard]] double epsilon() const { return epsilon_; }
+  [[nodiscard]] const Region& target() const { return target_; }
+  /// The mass that arrives at each cell of `target()`.
+  [[nodiscard]] const Numbers& arrived() const { return now_.arrived; }
+  /// For images: the mean coordinate, over all sources, from which each cell's mass comes.
+  [[nodiscard]] Numbers mean_origins(std::size_t axis) const;
 
  private:
-  void ratio(std::size_t u, Numbers& out) const;
-  void move(std::size_t u, const Numbers& by, double factor);
-  double step();
-  void refresh();
-  void settle(double enough, std::size_t most);
-  [[nodiscard]] double relaxed(const std::vector<double>& errors) const;
+  // The sources' potentials and gradients stand one after the other, each times √factor.
+  struct Point {
+    Numbers potentials, gradient;
+    Numbers arrived, step_sizes;  // of each target cell
+    double value = 0.0;
+    double error = 0.0;  // the unmatched mass
+  };
+  struct Secant {
+    Numbers step, change;
+    double curvature;
+  };
+  void add_source(const Numbers& density);
+  [[nodiscard]] Numbers attraction(const Numbers& potentials, std::size_t u) const;
+  [[nodiscard]] Point evaluate(Numbers potentials) const;
+  void compare(const std::vector<Numbers>& logs, Point& point) const;
+  [[nodiscard]] Numbers direction(const std::deque<Secant>& history) const;
+  [[nodiscard]] bool search(std::deque<Secant>& history);
+  void descend(double epsilon, double last);
+  void report(double fraction);
+  [[nodiscard]] double dual(double sharpness) const;
 
-  const SoftCosts& costs_;
-  const std::vector<Numbers>& masses_;
+  static constexpr double kLeastExtent = 1e-100;  // stands for 0, where all cells coincide
+  const TransportCells& cells_;
+  std::int64_t units_;
+  std::int64_t reported_ = 0;
   Numbers factors_;
-  bool direct_;
-  double epsilon_ = 1.0;
-  double relaxation_ = 1.0;
-  double most_relaxation_ = 2.0;
-  std::vector<Numbers> log_masses_;
-  std::vector<Numbers> potentials_;  // divided by ε
-  std::vector<Numbers> log_a_;
-  std::vector<Numbers> reached_;  // ln Σ_x a_u(x) exp(−factor_u |x − z|²/ε)
+  std::vector<Region> sources_;
+  std::vector<Numbers> masses_, log_masses_;
+  Region target_;
+  Numbers wanted_, log_wanted_;   // the target's mass; none for a barycenter
+  double extent_ = kLeastExtent;  // the largest of the sources' and the target's
+  double epsilon_ = 0.0;
+  double tolerance_ = 0.0;  // for the unmatched mass
+  double cost_ = 0.0;       // the mean squared distance at the last ε
+  Point now_;
 };
-
-struct TransportTask {
-  std::vector<double> factors;  ///< as in `TransportPlan`
-  double epsilon;
-  double enough;                                            ///< the tolerance for unmatched mass
-  const std::vector<std::vector<double>>* start = nullptr;  ///< potentials of a similar task
-  double started_at = 0.0;                                  ///< the ε of those potentials
-};
-
-/// Transports the masses in rounds, each of which moves what the last one left. `visit` gets each
-/// plan and its fraction of the mass.
-void transport_all(const SoftCosts& costs, std::vector<std::vector<double>> masses,
-                   const TransportTask& task,
-                   const std::function<void(const TransportPlan&, double)>& visit);
 
 }  // namespace spiraltorch::zspace

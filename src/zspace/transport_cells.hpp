@@ -1,0 +1,58 @@
+// Where the cells of densities lie: on an evenly spaced grid with any number of axes, or anywhere.
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <vector>
+
+#include "spiraltorch/base/shape.hpp"
+#include "zspace/soft_sums.hpp"
+
+namespace spiraltorch::zspace {
+
+/// Some of the cells. Numbers on a region are in the order of `cells`.
+struct Region {
+  static constexpr std::size_t kOutside = -std::size_t{1};
+  std::vector<std::size_t> cells;  ///< indices into a density, or `kOutside` in a grid's margin
+  std::vector<Interval> box;       ///< on a grid, its extent along each axis
+  CostRows costs;                  ///< without a grid, the distances from a support to all cells
+};
+
+class TransportCells {
+ public:
+  /// An image, whose cells are 1 apart. Both constructors refuse too many cells.
+  TransportCells(Shape image, std::size_t densities);
+  /// `positions` has a row of coordinates for each cell. They may form a grid, in any order.
+  TransportCells(std::span<const float> positions, const std::vector<Numbers>& densities);
+
+  /// The cells with mass; on a grid, the box around them.
+  [[nodiscard]] Region support(const Numbers& density) const;
+  /// The cells on which a barycenter of these supports can lie, and on a grid `margin` more.
+  [[nodiscard]] Region between(std::span<const Region> supports, const Numbers& factors,
+                               std::int64_t margin) const;
+  /// The cells to which mass can move to form that density.
+  [[nodiscard]] Region destination(const Numbers& density) const;
+
+  /// out[z] = ln Σ_x exp(in[x] − scale · |x − z|²). One of the regions is a support.
+  [[nodiscard]] Numbers soft_sums(Numbers in, const Region& from, const Region& to,
+                                  double scale) const;
+  /// A bound on the squared distances within a support, or within a region that holds it.
+  [[nodiscard]] double extent(const Region& support) const;
+  /// A mean squared distance that counts as 0: on a grid, 0.001 of the shortest step's square.
+  [[nodiscard]] double negligible() const;
+
+ private:
+  [[nodiscard]] bool find_grid(std::span<const float> positions);
+  void check_grid(std::size_t densities) const;
+  [[nodiscard]] Region in_box(std::vector<Interval> box) const;
+
+  struct Axis {
+    std::int64_t count;
+    double step;
+  };
+  std::vector<Axis> axes_;          // none without a grid
+  std::vector<std::size_t> order_;  // the index in a density of each cell of the row-major grid
+  std::vector<Numbers> costs_;      // without a grid, a row for each cell that ever has mass
+};
+
+}  // namespace spiraltorch::zspace
