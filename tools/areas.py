@@ -31,7 +31,7 @@ AREAS = {
     ),
     "rank": Area("rank", "empty_selections rank"),
     "geometry": Area("geometry", "ball_view geometry* group_means lorentz* wrapped_normal"),
-    "zspace": Area("zspace sot session", "paths sot text_encoders trace transport zspace*"),
+    "zspace": Area("zspace sot session", "paths sot text_encoders trace transport* zspace*"),
     "nn": Area(
         "nn optim", "copies graph_layers learnable_ball losses nn* optim schedules state_files"
     ),

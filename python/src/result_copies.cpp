@@ -120,13 +120,45 @@ void unpack(nb::handle state, T& x) {
   }
 }
 
+// Mixes all counts, indices and sizes into `sum`. Methods rely on their agreement, so a state whose
+// sum differs is refused.
+template <class T>
+void add_sizes(std::uint64_t& sum, T&& x) {  // NOLINT(cppcoreguidelines-missing-std-forward)
+  using Plain = std::remove_cvref_t<T>;
+  if constexpr (Record<Plain>) {
+    std::apply([&](auto&... field) { (add_sizes(sum, field), ...); }, Fields::of(x));
+  } else if constexpr (std::is_integral_v<Plain> || std::is_enum_v<Plain>) {
+    sum = sum * 1'000'003 + static_cast<std::uint64_t>(x) + 1;
+  } else if constexpr (requires { x.shape().rows; }) {
+    add_sizes(sum, std::pair(x.shape().rows, x.shape().cols));
+  } else if constexpr (requires { x.second; }) {
+    add_sizes(sum, x.first);
+    add_sizes(sum, x.second);
+  } else if constexpr (requires { x.has_value(); }) {
+    if (x) add_sizes(sum, *x);
+  } else if constexpr (requires { x.capacity(); }) {
+    add_sizes(sum, x.size());
+    if constexpr (!std::is_same_v<Plain, std::string>) {
+      for (auto& item : x) add_sizes(sum, item);
+    }
+  }
+}
+
 template <class... Results>
 void bind_fields() {
   const auto bind = []<class T>(nb::class_<T> c) {
-    c.def("__getstate__", [](T& x) -> AnyTuple { return nb::borrow<nb::tuple>(packed(x)); });
-    c.def("__setstate__", [](T& x, const AnyTuple& state) {
+    c.def("__getstate__", [](T& x) -> AnyTuple {
+      std::uint64_t sum = 0;
+      add_sizes(sum, x);
+      return nb::make_tuple(packed(x), sum);
+    });
+    c.def("__setstate__", [](T& x, const std::pair<AnyTuple, std::uint64_t>& state) {
       T made = Fields::blank<T>();
-      unpack(state, made);
+      unpack(state.first, made);
+      std::uint64_t sum = 0;
+      add_sizes(sum, made);
+      st::require(sum == state.second, st::Errc::invalid_value, "pickle",
+                  "the result is damaged: its sizes do not match their checksum");
       new (&x) T(std::move(made));
     });
   };

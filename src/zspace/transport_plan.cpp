@@ -230,12 +230,14 @@ double TransportPlan::solve_at(double epsilon) {
 
 double TransportPlan::solve_exactly() {
   constexpr double kSharp = 16.0;
-  constexpr double kGap = 0.008;  // between the cost and its lower bound
+  // The gap between the cost and its lower bound. For a few cells, more digits cost little.
+  const auto cells = std::ranges::count_if(masses_[0], [](double mass) { return mass > 0; });
+  const double gap = sources_.size() == 1 && cells <= 16 ? 5e-4 : 8e-3;
   const double zero = std::max(1e-12 * extent_, cells_.negligible());
   for (double epsilon = extent_ / kNarrower;; epsilon /= kNarrower) {
-    descend(epsilon, std::max(zero, kGap * cost_ / kNarrower));
+    descend(epsilon, std::max(zero, gap * cost_ / kNarrower));
     const double lower = std::max(0.0, dual(kSharp));
-    if (cost_ - lower < std::max(zero, kGap * lower) || epsilon < zero) break;
+    if (cost_ - lower < std::max(zero, gap * lower) || epsilon < zero) break;
   }
   report(1.0);
   return cost_;

@@ -12,6 +12,7 @@ import pickle
 import random
 import re
 import struct
+import tempfile
 
 import numpy as np
 import pytest
@@ -85,7 +86,29 @@ def embedding_results(rng, _):
     report = e.report(h)
     name = e.names[9]
     results = [e.evaluate(h), e.evaluate_distances(h), e.nearest_many([name]), e.ancestors(name)]
+    with tempfile.TemporaryDirectory() as folder:
+        results.append(e.export_vectors(f"{folder}/points.npy"))
     return [*results, report, e.extend(h), h.diff(h.closure()), events[0]]
+
+
+def zspace_results(rng, _):
+    images = [tensor_of(rng, 4).abs() for _ in range(2)]
+    session = st.SpiralSession(device="cpu")
+    results = [session.barycenter(images, mode=mode) for mode in ("geometric", "transport")]
+    trace = session.trace(images[0]).compared_with(images[1]).via(st.Tensor.eye(3))
+    plan = st.sot.generate_plan(9)
+    steps = [plan.steps()[4], plan.macro_summaries()[0]]
+    return [*results, results[0].intermediates()[1], trace.resonate(), *steps]
+
+
+def training_results(rng, size):
+    rows, x, layer, events = rows_of(rng, 200), tensor_of(rng, size), nn.Linear(3, 3), []
+    fit = st.fit_table(rows, "kind", epochs=2)
+    trainer = st.ModuleTrainer(optimizer=st.optim.SGD(layer.parameters(), 1e-3))
+    history = trainer.fit(layer, nn.MeanSquaredError(), [(x, x)], 2, progress=events.append)
+    loaded = layer.load_state_dict({}, strict=False)
+    results = [fit.report, fit.model.predict(rows), st.learning_curve(history), events[0], loaded]
+    return [*results, st.dataset.from_table(rows, "kind").columns, fit.model.encoding]
 
 
 TOPOS, WAVES = st.OpenTopos(-0.5), st.LanguageWaveEncoder(-0.5, 0.25)
@@ -93,6 +116,8 @@ TOPOS, WAVES = st.OpenTopos(-0.5), st.LanguageWaveEncoder(-0.5, 0.25)
 # Each gives objects of its classes; what their properties hold counts too.
 MAKERS = [
     tensor_of, hierarchy_of, embedding_of, classifier_of, history_of, embedding_results,
+    zspace_results, training_results,
+    lambda rng, n: st.topk(tensor_of(rng, n), 2),
     lambda rng, n: embedding_of(rng, n, manifold="lorentz", dtype="float64", curvature=-0.3),
     lambda rng, n: embedding_of(rng, n, manifold="euclidean"),
     lambda rng, n: tensor_of(rng, n) > 0,
@@ -217,6 +242,17 @@ def loaded(thing, path):
 BASES = {"Module", "Loss", "Optimizer", "Scheduler"}
 # Their files are tested below.
 OTHERWISE = {"ShardedEmbedding", "PathReport"}
+
+
+# Objects with state or resources, and reports that are stored as text. All others are plain data.
+NOT_PICKLED = """CallProgress Communicator DataIterator FitState Hypergrad Metric ModuleTrainer
+ParamGroup PathReport ProgressScope RoundtableSchedule Scope Server ShardedEmbedding
+ShardedHierarchy SpiralDifferentialTrace SpiralSession SpiralSessionBuilder Table TableFit
+TextEncoder _ProgressLine"""
+
+
+def test_every_plain_result_can_be_pickled():
+    assert {kind.__name__ for kind in classes() if not is_pickled(kind)} <= set(NOT_PICKLED.split())
 
 
 def test_every_class_that_is_stored_has_an_example():

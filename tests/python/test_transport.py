@@ -39,9 +39,10 @@ def test_mass_moves_between_shapes_that_lie_apart(low):
     assert got[15:17, 15:17].sum() == pytest.approx(0.5 - low, abs=1e-3)
     assert got[27, 27] == pytest.approx(0.5, abs=1e-3)
     road = st.SpiralSession(device="cpu").barycenter(ends, [0, 1], mode="transport")
-    want = (0.5 - low) * 2 * 23**2
+    left = 23 * (1 - np.arange(5) / 4)  # mass between two cells is shared, which adds variance
+    want = (0.5 - low) * 2 * (left**2 + left % 1 * (1 - left % 1))
     energies = [stage.kl_energy for stage in road.intermediates()]
-    assert energies == pytest.approx([want * (1 - k / 4) ** 2 for k in range(5)], rel=1e-3)
+    assert energies == pytest.approx(want, rel=1e-3)
 
 
 @pytest.mark.parametrize("power", [1, 8])
@@ -150,7 +151,8 @@ def test_red_and_blue_meet_in_purple():
     ends = [pure((1, 0, 0)), pure((0, 0, 1))]
     mixed = session.barycenter(ends, mode="transport", positions=rgb)
     assert mixed.density[0, colors.index((0.5, 0, 0.5))] > 0.9
-    old = session.barycenter(ends)
+    with pytest.warns(RuntimeWarning, match="no cell has mass in all.*'transport'"):
+        old = session.barycenter(ends)
     assert old.density[0, colors.index((0.5, 0, 0.5))] < 0.01
 
 

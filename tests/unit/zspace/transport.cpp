@@ -158,6 +158,18 @@ TEST_CASE("positions say where cells lie") {
   check_sound(z_space_barycenter(ends, {}, options));
 }
 
+TEST_CASE("without intermediates only the barycenter is computed") {
+  const std::vector<Tensor> ends{peak({12, 14}, 3, 3, 1), peak({12, 14}, 8, 9, 2)};
+  for (const auto mode : {BarycenterMode::geometric, BarycenterMode::transport}) {
+    const auto all = z_space_barycenter(ends, {}, {.mode = mode});
+    const auto last = z_space_barycenter(ends, {}, {.mode = mode, .intermediates = false});
+    REQUIRE(last.intermediates.size() == 1);
+    CHECK(last.intermediates[0].interpolation == 1);
+    CHECK(last.density.data() == all.density.data());
+    CHECK(last.objective == all.objective);
+  }
+}
+
 TEST_CASE("coupling adds a constant") {
   const std::vector<Tensor> two{Tensor(1, 3, {1, 2, 3}), Tensor(1, 3, {5, 1, 1})};
   const auto plain = z_space_barycenter(two, {}, kMove);
@@ -181,9 +193,9 @@ TEST_CASE("the transport mode refuses invalid arguments") {
   check_error(Errc::invalid_value, [&] { with(0, BarycenterMode::geometric, Tensor(2, 1)); });
   check_error(Errc::shape_mismatch, [&] { with(0, kModeMove, Tensor(3, 1)); });
   check_error(Errc::non_finite, [&] { with(0, kModeMove, Tensor(2, 1, {NAN, 1})); });
-  const std::vector<Tensor> long_one{Tensor::ones(1, 2049)};
+  const std::vector<Tensor> long_one{Tensor::ones(1, 4097)};
   check_error(Errc::invalid_value, [&] {
-    (void)z_space_barycenter(long_one, {}, {.mode = kModeMove, .positions = Tensor(2049, 1)});
+    (void)z_space_barycenter(long_one, {}, {.mode = kModeMove, .positions = Tensor(4097, 1)});
   });
   CHECK(parse_barycenter_mode("transport") == kModeMove);
   check_error(Errc::invalid_value, [] { (void)parse_barycenter_mode("median"); });

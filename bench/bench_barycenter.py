@@ -1,0 +1,118 @@
+"""Transport barycenters beside POT: python bench/bench_barycenter.py [images] [colours]
+
+It needs POT, scikit-learn and Pillow. All times are CPU seconds on one thread, for one density.
+Images are compared with their closed forms. The colours are those of scikit-learn's two sample
+photographs, and are compared with the linear program's optimum.
+"""
+
+import os
+import resource
+import sys
+import time
+import warnings
+from collections.abc import Callable
+from typing import Any
+
+os.environ.update(SPIRALTORCH_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1", OMP_NUM_THREADS="1")
+
+import numpy as np
+import ot
+from scipy.linalg import sqrtm
+from sklearn.datasets import load_sample_images
+
+import spiraltorch as st
+
+Array = np.typing.NDArray[np.float64]
+
+
+def timed(call: Callable[..., Any], *arguments: Any) -> tuple[Any, float]:
+    start = time.process_time()
+    return call(*arguments), time.process_time() - start
+
+
+def ours(densities: Array, positions: Array | None = None) -> Array:
+    result = st.z_space_barycenter(
+        list(densities), mode="transport", positions=positions, progress=False
+    )
+    return np.asarray(result["density"], float).reshape(densities.shape[1:])
+
+
+def gaussians(side: int) -> Array:
+    """Three Gaussians and their barycenter (Álvarez-Esteban et al. 2016)."""
+    means = np.array([[0.3, 0.3], [0.7, 0.65], [0.35, 0.7]]) * side
+    spreads = np.array([[[4, 2], [2, 2]], [[1, -0.5], [-0.5, 4]], [[1, 0], [0, 1]]]) * side**2 / 1e3
+    centre = spreads[0]
+    for _ in range(200):
+        root = sqrtm(centre)
+        centre = np.mean([sqrtm(root @ spread @ root) for spread in spreads], 0)
+    images = []
+    for mean, spread in zip([*means, means.mean(0)], [*spreads, centre], strict=True):
+        x = np.moveaxis(np.indices((side, side)), 0, -1) - mean
+        images.append(np.exp(-0.5 * (x @ np.linalg.inv(spread) * x).sum(-1)))
+    return np.array(images)
+
+
+def rectangles(side: int) -> Array:
+    """Three rectangles and their barycenter, which has their mean corners."""
+    corners = np.array([[4, 16, 6, 42], [30, 60, 48, 60], [41, 59, 3, 21], [25, 45, 19, 41]])
+    images = np.zeros((4, side, side))
+    for image, (top, bottom, left, right) in zip(images, corners * side // 64, strict=True):
+        image[top:bottom, left:right] = 1
+    return images
+
+
+def compare_images() -> None:
+    print("| three images | L1 error | seconds | POT's error | POT's seconds | × |")
+    for make in (gaussians, rectangles):
+        for side in (64, 128, 256):
+            images = make(side)
+            images /= images.sum((1, 2), keepdims=True)
+            mine, seconds = timed(ours, images[:3])
+            theirs, peer = timed(ot.bregman.convolutional_barycenter2d_debiased, images[:3], 0.004)
+            errors = [np.abs(found - images[3]).sum() for found in (mine, theirs)]
+            print(
+                f"| {make.__name__}, {side}² | {errors[0]:.3f} | {seconds:.3f} | {errors[1]:.3f} "
+                f"| {peer:.2f} | {peer / seconds:.1f} |",
+                flush=True,
+            )
+
+
+def histograms(bins: int) -> tuple[Array, Array]:
+    """The photographs' colour histograms, and the colour of each bin."""
+    pixels = [image.reshape(-1, 3) for image in load_sample_images().images]
+    counts = np.array([np.histogramdd(p, bins, [(0, 256)] * 3)[0].ravel() for p in pixels])
+    colours = (np.indices((bins,) * 3).reshape(3, -1).T + 0.5) / bins
+    return counts / counts.sum(1, keepdims=True), colours
+
+
+def excess(density: Array, ends: Array, costs: Array) -> float:
+    """By how many percent a density's objective exceeds the optimum."""
+    first, second = (costs[end > 0] for end in ends)
+    meeting = np.array([(row + second).min(1) for row in first])
+    least = ot.emd2(*(end[end > 0] for end in ends), meeting, numItermax=10**8)
+    found = sum(ot.emd2(density / density.sum(), end, costs, numItermax=10**8) for end in ends)
+    return float(100 * (found / least - 1))
+
+
+def compare_colours() -> None:
+    _, seconds = timed(ours, *histograms(32))
+    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
+    print(f"32³ colours: {seconds:.1f} s; the whole process peaked at {peak:.0f} MB")
+    print("| two histograms | above the optimum | seconds | POT's | POT's seconds | × |")
+    for bins in (8, 12):
+        ends, colours = histograms(bins)
+        costs = ot.dist(colours)
+        mine, seconds = timed(ours, ends, colours)
+        theirs, peer = timed(ot.bregman.barycenter, ends.T, costs, 0.002)
+        print(
+            f"| {bins}³ colours | {excess(mine, ends, costs):.3f}% | {seconds:.3f} "
+            f"| {excess(theirs, ends, costs):.3f}% | {peer:.2f} | {peer / seconds:.0f} |",
+            flush=True,
+        )
+
+
+if __name__ == "__main__":
+    warnings.simplefilter("ignore")
+    parts = {"colours": compare_colours, "images": compare_images}
+    for name in sys.argv[1:] or parts:
+        parts[name]()

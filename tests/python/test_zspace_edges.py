@@ -1,0 +1,103 @@
+"""Zeros in barycenters, several targets on a tape, points outside the ball, and long rows."""
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn
+
+
+def row(*values):
+    return st.Tensor(1, len(values), values)
+
+
+@pytest.fixture
+def session():
+    return st.SpiralSession(device="cpu", seed=0)
+
+
+def test_the_geometric_barycenter_keeps_zeros(session):
+    assert session.barycenter([row(1, 1, 1e-30, 0), row(0, 0, 1, 1)]).density.tolist() == [
+        [0, 0, 1, 0]
+    ]
+    bells = [np.exp(-((np.arange(100) - at) ** 2) / 18).astype("f4") for at in (20, 80)]
+    exact = np.sqrt(bells[0].astype("f8") * bells[1])
+    result = session.barycenter(bells)
+    assert np.asarray(result.density)[0] == pytest.approx(exact / exact.sum(), abs=1e-6)
+    assert all(np.isfinite(stage.objective) for stage in result.intermediates())
+    unweighted = session.barycenter([row(1, 3), row(0, 1)], [1, 0])
+    assert unweighted.density.tolist() == [[0.25, 0.75]]
+
+
+def test_densities_without_a_common_cell_warn(session):
+    with pytest.warns(RuntimeWarning, match="use the mode 'transport'"):
+        assert session.barycenter([row(1, 0), row(0, 1)]).density.tolist() == [[0.5, 0.5]]
+
+
+def test_targets_on_a_tape_count_alike_in_any_order():
+    encoder, ball, texts = st.NgramEncoder(64), st.PoincareBall(), ["green tea", "football"] * 5
+    mean = ball.logmap0(encoder.encode_rows(texts)).mean(0)
+    exact = np.asarray(ball.expmap0(mean * (1 - 0.95**10)))
+    for order in (sorted(texts), sorted(texts)[::-1]):
+        tape, point = st.Hypergrad(-1.0, 0.05, 1, 64), st.Tensor(1, 64)
+        for text in order:
+            tape.approach_text(encoder, text)
+        tape.apply(point)
+        assert np.asarray(point) == pytest.approx(exact, abs=1e-5)
+
+
+def test_barycenter_paths_in_any_order_and_as_dicts(session):
+    targets = [st.z_space_barycenter([row(p, 1, 1), row(1, 2, p)]) for p in (0.1, 5)]
+    ends = []
+    for order in (targets, targets[::-1]):
+        tape, point = session.hypergrad(1, 3), st.Tensor(1, 3)
+        for target in order:
+            session.align_hypergrad(tape, target)
+        tape.apply(point)
+        ends.append(np.asarray(point))
+    assert ends[0].min() > 0
+    assert ends[0] == pytest.approx(ends[1], abs=1e-6)
+
+
+@pytest.mark.parametrize("what", ["input", "baseline"])
+def test_a_trace_warns_if_it_moves_a_point_into_the_ball(session, what):
+    x, baseline = (row(3, 4), row(0.1, 0.1))[:: 1 if what == "input" else -1]
+    trace = session.trace(x).compared_with(baseline).deform(row(1, 1), row(1e-6, 0))
+    with pytest.warns(RuntimeWarning, match=f"the {what} lies outside the ball"):
+        trace.via(st.Tensor.ones(2, 1)).resonate()
+
+
+def test_a_trace_s_spiral_has_at_most_64_steps_by_default(session):
+    for size, steps in ((2048, 64), (5, 5)):
+        trace = session.trace(st.Tensor(1, size), sot={"radial_growth": 0.08})
+        assert trace.sot_plan.total_steps == steps
+
+
+def test_the_trainer_warns_of_epochs_in_one_order(session):
+    x = st.Tensor.rand(6, 1)
+    shuffled = st.dataset.from_tensors(x, x).shuffle(1)
+    model, trainer, loss = nn.Linear(1, 1), session.trainer(), nn.MeanSquaredError()
+    once = shuffled.batched(4)
+    for epoch in range(3):  # these get new orders
+        trainer.train_epoch(model, loss, shuffled.shuffle(epoch).batched(4))
+    for _ in range(3):
+        trainer.train_epoch(model, loss, once)
+    trainer.train_epoch(model, loss, shuffled.batched(4))
+    with pytest.warns(RuntimeWarning, match="repeats the last one's shuffled order"):
+        trainer.train_epoch(model, loss, shuffled.batched(4).prefetch(1))
+
+
+def test_the_projector_keeps_the_direction_of_long_rows(session):
+    projector = nn.ZSpaceProjector(session.topos(), session.encoder())
+    x, y = projector(row(3e6, 1e6)).tolist()[0]
+    assert x / y == pytest.approx(3, rel=1e-5)
+    plan = st.sot.generate_plan(640, radial_growth=0.08)
+    after, before = (np.asarray(p)[:, :2] @ [1, 1j] for p in (projector.project_spiral(plan), plan.as_tensor()))
+    assert np.abs(np.angle(after / before)).max() < 1e-4
+
+
+def test_topk_names_what_to_use_for_other_libraries_keywords():
+    with pytest.raises(TypeError, match="call bottomk"):
+        st.topk(row(1, 2), 1, largest=False)
+    with pytest.raises(TypeError, match="transpose"):
+        st.topk(row(1, 2), 1, dim=0)
