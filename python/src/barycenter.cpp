@@ -34,7 +34,7 @@ mode : {'geometric', 'transport'}, default='geometric'
     the mass, and minimises the weighted sum of squared Wasserstein distances.
 positions : (N, d) or (N,) tensor, default=None
     For transport, the coordinates of the cells in row-major order; by default their row and
-    column. Positions that form a full grid, as the bins of a colour histogram do, are much faster.
+    column. A full, evenly spaced grid, such as the bins of a colour histogram, is much faster.
 reweight : bool, default=False
     Multiplies W[u] by exp(-beta_j * sum(J[u, v] * D[u, v] for v)), and restores the sum of W.
 progress : bool, default=True
@@ -54,7 +54,7 @@ Raises
 ------
 InvalidArgument
     For negative masses or weights, or too many cells for transport. A grid may have 2**20 cells,
-    and 8,192 along an axis. For other positions, N times the cells with mass may be 2**24.)";
+    8,192 along an axis, and M * N up to 2**24. Otherwise N times the cells with mass may be 2**24.)";
 
 st::ZSpaceBarycenter solved(const LazyBarycenter& s) {
   nb::object bar;

@@ -103,11 +103,9 @@ nb::object packed(T& x) {
 template <class T>
 void unpack(nb::handle state, T& x) {
   if constexpr (Record<T>) {
-    auto fields = Fields::of(x);
-    st::require(nb::len(state) == std::tuple_size_v<decltype(fields)>, st::Errc::invalid_value,
-                "pickle", "the result is damaged: it has another number of fields");
     std::size_t next = 0;
-    std::apply([&](auto&... field) { (unpack(nb::object(state[next++]), field), ...); }, fields);
+    std::apply([&](auto&... field) { (unpack(nb::object(state[next++]), field), ...); },
+               Fields::of(x));
   } else if constexpr (Records<T>) {
     x.clear();
     for (const nb::handle item : state) unpack(item, x.emplace_back());
@@ -120,45 +118,30 @@ void unpack(nb::handle state, T& x) {
   }
 }
 
-// Mixes all counts, indices and sizes into `sum`. Methods rely on their agreement, so a state whose
-// sum differs is refused.
-template <class T>
-void add_sizes(std::uint64_t& sum, T&& x) {  // NOLINT(cppcoreguidelines-missing-std-forward)
-  using Plain = std::remove_cvref_t<T>;
-  if constexpr (Record<Plain>) {
-    std::apply([&](auto&... field) { (add_sizes(sum, field), ...); }, Fields::of(x));
-  } else if constexpr (std::is_integral_v<Plain> || std::is_enum_v<Plain>) {
-    sum = sum * 1'000'003 + static_cast<std::uint64_t>(x) + 1;
-  } else if constexpr (requires { x.shape().rows; }) {
-    add_sizes(sum, std::pair(x.shape().rows, x.shape().cols));
-  } else if constexpr (requires { x.second; }) {
-    add_sizes(sum, x.first);
-    add_sizes(sum, x.second);
-  } else if constexpr (requires { x.has_value(); }) {
-    if (x) add_sizes(sum, *x);
-  } else if constexpr (requires { x.capacity(); }) {
-    add_sizes(sum, x.size());
-    if constexpr (!std::is_same_v<Plain, std::string>) {
-      for (auto& item : x) add_sizes(sum, item);
-    }
-  }
+// A checksum of a state's counts, indices and shapes. Methods rely on their agreement, so a state
+// whose checksum differs is refused.
+std::uint64_t checksum_of_sizes(nb::handle x) {
+  if (PyLong_Check(x.ptr())) return PyLong_AsUnsignedLongLongMask(x.ptr()) + 2;
+  if (nb::isinstance<nb::str>(x)) return nb::len(x) + 2;
+  if (nb::hasattr(x, "shape")) return checksum_of_sizes(nb::tuple(x.attr("shape")));
+  if (!nb::isinstance<nb::tuple>(x) && !nb::isinstance<nb::list>(x)) return x.is_none() ? 0 : 1;
+  std::uint64_t sum = nb::len(x) + 2;
+  for (const nb::handle item : x) sum = sum * 1'000'003 + checksum_of_sizes(item);
+  return sum;
 }
 
 template <class... Results>
 void bind_fields() {
   const auto bind = []<class T>(nb::class_<T> c) {
     c.def("__getstate__", [](T& x) -> AnyTuple {
-      std::uint64_t sum = 0;
-      add_sizes(sum, x);
-      return nb::make_tuple(packed(x), sum);
+      const nb::object fields = packed(x);
+      return nb::make_tuple(fields, checksum_of_sizes(fields));
     });
     c.def("__setstate__", [](T& x, const std::pair<AnyTuple, std::uint64_t>& state) {
+      st::require(checksum_of_sizes(state.first) == state.second, st::Errc::invalid_value, "pickle",
+                  "the result is damaged: its sizes do not match their checksum");
       T made = Fields::blank<T>();
       unpack(state.first, made);
-      std::uint64_t sum = 0;
-      add_sizes(sum, made);
-      st::require(sum == state.second, st::Errc::invalid_value, "pickle",
-                  "the result is damaged: its sizes do not match their checksum");
       new (&x) T(std::move(made));
     });
   };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
+#include <utility>
 
 #include "base/long_call.hpp"
 #include "zspace/deblur.hpp"
@@ -103,6 +104,9 @@ TransportStage line_barycenter(const std::vector<std::vector<double>>& shares,
   return out;
 }
 
+// ε for images, in squared cells. With less, smooth densities get ripples. With more, details of
+// one cell cannot be restored.
+constexpr double kImageBlur = 0.7;
 constexpr std::int64_t kMargin = 2;  // cells around an image that its blur reaches
 // The blur adds ε to an image's mean squared distance, and the grid up to ½. From this value on,
 // that is less than 1%.
@@ -110,17 +114,62 @@ constexpr double kFar = 75.0;
 constexpr std::int64_t kMixUnits = Transport::kUnits * 3 / 4;  // the rest is for the energy
 constexpr double kLeastFactor = 1e-9;  // a lighter density does not take part in a barycenter
 
-// ε for an image, in squared cells. A narrow kernel keeps single cells apart. A wider one suits
-// smooth densities, whose cells it stretches more evenly.
-double blur_for(const Numbers& image, std::size_t cols) {
-  constexpr double kForSmooth = 0.8;
-  constexpr double kForRough = 0.5;
-  double variation = 0.0;  // 2 for a single cell
-  for (std::size_t i = 0; i < image.size(); ++i) {
-    if (i % cols > 0) variation += 0.5 * std::abs(image[i] - image[i - 1]);
-    if (i >= cols) variation += 0.5 * std::abs(image[i] - image[i - cols]);
+// Mass at a point of an image, which may lie between cells.
+struct Atom {
+  double mass, row, col;
+  std::size_t cell;  // where it came from, in the last image of several cells
+};
+
+bool lie_apart(const std::vector<Atom>& atoms) {
+  return std::ranges::all_of(atoms, [&](const Atom& a) {
+    return std::ranges::count_if(atoms, [&](const Atom& b) {
+             return std::hypot(a.row - b.row, a.col - b.col) < 1.5;
+           }) == 1;
+  });
+}
+
+// The exact barycenter of a few single cells, whose blurs would merge. Two of the images may have
+// several cells, if those of one do not touch: touching cells are an area, which must be stretched.
+// Returns nothing in all other cases.
+Numbers moved_cells(const TransportCells& cells, const std::vector<const Numbers*>& images,
+                    const Numbers& factors, std::size_t cols) {
+  constexpr std::size_t kFew = 16;
+  std::vector<Atom> moved{{1.0, 0.0, 0.0, 0}};
+  std::vector<const Numbers*> several;
+  int areas = 0;
+  for (std::size_t u = 0; u < images.size(); ++u) {
+    const Numbers& image = *images[u];
+    std::vector<Atom> atoms;
+    for (std::size_t i = 0; i < image.size(); ++i) {
+      const std::size_t row = i / cols;
+      if (image[i] > 0)
+        atoms.push_back({image[i], static_cast<double>(row), static_cast<double>(i % cols), i});
+    }
+    if (atoms.size() > 1) several.push_back(&image);
+    if (atoms.size() > kFew || several.size() > 2 || (!lie_apart(atoms) && ++areas > 1)) return {};
+
+    // Pair the atoms with those before, by the optimal plan if there is a choice.
+    std::optional<TransportPlan> plan;
+    if (atoms.size() > 1 && several.size() == 2)
+      plan.emplace(cells, *several[0], image, 0).solve_exactly();
+    for (const Atom& a : std::exchange(moved, {})) {
+      for (const Atom& b : atoms) {
+        moved.push_back({a.mass * (plan ? plan->share(a.cell, b.cell) : b.mass),
+                         a.row + factors[u] * b.row, a.col + factors[u] * b.col,
+                         atoms.size() > 1 ? b.cell : a.cell});
+      }
+    }
   }
-  return std::lerp(kForSmooth, kForRough, std::min(1.0, variation));
+
+  Numbers out(images[0]->size(), 0.0);
+  for (const Atom& a : moved) {
+    Numbers down(out.size() / cols, 0.0);
+    Numbers across(cols, 0.0);
+    deposit(down, a.mass, a.row - 0.5, a.row + 0.5);
+    deposit(across, 1.0, a.col - 0.5, a.col + 0.5);
+    for (std::size_t i = 0; i < out.size(); ++i) out[i] += down[i / cols] * across[i % cols];
+  }
+  return out;
 }
 
 }  // namespace
@@ -157,16 +206,15 @@ std::pair<Numbers, std::optional<double>> Transport::mixed(const Numbers& factor
   for (double& factor : used) factor /= sum;
 
   const bool image = image_cols_ > 0;
-  double blur = 0.0;
-  for (std::size_t u = 0; image && u < used.size(); ++u) {
-    blur += used[u] * blur_for(*densities[u], image_cols_);
-  }
+  Numbers density = image ? moved_cells(*cells_, densities, used, image_cols_) : Numbers();
+  if (!density.empty()) return {std::move(density), std::nullopt};
+
   TransportPlan plan(*cells_, densities, used, image ? kMargin : 0, kMixUnits);
-  const double cost = image ? plan.solve_at(blur) - blur : plan.solve_exactly();
-  const Numbers found = image ? deblurred(*cells_, plan, blur) : plan.arrived();
+  const double cost = image ? plan.solve_at(kImageBlur) - kImageBlur : plan.solve_exactly();
+  const Numbers found = image ? deblurred(*cells_, plan, kImageBlur) : plan.arrived();
 
   const Region& region = plan.target();
-  Numbers density(shares_[0].size(), 0.0);
+  density.resize(shares_[0].size());
   const double mass = std::reduce(found.begin(), found.end());
   for (std::size_t z = 0; z < found.size(); ++z) {
     if (region.cells[z] != Region::kOutside) density[region.cells[z]] = found[z] / mass;

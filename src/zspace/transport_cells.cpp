@@ -170,8 +170,8 @@ Numbers TransportCells::soft_sums(Numbers in, const Region& from, const Region& 
   return in;
 }
 
-double TransportCells::negligible() const {
-  return axes_.empty() ? 0.0 : 1e-3 * std::pow(std::ranges::min(axes_, {}, &Axis::step).step, 2);
+double TransportCells::resolution() const {
+  return axes_.empty() ? 0.0 : std::pow(std::ranges::min(axes_, {}, &Axis::step).step, 2);
 }
 
 double TransportCells::extent(const Region& support) const {

@@ -38,8 +38,8 @@ class TransportCells {
                                   double scale) const;
   /// A bound on the squared distances within a support, or within a region that holds it.
   [[nodiscard]] double extent(const Region& support) const;
-  /// A mean squared distance that counts as 0: on a grid, 0.001 of the shortest step's square.
-  [[nodiscard]] double negligible() const;
+  /// The square of a grid's shortest step, or 0 without a grid.
+  [[nodiscard]] double resolution() const;
 
  private:
   [[nodiscard]] bool find_grid(std::span<const float> positions);

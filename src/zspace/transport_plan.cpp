@@ -233,7 +233,7 @@ double TransportPlan::solve_exactly() {
   // The gap between the cost and its lower bound. For a few cells, more digits cost little.
   const auto cells = std::ranges::count_if(masses_[0], [](double mass) { return mass > 0; });
   const double gap = sources_.size() == 1 && cells <= 16 ? 5e-4 : 8e-3;
-  const double zero = std::max(1e-12 * extent_, cells_.negligible());
+  const double zero = std::max(1e-12 * extent_, gap * cells_.resolution() / 8.0);
   for (double epsilon = extent_ / kNarrower;; epsilon /= kNarrower) {
     descend(epsilon, std::max(zero, gap * cost_ / kNarrower));
     const double lower = std::max(0.0, dual(kSharp));
@@ -241,6 +241,16 @@ double TransportPlan::solve_exactly() {
   }
   report(1.0);
   return cost_;
+}
+
+double TransportPlan::share(std::size_t from, std::size_t to) const {
+  Numbers g = attraction(now_.potentials, 0);
+  const Numbers all = cells_.soft_sums(g, target_, sources_[0], 1.0 / epsilon_);
+  for (std::size_t z = 0; z < g.size(); ++z) g[z] = target_.cells[z] == to ? g[z] : kEmpty;
+  const Numbers one = cells_.soft_sums(g, target_, sources_[0], 1.0 / epsilon_);
+  const auto x = static_cast<std::size_t>(std::ranges::find(sources_[0].cells, from) -
+                                          sources_[0].cells.begin());
+  return x < all.size() ? std::exp(one[x] - all[x]) : 0.0;
 }
 
 // The mean is the derivative of a soft sum whose terms are tilted by the coordinate.

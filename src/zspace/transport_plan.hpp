@@ -32,6 +32,8 @@ class TransportPlan {
   [[nodiscard]] const Region& target() const { return target_; }
   /// The mass that arrives at each cell of `target()`.
   [[nodiscard]] const Numbers& arrived() const { return now_.arrived; }
+  /// Between two densities on a grid: the part of the mass at one cell that goes to another.
+  [[nodiscard]] double share(std::size_t from, std::size_t to) const;
   /// For images: the mean coordinate, over all sources, from which each cell's mass comes.
   [[nodiscard]] Numbers mean_origins(std::size_t axis) const;
 

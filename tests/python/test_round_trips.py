@@ -106,7 +106,7 @@ def training_results(rng, size):
     fit = st.fit_table(rows, "kind", epochs=2)
     trainer = st.ModuleTrainer(optimizer=st.optim.SGD(layer.parameters(), 1e-3))
     history = trainer.fit(layer, nn.MeanSquaredError(), [(x, x)], 2, progress=events.append)
-    loaded = layer.load_state_dict({}, strict=False)
+    loaded = layer.load_state_dict({"linear::bias": x[:1], "other": x}, strict=False)
     results = [fit.report, fit.model.predict(rows), st.learning_curve(history), events[0], loaded]
     return [*results, st.dataset.from_table(rows, "kind").columns, fit.model.encoding]
 

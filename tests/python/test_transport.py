@@ -42,7 +42,7 @@ def test_mass_moves_between_shapes_that_lie_apart(low):
     left = 23 * (1 - np.arange(5) / 4)  # mass between two cells is shared, which adds variance
     want = (0.5 - low) * 2 * (left**2 + left % 1 * (1 - left % 1))
     energies = [stage.kl_energy for stage in road.intermediates()]
-    assert energies == pytest.approx(want, rel=1e-3)
+    assert energies == pytest.approx(list(want), rel=1e-3)
 
 
 @pytest.mark.parametrize("power", [1, 8])

@@ -56,13 +56,24 @@ def test_details_of_images_survive(seed):
 
 
 @pytest.mark.parametrize(
-    "others", [[(20, 4, 0.5), (4, 24, 0.5)], [(20, 5, 0.3), (5, 24, 0.7)], [(20, 20, 1)]]
+    "others", [[(20, 4, 0.5), (4, 24, 0.5)], [(20, 5, 0.3), (5, 24, 0.7)], [(20, 20, 0.4), (20, 22, 0.6)]]
 )
 @pytest.mark.parametrize("weight", [0.5, 0.1, 1 / 3])
 def test_a_single_cell_splits(others, weight):
     exact = [(4 + weight * (i - 4), 4 + weight * (j - 4), mass) for i, j, mass in others]
     result = solve([points((4, 4, 1)), points(*others)], [1 - weight, weight])
     assert error(result, points(*exact)) < 0.005
+
+
+def test_single_cells_pair_up_by_the_optimal_plan():
+    ends = [points((3, 3, 0.5), (3, 7, 0.5)), points((9, 4, 0.2), (9, 6, 0.8)), points((20, 20, 1))]
+    exact = [(0.5 * a + 0.25 * b + 5, mass) for a, b, mass in [(3, 4, 0.2), (3, 6, 0.3), (7, 6, 0.5)]]
+    assert error(solve(ends, [2, 1, 1]), points(*((8.75, *atom) for atom in exact))) < 0.005
+
+
+def test_a_thin_line_between_rows_is_shared_among_them():
+    *lines, exact = (points(*((i, j, 1) for j in range(3, 25))) for i in (3, 4, 15, 22 / 3))
+    assert error(solve(lines), exact) < 0.005
 
 
 def test_rectangles_meet_in_their_mean_corners():
@@ -165,12 +176,12 @@ def test_a_solve_reports_progress_and_can_be_cancelled():
 
 
 def test_the_result_does_not_depend_on_the_threads():
-    images, before, found = np.random.default_rng(0).random((2, 60, 60)), st.thread_count(), []
+    images, before, found = np.random.default_rng(0).random((2, 60, 60)), st.num_threads(), []
     images = [np.pad(x, (k, 40 - k)) for x, k in zip(images, (0, 40), strict=True)]
     try:
         for threads in (1, 3):
-            st.set_thread_count(threads)
+            st.set_num_threads(threads)
             found.append(solve(images)["density"].tolist())
     finally:
-        st.set_thread_count(before)
+        st.set_num_threads(before)
     assert found[0] == found[1]

@@ -13,7 +13,7 @@ def row(*values):
 
 @pytest.fixture
 def session():
-    return st.SpiralSession(device="cpu", seed=0)
+    return st.SpiralSession(device="cpu", seed=0, entropy_weight=0)
 
 
 def test_the_geometric_barycenter_keeps_zeros(session):

@@ -83,8 +83,9 @@ struct BarycenterOptions {
 /// distance by which mass must move between cells (Agueh & Carlier 2011): a peak at 12 and one at
 /// 52 meet at 32. Stage α is the barycenter for the weights (1 − α)·e₁ + α·W/ΣW, so that [0, 1]
 /// leads from the first density to the second. `kl_energy` is that sum for the returned density,
-/// within 1%. The call reports to a `ProgressScope` and can be interrupted. Grids, also those that
-/// `positions` form in any order, may have 2²⁰ cells and 8,192 along an axis. For other positions
+/// within 1%. The call reports to a `ProgressScope` and can be interrupted. Images, and even grids
+/// that `positions` form in any order, may have 2²⁰ cells and 8,192 along an axis, and all
+/// densities together 2²⁴ cells. For other positions
 /// the number of cells times the number of cells with mass may be 2²⁴.
 ///
 /// The coupling energy C = β/2 Σ J_uv D_uv measures how much the densities differ, and does not
