@@ -1108,7 +1108,9 @@ class OpenTopos:
         """Cuts the elements to the bound, in place."""
 
     def rewrite(self, label: str, tensor: spiraltorch.typing.TensorLike) -> Tensor:
-        """The same on a copy."""
+        """
+        Returns a copy with the elements clipped to the saturation. Raises as guard_tensor does.
+        """
 
     def __repr__(self) -> str: ...
 
@@ -1129,7 +1131,9 @@ class TensorBiome:
         """Absorbs with weight 1."""
 
     def absorb_weighted(self, label: str, tensor: spiraltorch.typing.TensorLike, weight: float) -> None:
-        """Stores the guard's rewrite of the tensor under a label."""
+        """
+        Stores a copy of the tensor under a label, with its entries clipped to the guard's saturation.
+        """
 
     def canopy(self, mode: str = 'mean') -> Tensor:
         """Weighted mean, or with 'gyro' row by row the gyromidpoint."""
@@ -1243,7 +1247,7 @@ class NgramEncoder(TextEncoder):
 
 class BarycenterIntermediate:
     """
-    A stage between the weighted mean (interpolation 0) and the barycenter (1).
+    A stage between the weighted mean (interpolation 0), or for transport the first density, and the barycenter (1). `z_space_barycenter` describes its energies.
     """
 
     @property
@@ -1266,8 +1270,14 @@ class BarycenterIntermediate:
 
     def __repr__(self) -> str: ...
 
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
+
 class ZSpaceBarycenter:
-    """The barycenter of densities and its energies."""
+    """
+    The barycenter of densities and its energies, which `z_space_barycenter` describes.
+    """
 
     @property
     def density(self) -> Tensor: ...
@@ -1292,7 +1302,9 @@ class ZSpaceBarycenter:
         """Of the densities, after reweighting."""
 
     def intermediates(self) -> list[BarycenterIntermediate]:
-        """Five stages with objectives that do not increase."""
+        """
+        Five stages with objectives that do not increase. For transport they are computed when one is first read.
+        """
 
     def as_dict(self) -> dict[str, Any]:
         """Everything by name."""
@@ -1304,9 +1316,54 @@ class ZSpaceBarycenter:
 
     def __repr__(self) -> str: ...
 
-def z_space_barycenter(densities: Sequence[spiraltorch.typing.TensorLike], weights: spiraltorch.typing.Numbers | None = None, entropy_weight: float = 0.0, beta_j: float = 0.0, coupling: spiraltorch.typing.TensorLike | None = None, mode: str = 'geometric', positions: spiraltorch.typing.TensorLike | None = None, reweight: bool = False) -> dict[str, Any]:
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
+
+def z_space_barycenter(densities: Sequence[spiraltorch.typing.TensorLike], weights: spiraltorch.typing.Numbers | None = None, entropy_weight: float = 0.0, beta_j: float = 0.0, coupling: spiraltorch.typing.TensorLike | None = None, mode: str = 'geometric', positions: spiraltorch.typing.TensorLike | None = None, reweight: bool = False, *, progress: bool = True) -> dict[str, Any]:
     """
-    Barycenter of densities, as a dict: mode 'geometric' mixes, 'transport' moves them. With reweight, a density counts less the more it disagrees with those coupled to it.
+    Computes the weighted average of densities.
+
+    Parameters
+    ----------
+    densities : sequence of M tensors or arrays of one shape
+        Non-negative masses on N cells. Each is divided by its sum, which gives p[u].
+    weights : sequence of M floats, default=None
+        The weights W[u] >= 0, by default all 1.
+    entropy_weight : float, default=0.0
+        Smooths the result if positive, and sharpens it if negative. Must be 0 for transport.
+    beta_j : float, default=0.0
+        The factor of `coupling`. For transport, choose about 1 / (squared distance of an outlier).
+    coupling : (M, M) tensor, default=None
+        J[u, v] says how much the difference D[u, v] between two densities counts. D is the
+        symmetric Kullback-Leibler divergence, or for transport the squared Wasserstein distance.
+    mode : {'geometric', 'transport'}, default='geometric'
+        'geometric' returns prod(p[u] ** (W[u] / (sum(W) + entropy_weight))), normalised, which is 0
+        wherever one density is. It warns if the densities have no cell in common. 'transport' moves
+        the mass, and minimises the weighted sum of squared Wasserstein distances.
+    positions : (N, d) or (N,) tensor, default=None
+        For transport, the coordinates of the cells in row-major order; by default their row and
+        column. A full, evenly spaced grid, such as the bins of a colour histogram, is much faster.
+    reweight : bool, default=False
+        Multiplies W[u] by exp(-beta_j * sum(J[u, v] * D[u, v] for v)), and restores the sum of W.
+    progress : bool, default=True
+        Shows a progress bar if the call takes more than two seconds.
+
+    Returns
+    -------
+    dict
+        'density' is the barycenter, which sums to 1. 'kl_energy' is sum(W[u] * KL(density, p[u])), or
+        for transport sum(W[u] * squared Wasserstein distance) within 1%. 'entropy' is the density's,
+        in nats. 'coupling_energy' is beta_j / 2 * sum(J * D). 'objective' is kl_energy -
+        entropy_weight * entropy + coupling_energy. 'effective_weight' is sum(W) + entropy_weight.
+        'intermediates' are five stages that end at the barycenter; for transport they are computed
+        when first read. With `reweight`, 'weights' are those that were used.
+
+    Raises
+    ------
+    InvalidArgument
+        For negative masses or weights, or too many cells for transport. A grid may have 2**20 cells,
+        8,192 along an axis, and M * N up to 2**24. Otherwise N times the cells with mass may be 2**24.
     """
 
 class Hypergrad:
@@ -1370,13 +1427,15 @@ class Hypergrad:
         """Makes apply move the weights towards the text's point."""
 
     def apply(self, weights: spiraltorch.typing.TensorLike) -> None:
-        """Riemannian gradient step of the weights in place; empties the buffer."""
+        """
+        Takes a Riemannian gradient step of the weights in place, then one step towards all targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of the way to their mean. Empties the buffer and drops the targets.
+        """
 
     def __repr__(self) -> str: ...
 
 class DifferentialResonance:
     """
-    The values of a trace, along one path: the flow is the path, the functor the model, then the barycenter's energies and the tower of levels. contributions() attributes the model's output to its inputs.
+    The results of a trace. contributions() attributes the model's output to its inputs. Methods named flow and path describe the path, functor the model, and infinity and tower the reference tensors of with_infinity.
     """
 
     def homotopy_flow(self) -> Tensor:
@@ -1397,10 +1456,10 @@ class DifferentialResonance:
         """(1, 5), barycenter energies: objectives of its stages."""
 
     def infinity_projection(self) -> Tensor:
-        """(r, c), tower: mean of its levels."""
+        """(r, c): the mean of the reference tensors of with_infinity."""
 
     def infinity_energy(self) -> Tensor:
-        """(1, L), tower: |curvature| times squared norm of each level."""
+        """(1, L): |curvature| times the squared norm of each reference tensor."""
 
     def path_points(self) -> Tensor:
         """
@@ -1421,7 +1480,9 @@ class DifferentialResonance:
         """
 
     def path_tower_distances(self) -> Tensor:
-        """(n, L): the same from each level of the tower."""
+        """
+        (n, L): distance of each point from each reference tensor of with_infinity.
+        """
 
     def contributions(self) -> Tensor:
         """(r, c): each input's contribution to the change in the output."""
@@ -1449,13 +1510,19 @@ class DifferentialResonance:
 
     def __repr__(self) -> str: ...
 
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
+
 class SpiralDifferentialTrace:
     """
     Evaluates a model along a path, to attribute its output at the seed to the inputs (integrated gradients). Setters return the trace.
     """
 
     def deform(self, generator: spiraltorch.typing.TensorLike, direction: spiraltorch.typing.TensorLike) -> SpiralDifferentialTrace:
-        """Appends a geodesic step along generator∘direction."""
+        """
+        Extends the path by a geodesic of the ball, whose initial velocity is the elementwise product generator * direction. The input and the baseline must lie inside the ball; otherwise resonate projects them and warns.
+        """
 
     @overload
     def via(self, kernel: spiraltorch.typing.TensorLike, source: spiraltorch.typing.TensorLike | None = None, output: int | None = None) -> SpiralDifferentialTrace:
@@ -1475,17 +1542,23 @@ class SpiralDifferentialTrace:
     def across(self, topos: OpenTopos) -> SpiralDifferentialTrace:
         """The guard of this trace."""
 
-    def with_barycenter(self, barycenter: ZSpaceBarycenter) -> SpiralDifferentialTrace:
-        """Installs a solved barycenter."""
+    def with_barycenter(self, barycenter: ZSpaceBarycenter | dict[str, Any]) -> SpiralDifferentialTrace:
+        """
+        Sets a barycenter as a reference: the result has its objectives and the path's distances from it.
+        """
 
     def with_barycenter_from(self, weights: spiraltorch.typing.Numbers, densities: Sequence[spiraltorch.typing.TensorLike]) -> SpiralDifferentialTrace:
-        """Solves one with the session's settings."""
+        """
+        Computes a barycenter with the session's settings, and sets it as with_barycenter does.
+        """
 
     def with_barycenter_with(self, weights: spiraltorch.typing.Numbers, densities: Sequence[spiraltorch.typing.TensorLike], coupling: spiraltorch.typing.TensorLike | None = None) -> SpiralDifferentialTrace:
         """The same with this coupling, or none."""
 
     def with_infinity(self, levels: Sequence[spiraltorch.typing.TensorLike], curvatures: spiraltorch.typing.Numbers | None = None) -> SpiralDifferentialTrace:
-        """The tower: tensors of the seed's shape and a curvature for each."""
+        """
+        Sets reference tensors of the seed's shape, the levels. The result has their mean, their squared norms times |curvatures|, and the path's distances from them.
+        """
 
     def resonate(self) -> DifferentialResonance:
         """Evaluates the trace along its path."""
@@ -1531,6 +1604,10 @@ class Launch:
     def __hash__(self) -> int: ...
 
     def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class RankPlan:
     """
@@ -1832,6 +1909,10 @@ class RankResult(tuple[Tensor, IndexTensor]):
 
     def __repr__(self) -> str: ...
 
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
+
 def topk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None) -> RankResult:
     """
     The k largest elements of each row, largest first, equal ones lowest column first.
@@ -2030,6 +2111,10 @@ class LoadReport:
         """Given names that are not the module's."""
 
     def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class Module:
     """
@@ -3019,7 +3104,9 @@ class PlateauLR(Scheduler):
     def __init__(self, factor: float = 0.1, patience: int = 10, threshold: float = 0.0001, cooldown: int = 0, floor: float = 0.0, *, interval: str = 'epoch', optimizer: Optimizer | None = None) -> None: ...
 
 class SoT3DStep:
-    """One step of a spiral plan."""
+    """
+    One step of a spiral plan. The steps are grouped into macro blocks, these into meso blocks, and these into micro blocks. For each kind a step has its block's index and length, its position in the block, its phase (that position from 0 to 1), and reflection, which is true for the block's last step.
+    """
 
     @property
     def index(self) -> int: ...
@@ -3040,7 +3127,10 @@ class SoT3DStep:
     def height(self) -> float: ...
 
     @property
-    def z_track(self) -> float: ...
+    def z_track(self) -> float:
+        """
+        The steadily rising part of the height, without the oscillation within blocks.
+        """
 
     @property
     def curvature(self) -> float: ...
@@ -3091,16 +3181,26 @@ class SoT3DStep:
     def micro_reflection(self) -> bool: ...
 
     @property
-    def meso_role(self) -> str: ...
+    def meso_role(self) -> str:
+        """
+        A label that cycles with meso_index: explore, structure, verify. It affects nothing.
+        """
 
     @property
-    def micro_role(self) -> str: ...
+    def micro_role(self) -> str:
+        """
+        A label that cycles with micro_index: diverge, ground, design, test. It affects nothing.
+        """
 
     def position(self) -> tuple[float, float, float]:
         """(x, y, height)."""
 
     def as_dict(self) -> dict[str, Any]:
         """All values, the blocks' nested."""
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class MacroSummary:
     """One macro block of a spiral plan."""
@@ -3128,6 +3228,10 @@ class MacroSummary:
 
     def as_dict(self) -> dict[str, Any]:
         """All values."""
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class SoT3DPlan:
     """
@@ -3196,7 +3300,9 @@ class SoT3DPlan:
         """
 
     def reflection_tensor(self) -> Tensor:
-        """(n, 3): macro, meso and micro reflections as 0 and 1."""
+        """
+        (n, 3): 1 where a step is the last of its macro, meso and micro block, else 0.
+        """
 
     def role_tensor(self) -> Tensor:
         """(n, 2): meso index mod 3, micro index mod 4."""
@@ -3233,7 +3339,7 @@ class Canvas(Tensor):
 
 class ZSpaceProjector(Module):
     """
-    Rows of numbers, texts, spirals and biomes as points of the ball: guarded, clipped to the topos' saturation, mapped by the exponential map at the origin. Rows are multiplied by scale before the map; with inverse, forward maps points back.
+    Rows of numbers, texts, spirals and biomes as points of the ball: guarded, scaled down until no entry exceeds the topos' saturation, and mapped by the exponential map at the origin. Rows are multiplied by scale before the map; with inverse, forward maps points back.
     """
 
     def __init__(self, topos: OpenTopos, encoder: TextEncoder, scale: float = 1.0, inverse: bool = False) -> None: ...
@@ -3452,6 +3558,10 @@ class EncodedColumn:
 
     def __repr__(self) -> str: ...
 
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
+
 class EncodedTarget:
     """The target of a table: what is to be predicted."""
 
@@ -3471,6 +3581,10 @@ class EncodedTarget:
     @property
     def deviation(self) -> float:
         """The standard deviation of a numeric target; 1 if all values are equal."""
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class TableEncoding:
     """
@@ -3543,6 +3657,10 @@ class TableColumn:
     def why(self) -> str: ...
 
     def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class Table:
     """
@@ -3713,7 +3831,8 @@ class RoundtableSchedule:
     def top_k(self) -> int: ...
 
     @property
-    def mid_k(self) -> int: ...
+    def mid_k(self) -> int:
+        """The k of the midk plan in `plans`. It does not change the bands."""
 
     @property
     def bottom_k(self) -> int: ...
@@ -3966,6 +4085,10 @@ class ProgressEvent:
     def seconds_left(self) -> float | None:
         """Estimate for the fit, or None."""
 
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
+
 class ModuleTrainer:
     """Trains modules: epochs, fits, evaluation, checkpoints."""
 
@@ -4121,6 +4244,10 @@ class Prediction:
 
     def __repr__(self) -> str: ...
 
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
+
 def predict(module: Module, rows: spiraltorch.typing.AnyRows) -> Prediction:
     """
     A module's prediction for each row, as a Prediction: in evaluation mode, without a graph. rows are a Tensor or anything that Tensor.from_array takes, a DataLoader (its epoch 0, without the targets), or an iterable of batches. A module that was trained with a table's loader takes new rows of it as well: a path, a data frame, a dict of columns or a list of dicts.
@@ -4176,6 +4303,10 @@ class ConfusionMatrix:
 
     def __repr__(self) -> str: ...
 
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
+
 def confusion_matrix(prediction: Prediction, targets: spiraltorch.typing.ArrayLike | spiraltorch.typing.ListLike[str] | DataLoader, *, ignore_index: int = -100) -> ConfusionMatrix:
     """
     Compares a Prediction with what is true: class numbers, names, or the loader that was predicted. Class numbers may be (B, T) of tokens; those equal to ignore_index are left out.
@@ -4205,6 +4336,10 @@ class LearningCurve:
     def __str__(self) -> str: ...
 
     def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 def learning_curve(history: History) -> LearningCurve:
     """The learning curve of a fit."""
@@ -4296,6 +4431,10 @@ class TableReport:
 
     def __repr__(self) -> str: ...
 
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
+
 class TableFit:
     """A table's trained model and its report."""
 
@@ -4345,7 +4484,7 @@ class SpiralSession:
         - `beta_j`: how much the coupling weighs.
         - `topos`: a guard for tapes and traces.
         - `coupling`: the coupling matrix of barycenters.
-        - `seed`: resets the process-wide random numbers.
+        - `seed`: calls `manual_seed` once. All sessions share that generator, so the last seed applies.
         """
 
     @property
@@ -4405,23 +4544,33 @@ class SpiralSession:
     def builder(self) -> SpiralSessionBuilder:
         """A builder filled with this session's options."""
 
-    def barycenter(self, densities: Sequence[spiraltorch.typing.TensorLike], weights: spiraltorch.typing.Numbers | None = None, entropy_weight: float | None = None, beta_j: float | None = None, coupling: spiraltorch.typing.TensorLike | None = None, mode: str = 'geometric', positions: spiraltorch.typing.TensorLike | None = None, reweight: bool = False) -> ZSpaceBarycenter:
-        """Barycenter of densities; None means the session's value."""
+    def barycenter(self, densities: Sequence[spiraltorch.typing.TensorLike], weights: spiraltorch.typing.Numbers | None = None, entropy_weight: float | None = None, beta_j: float | None = None, coupling: spiraltorch.typing.TensorLike | None = None, mode: str = 'geometric', positions: spiraltorch.typing.TensorLike | None = None, reweight: bool = False, *, progress: bool = True) -> ZSpaceBarycenter:
+        """
+        Computes the weighted average of densities, as a ZSpaceBarycenter.
+
+        `z_space_barycenter` describes the arguments and the result. `entropy_weight`, `beta_j` and `coupling` default to the session's; its entropy weight does not apply to transport.
+        """
 
     def hypergrad(self, rows: int, cols: int) -> Hypergrad:
         """A tape of the session's curvature, learning rate and guard."""
 
-    def align_hypergrad(self, hypergrad: Hypergrad, barycenter: ZSpaceBarycenter) -> None:
-        """Adds the barycenter's path to the tape."""
+    def align_hypergrad(self, hypergrad: Hypergrad, barycenter: ZSpaceBarycenter | dict[str, Any]) -> None:
+        """
+        Makes the tape's apply move towards a barycenter, by way of its stages. It takes the result of `barycenter` or of `z_space_barycenter`.
+        """
 
     def trace(self, seed: spiraltorch.typing.TensorLike, sot: dict[str, Any] | None = None) -> SpiralDifferentialTrace:
-        """A differential trace over a seed."""
+        """
+        Starts a trace that explains a model's output for the input `seed`. `sot` spaces the path's steps by a spiral: a dict of generate_plan's options, with 'steps' (by default the size of `seed`, at most 64) for total_steps.
+        """
 
     def trainer(self, optimizer: Optimizer | None = None, scheduler: Scheduler | None = None, clip_norm: float | None = None) -> ModuleTrainer:
         """A ModuleTrainer with the session's values."""
 
     def roundtable(self, rows: int, cols: int, top_k: int = 8, mid_k: int = 8, bottom_k: int = 8, here_tolerance: float = 1e-05, weights: spiraltorch.typing.BandWeights = (1.0, 1.0, 1.0), by: str = 'entry') -> RoundtableSchedule:
-        """A RoundtableSchedule whose plans are for the session's device."""
+        """
+        A RoundtableSchedule whose plans are for the session's device. `rows`, `cols` and `mid_k` only size its `plans`, and do not change the bands.
+        """
 
     def prepare_module(self, module: spiraltorch.typing.AnyModule) -> spiraltorch.typing.AnyModule:
         """
@@ -4454,7 +4603,7 @@ class SpiralSessionBuilder:
         """How much the coupling weighs."""
 
     def seed(self, value: int) -> SpiralSessionBuilder:
-        """Resets the process-wide random numbers."""
+        """Makes build call manual_seed. All sessions share that generator."""
 
     def strict(self, value: bool) -> SpiralSessionBuilder:
         """Whether an absent device is an error instead of the CPU."""
@@ -5453,6 +5602,10 @@ class VectorGuide:
     def __str__(self) -> str: ...
 
     def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class HierarchyDiff:
     """The changes between two versions of a hierarchy."""

@@ -3,6 +3,7 @@
 Classes and formats are discovered, so a new one fails here until it has a maker or a reader below.
 """
 
+import contextlib
 import csv
 import functools
 import inspect
@@ -172,7 +173,8 @@ def constructed(kind, size):
 def properties(thing):
     for name, member in inspect.getmembers(type(thing), inspect.isdatadescriptor):
         if isinstance(member, property) and not name.startswith("_") and name not in ("T", "mT"):
-            yield name, getattr(thing, name)
+            with contextlib.suppress(st.Unsupported):  # a prediction has classes or values
+                yield name, getattr(thing, name)
 
 
 def parts(thing, depth=0):

@@ -56,7 +56,8 @@ def test_details_of_images_survive(seed):
 
 
 @pytest.mark.parametrize(
-    "others", [[(20, 4, 0.5), (4, 24, 0.5)], [(20, 5, 0.3), (5, 24, 0.7)], [(20, 20, 0.4), (20, 22, 0.6)]]
+    "others",
+    [[(20, 4, 0.5), (4, 24, 0.5)], [(20, 5, 0.3), (5, 24, 0.7)], [(20, 20, 0.4), (20, 22, 0.6)]],
 )
 @pytest.mark.parametrize("weight", [0.5, 0.1, 1 / 3])
 def test_a_single_cell_splits(others, weight):
@@ -67,7 +68,9 @@ def test_a_single_cell_splits(others, weight):
 
 def test_single_cells_pair_up_by_the_optimal_plan():
     ends = [points((3, 3, 0.5), (3, 7, 0.5)), points((9, 4, 0.2), (9, 6, 0.8)), points((20, 20, 1))]
-    exact = [(0.5 * a + 0.25 * b + 5, mass) for a, b, mass in [(3, 4, 0.2), (3, 6, 0.3), (7, 6, 0.5)]]
+    exact = [
+        (0.5 * a + 0.25 * b + 5, mass) for a, b, mass in [(3, 4, 0.2), (3, 6, 0.3), (7, 6, 0.5)]
+    ]
     assert error(solve(ends, [2, 1, 1]), points(*((8.75, *atom) for atom in exact))) < 0.005
 
 

@@ -92,7 +92,9 @@ def test_the_projector_keeps_the_direction_of_long_rows(session):
     x, y = projector(row(3e6, 1e6)).tolist()[0]
     assert x / y == pytest.approx(3, rel=1e-5)
     plan = st.sot.generate_plan(640, radial_growth=0.08)
-    after, before = (np.asarray(p)[:, :2] @ [1, 1j] for p in (projector.project_spiral(plan), plan.as_tensor()))
+    after, before = (
+        np.asarray(p)[:, :2] @ [1, 1j] for p in (projector.project_spiral(plan), plan.as_tensor())
+    )
     assert np.abs(np.angle(after / before)).max() < 1e-4
 
 

@@ -141,7 +141,8 @@ TEST_CASE("mass moves between shapes that lie apart") {
   CHECK(b.density.at(4, 4) == doctest::Approx(0.2).epsilon(1e-3));
   CHECK(b.density.at(27, 27) == doctest::Approx(0.5).epsilon(1e-3));
   CHECK(b.density.at(15, 16) == doctest::Approx(0.3 / 4).epsilon(1e-3));
-  CHECK(b.kl_energy == doctest::Approx(0.3 * 2 * 23 * 23 / 2).epsilon(1e-3));
+  // Along each axis and to each end, half of the moved mass goes 11 cells and half goes 12.
+  CHECK(b.kl_energy == doctest::Approx(0.3 * 2 * (11 * 11 + 12 * 12)).epsilon(1e-3));
   check_sound(z_space_barycenter(ends, Numbers{1, 1e-300}, kMove));
 }
 
