@@ -16,9 +16,9 @@ from typing import Any
 os.environ.update(SPIRALTORCH_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1", OMP_NUM_THREADS="1")
 
 import numpy as np
-import ot
-from scipy.linalg import sqrtm
-from sklearn.datasets import load_sample_images
+import ot  # type: ignore[import-not-found]
+from scipy.linalg import sqrtm  # type: ignore[import-untyped]
+from sklearn.datasets import load_sample_images  # type: ignore[import-untyped]
 
 import spiraltorch as st
 
