@@ -83,10 +83,12 @@ struct BarycenterOptions {
 /// distance by which mass must move between cells (Agueh & Carlier 2011): a peak at 12 and one at
 /// 52 meet at 32. Stage α is the barycenter for the weights (1 − α)·e₁ + α·W/ΣW, so that [0, 1]
 /// leads from the first density to the second. `kl_energy` is that sum for the returned density,
-/// within 1%. The call reports to a `ProgressScope` and can be interrupted. Images, and even grids
-/// that `positions` form in any order, may have 2²⁰ cells and 8,192 along an axis, and all
-/// densities together 2²⁴ cells. For other positions
-/// the number of cells times the number of cells with mass may be 2²⁴.
+/// within 1%; for one row or column it is measured before the result is binned into cells. The call
+/// reports to a `ProgressScope` and can be interrupted.
+///
+/// Images, and `positions` that form a full, evenly spaced grid in any order, may have 2²⁰ cells,
+/// 8,192 along an axis, and 2²⁴ in all densities together. For other positions the number of cells
+/// times the number of cells with mass may be 2²⁴.
 ///
 /// The coupling energy C = β/2 Σ J_uv D_uv measures how much the densities differ, and does not
 /// move the result. D_uv is W₂²(ρ̂_u, ρ̂_v) with transport. Otherwise it is KL(ρ̂_u‖ρ̂_v) +
