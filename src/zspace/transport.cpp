@@ -3,6 +3,11 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
+#include <utility>
+
+#include "base/long_call.hpp"
+#include "zspace/deblur.hpp"
+#include "zspace/transport_plan.hpp"
 
 namespace spiraltorch::zspace {
 namespace {
@@ -99,24 +104,141 @@ TransportStage line_barycenter(const std::vector<std::vector<double>>& shares,
   return out;
 }
 
-}  // namespace
+// ε for images, in squared cells. With less, smooth densities get ripples. With more, details of
+// one cell cannot be restored.
+constexpr double kImageBlur = 0.7;
+constexpr std::int64_t kMargin = 2;  // cells around an image that its blur reaches
+// The blur adds ε to an image's mean squared distance, and the grid up to ½. From this value on,
+// that is less than 1%.
+constexpr double kFar = 75.0;
+constexpr std::int64_t kMixUnits = Transport::kUnits * 3 / 4;  // the rest is for the energy
+constexpr double kLeastFactor = 1e-9;  // a lighter density does not take part in a barycenter
 
-std::vector<TransportStage> transport_stages(const TransportProblem& problem,
-                                             std::span<const double> alphas) {
-  const auto& weights = problem.weights;
-  const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
-  const bool line = !problem.positions && (problem.shape.rows == 1 || problem.shape.cols == 1);
-  std::optional<EntropicBarycenter> solver;
-  if (!line) solver.emplace(problem);
-  std::vector<TransportStage> out;
-  for (const double alpha : alphas) {
-    std::vector<double> mix(weights.size());
-    for (std::size_t u = 0; u < mix.size(); ++u) {
-      mix[u] = alpha * (weights[u] / total) + (u == 0 ? 1.0 - alpha : 0.0);
+// Mass at a point of an image, which may lie between cells.
+struct Atom {
+  double mass, row, col;
+  std::size_t cell;  // where it came from, in the last image of several cells
+};
+
+bool lie_apart(const std::vector<Atom>& atoms) {
+  return std::ranges::all_of(atoms, [&](const Atom& a) {
+    return std::ranges::count_if(atoms, [&](const Atom& b) {
+             return std::hypot(a.row - b.row, a.col - b.col) < 1.5;
+           }) == 1;
+  });
+}
+
+// The exact barycenter of a few single cells, whose blurs would merge. Two of the images may have
+// several cells, if those of one do not touch: touching cells are an area, which must be stretched.
+// Returns nothing in all other cases.
+Numbers moved_cells(const TransportCells& cells, const std::vector<const Numbers*>& images,
+                    const Numbers& factors, std::size_t cols) {
+  constexpr std::size_t kFew = 16;
+  std::vector<Atom> moved{{1.0, 0.0, 0.0, 0}};
+  std::vector<const Numbers*> several;
+  int areas = 0;
+  for (std::size_t u = 0; u < images.size(); ++u) {
+    const Numbers& image = *images[u];
+    std::vector<Atom> atoms;
+    for (std::size_t i = 0; i < image.size(); ++i) {
+      const std::size_t row = i / cols;
+      if (image[i] > 0)
+        atoms.push_back({image[i], static_cast<double>(row), static_cast<double>(i % cols), i});
     }
-    out.push_back(line ? line_barycenter(problem.shares, mix, weights) : solver->solve(mix));
+    if (atoms.size() > 1) several.push_back(&image);
+    if (atoms.size() > kFew || several.size() > 2 || (!lie_apart(atoms) && ++areas > 1)) return {};
+
+    // Pair the atoms with those before, by the optimal plan if there is a choice.
+    std::optional<TransportPlan> plan;
+    if (atoms.size() > 1 && several.size() == 2)
+      plan.emplace(cells, *several[0], image, 0).solve_exactly();
+    for (const Atom& a : std::exchange(moved, {})) {
+      for (const Atom& b : atoms) {
+        moved.push_back({a.mass * (plan ? plan->share(a.cell, b.cell) : b.mass),
+                         a.row + factors[u] * b.row, a.col + factors[u] * b.col,
+                         atoms.size() > 1 ? b.cell : a.cell});
+      }
+    }
+  }
+
+  Numbers out(images[0]->size(), 0.0);
+  for (const Atom& a : moved) {
+    Numbers down(out.size() / cols, 0.0);
+    Numbers across(cols, 0.0);
+    deposit(down, a.mass, a.row - 0.5, a.row + 0.5);
+    deposit(across, 1.0, a.col - 0.5, a.col + 0.5);
+    for (std::size_t i = 0; i < out.size(); ++i) out[i] += down[i / cols] * across[i % cols];
   }
   return out;
+}
+
+}  // namespace
+
+Transport::Transport(const std::vector<Numbers>& shares, Shape shape,
+                     std::span<const float> positions)
+    : shares_(shares) {
+  if (!positions.empty()) {
+    cells_.emplace(positions, shares);
+  } else if (shape.rows > 1 && shape.cols > 1) {
+    cells_.emplace(shape, shares.size());
+    image_cols_ = static_cast<std::size_t>(shape.cols);
+  }
+}
+
+double Transport::distance(std::size_t u, std::size_t v) const {
+  if (!cells_) return line_barycenter({shares_[u], shares_[v]}, {1.0, 0.0}, {0.0, 1.0}).energy;
+  return TransportPlan(*cells_, shares_[u], shares_[v], kUnits).solve_exactly();
+}
+
+std::pair<Numbers, std::optional<double>> Transport::mixed(const Numbers& factors) const {
+  std::vector<const Numbers*> densities;
+  Numbers used;
+  for (std::size_t u = 0; u < factors.size(); ++u) {
+    if (!(factors[u] > kLeastFactor)) continue;
+    densities.push_back(&shares_[u]);
+    used.push_back(factors[u]);
+  }
+  if (used.size() == 1) {
+    LongCall::step(kMixUnits);
+    return {*densities[0], std::nullopt};
+  }
+  const double sum = std::reduce(used.begin(), used.end());
+  for (double& factor : used) factor /= sum;
+
+  const bool image = image_cols_ > 0;
+  Numbers density = image ? moved_cells(*cells_, densities, used, image_cols_) : Numbers();
+  if (!density.empty()) return {std::move(density), std::nullopt};
+
+  TransportPlan plan(*cells_, densities, used, image ? kMargin : 0, kMixUnits);
+  const double cost = image ? plan.solve_at(kImageBlur) - kImageBlur : plan.solve_exactly();
+  const Numbers found = image ? deblurred(*cells_, plan, kImageBlur) : plan.arrived();
+
+  const Region& region = plan.target();
+  density.resize(shares_[0].size());
+  const double mass = std::reduce(found.begin(), found.end());
+  for (std::size_t z = 0; z < found.size(); ++z) {
+    if (region.cells[z] != Region::kOutside) density[region.cells[z]] = found[z] / mass;
+  }
+  return {std::move(density), !image || cost > kFar ? std::optional(cost) : std::nullopt};
+}
+
+TransportStage Transport::stage(const Numbers& weights, double alpha) const {
+  const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
+  Numbers factors(weights.size());
+  for (std::size_t u = 0; u < factors.size(); ++u) {
+    factors[u] = alpha * (weights[u] / total) + (u == 0 ? 1.0 - alpha : 0.0);
+  }
+  if (!cells_) return line_barycenter(shares_, factors, weights);
+
+  auto [density, cost] = mixed(factors);
+  if (cost && alpha == 1.0) return {std::move(density), total * *cost};
+  double energy = 0.0;
+  const std::int64_t units = (kUnits - kMixUnits) / std::ssize(weights);
+  for (std::size_t u = 0; u < weights.size(); ++u) {
+    if (!(weights[u] > 0) || density == shares_[u]) continue;
+    energy += weights[u] * TransportPlan(*cells_, shares_[u], density, units).solve_exactly();
+  }
+  return {std::move(density), energy};
 }
 
 }  // namespace spiraltorch::zspace

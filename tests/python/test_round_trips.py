@@ -3,6 +3,7 @@
 Classes and formats are discovered, so a new one fails here until it has a maker or a reader below.
 """
 
+import contextlib
 import csv
 import functools
 import inspect
@@ -12,6 +13,7 @@ import pickle
 import random
 import re
 import struct
+import tempfile
 
 import numpy as np
 import pytest
@@ -85,7 +87,29 @@ def embedding_results(rng, _):
     report = e.report(h)
     name = e.names[9]
     results = [e.evaluate(h), e.evaluate_distances(h), e.nearest_many([name]), e.ancestors(name)]
+    with tempfile.TemporaryDirectory() as folder:
+        results.append(e.export_vectors(f"{folder}/points.npy"))
     return [*results, report, e.extend(h), h.diff(h.closure()), events[0]]
+
+
+def zspace_results(rng, _):
+    images = [tensor_of(rng, 4).abs() for _ in range(2)]
+    session = st.SpiralSession(device="cpu")
+    results = [session.barycenter(images, mode=mode) for mode in ("geometric", "transport")]
+    trace = session.trace(images[0]).compared_with(images[1]).via(st.Tensor.eye(3))
+    plan = st.sot.generate_plan(9)
+    steps = [plan.steps()[4], plan.macro_summaries()[0]]
+    return [*results, results[0].intermediates()[1], trace.resonate(), *steps]
+
+
+def training_results(rng, size):
+    rows, x, layer, events = rows_of(rng, 200), tensor_of(rng, size), nn.Linear(3, 3), []
+    fit = st.fit_table(rows, "kind", epochs=2)
+    trainer = st.ModuleTrainer(optimizer=st.optim.SGD(layer.parameters(), 1e-3))
+    history = trainer.fit(layer, nn.MeanSquaredError(), [(x, x)], 2, progress=events.append)
+    loaded = layer.load_state_dict({"linear::bias": x[:1], "other": x}, strict=False)
+    results = [fit.report, fit.model.predict(rows), st.learning_curve(history), events[0], loaded]
+    return [*results, st.dataset.from_table(rows, "kind").columns, fit.model.encoding]
 
 
 TOPOS, WAVES = st.OpenTopos(-0.5), st.LanguageWaveEncoder(-0.5, 0.25)
@@ -93,6 +117,8 @@ TOPOS, WAVES = st.OpenTopos(-0.5), st.LanguageWaveEncoder(-0.5, 0.25)
 # Each gives objects of its classes; what their properties hold counts too.
 MAKERS = [
     tensor_of, hierarchy_of, embedding_of, classifier_of, history_of, embedding_results,
+    zspace_results, training_results,
+    lambda rng, n: st.topk(tensor_of(rng, n), 2),
     lambda rng, n: embedding_of(rng, n, manifold="lorentz", dtype="float64", curvature=-0.3),
     lambda rng, n: embedding_of(rng, n, manifold="euclidean"),
     lambda rng, n: tensor_of(rng, n) > 0,
@@ -147,7 +173,8 @@ def constructed(kind, size):
 def properties(thing):
     for name, member in inspect.getmembers(type(thing), inspect.isdatadescriptor):
         if isinstance(member, property) and not name.startswith("_") and name not in ("T", "mT"):
-            yield name, getattr(thing, name)
+            with contextlib.suppress(st.Unsupported):  # a prediction has classes or values
+                yield name, getattr(thing, name)
 
 
 def parts(thing, depth=0):
@@ -217,6 +244,17 @@ def loaded(thing, path):
 BASES = {"Module", "Loss", "Optimizer", "Scheduler"}
 # Their files are tested below.
 OTHERWISE = {"ShardedEmbedding", "PathReport"}
+
+
+# Objects with state or resources, and reports that are stored as text. All others are plain data.
+NOT_PICKLED = """CallProgress Communicator DataIterator FitState Hypergrad Metric ModuleTrainer
+ParamGroup PathReport ProgressScope RoundtableSchedule Scope Server ShardedEmbedding
+ShardedHierarchy SpiralDifferentialTrace SpiralSession SpiralSessionBuilder Table TableFit
+TextEncoder _ProgressLine"""
+
+
+def test_every_plain_result_can_be_pickled():
+    assert {kind.__name__ for kind in classes() if not is_pickled(kind)} <= set(NOT_PICKLED.split())
 
 
 def test_every_class_that_is_stored_has_an_example():

@@ -141,7 +141,8 @@ TEST_CASE("mass moves between shapes that lie apart") {
   CHECK(b.density.at(4, 4) == doctest::Approx(0.2).epsilon(1e-3));
   CHECK(b.density.at(27, 27) == doctest::Approx(0.5).epsilon(1e-3));
   CHECK(b.density.at(15, 16) == doctest::Approx(0.3 / 4).epsilon(1e-3));
-  CHECK(b.kl_energy == doctest::Approx(0.3 * 2 * 23 * 23 / 2).epsilon(1e-3));
+  // Along each axis and to each end, half of the moved mass goes 11 cells and half goes 12.
+  CHECK(b.kl_energy == doctest::Approx(0.3 * 2 * (11 * 11 + 12 * 12)).epsilon(1e-3));
   check_sound(z_space_barycenter(ends, Numbers{1, 1e-300}, kMove));
 }
 
@@ -156,6 +157,18 @@ TEST_CASE("positions say where cells lie") {
   CHECK(b.density.at(1, 0) > 0.95);
   options.positions = Tensor::ones(4, 3);  // all in one place
   check_sound(z_space_barycenter(ends, {}, options));
+}
+
+TEST_CASE("without intermediates only the barycenter is computed") {
+  const std::vector<Tensor> ends{peak({12, 14}, 3, 3, 1), peak({12, 14}, 8, 9, 2)};
+  for (const auto mode : {BarycenterMode::geometric, BarycenterMode::transport}) {
+    const auto all = z_space_barycenter(ends, {}, {.mode = mode});
+    const auto last = z_space_barycenter(ends, {}, {.mode = mode, .intermediates = false});
+    REQUIRE(last.intermediates.size() == 1);
+    CHECK(last.intermediates[0].interpolation == 1);
+    CHECK(last.density.data() == all.density.data());
+    CHECK(last.objective == all.objective);
+  }
 }
 
 TEST_CASE("coupling adds a constant") {
@@ -181,9 +194,9 @@ TEST_CASE("the transport mode refuses invalid arguments") {
   check_error(Errc::invalid_value, [&] { with(0, BarycenterMode::geometric, Tensor(2, 1)); });
   check_error(Errc::shape_mismatch, [&] { with(0, kModeMove, Tensor(3, 1)); });
   check_error(Errc::non_finite, [&] { with(0, kModeMove, Tensor(2, 1, {NAN, 1})); });
-  const std::vector<Tensor> long_one{Tensor::ones(1, 2049)};
+  const std::vector<Tensor> long_one{Tensor::ones(1, 4097)};
   check_error(Errc::invalid_value, [&] {
-    (void)z_space_barycenter(long_one, {}, {.mode = kModeMove, .positions = Tensor(2049, 1)});
+    (void)z_space_barycenter(long_one, {}, {.mode = kModeMove, .positions = Tensor(4097, 1)});
   });
   CHECK(parse_barycenter_mode("transport") == kModeMove);
   check_error(Errc::invalid_value, [] { (void)parse_barycenter_mode("median"); });
