@@ -51,6 +51,10 @@ HyperbolicGraphLayer::HyperbolicGraphLayer(const char* type, Shape weight, AnyBa
       ball_(std::move(ball)),
       options_(std::move(options)) {
   check_dropout(type, "dropout", options_.dropout);
+  if (!options_.euclidean_input) {
+    Tensor values = this->weight().detach();
+    values.copy_(near_identity(values.clone(), 1.0));
+  }
   if (options_.output_ball == ball_) options_.output_ball.reset();
 
   const auto register_ball = [this](std::string_view place, const AnyBall& any) {

@@ -56,7 +56,8 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
     : ball_(curvature, options.rim),
       name_(std::move(name)),
       options_(options),
-      weight_(uniform_weight("PoincareLinear", input_dim, output_dim, options.gain)) {
+      weight_(near_identity(uniform_weight("PoincareLinear", input_dim, output_dim, options.gain),
+                            options.gain)) {
   register_parameter(name_ + "::weight", weight_);
   if (!options.bias) return;
   bias_.emplace(Tensor(1, output_dim), ball_);
@@ -108,7 +109,8 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
     : ball_(curvature, options.rim),
       name_(std::move(name)),
       options_(options),
-      weight_(uniform_weight("PoincareFC", input_dim, output_dim, options.gain, 0.5)),
+      weight_(near_identity(uniform_weight("PoincareFC", input_dim, output_dim, options.gain, 0.5),
+                            options.gain / 2)),
       offset_(Tensor(1, output_dim)) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::offset", offset_);

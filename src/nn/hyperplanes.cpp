@@ -7,21 +7,20 @@ namespace {
 // every point that float32 resolves by just the excess.
 constexpr double kFarthestPlane = 30.0;
 
-// Keeps the length of a zero normal, and its gradient, finite.
+// Gives a zero normal a length, which cancels in its gradient.
 constexpr double kLeastSquaredNorm = 1e-24;
 
 }  // namespace
 
 Tensor hyperplane_distances(const Tensor& points, const Tensor& normals, const Tensor& offsets) {
-  const Tensor squares = normals.pow(2).sum(Axis::rows);
-  const Tensor lengths = squares.clamp(kLeastSquaredNorm, {}).sqrt();
+  const Tensor lengths = normals.pow(2).sum(Axis::rows).clamp(kLeastSquaredNorm, {}).sqrt();
   const Tensor near = offsets.clamp(-kFarthestPlane, kFarthestPlane);
 
   // The unit normal of a plane in Minkowski space is (sinh a, cosh a·ẑ). The factors scale the
   // normals' products, and not the normals, which are usually more.
   const Tensor along = points.slice({}, {.start = 1}).matmul(normals) * (near.cosh() / lengths);
   const Tensor sines = along - points.slice({}, {.stop = 1}).matmul(near.sinh());
-  return (sines.asinh() + (near - offsets)) * (squares / lengths);
+  return (sines.asinh() + (near - offsets)) * lengths;
 }
 
 }  // namespace spiraltorch::nn

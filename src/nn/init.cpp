@@ -41,6 +41,16 @@ Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out, do
   return symmetric(in, out, factor * gain / std::sqrt(static_cast<double>(in)));
 }
 
+Tensor near_identity(const Tensor& random, double scale) {
+  if (random.rows() != random.cols()) return random;
+  std::vector<float> values = random.data();
+  for (float& value : values) value *= 0.1F;
+  for (std::int64_t i = 0; i < random.rows(); ++i) {
+    values.data()[i * (random.cols() + 1)] += static_cast<float>(scale);
+  }
+  return {random.rows(), random.cols(), std::span<const float>(values)};
+}
+
 void check_dropout(std::string_view op, std::string_view what, double p) {
   if (p >= 0 && p < 1) return;
   fail(Errc::invalid_value, op, text(what, ": got ", p, ", expected a number in [0, 1)"));

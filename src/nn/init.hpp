@@ -15,6 +15,10 @@ namespace spiraltorch::nn {
 /// positive.
 [[nodiscard]] Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out,
                                     double gain, double factor = 1.0);
+/// Returns scale·I plus a tenth of a square random weight, and any other weight as it is. A stack
+/// of such layers passes its input on (van Spengler et al. 2023), and the noise keeps layers
+/// different.
+[[nodiscard]] Tensor near_identity(const Tensor& random, double scale);
 /// `invalid_value` unless ≥ 1.
 inline void check_size(std::string_view op, std::string_view what, std::int64_t value) {
   check_count(op, what, value, 1);

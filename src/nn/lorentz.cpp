@@ -21,11 +21,13 @@ void check_points(std::string_view op, const Tensor& input, const Tensor& weight
             " spatial columns; expmap0(lift(x)) makes points of features"));
 }
 
-// The weight has a row for the time coordinate too.
+// The row of the time coordinate starts at 0. The time is as large as all other coordinates
+// together, so a random row would make all results alike.
 Tensor lorentz_weight(std::int64_t in, std::int64_t out, double gain) {
   check_size("LorentzLinear", "input size", in);
   check_shape("LorentzLinear", in, 1);
-  return uniform_weight("LorentzLinear", in + 1, out, gain);
+  const Tensor random = uniform_weight("LorentzLinear", in + 1, out, gain);
+  return Tensor::cat_rows({Tensor(1, out), random.slice({.start = 1}, {})});
 }
 
 }  // namespace

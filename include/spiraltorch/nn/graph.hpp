@@ -17,6 +17,7 @@ namespace spiraltorch::nn {
 /// A layer that takes one row per node and a square adjacency matrix, whose row i lists the nodes
 /// that node i aggregates. It uses the matrix as it is given: add self-loops and normalise it when
 /// you build it. The weight is (input_dim, output_dim), initialised as by Glorot & Bengio (2010).
+/// A square weight between points of the ball starts near the identity instead.
 class SPIRALTORCH_API GraphLayer : public Module {
  public:
   /// Returns one row per node. Throws `InvalidArgument` (`shape_mismatch`) if the input does not

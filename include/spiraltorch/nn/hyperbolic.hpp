@@ -17,8 +17,9 @@ struct PoincareLinearOptions {
 };
 
 /// y = (W⊗x) ⊕ b in the ball (Ganea, Bécigneul & Hofmann 2018), `mobius_matvec` and `mobius_add`: W
-/// of shape (input_dim, output_dim), symmetric within gain/√in at first; b a point, at first 0.
-/// Composes like a matrix; orthogonal W are isometries. O(B·in·out).
+/// of shape (input_dim, output_dim), at first symmetric within gain/√in, or near gain times the
+/// identity if it is square; b a point, at first 0. Composes like a matrix; orthogonal W are
+/// isometries. O(B·in·out).
 class SPIRALTORCH_API PoincareLinear final : public Module {
  public:
   PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,

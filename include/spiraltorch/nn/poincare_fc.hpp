@@ -19,8 +19,8 @@ struct PoincareFCOptions {
 /// point y whose signed distance from the hyperplane through 0 across axis k is v_k(x), the logit
 /// of `PoincareMLR`; y = w/(1 + √(1 + κ‖w‖²)), w_k = sinh(√κ v_k)/√κ. Column k of the weight is a
 /// normal, offset r_k half the hyperplane's signed distance from 0. Near 0 it is y ≈ 2xW; the
-/// initial weights lie within ±gain/(2√in), which matches the scale of `PoincareLinear`. It takes
-/// O(B·in·out) time.
+/// initial weights lie within ±gain/(2√in), which matches the scale of `PoincareLinear`. A square
+/// weight starts near gain/2 times the identity. It takes O(B·in·out) time.
 class SPIRALTORCH_API PoincareFC final : public Module {
  public:
   PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,

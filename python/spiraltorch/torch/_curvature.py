@@ -43,6 +43,8 @@ def constant(x: float | torch.Tensor) -> float | None:
         return x
     if torch.compiler.is_compiling() or torch._C._is_tracing() or forward_ad._current_level >= 0:
         return None
+    if x.is_meta:
+        return None
     if not x.is_cuda:
         return None if x.requires_grad and torch.is_grad_enabled() else float(x.item())
     if x.requires_grad or x.is_inference():

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import math
+import weakref
 from typing import Any, ClassVar
 
 import torch
@@ -15,6 +16,10 @@ from ._operands import checked
 from ._operations import Rim, matvec, operate
 
 FIXED_CURVATURE = "fixed_curvature"  # its key in a `state_dict`
+
+# For each manifold: the list of missing keys of its latest load, which identifies that load, and
+# the keys that the load lacked under each of the manifold's names.
+_loads: Any = weakref.WeakKeyDictionary()
 
 
 class Manifold(torch.nn.Module):
@@ -55,6 +60,18 @@ class Manifold(torch.nn.Module):
             return -self.log_curvature.exp()
         return self._value if self.given_curvature is None else self.given_curvature
 
+    @property
+    def fixed_curvature(self) -> torch.Tensor | None:
+        """A curvature that is not trained, as the `state_dict` has it; else None."""
+        if not self._is_fixed():
+            return None
+        return torch.tensor(float(self.curvature), dtype=torch.float64, device="cpu")
+
+    def reset_parameters(self) -> None:
+        """Sets a learnable curvature to its initial value."""
+        if "log_curvature" in self._parameters:
+            torch.nn.init.constant_(self.log_curvature, math.log(-self._value))
+
     def _curvature(self) -> float | torch.Tensor:
         return self.curvature
 
@@ -69,8 +86,9 @@ class Manifold(torch.nn.Module):
     def _save_to_state_dict(self, destination: Any, prefix: str, keep_vars: bool) -> None:
         super()._save_to_state_dict(destination, prefix, keep_vars)
         if self._is_fixed():  # no buffer, which `half()` would round
-            value = float(self.curvature)
-            destination[prefix + FIXED_CURVATURE] = torch.tensor(value, dtype=torch.float64)
+            destination[prefix + FIXED_CURVATURE] = self.fixed_curvature
+        for name in () if keep_vars else self._parameters:
+            _unshare(destination, prefix, name)
 
     def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
         if self._is_fixed() and prefix + FIXED_CURVATURE in state:  # 0.2.0 did not store it
@@ -79,7 +97,17 @@ class Manifold(torch.nn.Module):
             self._value = value
             if self.given_curvature is not None:
                 self.given_curvature.fill_(value)
+        missing, start = rest[2], len(rest[2])
         super()._load_from_state_dict(state, prefix, *rest)
+
+        # One key suffices for a shared manifold: `safetensors.torch.save_model` dropped the others.
+        if _loads.get(self, [None])[0] is not missing:
+            _loads[self] = missing, []
+        lacking = _loads[self][1]
+        lacking.append(missing[start:])
+        if not all(lacking):
+            excused = {key for keys in lacking for key in keys}
+            missing[:] = [key for key in missing if key not in excused]
 
     def _rows(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
         return operate(name, self._rim, self._curvature(), *operands)
@@ -212,7 +240,22 @@ class Manifold(torch.nn.Module):
 
     def extra_repr(self) -> str:
         curvature = self._curvature()
-        return f"{curvature.item() if isinstance(curvature, torch.Tensor) else curvature:g}"
+        if isinstance(curvature, torch.Tensor):
+            return "..." if curvature.is_meta else f"{curvature.item():g}"
+        return f"{curvature:g}"
+
+
+def _unshare(state: Any, prefix: str, name: str) -> None:
+    """Replaces the previous entry of a shared parameter by a copy, because safetensors refuses keys
+    that share memory. The last entry, which prevails in loading, is the parameter's own memory."""
+    entry = state.get(prefix + name)
+    if type(entry) is not torch.Tensor or entry.is_meta:
+        return
+    for key in reversed(state):
+        other = state[key] if key.endswith(name) and key != prefix + name else None
+        if type(other) is torch.Tensor and other.device == entry.device and other.is_set_to(entry):
+            state[key] = other.clone()
+            return
 
 
 def products(u: torch.Tensor, v: torch.Tensor | None) -> torch.Tensor:

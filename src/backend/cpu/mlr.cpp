@@ -110,8 +110,7 @@ void finish(const MlrJob& job, const double* sums, float* by_z, float* by_r) {
     const double* normal = job.normals + c / kMlrTile * job.cols * kMlrTile + c % kMlrTile;
     for (std::int64_t j = 0; j < job.cols; ++j) {
       const double unit = normal[j * kMlrTile] * k.inverse;
-      // A normal of 0 has no direction: its gradient is 0, or NaN as the sums are.
-      const double across = k.length == 0.0 ? 0.0 * along[c] : sums[c * job.cols + j];
+      const double across = sums[c * job.cols + j];  // alone moves a normal of 0, whose unit is 0
       by_z[j * job.classes + c] = static_cast<float>(two * (across + unit * along[c]));
     }
   }

@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cmath>
 #include <cstdint>
+#include <iterator>
+#include <numeric>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "backend/cpu/cpu.hpp"
@@ -21,12 +25,25 @@ namespace {
 
 constexpr std::int64_t kLeastRows = 24;  // of both sets; with fewer, preparing them costs too much
 constexpr std::int64_t kLeastDim = 16;
-constexpr std::int64_t kBlockRows = 96;    // of x: one task
-constexpr std::int64_t kChunkRows = 2048;  // of y: what is packed at a time
+constexpr std::int64_t kBlockRows = 96;     // of x: one task
+constexpr std::int64_t kChunkRows = 2048;   // of y: what is packed at a time
+constexpr std::int64_t kClusterRows = 256;  // of x: one task
+constexpr std::int64_t kMirrorRows = 16;    // a cache line of each row that is read
+// A cluster gets a product if it has this many close pairs for each of its points, and if at least
+// one in this many of its pairs is close.
+constexpr std::size_t kClusterGain = 4;
 constexpr double kFarthestSquare = 1e33;  // κ‖x‖² of the hyperboloid, a little before kLorentzMax
 // In the ball a point of the hyperboloid is rounded to double. A difference whose square is below
 // this fraction of the point's has fewer than nine digits.
 constexpr double kResolution = 1e-14;
+
+using Indices = std::vector<std::int64_t>;
+
+Indices indices_between(std::int64_t begin, std::int64_t end) {
+  Indices all(static_cast<std::size_t>(end - begin));
+  std::iota(all.begin(), all.end(), begin);
+  return all;
+}
 
 std::int64_t padded_count(std::int64_t count) {
   return (count + kPairPadding - 1) / kPairPadding * kPairPadding;
@@ -104,94 +121,136 @@ class PointSet {
   bool is_regular_ = true;
 };
 
-// Rows [first, first + count) of a set in the unit ball, minus a centre, and rows of padding.
+// Some rows of a set in the unit ball, minus a centre, and rows of padding.
 struct Panel {
-  Panel(const PointSet& set, std::int64_t begin, std::int64_t end, const double* centre)
-      : first(begin),
-        count(end - begin),
+  Panel(const PointSet& set, Indices chosen, const double* centre)
+      : rows(std::move(chosen)),
+        count(std::ssize(rows)),
         centred(padded_count(count) * set.dim()),
         squares(static_cast<std::size_t>(padded_count(count))),
         inverse_gaps(squares.size(), 1.0) {
     const std::int64_t dim = set.dim();
     for (std::int64_t i = 0; i < count; ++i) {
       float* moved = centred.get() + i * dim;
-      pair_table().move(set.point(first + i), centre, moved);
+      pair_table().move(set.point(row(i)), centre, moved);
       squares.data()[i] = pair_table().squared_norm({moved, 1.0, dim});
-      inverse_gaps.data()[i] = set.embedding(first + i).inverse_gap;
+      inverse_gaps.data()[i] = set.embedding(row(i)).inverse_gap;
     }
     std::fill(centred.get() + count * dim, centred.get() + padded_count(count) * dim, 0.0F);
   }
 
-  std::int64_t first, count;
+  [[nodiscard]] std::int64_t row(std::int64_t i) const { return rows.data()[i]; }
+
+  Indices rows;
+  std::int64_t count;
   Temporary centred;
   std::vector<double> squares;  // of the centred rows
   std::vector<double> inverse_gaps;
 };
 
-// A block of x against a chunk of y.
+// The distances, or with `matrices` the gradient by x, and the pairs that are still to do.
+struct Job {
+  [[nodiscard]] bool is_gradient() const { return !matrices.empty(); }
+  [[nodiscard]] float& distance(std::int64_t i, std::int64_t j) const {
+    return out[i * sets.y.rows + j];
+  }
+  [[nodiscard]] Indices& close_to(std::int64_t i) { return close.data()[i]; }
+
+  // Adds the gradient by row i of x, from that by its point and the sum of its slopes.
+  void add_by_row(std::int64_t i, const double* by_point, double slopes) const {
+    const Embedding embedding = x.embedding(i);
+    const float* space = x.space(i);
+    const std::int64_t dim = x.dim();
+    const double along =
+        embedding.bend * inner_product(by_point, space, dim) + embedding.stretch * slopes;
+    float* to = out + (i + 1) * sets.x.cols - dim;
+    for (std::int64_t j = 0; j < dim; ++j) {
+      to[j] += static_cast<float>(unit * (embedding.factor * by_point[j] + along * space[j]));
+    }
+  }
+
+  const PointSets& sets;
+  PointSet x, y;
+  std::span<const KernelOperand> matrices;
+  float* out;
+  double unit;
+  std::vector<Indices> close{};  // for each row of x, the rows of y that no product has resolved
+  std::atomic<bool> has_clusters = false;
+};
+
+float entry(const KernelOperand& matrix, std::int64_t i, std::int64_t j) {
+  return data<const float>(matrix)[i * matrix.row_stride + j * matrix.col_stride];
+}
+
+// Rows of y, packed for the products that the job needs.
+struct PackedPanel : Panel {
+  PackedPanel(const Job& job, Indices chosen, const double* centre)
+      : Panel(job.y, std::move(chosen), centre) {
+    const std::int64_t dim = job.y.dim();
+    const std::int64_t padded = padded_count(count);
+    if (job.matrices.size() < 2) transposed.emplace(view_of(centred.get(), dim, true), dim, padded);
+    if (job.is_gradient()) upright.emplace(view_of(centred.get(), dim, false), padded, dim);
+  }
+
+  std::optional<PackedMatrix> transposed, upright;
+};
+
+// Rows of x against rows of y. A first tile has consecutive rows and computes all its pairs. The
+// tile of a cluster computes only those that are still to do. Both leave their close pairs to do.
 class Tile {
  public:
-  Tile(const PointSets& sets, const std::array<PointSet, 2>& points, const Panel& x, const Panel& y)
-      : sets_(sets),
-        points_(points),
+  Tile(Job& job, const Panel& x, const PackedPanel& y, bool is_cluster)
+      : job_(job),
         x_(x),
         y_(y),
-        dim_(points[0].dim()),
+        is_cluster_(is_cluster),
+        dim_(job.x.dim()),
         stride_(padded_count(y.count)),
-        unit_(1.0 / std::sqrt(sets.kappa)),
         products_(x.count * stride_) {}
 
-  void multiply(const PackedMatrix& transposed_y) {
-    transposed_y.multiply(x_.centred.get(), x_.count, nullptr, products_.get());
-  }
-
-  void write_distances(float* out) {
+  void run() {
+    if (y_.transposed)
+      y_.transposed->multiply(x_.centred.get(), x_.count, nullptr, products_.get());
+    if (y_.upright) return add_gradient(*y_.upright);
     for (std::int64_t i = 0; i < x_.count; ++i) {
       const PairRow pairs = pairs_of(i);
-      table_.distances(pairs, unit_);
-      for (const std::int64_t j : close_) pairs.products[j] = close_distance(i, j);
-      std::copy_n(pairs.products, y_.count, out + (x_.first + i) * sets_.y.rows + y_.first);
-    }
-  }
-
-  // The gradient by p is Σ w·(p − q) over the others q, so a second product gives it. Without the
-  // distances as the second of `matrices`, `multiply` comes first.
-  void add_gradient(std::span<const KernelOperand> matrices, const PackedMatrix& y, float* out) {
-    const bool has_distances = matrices.size() > 1;
-    const Temporary arriving(x_.count * stride_);
-    copy_part(matrices[0], arriving.get());
-    if (has_distances) copy_part(matrices[1], products_.get());
-
-    // The weights w, and the gradients of close pairs.
-    std::vector<double> by_points(static_cast<std::size_t>(x_.count * dim_));
-    std::vector<PairSums> sums;
-    for (std::int64_t i = 0; i < x_.count; ++i) {
-      const float* g = arriving.get() + i * stride_;
-      PairSums& sum =
-          sums.emplace_back(has_distances ? table_.weights_from_distances(pairs_of(i), g, unit_)
-                                          : table_.weights(pairs_of(i), g));
-      for (const std::int64_t j : close_) {
-        sum.slopes += add_close_gradient({i, j}, g[j], by_points.data() + i * dim_, out);
-      }
-    }
-
-    // The sums over all other pairs.
-    const Temporary pulls(x_.count * dim_);
-    y.multiply(products_.get(), x_.count, nullptr, pulls.get());
-    for (std::int64_t i = 0; i < x_.count; ++i) {
-      const PairSums sum = sums.data()[i];
-      const float* moved = x_.centred.get() + i * dim_;
-      const float* pull = pulls.get() + i * dim_;
-      double* by_point = by_points.data() + i * dim_;
-      for (std::int64_t j = 0; j < dim_; ++j) by_point[j] += sum.weights * moved[j] - pull[j];
-      add_by_row(x_.first + i, by_point, sum.slopes, out);
+      table_.distances(pairs, job_.unit);
+      float* out = &job_.distance(x_.row(i), 0);
+      if (!is_cluster_) std::copy_n(pairs.products, y_.count, out + y_.row(0));
+      for_each_open(i, [&](std::int64_t j) { out[y_.row(j)] = pairs.products[j]; });
+      leave_close(i);
     }
   }
 
  private:
-  struct Pair {
-    std::int64_t i, j;
-  };
+  // The gradient by p is Σ w·(p − q) over the others q, so a second product gives it.
+  void add_gradient(const PackedMatrix& y) {
+    const bool has_distances = job_.matrices.size() > 1;
+    const Temporary arriving(x_.count * stride_);
+    copy_part(job_.matrices[0], arriving.get());
+    if (has_distances) copy_part(job_.matrices[1], products_.get());
+
+    // The weights w.
+    std::vector<PairSums> sums;
+    for (std::int64_t i = 0; i < x_.count; ++i) {
+      const float* g = arriving.get() + i * stride_;
+      sums.push_back(has_distances ? table_.weights_from_distances(pairs_of(i), g, job_.unit)
+                                   : table_.weights(pairs_of(i), g));
+      leave_close(i);
+    }
+
+    // The sums over all pairs that are not close.
+    const Temporary pulls(x_.count * dim_);
+    y.multiply(products_.get(), x_.count, nullptr, pulls.get());
+    std::vector<double> by_point(static_cast<std::size_t>(dim_));
+    for (std::int64_t i = 0; i < x_.count; ++i) {
+      const PairSums sum = sums.data()[i];
+      const float* moved = x_.centred.get() + i * dim_;
+      const float* pull = pulls.get() + i * dim_;
+      for (std::int64_t j = 0; j < dim_; ++j) by_point.data()[j] = sum.weights * moved[j] - pull[j];
+      job_.add_by_row(x_.row(i), by_point.data(), sum.slopes);
+    }
+  }
 
   PairRow pairs_of(std::int64_t i) {
     close_.clear();
@@ -204,17 +263,39 @@ class Tile {
             &close_};
   }
 
+  // Visits the columns of row i that are still to do, of which a first tile has none.
+  template <class Visit>
+  void for_each_open(std::int64_t i, const Visit& visit) const {
+    std::int64_t j = 0;
+    for (const std::int64_t row : job_.close_to(x_.row(i))) {
+      while (y_.row(j) != row) ++j;
+      visit(j);
+    }
+  }
+
+  void leave_close(std::int64_t i) {
+    Indices& open = job_.close_to(x_.row(i));
+    for (std::int64_t& j : close_) j = y_.row(j);
+    if (is_cluster_) {
+      std::erase_if(close_, [&](std::int64_t j) { return !std::ranges::binary_search(open, j); });
+    }
+    open = close_;
+  }
+
   // This tile's part of a matrix, in padded rows. A transposed one is read in narrow strips.
   void copy_part(const KernelOperand& matrix, float* to) const {
     const std::int64_t down = matrix.row_stride;
     const std::int64_t across = matrix.col_stride;
-    const float* from = data<const float>(matrix) + x_.first * down + y_.first * across;
+    const std::int64_t whole = is_cluster_ ? 0 : y_.count;
+    const float* from = data<const float>(matrix) + x_.row(0) * down + y_.row(0) * across;
     for (std::int64_t i = 0; i < x_.count; ++i) {
-      std::fill(to + i * stride_ + y_.count, to + (i + 1) * stride_, 0.0F);
-      if (across == 1) std::copy_n(from + i * down, y_.count, to + i * stride_);
+      float* row = to + i * stride_;
+      std::fill(row + whole, row + stride_, 0.0F);
+      if (across == 1) std::copy_n(from + i * down, whole, row);
+      for_each_open(i, [&](std::int64_t j) { row[j] = entry(matrix, x_.row(i), y_.row(j)); });
     }
-    for (std::int64_t begin = 0; across != 1 && begin < y_.count; begin += kPairPadding) {
-      const std::int64_t end = std::min(y_.count, begin + kPairPadding);
+    for (std::int64_t begin = 0; across != 1 && begin < whole; begin += kPairPadding) {
+      const std::int64_t end = std::min(whole, begin + kPairPadding);
       for (std::int64_t i = 0; i < x_.count; ++i) {
         for (std::int64_t j = begin; j < end; ++j)
           to[i * stride_ + j] = from[i * down + j * across];
@@ -222,114 +303,178 @@ class Tile {
     }
   }
 
-  [[nodiscard]] ScaledRow first_of(Pair pair) const { return points_[0].point(x_.first + pair.i); }
-  [[nodiscard]] ScaledRow second_of(Pair pair) const { return points_[1].point(y_.first + pair.j); }
+  const PairTable& table_ = pair_table();
+  Job& job_;
+  const Panel& x_;
+  const PackedPanel& y_;
+  bool is_cluster_;
+  std::int64_t dim_, stride_;
+  Temporary products_;
+  Indices close_;
+};
 
-  [[nodiscard]] double squared_chord(Pair pair) const {
-    return table_.squared_difference(first_of(pair), second_of(pair));
+// Row i of x and row j of y, computed from their coordinates.
+class ClosePair {
+ public:
+  ClosePair(const Job& job, std::int64_t i, std::int64_t j)
+      : job_(job),
+        i_(i),
+        j_(j),
+        square_(pair_table().squared_difference(job.x.point(i), job.y.point(j))),
+        z_(square_ * (job.x.embedding(i).inverse_gap * job.y.embedding(j).inverse_gap)) {}
+
+  void write_distance() const {
+    float& distance = job_.distance(i_, j_);
+    distance = static_cast<float>(job_.unit * std::log1p(2.0 * (z_ + std::sqrt(z_ * z_ + z_))));
+    if (is_unresolved()) on_hyperboloid(nullptr, &distance);
   }
 
-  [[nodiscard]] double inverse_gaps(Pair pair) const {
-    return x_.inverse_gaps.data()[pair.i] * y_.inverse_gaps.data()[pair.j];
+  // Adds the gradient to `by_point` and returns its slope, or adds it all to the job's result.
+  double add_gradient(double* by_point) const {
+    const float g = entry(job_.matrices[0], i_, j_);
+    if (is_unresolved()) {
+      const std::int64_t cols = job_.sets.x.cols;
+      std::vector<float> by_row(static_cast<std::size_t>(cols));
+      on_hyperboloid(&g, by_row.data());
+      for (std::int64_t k = 1; k < cols; ++k) job_.out[i_ * cols + k] += by_row.data()[k];
+      return 0.0;
+    }
+    if (square_ == 0.0) return 0.0;
+    const double slope = g * std::sqrt(z_ / (1.0 + z_));
+    pair_table().add_difference(job_.x.point(i_), job_.y.point(j_), 2.0 * slope / square_,
+                                by_point);
+    return slope;
   }
 
+ private:
   // Whether two different points of the hyperboloid are closer than the ball resolves.
-  [[nodiscard]] bool is_unresolved(Pair pair, double square) const {
-    if (sets_.rim || square > kResolution) return false;
-    const ScaledRow p = first_of(pair);
-    return !std::equal(p.row, p.row + dim_, second_of(pair).row) &&
-           square <= kResolution * table_.squared_norm(p);
+  [[nodiscard]] bool is_unresolved() const {
+    if (job_.sets.rim || square_ > kResolution) return false;
+    const ScaledRow p = job_.x.point(i_);
+    return !std::equal(p.row, p.row + p.dim, job_.y.space(j_)) &&
+           square_ <= kResolution * pair_table().squared_norm(p);
   }
 
   // The hyperboloid's own kernel for one pair: the distance, or with g the gradient by x.
-  void on_hyperboloid(Pair pair, const float* g, float* out) const {
-    LorentzJob job{.info = lorentz_info(LorentzOp::dist), .kappa = sets_.kappa, .cols = dim_ + 1};
-    job.in = {points_[0].row(x_.first + pair.i), points_[1].row(y_.first + pair.j), nullptr};
+  void on_hyperboloid(const float* g, float* out) const {
+    const PointSets& sets = job_.sets;
+    LorentzJob job{.info = lorentz_info(LorentzOp::dist), .kappa = sets.kappa, .cols = sets.x.cols};
+    job.in = {job_.x.row(i_), job_.y.row(j_), nullptr};
     job.g = g;
     job.out[0] = out;
     lorentz_table().run(job, 0, 1);
   }
 
-  [[nodiscard]] float close_distance(std::int64_t i, std::int64_t j) const {
-    const double square = squared_chord({i, j});
-    const double z = square * inverse_gaps({i, j});
-    auto distance = static_cast<float>(unit_ * std::log1p(2.0 * (z + std::sqrt(z * z + z))));
-    if (is_unresolved({i, j}, square)) on_hyperboloid({i, j}, nullptr, &distance);
-    return distance;
-  }
-
-  // Adds a close pair's gradient to `by_point` and returns its slope, or adds it all to `out`.
-  double add_close_gradient(Pair pair, float g, double* by_point, float* out) const {
-    const double square = squared_chord(pair);
-    if (is_unresolved(pair, square)) {
-      std::vector<float> by_row(static_cast<std::size_t>(dim_ + 1));
-      on_hyperboloid(pair, &g, by_row.data());
-      float* to = out + (x_.first + pair.i) * (dim_ + 1);
-      for (std::int64_t k = 1; k <= dim_; ++k) to[k] += by_row.data()[k];
-      return 0.0;
-    }
-    if (square == 0.0) return 0.0;
-    const double z = square * inverse_gaps(pair);
-    const double slope = g * std::sqrt(z / (1.0 + z));
-    table_.add_difference(first_of(pair), second_of(pair), 2.0 * slope / square, by_point);
-    return slope;
-  }
-
-  void add_by_row(std::int64_t row, const double* by_point, double slopes, float* out) const {
-    const Embedding embedding = points_[0].embedding(row);
-    const float* x = points_[0].space(row);
-    const double along =
-        embedding.bend * inner_product(by_point, x, dim_) + embedding.stretch * slopes;
-    float* to = out + (row + 1) * sets_.x.cols - dim_;
-    for (std::int64_t j = 0; j < dim_; ++j) {
-      to[j] += static_cast<float>(unit_ * (embedding.factor * by_point[j] + along * x[j]));
-    }
-  }
-
-  const PairTable& table_ = pair_table();
-  const PointSets& sets_;
-  const std::array<PointSet, 2>& points_;
-  const Panel& x_;
-  const Panel& y_;
-  std::int64_t dim_, stride_;
-  double unit_;
-  Temporary products_;
-  std::vector<std::int64_t> close_;
+  const Job& job_;
+  std::int64_t i_, j_;
+  double square_, z_;
 };
 
-// The distances, or with `matrices` the gradient by x. The tiles do not depend on the number of
-// threads.
+// Computes what is still to do of row i, one pair at a time.
+void finish_row(Job& job, std::int64_t i) {
+  const Indices others = std::exchange(job.close_to(i), {});
+  if (!job.is_gradient()) {
+    for (const std::int64_t j : others) ClosePair(job, i, j).write_distance();
+  } else if (!others.empty()) {
+    std::vector<double> by_point(static_cast<std::size_t>(job.x.dim()));
+    double slopes = 0.0;
+    for (const std::int64_t j : others)
+      slopes += ClosePair(job, i, j).add_gradient(by_point.data());
+    job.add_by_row(i, by_point.data(), slopes);
+  }
+}
+
+// Groups the rows of x that have close pairs by the first row of y that they are close to.
+std::vector<Indices> clusters_of(Job& job) {
+  Indices rows = indices_between(0, job.sets.x.rows);
+  std::erase_if(rows, [&](std::int64_t i) { return job.close_to(i).empty(); });
+  const auto leader = [&](std::int64_t i) { return job.close_to(i).front(); };
+  std::ranges::sort(rows, {}, [&](std::int64_t i) { return std::pair(leader(i), i); });
+
+  std::vector<Indices> clusters;
+  for (const std::int64_t i : rows) {
+    if (clusters.empty() || leader(clusters.back()[0]) != leader(i) ||
+        std::ssize(clusters.back()) == kClusterRows) {
+      clusters.emplace_back();
+    }
+    clusters.back().push_back(i);
+  }
+  return clusters;
+}
+
+// Computes the close pairs of a cluster by a product around its own mean, if they are many.
+void multiply_cluster(Job& job, const Indices& rows) {
+  if (rows.size() <= kClusterGain) return;
+  Indices others;
+  std::size_t pairs = 0;
+  for (const std::int64_t i : rows) {
+    Indices both;
+    std::ranges::set_union(others, job.close_to(i), std::back_inserter(both));
+    others = std::move(both);
+    pairs += job.close_to(i).size();
+  }
+  if (pairs < kClusterGain * (rows.size() + others.size()) ||
+      pairs * kClusterGain < rows.size() * others.size()) {
+    return;
+  }
+
+  std::vector<double> centre(static_cast<std::size_t>(job.y.dim()));
+  for (const std::int64_t j : others) pair_table().add(job.y.point(j), centre.data());
+  for (double& coordinate : centre) coordinate /= static_cast<double>(others.size());
+  const Panel x(job.x, rows, centre.data());
+  const PackedPanel y(job, std::move(others), centre.data());
+  Tile(job, x, y, true).run();
+  job.has_clusters = true;
+}
+
+// Mirrors the distances of a set to itself. The two orders of a pair can fall into different
+// clusters, and be rounded differently.
+void make_symmetric(const Job& job) {
+  const std::int64_t rows = job.sets.x.rows;
+  if (rows != job.sets.y.rows || !std::equal(job.x.row(0), job.x.row(rows), job.y.row(0))) return;
+  parallel_blocks(rows, kMirrorRows, [&](std::int64_t, std::int64_t begin, std::int64_t end) {
+    for (std::int64_t j = 0; j < end; ++j) {
+      for (std::int64_t i = std::max(begin, j + 1); i < end; ++i) {
+        job.distance(i, j) = job.distance(j, i);
+      }
+    }
+  });
+}
+
+// The tiles do not depend on the number of threads.
 bool by_product(const PointSets& sets, std::span<const KernelOperand> matrices, float* out) {
   // The ball's direct gradient is slow enough for the product to win in any dimension.
   const bool is_gradient = !matrices.empty();
   const std::int64_t dim = sets.rim ? sets.x.cols : sets.x.cols - 1;
   const std::int64_t least_dim = sets.rim && is_gradient ? 2 : kLeastDim;
   if (dim < least_dim || std::min(sets.x.rows, sets.y.rows) < kLeastRows) return false;
-  const std::array points{PointSet(sets.x, sets), PointSet(sets.y, sets)};
-  if (!points[0].is_regular() || !points[1].is_regular()) return false;
+  Job job{sets, {sets.x, sets}, {sets.y, sets}, matrices, out, 1.0 / std::sqrt(sets.kappa)};
+  if (!job.x.is_regular() || !job.y.is_regular()) return false;
 
-  std::vector<double> centre = points[0].mean();
-  for (std::size_t j = 0; j < centre.size(); ++j) centre[j] = (centre[j] + points[1].mean()[j]) / 2;
+  std::vector<double> centre = job.x.mean();
+  for (std::size_t j = 0; j < centre.size(); ++j) centre[j] = (centre[j] + job.y.mean()[j]) / 2;
   if (is_gradient) std::fill_n(out, sets.x.rows * sets.x.cols, 0.0F);
+  job.close.resize(static_cast<std::size_t>(sets.x.rows));
 
   for (std::int64_t first = 0; first < sets.y.rows; first += kChunkRows) {
-    const Panel y(points[1], first, std::min(sets.y.rows, first + kChunkRows), centre.data());
-    const std::int64_t rows = padded_count(y.count);
-    std::optional<PackedMatrix> transposed;
-    std::optional<PackedMatrix> upright;
-    if (matrices.size() < 2) transposed.emplace(view_of(y.centred.get(), dim, true), dim, rows);
-    if (is_gradient) upright.emplace(view_of(y.centred.get(), dim, false), rows, dim);
-
-    const auto run_block = [&](std::int64_t, std::int64_t begin, std::int64_t end) {
-      const Panel x(points[0], begin, end, centre.data());
-      Tile tile(sets, points, x, y);
-      if (transposed) tile.multiply(*transposed);
-      if (upright) return tile.add_gradient(matrices, *upright, out);
-      tile.write_distances(out);
-    };
+    // All pairs of a chunk of y.
+    const std::int64_t last = std::min(sets.y.rows, first + kChunkRows);
+    const PackedPanel y(job, indices_between(first, last), centre.data());
     check_interrupt();
-    parallel_blocks(sets.x.rows, kBlockRows, run_block);
+    parallel_blocks(sets.x.rows, kBlockRows,
+                    [&](std::int64_t, std::int64_t begin, std::int64_t end) {
+                      const Panel x(job.x, indices_between(begin, end), centre.data());
+                      Tile(job, x, y, false).run();
+                    });
+
+    // Its close pairs.
+    const std::vector<Indices> clusters = clusters_of(job);
+    parallel_blocks(std::ssize(clusters), 1, [&](std::int64_t k, std::int64_t, std::int64_t) {
+      multiply_cluster(job, clusters.data()[k]);
+      for (const std::int64_t i : clusters.data()[k]) finish_row(job, i);
+    });
   }
+  if (!is_gradient && job.has_clusters) make_symmetric(job);
   return true;
 }
 

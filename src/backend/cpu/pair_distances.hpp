@@ -10,7 +10,8 @@
 // Points of either model are mapped into the unit ball, where sinh²(d/2) is
 // ‖p − q‖²/((1 − ‖p‖²)(1 − ‖q‖²)). Only the numerator joins two points. It does not change when all
 // points move by the same vector, so their mean is subtracted and a float32 product gives it. Pairs
-// for which that cancels are computed again from their coordinates, in double.
+// for which that cancels are computed again: those of a cluster by a product around its own mean,
+// and the rest from their coordinates, in double.
 namespace spiraltorch::cpu {
 
 /// The rows of x and y as points of curvature −κ.

@@ -75,6 +75,23 @@ TEST_CASE("dist_matrix of large sets and its gradient equal dist of each pair") 
   }
 }
 
+TEST_CASE("dist_matrix is accurate in clusters, also if they overlap or have tighter ones") {
+  const st::PoincareBall ball;
+  const st::Lorentz hyperboloid;
+  for (const double width : {1e-3, 0.1, 0.55}) {
+    CAPTURE(width);
+    const st::Tensor u = st::Tensor::cat_rows(
+        {clustered({150, 24}, 2.0, width, 2), clustered({50, 24}, 2.0, 1e-5, 4)});
+    const st::Tensor v = st::Tensor::cat_rows(
+        {clustered({40, 24}, 2.0, 1e-5, 5), clustered({120, 24}, 2.0, width, 3)});
+    check_against_pairs(ball, ball.expmap0(u / 2.0), ball.expmap0(v / 2.0));
+    const st::Tensor x = hyperboloid.expmap0(hyperboloid.lift(u));
+    check_against_pairs(hyperboloid, x, hyperboloid.expmap0(hyperboloid.lift(v)));
+    const st::Tensor matrix = hyperboloid.dist_matrix(x);
+    CHECK(matrix.data() == matrix.transpose().data());
+  }
+}
+
 TEST_CASE("dist_matrix of several chunks does not depend on threads") {
   const st::PoincareBall ball;
   const st::Tensor x = ball.expmap0(clustered({100, 16}, 1.0, 0.3, 2));

@@ -146,16 +146,20 @@ TEST_CASE("PoincareMLR agrees with the hyperplane form, and with flat space for 
   CHECK(got == doctest::Approx(4 * (0.6 - 0.4 - 0.25)).epsilon(1e-3));
 }
 
-TEST_CASE("PoincareMLR is 0 with derivative 0 where a normal is 0, and finite on the rim") {
+TEST_CASE("PoincareMLR is 0 where a normal is 0, which has a gradient, and finite on the rim") {
   PoincareMLR layer(2, 2);
   set(layer.weight(), Tensor(2, 2, {0, 1, 0, 2}));
   const Tensor x(2, 2, {0.3F, 0.4F, 3, 4});
   CHECK(layer.forward(x).at(0, 0) == 0);
   const Tensor gradient = layer.backward(x, Tensor::ones(2, 2));
-  CHECK(layer.weight().grad()->at(0, 0) == 0);
-  CHECK(layer.weight().grad()->at(1, 0) == 0);
   CHECK(layer.offset().grad()->at(0, 0) == 0);
   for (const float v : gradient.data()) CHECK(std::isfinite(v));
+
+  // 2λx, the gradient of the logit without its asinh.
+  layer.zero_grad();
+  (void)layer.backward(x.row(0), Tensor::ones(1, 2));
+  CHECK(layer.weight().grad()->at(0, 0) == doctest::Approx(4 * 0.3 / 0.75));
+  CHECK(layer.weight().grad()->at(1, 0) == doctest::Approx(4 * 0.4 / 0.75));
 }
 
 TEST_CASE("PoincareLinear composes like a matrix and tends to xW + b") {

@@ -251,7 +251,7 @@ TEST_CASE("PoincareMLR where a point lies towards a hyperplane's ideal point, an
   }
 }
 
-TEST_CASE("PoincareMLR: NaN stays in its row, a normal of 0 has no gradient, flat limit") {
+TEST_CASE("PoincareMLR: NaN stays in its row, a normal of 0 has a finite gradient, flat limit") {
   PoincareMLR layer(2, 3);
   set(layer.weight(), Tensor(2, 3, {0, 1, 0.5F, 0, 2, -1}));
   set(layer.offset(), Tensor(1, 3, {300, -300, 45}));
@@ -275,9 +275,10 @@ TEST_CASE("PoincareMLR: NaN stays in its row, a normal of 0 has no gradient, fla
   set(zero.weight(), Tensor(2, 1));
   set(zero.offset(), Tensor(1, 1, {300}));
   const Tensor none = zero.backward(good, Tensor::ones(2, 1));
-  for (const auto& tensor : {none, *zero.weight().grad(), *zero.offset().grad()}) {
+  for (const auto& tensor : {none, *zero.offset().grad()}) {
     for (const float v : tensor.data()) CHECK(v == 0);
   }
+  for (const float v : zero.weight().grad()->data()) CHECK((std::isfinite(v) && v > 0));
   for (const double curvature : {-1e-6, -1e-12}) {
     PoincareMLR flat(2, 1, curvature);
     set(flat.weight(), Tensor(2, 1, {0.6F, -0.8F}));

@@ -9,6 +9,7 @@ the work, on queries whose time is negated, and its sums are scaled back onto th
 
 from __future__ import annotations
 
+import itertools
 import math
 import warnings
 from typing import Any, NamedTuple
@@ -29,7 +30,7 @@ from ._layer import (
     checked_size,
     kappa_of,
 )
-from ._linear import for_weight
+from ._linear import Projection, for_weight
 from ._points import lift, norm, normalize
 from ._precision import (
     checked_compute_dtype,
@@ -55,18 +56,34 @@ class _Options(NamedTuple):
     limit: float = _FLOAT64_LIMIT  # of the amplification, beyond which there is a warning
 
 
-def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
+def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Any:
     """By how much the gradients can magnify rounding errors. Scores are differences of products of
-    two times; the gradient by a weight is a difference of products of three."""
-    q, k, v = ((largest(norm(x.detach())).square() * options.kappa + 1).sqrt() for x in (q, k, v))
-    gain = options.gain.abs() / options.kappa
-    return torch.maximum(gain * q * k, v * v * (1 + gain * v)).detach()
+    two times; the gradient by a weight is a difference of products of three.
+
+    The result is a number if the host may wait for it, and NaN if an operand has one.
+    """
+    kappa, numbers = options.kappa, [largest(norm(x.detach())) for x in (q, k, v)]
+    numbers += [x.detach() for x in (options.gain, kappa) if isinstance(x, Tensor)]
+    values: Any = numbers
+    if can_wait_for(q):  # one transfer from a GPU, and no further operations
+        values = torch.stack([x.to(q.device) for x in numbers]).tolist()
+    kappa = values[4] if isinstance(kappa, Tensor) else kappa
+    of_q, of_k, of_v = ((x * x * kappa + 1) ** 0.5 for x in values[:3])
+    gain = abs(values[3]) / kappa
+    scores, weights = gain * of_q * of_k, of_v * of_v * (1 + gain * of_v)
+    return (scores + weights + abs(scores - weights)) / 2  # their maximum
 
 
-def _signed_queries(q: Tensor, options: _Options) -> Tensor:
-    """Rows whose Euclidean products with the keys are the scores."""
-    signs = torch.cat((-q.new_ones(1), q.new_ones(q.shape[-1])))
-    return lift(q, options.kappa) * (signs * options.gain.to(q.dtype))
+def _query_and_key_rows(q: Tensor, k: Tensor, options: _Options) -> tuple[Tensor, Tensor]:
+    """Rows whose Euclidean products are the scores, up to a constant for each query.
+
+    The first key is subtracted from all. The softmax ignores that, and what the keys have in common
+    no longer magnifies its rounding errors.
+    """
+    signs = q.new_ones(q.shape[-1] + 1)
+    signs[:1].neg_()
+    queries, keys = (lift(x, options.kappa, is_private=True) for x in (q, k))
+    return queries * (signs * options.gain.to(q.dtype)), keys - keys[:, :1]
 
 
 def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
@@ -89,17 +106,22 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
     """Points (batch, queries, heads, 1 + n) from spatial coordinates (batch, tokens, heads, n)."""
     result_type = torch.float64 if torch.float64 in (q.dtype, k.dtype, v.dtype) else torch.float32
 
+    amplification = None if options.compute_dtype else _amplification(q, k, v, options)
+    is_finite = isinstance(amplification, float) and math.isfinite(amplification)
+
     def compute(dtype: torch.dtype) -> Tensor:
         kappa = options.kappa
         typed = options._replace(kappa=kappa.to(dtype) if isinstance(kappa, Tensor) else kappa)
-        keys, values = lift(k.to(dtype), typed.kappa), lift(v.to(dtype), typed.kappa)
-        sums = _weighted_sums(_signed_queries(q.to(dtype), typed), keys, values, typed)
+        queries, keys = _query_and_key_rows(q.to(dtype), k.to(dtype), typed)
+        sums = _weighted_sums(queries, keys, lift(v.to(dtype), typed.kappa, is_private=True), typed)
+        if not is_finite:  # PyTorch's kernel takes a row of NaN scores for a masked one
+            of_query, of_first_key = queries[..., :1], keys[:, :1, :, :1].sum(1, keepdim=True)
+            sums = sums + 0 * (of_query + of_first_key).detach()
         return normalize(sums, typed.kappa).to(result_type).contiguous()
 
     if options.compute_dtype is not None:
         return compute(options.compute_dtype)
-    amplification = _amplification(q, k, v, options)
-    if can_wait_for(amplification) and (amplification := amplification.cpu()) > options.limit:
+    if isinstance(amplification, float) and amplification > options.limit:
         warnings.warn(
             "[lorentz_attention] points are so far from the origin that gradients may be wrong: "
             "normalise the inputs, for example with LorentzLayerNorm",
@@ -108,13 +130,15 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
         )
     if result_type is torch.float64 or q.is_mps:
         return compute(result_type)
-    return in_sufficient_precision(compute, amplification > _FLOAT32_LIMIT, options.dropout > 0)
+    if isinstance(amplification, Tensor):
+        return in_sufficient_precision(compute, amplification > _FLOAT32_LIMIT, options.dropout > 0)
+    return compute(torch.float64 if amplification > _FLOAT32_LIMIT else torch.float32)
 
 
 def _weights(q: Tensor, k: Tensor, options: _Options) -> Tensor:
     """(batch, heads, queries, keys), before dropout. A query that sees no key has zeros."""
     wide = widest_type(q)
-    queries, keys = _signed_queries(q.to(wide), options), lift(k.to(wide), options.kappa)
+    queries, keys = _query_and_key_rows(q.to(wide), k.to(wide), options)
     scores = torch.einsum("bqhc,bkhc->bhqk", queries, keys)
     scores = scores + (_future(q.shape[1], k.shape[1], q) if options.is_causal else 0)
     scores = scores if options.mask is None else scores + options.mask
@@ -122,13 +146,16 @@ def _weights(q: Tensor, k: Tensor, options: _Options) -> Tensor:
     return scores.masked_fill(is_blind, 0).softmax(-1).masked_fill(is_blind, 0).to(q.dtype)
 
 
-def _future(queries: int, keys: int, like: Tensor) -> Tensor:
-    """The additive causal mask."""
-    return like.new_full((queries, keys), -math.inf).triu(1)
+def _future(queries: int, keys: int, like: Tensor, offset: int = 0) -> Tensor:
+    """The additive causal mask, in which query i sees the keys up to i + offset."""
+    return like.new_full((queries, keys), -math.inf).triu(1 + offset)
 
 
 def _additive(name: str, argument: str, mask: Any, like: Tensor, hides: bool = True) -> Tensor:
     """A mask as numbers to add to the scores; `hides` is the boolean value that excludes a key."""
+    if type(mask).__name__ == "CausalBias":  # importing its module takes seconds
+        queries, keys = mask.seq_len_q, mask.seq_len_kv
+        return _future(queries, keys, like, (keys - queries) * (mask.variant.name == "LOWER_RIGHT"))
     if not isinstance(mask, Tensor) or not (mask.dtype is torch.bool or mask.is_floating_point()):
         found = mask.dtype if isinstance(mask, Tensor) else type(mask).__name__
         raise DTypeError(f"[{name}] {argument}: got {found}, expected booleans or floats")
@@ -137,13 +164,45 @@ def _additive(name: str, argument: str, mask: Any, like: Tensor, hides: bool = T
     return like.new_zeros(mask.shape).masked_fill(mask if hides else ~mask, -math.inf)
 
 
-def _check_sequences(name: str, query: Tensor, key: Tensor, value: Tensor) -> None:
-    if query.shape[:-2] != key.shape[:-2] or key.shape[:-1] != value.shape[:-1]:
-        shapes = ", ".join(str(tuple(x.shape)) for x in (query, key, value))
+def _unfitting_sequences(name: str, sequences: Any, expected: str) -> InvalidArgument:
+    shapes = ", ".join(str(tuple(x.shape)) for x in sequences)
+    return InvalidArgument(
+        f"[{name}] query, key and value: got shapes {shapes}, expected {expected}, and as many keys "
+        "as values"
+    )
+
+
+def _broadcast(name: str, sequences: list[Tensor], has_groups: bool) -> list[Tensor]:
+    """Query, key and value with equal leading axes. Groups of query heads share a key head."""
+    query, key, value = given = sequences
+    if has_groups and min(x.ndim for x in given) > 2:
+        key, value = (
+            x.repeat_interleave(query.shape[-3] // x.shape[-3], -3)
+            if 1 < x.shape[-3] < query.shape[-3] else x
+            for x in (key, value)
+        )  # fmt: skip
+    axes = itertools.zip_longest(*(reversed(x.shape[:-2]) for x in (query, key, value)), fillvalue=1)
+    sizes = [[size for size in axis if size != 1] or [1] for axis in axes][::-1]
+    if key.shape[-2] != value.shape[-2] or any(n != axis[0] for axis in sizes for n in axis):
+        expected = "batch axes that can be broadcast (for groups of heads pass enable_gqa=True)"
+        raise _unfitting_sequences(name, given, expected)
+    return [x.expand(*(axis[0] for axis in sizes), -1, -1) for x in (query, key, value)]
+
+
+def _gain(name: str, temperature: Any, scale: float | None, query: Tensor) -> Tensor:
+    """2/temperature, from either argument."""
+    if scale is not None and temperature is not None:
+        raise InvalidArgument(f"[{name}] got scale and temperature, expected only one of them")
+    if temperature is None:
+        scale = (query.shape[-1] - 1) ** -0.5 if scale is None else scale
+        return query.new_full((), checked_positive(name, "scale", scale))
+    if not isinstance(temperature, Tensor):
+        return query.new_full((), 2 / checked_positive(name, "temperature", temperature))
+    if temperature.numel() != 1:
         raise InvalidArgument(
-            f"[{name}] query, key and value: got shapes {shapes}, expected equal batch axes, and "
-            "as many keys as values"
+            f"[{name}] temperature: got shape {tuple(temperature.shape)}, expected one number"
         )
+    return 2 / temperature.reshape(())
 
 
 def _per_head(name: str, mask: Tensor, shape: tuple[int, ...]) -> Tensor:
@@ -166,6 +225,8 @@ def lorentz_attention(
     dropout_p: float = 0.0,
     is_causal: bool = False,
     *,
+    scale: float | None = None,
+    enable_gqa: bool = False,
     temperature: float | Tensor | None = None,
     manifold: Lorentz | None = None,
     compute_dtype: torch.dtype | None = None,
@@ -173,24 +234,18 @@ def lorentz_attention(
     """Attention between points (…, tokens, n + 1), without projections.
 
     The arguments are those of `scaled_dot_product_attention`: a boolean `attn_mask` is True where
-    a query may attend. `temperature` is by default 2√n. `compute_dtype` is as in
+    a query may attend, and may be a `causal_lower_right`. Leading axes are broadcast, so heads can
+    share keys. `temperature` is 2/`scale`, by default 2√n. `compute_dtype` is as in
     `LorentzMultiheadAttention`. Accurate up to radius 10, also under autocast, and warns beyond 11.
     """
     name = "lorentz_attention"
     space = checked_manifold(name, manifold, Lorentz)
     named = (("query", query), ("key", key), ("value", value))
-    query, key, value = (checked_points(name, argument, x, space, 2) for argument, x in named)
-    _check_sequences(name, query, key, value)
+    sequences = [checked_points(name, argument, x, space, 2) for argument, x in named]
+    query, key, value = _broadcast(name, sequences, enable_gqa)
     if query.shape[-1] != key.shape[-1]:
         raise InvalidArgument(
             f"[{name}] key: got {key.shape[-1]} coordinates, expected the query's {query.shape[-1]}"
-        )
-    given: Any = 2 * (key.shape[-1] - 1) ** 0.5 if temperature is None else temperature
-    if not isinstance(given, Tensor):
-        given = query.new_full((), checked_positive(name, "temperature", given))
-    elif given.numel() != 1:
-        raise InvalidArgument(
-            f"[{name}] temperature: got shape {tuple(given.shape)}, expected one number"
         )
 
     if attn_mask is not None:
@@ -199,7 +254,7 @@ def lorentz_attention(
         if is_causal:
             attn_mask = attn_mask + _future(query.shape[-2], key.shape[-2], query)
     options = _Options(
-        gain=2 / given.reshape(()),
+        gain=_gain(name, temperature, scale, query),
         kappa=kappa_of(space),
         mask=attn_mask,
         dropout=checked_fraction(name, "dropout_p", dropout_p),
@@ -261,10 +316,10 @@ class LorentzMultiheadAttention(Layer):
         self.compute_dtype = checked_compute_dtype(name, compute_dtype)
 
         inner, placement = num_heads * head_dim, {"device": device, "dtype": dtype}
-        self.q_proj = torch.nn.Linear(embed_dim + 1, inner, bias, **placement)
-        self.k_proj = torch.nn.Linear(self.kdim + 1, inner, bias, **placement)
-        self.v_proj = torch.nn.Linear(self.vdim + 1, inner, bias, **placement)
-        self.out_proj = torch.nn.Linear(inner + num_heads, embed_dim, bias, **placement)
+        self.q_proj = Projection(1, embed_dim, inner, bias, **placement)
+        self.k_proj = Projection(1, self.kdim, inner, bias, **placement)
+        self.v_proj = Projection(1, self.vdim, inner, bias, **placement)
+        self.out_proj = Projection(num_heads, head_dim, embed_dim, bias, **placement)
         self.temperature = torch.nn.Parameter(torch.empty((), **placement))
         self.reset_parameters()
 
@@ -285,13 +340,34 @@ class LorentzMultiheadAttention(Layer):
     ) -> tuple[Tensor, Tensor | None]:
         """The points, and with `need_weights` the weights before dropout. `key` is by default the
         query, and `value` the key. Boolean masks are True where a key is hidden."""
-        query, key, value = self._sequences(query, key, value)
+        sequences, kappa = self._sequences(query, key, value), kappa_of(self.manifold)
+        space, weights = self._space(
+            sequences, kappa, key_padding_mask, attn_mask, is_causal, need_weights=need_weights
+        )
+        if weights is not None and average_attn_weights:
+            weights = weights.mean(-3)
+        return lift(space, kappa), weights
+
+    def _space(
+        self,
+        sequences: tuple[Tensor, ...],
+        kappa: float | Tensor,
+        key_padding_mask: Tensor | None,
+        attn_mask: Tensor | None,
+        is_causal: bool,
+        *,
+        need_weights: bool = False,
+    ) -> tuple[Tensor, Tensor | None]:
+        """The spatial coordinates of the result and each head's weights, for checked points."""
+        query, key, value = sequences if self.batch_first else (x.movedim(0, -2) for x in sequences)
+        if query.shape[:-2] != key.shape[:-2] or key.shape[:-1] != value.shape[:-1]:
+            raise _unfitting_sequences(self._name, sequences, "equal batch axes")
         mask = self._mask(query, key, key_padding_mask, attn_mask)
         if is_causal and mask is not None:
             mask = mask + _future(query.shape[-2], key.shape[-2], query)
         options = _Options(
             gain=2 / self.temperature.to(query.dtype),
-            kappa=kappa_of(self.manifold),
+            kappa=kappa,
             mask=mask,
             dropout=self.dropout if self.training else 0.0,
             is_causal=is_causal and mask is None,
@@ -302,16 +378,15 @@ class LorentzMultiheadAttention(Layer):
         q, k = self._heads(self.q_proj, query), self._heads(self.k_proj, key)
         heads = _attend(q, k, self._heads(self.v_proj, value), options).flatten(2)
         space = self.out_proj(for_weight(heads, self.out_proj.weight))
-        result = lift(space.reshape(*query.shape[:-1], self.embed_dim), options.kappa)
-        result = result if self.batch_first else result.movedim(-2, 0)
+        space = space.reshape(*query.shape[:-1], self.embed_dim)
+        space = space if self.batch_first else space.movedim(-2, 0)
         if not need_weights:
-            return result, None
+            return space, None
         weights = _weights(q, k, options)
-        weights = weights.reshape(*query.shape[:-2], *weights.shape[1:])
-        return result, weights.mean(-3) if average_attn_weights else weights
+        return space, weights.reshape(*query.shape[:-2], *weights.shape[1:])
 
     def _sequences(self, query: Any, key: Any, value: Any) -> tuple[Tensor, Tensor, Tensor]:
-        """The checked inputs, with the tokens along the last axis but one."""
+        """The checked inputs."""
         key = query if key is None else key
         value = key if value is None else value
         q = self._points("query", query, self.embed_dim, 2)
@@ -319,9 +394,6 @@ class LorentzMultiheadAttention(Layer):
         k = q if is_known else self._points("key", key, self.kdim, 2)
         is_known = value is key and self.vdim == self.kdim
         v = k if is_known else self._points("value", value, self.vdim, 2)
-        if not self.batch_first:
-            q, k, v = (x.movedim(0, -2) for x in (q, k, v))
-        _check_sequences(self._name, q, k, v)
         return q, k, v
 
     def _heads(self, projection: torch.nn.Linear, x: Tensor) -> Tensor:

@@ -44,17 +44,16 @@ class _Logits(torch.autograd.Function):
 
         # asinh|u| = ½ log1p(2|u|(|u| + √(1 + u²))), several times as fast as torch.asinh on a CPU.
         root = torch.addcmul(u.new_ones(()), u, u).sqrt_()
-        logits = torch.mul(u, root).abs_().addcmul_(u, u).mul_(2).log1p_().copysign_(u)
-        logits.mul_(length * (gain / 2))
-        ctx.save_for_backward(s, t, z, a, gain, length, inverse, root, logits)
-        return logits
+        doubled = torch.mul(u, root).abs_().addcmul_(u, u).mul_(2).log1p_().copysign_(u)
+        ctx.save_for_backward(s, t, z, a, gain, length, inverse, root, doubled)
+        return torch.mul(doubled, length * (gain / 2), out=u)  # the user may write into it
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
         refuse_second_derivative()
-        s, t, z, a, gain, length, inverse, root, logits = ctx.saved_tensors
-        by_scale = (arriving * logits).sum(0)  # by the logarithm of gain·‖z‖
-        by_product = (arriving / root).mul_(gain * a.cosh() * (length > 0))
+        s, t, z, a, gain, length, inverse, root, doubled = ctx.saved_tensors
+        by_scale = (arriving * doubled).sum(0) * (length * gain / 2)  # by log(gain·‖z‖)
+        by_product = (arriving / root).mul_(gain * a.cosh())  # also moves a normal of 0
         slope = length * a.tanh()
         with without_autocast(s):
             by_s = by_product @ z if ctx.needs_input_grad[0] else None
@@ -84,7 +83,7 @@ class _BallPoint(torch.autograd.Function):
         factor = torch.where(is_clipped, rim / length, 1 / (1 + time))
         point = doubled.mul_(factor / 2)
         ctx.save_for_backward(point, factor, torch.where(is_clipped, rim**-2, 1 + 1 / time))
-        return point
+        return point.clone()  # the user may write into it
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
@@ -229,7 +228,8 @@ class PoincareFC(_Hyperplanes):
 
     Maps points (…, in_features) to points (…, out_features), whose signed distances from the
     coordinate hyperplanes are the logits of `PoincareMLR`. Parameters, options and accuracy are
-    those of that layer. Results are clipped at the ball's `rim`.
+    those of that layer. Results are clipped at the ball's `rim`. With equal sizes the layer starts
+    near the identity (van Spengler et al. 2023), so that deep stacks pass their input on.
     """
 
     _kind = PoincareBall
@@ -250,6 +250,13 @@ class PoincareFC(_Hyperplanes):
         options = {"compute_dtype": compute_dtype, "device": device, "dtype": dtype}
         super().__init__(in_features, outputs, manifold, gain, **options)
         self.out_features = outputs
+
+    def reset_parameters(self) -> None:
+        """Draws the normals, those of a square weight near gain/2 times the identity."""
+        super().reset_parameters()
+        if len(self.weight) == self.in_features:
+            with torch.no_grad():
+                self.weight.mul_(0.1).diagonal().add_(self._initial_gain * self.gain)
 
     def _unit(self) -> float:
         return 1.0

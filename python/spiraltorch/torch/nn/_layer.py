@@ -10,8 +10,8 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from ..._core import DTypeError, InvalidArgument
-from .._curvature import constant
+from ..._core import DTypeError, InvalidArgument, Unsupported
+from .._curvature import CurvatureParameter, constant
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._operands import can_wait_for
 
@@ -55,6 +55,11 @@ def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
     """x in float32 or float64, with at least this many axes."""
     if not isinstance(x, Tensor):
         raise TypeError(f"[{name}] {argument}: got {type(x).__name__}, expected a torch.Tensor")
+    if not torch.compiler.is_compiling() and torch._C._functorch.peek_interpreter_stack() is not None:
+        raise Unsupported(
+            f"[{name}] torch.func transformations are not supported: call this with whole "
+            "batches, and use backward() for gradients"
+        )
     if x.dtype not in (torch.float32, torch.float64, *HALF_TYPES):
         raise DTypeError(
             f"[{name}] {argument}: got {x.dtype}, expected a floating-point tensor (x.float())"
@@ -90,35 +95,51 @@ def kappa_of(manifold: Manifold) -> float | Tensor:
     return kappa.float() if kappa.dtype in HALF_TYPES else kappa
 
 
-def check_on_manifold(name: str, argument: str, x: Tensor, manifold: Manifold) -> None:
-    """Raises an error for points off the manifold; NaN passes. Stored points lag behind a curvature
-    that is trained, so then only the light cone is checked, or twice the ball's radius."""
-    curvature, x = manifold._curvature(), x.detach()
-    is_trained = any(p.requires_grad for p in manifold.parameters())
-    is_trained = is_trained or getattr(curvature, "requires_grad", False)
+def _is_learnable(manifold: Manifold) -> bool:
+    """Whether the curvature is trained, or was before it was frozen."""
+    if any(p.requires_grad or type(p) is not CurvatureParameter for p in manifold.parameters()):
+        return True
+    return getattr(manifold._curvature(), "requires_grad", False)
+
+
+def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) -> Tensor:
+    """The points, or an error if one is off the manifold. NaN passes, and so do the rows of zeros
+    that pad a batch. Stored points lag behind a learnable curvature, so then only the light cone is
+    checked, or twice the ball's radius."""
+    curvature, x = manifold._curvature(), points.detach()
     radius = (-(curvature.item() if isinstance(curvature, Tensor) else curvature)) ** -0.5
 
     if isinstance(manifold, PoincareBall):
         norm = torch.linalg.vector_norm(x, dim=-1)
-        if (norm > radius * (2 if is_trained else 1 + _TOLERANCE)).any():
+        if (norm > radius * (2 if _is_learnable(manifold) else 1 + _TOLERANCE)).any():
             raise InvalidArgument(
                 f"[{name}] {argument}: got a point of norm {norm.nan_to_num().max():.4g}, expected "
                 f"less than {radius:.4g}: map features into the ball with manifold.expmap0"
             )
-        return
+        return points
 
+    # Most inputs pass this test, which has the fewest operations.
     time, norm = x[..., 0], torch.linalg.vector_norm(x[..., 1:], dim=-1)
-    expected = (norm * norm + radius**2).sqrt()
-    if is_trained:
+    expected = torch.hypot(norm, norm.new_full((), radius))
+    if all(abs(end.item() - 1) <= _TOLERANCE for end in _range_of(time / expected)):
+        return points
+
+    if _is_learnable(manifold):
         is_off = time < norm * (1 - _TOLERANCE)
     else:
-        is_off = (time - expected).abs() > expected * _TOLERANCE
+        is_off = ((time - expected).abs() > expected * _TOLERANCE) & ((time != 0) | (norm != 0))
     if is_off.any():
         raise InvalidArgument(
             f"[{name}] {argument}: got a point with time {time[is_off][0]:.4g}, expected "
             f"{expected[is_off][0]:.4g} on the hyperboloid: make points with add_time or "
             "manifold.expmap0, and give all layers the same manifold"
         )
+    # Layers that read only spatial coordinates would lose a NaN in the time.
+    return points + 0 * x[..., :1] if time.isnan().any() else points
+
+
+def _range_of(x: Tensor) -> tuple[Tensor, ...]:
+    return tuple(x.aminmax()) if x.numel() else ()
 
 
 def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1) -> Tensor:
@@ -130,8 +151,16 @@ def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: i
             "coordinate"
         )
     if points.is_cpu and can_wait_for(points):
-        check_on_manifold(name, argument, points, manifold)
+        return on_manifold(name, argument, points, manifold)
     return points
+
+
+def is_plain(module: torch.nn.Module, kind: type) -> bool:
+    """Whether a module has exactly this class, and nothing observes or replaces its calls."""
+    if type(module) is not kind or "forward" in module.__dict__:
+        return False
+    has_forward_hooks = module._forward_hooks or module._forward_pre_hooks
+    return not (has_forward_hooks or module._backward_hooks or module._backward_pre_hooks)
 
 
 class Layer(torch.nn.Module):
@@ -146,16 +175,15 @@ class Layer(torch.nn.Module):
     def _points(self, argument: str, x: Any, dim: int | None = None, axes: int = 1) -> Tensor:
         """An input with `dim` spatial coordinates, in float32 or float64. On a GPU its values are
         checked in the first call only, because the host has to wait for them."""
-        points = checked_tensor(self._name, argument, x, axes)
         has_time = isinstance(self.manifold, Lorentz)
-        if dim is not None and points.shape[-1] != dim + has_time:
+        if dim is not None and checked_tensor(self._name, argument, x, axes).shape[-1] != dim + has_time:
             parts = f" (time and {dim} of space)" if has_time else ""
             raise InvalidArgument(
-                f"[{self._name}] {argument}: got shape {tuple(points.shape)}, expected "
+                f"[{self._name}] {argument}: got shape {tuple(x.shape)}, expected "
                 f"{dim + has_time} coordinates{parts} along the last axis"
             )
-        checked_points(self._name, argument, points, self.manifold)
+        points = checked_points(self._name, argument, x, self.manifold, axes)
         if not points.is_cpu and can_wait_for(points) and argument not in self._checked_arguments:
-            check_on_manifold(self._name, argument, points, self.manifold)
+            points = on_manifold(self._name, argument, points, self.manifold)
             self._checked_arguments.add(argument)
         return points

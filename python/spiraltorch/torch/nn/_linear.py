@@ -22,6 +22,28 @@ def for_weight(x: Tensor, weight: Tensor) -> Tensor:
     return x.to(weight.dtype) if weight.dtype in HALF_TYPES else x
 
 
+def _initialize(weight: Tensor, bias: Tensor | None, width: int) -> None:
+    """For inputs that consist of points of `width` coordinates. A time is as large as all other
+    coordinates together, so with random weights it would make all results alike."""
+    bound = weight.shape[1] ** -0.5
+    torch.nn.init.uniform_(weight, -bound, bound)
+    with torch.no_grad():
+        weight[:, ::width] = 0
+    if bias is not None:
+        torch.nn.init.zeros_(bias)
+
+
+class Projection(torch.nn.Linear):
+    """A `Linear` of several points side by side, whose times start with the weight 0."""
+
+    def __init__(self, points: int, dim: int, out_features: int, bias: bool, **placement: Any) -> None:
+        self._width = dim + 1
+        super().__init__(points * self._width, out_features, bias, **placement)
+
+    def reset_parameters(self) -> None:
+        _initialize(self.weight, self.bias, self._width)
+
+
 class LorentzLinear(Layer):
     """A linear layer on the hyperboloid (Chen et al. 2022, in the form of Bdeir et al. 2024).
 
@@ -54,18 +76,17 @@ class LorentzLinear(Layer):
         self.reset_parameters()
 
     def reset_parameters(self) -> None:
-        """Draws the weight as `torch.nn.Linear` does, and sets the bias to 0."""
-        bound = (self.in_features + 1) ** -0.5
-        torch.nn.init.uniform_(self.weight, -bound, bound)
-        if self.bias is not None:
-            torch.nn.init.zeros_(self.bias)
+        """Draws the weight as `torch.nn.Linear` does, and sets its first column and the bias to 0."""
+        _initialize(self.weight, self.bias, self.in_features + 1)
 
     def forward(self, x: Tensor) -> Tensor:
-        x = for_weight(self._points("x", x, self.in_features), self.weight)
-        space = torch.nn.functional.linear(x, self.weight, self.bias)
-        if self.activation is not None:
-            space = self.activation(space)
-        return lift(space, kappa_of(self.manifold))
+        return lift(self._space(self._points("x", x, self.in_features)), kappa_of(self.manifold))
+
+    def _space(self, x: Tensor) -> Tensor:
+        """The spatial coordinates of the result, for checked points."""
+        weight = self.weight
+        space = torch.nn.functional.linear(for_weight(x, weight), weight, self.bias)
+        return space if self.activation is None else self.activation(space)
 
     def extra_repr(self) -> str:
         return f"{self.in_features}, {self.out_features}, bias={self.bias is not None}"

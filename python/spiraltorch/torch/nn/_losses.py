@@ -48,18 +48,22 @@ class HyperbolicContrastiveLoss(_Loss):
     `forward(x, y)` takes points (…, pairs, coordinates) of `manifold`, by default the hyperboloid.
     Row i of x matches row i of y, and the loss is the mean of both directions. With a `target` of
     indices (…, rows of x), x is matched to these rows of y, in that direction only; y may then have
-    more rows, such as those gathered from other processes.
+    more rows, such as those gathered from other processes. Rows whose target is `ignore_index` have
+    the loss 0 and do not count in the mean, as in `torch.nn.CrossEntropyLoss`.
 
-    With `learn_temperature` the parameter `logit_scale` is log(1/temperature), and the temperature
-    stays above 0.01. The distances are those of `manifold.dist_matrix`: accurate at any radius in
-    float32, also under autocast.
+    With `learn_temperature` the parameter `logit_scale` is log(1/temperature), and each call
+    clamps it to a temperature of at least 0.01. The distances are those of `manifold.dist_matrix`:
+    accurate at any radius in float32, also under autocast.
     """
+
+    ignore_index = -100  # of pickles that have none
 
     def __init__(
         self,
         temperature: float = 0.07,
         *,
         learn_temperature: bool = False,
+        ignore_index: int = -100,
         reduction: str = "mean",
         manifold: Manifold | None = None,
         device: Any = None,
@@ -74,6 +78,12 @@ class HyperbolicContrastiveLoss(_Loss):
             )
         start = torch.full((), -math.log(temperature), device=device, dtype=dtype)
         self.logit_scale = torch.nn.Parameter(start) if learn_temperature else None
+        self.ignore_index = ignore_index
+
+    def reset_parameters(self) -> None:
+        """Sets a trained temperature to its initial value."""
+        if self.logit_scale is not None:
+            torch.nn.init.constant_(self.logit_scale, -math.log(self.temperature))
 
     def forward(self, x: Tensor, y: Tensor, target: Tensor | None = None) -> Tensor:
         x, y = self._pair(("x", "y"), x, y, 2)
@@ -89,13 +99,14 @@ class HyperbolicContrastiveLoss(_Loss):
 
         scale: float | Tensor = 1 / self.temperature
         if self.logit_scale is not None:
-            scale = self.logit_scale.to(x.dtype).clamp_max(-math.log(_LOWEST_TEMPERATURE)).exp()
+            with torch.no_grad():  # beyond a clamp of its value it would get no gradient
+                self.logit_scale.clamp_(max=-math.log(_LOWEST_TEMPERATURE))
+            scale = self.logit_scale.to(x.dtype).exp()
         logits = self._distances(x, y) * -scale
         if target is not None:
-            losses = functional.cross_entropy(
-                logits.flatten(0, -2), target.flatten(), reduction="none"
-            )
-            return self._reduced(losses.reshape(target.shape))
+            options: dict[str, Any] = {"ignore_index": self.ignore_index, "reduction": self.reduction}
+            losses = functional.cross_entropy(logits.flatten(0, -2), target.flatten(), **options)
+            return losses.reshape(target.shape) if self.reduction == "none" else losses
         of_x, of_y = (logits.log_softmax(axis).diagonal(0, -2, -1) for axis in (-1, -2))
         return self._reduced((of_x + of_y) * -0.5)
 

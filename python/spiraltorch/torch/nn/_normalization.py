@@ -54,10 +54,12 @@ class LorentzLayerNorm(Layer):
 
     def forward(self, x: Tensor) -> Tensor:
         x = self._points("x", x, self.num_features)
-        weight, bias = (p if p is None else p.to(x.dtype) for p in (self.weight, self.bias))
-        shape = (self.num_features,)
-        space = torch.nn.functional.layer_norm(x[..., 1:], shape, weight, bias, self.eps)
-        return lift(space, kappa_of(self.manifold))
+        return lift(self._space(x[..., 1:]), kappa_of(self.manifold))
+
+    def _space(self, space: Tensor) -> Tensor:
+        """The same for spatial coordinates."""
+        weight, bias = (p if p is None else p.to(space.dtype) for p in (self.weight, self.bias))
+        return torch.nn.functional.layer_norm(space, (self.num_features,), weight, bias, self.eps)
 
     def extra_repr(self) -> str:
         return f"{self.num_features}, eps={self.eps:g}"

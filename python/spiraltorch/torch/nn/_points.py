@@ -26,6 +26,12 @@ def dot(x: Tensor, y: Tensor) -> Tensor:
     return (x * y).sum(-1, keepdim=True)
 
 
+def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
+    """Views of the first coordinate, whose axis is kept, and of the others."""
+    time, space = x.split_with_sizes((1, x.shape[-1] - 1), -1)
+    return time, space
+
+
 def times(x: Tensor, factor: float | Tensor) -> Tensor:
     """x · factor, without a pass over x for the number 1."""
     return x * factor if isinstance(factor, Tensor) or factor != 1 else x
@@ -50,55 +56,73 @@ def squared_norm(x: Tensor) -> Tensor:
     return result
 
 
+def _lifted(space: Tensor, kappa: float | Tensor) -> Tensor:
+    return torch.cat((norm(space).square().add_(1 / kappa).sqrt_(), space), -1)
+
+
 class _Lift(torch.autograd.Function):
+    """Keeps its result for the backward pass, unless the user may write into it."""
+
     @staticmethod
-    def forward(ctx: Any, space: Tensor, squared_radius: float | Tensor) -> Tensor:
-        point = torch.cat(((norm(space).square() + squared_radius).sqrt(), space), -1)
-        ctx.save_for_backward(point)
+    def forward(ctx: Any, space: Tensor, kappa: float | Tensor, is_private: bool) -> Tensor:
+        point = _lifted(space, kappa)
+        ctx.save_for_backward(point if is_private else point.clone(), *[kappa][: ctx.needs_input_grad[1]])
         return point
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
         refuse_second_derivative()
-        (point,) = ctx.saved_tensors
-        rate = arriving[..., :1] / point[..., :1]
-        by_space = torch.addcmul(arriving[..., 1:], point[..., 1:], rate)
-        return by_space, rate.sum() / 2 if ctx.needs_input_grad[1] else None
+        point, *kappa = ctx.saved_tensors
+        (time, space), (by_time, by_space) = time_and_space(point), time_and_space(arriving)
+        rate = by_time / time
+        by_kappa = rate.sum() / (-2 * kappa[0].square()) if kappa else None
+        return torch.addcmul(by_space, space, rate), by_kappa, None
 
 
-def lift(space: Tensor, kappa: float | Tensor) -> Tensor:
-    """The points with these spatial coordinates at curvature −κ, in at least float32."""
-    space = space.to(torch.promote_types(space.dtype, torch.float32))
-    point: Tensor = _Lift.apply(space, 1 / kappa)
+def lift(space: Tensor, kappa: float | Tensor, *, is_private: bool = False) -> Tensor:
+    """The points with these spatial coordinates at curvature −κ, in at least float32. Private ones
+    take less memory, and must not be changed in place."""
+    if space.dtype is not torch.float32 and space.dtype is not torch.float64:
+        space = space.float()
+    if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(kappa, Tensor))):
+        return _lifted(space, kappa)
+    point: Tensor = _Lift.apply(space, kappa, is_private)
     return point
+
+
+def _normalized(total: Tensor) -> tuple[Tensor, Tensor]:
+    """The points at curvature −1, and the factors that make them of the sums."""
+    limits = torch.finfo(total.dtype)
+    time, space = time_and_space(total)
+    length = norm(space)
+    square = (time - length).clamp_min(time * (limits.eps / 2)).mul_(time + length)
+    inverse = square.rsqrt_().masked_fill_(time < limits.tiny**0.4, 0)  # its square loses digits
+    point = total * inverse
+    point[..., :1] = (length * inverse).square().add_(1).sqrt_()
+    return point, inverse
 
 
 class _Normalize(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, total: Tensor) -> Tensor:
-        limits = torch.finfo(total.dtype)
-        time, length = total[..., :1], norm(total[..., 1:])
-        is_empty = time < limits.tiny**0.4  # its square would lose digits
-        square = torch.maximum((time - length) * (time + length), limits.eps * time * time)
-        inverse = square.rsqrt().masked_fill(is_empty, 0)
-        point = total * inverse
-        point[..., :1] = ((length * inverse).square() + 1).sqrt()
-        ctx.save_for_backward(point, inverse)
+        point, inverse = _normalized(total)
+        ctx.save_for_backward(total, inverse)
         return point
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
         refuse_second_derivative()
-        point, inverse = ctx.saved_tensors
+        total, inverse = ctx.saved_tensors
+        point = total * inverse
         along = dot(arriving, point)
-        by_total = torch.addcmul(arriving, point, along)
-        by_total[..., :1] = arriving[..., :1] - point[..., :1] * along
-        return by_total.mul_(inverse)
+        point[..., :1].neg_()
+        return torch.addcmul(arriving, point, along).mul_(inverse)
 
 
 def normalize(total: Tensor, kappa: float | Tensor) -> Tensor:
     """Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin."""
-    return times(_Normalize.apply(total), kappa**-0.5)
+    point = _Normalize.apply(total) if total.requires_grad else _normalized(total)[0]
+    return times(point, kappa**-0.5)
 
 
 def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
@@ -122,7 +146,7 @@ def lorentz_centroid(
     name = "lorentz_centroid"
     space = checked_manifold(name, manifold, Lorentz)
     x, kappa = checked_points(name, "x", x, space, axes=2), kappa_of(space)
-    points = lift(x[..., 1:].to(widest_type(x)), kappa)
+    points = lift(x[..., 1:].to(widest_type(x)), kappa, is_private=True)
     if weights is not None:
         if weights.shape not in (x.shape[:-1], x.shape[-2:-1]):
             raise InvalidArgument(

@@ -24,7 +24,10 @@ def widest_type(x: Tensor) -> torch.dtype:
 
 def without_autocast(x: Tensor) -> Any:
     """A context in which products keep the type of their operands."""
-    return contextlib.nullcontext() if x.is_meta else torch.autocast(x.device.type, enabled=False)
+    is_off = not (torch.compiler.is_compiling() or x.is_mps or torch._C._is_any_autocast_enabled())
+    if x.is_meta or is_off:
+        return contextlib.nullcontext()
+    return torch.autocast(x.device.type, enabled=False)
 
 
 def checked_compute_dtype(name: str, dtype: Any) -> torch.dtype | None:

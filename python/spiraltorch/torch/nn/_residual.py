@@ -9,11 +9,14 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from ..._core import InvalidArgument
 from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz
 from ._layer import Layer, check_broadcast, checked_positive, kappa_of
-from ._points import dot, lift, norm
+from ._points import dot, lift, norm, times
 from ._precision import refuse_second_derivative
+
+_WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
 
 
 class _Midpoint(torch.autograd.Function):
@@ -56,22 +59,30 @@ class _Midpoint(torch.autograd.Function):
 class LorentzResidual(Layer):
     """A residual connection on the hyperboloid (He et al. 2025).
 
-    `forward(x, y)` is the centroid of x and y with the weights 1 and |`weight`|, which is trained.
-    The centroid of distant points is close to the origin, so its spatial coordinates can be
-    multiplied by a fixed `scale`. The leading axes of x and y are broadcast.
+    `forward(x, y)` combines x and y with the weights 1 and |`weight`|, which is trained, and
+    multiplies the result's spatial coordinates by a fixed `scale`. The leading axes of x and y are
+    broadcast. `mode="centroid"` takes their centroid, which for distant points is close to the
+    origin. `mode="sum"` adds their spatial coordinates (Bdeir et al. 2024), which keeps x's size and
+    suits deep networks.
 
     Accurate up to radius 10 in float32, in which it also computes under autocast.
     """
+
+    mode = "centroid"  # of pickles that have none
 
     def __init__(
         self,
         *,
         scale: float = 1.0,
+        mode: str = "centroid",
         manifold: Lorentz | None = None,
         device: Any = None,
         dtype: Any = None,
     ) -> None:
         super().__init__(manifold, Lorentz)
+        if mode not in ("centroid", "sum"):
+            raise InvalidArgument(f"[{self._name}] mode: got {mode!r}, expected 'centroid' or 'sum'")
+        self.mode = mode
         self.scale = checked_positive(self._name, "scale", scale)
         self.weight = torch.nn.Parameter(torch.ones((), device=device, dtype=dtype))
 
@@ -85,8 +96,43 @@ class LorentzResidual(Layer):
         check_broadcast(self._name, x, y)
         dtype, kappa = torch.promote_types(x.dtype, y.dtype), kappa_of(self.manifold)
         x, y = torch.broadcast_tensors(x[..., 1:].to(dtype), y[..., 1:].to(dtype))
-        weight = self.weight.abs().to(dtype)
+        if self.mode == "sum":
+            return lift(self._sum(x, y), kappa)
+        weight = self._magnitude(dtype)
         return lift(_Midpoint.apply(x, y, weight, x.new_ones(()) * kappa, self.scale), kappa)
 
+    def _magnitude(self, dtype: torch.dtype) -> Tensor:
+        """|weight|, with the gradient 1 at 0."""
+        magnitude: Tensor = (self.weight.to(dtype) + torch.finfo(dtype).tiny).abs()
+        return magnitude
+
+    def _sum(self, x: Tensor, y: Tensor) -> Tensor:
+        """Of spatial coordinates."""
+        return times(torch.addcmul(x, y, self._magnitude(x.dtype)), self.scale)
+
     def extra_repr(self) -> str:
-        return f"scale={self.scale:g}"
+        return f"scale={self.scale:g}, mode={self.mode!r}"
+
+
+class PreNormResidual(LorentzResidual):
+    """A sum, unless it has loaded the weight of a centroid, as pre-norm blocks once stored it.
+
+    The name of the parameter tells the two apart, because every format of a state keeps names.
+    """
+
+    def __init__(self, **options: Any) -> None:
+        super().__init__(**options)
+        self._set_mode("sum")
+
+    def _set_mode(self, mode: str) -> None:
+        self.mode = mode
+        self._parameters[_WEIGHT_NAMES[mode]] = self._parameters.popitem()[1]
+
+    def __getattr__(self, name: str) -> Any:
+        return super().__getattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name)
+
+    def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
+        for mode, name in _WEIGHT_NAMES.items():
+            if prefix + name in state:
+                self._set_mode(mode)
+        super()._load_from_state_dict(state, prefix, *rest)

@@ -12,11 +12,11 @@ from torch import Tensor
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
-from ._layer import Layer, kappa_of
+from ._layer import Layer, is_plain, kappa_of
 from ._linear import LorentzLinear
 from ._normalization import LorentzLayerNorm
 from ._points import lift
-from ._residual import LorentzResidual
+from ._residual import LorentzResidual, PreNormResidual
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -24,15 +24,21 @@ if TYPE_CHECKING:
 _ACTIVATIONS = {"relu": torch.nn.functional.relu, "gelu": torch.nn.functional.gelu}
 
 
-class _Activation(torch.nn.Dropout):
+class _Activation(torch.nn.Module):
     """A function, then dropout."""
 
     def __init__(self, function: Callable[[Tensor], Tensor], dropout: float) -> None:
-        super().__init__(dropout)
+        super().__init__()
         self.function = function
+        self.dropout = torch.nn.Dropout(dropout)
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        super().__setstate__(state)
+        if "p" in state:  # pickled when this class was a `Dropout` itself
+            self.dropout = torch.nn.Dropout(self.__dict__.pop("p")).train(self.training)
 
     def forward(self, space: Tensor) -> Tensor:
-        result: Tensor = super().forward(self.function(space))
+        result: Tensor = self.dropout(self.function(space))
         return result
 
 
@@ -42,8 +48,13 @@ class LorentzTransformerEncoderLayer(Layer):
 
     Maps sequences of points (…, tokens, d_model + 1) to such sequences. The options and masks are
     those of `torch.nn.TransformerEncoderLayer`, but `batch_first` is True by default. Activation
-    and dropout act on spatial coordinates. `residual_scale` is the `scale` of `LorentzResidual`.
-    `head_dim`, `compute_dtype` and the accuracy are those of `LorentzMultiheadAttention`.
+    and dropout act on spatial coordinates. `head_dim`, `compute_dtype` and the accuracy are those
+    of `LorentzMultiheadAttention`.
+
+    The residual connections add spatial coordinates. A layer norm of that sum is the layer norm of
+    the centroid (He et al. 2025), apart from `layer_norm_eps`. With a `residual_scale` other than 1
+    they are centroids with that `scale` of `LorentzResidual`. A pre-norm block also takes centroids
+    after it has loaded a state that was trained with them.
     """
 
     def __init__(
@@ -82,8 +93,10 @@ class LorentzTransformerEncoderLayer(Layer):
         self.linear2 = LorentzLinear(dim_feedforward, d_model, bias, **shared)
         self.norm1 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
         self.norm2 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
-        self.residual1 = LorentzResidual(scale=residual_scale, **shared)
-        self.residual2 = LorentzResidual(scale=residual_scale, **shared)
+        is_sum = residual_scale == 1
+        residual = PreNormResidual if is_sum and norm_first else LorentzResidual
+        shared |= {"scale": residual_scale, "mode": "sum" if is_sum else "centroid"}
+        self.residual1, self.residual2 = residual(**shared), residual(**shared)
         self.dropout = torch.nn.Dropout(dropout)
         self.norm_first = norm_first
 
@@ -95,7 +108,10 @@ class LorentzTransformerEncoderLayer(Layer):
         is_causal: bool = False,
     ) -> Tensor:
         x = self._points("src", src, self.self_attn.embed_dim, 2)
-        masks = {"attn_mask": src_mask, "key_padding_mask": src_key_padding_mask}
+        masks: dict[str, Any] = {"attn_mask": src_mask, "key_padding_mask": src_key_padding_mask}
+        if self._has_plain_parts():
+            return self._in_spatial_coordinates(x, is_causal=is_causal, **masks)
+
         attended, _ = self.self_attn(
             self.norm1(x) if self.norm_first else x, is_causal=is_causal, **masks
         )
@@ -108,6 +124,30 @@ class LorentzTransformerEncoderLayer(Layer):
         return result
 
     def _dropped(self, x: Tensor) -> Tensor:
-        if not (self.dropout.training and self.dropout.p):
-            return x
         return lift(self.dropout(x[..., 1:]), kappa_of(self.manifold))
+
+    def _has_plain_parts(self) -> bool:
+        """Whether the block may skip the calls of its parts: none is replaced or has a hook."""
+        parts: Any = self._modules
+        residual = PreNormResidual if self.norm_first else LorentzResidual
+        kinds = {"norm": LorentzLayerNorm, "linear": LorentzLinear, "residual": residual}
+        named = {stem + number: kind for stem, kind in kinds.items() for number in "12"}
+        for name, kind in (*named.items(), ("self_attn", LorentzMultiheadAttention)):
+            part = parts[name]
+            if not is_plain(part, kind) or part._modules["manifold"] is not parts["manifold"]:
+                return False
+        return bool(parts["residual1"].mode == parts["residual2"].mode == "sum")
+
+    def _in_spatial_coordinates(self, x: Tensor, **masks: Any) -> Tensor:
+        """`forward` without the checks between parts, and with only the times that are read."""
+        kappa, space = kappa_of(self.manifold), x[..., 1:]
+        if self.norm_first:
+            x = lift(self.norm1._space(space), kappa, is_private=True)
+        attended, _ = self.self_attn._space((x, x, x), kappa, **masks)
+        space = self.residual1._sum(space, self.dropout(attended))
+        space = space if self.norm_first else self.norm1._space(space)
+
+        x = lift(self.norm2._space(space) if self.norm_first else space, kappa, is_private=True)
+        hidden = lift(self.linear1._space(x), kappa, is_private=True)
+        space = self.residual2._sum(space, self.dropout(self.linear2._space(hidden)))
+        return lift(space if self.norm_first else self.norm2._space(space), kappa)

@@ -25,9 +25,7 @@ fn run(block: u32, lid: u32) {
     by_time[i] = -2.0 * g * length * terms.by_t;
     return;
   }
-  // Without a normal nothing depends on its direction.
-  let turning = select(1.0, 0.0, length == 0.0);
-  by_product[i] = 2.0 * g * turning * terms.by_a;
-  by_time[i] = 2.0 * g * turning * st_div(terms.value - terms.by_a * a, p.root);
+  by_product[i] = 2.0 * g * terms.by_a;
+  by_time[i] = 2.0 * g * st_div(terms.value - terms.by_a * a, p.root);
   by_offset[i] = 4.0 * g * length * terms.by_s;
 }
