@@ -95,7 +95,9 @@ def train(
     parameters = [p for p in model.parameters() if p.requires_grad]
     optimizer = torch.optim.AdamW(parameters, rate, fused=True)
     for step, rows in enumerate(torch.randint(len(x), (steps, batch))):
-        optimizer.param_groups[0]["lr"] = rate * min(10 * (step + 1), 2 * (steps - step), steps) / steps
+        optimizer.param_groups[0]["lr"] = (
+            rate * min(10 * (step + 1), 2 * (steps - step), steps) / steps
+        )
         optimizer.zero_grad()
         functional.cross_entropy(model(x[rows]).movedim(-1, 1), y[rows]).backward()
         torch.nn.utils.clip_grad_norm_(parameters, 1.0, foreach=True)
@@ -126,13 +128,18 @@ def main() -> None:
         parser.error("expected tasks among digits, text")
     torch.set_num_threads(1)
 
-    print("| task | depth | norm first | rate | hyperbolic | Euclidean |\n|---|--:|---|--:|--:|--:|")
+    print(
+        "| task | depth | norm first | rate | hyperbolic | Euclidean |\n|---|--:|---|--:|--:|--:|"
+    )
     worst = 0.0
     grid = options.tasks or ["digits"], options.depths, (False, True), options.rates
     for task, depth, norm_first, rate in itertools.product(*grid):
         make = functools.partial(Transformer, depth=depth, norm_first=norm_first)
         ours, theirs = (
-            [score(task, functools.partial(make, is_hyperbolic=kind), rate, s) for s in options.seeds]
+            [
+                score(task, functools.partial(make, is_hyperbolic=kind), rate, s)
+                for s in options.seeds
+            ]
             for kind in (True, False)
         )
         cells = (", ".join(f"{value:.3f}" for value in side) for side in (ours, theirs))

@@ -5,18 +5,42 @@ Points are along the last axis, on the hyperboloid with the time coordinate firs
 """
 
 from ._attention import LorentzMultiheadAttention, lorentz_attention
+from ._convolution import (
+    LorentzAvgPool1d,
+    LorentzAvgPool2d,
+    LorentzConv1d,
+    LorentzConv2d,
+    LorentzGlobalAvgPool2d,
+)
 from ._hyperplanes import LorentzMLR, PoincareFC, PoincareMLR
 from ._linear import LorentzLinear
 from ._losses import EntailmentConeLoss, HyperbolicContrastiveLoss
 from ._normalization import LorentzBatchNorm, LorentzLayerNorm
-from ._points import add_time, lorentz_centroid
+from ._points import add_time, lorentz_cat, lorentz_centroid
+from ._pointwise import (
+    ChangeCurvature,
+    ClippedExpmap0,
+    LorentzActivation,
+    LorentzDropout,
+    LorentzEmbedding,
+)
 from ._residual import LorentzResidual
 from ._transformer import LorentzTransformerEncoderLayer
 
 __all__ = [
+    "ChangeCurvature",
+    "ClippedExpmap0",
     "EntailmentConeLoss",
     "HyperbolicContrastiveLoss",
+    "LorentzActivation",
+    "LorentzAvgPool1d",
+    "LorentzAvgPool2d",
     "LorentzBatchNorm",
+    "LorentzConv1d",
+    "LorentzConv2d",
+    "LorentzDropout",
+    "LorentzEmbedding",
+    "LorentzGlobalAvgPool2d",
     "LorentzLayerNorm",
     "LorentzLinear",
     "LorentzMLR",
@@ -27,5 +51,6 @@ __all__ = [
     "PoincareMLR",
     "add_time",
     "lorentz_attention",
+    "lorentz_cat",
     "lorentz_centroid",
 ]

@@ -181,7 +181,9 @@ def _broadcast(name: str, sequences: list[Tensor], has_groups: bool) -> list[Ten
             if 1 < x.shape[-3] < query.shape[-3] else x
             for x in (key, value)
         )  # fmt: skip
-    axes = itertools.zip_longest(*(reversed(x.shape[:-2]) for x in (query, key, value)), fillvalue=1)
+    axes = itertools.zip_longest(
+        *(reversed(x.shape[:-2]) for x in (query, key, value)), fillvalue=1
+    )
     sizes = [[size for size in axis if size != 1] or [1] for axis in axes][::-1]
     if key.shape[-2] != value.shape[-2] or any(n != axis[0] for axis in sizes for n in axis):
         expected = "batch axes that can be broadcast (for groups of heads pass enable_gqa=True)"

@@ -19,10 +19,11 @@ HALF_TYPES = (torch.float16, torch.bfloat16)
 _TOLERANCE = 0.02  # of a point's distance from its manifold: a few roundings to bfloat16
 
 
-def checked_size(name: str, argument: str, size: Any) -> int:
-    """A positive integer."""
-    if isinstance(size, bool) or not isinstance(size, numbers.Integral) or int(size) < 1:
-        raise InvalidArgument(f"[{name}] {argument}: got {size!r}, expected a positive integer")
+def checked_size(name: str, argument: str, size: Any, least: int = 1) -> int:
+    """A positive integer, or one of at least `least`."""
+    if isinstance(size, bool) or not isinstance(size, numbers.Integral) or int(size) < least:
+        expected = "a positive integer" if least == 1 else f"an integer of at least {least}"
+        raise InvalidArgument(f"[{name}] {argument}: got {size!r}, expected {expected}")
     return int(size)
 
 
@@ -55,7 +56,10 @@ def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
     """x in float32 or float64, with at least this many axes."""
     if not isinstance(x, Tensor):
         raise TypeError(f"[{name}] {argument}: got {type(x).__name__}, expected a torch.Tensor")
-    if not torch.compiler.is_compiling() and torch._C._functorch.peek_interpreter_stack() is not None:
+    if (
+        not torch.compiler.is_compiling()
+        and torch._C._functorch.peek_interpreter_stack() is not None
+    ):
         raise Unsupported(
             f"[{name}] torch.func transformations are not supported: call this with whole "
             "batches, and use backward() for gradients"
@@ -176,7 +180,10 @@ class Layer(torch.nn.Module):
         """An input with `dim` spatial coordinates, in float32 or float64. On a GPU its values are
         checked in the first call only, because the host has to wait for them."""
         has_time = isinstance(self.manifold, Lorentz)
-        if dim is not None and checked_tensor(self._name, argument, x, axes).shape[-1] != dim + has_time:
+        if (
+            dim is not None
+            and checked_tensor(self._name, argument, x, axes).shape[-1] != dim + has_time
+        ):
             parts = f" (time and {dim} of space)" if has_time else ""
             raise InvalidArgument(
                 f"[{self._name}] {argument}: got shape {tuple(x.shape)}, expected "

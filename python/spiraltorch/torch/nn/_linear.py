@@ -36,7 +36,9 @@ def _initialize(weight: Tensor, bias: Tensor | None, width: int) -> None:
 class Projection(torch.nn.Linear):
     """A `Linear` of several points side by side, whose times start with the weight 0."""
 
-    def __init__(self, points: int, dim: int, out_features: int, bias: bool, **placement: Any) -> None:
+    def __init__(
+        self, points: int, dim: int, out_features: int, bias: bool, **placement: Any
+    ) -> None:
         self._width = dim + 1
         super().__init__(points * self._width, out_features, bias, **placement)
 

@@ -104,7 +104,10 @@ class HyperbolicContrastiveLoss(_Loss):
             scale = self.logit_scale.to(x.dtype).exp()
         logits = self._distances(x, y) * -scale
         if target is not None:
-            options: dict[str, Any] = {"ignore_index": self.ignore_index, "reduction": self.reduction}
+            options: dict[str, Any] = {
+                "ignore_index": self.ignore_index,
+                "reduction": self.reduction,
+            }
             losses = functional.cross_entropy(logits.flatten(0, -2), target.flatten(), **options)
             return losses.reshape(target.shape) if self.reduction == "none" else losses
         of_x, of_y = (logits.log_softmax(axis).diagonal(0, -2, -1) for axis in (-1, -2))

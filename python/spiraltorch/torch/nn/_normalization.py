@@ -1,22 +1,24 @@
 """Layer and batch normalisation on the hyperboloid."""
 
-# mypy: disable-error-code="import-not-found, misc"
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
 
 from __future__ import annotations
 
 from typing import Any
 
 import torch
-from torch import Tensor
+from torch import Tensor, distributed
 
 from ..._core import InvalidArgument
 from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz
+from .._operands import can_wait_for
 from ._layer import Layer, checked_fraction, checked_positive, checked_size, kappa_of
-from ._points import dot, lift, norm, normalize, times
+from ._points import dot, lift, norm, normalize, squared_norm, times
 from ._precision import widest_type, without_autocast
 
 _FARTHEST = 30.0  # of a normalised point from the bias, so that its squared norm stays finite
+_FLOAT32_LIMIT = 3.6  # sinh of a centroid's radius; centring magnifies rounding by its square
 
 
 class LorentzLayerNorm(Layer):
@@ -65,12 +67,34 @@ class LorentzLayerNorm(Layer):
         return f"{self.num_features}, eps={self.eps:g}"
 
 
-def _translated(points: Tensor, target: Tensor) -> Tensor:
-    """The spatial coordinates of rows of points after the translation that takes the origin to the
-    spatial coordinates `target`, at curvature −1."""
-    row = torch.cat((target.new_ones(1), target / (1 + (1 + dot(target, target)).sqrt())))
-    with without_autocast(points):
-        return torch.addcmul(points[:, 1:], points @ row[:, None], target)
+def _translated(
+    time: Tensor, space: Tensor, target: Tensor, factor: float | Tensor = 1.0
+) -> Tensor:
+    """The spatial coordinates of the rows (time, factor·space) after the translation that takes the
+    origin to the spatial coordinates `target`, at curvature −1."""
+    with without_autocast(space):
+        along = space @ (target / (1 + (1 + dot(target, target)).sqrt()))[:, None]
+    return torch.addcmul(times(space, factor), time + times(along, factor), target)
+
+
+class _AllReduce(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, x: Tensor, group: Any) -> Tensor:
+        ctx.group, total = group, x.clone(memory_format=torch.contiguous_format)
+        distributed.all_reduce(total, group=group)
+        return total
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        return _AllReduce.apply(arriving, ctx.group), None
+
+
+class _Settings(torch.nn.modules.batchnorm._BatchNorm):
+    """A batch norm without state that is never called. PyTorch's tools find it by its class:
+    `update_bn` sets its momentum to None, and `convert_sync_batchnorm` replaces it."""
+
+    def __init__(self) -> None:
+        super().__init__(1, affine=False, track_running_stats=False)
 
 
 class LorentzBatchNorm(Layer):
@@ -81,7 +105,11 @@ class LorentzBatchNorm(Layer):
     scaled so that their root mean square is `weight`. In evaluation mode it uses `running_mean`,
     the spatial coordinates of a centroid, and `running_var`, a mean squared distance.
 
-    The points are centred in float64, also under autocast. Accurate up to radius 10.
+    `torch.optim.swa_utils.update_bn` recomputes the statistics, and after
+    `torch.nn.SyncBatchNorm.convert_sync_batchnorm` they are those of all processes.
+
+    The points are centred in float64, also under autocast; on a CPU only if their centroid is
+    beyond radius 2. Accurate up to radius 10.
     """
 
     running_mean: Tensor
@@ -105,6 +133,11 @@ class LorentzBatchNorm(Layer):
         self.bias = torch.nn.Parameter(torch.zeros(num_features, device=device, dtype=dtype))
         self.register_buffer("running_mean", torch.zeros_like(self.bias))
         self.register_buffer("running_var", torch.ones_like(self.weight))
+        self.settings = _Settings()
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        super().__setstate__(state)
+        self._modules.setdefault("settings", _Settings())  # of pickles that have none
 
     def reset_parameters(self) -> None:
         """Restores the initial parameters and running statistics."""
@@ -114,7 +147,7 @@ class LorentzBatchNorm(Layer):
 
     def forward(self, x: Tensor) -> Tensor:
         x, kappa = self._points("x", x, self.num_features), kappa_of(self.manifold)
-        rows, wide = x.reshape(-1, x.shape[-1])[:, 1:], widest_type(x)
+        rows = x.reshape(-1, x.shape[-1])[:, 1:]
         if self.training and len(rows) < 2:
             raise InvalidArgument(
                 f"[{self._name}] x: got shape {tuple(x.shape)}, expected at least 2 points in "
@@ -122,34 +155,62 @@ class LorentzBatchNorm(Layer):
             )
 
         # Centre the points, in units in which the curvature is −1.
-        root = kappa.to(wide).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
-        points = lift(times(rows.to(wide), root), 1.0)
-        mean = normalize(points.mean(0), 1.0)[1:] if self.training else self._running_mean(root)
-        centred = _translated(points, -mean).to(x.dtype)
+        root = kappa.to(widest_type(x)).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
+        is_narrow = rows.is_cpu and can_wait_for(rows)
+        time, space, mean = self._with_centroid(
+            rows if is_narrow else rows.to(widest_type(x)), root
+        )
+        if is_narrow and not norm(mean) < _FLOAT32_LIMIT:
+            time, space, mean = self._with_centroid(rows.double(), root)
+        centred = _translated(time, space, -mean.to(space.dtype)).to(x.dtype)
 
         # Scale their distances from the origin.
         length = norm(centred).clamp_min(LEAST_NORM)
         radius = length.asinh()
-        variance = radius.square().mean() / kappa if self.training else self.running_var
+        variance = self.running_var
         if self.training:
+            sums = self._over_processes(
+                torch.cat((radius.square().sum(0), x.new_full((1,), len(rows))))
+            )
+            variance = sums[0] / (sums[1] * kappa)
             self._update(mean.detach(), variance.detach(), root)
         stretch = self.weight.to(x.dtype) * (variance.to(x.dtype) + self.eps).rsqrt()
-        scaled = centred * ((radius * stretch).clamp(-_FARTHEST, _FARTHEST).sinh() / length)
+        scaled = (radius * stretch).clamp(-_FARTHEST, _FARTHEST)
 
         # Move them to the bias.
         bias = times(self.bias.to(x.dtype), root)
         distance = norm(bias).clamp_min(LEAST_NORM)
-        moved = _translated(lift(scaled, 1.0), bias * (distance.sinh() / distance))
-        return lift(times(moved, 1 / root), kappa).reshape(x.shape)
+        target = bias * (distance.sinh() / distance)
+        moved = _translated(scaled.cosh(), centred, target, scaled.sinh() / length)
+        return lift(times(moved, 1 / root).reshape(*x.shape[:-1], self.num_features), kappa)
+
+    def _with_centroid(self, rows: Tensor, root: float | Tensor) -> tuple[Tensor, Tensor, Tensor]:
+        """Times, spatial coordinates and those of the centroid, at curvature −1."""
+        space = times(rows, root)
+        time = (squared_norm(space) + 1).sqrt()
+        if not self.training:
+            return time.to(space.dtype), space, self._running_mean(root)
+        total = self._over_processes(torch.cat((time.sum(0), space.sum(0))))
+        return time.to(space.dtype), space, normalize(total, 1.0)[1:]
+
+    def _over_processes(self, total: Tensor) -> Tensor:
+        if isinstance(self.settings, torch.nn.SyncBatchNorm) and distributed.is_initialized():
+            total = _AllReduce.apply(total, self.settings.process_group)
+        return total
 
     def _running_mean(self, root: float | Tensor) -> Tensor:
         return self.running_mean.to(widest_type(self.running_mean)) * root
 
     def _update(self, mean: Tensor, variance: Tensor, root: float | Tensor) -> None:
+        momentum = self.momentum
+        if self.settings.momentum is None or self.settings.momentum < 0:
+            # `update_bn` averages its batches. They are counted in the value that it restores.
+            self.settings.momentum = (self.settings.momentum or 0) - 1
+            momentum = -1 / self.settings.momentum
         with torch.no_grad():
-            total = lift(self._running_mean(root), 1.0).lerp(lift(mean, 1.0), self.momentum)
+            total = lift(self._running_mean(root), 1.0).lerp(lift(mean, 1.0), momentum)
             self.running_mean.copy_(normalize(total, 1.0)[1:] / root)
-            self.running_var.lerp_(variance.to(self.running_var.dtype), self.momentum)
+            self.running_var.lerp_(variance.to(self.running_var.dtype), momentum)
 
     def extra_repr(self) -> str:
         return f"{self.num_features}, eps={self.eps:g}, momentum={self.momentum:g}"

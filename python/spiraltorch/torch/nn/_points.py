@@ -1,10 +1,10 @@
-"""Points of the hyperboloid from their spatial coordinates, and centroids."""
+"""Points of the hyperboloid from their spatial coordinates, concatenation and centroids."""
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor
@@ -13,6 +13,9 @@ from ..._core import InvalidArgument
 from .._manifolds import Lorentz
 from ._layer import checked_manifold, checked_points, checked_tensor, kappa_of
 from ._precision import refuse_second_derivative, widest_type
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
 
 
 def norm(x: Tensor) -> Tensor:
@@ -56,27 +59,31 @@ def squared_norm(x: Tensor) -> Tensor:
     return result
 
 
-def _lifted(space: Tensor, kappa: float | Tensor) -> Tensor:
-    return torch.cat((norm(space).square().add_(1 / kappa).sqrt_(), space), -1)
+def _lifted(space: Tensor, kappa: float | Tensor) -> tuple[Tensor, Tensor]:
+    """The points and their times."""
+    time = norm(space).square().add_(1 / kappa).sqrt_()
+    return torch.cat((time, space), -1), time
 
 
 class _Lift(torch.autograd.Function):
-    """Keeps its result for the backward pass, unless the user may write into it."""
+    """Keeps a private result for the backward pass, whose reader keeps it too, and else its input."""
 
     @staticmethod
     def forward(ctx: Any, space: Tensor, kappa: float | Tensor, is_private: bool) -> Tensor:
-        point = _lifted(space, kappa)
-        ctx.save_for_backward(point if is_private else point.clone(), *[kappa][: ctx.needs_input_grad[1]])
+        point, time = _lifted(space, kappa)
+        learnable = kappa if ctx.needs_input_grad[1] else None
+        ctx.save_for_backward(time, point if is_private else space, learnable)
+        ctx.start = int(is_private)
         return point
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
         refuse_second_derivative()
-        point, *kappa = ctx.saved_tensors
-        (time, space), (by_time, by_space) = time_and_space(point), time_and_space(arriving)
+        time, kept, kappa = ctx.saved_tensors
+        by_time, by_space = time_and_space(arriving)
         rate = by_time / time
-        by_kappa = rate.sum() / (-2 * kappa[0].square()) if kappa else None
-        return torch.addcmul(by_space, space, rate), by_kappa, None
+        by_kappa = None if kappa is None else rate.sum() / (-2 * kappa.square())
+        return torch.addcmul(by_space, kept[..., ctx.start :], rate), by_kappa, None
 
 
 def lift(space: Tensor, kappa: float | Tensor, *, is_private: bool = False) -> Tensor:
@@ -85,7 +92,7 @@ def lift(space: Tensor, kappa: float | Tensor, *, is_private: bool = False) -> T
     if space.dtype is not torch.float32 and space.dtype is not torch.float64:
         space = space.float()
     if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(kappa, Tensor))):
-        return _lifted(space, kappa)
+        return _lifted(space, kappa)[0]
     point: Tensor = _Lift.apply(space, kappa, is_private)
     return point
 
@@ -132,7 +139,39 @@ def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
     their norm, whereas under `expmap0` it is the norm itself.
     """
     kappa = kappa_of(checked_manifold("add_time", manifold, Lorentz))
-    return lift(checked_tensor("add_time", "space", space), kappa)
+    space = checked_tensor("add_time", "space", space)
+    return lift(space.clone() if torch.is_grad_enabled() else space, kappa)  # the user's may change
+
+
+def lorentz_cat(points: Sequence[Tensor], manifold: Lorentz | None = None) -> Tensor:
+    """Concatenate the spatial coordinates of points (Qu and Zou 2022); the time follows.
+
+    Parameters
+    ----------
+    points : sequence of Tensor of shapes (…, n₁ + 1), (…, n₂ + 1), …
+        Points with equal leading axes. To join along another axis, use `torch.cat`.
+    manifold : Lorentz, default=None
+        The hyperboloid of all points and of the result; None means curvature −1.
+
+    Returns
+    -------
+    Tensor of shape (…, n₁ + n₂ + … + 1)
+
+    Raises
+    ------
+    InvalidArgument
+        If there are no tensors, their leading axes differ, or a point is off the manifold.
+    """
+    space = checked_manifold("lorentz_cat", manifold, Lorentz)
+    if isinstance(points, Tensor):
+        raise TypeError("[lorentz_cat] points: got a tensor, expected a list of tensors")
+    parts = [checked_points("lorentz_cat", "points", x, space) for x in points]
+    if not parts or any(x.shape[:-1] != parts[0].shape[:-1] for x in parts):
+        raise InvalidArgument(
+            f"[lorentz_cat] points: got shapes {[tuple(x.shape) for x in parts]}, expected one or "
+            "more that differ in the last axis only"
+        )
+    return lift(torch.cat([x[..., 1:] for x in parts], -1), kappa_of(space))
 
 
 def lorentz_centroid(

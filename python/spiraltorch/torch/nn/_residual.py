@@ -81,7 +81,9 @@ class LorentzResidual(Layer):
     ) -> None:
         super().__init__(manifold, Lorentz)
         if mode not in ("centroid", "sum"):
-            raise InvalidArgument(f"[{self._name}] mode: got {mode!r}, expected 'centroid' or 'sum'")
+            raise InvalidArgument(
+                f"[{self._name}] mode: got {mode!r}, expected 'centroid' or 'sum'"
+            )
         self.mode = mode
         self.scale = checked_positive(self._name, "scale", scale)
         self.weight = torch.nn.Parameter(torch.ones((), device=device, dtype=dtype))
@@ -114,8 +116,8 @@ class LorentzResidual(Layer):
         return f"scale={self.scale:g}, mode={self.mode!r}"
 
 
-class PreNormResidual(LorentzResidual):
-    """A sum, unless it has loaded the weight of a centroid, as pre-norm blocks once stored it.
+class BlockResidual(LorentzResidual):
+    """A sum, unless it has loaded the weight of a centroid, as blocks of 0.3 stored it.
 
     The name of the parameter tells the two apart, because every format of a state keeps names.
     """

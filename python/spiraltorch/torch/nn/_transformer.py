@@ -9,19 +9,21 @@ from typing import TYPE_CHECKING, Any
 import torch
 from torch import Tensor
 
-from ..._core import InvalidArgument
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
 from ._layer import Layer, is_plain, kappa_of
 from ._linear import LorentzLinear
 from ._normalization import LorentzLayerNorm
 from ._points import lift
-from ._residual import LorentzResidual, PreNormResidual
+from ._pointwise import checked_activation
+from ._residual import BlockResidual, LorentzResidual
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-_ACTIVATIONS = {"relu": torch.nn.functional.relu, "gelu": torch.nn.functional.gelu}
+_KINDS = {"norm": LorentzLayerNorm, "linear": LorentzLinear, "residual": BlockResidual}
+_PARTS = {stem + number: kind for stem, kind in _KINDS.items() for number in "12"}
+_PARTS["self_attn"] = LorentzMultiheadAttention
 
 
 class _Activation(torch.nn.Module):
@@ -51,10 +53,10 @@ class LorentzTransformerEncoderLayer(Layer):
     and dropout act on spatial coordinates. `head_dim`, `compute_dtype` and the accuracy are those
     of `LorentzMultiheadAttention`.
 
-    The residual connections add spatial coordinates. A layer norm of that sum is the layer norm of
-    the centroid (He et al. 2025), apart from `layer_norm_eps`. With a `residual_scale` other than 1
-    they are centroids with that `scale` of `LorentzResidual`. A pre-norm block also takes centroids
-    after it has loaded a state that was trained with them.
+    The residual connections add spatial coordinates, and their weights are stored as `sum_weight`.
+    A layer norm of that sum is the layer norm of the centroid (He et al. 2025), apart from
+    `layer_norm_eps`. They are centroids of `LorentzResidual` if `residual_scale` is not 1, and after
+    the block has loaded a state that was trained with centroids, whose key is `weight`.
     """
 
     def __init__(
@@ -77,12 +79,7 @@ class LorentzTransformerEncoderLayer(Layer):
         dtype: Any = None,
     ) -> None:
         super().__init__(manifold, Lorentz)
-        function = _ACTIVATIONS.get(activation) if isinstance(activation, str) else activation
-        if not callable(function):
-            raise InvalidArgument(
-                f"[{self._name}] activation: got {activation!r}, expected 'relu', 'gelu' or a "
-                "function"
-            )
+        function = checked_activation(self._name, activation)
         shared: dict[str, Any] = {"manifold": self.manifold, "device": device, "dtype": dtype}
         attention: dict[str, Any] = {"head_dim": head_dim, "compute_dtype": compute_dtype}
         self.self_attn = LorentzMultiheadAttention(
@@ -93,9 +90,8 @@ class LorentzTransformerEncoderLayer(Layer):
         self.linear2 = LorentzLinear(dim_feedforward, d_model, bias, **shared)
         self.norm1 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
         self.norm2 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
-        is_sum = residual_scale == 1
-        residual = PreNormResidual if is_sum and norm_first else LorentzResidual
-        shared |= {"scale": residual_scale, "mode": "sum" if is_sum else "centroid"}
+        residual = BlockResidual if residual_scale == 1 else LorentzResidual
+        shared["scale"] = residual_scale
         self.residual1, self.residual2 = residual(**shared), residual(**shared)
         self.dropout = torch.nn.Dropout(dropout)
         self.norm_first = norm_first
@@ -129,10 +125,7 @@ class LorentzTransformerEncoderLayer(Layer):
     def _has_plain_parts(self) -> bool:
         """Whether the block may skip the calls of its parts: none is replaced or has a hook."""
         parts: Any = self._modules
-        residual = PreNormResidual if self.norm_first else LorentzResidual
-        kinds = {"norm": LorentzLayerNorm, "linear": LorentzLinear, "residual": residual}
-        named = {stem + number: kind for stem, kind in kinds.items() for number in "12"}
-        for name, kind in (*named.items(), ("self_attn", LorentzMultiheadAttention)):
+        for name, kind in _PARTS.items():
             part = parts[name]
             if not is_plain(part, kind) or part._modules["manifold"] is not parts["manifold"]:
                 return False

@@ -1,0 +1,263 @@
+"""Convolution and pooling on the hyperboloid (Bdeir et al. 2024), with channels last."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+import torch
+from torch import Tensor
+from torch.nn import functional
+
+from ..._core import InvalidArgument
+from .._manifolds import Lorentz
+from ._layer import Layer, checked_size, kappa_of
+from ._linear import for_weight
+from ._points import lift, lorentz_centroid, normalize, squared_norm
+from ._precision import widest_type, without_autocast
+
+Sizes = int | tuple[int, ...]
+
+
+class _Windows(Layer):
+    """A layer of the windows of a grid of points."""
+
+    _axes: int  # of the grid
+
+    def __init__(
+        self, manifold: Any, kernel: Any, stride: Any, padding: Any, dilation: Any
+    ) -> None:
+        super().__init__(manifold, Lorentz)
+        self.kernel_size = self._sizes("kernel_size", kernel)
+        self.stride, self.dilation = (
+            self._sizes("stride", stride),
+            self._sizes("dilation", dilation),
+        )
+        self._spans = [
+            d * (k - 1) + 1 for k, d in zip(self.kernel_size, self.dilation, strict=True)
+        ]
+        if padding == "same":
+            if max(self.stride) > 1 or not all(n % 2 for n in self._spans):
+                raise InvalidArgument(
+                    f"[{self._name}] padding: 'same' needs stride 1 and odd windows"
+                )
+            padding = [n // 2 for n in self._spans]
+        self.padding = self._sizes("padding", 0 if padding == "valid" else padding, least=0)
+
+    def _sizes(self, argument: str, given: Any, least: int = 1) -> tuple[int, ...]:
+        sizes = given if isinstance(given, tuple | list) else [given] * self._axes
+        if len(sizes) != self._axes:
+            raise InvalidArgument(
+                f"[{self._name}] {argument}: got {given}, expected {self._axes} sizes"
+            )
+        return tuple(checked_size(self._name, argument, size, least) for size in sizes)
+
+    def _grids(self, x: Tensor, channels: int | None = None) -> Tensor:
+        """The checked spatial coordinates, with one batch axis."""
+        x = self._points("x", x, channels, self._axes + 1)
+        grid = x.shape[-1 - self._axes : -1]
+        if any(
+            n + 2 * p < span for n, p, span in zip(grid, self.padding, self._spans, strict=True)
+        ):
+            raise InvalidArgument(
+                f"[{self._name}] x: got a grid of {tuple(grid)} points with padding {self.padding}, "
+                f"expected room for a window of {tuple(self._spans)}"
+            )
+        return x[None].flatten(0, -2 - self._axes)[..., 1:]
+
+    def _batched_like(self, x: Tensor, grids: Tensor) -> Tensor:
+        return grids.reshape(*x.shape[: -1 - self._axes], *grids.shape[1:])
+
+    def extra_repr(self) -> str:
+        return f"kernel_size={self.kernel_size}, stride={self.stride}, padding={self.padding}"
+
+
+class _Convolution(_Windows):
+    def __init__(
+        self,
+        in_channels: int,
+        out_channels: int,
+        kernel_size: Sizes,
+        stride: Sizes = 1,
+        padding: Sizes | str = 0,
+        dilation: Sizes = 1,
+        *,
+        bias: bool = True,
+        manifold: Lorentz | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        super().__init__(manifold, kernel_size, stride, padding, dilation)
+        self.in_channels = checked_size(self._name, "in_channels", in_channels)
+        self.out_channels = checked_size(self._name, "out_channels", out_channels)
+        weight = torch.empty(
+            out_channels, in_channels, *self.kernel_size, device=device, dtype=dtype
+        )
+        self.weight = torch.nn.Parameter(weight)
+        self.time_weight = torch.nn.Parameter(weight.new_empty(out_channels))
+        self.bias = torch.nn.Parameter(weight.new_empty(out_channels)) if bias else None
+        self.reset_parameters()
+
+    def reset_parameters(self) -> None:
+        """Draws the weight as PyTorch's convolutions do, and sets the other parameters to 0."""
+        torch.nn.init.kaiming_uniform_(self.weight, math.sqrt(5))
+        torch.nn.init.zeros_(self.time_weight)
+        if self.bias is not None:
+            torch.nn.init.zeros_(self.bias)
+
+    def forward(self, x: Tensor) -> Tensor:
+        space, kappa = self._grids(x, self.in_channels), kappa_of(self.manifold)
+
+        # The time of a window's concatenation needs only the sum of its squared norms.
+        with without_autocast(space):
+            ones = space.new_ones(1, 1, *self.kernel_size)
+            squares = self._convolved(squared_norm(space).to(space.dtype), ones)
+        time = (squares.clamp_min(0) + 1 / kappa).sqrt()
+
+        result = self._convolved(for_weight(space, self.weight), self.weight, self.bias)
+        return lift(self._batched_like(x, torch.addcmul(result, time, self.time_weight)), kappa)
+
+    def _convolved(self, grids: Tensor, weight: Tensor, bias: Tensor | None = None) -> Tensor:
+        convolve = functional.conv1d if self._axes == 1 else functional.conv2d
+        options = self.stride, self.padding, self.dilation
+        return convolve(grids.movedim(-1, 1), weight, bias, *options).movedim(1, -1)
+
+    def extra_repr(self) -> str:
+        return f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
+
+
+class LorentzConv2d(_Convolution):
+    """A convolution of images on the hyperboloid (Bdeir et al. 2024).
+
+    Maps points (…, height, width, in_channels + 1) to points (…, height', width', out_channels + 1).
+    Channels are last: make an input with `add_time(images.movedim(1, -1))`. Each result is a
+    `LorentzLinear` of the `lorentz_cat` of a window, and has that layer's accuracy.
+
+    Parameters
+    ----------
+    in_channels, out_channels : int
+        The numbers of spatial coordinates.
+    kernel_size : int or pair of int
+        The size of a window.
+    stride, dilation : int or pair of int, default=1
+        As in `torch.nn.Conv2d`.
+    padding : int, pair of int, "valid" or "same", default=0
+        Copies of the origin on each side. "same" needs stride 1 and a window of odd extent.
+    bias : bool, default=True
+        Whether to add a trained bias.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    device, dtype : default=None
+        Those of the parameters.
+
+    Attributes
+    ----------
+    weight : Parameter of shape (out_channels, in_channels, *kernel_size)
+        Multiplies the spatial coordinates, as in `torch.nn.Conv2d`.
+    time_weight : Parameter of shape (out_channels,)
+        Multiplies the time of the window's concatenation. It starts at 0.
+
+    Raises
+    ------
+    InvalidArgument
+        For a wrong size or shape, an image smaller than a window, or a point off the manifold.
+    """
+
+    _axes = 2
+
+
+class LorentzConv1d(_Convolution):
+    """A convolution of sequences on the hyperboloid (Bdeir et al. 2024).
+
+    Maps points (…, length, in_channels + 1) to points (…, length', out_channels + 1). Parameters,
+    attributes and errors are those of `LorentzConv2d`, with one size in place of a pair.
+    """
+
+    _axes = 1
+
+
+class _AveragePool(_Windows):
+    def __init__(
+        self,
+        kernel_size: Sizes,
+        stride: Sizes | None = None,
+        padding: Sizes = 0,
+        *,
+        manifold: Lorentz | None = None,
+    ) -> None:
+        super().__init__(
+            manifold, kernel_size, kernel_size if stride is None else stride, padding, 1
+        )
+        if any(2 * p > k for p, k in zip(self.padding, self.kernel_size, strict=True)):
+            raise InvalidArgument(
+                f"[{self._name}] padding: got {padding}, expected at most half a window"
+            )
+
+    def forward(self, x: Tensor) -> Tensor:
+        space, kappa = self._grids(x), kappa_of(self.manifold)
+        points = lift(space.to(widest_type(space)), kappa, is_private=True).movedim(-1, 1)
+        pool = functional.avg_pool1d if self._axes == 1 else functional.avg_pool2d
+        means = pool(points, self.kernel_size, self.stride, self.padding).movedim(1, -1)
+        return normalize(self._batched_like(x, means), kappa).to(space.dtype)
+
+
+class LorentzAvgPool2d(_AveragePool):
+    """Replace each window of an image by its centroid (Law et al. 2019).
+
+    Maps points (…, height, width, n + 1) to points (…, height', width', n + 1), with the accuracy of
+    `lorentz_centroid`.
+
+    Parameters
+    ----------
+    kernel_size : int or pair of int
+        The size of a window.
+    stride : int or pair of int, default=None
+        The step between windows; None means `kernel_size`.
+    padding : int or pair of int, default=0
+        By how much windows reach over the edge, at most half their size. Padding has no weight.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+
+    Raises
+    ------
+    InvalidArgument
+        For a wrong size, an image smaller than a window, or a point off the manifold.
+    """
+
+    _axes = 2
+
+
+class LorentzAvgPool1d(_AveragePool):
+    """Replace each window of a sequence by its centroid (Law et al. 2019).
+
+    Maps points (…, length, n + 1) to points (…, length', n + 1). Parameters and errors are those of
+    `LorentzAvgPool2d`, with one size in place of a pair. `lorentz_centroid` pools whole sequences.
+    """
+
+    _axes = 1
+
+
+class LorentzGlobalAvgPool2d(Layer):
+    """Replace an image by the centroid of its points (Bdeir et al. 2024).
+
+    Maps points (…, height, width, n + 1) to points (…, n + 1).
+
+    Parameters
+    ----------
+    manifold : Lorentz, default=None
+        None means curvature −1.
+
+    Raises
+    ------
+    InvalidArgument
+        For fewer than three axes, or a point off the manifold.
+    """
+
+    def __init__(self, *, manifold: Lorentz | None = None) -> None:
+        super().__init__(manifold, Lorentz)
+
+    def forward(self, x: Tensor) -> Tensor:
+        points = self._points("x", x, axes=3).flatten(-3, -2)
+        return lorentz_centroid(points, manifold=self.manifold)  # type: ignore[arg-type]

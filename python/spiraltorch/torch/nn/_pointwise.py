@@ -1,0 +1,208 @@
+"""Layers that make or change one point at a time, without mixing its coordinates."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import torch
+from torch import Tensor
+from torch.nn import functional
+
+from ..._core import InvalidArgument
+from .._formulas import LEAST_NORM
+from .._manifolds import Lorentz, Manifold, PoincareBall
+from ._hyperplanes import rim_of
+from ._layer import (
+    Layer,
+    checked_fraction,
+    checked_manifold,
+    checked_positive,
+    checked_size,
+    checked_tensor,
+    kappa_of,
+)
+from ._points import lift, norm
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+
+def checked_activation(name: str, activation: Any) -> Callable[[Tensor], Tensor]:
+    """A function, which may be given by its name."""
+    function: Any = (
+        getattr(functional, activation) if activation in ("relu", "gelu") else activation
+    )
+    if not callable(function) or isinstance(function, type):
+        raise InvalidArgument(
+            f"[{name}] activation: got {activation!r}, expected 'relu', 'gelu' or a function"
+        )
+    return function  # type: ignore[no-any-return]
+
+
+class LorentzActivation(Layer):
+    """Apply a function to the spatial coordinates (Bdeir et al. 2024); the time follows.
+
+    Maps points (…, n + 1) to such points.
+
+    Parameters
+    ----------
+    activation : {"relu", "gelu"}, callable or Module, default="relu"
+        A function of tensors (…, n), such as `torch.nn.SiLU()`.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+
+    Raises
+    ------
+    InvalidArgument
+        For an unknown activation, or a point off the manifold.
+    """
+
+    def __init__(
+        self,
+        activation: str | Callable[[Tensor], Tensor] = "relu",
+        *,
+        manifold: Lorentz | None = None,
+    ) -> None:
+        super().__init__(manifold, Lorentz)
+        self.activation = checked_activation(self._name, activation)
+
+    def forward(self, x: Tensor) -> Tensor:
+        space = self._points("x", x)[..., 1:]
+        if getattr(self.activation, "inplace", False):  # it would leave x with a wrong time
+            space = space.clone()
+        return lift(self.activation(space), kappa_of(self.manifold))
+
+
+class LorentzDropout(LorentzActivation):
+    """Apply `torch.nn.Dropout` to the spatial coordinates; the time follows.
+
+    Maps points (…, n + 1) to such points.
+
+    Parameters
+    ----------
+    p : float, default=0.5
+        The probability that a coordinate becomes 0 in training mode.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+
+    Raises
+    ------
+    InvalidArgument
+        For a `p` outside [0, 1], or a point off the manifold.
+    """
+
+    def __init__(self, p: float = 0.5, *, manifold: Lorentz | None = None) -> None:
+        dropout = torch.nn.Dropout(checked_fraction("LorentzDropout", "p", p))
+        super().__init__(dropout, manifold=manifold)
+
+
+class LorentzEmbedding(torch.nn.Embedding):
+    """A table of trainable points of the hyperboloid.
+
+    Maps indices (…) to points (…, embedding_dim + 1). `weight` holds their spatial coordinates, so
+    any optimiser trains it, and the points follow a learnable curvature. They start standard normal,
+    at the radius of `LorentzLayerNorm`'s results. To embed a graph or a hierarchy, prefer a
+    `ManifoldParameter` with `RiemannianAdam`.
+
+    Parameters
+    ----------
+    num_embeddings : int
+        The number of points.
+    embedding_dim : int
+        The number of spatial coordinates.
+    padding_idx : int, default=None
+        An index whose point is the origin and is not trained.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    **options
+        Those of `torch.nn.Embedding`, such as `sparse`, `max_norm`, `device` and `dtype`.
+
+    Raises
+    ------
+    InvalidArgument
+        If a size is not a positive integer.
+    """
+
+    def __init__(
+        self,
+        num_embeddings: int,
+        embedding_dim: int,
+        padding_idx: int | None = None,
+        *,
+        manifold: Lorentz | None = None,
+        **options: Any,
+    ) -> None:
+        rows = checked_size("LorentzEmbedding", "num_embeddings", num_embeddings)
+        dim = checked_size("LorentzEmbedding", "embedding_dim", embedding_dim)
+        super().__init__(rows, dim, padding_idx, **options)
+        self.manifold = checked_manifold("LorentzEmbedding", manifold, Lorentz)
+
+    def forward(self, indices: Tensor) -> Tensor:
+        space = checked_tensor("LorentzEmbedding", "weight", super().forward(indices))
+        return lift(space, kappa_of(self.manifold))
+
+
+class ClippedExpmap0(Layer):
+    """Clip the norm of Euclidean features, then map them by `expmap0` (Guo et al. 2022).
+
+    Maps features (…, n) to points (…, n + 1) of the hyperboloid, or (…, n) of the ball. Without
+    clipping, the features of a Euclidean backbone land so far out that their gradients vanish.
+
+    Parameters
+    ----------
+    max_norm : float, default=1.0
+        Longer features are scaled to this norm. It is the largest distance from the origin on the
+        hyperboloid, and half of that distance in the ball.
+    manifold : Lorentz or PoincareBall, default=None
+        None means the hyperboloid of curvature −1.
+
+    Raises
+    ------
+    InvalidArgument
+        If `max_norm` is not a positive number.
+    """
+
+    def __init__(self, max_norm: float = 1.0, *, manifold: Manifold | None = None) -> None:
+        super().__init__(manifold, Lorentz, PoincareBall)
+        self.max_norm = checked_positive(self._name, "max_norm", max_norm)
+
+    def forward(self, features: Tensor) -> Tensor:
+        x = checked_tensor(self._name, "features", features)
+        x = x * (self.max_norm / norm(x).clamp_min(self.max_norm))
+        # The length of a tangent vector, at curvature −1.
+        length = norm(x).clamp_min(LEAST_NORM) * kappa_of(self.manifold) ** 0.5
+        if isinstance(self.manifold, Lorentz):
+            return lift(x * (length.sinh() / length), kappa_of(self.manifold))
+        return x * (length.tanh().clamp_max(rim_of(self.manifold, x.dtype)) / length)
+
+
+class ChangeCurvature(Layer):
+    """Scale points onto a manifold of another curvature (Yang et al. 2024).
+
+    Maps points of `source` to points of `target` of the same shape. Angles stay, and all distances
+    are multiplied by √(source's curvature / target's). Both curvatures may be learnable.
+
+    Parameters
+    ----------
+    source, target : Lorentz or PoincareBall
+        Two manifolds of the same model. `source` becomes the attribute `manifold`.
+
+    Raises
+    ------
+    TypeError
+        If the models differ.
+    InvalidArgument
+        For a point off `source`.
+    """
+
+    def __init__(self, source: Manifold, target: Manifold) -> None:
+        super().__init__(source, Lorentz, PoincareBall)
+        kind = Lorentz if isinstance(self.manifold, Lorentz) else PoincareBall
+        self.target = checked_manifold(self._name, target, kind)
+
+    def forward(self, x: Tensor) -> Tensor:
+        x, kappa = self._points("x", x), kappa_of(self.target)
+        scaled: Tensor = x * (kappa_of(self.manifold) / kappa) ** 0.5
+        return lift(scaled[..., 1:], kappa) if isinstance(self.target, Lorentz) else scaled
