@@ -60,7 +60,7 @@ class Transformer(torch.nn.Module):
             x = block(x, future)
         x = self.norm(x)
         if not self.is_text:
-            x = nn.lorentz_centroid(x) if self.is_hyperbolic else x.mean(1)
+            x = nn.add_time(x[..., 1:].mean(1)) if self.is_hyperbolic else x.mean(1)
         logits: Tensor = self.head(x)
         return logits
 

@@ -101,7 +101,7 @@ def plain_block(layer: Any, x: Tensor) -> Tensor:
     attended = lifted(attention.out_proj(normalized(weights @ v).transpose(1, 2).flatten(2)))
 
     def add_and_normalize(x: Tensor, y: Tensor, residual: Any, norm: Any) -> Tensor:
-        space = normalized(x + residual.weight * y)[..., 1:]
+        space = (x + residual.weight * y)[..., 1:]
         return lifted(functional.layer_norm(space, norm.weight.shape, norm.weight, norm.bias))
 
     x = add_and_normalize(x, attended, layer.residual1, layer.norm1)

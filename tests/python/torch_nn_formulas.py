@@ -119,10 +119,10 @@ def encoder(w: Any, k: Any, x: Any) -> Any:
     def of(prefix: str) -> dict[str, Any]:
         return {name.partition(".")[2]: p for name, p in w.items() if name.startswith(prefix)}
 
-    x = residual(of("residual1"), k, x, multihead(of("self_attn"), k, x, x))
+    x = x + multihead(of("self_attn"), k, x, x) * w["residual1.sum_weight"]
     x = layer_norm(of("norm1"), k, x)
     fed = linear(w, k, np.maximum(linear(w, k, x, "linear1."), 0), "linear2.")
-    return layer_norm(of("norm2"), k, residual(of("residual2"), k, x, fed))
+    return layer_norm(of("norm2"), k, x + fed * w["residual2.sum_weight"])
 
 
 def contrastive(w: Any, k: Any, x: Any, y: Any) -> Any:

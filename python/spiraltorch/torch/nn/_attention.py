@@ -9,7 +9,7 @@ the work, on queries whose time is negated, and its sums are scaled back onto th
 
 from __future__ import annotations
 
-import itertools
+import contextlib
 import math
 import warnings
 from typing import Any, NamedTuple
@@ -166,29 +166,24 @@ def _additive(name: str, argument: str, mask: Any, like: Tensor, hides: bool = T
 
 def _unfitting_sequences(name: str, sequences: Any, expected: str) -> InvalidArgument:
     shapes = ", ".join(str(tuple(x.shape)) for x in sequences)
-    return InvalidArgument(
-        f"[{name}] query, key and value: got shapes {shapes}, expected {expected}, and as many keys "
-        "as values"
-    )
+    found = f"[{name}] query, key and value: got shapes {shapes}"
+    return InvalidArgument(f"{found}, expected as many keys as values, and {expected}")
 
 
 def _broadcast(name: str, sequences: list[Tensor], has_groups: bool) -> list[Tensor]:
     """Query, key and value with equal leading axes. Groups of query heads share a key head."""
     query, key, value = given = sequences
     if has_groups and min(x.ndim for x in given) > 2:
-        key, value = (
-            x.repeat_interleave(query.shape[-3] // x.shape[-3], -3)
-            if 1 < x.shape[-3] < query.shape[-3] else x
-            for x in (key, value)
-        )  # fmt: skip
-    axes = itertools.zip_longest(
-        *(reversed(x.shape[:-2]) for x in (query, key, value)), fillvalue=1
-    )
-    sizes = [[size for size in axis if size != 1] or [1] for axis in axes][::-1]
-    if key.shape[-2] != value.shape[-2] or any(n != axis[0] for axis in sizes for n in axis):
-        expected = "batch axes that can be broadcast (for groups of heads pass enable_gqa=True)"
-        raise _unfitting_sequences(name, given, expected)
-    return [x.expand(*(axis[0] for axis in sizes), -1, -1) for x in (query, key, value)]
+        key, value = (_for_each_head(x, query.shape[-3]) for x in (key, value))
+    with contextlib.suppress(RuntimeError):
+        corners = torch.broadcast_tensors(*(x[..., :0, :0] for x in (query, key, value)))
+        if key.shape[-2] == value.shape[-2]:
+            return [x.expand(*corners[0].shape[:-2], -1, -1) for x in (query, key, value)]
+    raise _unfitting_sequences(name, given, "batch axes that can be broadcast, or enable_gqa=True")
+
+
+def _for_each_head(x: Tensor, heads: int) -> Tensor:
+    return x.repeat_interleave(heads // x.shape[-3], -3) if 1 < x.shape[-3] < heads else x
 
 
 def _gain(name: str, temperature: Any, scale: float | None, query: Tensor) -> Tensor:

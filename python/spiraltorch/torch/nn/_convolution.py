@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import math
 from typing import Any
 
 import torch
@@ -26,44 +25,29 @@ class _Windows(Layer):
 
     _axes: int  # of the grid
 
-    def __init__(
-        self, manifold: Any, kernel: Any, stride: Any, padding: Any, dilation: Any
-    ) -> None:
+    def __init__(self, manifold: Any, size: Any, stride: Any, padding: Any, dilation: Any) -> None:
         super().__init__(manifold, Lorentz)
-        self.kernel_size = self._sizes("kernel_size", kernel)
-        self.stride, self.dilation = (
-            self._sizes("stride", stride),
-            self._sizes("dilation", dilation),
-        )
-        self._spans = [
-            d * (k - 1) + 1 for k, d in zip(self.kernel_size, self.dilation, strict=True)
-        ]
-        if padding == "same":
-            if max(self.stride) > 1 or not all(n % 2 for n in self._spans):
-                raise InvalidArgument(
-                    f"[{self._name}] padding: 'same' needs stride 1 and odd windows"
-                )
-            padding = [n // 2 for n in self._spans]
-        self.padding = self._sizes("padding", 0 if padding == "valid" else padding, least=0)
+        self.kernel_size = self._sizes("kernel_size", size)
+        self.stride = self._sizes("stride", stride)
+        self.padding = self._sizes("padding", padding, least=0)
+        self.dilation = self._sizes("dilation", dilation)
 
     def _sizes(self, argument: str, given: Any, least: int = 1) -> tuple[int, ...]:
-        sizes = given if isinstance(given, tuple | list) else [given] * self._axes
-        if len(sizes) != self._axes:
-            raise InvalidArgument(
-                f"[{self._name}] {argument}: got {given}, expected {self._axes} sizes"
-            )
-        return tuple(checked_size(self._name, argument, size, least) for size in sizes)
+        name, axes = self._name, self._axes
+        sizes = given if isinstance(given, tuple | list) else [given] * axes
+        if len(sizes) != axes:
+            raise InvalidArgument(f"[{name}] {argument}: got {given}, expected 1 size per axis")
+        return tuple(checked_size(name, argument, size, least) for size in sizes)
 
     def _grids(self, x: Tensor, channels: int | None = None) -> Tensor:
         """The checked spatial coordinates, with one batch axis."""
         x = self._points("x", x, channels, self._axes + 1)
         grid = x.shape[-1 - self._axes : -1]
-        if any(
-            n + 2 * p < span for n, p, span in zip(grid, self.padding, self._spans, strict=True)
-        ):
+        options = zip(self.kernel_size, self.dilation, self.padding, strict=True)
+        least = tuple(max(1, d * (k - 1) + 1 - 2 * p) for k, d, p in options)
+        if any(size < needed for size, needed in zip(grid, least, strict=True)):
             raise InvalidArgument(
-                f"[{self._name}] x: got a grid of {tuple(grid)} points with padding {self.padding}, "
-                f"expected room for a window of {tuple(self._spans)}"
+                f"[{self._name}] x: got a grid of {tuple(grid)} points, expected at least {least}"
             )
         return x[None].flatten(0, -2 - self._axes)[..., 1:]
 
@@ -81,7 +65,7 @@ class _Convolution(_Windows):
         out_channels: int,
         kernel_size: Sizes,
         stride: Sizes = 1,
-        padding: Sizes | str = 0,
+        padding: Sizes = 0,
         dilation: Sizes = 1,
         *,
         bias: bool = True,
@@ -92,9 +76,8 @@ class _Convolution(_Windows):
         super().__init__(manifold, kernel_size, stride, padding, dilation)
         self.in_channels = checked_size(self._name, "in_channels", in_channels)
         self.out_channels = checked_size(self._name, "out_channels", out_channels)
-        weight = torch.empty(
-            out_channels, in_channels, *self.kernel_size, device=device, dtype=dtype
-        )
+        shape = out_channels, in_channels, *self.kernel_size
+        weight = torch.empty(shape, device=device, dtype=dtype)
         self.weight = torch.nn.Parameter(weight)
         self.time_weight = torch.nn.Parameter(weight.new_empty(out_channels))
         self.bias = torch.nn.Parameter(weight.new_empty(out_channels)) if bias else None
@@ -102,7 +85,7 @@ class _Convolution(_Windows):
 
     def reset_parameters(self) -> None:
         """Draws the weight as PyTorch's convolutions do, and sets the other parameters to 0."""
-        torch.nn.init.kaiming_uniform_(self.weight, math.sqrt(5))
+        torch.nn.init.kaiming_uniform_(self.weight, 5**0.5)
         torch.nn.init.zeros_(self.time_weight)
         if self.bias is not None:
             torch.nn.init.zeros_(self.bias)
@@ -131,7 +114,7 @@ class _Convolution(_Windows):
 class LorentzConv2d(_Convolution):
     """A convolution of images on the hyperboloid (Bdeir et al. 2024).
 
-    Maps points (…, height, width, in_channels + 1) to points (…, height', width', out_channels + 1).
+    Maps points (…, height, width, in_channels + 1) to (…, height', width', out_channels + 1).
     Channels are last: make an input with `add_time(images.movedim(1, -1))`. Each result is a
     `LorentzLinear` of the `lorentz_cat` of a window, and has that layer's accuracy.
 
@@ -143,8 +126,8 @@ class LorentzConv2d(_Convolution):
         The size of a window.
     stride, dilation : int or pair of int, default=1
         As in `torch.nn.Conv2d`.
-    padding : int, pair of int, "valid" or "same", default=0
-        Copies of the origin on each side. "same" needs stride 1 and a window of odd extent.
+    padding : int or pair of int, default=0
+        The number of copies of the origin on each side.
     bias : bool, default=True
         Whether to add a trained bias.
     manifold : Lorentz, default=None
@@ -187,9 +170,8 @@ class _AveragePool(_Windows):
         *,
         manifold: Lorentz | None = None,
     ) -> None:
-        super().__init__(
-            manifold, kernel_size, kernel_size if stride is None else stride, padding, 1
-        )
+        stride = kernel_size if stride is None else stride
+        super().__init__(manifold, kernel_size, stride, padding, 1)
         if any(2 * p > k for p, k in zip(self.padding, self.kernel_size, strict=True)):
             raise InvalidArgument(
                 f"[{self._name}] padding: got {padding}, expected at most half a window"
@@ -206,8 +188,8 @@ class _AveragePool(_Windows):
 class LorentzAvgPool2d(_AveragePool):
     """Replace each window of an image by its centroid (Law et al. 2019).
 
-    Maps points (…, height, width, n + 1) to points (…, height', width', n + 1), with the accuracy of
-    `lorentz_centroid`.
+    Maps points (…, height, width, n + 1) to points (…, height', width', n + 1), with the accuracy
+    of `lorentz_centroid`.
 
     Parameters
     ----------

@@ -211,6 +211,7 @@ class LorentzMLR(_MLR):
     """
 
     _kind = Lorentz
+    _initial_gain = 3.0  # distances are logarithms of features, so short normals give flat logits
 
 
 class PoincareMLR(_MLR):

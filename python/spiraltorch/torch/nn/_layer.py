@@ -56,10 +56,7 @@ def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
     """x in float32 or float64, with at least this many axes."""
     if not isinstance(x, Tensor):
         raise TypeError(f"[{name}] {argument}: got {type(x).__name__}, expected a torch.Tensor")
-    if (
-        not torch.compiler.is_compiling()
-        and torch._C._functorch.peek_interpreter_stack() is not None
-    ):
+    if not torch.compiler.is_compiling() and torch._C._are_functorch_transforms_active():
         raise Unsupported(
             f"[{name}] torch.func transformations are not supported: call this with whole "
             "batches, and use backward() for gradients"
@@ -125,7 +122,7 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
     # Most inputs pass this test, which has the fewest operations.
     time, norm = x[..., 0], torch.linalg.vector_norm(x[..., 1:], dim=-1)
     expected = torch.hypot(norm, norm.new_full((), radius))
-    if all(abs(end.item() - 1) <= _TOLERANCE for end in _range_of(time / expected)):
+    if not x.numel() or all(abs(r.item() - 1) <= _TOLERANCE for r in (time / expected).aminmax()):
         return points
 
     if _is_learnable(manifold):
@@ -140,10 +137,6 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
         )
     # Layers that read only spatial coordinates would lose a NaN in the time.
     return points + 0 * x[..., :1] if time.isnan().any() else points
-
-
-def _range_of(x: Tensor) -> tuple[Tensor, ...]:
-    return tuple(x.aminmax()) if x.numel() else ()
 
 
 def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1) -> Tensor:
@@ -180,10 +173,8 @@ class Layer(torch.nn.Module):
         """An input with `dim` spatial coordinates, in float32 or float64. On a GPU its values are
         checked in the first call only, because the host has to wait for them."""
         has_time = isinstance(self.manifold, Lorentz)
-        if (
-            dim is not None
-            and checked_tensor(self._name, argument, x, axes).shape[-1] != dim + has_time
-        ):
+        x = checked_tensor(self._name, argument, x, axes)
+        if dim is not None and x.shape[-1] != dim + has_time:
             parts = f" (time and {dim} of space)" if has_time else ""
             raise InvalidArgument(
                 f"[{self._name}] {argument}: got shape {tuple(x.shape)}, expected "

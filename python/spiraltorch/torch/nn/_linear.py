@@ -36,11 +36,9 @@ def _initialize(weight: Tensor, bias: Tensor | None, width: int) -> None:
 class Projection(torch.nn.Linear):
     """A `Linear` of several points side by side, whose times start with the weight 0."""
 
-    def __init__(
-        self, points: int, dim: int, out_features: int, bias: bool, **placement: Any
-    ) -> None:
+    def __init__(self, points: int, dim: int, outputs: int, bias: bool, **placement: Any) -> None:
         self._width = dim + 1
-        super().__init__(points * self._width, out_features, bias, **placement)
+        super().__init__(points * self._width, outputs, bias, **placement)
 
     def reset_parameters(self) -> None:
         _initialize(self.weight, self.bias, self._width)
@@ -78,7 +76,7 @@ class LorentzLinear(Layer):
         self.reset_parameters()
 
     def reset_parameters(self) -> None:
-        """Draws the weight as `torch.nn.Linear` does, and sets its first column and the bias to 0."""
+        """Draws the weight as `torch.nn.Linear` does, with 0 for the time and for the bias."""
         _initialize(self.weight, self.bias, self.in_features + 1)
 
     def forward(self, x: Tensor) -> Tensor:
@@ -86,8 +84,7 @@ class LorentzLinear(Layer):
 
     def _space(self, x: Tensor) -> Tensor:
         """The spatial coordinates of the result, for checked points."""
-        weight = self.weight
-        space = torch.nn.functional.linear(for_weight(x, weight), weight, self.bias)
+        space = torch.nn.functional.linear(for_weight(x, self.weight), self.weight, self.bias)
         return space if self.activation is None else self.activation(space)
 
     def extra_repr(self) -> str:

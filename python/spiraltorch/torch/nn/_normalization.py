@@ -67,9 +67,7 @@ class LorentzLayerNorm(Layer):
         return f"{self.num_features}, eps={self.eps:g}"
 
 
-def _translated(
-    time: Tensor, space: Tensor, target: Tensor, factor: float | Tensor = 1.0
-) -> Tensor:
+def _translated(time: Tensor, space: Tensor, target: Tensor, factor: Any = 1.0) -> Tensor:
     """The spatial coordinates of the rows (time, factor·space) after the translation that takes the
     origin to the spatial coordinates `target`, at curvature −1."""
     with without_autocast(space):
@@ -89,12 +87,10 @@ class _AllReduce(torch.autograd.Function):
         return _AllReduce.apply(arriving, ctx.group), None
 
 
-class _Settings(torch.nn.modules.batchnorm._BatchNorm):
+def _settings() -> torch.nn.Module:
     """A batch norm without state that is never called. PyTorch's tools find it by its class:
     `update_bn` sets its momentum to None, and `convert_sync_batchnorm` replaces it."""
-
-    def __init__(self) -> None:
-        super().__init__(1, affine=False, track_running_stats=False)
+    return torch.nn.modules.batchnorm._BatchNorm(1, affine=False, track_running_stats=False)
 
 
 class LorentzBatchNorm(Layer):
@@ -133,11 +129,11 @@ class LorentzBatchNorm(Layer):
         self.bias = torch.nn.Parameter(torch.zeros(num_features, device=device, dtype=dtype))
         self.register_buffer("running_mean", torch.zeros_like(self.bias))
         self.register_buffer("running_var", torch.ones_like(self.weight))
-        self.settings = _Settings()
+        self.settings: Any = _settings()
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         super().__setstate__(state)
-        self._modules.setdefault("settings", _Settings())  # of pickles that have none
+        self._modules.setdefault("settings", _settings())  # of pickles that have none
 
     def reset_parameters(self) -> None:
         """Restores the initial parameters and running statistics."""
@@ -147,7 +143,7 @@ class LorentzBatchNorm(Layer):
 
     def forward(self, x: Tensor) -> Tensor:
         x, kappa = self._points("x", x, self.num_features), kappa_of(self.manifold)
-        rows = x.reshape(-1, x.shape[-1])[:, 1:]
+        rows, wide = x.reshape(-1, x.shape[-1])[:, 1:], widest_type(x)
         if self.training and len(rows) < 2:
             raise InvalidArgument(
                 f"[{self._name}] x: got shape {tuple(x.shape)}, expected at least 2 points in "
@@ -155,13 +151,11 @@ class LorentzBatchNorm(Layer):
             )
 
         # Centre the points, in units in which the curvature is −1.
-        root = kappa.to(widest_type(x)).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
+        root = kappa.to(wide).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
         is_narrow = rows.is_cpu and can_wait_for(rows)
-        time, space, mean = self._with_centroid(
-            rows if is_narrow else rows.to(widest_type(x)), root
-        )
+        time, space, mean = self._with_centroid(rows if is_narrow else rows.to(wide), root)
         if is_narrow and not norm(mean) < _FLOAT32_LIMIT:
-            time, space, mean = self._with_centroid(rows.double(), root)
+            time, space, mean = self._with_centroid(rows.to(wide), root)
         centred = _translated(time, space, -mean.to(space.dtype)).to(x.dtype)
 
         # Scale their distances from the origin.
@@ -169,10 +163,9 @@ class LorentzBatchNorm(Layer):
         radius = length.asinh()
         variance = self.running_var
         if self.training:
-            sums = self._over_processes(
-                torch.cat((radius.square().sum(0), x.new_full((1,), len(rows))))
-            )
-            variance = sums[0] / (sums[1] * kappa)
+            own = torch.cat((radius.square().sum(0), x.new_full((1,), len(rows))))
+            squares, count = self._over_processes(own)
+            variance = squares / (count * kappa)
             self._update(mean.detach(), variance.detach(), root)
         stretch = self.weight.to(x.dtype) * (variance.to(x.dtype) + self.eps).rsqrt()
         scaled = (radius * stretch).clamp(-_FARTHEST, _FARTHEST)

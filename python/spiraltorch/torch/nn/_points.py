@@ -11,7 +11,7 @@ from torch import Tensor
 
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
-from ._layer import checked_manifold, checked_points, checked_tensor, kappa_of
+from ._layer import HALF_TYPES, checked_manifold, checked_points, checked_tensor, kappa_of
 from ._precision import refuse_second_derivative, widest_type
 
 if TYPE_CHECKING:
@@ -59,18 +59,19 @@ def squared_norm(x: Tensor) -> Tensor:
     return result
 
 
-def _lifted(space: Tensor, kappa: float | Tensor) -> tuple[Tensor, Tensor]:
-    """The points and their times."""
-    time = norm(space).square().add_(1 / kappa).sqrt_()
-    return torch.cat((time, space), -1), time
+def time_of(length: Tensor, kappa: float | Tensor = 1.0) -> Tensor:
+    """The times of points whose spatial coordinates have these norms."""
+    radius = kappa**-0.5
+    return length.hypot(radius if isinstance(radius, Tensor) else length.new_full((), radius))
 
 
 class _Lift(torch.autograd.Function):
-    """Keeps a private result for the backward pass, whose reader keeps it too, and else its input."""
+    """The backward pass reads a private result, which its reader keeps too, or else the input."""
 
     @staticmethod
     def forward(ctx: Any, space: Tensor, kappa: float | Tensor, is_private: bool) -> Tensor:
-        point, time = _lifted(space, kappa)
+        time = time_of(norm(space), kappa)
+        point = torch.cat((time, space), -1)
         learnable = kappa if ctx.needs_input_grad[1] else None
         ctx.save_for_backward(time, point if is_private else space, learnable)
         ctx.start = int(is_private)
@@ -89,10 +90,9 @@ class _Lift(torch.autograd.Function):
 def lift(space: Tensor, kappa: float | Tensor, *, is_private: bool = False) -> Tensor:
     """The points with these spatial coordinates at curvature −κ, in at least float32. Private ones
     take less memory, and must not be changed in place."""
-    if space.dtype is not torch.float32 and space.dtype is not torch.float64:
-        space = space.float()
+    space = space.float() if space.dtype in HALF_TYPES else space
     if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(kappa, Tensor))):
-        return _lifted(space, kappa)[0]
+        return torch.cat((time_of(norm(space), kappa), space), -1)
     point: Tensor = _Lift.apply(space, kappa, is_private)
     return point
 
@@ -105,7 +105,7 @@ def _normalized(total: Tensor) -> tuple[Tensor, Tensor]:
     square = (time - length).clamp_min(time * (limits.eps / 2)).mul_(time + length)
     inverse = square.rsqrt_().masked_fill_(time < limits.tiny**0.4, 0)  # its square loses digits
     point = total * inverse
-    point[..., :1] = (length * inverse).square().add_(1).sqrt_()
+    point[..., :1] = time_of(length * inverse)
     return point, inverse
 
 

@@ -11,9 +11,7 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
-from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from ._hyperplanes import rim_of
 from ._layer import (
     Layer,
     checked_fraction,
@@ -31,14 +29,15 @@ if TYPE_CHECKING:
 
 def checked_activation(name: str, activation: Any) -> Callable[[Tensor], Tensor]:
     """A function, which may be given by its name."""
-    function: Any = (
-        getattr(functional, activation) if activation in ("relu", "gelu") else activation
+    is_name = activation in ("relu", "gelu")
+    function: Callable[[Tensor], Tensor] = (
+        getattr(functional, activation) if is_name else activation
     )
     if not callable(function) or isinstance(function, type):
         raise InvalidArgument(
             f"[{name}] activation: got {activation!r}, expected 'relu', 'gelu' or a function"
         )
-    return function  # type: ignore[no-any-return]
+    return function
 
 
 class LorentzActivation(Layer):
@@ -102,9 +101,9 @@ class LorentzEmbedding(torch.nn.Embedding):
     """A table of trainable points of the hyperboloid.
 
     Maps indices (…) to points (…, embedding_dim + 1). `weight` holds their spatial coordinates, so
-    any optimiser trains it, and the points follow a learnable curvature. They start standard normal,
-    at the radius of `LorentzLayerNorm`'s results. To embed a graph or a hierarchy, prefer a
-    `ManifoldParameter` with `RiemannianAdam`.
+    any optimiser trains it, and the points follow a learnable curvature. They start standard
+    normal, at the radius of `LorentzLayerNorm`'s results. To embed a graph or a hierarchy, prefer
+    a `ManifoldParameter` with `RiemannianAdam`.
 
     Parameters
     ----------
@@ -122,26 +121,16 @@ class LorentzEmbedding(torch.nn.Embedding):
     Raises
     ------
     InvalidArgument
-        If a size is not a positive integer.
+        If `embedding_dim` is 0.
     """
 
-    def __init__(
-        self,
-        num_embeddings: int,
-        embedding_dim: int,
-        padding_idx: int | None = None,
-        *,
-        manifold: Lorentz | None = None,
-        **options: Any,
-    ) -> None:
-        rows = checked_size("LorentzEmbedding", "num_embeddings", num_embeddings)
-        dim = checked_size("LorentzEmbedding", "embedding_dim", embedding_dim)
-        super().__init__(rows, dim, padding_idx, **options)
+    def __init__(self, *args: Any, manifold: Lorentz | None = None, **options: Any) -> None:
+        super().__init__(*args, **options)
+        checked_size("LorentzEmbedding", "embedding_dim", self.embedding_dim)
         self.manifold = checked_manifold("LorentzEmbedding", manifold, Lorentz)
 
     def forward(self, indices: Tensor) -> Tensor:
-        space = checked_tensor("LorentzEmbedding", "weight", super().forward(indices))
-        return lift(space, kappa_of(self.manifold))
+        return lift(super().forward(indices), kappa_of(self.manifold))
 
 
 class ClippedExpmap0(Layer):
@@ -171,11 +160,9 @@ class ClippedExpmap0(Layer):
     def forward(self, features: Tensor) -> Tensor:
         x = checked_tensor(self._name, "features", features)
         x = x * (self.max_norm / norm(x).clamp_min(self.max_norm))
-        # The length of a tangent vector, at curvature −1.
-        length = norm(x).clamp_min(LEAST_NORM) * kappa_of(self.manifold) ** 0.5
         if isinstance(self.manifold, Lorentz):
-            return lift(x * (length.sinh() / length), kappa_of(self.manifold))
-        return x * (length.tanh().clamp_max(rim_of(self.manifold, x.dtype)) / length)
+            x = functional.pad(x, (1, 0))
+        return self.manifold.expmap0(x)
 
 
 class ChangeCurvature(Layer):

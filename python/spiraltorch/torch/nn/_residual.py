@@ -59,11 +59,11 @@ class _Midpoint(torch.autograd.Function):
 class LorentzResidual(Layer):
     """A residual connection on the hyperboloid (He et al. 2025).
 
-    `forward(x, y)` combines x and y with the weights 1 and |`weight`|, which is trained, and
+    `forward(x, y)` combines x and y with the weights 1 and `weight`, which is trained, and
     multiplies the result's spatial coordinates by a fixed `scale`. The leading axes of x and y are
-    broadcast. `mode="centroid"` takes their centroid, which for distant points is close to the
-    origin. `mode="sum"` adds their spatial coordinates (Bdeir et al. 2024), which keeps x's size and
-    suits deep networks.
+    broadcast. `mode="centroid"` takes their centroid, with |`weight`|; that of distant points is
+    close to the origin. `mode="sum"` adds their spatial coordinates (Bdeir et al. 2024), which
+    keeps x's size and suits deep networks.
 
     Accurate up to radius 10 in float32, in which it also computes under autocast.
     """
@@ -100,17 +100,12 @@ class LorentzResidual(Layer):
         x, y = torch.broadcast_tensors(x[..., 1:].to(dtype), y[..., 1:].to(dtype))
         if self.mode == "sum":
             return lift(self._sum(x, y), kappa)
-        weight = self._magnitude(dtype)
+        weight = (self.weight.to(dtype) + torch.finfo(dtype).tiny).abs()  # has a gradient at 0
         return lift(_Midpoint.apply(x, y, weight, x.new_ones(()) * kappa, self.scale), kappa)
-
-    def _magnitude(self, dtype: torch.dtype) -> Tensor:
-        """|weight|, with the gradient 1 at 0."""
-        magnitude: Tensor = (self.weight.to(dtype) + torch.finfo(dtype).tiny).abs()
-        return magnitude
 
     def _sum(self, x: Tensor, y: Tensor) -> Tensor:
         """Of spatial coordinates."""
-        return times(torch.addcmul(x, y, self._magnitude(x.dtype)), self.scale)
+        return times(torch.addcmul(x, y, self.weight.to(x.dtype)), self.scale)
 
     def extra_repr(self) -> str:
         return f"scale={self.scale:g}, mode={self.mode!r}"
@@ -122,9 +117,14 @@ class BlockResidual(LorentzResidual):
     The name of the parameter tells the two apart, because every format of a state keeps names.
     """
 
-    def __init__(self, **options: Any) -> None:
+    def __init__(self, initial_weight: float, **options: Any) -> None:
         super().__init__(**options)
+        self._initial_weight = initial_weight
         self._set_mode("sum")
+        self.reset_parameters()
+
+    def reset_parameters(self) -> None:
+        torch.nn.init.constant_(self.weight, self._initial_weight)
 
     def _set_mode(self, mode: str) -> None:
         self.mode = mode

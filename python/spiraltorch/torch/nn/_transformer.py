@@ -21,6 +21,10 @@ from ._residual import BlockResidual, LorentzResidual
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+# A branch's initial weight. With 1, deep post-norm stacks lose their input; this is about that of
+# DeepNorm (Wang et al. 2022) for 32 blocks.
+_POST_NORM_WEIGHT = 0.35
+
 _KINDS = {"norm": LorentzLayerNorm, "linear": LorentzLinear, "residual": BlockResidual}
 _PARTS = {stem + number: kind for stem, kind in _KINDS.items() for number in "12"}
 _PARTS["self_attn"] = LorentzMultiheadAttention
@@ -55,8 +59,8 @@ class LorentzTransformerEncoderLayer(Layer):
 
     The residual connections add spatial coordinates, and their weights are stored as `sum_weight`.
     A layer norm of that sum is the layer norm of the centroid (He et al. 2025), apart from
-    `layer_norm_eps`. They are centroids of `LorentzResidual` if `residual_scale` is not 1, and after
-    the block has loaded a state that was trained with centroids, whose key is `weight`.
+    `layer_norm_eps`. They are centroids of `LorentzResidual` if `residual_scale` is not 1, and
+    after the block has loaded a state that was trained with centroids, whose key is `weight`.
     """
 
     def __init__(
@@ -90,9 +94,12 @@ class LorentzTransformerEncoderLayer(Layer):
         self.linear2 = LorentzLinear(dim_feedforward, d_model, bias, **shared)
         self.norm1 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
         self.norm2 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
-        residual = BlockResidual if residual_scale == 1 else LorentzResidual
-        shared["scale"] = residual_scale
-        self.residual1, self.residual2 = residual(**shared), residual(**shared)
+        self.residual1, self.residual2 = (
+            BlockResidual(1.0 if norm_first else _POST_NORM_WEIGHT, **shared)
+            if residual_scale == 1
+            else LorentzResidual(scale=residual_scale, **shared)
+            for _ in range(2)
+        )
         self.dropout = torch.nn.Dropout(dropout)
         self.norm_first = norm_first
 
