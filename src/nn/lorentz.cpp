@@ -27,7 +27,7 @@ Tensor lorentz_weight(std::int64_t in, std::int64_t out, double gain) {
   check_size("LorentzLinear", "input size", in);
   check_shape("LorentzLinear", in, 1);
   const Tensor random = uniform_weight("LorentzLinear", in + 1, out, gain);
-  return Tensor::cat_rows({Tensor(1, out), random.slice({.start = 1}, {})});
+  return Tensor::cat_rows({Tensor(1, out), near_identity(random.slice({.start = 1}, {}), gain)});
 }
 
 }  // namespace

@@ -41,17 +41,19 @@ def test_twelve_default_blocks_learn_digits(root):
 
 
 @pytest.mark.parametrize("norm_first", [False, True])
-def test_twelve_new_blocks_keep_tokens_apart(norm_first):
+@pytest.mark.parametrize("hidden", [64, 256])
+def test_twelve_new_blocks_keep_tokens_apart(norm_first, hidden):
     x = points(2, 32, 64)
     for _ in range(12):
-        x = nn.LorentzTransformerEncoderLayer(64, 4, 256, 0.0, norm_first=norm_first)(x).detach()
-    unit = functional.normalize(x[..., 1:], dim=-1)
+        x = nn.LorentzTransformerEncoderLayer(64, 4, hidden, 0.0, norm_first=norm_first)(x).detach()
+    unit = functional.normalize(functional.layer_norm(x[..., 1:], (64,)), dim=-1)
     assert (unit @ unit.mT).mean() < 0.5  # PyTorch's blocks have 0.3 to 0.4
 
 
-def test_twelve_new_poincare_layers_pass_their_input_on():
-    x = torch.randn(8, 32) / 16
-    found = torch.nn.Sequential(*(nn.PoincareFC(32, 32) for _ in range(12)))(x)
+@pytest.mark.parametrize("kind", [nn.PoincareFC, nn.LorentzLinear])
+def test_twelve_new_square_layers_pass_their_input_on(kind):
+    x, model = torch.randn(8, 32) / 16, torch.nn.Sequential(*(kind(32, 32) for _ in range(12)))
+    found = model(x) if kind is nn.PoincareFC else model(nn.add_time(x))[:, 1:]
     assert functional.cosine_similarity(found, x).min() > 0.9
     assert 0.5 < found.norm() / x.norm() < 2
 
@@ -87,8 +89,7 @@ def test_ignored_targets_do_not_count():
 @pytest.mark.parametrize("learnable", [False, True])
 def test_a_block_calls_parts_with_hooks_and_gives_the_same_result(norm_first, learnable):
     layer = block(norm_first=norm_first, manifold=Lorentz(-0.5, learnable=learnable)).double()
-    x, calls = points(2, 3, 8, manifold=layer.manifold).detach().double(), []
-    x = nn.add_time(x[..., 1:], layer.manifold).detach()
+    x, calls = nn.add_time(torch.randn(2, 3, 8).double(), layer.manifold).detach(), []
 
     def outcome():
         result = layer(x, is_causal=True)

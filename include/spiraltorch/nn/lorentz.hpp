@@ -21,7 +21,8 @@ struct LorentzLinearOptions {
 /// spatial coordinates xW + b, and the time that puts it on the hyperboloid.
 ///
 /// Sizes count spatial coordinates, so a point has one more column. W is (input_dim + 1,
-/// output_dim), and its first row multiplies the time. That row starts at 0.
+/// output_dim), and its first row multiplies the time. That row starts at 0, and for equal sizes
+/// the others start near gain times the identity.
 class SPIRALTORCH_API LorentzLinear final : public Module {
  public:
   /// Throws `InvalidArgument` if a size or the gain is not positive, and `InvalidArgument`

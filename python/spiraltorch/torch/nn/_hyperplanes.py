@@ -256,8 +256,7 @@ class PoincareFC(_Hyperplanes):
         """Draws the normals, those of a square weight near gain/2 times the identity."""
         super().reset_parameters()
         if len(self.weight) == self.in_features:
-            with torch.no_grad():
-                self.weight.mul_(0.1).diagonal().add_(self._initial_gain * self.gain)
+            self.weight.detach().mul_(0.1).diagonal().add_(self._initial_gain * self.gain)
 
     def _unit(self) -> float:
         return 1.0

@@ -27,8 +27,7 @@ def _initialize(weight: Tensor, bias: Tensor | None, width: int) -> None:
     coordinates together, so with random weights it would make all results alike."""
     bound = weight.shape[1] ** -0.5
     torch.nn.init.uniform_(weight, -bound, bound)
-    with torch.no_grad():
-        weight[:, ::width] = 0
+    weight.detach()[:, ::width] = 0
     if bias is not None:
         torch.nn.init.zeros_(bias)
 
@@ -49,7 +48,8 @@ class LorentzLinear(Layer):
 
     Maps points (…, in_features + 1) to points (…, out_features + 1). The spatial coordinates of
     the result are `activation(x @ weight.T + bias)`, and its time follows from them. `weight` is
-    (out_features, in_features + 1), the transpose of the one in `spiraltorch.nn`.
+    (out_features, in_features + 1), the transpose of the one in `spiraltorch.nn`. With equal sizes
+    the layer starts near the identity, so that deep stacks pass their input on.
 
     Accurate at any radius in float32. Under autocast the product has half precision, which moves
     a result by 0.1 at radius 4 in bfloat16.
@@ -76,8 +76,11 @@ class LorentzLinear(Layer):
         self.reset_parameters()
 
     def reset_parameters(self) -> None:
-        """Draws the weight as `torch.nn.Linear` does, with 0 for the time and for the bias."""
+        """Draws the weight as `torch.nn.Linear` does, or near the identity for equal sizes. The
+        time's column and the bias start at 0."""
         _initialize(self.weight, self.bias, self.in_features + 1)
+        if self.in_features == self.out_features:
+            self.weight.detach().mul_(0.1).diagonal(1).add_(1)
 
     def forward(self, x: Tensor) -> Tensor:
         return lift(self._space(self._points("x", x, self.in_features)), kappa_of(self.manifold))
