@@ -72,7 +72,7 @@ def _translated(time: Tensor, space: Tensor, target: Tensor, factor: Any = 1.0) 
     origin to the spatial coordinates `target`, at curvature −1."""
     with without_autocast(space):
         along = space @ (target / (1 + (1 + dot(target, target)).sqrt()))[:, None]
-    return torch.addcmul(times(space, factor), time + times(along, factor), target)
+        return torch.addcmul(times(space, factor), time + times(along, factor), target)
 
 
 class _AllReduce(torch.autograd.Function):
@@ -159,7 +159,7 @@ class LorentzBatchNorm(Layer):
         centred = _translated(time, space, -mean.to(space.dtype)).to(x.dtype)
 
         # Scale their distances from the origin.
-        length = norm(centred).clamp_min(LEAST_NORM)
+        length = squared_norm(centred).clamp_min(LEAST_NORM**2).sqrt().to(x.dtype)
         radius = length.asinh()
         variance = self.running_var
         if self.training:
