@@ -1,4 +1,4 @@
-"""Twelve native hyperbolic layers with default options pass their input on, and zero weights move."""
+"""Twelve new native hyperbolic layers pass their input on, and zero weights move."""
 
 import numpy as np
 import pytest
@@ -16,7 +16,13 @@ def points_for(name):
 
 @pytest.mark.parametrize(
     "name",
-    ["LorentzLinear", "PoincareFC", "PoincareLinear", "HyperbolicGraphConv", "HyperbolicGraphAttention"],
+    [
+        "LorentzLinear",
+        "PoincareFC",
+        "PoincareLinear",
+        "HyperbolicGraphConv",
+        "HyperbolicGraphAttention",
+    ],
 )
 def test_twelve_new_square_layers_pass_their_input_on(name):
     st.manual_seed(0)

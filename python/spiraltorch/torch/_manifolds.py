@@ -252,7 +252,7 @@ def _unshare(state: Any, prefix: str, name: str) -> None:
     if type(entry) is not torch.Tensor or entry.is_meta:
         return
     for key in reversed(state):
-        other = state[key] if key.endswith(name) and key != prefix + name else None
+        other: Any = state[key] if key.endswith(name) and key != prefix + name else None
         if type(other) is torch.Tensor and other.device == entry.device and other.is_set_to(entry):
             state[key] = other.clone()
             return

@@ -106,7 +106,7 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
     """Points (batch, queries, heads, 1 + n) from spatial coordinates (batch, tokens, heads, n)."""
     result_type = torch.float64 if torch.float64 in (q.dtype, k.dtype, v.dtype) else torch.float32
 
-    amplification = None if options.compute_dtype else _amplification(q, k, v, options)
+    amplification: Any = None if options.compute_dtype else _amplification(q, k, v, options)
     is_finite = isinstance(amplification, float) and math.isfinite(amplification)
 
     def compute(dtype: torch.dtype) -> Tensor:

@@ -242,4 +242,4 @@ class LorentzGlobalAvgPool2d(Layer):
 
     def forward(self, x: Tensor) -> Tensor:
         points = self._points("x", x, axes=3).flatten(-3, -2)
-        return lorentz_centroid(points, manifold=self.manifold)  # type: ignore[arg-type]
+        return lorentz_centroid(points, manifold=self.manifold)

@@ -152,7 +152,7 @@ def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: i
     return points
 
 
-def is_plain(module: torch.nn.Module, kind: type) -> bool:
+def is_plain(module: Any, kind: Any) -> bool:
     """Whether a module has exactly this class, and nothing observes or replaces its calls."""
     if type(module) is not kind or "forward" in module.__dict__:
         return False
