@@ -1,18 +1,21 @@
-"""Points of the hyperboloid from their spatial coordinates, and centroids."""
+"""Points of the hyperboloid from their spatial coordinates, concatenation and centroids."""
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
-from ._layer import checked_manifold, checked_points, checked_tensor, kappa_of
+from ._layer import HALF_TYPES, checked_manifold, checked_points, checked_tensor, kappa_of
 from ._precision import refuse_second_derivative, widest_type
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
 
 
 def norm(x: Tensor) -> Tensor:
@@ -24,6 +27,12 @@ def norm(x: Tensor) -> Tensor:
 def dot(x: Tensor, y: Tensor) -> Tensor:
     """The Euclidean inner products along the last axis, which is kept."""
     return (x * y).sum(-1, keepdim=True)
+
+
+def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
+    """Views of the first coordinate, whose axis is kept, and of the others."""
+    time, space = x.split_with_sizes((1, x.shape[-1] - 1), -1)
+    return time, space
 
 
 def times(x: Tensor, factor: float | Tensor) -> Tensor:
@@ -50,55 +59,77 @@ def squared_norm(x: Tensor) -> Tensor:
     return result
 
 
+def time_of(length: Tensor, kappa: float | Tensor = 1.0) -> Tensor:
+    """The times of points whose spatial coordinates have these norms."""
+    radius = kappa**-0.5
+    return length.hypot(radius if isinstance(radius, Tensor) else length.new_full((), radius))
+
+
 class _Lift(torch.autograd.Function):
+    """The backward pass reads a private result, which its reader keeps too, or else the input."""
+
     @staticmethod
-    def forward(ctx: Any, space: Tensor, squared_radius: float | Tensor) -> Tensor:
-        point = torch.cat(((norm(space).square() + squared_radius).sqrt(), space), -1)
-        ctx.save_for_backward(point)
+    def forward(ctx: Any, space: Tensor, kappa: float | Tensor, is_private: bool) -> Tensor:
+        time = time_of(norm(space), kappa)
+        point = torch.cat((time, space), -1)
+        learnable = kappa if ctx.needs_input_grad[1] else None
+        ctx.save_for_backward(time, point if is_private else space, learnable)
+        ctx.start = int(is_private)
         return point
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
         refuse_second_derivative()
-        (point,) = ctx.saved_tensors
-        rate = arriving[..., :1] / point[..., :1]
-        by_space = torch.addcmul(arriving[..., 1:], point[..., 1:], rate)
-        return by_space, rate.sum() / 2 if ctx.needs_input_grad[1] else None
+        time, kept, kappa = ctx.saved_tensors
+        by_time, by_space = time_and_space(arriving)
+        rate = by_time / time
+        by_kappa = None if kappa is None else rate.sum() / (-2 * kappa.square())
+        return torch.addcmul(by_space, kept[..., ctx.start :], rate), by_kappa, None
 
 
-def lift(space: Tensor, kappa: float | Tensor) -> Tensor:
-    """The points with these spatial coordinates at curvature −κ, in at least float32."""
-    space = space.to(torch.promote_types(space.dtype, torch.float32))
-    point: Tensor = _Lift.apply(space, 1 / kappa)
+def lift(space: Tensor, kappa: float | Tensor, *, is_private: bool = False) -> Tensor:
+    """The points with these spatial coordinates at curvature −κ, in at least float32. Private ones
+    take less memory, and must not be changed in place."""
+    space = space.float() if space.dtype in HALF_TYPES else space
+    if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(kappa, Tensor))):
+        return torch.cat((time_of(norm(space), kappa), space), -1)
+    point: Tensor = _Lift.apply(space, kappa, is_private)
     return point
+
+
+def _normalized(total: Tensor) -> tuple[Tensor, Tensor]:
+    """The points at curvature −1, and the factors that make them of the sums."""
+    limits = torch.finfo(total.dtype)
+    time, space = time_and_space(total)
+    length = norm(space)
+    square = (time - length).clamp_min(time * (limits.eps / 2)).mul_(time + length)
+    inverse = square.rsqrt_().masked_fill_(time < limits.tiny**0.4, 0)  # its square loses digits
+    point = total * inverse
+    point[..., :1] = time_of(length * inverse)
+    return point, inverse
 
 
 class _Normalize(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, total: Tensor) -> Tensor:
-        limits = torch.finfo(total.dtype)
-        time, length = total[..., :1], norm(total[..., 1:])
-        is_empty = time < limits.tiny**0.4  # its square would lose digits
-        square = torch.maximum((time - length) * (time + length), limits.eps * time * time)
-        inverse = square.rsqrt().masked_fill(is_empty, 0)
-        point = total * inverse
-        point[..., :1] = ((length * inverse).square() + 1).sqrt()
-        ctx.save_for_backward(point, inverse)
+        point, inverse = _normalized(total)
+        ctx.save_for_backward(total, inverse)
         return point
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
         refuse_second_derivative()
-        point, inverse = ctx.saved_tensors
+        total, inverse = ctx.saved_tensors
+        point = total * inverse
         along = dot(arriving, point)
-        by_total = torch.addcmul(arriving, point, along)
-        by_total[..., :1] = arriving[..., :1] - point[..., :1] * along
-        return by_total.mul_(inverse)
+        point[..., :1].neg_()
+        return torch.addcmul(arriving, point, along).mul_(inverse)
 
 
 def normalize(total: Tensor, kappa: float | Tensor) -> Tensor:
     """Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin."""
-    return times(_Normalize.apply(total), kappa**-0.5)
+    point = _Normalize.apply(total) if total.requires_grad else _normalized(total)[0]
+    return times(point, kappa**-0.5)
 
 
 def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
@@ -108,7 +139,39 @@ def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
     their norm, whereas under `expmap0` it is the norm itself.
     """
     kappa = kappa_of(checked_manifold("add_time", manifold, Lorentz))
-    return lift(checked_tensor("add_time", "space", space), kappa)
+    space = checked_tensor("add_time", "space", space)
+    return lift(space.clone() if torch.is_grad_enabled() else space, kappa)  # the user's may change
+
+
+def lorentz_cat(points: Sequence[Tensor], manifold: Lorentz | None = None) -> Tensor:
+    """Concatenate the spatial coordinates of points (Qu and Zou 2022); the time follows.
+
+    Parameters
+    ----------
+    points : sequence of Tensor of shapes (…, n₁ + 1), (…, n₂ + 1), …
+        Points with equal leading axes. To join along another axis, use `torch.cat`.
+    manifold : Lorentz, default=None
+        The hyperboloid of all points and of the result; None means curvature −1.
+
+    Returns
+    -------
+    Tensor of shape (…, n₁ + n₂ + … + 1)
+
+    Raises
+    ------
+    InvalidArgument
+        If there are no tensors, their leading axes differ, or a point is off the manifold.
+    """
+    space = checked_manifold("lorentz_cat", manifold, Lorentz)
+    if isinstance(points, Tensor):
+        raise TypeError("[lorentz_cat] points: got a tensor, expected a list of tensors")
+    parts = [checked_points("lorentz_cat", "points", x, space) for x in points]
+    if not parts or any(x.shape[:-1] != parts[0].shape[:-1] for x in parts):
+        raise InvalidArgument(
+            f"[lorentz_cat] points: got shapes {[tuple(x.shape) for x in parts]}, expected one or "
+            "more that differ in the last axis only"
+        )
+    return lift(torch.cat([x[..., 1:] for x in parts], -1), kappa_of(space))
 
 
 def lorentz_centroid(
@@ -122,7 +185,7 @@ def lorentz_centroid(
     name = "lorentz_centroid"
     space = checked_manifold(name, manifold, Lorentz)
     x, kappa = checked_points(name, "x", x, space, axes=2), kappa_of(space)
-    points = lift(x[..., 1:].to(widest_type(x)), kappa)
+    points = lift(x[..., 1:].to(widest_type(x)), kappa, is_private=True)
     if weights is not None:
         if weights.shape not in (x.shape[:-1], x.shape[-2:-1]):
             raise InvalidArgument(
