@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ._core import Lorentz, PoincareBall, WrappedNormal
+from ._core import Lorentz, PoincareBall, WrappedNormal, sampled_dist
 
 TYPE_CHECKING = False  # as typing has it, which takes a while to import
 if TYPE_CHECKING:
@@ -170,6 +170,7 @@ __all__ = [
     "mobius_scalar",
     "parallel_transport",
     "project",
+    "sampled_dist",
     "to_lorentz",
     "to_poincare",
     "to_poincare_tangent",

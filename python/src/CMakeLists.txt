@@ -17,5 +17,6 @@ spiraltorch_sources(_core
   "nn_ball.cpp nn_graph.cpp nn_lorentz.cpp autograd.cpp integer_arrays.cpp sparse.cpp"
   "dist.cpp dist_cost.cpp dist_shards.cpp"
   "classify.cpp classify_inputs.cpp classify_results.cpp"
-  torch_kernels.cpp)
+  torch_kernels.cpp
+  sampled.cpp)
 target_precompile_headers(_core PRIVATE precompiled.hpp)

@@ -3,6 +3,7 @@
 #include "classify.hpp"
 #include "dist.hpp"
 #include "dlpack.hpp"
+#include "sampled.hpp"
 
 NB_MODULE(_core, m) {
   m.doc() = "SpiralTorch's native core. Import spiraltorch instead.";
@@ -29,6 +30,7 @@ NB_MODULE(_core, m) {
   bind_nn_losses(m);
   bind_nn_lorentz(m);
   bind_nn_graph(m);
+  bind_sampled(m);
   bind_optim(m);
   bind_sot(m);
   bind_dataset(m);

@@ -30,6 +30,7 @@ struct Export {
 };
 
 int get_buffer(const Tensor& t, PyObject* self, Py_buffer* view, int flags) {
+  st::detail::pin(t);
   void* data = st::host_view(*t.buffer());
   if (data == nullptr) return refuse_buffer(view, "the tensor does not live in host memory");
   const bool frozen = is_frozen(t);
@@ -43,6 +44,7 @@ int get_buffer(const Tensor& t, PyObject* self, Py_buffer* view, int flags) {
 }
 
 AnyDict array_interface(const Tensor& t) {
+  st::detail::pin(t);
   // Nothing tells when its consumer lets go.
   if (!is_frozen(t)) st::detail::add_outside_writer(t);
   return interface_of(*t.buffer(), t.shape(), "<f4", is_frozen(t));

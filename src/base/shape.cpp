@@ -36,12 +36,12 @@ Shape broadcast_shape(std::string_view op, Shape a, Shape b) {
   const bool rows_fit = a.rows == b.rows || a.rows == 1 || b.rows == 1;
   const bool cols_fit = a.cols == b.cols || a.cols == 1 || b.cols == 1;
   const Shape common{a.rows == 1 ? b.rows : a.rows, a.cols == 1 ? b.cols : a.cols};
-  // One operand must already have the common shape: (r,1) with (1,c) is refused.
-  if (!rows_fit || !cols_fit || (common != a && common != b)) {
+  if (!rows_fit || !cols_fit) {
     fail(Errc::shape_mismatch, op,
          text("operands: got ", to_text(a), " and ", to_text(b),
               ", expected equal shapes, or a (1,c), (r,1) or (1,1) operand"));
   }
+  check_axes(op, common.rows, common.cols);
   return common;
 }
 

@@ -13,3 +13,4 @@ target_sources(spiraltorch
                ${inc}/sequence.hpp ${inc}/sequential.hpp ${inc}/state_file.hpp
                ${inc}/transformer.hpp ${inc}/zspace_projector.hpp
                ${inc}/entailment_cones.hpp ${inc}/graph.hpp ${inc}/learnable_lorentz.hpp ${inc}/lorentz.hpp)
+spiraltorch_apart(entry_loss.cpp)  # it computes, and the folder's unit is barely optimised

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cmath>
 #include <string>
 
@@ -11,20 +12,46 @@
 namespace spiraltorch::nn {
 namespace {
 
+// Without weights, one pass over all entries serves.
+template <class Entry>
+LossResult entry_mean(std::string_view op, const Tensor& prediction, const Tensor& target,
+                      const Tensor* weight, const Entry& entry) {
+  if (weight != nullptr || prediction.size() == 0) {
+    return mean_of_entries(op, prediction, target, weight, entry);
+  }
+  check_same_shape(op, "target", target.shape(), prediction.shape());
+  check_same_device(op, {&prediction, &target});
+  const auto p = prediction.host();
+  const auto t = target.host();
+  const Tensor gradient = Tensor::empty(prediction.rows(), prediction.cols());
+  auto* slopes = static_cast<float*>(host_view(*gradient.buffer()));
+  const std::int64_t n = prediction.size();
+  const double share = 1.0 / static_cast<double>(n);
+  double sum = 0.0;
+  for (std::int64_t i = 0; i < n; ++i) {
+    const EntryValue value = entry(p.get()[i], t.get()[i]);
+    sum += value.loss;
+    slopes[i] = static_cast<float>(value.slope * share);
+  }
+  const DeviceId device = prediction.device();
+  return {Tensor::full(1, 1, sum / static_cast<double>(n), {.device = device}),
+          gradient.to(device)};
+}
+
+// The entries have no branches, which would be unpredictable.
 LossResult absolute(const Tensor& prediction, const Tensor& target, const Tensor* weight) {
-  return mean_of_entries("MeanAbsoluteError", prediction, target, weight, [](double p, double t) {
+  return entry_mean("MeanAbsoluteError", prediction, target, weight, [](double p, double t) {
     const double d = p - t;
-    const double sign = d > 0 ? 1.0 : -1.0;
-    return EntryValue{std::abs(d), d == 0 ? 0.0 : sign};
+    return EntryValue{std::abs(d), d == 0 ? 0.0 : std::copysign(1.0, d)};
   });
 }
 
 LossResult huber(const Tensor& prediction, const Tensor& target, const Tensor* weight,
                  double delta) {
-  return mean_of_entries("Huber", prediction, target, weight, [delta](double p, double t) {
+  return entry_mean("Huber", prediction, target, weight, [delta](double p, double t) {
     const double d = p - t;
-    if (std::abs(d) <= delta) return EntryValue{d * d / 2, d};
-    return EntryValue{delta * (std::abs(d) - delta / 2), std::copysign(delta, d)};
+    const double slope = std::copysign(std::min(delta, std::abs(d)), d);
+    return EntryValue{slope * (d - slope / 2), slope};
   });
 }
 

@@ -94,6 +94,8 @@ LossResult weighted_mean(std::string_view op, const Tensor& prediction, const Te
 }
 
 void check_unit_labels(std::string_view op, const Tensor& target) {
+  const Tensor given = target.detach();
+  if (given.size() == 0 || (given.min().item() >= 0 && given.max().item() <= 1)) return;
   const auto labels = target.host();
   for (std::int64_t i = 0; i < target.size(); ++i) {
     const float label = labels.get()[i];

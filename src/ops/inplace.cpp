@@ -114,13 +114,12 @@ void Tensor::fill_(double value) {
 
 void Tensor::set(std::int64_t i, std::int64_t j, double value) {
   const auto [r, c] = element_index("set", shape(), i, j);
-  void* view = host_view(*buffer());
-  if (view == nullptr || requires_grad() || has_history(*this, nullptr)) {
+  if (!device().is_cpu() || requires_grad() || has_history(*this, nullptr)) {
     set(Slice{r, r + 1}, Slice{c, c + 1}, value);
     return;
   }
   check_change("set", *this, Extent::part);
-  static_cast<float*>(view)[r * cols() + c] = static_cast<float>(value);
+  static_cast<float*>(host_view(*buffer()))[r * cols() + c] = static_cast<float>(value);
 }
 
 void Tensor::set(Slice rows, Slice cols, double value) {

@@ -26,12 +26,6 @@ Tensor scatter(const Tensor& gradient, Shape shape, const Range& rows, const Ran
 
 Range whole(std::int64_t length) { return {0, 1, length}; }
 
-Tensor copy_storage(const Tensor& x, Shape shape) {
-  Tensor out = Tensor::empty(shape.rows, shape.cols, x.device());
-  copy_bytes(*x.buffer(), 0, *out.buffer(), 0, static_cast<std::size_t>(x.size()) * sizeof(float));
-  return out;
-}
-
 }  // namespace
 
 Tensor select(const Tensor& x, const Range& rows, const Range& cols) {
@@ -126,8 +120,10 @@ Tensor reshape(const Tensor& x, std::int64_t rows, std::int64_t cols) {
   check_axes("reshape", shape.rows, shape.cols);
   if (shape.size() != x.size()) refuse();
   const Shape before = x.shape();
-  return record(copy_storage(x, shape), "reshape", {x}, {}, [before](const BackwardContext& c) {
-    return Gradients{copy_storage(c.gradient, before)};
+  return record(detail::reshaped(x, shape), "reshape", {x}, {}, [before](const BackwardContext& c) {
+    Tensor same = c.gradient.detach();  // a gradient with several handles is never changed
+    same.impl()->shape = before;
+    return Gradients{std::move(same)};
   });
 }
 
@@ -181,7 +177,9 @@ Tensor cat(List<Tensor> parts, Axis axis) {
 }
 
 Tensor clone(const Tensor& x) {
-  return record(copy_storage(x, x.shape()), "clone", {x}, {},
+  Tensor out = Tensor::empty(x.rows(), x.cols(), x.device());
+  copy_bytes(*x.buffer(), 0, *out.buffer(), 0, static_cast<std::size_t>(x.size()) * sizeof(float));
+  return record(std::move(out), "clone", {x}, {},
                 [](const BackwardContext& c) { return Gradients{c.gradient}; });
 }
 

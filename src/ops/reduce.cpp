@@ -21,7 +21,9 @@ Tensor run_reduce(OpId op, const Tensor& x, Axis axis, std::initializer_list<dou
 
 // A reduced gradient repeated to the shape before the reduction.
 Tensor spread(const Tensor& gradient, Shape shape) {
-  return add(zeros(shape, gradient.device()), gradient);
+  const Tensor zero = zeros({1, 1}, gradient.device());
+  return run_new(OpId::add, shape, gradient.device(),
+                 {operand_of(zero, shape), operand_of(gradient, shape)});
 }
 
 Tensor extremum(OpId op, const Tensor& x, Axis axis) {

@@ -415,6 +415,7 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
     refuse("a tensor saved by a live graph");
   }
   if (target.impl()->requires_grad && recording) refuse("a tracked leaf outside no_grad");
+  detail::unshare(target);
   if (extent == Extent::whole) return;
   check_unwritten(op, target);
   if (target.impl()->node != nullptr && !recording) {

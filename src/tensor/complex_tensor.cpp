@@ -4,6 +4,7 @@
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/detail.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -39,6 +40,7 @@ ComplexTensor::ComplexTensor(std::int64_t rows, std::int64_t cols,
     : values_(rows, 2 * cols, floats(rows, cols, data), {.device = device}) {}
 
 ComplexTensor ComplexTensor::adopt(Tensor interleaved) {
+  detail::pin(interleaved);
   if (interleaved.cols() % 2 != 0) {
     fail(Errc::shape_mismatch, "from_tensor",
          text("columns: got ", interleaved.cols(), ", expected an even number"));

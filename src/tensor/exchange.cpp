@@ -98,6 +98,7 @@ Export<Managed>* exported(const std::shared_ptr<Buffer>& buffer, Shape shape, DL
 
 template <class Managed>
 Managed* exported(const Tensor& x, bool read_only) {
+  detail::pin(x);
   std::unique_ptr<Export<Managed>> out(exported<Managed>(x.buffer(), x.shape(), {kDLFloat, 32, 1}));
   if (!read_only) out->writer.emplace(x);
   return &out.release()->managed;

@@ -1,9 +1,9 @@
 #include "spiraltorch/tensor/row_gradient.hpp"
 
-#include <algorithm>
 #include <array>
 #include <vector>
 
+#include "runtime/row_groups.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/leaf_gradients.hpp"
@@ -30,19 +30,17 @@ RowGradient merged(std::span<const RowGradient> parts) {
     all.insert(all.end(), rows.begin(), rows.end());
     values.push_back(part.values);
   }
-  std::vector<std::int64_t> distinct = all;
-  std::sort(distinct.begin(), distinct.end());
-  distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
-  for (std::int64_t& row : all) {
-    row = std::lower_bound(distinct.begin(), distinct.end(), row) - distinct.begin();
+  const std::int64_t n = std::ssize(all);
+  const RowGroups groups = group_by_row(all.data(), n);
+  const std::int64_t k = groups.size();
+  for (std::int64_t group = 0; group < k; ++group) {
+    for (const std::int64_t i : groups.positions(group)) all[static_cast<std::size_t>(i)] = group;
   }
-  const auto n = static_cast<std::int64_t>(all.size());
-  const auto k = static_cast<std::int64_t>(distinct.size());
   Tensor sums = Tensor::empty(k, values.front().cols(), device);  // k is 0 where no row was read
   sums.fill_(0.0);
   scatter(values.size() == 1 ? values.front() : Tensor::cat_rows(values),
           IndexTensor::from_values(1, n, all, ElementType::i32, device), sums);
-  return {IndexTensor::from_values(1, k, distinct, ElementType::i32, device), std::move(sums)};
+  return {IndexTensor::from_values(1, k, groups.rows, ElementType::i32, device), std::move(sums)};
 }
 
 void add_rows(const RowGradient& part, Tensor& to) { scatter(part.values, part.rows, to); }

@@ -224,6 +224,7 @@ std::shared_ptr<const float> Tensor::host() const {
 }
 
 std::span<const float> Tensor::span() const& {
+  detail::pin(*this);
   const void* view = host_view(*buffer());
   if (view == nullptr) {
     fail(Errc::device, "span",

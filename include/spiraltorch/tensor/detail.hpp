@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 
 #include "spiraltorch/base/shape.hpp"
@@ -27,7 +28,21 @@ struct Storage {
   std::weak_ptr<TensorImpl>
       result;                     ///< the recorded operation's result that lies here, if one does
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
+
+  // Copy on write: see `reshaped`.
+  std::mutex lending;               ///< guards these members
+  std::atomic<bool> lent{false};    ///< another storage may have the same buffer
+  std::atomic<bool> pinned{false};  ///< its address is known outside, so the buffer stays
+  std::shared_ptr<Buffer> former;   ///< the buffer that it left, which may still be read
 };
+
+/// Returns x's elements in another shape, as a constant that no later change of x reaches. A large
+/// tracked tensor on the host shares its buffer with the result until either is changed.
+[[nodiscard]] SPIRALTORCH_API Tensor reshaped(const Tensor& x, Shape shape);
+/// Gives x a buffer that no reshaped tensor shares. It precedes every change in place.
+SPIRALTORCH_API void unshare(const Tensor& x);
+/// The same for good. It precedes every export of the elements' address.
+SPIRALTORCH_API void pin(const Tensor& x);
 
 /// While it lives, somebody outside may write a tensor's memory: graphs keep copies of it.
 class OutsideWriter {

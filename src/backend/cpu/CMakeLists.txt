@@ -34,12 +34,14 @@ target_sources(spiraltorch PRIVATE
   simd/machine_level.cpp)
 spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp pair_distances.cpp
   reduce.cpp)
+spiraltorch_apart(data.cpp elementwise.cpp gather.cpp)  # their loops are vectorised from -O3 on
 # Two files whose private names collide stand in different units.
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)
 spiraltorch_kernels(attention simd/attention.cpp)
 spiraltorch_kernels(ranks simd/embed_ranks.cpp)
-spiraltorch_kernels(rows simd/mlr.cpp simd/norm.cpp simd/loss.cpp)
+spiraltorch_kernels(rows simd/mlr.cpp simd/loss.cpp)
+spiraltorch_kernels(row_groups simd/rows.cpp simd/wide_functions.cpp)
 spiraltorch_kernels(elements simd/elementwise.cpp simd/reduce.cpp simd/affine.cpp)
 spiraltorch_kernels(row_sums simd/row_sums.cpp)
 spiraltorch_kernels(selection simd/select.cpp)

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "backend/cpu/copy_rows.hpp"
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/simd/rows.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -17,67 +19,73 @@ void fill(const KernelArgs& args) {
   });
 }
 
-// Square tiles, so that both sides use whole cache lines.
+// Tiles, so that both sides use whole cache lines.
 void transpose(const KernelArgs& args) {
-  constexpr std::int64_t kTile = 32;
+  constexpr std::int64_t kTile = 16;
   const KernelOperand& x = args.in[0];
   const auto* in = data<const float>(x);
   auto* out = data<float>(args.out[0]);
   const std::int64_t tiles = (x.rows + kTile - 1) / kTile;
+  const auto turn = rows_table().transpose;
   parallel_for(tiles, std::max<std::int64_t>(1, kParallelGrain / (kTile * x.cols)),
                [&](std::int64_t begin, std::int64_t end) {
-                 for (std::int64_t i0 = begin * kTile; i0 < std::min(x.rows, end * kTile);
-                      i0 += kTile) {
-                   const std::int64_t i1 = std::min(x.rows, i0 + kTile);
-                   for (std::int64_t j0 = 0; j0 < x.cols; j0 += kTile) {
-                     const std::int64_t j1 = std::min(x.cols, j0 + kTile);
-                     for (std::int64_t j = j0; j < j1; ++j) {
-                       for (std::int64_t i = i0; i < i1; ++i)
-                         out[j * x.rows + i] = in[i * x.cols + j];
-                     }
+                 for (std::int64_t i = begin * kTile; i < end * kTile; i += kTile) {
+                   for (std::int64_t j = 0; j < x.cols; j += kTile) {
+                     turn(in + i * x.cols + j, x.cols, std::min(kTile, x.rows - i),
+                          std::min(kTile, x.cols - j), out + j * x.rows + i, x.rows);
                    }
                  }
                });
+}
+
+// Element (i, j) is at first[i·row_step + j·col_step].
+struct Strided {
+  float* first;
+  std::int64_t row_step;
+  std::int64_t col_step;
+};
+
+// Narrow blocks are copied column by column, so that the inner loop is long.
+void copy_strided(Strided from, Strided to, Shape shape) {
+  const std::int64_t cols = shape.cols;
+  const bool runs = from.col_step == 1 && to.col_step == 1 && cols >= 4;
+  const std::int64_t block = runs || cols > 16 ? 1 : 64;
+  const auto copy = [from, to, runs, block, n = cols](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t i = begin; i < end; i += block) {
+      const float* a = from.first + i * from.row_step;
+      float* b = to.first + i * to.row_step;
+      if (runs) {
+        copy_row(a, n, b);
+      } else if (block == 1) {
+        for (std::int64_t j = 0; j < n; ++j) b[j * to.col_step] = a[j * from.col_step];
+      } else {
+        const std::int64_t count = std::min(block, end - i);
+        for (std::int64_t j = 0; j < n; ++j, a += from.col_step, b += to.col_step) {
+          for (std::int64_t r = 0; r < count; ++r) b[r * to.row_step] = a[r * from.row_step];
+        }
+      }
+    }
+  };
+  parallel_for(shape.rows, std::max<std::int64_t>(1, kParallelGrain / cols), copy);
 }
 
 void slice(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
   const KernelOperand& y = args.out[0];
   const auto call = read_call<SliceCall>(args);
-  parallel_for(y.rows, std::max<std::int64_t>(1, kParallelGrain / y.cols),
-               [&](std::int64_t begin, std::int64_t end) {
-                 for (std::int64_t i = begin; i < end; ++i) {
-                   const float* from =
-                       data<const float>(x) + (call.row0 + i * call.row_step) * x.cols + call.col0;
-                   float* to = data<float>(y) + i * y.cols;
-                   if (call.col_step == 1) {
-                     std::copy(from, from + y.cols, to);
-                   } else {
-                     for (std::int64_t j = 0; j < y.cols; ++j) to[j] = from[j * call.col_step];
-                   }
-                 }
-               });
+  copy_strided({data<float>(x) + call.row0 * x.cols + call.col0,
+                (y.rows > 1 ? call.row_step : 0) * x.cols, y.cols > 1 ? call.col_step : 0},
+               {data<float>(y), y.cols, 1}, {y.rows, y.cols});
 }
 
 void slice_assign(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
   const KernelOperand& y = args.out[0];
   const auto call = read_call<SliceAssignCall>(args);
-  parallel_for(call.rows, std::max<std::int64_t>(1, kParallelGrain / call.cols),
-               [&](std::int64_t begin, std::int64_t end) {
-                 for (std::int64_t i = begin; i < end; ++i) {
-                   const float* from = data<const float>(x) + i * x.row_stride;
-                   float* to =
-                       data<float>(y) + (call.row0 + i * call.row_step) * y.cols + call.col0;
-                   if (call.col_step == 1 && x.col_stride == 1) {
-                     std::copy(from, from + call.cols, to);
-                     continue;
-                   }
-                   for (std::int64_t j = 0; j < call.cols; ++j) {
-                     to[j * call.col_step] = from[j * x.col_stride];
-                   }
-                 }
-               });
+  copy_strided({data<float>(x), x.row_stride, x.col_stride},
+               {data<float>(y) + call.row0 * y.cols + call.col0,
+                (call.rows > 1 ? call.row_step : 0) * y.cols, call.cols > 1 ? call.col_step : 0},
+               {call.rows, call.cols});
 }
 
 void complex_plane(const KernelArgs& args) {

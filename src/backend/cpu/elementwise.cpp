@@ -1,10 +1,13 @@
 #include "backend/cpu/simd/elementwise.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <utility>
 
+#include "backend/cpu/copy_rows.hpp"
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/simd/wide_functions.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::cpu {
@@ -47,6 +50,62 @@ void run_split(RunKernel kernel, const Run& whole, std::int64_t grain) {
                });
 }
 
+// An operand that may be broadcast, as runs: of one wide row, or of several narrow ones, for which
+// it is written out in the first-level cache.
+class BroadcastRuns {
+ public:
+  static constexpr std::int64_t kNarrow = 128;     // columns
+  static constexpr std::int64_t kElements = 2048;  // of a run of narrow rows
+  static std::int64_t rows_of_run(std::int64_t cols) {
+    return cols <= kNarrow ? kElements / cols / 16 * 16 : 1;
+  }
+
+  explicit BroadcastRuns(const KernelOperand& x)
+      : x_(x), in_place_(x.cols > kNarrow || is_one_run(x)) {}
+  [[nodiscard]] std::int64_t step() const { return in_place_ ? x_.col_stride : 1; }
+
+  // No later run has more rows than the first.
+  const float* run(std::int64_t first, std::int64_t rows) {
+    const std::int64_t cols = x_.cols;
+    const std::int64_t stride = x_.row_stride;
+    const float* from = data<const float>(x_) + first * stride;
+    if (in_place_) return from;
+    float* to = written_.data();
+    if (!is_row_run(x_)) {
+      for (std::int64_t i = 0; i < rows; ++i) {  // the next row overwrites what is too much
+        const float value = from[i * stride];
+        std::fill_n(to + i * cols, 8, value);
+        for (std::int64_t j = 8; j < cols; j += 8) std::fill_n(to + i * cols + j, 8, value);
+      }
+    } else if (stride != 0 || !std::exchange(is_written_, true)) {
+      for (std::int64_t i = 0; i < rows; ++i) copy_row(from + i * stride, cols, to + i * cols);
+    }
+    return to;
+  }
+
+ private:
+  KernelOperand x_;
+  bool in_place_;
+  bool is_written_ = false;
+  alignas(64) std::array<float, kElements + 8> written_;  // NOLINT(*-member-init): written first
+};
+
+// Calls body(operands, their steps, out, length) for the runs of a result, on threads.
+template <std::size_t... k, class Body>
+void each_run(const KernelArgs& args, std::index_sequence<k...> /*operands*/, Body body) {
+  const KernelOperand out = as_row(args.out[0]);
+  const std::int64_t block = BroadcastRuns::rows_of_run(out.cols);
+  parallel_for(out.rows, std::max<std::int64_t>(1, kParallelGrain / out.cols),
+               [&](std::int64_t begin, std::int64_t end) {
+                 std::array in{BroadcastRuns(as_row(args.in[k]))...};
+                 for (std::int64_t i = begin; i < end; i += block) {
+                   const std::int64_t rows = std::min(block, end - i);
+                   body(std::array{in[k].run(i, rows)...}, std::array{in[k].step()...},
+                        data<float>(out) + i * out.cols, rows * out.cols);
+                 }
+               });
+}
+
 void run_binary(RunKernel kernel, const KernelArgs& args, const float* params) {
   const KernelOperand a = as_row(args.in[0]);
   const KernelOperand b = as_row(args.in[1]);
@@ -60,13 +119,9 @@ void run_binary(RunKernel kernel, const KernelArgs& args, const float* params) {
               kParallelGrain);
     return;
   }
-  parallel_for(out.rows, std::max<std::int64_t>(1, kParallelGrain / out.cols),
-               [&](std::int64_t begin, std::int64_t end) {
-                 for (std::int64_t i = begin; i < end; ++i) {
-                   kernel({pa + i * a.row_stride, a.col_stride, pb + i * b.row_stride, b.col_stride,
-                           po + i * out.cols, out.cols, params, false});
-                 }
-               });
+  each_run(args, std::make_index_sequence<2>(), [=](auto in, auto step, float* to, std::int64_t n) {
+    kernel({in[0], step[0], in[1], step[1], to, n, params, false});
+  });
 }
 
 std::array<float, 2> params_of(const KernelArgs& args) {
@@ -119,41 +174,49 @@ void hypot(const KernelArgs& args) {
   });
 }
 
+// x/‖x‖·g, and 0 where the norm is: `abs_grad` of a norm passes its operand everywhere else.
+void norm_grad(const KernelArgs& args) {
+  const auto& kernels = elementwise_table().binary;
+  const auto apply = [&kernels](BinaryOp op, const Run& run) {
+    kernels[static_cast<std::size_t>(op)](run);
+  };
+  const std::array<float, 2> none{};
+  each_run(args, std::make_index_sequence<3>(), [&](auto in, auto step, float* to, std::int64_t n) {
+    apply(BinaryOp::div, {in[0], step[0], in[1], step[1], to, n, none.data(), false});
+    apply(BinaryOp::mul, {to, 1, in[2], step[2], to, n, none.data(), false});
+    apply(BinaryOp::abs_grad, {in[1], step[1], to, 1, to, n, none.data(), false});
+  });
+}
+
+// Calls f with parts of the operands: x, and the factors of the results if there are any.
+template <class F>
+void each_wide(const KernelArgs& args, F f) {
+  parallel_for(args.out[0].size(), kParallelGrain / 2, [&](std::int64_t begin, std::int64_t end) {
+    const float* factors = args.in.size() > 1 ? data<const float>(args.in[1]) + begin : nullptr;
+    f(WideRun{data<const float>(args.in[0]) + begin, factors, data<float>(args.out[0]) + begin,
+              end - begin});
+  });
+}
+
 void sine(const KernelArgs& args) {
-  each(args, [](auto x) { return std::sin(x(0)); });
+  each_wide(args, [](const WideRun& run) { wide_functions_table().sine(run, 0.0); });
 }
 
 void cosine(const KernelArgs& args) {
-  each(args, [](auto x) { return std::cos(x(0)); });
-}
-
-void norm_grad(const KernelArgs& args) {
-  each(args, [](auto x) { return x(1) == 0.0F ? 0.0F : x(0) / x(1) * x(2); });
-}
-
-// x^e. Small integer exponents are multiplied out, which is ten times as fast as std::pow.
-double power(double x, double e) {
-  constexpr double kMostFactors = 6.0;  // the powers of a float32 stay within double's range
-  const int factors = std::abs(e) <= kMostFactors ? static_cast<int>(std::abs(e)) : 0;
-  if (factors != std::abs(e)) return std::pow(x, e);
-  double product = 1.0;
-  for (int i = 0; i < factors; ++i) product *= x;
-  return e < 0.0 ? 1.0 / product : product;
+  each_wide(args, [](const WideRun& run) { wide_functions_table().sine(run, 0.5); });
 }
 
 void pow_scalar(const KernelArgs& args) {
   const double e = args.scalars[0];
   if (e == 2.0) return run_unary(UnaryOp::square, args);
-  each(args, [e](auto x) { return static_cast<float>(power(static_cast<double>(x(0)), e)); });
+  each_wide(args, [e](const WideRun& run) { wide_functions_table().power(run, e, 1.0); });
 }
 
 void pow_scalar_grad(const KernelArgs& args) {
   const double e = args.scalars[0];
   if (e == 2.0) return binary<BinaryOp::square_grad>(args);
-  each(args, [e](auto x) {
-    const double slope = e == 0.0 ? 0.0 : e * power(static_cast<double>(x(0)), e - 1.0);
-    return static_cast<float>(static_cast<double>(x(1)) * slope);
-  });
+  const double lower = e == 0.0 ? 0.0 : e - 1.0;  // the slope of x⁰ is 0 at 0 too
+  each_wide(args, [=](const WideRun& run) { wide_functions_table().power(run, lower, e); });
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "backend/cpu/cpu.hpp"
-#include "backend/cpu/simd/reduce.hpp"
+#include "backend/cpu/simd/rows.hpp"
 #include "runtime/calls/loss.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -73,74 +73,46 @@ void logistic_loss(const KernelArgs& args) {
 
 // The class that a target names, −1 for none.
 std::int64_t class_of(float t, std::int64_t count) {
-  const bool fits = t >= 0.0F && t < static_cast<float>(count) && t == std::floor(t);
-  return fits ? static_cast<std::int64_t>(t) : -1;
+  const bool fits = t >= 0.0F && t < static_cast<float>(count);
+  return fits && static_cast<float>(static_cast<std::int64_t>(t)) == t
+             ? static_cast<std::int64_t>(t)
+             : -1;
 }
 
-// Σ of a distribution, NaN where it is none.
-double mass_of(const float* t, std::int64_t count) {
-  if (!std::all_of(t, t + count, [](float v) { return v >= 0.0F; })) return kNan;
-  const double sum = reduce_table().sum(t, count);
-  return std::abs(sum - 1.0) <= 1e-4 ? sum : kNan;
-}
-
-struct Row {
-  const float* p;
-  const float* t;
-  float* g;
-  std::int64_t count;
-  double scale;  // 1/B
-  double* powers;
-};
-
-double by_class(const Row& row, double top, double sum) {
-  const std::int64_t k = class_of(*row.t, row.count);
-  const double lost = k < 0 ? kNan : 0.0;
-  if (row.g != nullptr) {
-    loss_table().softmax_less_target(row.powers, row.scale / sum + lost, nullptr, 0.0, row.count,
-                                     row.g);
-    if (k >= 0) row.g[k] = static_cast<float>(row.scale * (row.powers[k] / sum - 1.0));
+// Classes become distributions, a few rows at a time. A number that names no class gives zeros.
+void against_classes(const RowJob& job, const float* classes) {
+  const std::int64_t block = std::max<std::int64_t>(1, kBlock / job.cols);
+  std::vector<float> targets(static_cast<std::size_t>(std::min(block, job.rows) * job.cols));
+  for (std::int64_t first = 0; first < job.rows; first += block) {
+    RowJob some = job.part(first, std::min(job.rows, first + block));
+    const auto mark = [&](float value) {
+      for (std::int64_t i = 0; i < some.rows; ++i) {
+        const std::int64_t k = class_of(classes[first + i], job.cols);
+        if (k >= 0) targets[static_cast<std::size_t>(i * job.cols + k)] = value;
+      }
+    };
+    some.other = targets.data();
+    mark(1.0F);
+    rows_table().cross_entropy(some);
+    mark(0.0F);
   }
-  return k < 0 ? kNan : std::log(sum) + (top - static_cast<double>(row.p[k]));
-}
-
-double by_distribution(const Row& row, double top, double sum) {
-  const double mass = mass_of(row.t, row.count);
-  if (row.g != nullptr) {
-    loss_table().softmax_less_target(row.powers, row.scale * mass / sum, row.t, row.scale,
-                                     row.count, row.g);
-  }
-  const double shift = std::log(sum) + top;
-  double loss = mass * 0.0;  // NaN without a distribution
-  for (std::int64_t j = 0; j < row.count; ++j) {
-    const double t = row.t[j];
-    if (t != 0.0) loss += t * (shift - static_cast<double>(row.p[j]));
-  }
-  return loss + sum * 0.0;
 }
 
 void cross_entropy(const KernelArgs& args) {
   const KernelOperand& prediction = args.in[0];
-  const std::int64_t cols = prediction.cols;
-  const std::int64_t target_cols = args.in[1].cols;
-  float* g = gradient_of(args);
+  const auto* target = data<const float>(args.in[1]);
   std::vector<double> losses(static_cast<std::size_t>(prediction.rows));
-  parallel_for(prediction.rows, std::max<std::int64_t>(1, kParallelGrain / 8 / cols),
-               [&](std::int64_t begin, std::int64_t end) {
-                 std::vector<double> powers(static_cast<std::size_t>(cols));
-                 for (std::int64_t i = begin; i < end; ++i) {
-                   const Row row{data<const float>(prediction) + i * cols,
-                                 data<const float>(args.in[1]) + i * target_cols,
-                                 shifted(g, i * cols),
-                                 cols,
-                                 1.0 / static_cast<double>(prediction.rows),
-                                 powers.data()};
-                   const double top = reduce_table().max(row.p, cols);
-                   const double sum = loss_table().exp_shifted(row.p, top, row.powers, cols);
-                   losses[static_cast<std::size_t>(i)] =
-                       target_cols == 1 ? by_class(row, top, sum) : by_distribution(row, top, sum);
-                 }
-               });
+  const RowJob job{.rows = prediction.rows,
+                   .cols = prediction.cols,
+                   .x = data<const float>(prediction),
+                   .other = args.in[1].cols == 1 ? nullptr : target,
+                   .out = gradient_of(args),
+                   .results = losses.data(),
+                   .number = 1.0 / static_cast<double>(prediction.rows)};
+  parallel_for(job.rows, row_grain(job.cols), [&](std::int64_t begin, std::int64_t end) {
+    const RowJob some = job.part(begin, end);
+    job.other == nullptr ? against_classes(some, target + begin) : rows_table().cross_entropy(some);
+  });
   const double sum = std::accumulate(losses.begin(), losses.end(), 0.0);
   *data<float>(args.out[0]) = static_cast<float>(sum / static_cast<double>(prediction.rows));
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <vector>
 
+#include "backend/cpu/copy_rows.hpp"
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/simd/reduce.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
@@ -49,6 +50,12 @@ class Gathered {
  public:
   Gathered(const OptimRows& all, std::int64_t wide) : all_(all), wide_(wide) {}
 
+  void prefetch(std::int64_t row) const {
+    prefetch_row(all_.w + row * all_.cols, all_.cols);
+    if (all_.first != nullptr) prefetch_row(all_.first + row * all_.cols, all_.cols);
+    if (all_.second != nullptr) prefetch_row(all_.second + row * wide_, wide_);
+  }
+
   void step(void (*kernel)(const OptimRule&, const OptimRows&), const OptimRule& rule,
             const std::vector<std::int64_t>& from, const std::vector<std::int64_t>& to) {
     const auto n = static_cast<std::int64_t>(to.size());
@@ -73,7 +80,8 @@ class Gathered {
     memory_[k].resize(rows.size() * static_cast<std::size_t>(cols));
     float* to = memory_[k].data();
     for (const std::int64_t row : rows) {
-      to = std::copy(table + row * cols, table + (row + 1) * cols, to);
+      copy_row(table + row * cols, cols, to);
+      to += cols;
     }
     return memory_[k].data();
   }
@@ -82,7 +90,7 @@ class Gathered {
                     std::int64_t cols) {
     if (table == nullptr) return;
     for (const std::int64_t row : rows) {
-      std::copy(from, from + cols, table + row * cols);
+      copy_row(from, cols, table + row * cols);
       from += cols;
     }
   }
@@ -118,6 +126,7 @@ void step(const KernelArgs& args) {
         if (rule.lazy && all_zero(rows.g + i * cols, cols)) continue;
         from.push_back(i);
         to.push_back(list != nullptr ? list[i] : i);
+        some.prefetch(to.back());
       }
       if (!from.empty()) some.step(kernel, rule, from, to);
       from.clear();

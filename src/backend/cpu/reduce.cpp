@@ -1,6 +1,7 @@
 #include "backend/cpu/simd/reduce.hpp"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <bit>
 #include <cmath>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/simd/rows.hpp"
 #include "runtime/calls/reduce.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -62,19 +64,20 @@ void reduce_rows(Kind kind, const KernelOperand& x, double* out) {
     for (std::int64_t i = 0; i < x.rows; ++i) out[i] = reduce_run(kind, in + i * x.cols, x.cols);
     return;
   }
-  parallel_for(x.rows, std::max<std::int64_t>(1, kParallelGrain / x.cols),
-               [&](std::int64_t begin, std::int64_t end) {
-                 for (std::int64_t i = begin; i < end; ++i) {
-                   out[i] = reduce_run(kind, in + i * x.cols, x.cols);
-                 }
-               });
+  const RowsTable& table = rows_table();
+  const std::array kernels{table.sum, table.sum_squares, table.max, table.min};  // by Kind
+  spread_rows(kernels[static_cast<std::size_t>(kind)],
+              {.rows = x.rows, .cols = x.cols, .x = in, .results = out});
 }
 
 void add_rows(Kind kind, const float* x, std::int64_t rows, std::int64_t stride, double* out,
               std::int64_t n) {
   const ReduceTable& table = reduce_table();
-  if (kind == Kind::sum) return table.add_rows_to(x, rows, stride, out, n);
-  for (std::int64_t i = 0; i < rows; ++i, x += stride) {
+  constexpr std::int64_t kStreams = 8;  // rows that are read side by side
+  for (std::int64_t i = 0; kind == Kind::sum && i < rows; i += kStreams) {
+    table.add_rows_to(x + i * stride, std::min(kStreams, rows - i), stride, out, n);
+  }
+  for (std::int64_t i = 0; kind != Kind::sum && i < rows; ++i, x += stride) {
     if (kind == Kind::squares) {
       table.add_squares_to(x, out, n);
     } else {
@@ -89,10 +92,24 @@ double start_of(Kind kind) {
   return kind == Kind::min ? kInfinity : 0.0;
 }
 
+// The same for whole rows. Sixteen narrow ones at a time count as one wide row.
+void add_whole_rows(Kind kind, const float* x, std::int64_t rows, std::int64_t cols, double* out) {
+  constexpr std::int64_t kJoined = 16;
+  const std::int64_t joined = cols < 64 && rows >= 4 * kJoined ? rows / kJoined : 0;
+  if (joined > 0) {
+    std::vector<double> wide(static_cast<std::size_t>(kJoined * cols), start_of(kind));
+    add_rows(kind, x, joined, kJoined * cols, wide.data(), kJoined * cols);
+    for (const double* part = wide.data(); part != wide.data() + wide.size(); part += cols) {
+      for (std::int64_t j = 0; j < cols; ++j) out[j] = combined(kind, out[j], part[j]);
+    }
+  }
+  add_rows(kind, x + joined * kJoined * cols, rows - joined * kJoined, cols, out, cols);
+}
+
 // Down the columns: wide matrices are split by columns, tall ones by blocks of rows.
 void reduce_columns(Kind kind, const KernelOperand& x, const float* in, double* out) {
   std::fill(out, out + x.cols, start_of(kind));
-  if (x.cols >= kWideColumns || x.rows <= kRowBlock) {
+  if (x.cols >= kWideColumns || (x.cols >= 64 && x.rows <= kRowBlock)) {
     parallel_for(x.cols, std::max<std::int64_t>(16, kParallelGrain / x.rows),
                  [&](std::int64_t begin, std::int64_t end) {
                    add_rows(kind, in + begin, x.rows, x.cols, out + begin, end - begin);
@@ -102,7 +119,7 @@ void reduce_columns(Kind kind, const KernelOperand& x, const float* in, double* 
   const std::int64_t blocks = (x.rows + kRowBlock - 1) / kRowBlock;
   std::vector<double> parts(static_cast<std::size_t>(blocks * x.cols), start_of(kind));
   parallel_blocks(x.rows, kRowBlock, [&](std::int64_t b, std::int64_t begin, std::int64_t end) {
-    add_rows(kind, in + begin * x.cols, end - begin, x.cols, parts.data() + b * x.cols, x.cols);
+    add_whole_rows(kind, in + begin * x.cols, end - begin, x.cols, parts.data() + b * x.cols);
   });
   for (std::int64_t b = 0; b < blocks; ++b) {
     for (std::int64_t j = 0; j < x.cols; ++j) {

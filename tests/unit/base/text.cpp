@@ -47,7 +47,7 @@ TEST_CASE("shapes are checked for sign and overflow, and broadcast") {
   CHECK(broadcast_shape("test", {2, 3}, {1, 3}) == Shape{2, 3});
   CHECK(broadcast_shape("test", {2, 1}, {2, 3}) == Shape{2, 3});
   CHECK(broadcast_shape("test", {1, 1}, {2, 3}) == Shape{2, 3});
-  CHECK_THROWS_AS((void)broadcast_shape("test", {2, 1}, {1, 3}), Error);
+  CHECK(broadcast_shape("test", {2, 1}, {1, 3}) == Shape{2, 3});
   CHECK_THROWS_AS((void)broadcast_shape("test", {2, 3}, {3, 3}), Error);
 }
 

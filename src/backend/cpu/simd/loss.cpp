@@ -67,7 +67,8 @@ double squared_error(const float* p, const float* t, std::int64_t n, double fact
 // softplus(z) − τz as log1p(e^−|z|) + (1−τ)max(z, 0) + τ·max(−z, 0): terms that are not negative
 // and so do not cancel.
 struct Logistic {
-  const LogisticTerms& terms;
+  LogisticTerms terms;
+  W* product;  // if not null, it gathers Π(1 + e^−|z|) − 1, and the terms lack their logarithm
   HWY_INLINE Evaluated operator()(W p, W t) const {
     const Wide d;
     const W zero = hn::Zero(d);
@@ -78,56 +79,32 @@ struct Logistic {
     const W e = safe_exp(d, hn::Neg(hn::Abs(z)));
     const W right = hn::Mul(hn::Sub(one, tau), hn::Max(z, zero));
     const W left = hn::Mul(tau, hn::Max(hn::Neg(z), zero));
-    const W term = hn::Add(hn::Log1p(d, e), hn::Add(right, left));
+    if (product != nullptr) *product = hn::MulAdd(*product, hn::Add(one, e), e);
+    const W term = hn::Add(product != nullptr ? zero : hn::Log1p(d, e), hn::Add(right, left));
     const W sigma = hn::Div(hn::IfThenElse(hn::Lt(z, zero), e, one), hn::Add(one, e));
     const auto lost = hn::IsNaN(z);
     return {hn::IfThenElse(lost, z, term), hn::IfThenElse(lost, z, hn::Sub(sigma, tau))};
   }
 };
 
+// A logarithm is taken once for many terms, of their product, which stays below 2⁵¹².
 double logistic(const float* p, const float* t, std::int64_t n, const LogisticTerms& terms,
                 double factor, float* g) {
-  return run(p, t, n, factor, g, Logistic{terms});
-}
-
-double exp_shifted(const float* x, double shift, double* out, std::int64_t n) {
-  const Wide d;
-  const W s = hn::Set(d, shift);
-  W sum = hn::Zero(d);
-  std::int64_t i = 0;
-  for (; i + kWideLanes <= n; i += kWideLanes) {
-    const W e = safe_exp(d, hn::Sub(load_wide(x + i), s));
-    hn::StoreU(e, d, out + i);
-    sum = hn::Add(sum, e);
+  constexpr std::int64_t kFactors = 512;
+  const std::int64_t whole = n / kWideLanes * kWideLanes;
+  const auto at = [g](std::int64_t i) { return g == nullptr ? nullptr : g + i; };
+  double sum = run(p + whole, t + whole, n - whole, factor, at(whole), Logistic{terms, nullptr});
+  for (std::int64_t i = 0; i < whole; i += kFactors) {
+    W product = hn::Zero(Wide());
+    sum +=
+        run(p + i, t + i, std::min(kFactors, whole - i), factor, at(i), Logistic{terms, &product});
+    sum += hn::GetLane(hn::SumOfLanes(Wide(), hn::Log1p(Wide(), product)));
   }
-  double total = hn::GetLane(hn::SumOfLanes(d, sum));
-  if (i == n) return total;
-  HWY_ALIGN float rest[kWideLanes] = {};
-  HWY_ALIGN double powers[kWideLanes];
-  std::copy(x + i, x + n, rest);
-  hn::Store(safe_exp(d, hn::Sub(load_wide(rest), s)), d, powers);
-  for (std::int64_t k = 0; k < n - i; ++k) total += out[i + k] = powers[k];
-  return total;
-}
-
-void softmax_less_target(const double* e, double factor, const float* t, double scale,
-                         std::int64_t n, float* g) {
-  const Wide d;
-  const W f = hn::Set(d, factor);
-  const W s = hn::Set(d, scale);
-  std::int64_t i = 0;
-  for (; i + kWideLanes <= n; i += kWideLanes) {
-    const W less = t == nullptr ? hn::Zero(d) : hn::Mul(s, load_wide(t + i));
-    narrow(hn::MulSub(f, hn::LoadU(d, e + i), less), g + i);
-  }
-  for (; i < n; ++i) {
-    const double less = t == nullptr ? 0.0 : scale * static_cast<double>(t[i]);
-    g[i] = static_cast<float>(factor * e[i] - less);
-  }
+  return sum;
 }
 
 }  // namespace
-const LossTable kLoss{squared_error, logistic, exp_shifted, softmax_less_target};
+const LossTable kLoss{squared_error, logistic};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

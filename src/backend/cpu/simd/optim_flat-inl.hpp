@@ -7,6 +7,8 @@
 #endif
 
 #include <algorithm>
+#include <cmath>
+#include <limits>
 
 #include "backend/cpu/simd/ball_math-inl.hpp"
 #include "backend/cpu/simd/optim.hpp"
@@ -29,81 +31,119 @@ HWY_INLINE Wides fused(Wides a, Wides b, Wides c) { return hn::MulAdd(a.v, b.v, 
 HWY_INLINE Wides root_of(Wides a) { return hn::Sqrt(a.v); }
 HWY_INLINE Wides larger(Wides a, Wides b) { return hn::Max(a.v, b.v); }
 
-// As many floats as a vector of doubles has lanes, or fewer at the end of a run, which go through a
-// small buffer so that every element sees the same instructions.
+// Reads and writes `count` floats as a vector of D's floats or doubles. Fewer than a whole vector
+// go through a small buffer, so that every element sees the same instructions.
+template <class D>
 struct Lane {
+  static constexpr auto kLanes = static_cast<std::int64_t>(hn::MaxLanes(D()));
+  static constexpr bool kIsWide = sizeof(hn::TFromD<D>) == sizeof(double);
   std::int64_t count;
-  HWY_INLINE Wides load(const float* from) const {
-    if (count == kWideLanes) return load_wide(from);
-    HWY_ALIGN float few[kWideLanes] = {};
-    std::copy(from, from + count, few);
-    return load_wide(few);
+
+  HWY_INLINE static hn::Vec<D> of(double x) { return hn::Set(D(), static_cast<hn::TFromD<D>>(x)); }
+  HWY_INLINE hn::Vec<D> load(const float* from) const {
+    HWY_ALIGN float few[kLanes] = {};
+    if (count < kLanes) from = std::copy(from, from + count, few) - count;
+    if constexpr (kIsWide) {
+      return load_wide(from);
+    } else {
+      return hn::LoadU(D(), from);
+    }
   }
-  HWY_INLINE void store(Wides value, float* to) const {
-    const auto narrow = hn::DemoteTo(Narrow(), value.v);
-    if (count == kWideLanes) return hn::StoreU(narrow, Narrow(), to);
-    HWY_ALIGN float few[kWideLanes];
-    hn::StoreU(narrow, Narrow(), few);
-    std::copy(few, few + count, to);
+  HWY_INLINE void store(hn::Vec<D> value, float* to) const {
+    HWY_ALIGN float few[kLanes];
+    if constexpr (kIsWide) {
+      hn::StoreU(hn::DemoteTo(Narrow(), value), Narrow(), count < kLanes ? few : to);
+    } else {
+      hn::StoreU(value, D(), count < kLanes ? few : to);
+    }
+    if (count < kLanes) std::copy(few, few + count, to);
   }
 };
 
 // w − η·d, or w itself where d is 0: not even the sign of a zero changes.
-HWY_INLINE Wides stepped(Wides w, double rate, Wides d) {
-  const auto still = hn::Eq(d.v, hn::Zero(Wide()));
-  return hn::IfThenElse(still, w.v, (w - Wides(rate) * d).v);
+template <class D, class V>
+HWY_INLINE V stepped(Lane<D> lane, V w, double rate, V d) {
+  return hn::IfThenElse(hn::Eq(d, lane.of(0.0)), w, hn::Sub(w, hn::Mul(lane.of(rate), d)));
 }
 
-HWY_INLINE void flat_sgd(const OptimRule& k, const OptimRows& x, std::int64_t i, Lane lane) {
-  const Wides w = lane.load(x.w + i);
-  Wides h = lane.load(x.g + i);
-  if (k.decay != 0.0) h = h + Wides(k.decay) * w;
-  Wides d = h;
+// The moment of an idle row decays to 0, not to a denormal number, which some processors are slow
+// at.
+template <class D, class V>
+HWY_INLINE V flushed(Lane<D> lane, V m) {
+  return hn::IfThenZeroElse(hn::Lt(hn::Abs(m), lane.of(std::numeric_limits<float>::min())), m);
+}
+
+template <class D>
+HWY_INLINE void flat_sgd(const OptimRule& k, const OptimRows& x, std::int64_t i, Lane<D> lane) {
+  const auto w = lane.load(x.w + i);
+  auto h = lane.load(x.g + i);
+  if (k.decay != 0.0) h = hn::Add(h, hn::Mul(lane.of(k.decay), w));
+  auto d = h;
   if (x.first != nullptr) {
-    const Wides m = Wides(k.beta1) * lane.load(x.first + i) + h;
+    const auto m = hn::Add(hn::Mul(lane.of(k.beta1), lane.load(x.first + i)), h);
     lane.store(m, x.first + i);
-    d = k.nesterov ? h + Wides(k.beta1) * m : m;
+    d = k.nesterov ? hn::Add(h, hn::Mul(lane.of(k.beta1), m)) : m;
   }
-  lane.store(stepped(w, k.rate, d), x.w + i);
+  lane.store(stepped(lane, w, k.rate, d), x.w + i);
 }
 
-HWY_INLINE void flat_adam(const OptimRule& k, const OptimRows& x, std::int64_t i, Lane lane) {
-  Wides w = lane.load(x.w + i);
-  Wides h = lane.load(x.g + i);
-  if (k.decay != 0.0) {
-    if (k.decoupled) {
-      w = Wides(1.0 - k.rate * k.decay) * w;
-    } else {
-      h = h + Wides(k.decay) * w;
+// The numbers of a step of Adam. The bias corrections are part of `rate` and `eps`.
+template <class D>
+struct AdamTerms {
+  using V = hn::Vec<D>;
+  V decay, beta1, rest1, beta2, rest2, eps;
+  double rate;
+
+  HWY_INLINE explicit AdamTerms(const OptimRule& k)
+      : decay(Lane<D>::of(k.decoupled ? k.rate * k.decay : k.decay)),
+        beta1(Lane<D>::of(k.beta1)),
+        rest1(Lane<D>::of(1.0 - k.beta1)),
+        beta2(Lane<D>::of(k.beta2)),
+        rest2(Lane<D>::of(1.0 - k.beta2)),
+        eps(Lane<D>::of(k.eps * std::sqrt(k.correction2))),
+        rate(k.rate * std::sqrt(k.correction2) / k.correction1) {}
+
+  HWY_INLINE void step(const OptimRule& k, const OptimRows& x, std::int64_t i, Lane<D> lane) const {
+    V w = lane.load(x.w + i);
+    V h = lane.load(x.g + i);
+    if (k.decay != 0.0 && k.decoupled) w = hn::NegMulAdd(decay, w, w);
+    if (k.decay != 0.0 && !k.decoupled) h = hn::MulAdd(decay, w, h);
+    const V m = flushed(lane, hn::MulAdd(beta1, lane.load(x.first + i), hn::Mul(rest1, h)));
+    V u = hn::MulAdd(beta2, lane.load(x.second + i), hn::Mul(hn::Mul(rest2, h), h));
+    lane.store(m, x.first + i);
+    lane.store(u, x.second + i);
+    if (x.most != nullptr) {
+      u = hn::Max(u, lane.load(x.most + i));
+      lane.store(u, x.most + i);
     }
+    lane.store(stepped(lane, w, rate, hn::Div(m, hn::Add(hn::Sqrt(u), eps))), x.w + i);
   }
-  const Wides m = Wides(k.beta1) * lane.load(x.first + i) + Wides(1.0 - k.beta1) * h;
-  Wides u = Wides(k.beta2) * lane.load(x.second + i) + Wides(1.0 - k.beta2) * (h * h);
-  lane.store(m, x.first + i);
-  lane.store(u, x.second + i);
-  if (x.most != nullptr) {
-    u = larger(u, lane.load(x.most + i));
-    lane.store(u, x.most + i);
-  }
-  const Wides below =
-      Wides(k.correction1) * (root_of(u * Wides(1.0 / k.correction2)) + Wides(k.eps));
-  lane.store(stepped(w, k.rate, m / below), x.w + i);
+};
+
+// The arguments are copies, which no store to the rows can alias.
+template <class D>
+void flat_adam(const OptimRule rule, const OptimRows rows) {
+  constexpr std::int64_t kLanes = Lane<D>::kLanes;
+  const AdamTerms<D> terms(rule);
+  const std::int64_t n = rows.count * rows.cols;
+  std::int64_t i = 0;
+  for (; i + kLanes <= n; i += kLanes) terms.step(rule, rows, i, {kLanes});
+  if (i < n) terms.step(rule, rows, i, {n - i});
 }
 
-template <class Step>
-HWY_INLINE void flat_run(std::int64_t n, Step step) {
-  std::int64_t i = 0;
-  for (; i + kWideLanes <= n; i += kWideLanes) step(i, Lane{kWideLanes});
-  if (i < n) step(i, Lane{n - i});
-}
+// From this `eps` on, Adam computes in float32: squares that underflow there are lost beside it.
+constexpr double kLeastFloatEps = 1e-12;
 
 inline void flat_rows(const OptimRule& rule, const OptimRows& rows) {
+  if (rule.adam && rule.eps >= kLeastFloatEps) return flat_adam<hn::ScalableTag<float>>(rule, rows);
+  if (rule.adam) return flat_adam<Wide>(rule, rows);
+  const OptimRule own_rule = rule;
+  const OptimRows own_rows = rows;
   const std::int64_t n = rows.count * rows.cols;
-  if (rule.adam) {
-    flat_run(n, [&](std::int64_t i, Lane lane) HWY_ATTR { flat_adam(rule, rows, i, lane); });
-  } else {
-    flat_run(n, [&](std::int64_t i, Lane lane) HWY_ATTR { flat_sgd(rule, rows, i, lane); });
-  }
+  std::int64_t i = 0;
+  for (; i + kWideLanes <= n; i += kWideLanes)
+    flat_sgd(own_rule, own_rows, i, Lane<Wide>{kWideLanes});
+  if (i < n) flat_sgd(own_rule, own_rows, i, Lane<Wide>{n - i});
 }
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE

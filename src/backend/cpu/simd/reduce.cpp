@@ -11,7 +11,6 @@
 #include "hwy/foreach_target.h"
 // Highway's headers follow foreach_target, which sets their target.
 #include "backend/cpu/simd/ball_block-inl.hpp"
-#include "backend/cpu/simd/math-inl.hpp"
 #include "hwy/highway.h"
 
 HWY_BEFORE_NAMESPACE();
@@ -170,58 +169,9 @@ void add_weighted_to(const float* x, double w, double* sums, std::int64_t n) {
       [w](double v) { return w * v; });
 }
 
-// exp of a block at a time: the block's results are then summed in double from the cache.
-constexpr std::int64_t kBlock = 512;
-
-void exp_block(const float* x, float shift, float* out, std::int64_t n) {
-  const D d;
-  const auto lanes = static_cast<std::int64_t>(hn::Lanes(d));
-  const V s = hn::Set(d, shift);
-  std::int64_t i = 0;
-  for (; i + lanes <= n; i += lanes) {
-    hn::StoreU(safe_exp(d, hn::Sub(hn::LoadU(d, x + i), s)), d, out + i);
-  }
-  if (i == n) return;
-  HWY_ALIGN float rest[hn::MaxLanes(D())] = {};
-  std::copy(x + i, x + n, rest);
-  hn::Store(safe_exp(d, hn::Sub(hn::Load(d, rest), s)), d, rest);
-  std::copy(rest, rest + (n - i), out + i);
-}
-
-double exp_shifted(const float* x, float shift, float* out, std::int64_t n) {
-  double total = 0.0;
-  for (std::int64_t i = 0; i < n; i += kBlock) {
-    const std::int64_t count = std::min(kBlock, n - i);
-    exp_block(x + i, shift, out + i, count);
-    total += sum(out + i, count);
-  }
-  return total;
-}
-
-double sum_exp_shifted(const float* x, float shift, std::int64_t n) {
-  HWY_ALIGN float block[kBlock];
-  double total = 0.0;
-  for (std::int64_t i = 0; i < n; i += kBlock) {
-    const std::int64_t count = std::min(kBlock, n - i);
-    exp_block(x + i, shift, block, count);
-    total += sum(block, count);
-  }
-  return total;
-}
-
-void scale(float* x, float factor, std::int64_t n) {
-  const D d;
-  const auto lanes = static_cast<std::int64_t>(hn::Lanes(d));
-  const V f = hn::Set(d, factor);
-  std::int64_t i = 0;
-  for (; i + lanes <= n; i += lanes) hn::StoreU(hn::Mul(hn::LoadU(d, x + i), f), d, x + i);
-  for (; i < n; ++i) x[i] *= factor;
-}
-
 }  // namespace
-const ReduceTable kReduce{
-    sum,         sum_squares,     max, min,  add_rows_to, add_squares_to, add_weighted_to,
-    exp_shifted, sum_exp_shifted, dot, scale};
+const ReduceTable kReduce{sum, sum_squares, max, min, add_rows_to, add_squares_to, add_weighted_to,
+                          dot};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

@@ -40,6 +40,15 @@ struct ListedRows {
   [[nodiscard]] HWY_INLINE static double weight(std::int64_t /*i*/) { return 1.0; }
 };
 
+// The terms of a linear combination.
+struct GivenRows {
+  const WeightedRow* terms;
+  std::int64_t count;
+
+  [[nodiscard]] HWY_INLINE const float* row(std::int64_t i) const { return terms[i].row; }
+  [[nodiscard]] HWY_INLINE double weight(std::int64_t i) const { return terms[i].weight; }
+};
+
 // Sums the columns from `at` on while `vectors` vectors fit, and returns the first column left.
 template <int vectors, class Wide, class Terms>
 HWY_INLINE std::int64_t sum_columns(const Terms& terms, const float* start, std::int64_t at,
@@ -96,8 +105,39 @@ void add_listed_rows(const RowSegment& segment) {
   sum_terms(terms, segment.start, segment.cols, segment.out);
 }
 
+void combine_rows(std::span<const WeightedRow> terms, std::int64_t cols, float* out) {
+  sum_terms(GivenRows{terms.data(), std::ssize(terms)}, nullptr, cols, out);
+}
+
+template <bool differences>
+PairSums sum_pair(const float* x, const float* y, std::int64_t cols) {
+  const hn::ScalableTag<double> wide;
+  const hn::Rebind<float, decltype(wide)> narrow;
+  const auto lanes = static_cast<std::int64_t>(hn::Lanes(wide));
+  auto first = hn::Zero(wide);
+  auto second = first;
+  std::int64_t j = 0;
+  for (; j + lanes <= cols; j += lanes) {
+    const auto a = hn::PromoteTo(wide, hn::LoadU(narrow, x + j));
+    const auto b = hn::PromoteTo(wide, hn::LoadU(narrow, y + j));
+    const auto factor = differences ? hn::Sub(b, a) : b;
+    first = hn::MulAdd(factor, differences ? factor : a, first);
+    second = hn::MulAdd(factor, differences ? hn::Add(b, a) : b, second);
+  }
+
+  PairSums out{hn::GetLane(hn::SumOfLanes(wide, first)), hn::GetLane(hn::SumOfLanes(wide, second))};
+  for (; j < cols; ++j) {
+    const double a = x[j];
+    const double b = y[j];
+    out.first += differences ? (b - a) * (b - a) : a * b;
+    out.second += differences ? (b - a) * (b + a) : b * b;
+  }
+  return out;
+}
+
 }  // namespace
-const RowSumsTable kRowSums{multiply_rows, add_listed_rows};
+const RowSumsTable kRowSums{
+    multiply_rows, add_listed_rows, {sum_pair<false>, sum_pair<true>, combine_rows}};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

@@ -5,6 +5,8 @@
 
 #include <cstdint>
 
+#include "runtime/sampled_kernels.hpp"
+
 namespace spiraltorch::cpu {
 
 /// A matrix in compressed sparse row format, and the dense table that it multiplies.
@@ -32,6 +34,7 @@ struct RowSumsTable {
   /// Writes the rows [first, last) of the product.
   void (*multiply)(const SparseProduct& product, std::int64_t first, std::int64_t last);
   void (*add)(const RowSegment& segment);
+  SampledKernels sampled;  ///< its sums over columns depend on the width of vectors
 };
 
 [[nodiscard]] const RowSumsTable& row_sums_table();

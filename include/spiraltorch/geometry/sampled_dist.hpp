@@ -1,0 +1,29 @@
+// Distances from each query to its own rows of a table.
+#pragma once
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/geometry/manifold.hpp"
+#include "spiraltorch/tensor/index_tensor.hpp"
+
+namespace spiraltorch::geometry {
+
+/// Returns the (n,k) distances from each of the (n,c) queries to its own k rows of a table, squared
+/// on demand. `rows` is (n,k), on any device. Values and gradients are those of the manifold's
+/// `dist`, also for close points.
+///
+/// On the CPU no row is copied, and the gradient goes straight into the table's rows,
+/// bit-identically for any number of threads. The rows are gathered on a GPU, and if a point is not
+/// finite, beyond the ball's rim, or beyond radius 9.9/√κ of the hyperboloid.
+///
+/// Throws as `ops::sampled_products` does.
+///
+/// @code
+///   const auto rows = IndexTensor::from_values(1, 2, {2, 0});
+///   Tensor d = geometry::sampled_dist(Tensor(1, 4), 0.1 * Tensor::randn(9, 4), rows,
+///   PoincareBall());
+/// @endcode
+[[nodiscard]] SPIRALTORCH_API Tensor sampled_dist(const Tensor& queries, const Tensor& table,
+                                                  const IndexTensor& rows, const Manifold& manifold,
+                                                  bool squared = false);
+
+}  // namespace spiraltorch::geometry

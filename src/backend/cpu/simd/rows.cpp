@@ -1,0 +1,219 @@
+// Reductions, softmax, cross-entropy and layer normalisation of rows.
+#include "backend/cpu/simd/rows.hpp"
+
+#include <limits>
+#include <vector>
+
+#include "backend/cpu/simd/level.hpp"
+#include "backend/cpu/simd/targets.hpp"
+
+#undef HWY_TARGET_INCLUDE
+#define HWY_TARGET_INCLUDE "backend/cpu/simd/rows.cpp"
+#include "hwy/foreach_target.h"
+// Highway's headers follow foreach_target, which sets their target.
+#include "backend/cpu/simd/math-inl.hpp"
+#include "backend/cpu/simd/row_group-inl.hpp"
+#include "hwy/highway.h"
+
+HWY_BEFORE_NAMESPACE();
+namespace spiraltorch::cpu::HWY_NAMESPACE {
+namespace {
+
+constexpr float kInfinity = std::numeric_limits<float>::infinity();
+constexpr double kNan = std::numeric_limits<double>::quiet_NaN();
+
+HWY_INLINE Doubles log_of(Doubles x) { return {safe_log(Wide(), x.low), safe_log(Wide(), x.high)}; }
+HWY_INLINE Doubles exp_of(Doubles x) { return {safe_exp(Wide(), x.low), safe_exp(Wide(), x.high)}; }
+HWY_INLINE Doubles float_exp(Doubles x) {
+#if HWY_TARGET == HWY_SCALAR || HWY_TARGET == HWY_EMU128
+  return exp_of(x);
+#else
+  const hn::ScalableTag<float> d;
+  const hn::Half<decltype(d)> half;
+  const auto e = safe_exp(d, hn::Combine(d, hn::DemoteTo(half, x.high), hn::DemoteTo(half, x.low)));
+  return {hn::PromoteTo(Wide(), hn::LowerHalf(half, e)),
+          hn::PromoteTo(Wide(), hn::UpperHalf(half, e))};
+#endif
+}
+
+// A NaN may be passed over: it comes back in the sum of the exponentials.
+HWY_INLINE Doubles top_of(const RowGroup& g) {
+  Doubles top = load(g.x);
+  for (std::int64_t i = kLanes; i < g.size; i += kLanes) top = larger(top, load(g.x + i));
+  return g.largest(top);
+}
+
+template <bool squares>
+void row_sums(const RowJob& job) {
+  RowWalk(job, 0.0F).each([](const RowGroup g) HWY_ATTR {
+    Doubles sum = 0.0;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      const Doubles x = load(g.x + i);
+      sum = sum + (squares ? x * x : x);
+    }
+    store(g.total(sum), g.results);
+  });
+}
+
+// The maximum, or with a sign of −1 the minimum.
+template <int sign>
+void row_extrema(const RowJob& job) {
+  RowWalk(job, {}).each([](const RowGroup g) HWY_ATTR {
+    Doubles top = double{-kInfinity};
+    Doubles nans = 0.0;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      const Doubles x = load(g.x + i) * sign;
+      top = larger(top, x);
+      nans = nans + where_at_most(x, x, 0.0, 1.0);
+    }
+    store(where_at_most(g.total(nans), 0.0, g.largest(top) * sign, kNan), g.results);
+  });
+}
+
+template <bool logarithm>
+void softmax(const RowJob& job) {
+  RowWalk(job, -kInfinity).each([](const RowGroup g) HWY_ATTR {
+    const Doubles top = top_of(g);
+    Doubles sum = 0.0;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      const Doubles e = float_exp(load(g.x + i) - top);
+      if (!logarithm) store(e, g.out + i);
+      sum = sum + e;
+    }
+    const Doubles by = logarithm ? log_of(g.total(sum)) : 1.0 / g.total(sum);
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      store(logarithm ? load(g.x + i) - top - by : load(g.out + i) * by, g.out + i);
+    }
+  });
+}
+
+template <bool logarithm>
+void softmax_grad(const RowJob& job) {
+  RowWalk(job, 0.0F).each([](const RowGroup g) HWY_ATTR {
+    Doubles sum = 0.0;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      sum = sum + (logarithm ? load(g.other + i) : load(g.other + i) * load(g.x + i));
+    }
+    sum = g.total(sum);
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      const Doubles y = load(g.x + i);
+      const Doubles gradient = load(g.other + i);
+      store(logarithm ? gradient - float_exp(y) * sum : y * (gradient - sum), g.out + i);
+    }
+  });
+}
+
+void cross_entropy(const RowJob& job) {
+  RowWalk walk(job, -kInfinity);
+  std::vector<double> memory(static_cast<std::size_t>(walk.size()));
+  walk.each([powers = memory.data(), scale = job.number](const RowGroup g) HWY_ATTR {
+    const Doubles top = top_of(g);
+    Doubles sum = 0.0;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      store(exp_of(load(g.x + i) - top), powers + i);
+      sum = sum + load(powers + i);
+    }
+    sum = g.total(sum);
+
+    // A target of 0 adds nothing, even beside a logit of −∞. The mass of no distribution is NaN.
+    Doubles mass = 0.0;
+    Doubles loss = 0.0;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      const Doubles t = load(g.other + i);
+      mass = mass + where_at_most(0.0, t, t, kNan);
+      loss = loss + where_at_most(t, 0.0, 0.0, t * (top - load(g.x + i)));
+    }
+    mass = g.total(mass);
+    mass = where_at_most(larger(mass - 1.0, 1.0 - mass), 1e-4, mass, kNan);
+    store(fused(mass, log_of(sum), g.total(loss)), g.results);
+
+    const Doubles share = mass / sum;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      store((load(powers + i) * share - load(g.other + i)) * scale, g.out + i);
+    }
+  });
+}
+
+// Sums are taken of the differences from a row's first element, so one pass loses no digits.
+struct Moments {
+  Doubles sum = 0.0;
+  Doubles squares = 0.0;
+
+  HWY_INLINE void add(Doubles difference) {
+    sum = sum + difference;
+    squares = fused(difference, difference, squares);
+  }
+  // The mean difference, and 1/√(σ² + ε).
+  [[nodiscard]] HWY_INLINE std::array<Doubles, 2> finish(const RowGroup& g, double share,
+                                                         double eps) const {
+    const Doubles mean = g.total(sum) * share;
+    return {mean, 1.0 / root(g.total(squares) * share - mean * mean + eps)};
+  }
+};
+
+void layer_norm(const RowJob& job) {
+  const double share = 1.0 / static_cast<double>(job.cols);
+  RowWalk(job, {}).each([share, eps = job.number](const RowGroup g) HWY_ATTR {
+    const Doubles first = g.first();
+    Moments moments;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) moments.add(load(g.x + i) - first);
+    const auto [offset, inverse] = moments.finish(g, share, eps);
+    const Doubles mean = first + offset;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      store(fused((load(g.x + i) - mean) * inverse, load(g.weight + i), load(g.bias + i)),
+            g.out + i);
+    }
+  });
+}
+
+void layer_norm_grad(const RowJob& job) {
+  const double share = 1.0 / static_cast<double>(job.cols);
+  RowWalk walk(job, {});
+  std::vector<double> memory(static_cast<std::size_t>(2 * walk.size()));
+  const double eps = std::max(job.number, 1e-300);  // the lanes after the last row hold zeros
+  walk.each([share, eps, sums = memory.data()](const RowGroup g) HWY_ATTR {
+    const Doubles first = g.first();
+    Moments moments;
+    Doubles level = 0.0;
+    Doubles along = 0.0;
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      const Doubles difference = load(g.x + i) - first;
+      const Doubles h = load(g.other + i) * load(g.weight + i);
+      moments.add(difference);
+      level = level + h;
+      along = fused(h, difference, along);
+    }
+    const auto [offset, inverse] = moments.finish(g, share, eps);
+    const Doubles mean = first + offset;
+    level = g.total(level) * share;
+    along = (g.total(along) * share - level * offset) * inverse;
+
+    for (std::int64_t i = 0; i < g.size; i += kLanes) {
+      const Doubles unit = (load(g.x + i) - mean) * inverse;
+      const Doubles gradient = load(g.other + i);
+      store((gradient * load(g.weight + i) - fused(unit, along, level)) * inverse, g.out + i);
+      store(fused(gradient, unit, load(sums + i)), sums + i);
+      store(gradient + load(sums + g.size + i), sums + g.size + i);
+    }
+  });
+
+  // Across rows, each lane has its own sum of a column.
+  for (std::int64_t j = 0; j < job.cols; ++j) {
+    for (std::int64_t i = j * walk.height(); i < (j + 1) * walk.height(); ++i) {
+      job.column_sums[j] += memory.data()[i];
+      job.column_sums[job.cols + j] += memory.data()[walk.size() + i];
+    }
+  }
+}
+
+}  // namespace
+const RowsTable kRowKernels{row_sums<false>,     row_sums<true>,     row_extrema<1>,
+                            row_extrema<-1>,     softmax<false>,     softmax<true>,
+                            softmax_grad<false>, softmax_grad<true>, cross_entropy,
+                            layer_norm,          layer_norm_grad,    transpose_to};
+}  // namespace spiraltorch::cpu::HWY_NAMESPACE
+HWY_AFTER_NAMESPACE();
+
+#define SPIRALTORCH_SIMD_TABLE kRowKernels
+#define SPIRALTORCH_SIMD_GETTER rows_table
+#include "backend/cpu/simd/getter.inc"

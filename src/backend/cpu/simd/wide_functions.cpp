@@ -1,0 +1,116 @@
+// Sines and powers. Elements outside the range of a vector formula go to the C library.
+#include "backend/cpu/simd/wide_functions.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <limits>
+#include <numbers>
+
+#include "backend/cpu/simd/level.hpp"
+#include "backend/cpu/simd/targets.hpp"
+
+#undef HWY_TARGET_INCLUDE
+#define HWY_TARGET_INCLUDE "backend/cpu/simd/wide_functions.cpp"
+#include "hwy/foreach_target.h"
+// Highway's headers follow foreach_target, which sets their target.
+#include "backend/cpu/simd/math-inl.hpp"
+#include "backend/cpu/simd/row_group-inl.hpp"
+#include "hwy/highway.h"
+
+HWY_BEFORE_NAMESPACE();
+namespace spiraltorch::cpu::HWY_NAMESPACE {
+namespace {
+
+struct Interval {
+  float low, high;
+};
+
+// Applies `vector` to the elements within `range`, and `scalar` to the others.
+template <class Vector, class Scalar>
+HWY_INLINE void map_wide(const WideRun run, Interval range, Vector vector, Scalar scalar) {
+  const auto step = [&](const float* x, const float* factors, float* out) HWY_ATTR {
+    const Doubles given = load(x);
+    Doubles y = vector(given);
+    const Doubles inside = where_at_most(given, range.high, given, -HUGE_VAL);
+    const W least = hn::Min(inside.low, inside.high);
+    if (!hn::AllTrue(Wide(), hn::Ge(least, hn::Set(Wide(), range.low)))) [[unlikely]] {
+      std::array<double, kLanes> each{};
+      store(y, each.data());
+      for (std::size_t k = 0; k < each.size(); ++k) {
+        if (!(x[k] >= range.low && x[k] <= range.high)) each[k] = scalar(x[k]);
+      }
+      y = load(each.data());
+    }
+    store(run.factors == nullptr ? y : y * load(factors), out);
+  };
+
+  const float* factors = run.factors == nullptr ? run.x : run.factors;
+  std::int64_t i = 0;
+  for (; i + kLanes <= run.n; i += kLanes) step(run.x + i, factors + i, run.out + i);
+  if (i == run.n) return;
+  std::array<std::array<float, kLanes>, 2> rest{};
+  rest[0].fill(1.0F);
+  std::copy(run.x + i, run.x + run.n, rest[0].begin());
+  std::copy(factors + i, factors + run.n, rest[1].begin());
+  step(rest[0].data(), rest[1].data(), rest[0].data());
+  std::copy_n(rest[0].begin(), run.n - i, run.out + i);
+}
+
+// y, negated where the last bit of `whole` is set.
+HWY_INLINE W negated_if_odd(W y, W whole) {
+  const hn::RebindToUnsigned<Wide> bits;
+  return hn::Xor(y, hn::BitCast(Wide(), hn::ShiftLeft<63>(hn::BitCast(bits, whole))));
+}
+
+// Cody and Waite (1980): x − nπ is exact in its first part, which has 33 bits of π. Taylor's series
+// to the 13th power is then within 7·10⁻¹⁰, a hundredth of float32's last digit.
+void sine(const WideRun& run, double phase) {
+  const auto vector = [phase](Doubles x) HWY_ATTR {
+    constexpr double kRounder = 0x1.8p52;  // the last bit of a sum with it is 1
+    const Doubles whole = fused(x, std::numbers::inv_pi, phase) + kRounder;
+    const Doubles n = whole - kRounder - phase;
+    const Doubles r = fused(n, -1.2154201013012384e-10, fused(n, -0x1.921fb544p1, x));
+    const Doubles square = r * r;
+    Doubles sum = 1.0 / 6227020800;
+    for (const double c : {-1.0 / 39916800, 1.0 / 362880, -1.0 / 5040, 1.0 / 120, -1.0 / 6, 1.0}) {
+      sum = fused(sum, square, c);
+    }
+    sum = sum * r;
+    return Doubles(negated_if_odd(sum.low, whole.low), negated_if_odd(sum.high, whole.high));
+  };
+  map_wide(run, {-1e5F, 1e5F}, vector,
+           [phase](double x) { return phase == 0.0 ? std::sin(x) : std::cos(x); });
+}
+
+// Small multiples of ½ are multiplied out: these powers of a float32 stay within double's range.
+void power(const WideRun& run, double exponent, double scale) {
+  constexpr Interval kPositive{std::numeric_limits<float>::min(),
+                               std::numeric_limits<float>::max()};
+  const auto scalar = [=](double x) { return scale * std::pow(x, exponent); };
+  const double size = std::abs(exponent);
+  if (size <= 6.0 && 2.0 * size == std::floor(2.0 * size)) {
+    const int factors = static_cast<int>(size);
+    const auto vector = [=](Doubles x) HWY_ATTR {
+      Doubles product = size == factors ? 1.0 : root(x);
+      for (int k = 0; k < factors; ++k) product = product * x;
+      return exponent < 0.0 ? scale / product : scale * product;
+    };
+    return map_wide(run, size == factors ? Interval{-kPositive.high, kPositive.high} : kPositive,
+                    vector, scalar);
+  }
+  const auto vector = [=](Doubles x) HWY_ATTR {
+    const Doubles log = Doubles(hn::Log(Wide(), x.low), hn::Log(Wide(), x.high)) * exponent;
+    return scale * Doubles(safe_exp(Wide(), log.low), safe_exp(Wide(), log.high));
+  };
+  map_wide(run, std::isfinite(exponent) ? kPositive : Interval{1.0F, 0.0F}, vector, scalar);
+}
+
+}  // namespace
+const WideFunctionsTable kWideFunctions{sine, power};
+}  // namespace spiraltorch::cpu::HWY_NAMESPACE
+HWY_AFTER_NAMESPACE();
+
+#define SPIRALTORCH_SIMD_TABLE kWideFunctions
+#define SPIRALTORCH_SIMD_GETTER wide_functions_table
+#include "backend/cpu/simd/getter.inc"
