@@ -38,7 +38,7 @@ HWY_INLINE double run(const float* p, const float* t, std::int64_t n, double fac
     if (g != nullptr) narrow(hn::Mul(scale, at.slope), g + i);
   }
   double total = hn::GetLane(hn::SumOfLanes(d, sum));
-  if (i == n) return total;
+  if (i >= n) return total;
   HWY_ALIGN float rest_p[kWideLanes] = {};
   HWY_ALIGN float rest_t[kWideLanes] = {};
   HWY_ALIGN float rest_g[kWideLanes];

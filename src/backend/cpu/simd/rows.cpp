@@ -136,8 +136,7 @@ void cross_entropy(const RowJob& job) {
 
 // Sums are taken of the differences from a row's first element, so one pass loses no digits.
 struct Moments {
-  Doubles sum = 0.0;
-  Doubles squares = 0.0;
+  Doubles sum, squares;
 
   HWY_INLINE void add(Doubles difference) {
     sum = sum + difference;
@@ -155,7 +154,7 @@ void layer_norm(const RowJob& job) {
   const double share = 1.0 / static_cast<double>(job.cols);
   RowWalk(job, {}).each([share, eps = job.number](const RowGroup g) HWY_ATTR {
     const Doubles first = g.first();
-    Moments moments;
+    Moments moments{0.0, 0.0};
     for (std::int64_t i = 0; i < g.size; i += kLanes) moments.add(load(g.x + i) - first);
     const auto [offset, inverse] = moments.finish(g, share, eps);
     const Doubles mean = first + offset;
@@ -173,7 +172,7 @@ void layer_norm_grad(const RowJob& job) {
   const double eps = std::max(job.number, 1e-300);  // the lanes after the last row hold zeros
   walk.each([share, eps, sums = memory.data()](const RowGroup g) HWY_ATTR {
     const Doubles first = g.first();
-    Moments moments;
+    Moments moments{0.0, 0.0};
     Doubles level = 0.0;
     Doubles along = 0.0;
     for (std::int64_t i = 0; i < g.size; i += kLanes) {
