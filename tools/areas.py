@@ -26,8 +26,8 @@ AREAS = {
     ),
     "tensor": Area(
         "cpu tensor ops",
-        "array_arguments everyday_gradients exchange foreign_arrays gather golden masks tensor "
-        "custom_functions sparse special_functions",
+        "array_arguments everyday_gradients exchange foreign_arrays gather golden masks tensor* "
+        "custom_functions embedding_tables sparse special_functions",
     ),
     "rank": Area("rank", "empty_selections rank"),
     "geometry": Area("geometry", "ball_view geometry* group_means lorentz* wrapped_normal"),
@@ -39,7 +39,7 @@ AREAS = {
     "train": Area("train", "fit* metrics prediction roundtable table_rules table_training train*"),
     "io": Area("io formats", "formats* reader_values"),
     "hierarchy": Area("hierarchy", "hierarchy*"),
-    "embed": Area("embed", "distances embed* growth relatives"),
+    "embed": Area("embed", "distances embed embed_* growth relatives"),
     "search": Area("search", "search"),
     "view": Area("view", "view*"),
     "semantic": Area("semantic", "semantic* sentence_encoder"),

@@ -44,8 +44,8 @@ constexpr const char* kSampledDistDoc =
     R"(Distances from each query to its own k rows of a table.
 
 Values and gradients are those of ``manifold.dist``, also for close points. On the CPU no row is
-copied, unless a point is not finite, beyond the ball's rim, or beyond radius 9.9/√κ of the
-hyperboloid.
+copied, unless a point is not finite, beyond the ball's rim, beyond radius 9.9/√κ of the
+hyperboloid, or differs from its query by less than 1e-8 of its norm.
 
 Parameters
 ----------

@@ -14,6 +14,8 @@ namespace {
 
 // The largest κ‖x‖² on the hyperboloid at which ‖y − x‖² − (y₀ − x₀)² keeps float32's digits.
 constexpr double kFarthestSampled = 1e8;
+// The least ‖y − x‖²/‖x‖² at which a gradient, as a sum of multiples of x and y, keeps them.
+constexpr double kClosest = 1e-16;
 
 // A distance or its square, with its gradient.
 struct PairDistance {
@@ -93,7 +95,7 @@ Tensor sampled_dist(const Tensor& queries, const Tensor& table, const IndexTenso
     for (const PairSums& pair : sums) {
       const bool is_inside = metric.kappa * norm <= farthest &&  // false for NaN
                              metric.kappa * (norm + pair.second) <= farthest;
-      if (!is_inside) is_regular = false;
+      if (!is_inside || (pair.first > 0.0 && pair.first < kClosest * norm)) is_regular = false;
       const PairDistance found = metric.of(norm, pair);
       if (!slopes->empty()) (*slopes)[e] = found.slopes;
       values[e++] = static_cast<float>(found.value);

@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <array>
 #include <cmath>
+#include <numeric>
 #include <string>
 
 #include "nn/loss_parts.hpp"
@@ -27,12 +29,15 @@ LossResult entry_mean(std::string_view op, const Tensor& prediction, const Tenso
   auto* slopes = static_cast<float*>(host_view(*gradient.buffer()));
   const std::int64_t n = prediction.size();
   const double share = 1.0 / static_cast<double>(n);
-  double sum = 0.0;
-  for (std::int64_t i = 0; i < n; ++i) {
-    const EntryValue value = entry(p.get()[i], t.get()[i]);
-    sum += value.loss;
-    slopes[i] = static_cast<float>(value.slope * share);
+  std::array<double, 256> sums{};  // many, so that the inner loop is vectorised
+  for (std::int64_t first = 0; first < n; first += std::ssize(sums)) {
+    for (std::int64_t i = first; i < std::min(n, first + std::ssize(sums)); ++i) {
+      const EntryValue value = entry(p.get()[i], t.get()[i]);
+      sums.data()[i - first] += value.loss;
+      slopes[i] = static_cast<float>(value.slope * share);
+    }
   }
+  const double sum = std::accumulate(sums.begin(), sums.end(), 0.0);
   const DeviceId device = prediction.device();
   return {Tensor::full(1, 1, sum / static_cast<double>(n), {.device = device}),
           gradient.to(device)};

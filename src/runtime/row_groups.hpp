@@ -12,9 +12,8 @@ namespace spiraltorch {
 
 /// The positions of a list, by ascending row and then ascending.
 struct RowGroups {
-  std::vector<std::int64_t> rows;  ///< the distinct ones
-  std::vector<std::int64_t>
-      starts;  ///< rows[g] stands at order[starts[g]] … order[starts[g+1] − 1]
+  std::vector<std::int64_t> rows;    ///< the distinct ones
+  std::vector<std::int64_t> starts;  ///< where each group begins in `order`, and the last ends
   std::vector<std::int64_t> order;
 
   [[nodiscard]] std::int64_t size() const { return std::ssize(rows); }

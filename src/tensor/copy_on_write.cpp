@@ -2,6 +2,7 @@
 #include <mutex>
 #include <utility>
 
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 
 namespace spiraltorch::detail {
@@ -9,49 +10,52 @@ namespace {
 
 constexpr std::int64_t kLeastLent = 4096;  // elements: fewer are copied in a microsecond
 
-// With the storage's lock held.
-void leave_lent_buffer(Storage& storage) {
-  if (storage.lent && storage.buffer.use_count() > 1) {
-    auto own = Buffer::allocate({}, storage.buffer->bytes());
-    copy_bytes(*storage.buffer, 0, *own, 0, own->bytes());
-    storage.former = std::exchange(storage.buffer, std::move(own));
-  }
-  storage.lent = false;
-}
-
-}  // namespace
-
-// Only tracked tensors lend: graphs already rely on seeing each change of those.
-Tensor reshaped(const Tensor& x, Shape shape) {
-  if (x.requires_grad() && x.size() >= kLeastLent && x.device().is_cpu()) {
-    Storage& storage = *x.impl()->storage;
-    const std::lock_guard lock(storage.lending);
-    if (!storage.pinned && storage.writers == 0) {
-      auto out = std::make_shared<TensorImpl>();
-      out->shape = shape;
-      out->storage = std::make_shared<Storage>();
-      out->storage->buffer = storage.buffer;
-      out->storage->lent = storage.lent = true;
-      return Tensor(std::move(out));
-    }
-  }
+Tensor copy_of(const Tensor& x, Shape shape) {
   Tensor out = Tensor::empty(shape.rows, shape.cols, x.device());
   copy_bytes(*x.buffer(), 0, *out.buffer(), 0, static_cast<std::size_t>(x.size()) * sizeof(float));
   return out;
 }
 
+}  // namespace
+
+Tensor reshaped(const Tensor& x, Shape shape) {
+  if (x.size() >= kLeastLent && x.device().is_cpu()) {
+    Storage& storage = *x.impl()->storage;
+    const std::lock_guard lock(storage.lending);
+    if (!storage.pinned && storage.writers == 0) {
+      Tensor out(std::make_shared<TensorImpl>());
+      out.impl()->shape = shape;
+      out.impl()->storage = std::make_shared<Storage>();
+      out.impl()->storage->buffer = storage.buffer;
+      out.impl()->storage->lent = storage.lent = true;
+      return out;
+    }
+  }
+  return copy_of(x, shape);
+}
+
+// Nobody else reads a tensor that is about to change, so its buffer can be replaced.
 void unshare(const Tensor& x) {
   Storage& storage = *x.impl()->storage;
   if (!storage.lent) return;
+  const NoInterrupt locked;
   const std::lock_guard lock(storage.lending);
-  leave_lent_buffer(storage);
+  if (storage.lent && storage.buffer.use_count() > 1) {
+    storage.buffer = copy_of(x, x.shape()).buffer();
+  }
+  storage.lent = false;
 }
 
 void pin(const Tensor& x) {
   Storage& storage = *x.impl()->storage;
   if (storage.pinned) return;
+  const NoInterrupt locked;
   const std::lock_guard lock(storage.lending);
-  leave_lent_buffer(storage);
+  if (storage.lent && storage.buffer.use_count() > 1) {
+    storage.own = copy_of(x, x.shape()).buffer();
+    storage.is_in_own = true;
+  }
+  storage.lent = false;
   storage.pinned = true;
 }
 

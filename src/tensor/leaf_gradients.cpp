@@ -42,9 +42,11 @@ class Contribution {
       // found stays as it is for another try.
       if (before_.dense) {
         next_.dense = before_.dense->add(*found.dense);
+      } else if (!rows.empty()) {
+        next_.dense = found.dense->clone();
       } else {
-        const bool is_own = rows.empty() && is_exclusive(*found.dense);
-        next_.dense = is_own ? *found.dense : found.dense->clone();
+        const bool is_own = is_exclusive(*found.dense);
+        next_.dense = is_own ? *found.dense : reshaped(*found.dense, leaf_->shape);
       }
     } else if (before_.dense) {
       next_.dense = before_.dense->clone();

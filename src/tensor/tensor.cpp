@@ -213,11 +213,14 @@ std::int64_t Tensor::cols() const noexcept { return impl()->shape.cols; }
 std::int64_t Tensor::size() const noexcept { return impl()->shape.size(); }
 Shape Tensor::shape() const noexcept { return impl()->shape; }
 DeviceId Tensor::device() const noexcept { return buffer()->device(); }
-const std::shared_ptr<Buffer>& Tensor::buffer() const noexcept { return impl()->storage->buffer; }
+const std::shared_ptr<Buffer>& Tensor::buffer() const noexcept {
+  const Storage& storage = *impl()->storage;
+  return storage.is_in_own ? storage.own : storage.buffer;
+}
 
 std::shared_ptr<const float> Tensor::host() const {
   if (void* view = host_view(*buffer())) {
-    return {impl()->storage, static_cast<const float*>(view)};
+    return {buffer(), static_cast<const float*>(view)};
   }
   auto copy = std::make_shared<std::vector<float>>(data());
   return {copy, copy->data()};

@@ -147,3 +147,20 @@ def test_entailment_cones_with_gradients(gpu):
         return loss, pairs.grad
 
     assert_equal_on_both(program, gpu)
+
+
+@slow
+def test_each_query_against_its_own_rows_of_a_table(gpu):
+    def program():
+        queries, table = (uniform(n, 5, -0.3, 0.3, n, requires_grad=True) for n in (7, 200))
+        rows = np.random.default_rng(0).integers(200, size=(7, 3))
+        results = [
+            *st.sampled_products(queries, table, rows),
+            st.geometry.sampled_dist(queries, table, rows, st.PoincareBall()),
+            st.geometry.sampled_dist(queries, table, rows, st.Lorentz(), squared=True),
+            queries[:, :1] * table[:1, :3],  # a column against a row
+        ]
+        sum(x.sum() for x in results).backward()
+        return [*results, queries.grad, table.grad]
+
+    assert_equal_on_both(program, gpu)

@@ -13,14 +13,15 @@ namespace spiraltorch::geometry {
 ///
 /// On the CPU no row is copied, and the gradient goes straight into the table's rows,
 /// bit-identically for any number of threads. The rows are gathered on a GPU, and if a point is not
-/// finite, beyond the ball's rim, or beyond radius 9.9/√κ of the hyperboloid.
+/// finite, beyond the ball's rim, beyond radius 9.9/√κ of the hyperboloid, or differs from its query
+/// by less than 10⁻⁸ of its norm.
 ///
 /// Throws as `ops::sampled_products` does.
 ///
 /// @code
 ///   const auto rows = IndexTensor::from_values(1, 2, {2, 0});
-///   Tensor d = geometry::sampled_dist(Tensor(1, 4), 0.1 * Tensor::randn(9, 4), rows,
-///   PoincareBall());
+///   const Tensor table = 0.1 * Tensor::randn(9, 4);
+///   Tensor d = geometry::sampled_dist(Tensor(1, 4), table, rows, PoincareBall());
 /// @endcode
 [[nodiscard]] SPIRALTORCH_API Tensor sampled_dist(const Tensor& queries, const Tensor& table,
                                                   const IndexTensor& rows, const Manifold& manifold,

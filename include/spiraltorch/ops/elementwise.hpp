@@ -5,7 +5,7 @@
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
-/// Elementwise operations. Binary ones broadcast a (1,c), (r,1) or (1,1) operand
+/// Elementwise operations. Binary ones broadcast each axis of length 1, as in NumPy
 /// (`shape_mismatch` otherwise); arithmetic follows IEEE 754. All are differentiable; where no
 /// derivative exists the chosen value stands beside the function.
 namespace spiraltorch::ops {

@@ -16,6 +16,7 @@ namespace spiraltorch::ops {
 /// Rows become columns.
 [[nodiscard]] SPIRALTORCH_API Tensor transpose(const Tensor& x);
 /// The same elements, row by row, in another shape; one of the sizes may be −1 and follows then.
+/// The result is a value: on the CPU it shares x's memory, but only until either is changed.
 [[nodiscard]] SPIRALTORCH_API Tensor reshape(const Tensor& x, std::int64_t rows, std::int64_t cols);
 /// Rows and columns selected as by Python's slices; an empty selection is `invalid_shape`.
 [[nodiscard]] SPIRALTORCH_API Tensor slice(const Tensor& x, Slice rows, Slice cols);

@@ -74,7 +74,7 @@ struct AdamWOptions {
 enum class Rule : std::uint8_t { sgd, adam, adamw };
 
 /// Changes parameters by their accumulated gradients, in place, one fused pass a parameter. Rows on
-/// the ball and elements are evaluated in double and rounded once; state is float32.
+/// the ball are evaluated in double and rounded once, Euclidean elements and state in float32.
 ///
 /// A parameter without a gradient, or that does not require one, is left alone. A row whose
 /// gradient and momentum are zero keeps its bits unless it decays. An optimiser can be moved, into

@@ -30,14 +30,15 @@ struct Storage {
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
 
   // Copy on write: see `reshaped`.
-  std::mutex lending;               ///< guards these members
-  std::atomic<bool> lent{false};    ///< another storage may have the same buffer
-  std::atomic<bool> pinned{false};  ///< its address is known outside, so the buffer stays
-  std::shared_ptr<Buffer> former;   ///< the buffer that it left, which may still be read
+  std::mutex lending;                  ///< guards changes of these members
+  std::atomic<bool> lent{false};       ///< another storage may have the same buffer
+  std::atomic<bool> pinned{false};     ///< its address is known outside, so it never lends again
+  std::shared_ptr<Buffer> own;         ///< a copy made by `pin`, while others may be reading `buffer`
+  std::atomic<bool> is_in_own{false};  ///< the elements are in that copy from now on
 };
 
 /// Returns x's elements in another shape, as a constant that no later change of x reaches. A large
-/// tracked tensor on the host shares its buffer with the result until either is changed.
+/// tensor on the host shares its buffer with the result until either is changed.
 [[nodiscard]] SPIRALTORCH_API Tensor reshaped(const Tensor& x, Shape shape);
 /// Gives x a buffer that no reshaped tensor shares. It precedes every change in place.
 SPIRALTORCH_API void unshare(const Tensor& x);

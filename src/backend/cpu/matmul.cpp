@@ -369,7 +369,8 @@ void multiply_narrow(const Product& p) {
 void multiply_any(const Product& p) {
   const std::int64_t work = p.m * p.n * p.k;
   const bool plain_b = p.b.col_stride == 1;
-  if (work <= kPlainWork || (plain_b && p.m <= 2)) {
+  const bool is_long_sum = p.k > kBlockK && p.n < gemm_table().tile_cols;  // b is packed in parts
+  if (!is_long_sum && (work <= kPlainWork || (plain_b && p.m <= 2))) {
     return multiply_plain(p);
   }
   // Rows that lie a power of two apart share a set of the first-level cache, which holds eight.

@@ -29,10 +29,11 @@ void check_binary(OpId op, const Oracle& oracle, double tolerance = 1.0,
   struct Form {
     std::int64_t a_rows, a_cols, b_rows, b_cols;
   };
-  for (const Shape shape : {Shape{1, 1}, {1, 7}, {3, 5}, {37, 129}, {257, 1}, {300, 301}}) {
+  for (const Shape shape : {Shape{1, 1}, {1, 7}, {3, 5}, {37, 129}, {257, 1}, {300, 301}, {1100, 2}, {250, 11}}) {
     for (const Form form : {Form{shape.rows, shape.cols, shape.rows, shape.cols},
                             {shape.rows, shape.cols, 1, shape.cols},
                             {shape.rows, 1, shape.rows, shape.cols},
+                            {shape.rows, 1, 1, shape.cols},
                             {1, 1, shape.rows, shape.cols},
                             {shape.rows, shape.cols, 1, 1}}) {
       const Matrix a = random_matrix(form.a_rows, form.a_cols, 1);
@@ -134,6 +135,18 @@ TEST_CASE("functions, edge cases included") {
   check_unary(OpId::clamp,
               [](double x) { return std::isnan(x) ? x : std::min(std::max(x, -1.0), 2.0); }, 0, 3,
               {-1.0, 2.0});
+}
+
+TEST_CASE("sines and powers are within 0.52 ulp, edge cases included") {
+  constexpr double kNearlyRounded = 0.52;
+  for (const float scale : {3.0F, 1e5F}) {
+    check_unary(OpId::sin, [](double x) { return std::sin(x); }, kNearlyRounded, scale);
+    check_unary(OpId::cos, [](double x) { return std::cos(x); }, kNearlyRounded, scale);
+  }
+  for (const double e : {0.0, 0.5, 3.0, -5.0, 0.3, 7.0, -41.7}) {
+    CAPTURE(e);
+    check_unary(OpId::pow_scalar, [e](double x) { return std::pow(x, e); }, kNearlyRounded, 3, {e});
+  }
 }
 
 TEST_CASE("hyperbolic and inverse functions are within 4 ulp, edge cases included") {

@@ -32,7 +32,7 @@ TEST_CASE("arithmetic broadcasts rows, columns and numbers") {
   check_values(1.0 - a, {0, -1, -2, -3});
   check_values(a.pow(3), {1, 8, 27, 64});
   check_error(Errc::shape_mismatch, [&] { (void)(a + Tensor(3, 2)); });
-  check_error(Errc::shape_mismatch, [&] { (void)(row + col); });
+  check_values(row + col, {12, 22, 13, 23});
 }
 
 TEST_CASE("numbers are rounded to float32 first") {

@@ -84,7 +84,6 @@ TEST_CASE("elements are read and written by their place") {
   CHECK(x.data() == std::vector<float>{1, 7, 0, 0});
   x.set({0, 1}, {}, {x(0, 1), 2});
   CHECK(x.data() == std::vector<float>{7, 2, 0, 0});
-  static_assert(!std::is_assignable_v<decltype(x[0]), Tensor>);  // it would be in vain
 }
 
 TEST_CASE("a tensor is changed in place, and what is added to none is kept") {

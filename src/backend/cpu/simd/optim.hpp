@@ -4,8 +4,8 @@
 
 #include "runtime/calls/optim.hpp"
 
-// Optimiser steps of rows, one version per instruction set. Euclidean Adam is evaluated in float32,
-// everything else in double and rounded once on store.
+// Optimiser steps of rows, one version per instruction set. Euclidean steps are evaluated in
+// float32, those on the ball in double and rounded once on store.
 namespace spiraltorch::cpu {
 
 /// Of flat space as well, where the ball means nothing.

@@ -63,7 +63,7 @@ struct Lane {
 // w − η·d, or w itself where d is 0: not even the sign of a zero changes.
 template <class D, class V>
 HWY_INLINE V stepped(Lane<D> lane, V w, double rate, V d) {
-  return hn::IfThenElse(hn::Eq(d, lane.of(0.0)), w, hn::Sub(w, hn::Mul(lane.of(rate), d)));
+  return hn::IfThenElse(hn::Eq(d, lane.of(0.0)), w, hn::NegMulAdd(lane.of(rate), d, w));
 }
 
 // The moment of an idle row decays to 0, not to a denormal number, which some processors are slow
@@ -77,12 +77,12 @@ template <class D>
 HWY_INLINE void flat_sgd(const OptimRule& k, const OptimRows& x, std::int64_t i, Lane<D> lane) {
   const auto w = lane.load(x.w + i);
   auto h = lane.load(x.g + i);
-  if (k.decay != 0.0) h = hn::Add(h, hn::Mul(lane.of(k.decay), w));
+  if (k.decay != 0.0) h = hn::MulAdd(lane.of(k.decay), w, h);
   auto d = h;
   if (x.first != nullptr) {
-    const auto m = hn::Add(hn::Mul(lane.of(k.beta1), lane.load(x.first + i)), h);
+    const auto m = flushed(lane, hn::MulAdd(lane.of(k.beta1), lane.load(x.first + i), h));
     lane.store(m, x.first + i);
-    d = k.nesterov ? hn::Add(h, hn::Mul(lane.of(k.beta1), m)) : m;
+    d = k.nesterov ? hn::MulAdd(lane.of(k.beta1), m, h) : m;
   }
   lane.store(stepped(lane, w, k.rate, d), x.w + i);
 }
@@ -122,28 +122,23 @@ struct AdamTerms {
 
 // The arguments are copies, which no store to the rows can alias.
 template <class D>
-void flat_adam(const OptimRule rule, const OptimRows rows) {
+void flat_run(const OptimRule rule, const OptimRows rows) {
   constexpr std::int64_t kLanes = Lane<D>::kLanes;
   const AdamTerms<D> terms(rule);
   const std::int64_t n = rows.count * rows.cols;
   std::int64_t i = 0;
-  for (; i + kLanes <= n; i += kLanes) terms.step(rule, rows, i, {kLanes});
-  if (i < n) terms.step(rule, rows, i, {n - i});
+  for (; rule.adam && i + kLanes <= n; i += kLanes) terms.step(rule, rows, i, {kLanes});
+  for (; i + kLanes <= n; i += kLanes) flat_sgd(rule, rows, i, Lane<D>{kLanes});
+  if (i == n) return;
+  rule.adam ? terms.step(rule, rows, i, {n - i}) : flat_sgd(rule, rows, i, Lane<D>{n - i});
 }
 
 // From this `eps` on, Adam computes in float32: squares that underflow there are lost beside it.
 constexpr double kLeastFloatEps = 1e-12;
 
 inline void flat_rows(const OptimRule& rule, const OptimRows& rows) {
-  if (rule.adam && rule.eps >= kLeastFloatEps) return flat_adam<hn::ScalableTag<float>>(rule, rows);
-  if (rule.adam) return flat_adam<Wide>(rule, rows);
-  const OptimRule own_rule = rule;
-  const OptimRows own_rows = rows;
-  const std::int64_t n = rows.count * rows.cols;
-  std::int64_t i = 0;
-  for (; i + kWideLanes <= n; i += kWideLanes)
-    flat_sgd(own_rule, own_rows, i, Lane<Wide>{kWideLanes});
-  if (i < n) flat_sgd(own_rule, own_rows, i, Lane<Wide>{n - i});
+  if (rule.adam && rule.eps < kLeastFloatEps) return flat_run<Wide>(rule, rows);
+  flat_run<hn::ScalableTag<float>>(rule, rows);
 }
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE

@@ -1,7 +1,9 @@
 // Reductions, softmax, cross-entropy and layer normalisation of rows.
 #include "backend/cpu/simd/rows.hpp"
 
+#include <array>
 #include <limits>
+#include <utility>
 #include <vector>
 
 #include "backend/cpu/simd/level.hpp"
@@ -24,16 +26,34 @@ constexpr double kNan = std::numeric_limits<double>::quiet_NaN();
 
 HWY_INLINE Doubles log_of(Doubles x) { return {safe_log(Wide(), x.low), safe_log(Wide(), x.high)}; }
 HWY_INLINE Doubles exp_of(Doubles x) { return {safe_exp(Wide(), x.low), safe_exp(Wide(), x.high)}; }
-HWY_INLINE Doubles float_exp(Doubles x) {
-#if HWY_TARGET == HWY_SCALAR || HWY_TARGET == HWY_EMU128
-  return exp_of(x);
-#else
-  const hn::ScalableTag<float> d;
-  const hn::Half<decltype(d)> half;
-  const auto e = safe_exp(d, hn::Combine(d, hn::DemoteTo(half, x.high), hn::DemoteTo(half, x.low)));
-  return {hn::PromoteTo(Wide(), hn::LowerHalf(half, e)),
-          hn::PromoteTo(Wide(), hn::UpperHalf(half, e))};
-#endif
+
+// The softmax needs double for its sums alone.
+using Floats = hn::ScalableTag<float>;
+using F = hn::Vec<Floats>;
+
+// out = f(a, b, number), in float32, with a number for each row.
+template <class Function>
+HWY_INLINE void map_floats(const RowGroup& g, const float* a, const float* b, Doubles number,
+                           Function f) {
+  const Floats d;
+  std::array<float, kLanes> lanes{};
+  store(number, lanes.data());
+  for (std::size_t i = 0; std::cmp_less(i, g.size); i += hn::MaxLanes(d)) {
+    const F of_row = hn::LoadU(d, &lanes[i % lanes.size()]);
+    hn::StoreU(f(hn::LoadU(d, a + i), hn::LoadU(d, b + i), of_row), d, g.out + i);
+  }
+}
+
+// Σ term(i) of each row, in two chains of additions.
+template <class Term>
+HWY_INLINE Doubles sum_of(const RowGroup& g, Term term) {
+  Doubles even = g.size % (2 * kLanes) == 0 ? 0.0 : term(g.size - kLanes);
+  Doubles odd = 0.0;
+  for (std::int64_t i = 0; i + kLanes < g.size; i += 2 * kLanes) {
+    even = even + term(i);
+    odd = odd + term(i + kLanes);
+  }
+  return g.total(even + odd);
 }
 
 // A NaN may be passed over: it comes back in the sum of the exponentials.
@@ -46,12 +66,10 @@ HWY_INLINE Doubles top_of(const RowGroup& g) {
 template <bool squares>
 void row_sums(const RowJob& job) {
   RowWalk(job, 0.0F).each([](const RowGroup g) HWY_ATTR {
-    Doubles sum = 0.0;
-    for (std::int64_t i = 0; i < g.size; i += kLanes) {
-      const Doubles x = load(g.x + i);
-      sum = sum + (squares ? x * x : x);
-    }
-    store(g.total(sum), g.results);
+    const auto term = [g](std::int64_t i) HWY_ATTR {
+      return squares ? load(g.x + i) * load(g.x + i) : load(g.x + i);
+    };
+    store(sum_of(g, term), g.results);
   });
 }
 
@@ -74,15 +92,14 @@ template <bool logarithm>
 void softmax(const RowJob& job) {
   RowWalk(job, -kInfinity).each([](const RowGroup g) HWY_ATTR {
     const Doubles top = top_of(g);
-    Doubles sum = 0.0;
-    for (std::int64_t i = 0; i < g.size; i += kLanes) {
-      const Doubles e = float_exp(load(g.x + i) - top);
-      if (!logarithm) store(e, g.out + i);
-      sum = sum + e;
-    }
-    const Doubles by = logarithm ? log_of(g.total(sum)) : 1.0 / g.total(sum);
-    for (std::int64_t i = 0; i < g.size; i += kLanes) {
-      store(logarithm ? load(g.x + i) - top - by : load(g.out + i) * by, g.out + i);
+    map_floats(g, g.x, g.x, top,
+               [](F x, F, F shift) HWY_ATTR { return safe_exp(Floats(), hn::Sub(x, shift)); });
+    const Doubles sum = sum_of(g, [g](std::int64_t i) HWY_ATTR { return load(g.out + i); });
+    if (logarithm) {
+      const Doubles by = log_of(sum);
+      for (std::int64_t i = 0; i < g.size; i += kLanes) store(load(g.x + i) - top - by, g.out + i);
+    } else {
+      map_floats(g, g.out, g.out, 1.0 / sum, [](F e, F, F by) HWY_ATTR { return hn::Mul(e, by); });
     }
   });
 }
@@ -90,16 +107,13 @@ void softmax(const RowJob& job) {
 template <bool logarithm>
 void softmax_grad(const RowJob& job) {
   RowWalk(job, 0.0F).each([](const RowGroup g) HWY_ATTR {
-    Doubles sum = 0.0;
-    for (std::int64_t i = 0; i < g.size; i += kLanes) {
-      sum = sum + (logarithm ? load(g.other + i) : load(g.other + i) * load(g.x + i));
-    }
-    sum = g.total(sum);
-    for (std::int64_t i = 0; i < g.size; i += kLanes) {
-      const Doubles y = load(g.x + i);
-      const Doubles gradient = load(g.other + i);
-      store(logarithm ? gradient - float_exp(y) * sum : y * (gradient - sum), g.out + i);
-    }
+    const Doubles total = sum_of(g, [g](std::int64_t i) HWY_ATTR {
+      return logarithm ? load(g.other + i) : load(g.other + i) * load(g.x + i);
+    });
+    map_floats(g, g.x, g.other, total, [](F y, F gradient, F sum) HWY_ATTR {
+      return logarithm ? hn::NegMulAdd(safe_exp(Floats(), y), sum, gradient)
+                       : hn::Mul(y, hn::Sub(gradient, sum));
+    });
   });
 }
 
@@ -108,12 +122,10 @@ void cross_entropy(const RowJob& job) {
   std::vector<double> memory(static_cast<std::size_t>(walk.size()));
   walk.each([powers = memory.data(), scale = job.number](const RowGroup g) HWY_ATTR {
     const Doubles top = top_of(g);
-    Doubles sum = 0.0;
     for (std::int64_t i = 0; i < g.size; i += kLanes) {
       store(exp_of(load(g.x + i) - top), powers + i);
-      sum = sum + load(powers + i);
     }
-    sum = g.total(sum);
+    const Doubles sum = sum_of(g, [powers](std::int64_t i) HWY_ATTR { return load(powers + i); });
 
     // A target of 0 adds nothing, even beside a logit of −∞. The mass of no distribution is NaN.
     Doubles mass = 0.0;

@@ -1,0 +1,101 @@
+"""Entailment cones (Ganea et al. 2018) predict which nodes of a hierarchy are ancestors of others.
+
+    python examples/entailment_cones.py [HIERARCHY] [--epochs N]
+
+HIERARCHY is any file that `Hierarchy.read` takes, by default WordNet's mammals. As in the paper,
+training sees the direct edges and half of the other ancestor pairs. A twentieth of those is for
+validation and another for the test, with ten corrupted pairs for each true one.
+"""
+
+import argparse
+import pathlib
+from collections.abc import Iterator
+
+import numpy as np
+from numpy.typing import NDArray
+
+import spiraltorch as st
+from spiraltorch import Tensor, nn, optim
+
+MAMMALS = pathlib.Path(__file__).resolve().parents[1] / "data" / "wordnet_mammals.tsv"
+DIM, BATCH, NEGATIVES, RATE, MARGIN, SHRINK = 10, 1000, 10, 0.004, 0.1, 0.7
+Pairs = NDArray[np.int64]  # rows (ancestor, descendant)
+Labelled = tuple[Pairs, NDArray[np.bool_]]
+
+
+def split(tree: st.Hierarchy, draw: np.random.Generator) -> tuple[Pairs, Pairs, Pairs, Pairs]:
+    """The pairs for training, validation and test, and all of them. A sole root has none."""
+    pairs = np.array([(above, below) for below, above, _ in tree.closure().edges])
+    edges = np.array([(above, below) for below, above, _ in tree.edges])
+    root = tree.index(tree.roots()[0]) if len(tree.roots()) == 1 else -1
+    is_edge, is_kept = np.isin(keys(pairs), keys(edges)), pairs[:, 0] != root
+    others = draw.permutation(pairs[is_kept & ~is_edge])
+    held = len(others) // 20
+    if held == 0:
+        raise SystemExit("too few indirect ancestors to hold some out: use a deeper hierarchy")
+    train = np.concatenate([pairs[is_kept & is_edge], others[2 * held :][: len(others) // 2]])
+    return train, others[:held], others[held : 2 * held], pairs
+
+
+def keys(pairs: Pairs) -> NDArray[np.int64]:
+    return pairs[:, 0] << 32 | pairs[:, 1]
+
+
+def with_negatives(true: Pairs, known: Pairs, nodes: int, draw: np.random.Generator) -> Labelled:
+    """Adds pairs with one end replaced, unless they are known to be true."""
+    false = np.repeat(true, NEGATIVES, axis=0)
+    false[0::2, 0], false[1::2, 1] = draw.integers(nodes, size=(2, len(false) // 2))
+    false = false[~np.isin(keys(false), keys(known)) & (false[:, 0] != false[:, 1])]
+    return np.concatenate([true, false]), np.arange(len(true) + len(false)) < len(true)
+
+
+def batches(labelled: Labelled, draw: np.random.Generator) -> Iterator[tuple[Tensor, Tensor]]:
+    rows = np.column_stack(labelled).astype(np.float32)
+    for some in np.array_split(draw.permutation(len(rows)), 1 + len(rows) // (BATCH * NEGATIVES)):
+        yield Tensor.from_array(rows[some, :2]), Tensor.from_array(rows[some, 2:])
+
+
+def trained_start(train: Pairs, nodes: int, seed: int) -> nn.PoincareEmbedding:
+    """A Poincaré embedding of the training pairs, shrunk. Cones do not train from random points."""
+    first = st.HierarchyEmbedding(dim=DIM, closure=False, epochs=30, seed=seed)
+    first.fit(st.Hierarchy.from_edges([(str(below), str(above)) for above, below in train.tolist()]))
+    points = np.full((nodes, DIM), 0.05, np.float32)
+    points[[int(name) for name in first.names]] = SHRINK * first.numpy()
+    return nn.PoincareEmbedding.from_pretrained(points)
+
+
+def f1_scores(table: nn.PoincareEmbedding, *sets: Labelled) -> list[float]:
+    """Of each set, at the threshold of the energy that is best for the first."""
+    points = table.weight.detach()
+    found = [(nn.entailment_energy(*map(points.index_select, x.T)).numpy()[:, 0], y) for x, y in sets]
+
+    def f1(energy: NDArray[np.float32], is_true: NDArray[np.bool_], most: float) -> float:
+        return float(2 * is_true[energy <= most].sum() / (is_true.sum() + (energy <= most).sum()))
+
+    best = max(np.quantile(found[0][0], np.linspace(0, 0.3, 301)), key=lambda x: f1(*found[0], x))
+    return [f1(*pair, best) for pair in found]
+
+
+def run(tree: st.Hierarchy, epochs: int, seed: int = 0) -> None:
+    draw, nodes = np.random.default_rng(seed), len(tree)
+    train, validation, test, known = split(tree, draw)
+    sets = [with_negatives(true, known, nodes, draw) for true in (validation, test)]
+    table = trained_start(train, nodes, seed)
+    print("start: validation F1 {:.3f}, test F1 {:.3f}".format(*f1_scores(table, *sets)))
+
+    session, loss = st.SpiralSession(device="cpu", seed=seed), nn.EntailmentConeLoss(margin=MARGIN)
+    optimizer = optim.RiemannianAdam(table.parameters(), lr=RATE, lazy=True)
+    trainer, schedule = session.trainer(optimizer), optim.CosineLR(epochs, optimizer=optimizer)
+    for _ in range(epochs):
+        labelled = with_negatives(train, train, nodes, draw)
+        session.train_epoch(trainer, table, loss, batches(labelled, draw))
+        schedule.step()
+    print("cones: validation F1 {:.3f}, test F1 {:.3f}".format(*f1_scores(table, *sets)))
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("hierarchy", nargs="?", default=MAMMALS)
+    parser.add_argument("--epochs", type=int, default=30)
+    options = parser.parse_args()
+    run(st.Hierarchy.read(options.hierarchy), options.epochs)
