@@ -32,7 +32,7 @@ class Operands:
 
     def __init__(self, shape: tuple[int, int], ours: bool) -> None:
         draw, (rows, cols) = np.random.default_rng(0), shape
-        tensor: Any = st.Tensor.from_array if ours else torch.tensor
+        tensor: Any = (lambda x: st.Tensor.from_array(x).clone()) if ours else torch.tensor
         sizes = {"column": (rows, 1), "row": (1, cols), "w": (cols, cols)}
         self.leaves = []
         for name, size in (dict.fromkeys("xypq", shape) | sizes).items():

@@ -31,9 +31,8 @@ struct Rows {
   [[nodiscard]] float* operator[](std::int64_t i) const { return first + i * stride; }
   // Prefetches a later one of the listed rows.
   void prefetch(std::span<const std::int64_t> list, std::int64_t position) const {
-    const float* row = (*this)[list.data()[std::min(position + kRowsAhead, std::ssize(list) - 1)]];
-    __builtin_prefetch(row);
-    __builtin_prefetch(row + std::min<std::int64_t>(cols, 32) - 1);
+    const std::int64_t later = std::min(position + kRowsAhead, std::ssize(list) - 1);
+    prefetch_row((*this)[list.data()[later]], cols);
   }
   // How many tasks of so many pairs are worth a thread.
   [[nodiscard]] std::int64_t grain(std::int64_t pairs) const {
@@ -74,6 +73,7 @@ struct Backward {
       for (std::int64_t group = begin; group < end; ++group) {
         const std::int64_t row = groups.rows[static_cast<std::size_t>(group)];
         table.prefetch(groups.rows, group);
+        if (!compact) out.prefetch(groups.rows, group);
         terms.assign(1, {table[row], 0.0});
         for (const std::int64_t e : groups.positions(group)) {
           terms.push_back({queries[e / k], slopes[e].cross});

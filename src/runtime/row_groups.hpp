@@ -1,4 +1,4 @@
-// Groups a list of row numbers by row, in time linear in its length.
+// Lists of row numbers: grouping them by row in linear time, and prefetching their rows.
 #pragma once
 
 #include <algorithm>
@@ -9,6 +9,13 @@
 #include <vector>
 
 namespace spiraltorch {
+
+/// Prefetches the beginning of a row, after which the processor follows by itself.
+inline void prefetch_row(const float* row, std::int64_t cols) {
+  __builtin_prefetch(row);
+  __builtin_prefetch(row + std::min<std::int64_t>(cols, 32) - 1);
+  __asm__ volatile("");  // or GCC removes calls of functions that only prefetch
+}
 
 /// The positions of a list, by ascending row and then ascending.
 struct RowGroups {

@@ -157,6 +157,12 @@ class Pass : NonCopyable {
 
   void run() {
     for (GraphNode* node : order_) visit(*node, node->needed, true);
+
+    // Rows join a dense gradient that is this pass' own in place, which saves a copy of the table.
+    for (detail::FoundGradient& found : leaves_) {
+      if (!found.dense || !detail::is_exclusive(*found.dense)) continue;
+      for (const auto& part : std::exchange(found.rows, {})) detail::add_rows(part, *found.dense);
+    }
     detail::add_to_leaves(leaves_);
   }
 

@@ -114,7 +114,7 @@ def test_points_beyond_the_boundary_and_far_points_are_treated_as_by_dist():
 
 def test_gradients_are_bit_identical_for_any_number_of_threads():
     x, table, rows, weights = problem(8, 700, queries=600, k=40)
-    results, before = [], st.get_num_threads()
+    results, before = [], st.num_threads()
     for threads in (1, 3):
         st.set_num_threads(threads)
         queries, points = tracked(x), tracked(table)
@@ -129,7 +129,8 @@ def test_a_lazy_step_moves_the_sampled_rows_alone():
     _, start, rows, _ = problem(5, 5000)
     table = nn.Parameter(start.copy(), BALL)
     optimizer = optim.RiemannianAdam([table], lr=0.01, lazy=True)
-    optimizer.step(lambda: sampled_dist(table[np.arange(37)], table, rows, BALL).sum())
+    sampled_dist(table[np.arange(37)], table, rows, BALL).sum().backward()
+    optimizer.step()
     moved = np.flatnonzero((table.detach().numpy() != start).any(1))
     assert set(moved) == {*range(37), *rows.ravel()}
 

@@ -21,8 +21,7 @@ def step(x):
 CHANGES = {
     "fill_": lambda x: x.fill_(7),
     "copy_": lambda x: x.copy_(x + 1),
-    "+=": lambda x: operator.iadd(x, 1),
-    "*=": lambda x: operator.imul(x, x),
+    "add_row_inplace": lambda x: x.add_row_inplace([1] * x.cols),
     "add_scaled_inplace": lambda x: x.add_scaled_inplace(x, 2),
     "element": lambda x: operator.setitem(x, (3, 4), 7),
     "slice": lambda x: operator.setitem(x, slice(2, 9), 7),
@@ -48,10 +47,10 @@ def test_a_change_reaches_no_other_shape(change, changed):
 def test_arrays_that_share_a_tensor_go_on_sharing_it():
     array = np.zeros((ROWS, COLS), np.float32)
     own = st.Tensor(ROWS, COLS)
-    for x, view in ((st.from_dlpack(array), array), (own, own.numpy())):
+    for x, view in ((st.Tensor.from_dlpack(array), array), (own, own.numpy())):
         y = x.reshape(-1, 2)
         view += 1
-        x += 1
+        x.copy_(x + 1)
         assert (x.min().item(), view.min(), y.max().item()) == (2, 2, 0)
 
 
@@ -107,8 +106,7 @@ def test_a_column_broadcasts_against_a_row(cols):
 def test_changes_in_place_and_losses_do_not_broadcast_a_column_against_a_row():
     column, row = st.Tensor(3, 1), st.Tensor(1, 3)
     for refused in (
-        operator.iadd,
-        operator.imul,
+        lambda x, y: x.add_scaled_inplace(y, 1),
         st.Tensor.copy_,
         lambda x, y: operator.setitem(x, slice(None), y),
         lambda x, y: operator.setitem(x, y > 0, 1),

@@ -29,10 +29,4 @@ inline void copy_row(const float* from, std::int64_t cols, float* to) {
   }
 }
 
-/// Prefetches the beginning of a row, after which the processor follows by itself.
-inline void prefetch_row(const float* row, std::int64_t cols) {
-  __builtin_prefetch(row);
-  __builtin_prefetch(row + std::min<std::int64_t>(cols, 32) - 1);
-}
-
 }  // namespace spiraltorch::cpu

@@ -7,6 +7,7 @@
 #include "backend/cpu/copy_rows.hpp"
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/simd/reduce.hpp"
+#include "runtime/row_groups.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // Optimiser steps and the norm of gradients.

@@ -70,9 +70,14 @@ void store_part(const MicroTile& t, float* sums) {
     for (std::int64_t i = 0; i < rows; ++i, c += t.c_stride) {
       const V sum = hn::Load(d, sums + (i * vectors + v) * kLanes);
       const V before = t.accumulate ? hn::MaskedLoad(valid, d, c) : zero;
-      hn::BlendedStore(t.accumulate ? finished<true>(t, sum, before, bias)
-                                    : finished<false>(t, sum, before, bias),
-                       valid, d, c);
+      const V result = t.accumulate ? finished<true>(t, sum, before, bias)
+                                    : finished<false>(t, sum, before, bias);
+      if (left == 2) {  // a masked store costs AMD's processors more than such a tile's products
+        hn::Store(result, d, sums);
+        std::copy_n(sums, 2, c);
+      } else {
+        hn::BlendedStore(result, valid, d, c);
+      }
     }
   }
 }

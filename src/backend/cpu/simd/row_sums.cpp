@@ -58,7 +58,7 @@ HWY_INLINE std::int64_t sum_columns(const Terms& terms, const float* start, std:
   constexpr auto kStep = static_cast<std::int64_t>(hn::MaxLanes(Wide()));
   for (; at + vectors * kStep <= cols; at += vectors * kStep) {
     hn::Vec<Wide> sums[vectors];
-    HWY_UNROLL(4)
+    HWY_UNROLL(8)
     for (int v = 0; v < vectors; ++v) {
       sums[v] = start == nullptr ? hn::Zero(wide)
                                  : hn::PromoteTo(wide, hn::LoadU(narrow, start + at + v * kStep));
@@ -67,14 +67,14 @@ HWY_INLINE std::int64_t sum_columns(const Terms& terms, const float* start, std:
     for (std::int64_t i = 0; i < terms.count; ++i) {
       const float* row = terms.row(i) + at;
       const auto weight = hn::Set(wide, terms.weight(i));
-      HWY_UNROLL(4)
+      HWY_UNROLL(8)
       for (int v = 0; v < vectors; ++v) {
         sums[v] =
             hn::MulAdd(weight, hn::PromoteTo(wide, hn::LoadU(narrow, row + v * kStep)), sums[v]);
       }
     }
 
-    HWY_UNROLL(4)
+    HWY_UNROLL(8)
     for (int v = 0; v < vectors; ++v) {
       hn::StoreU(hn::DemoteTo(narrow, sums[v]), narrow, out + at + v * kStep);
     }
@@ -85,7 +85,8 @@ HWY_INLINE std::int64_t sum_columns(const Terms& terms, const float* start, std:
 template <class Terms>
 HWY_INLINE void sum_terms(const Terms& terms, const float* start, std::int64_t cols, float* out) {
   using Full = hn::ScalableTag<double>;
-  std::int64_t at = sum_columns<4, Full>(terms, start, 0, cols, out);
+  std::int64_t at = sum_columns<8, Full>(terms, start, 0, cols, out);
+  at = sum_columns<4, Full>(terms, start, at, cols, out);
   at = sum_columns<2, Full>(terms, start, at, cols, out);
   at = sum_columns<1, Full>(terms, start, at, cols, out);
   at = sum_columns<1, hn::CappedTag<double, 2>>(terms, start, at, cols, out);
