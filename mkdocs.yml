@@ -45,6 +45,7 @@ nav:
       - tensors.md
       - nn.md
       - graphs.md
+      - embedding-tables.md
       - training.md
       - top-k.md
       - zspace.md

@@ -28,7 +28,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "examples")
 import entailment_cones
 import knowledge_graph as example
 
-SOURCE = "https://raw.githubusercontent.com/villmow/datasets_knowledge_embedding/master/WN18RR"
+SOURCE = "https://raw.githubusercontent.com/villmow/datasets_knowledge_embedding/9e39245/WN18RR"
 ENTITIES, RELATIONS, BATCH, NEGATIVES = 40_943, 22, 500, 50  # WN18RR, as Chami et al. train on it
 LABELS = np.tile(np.eye(1, 1 + NEGATIVES, dtype=np.float32), (BATCH, 1))
 
@@ -97,7 +97,10 @@ def torch_step(model: example.RotH, gathers_points: bool) -> Step:
     import torch
 
     torch.set_num_threads(1)
-    p = {name: torch.tensor(x.detach().numpy()).requires_grad_() for name, x in model.named_parameters()}
+    p = {
+        name: torch.tensor(x.detach().numpy()).requires_grad_()
+        for name, x in model.named_parameters()
+    }
     optimizer, labels = torch.optim.Adam(p.values(), 0.005, fused=True), torch.tensor(LABELS)
 
     def step(rows: example.Triples) -> float:

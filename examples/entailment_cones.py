@@ -18,13 +18,14 @@ import spiraltorch as st
 from spiraltorch import Tensor, nn, optim
 
 MAMMALS = pathlib.Path(__file__).resolve().parents[1] / "data" / "wordnet_mammals.tsv"
-DIM, BATCH, NEGATIVES, RATE, MARGIN, SHRINK = 10, 1000, 10, 0.004, 0.1, 0.7
+DIM, BATCH, NEGATIVES, RATE, MARGIN, SHRINK = 10, 1000, 10, 0.003, 0.1, 0.7
 Pairs = NDArray[np.int64]  # rows (ancestor, descendant)
+Keys = NDArray[np.int64]  # one number for each pair
 Labelled = tuple[Pairs, NDArray[np.bool_]]
 
 
-def split(tree: st.Hierarchy, draw: np.random.Generator) -> tuple[Pairs, Pairs, Pairs, Pairs]:
-    """The pairs for training, validation and test, and all of them. A sole root has none."""
+def split(tree: st.Hierarchy, draw: np.random.Generator) -> tuple[Pairs, Pairs, Pairs, Keys]:
+    """The pairs for training, validation and test, and the keys of all. A sole root has none."""
     pairs = np.array([(above, below) for below, above, _ in tree.closure().edges])
     edges = np.array([(above, below) for below, above, _ in tree.edges])
     root = tree.index(tree.roots()[0]) if len(tree.roots()) == 1 else -1
@@ -34,31 +35,36 @@ def split(tree: st.Hierarchy, draw: np.random.Generator) -> tuple[Pairs, Pairs, 
     if held == 0:
         raise SystemExit("too few indirect ancestors to hold some out: use a deeper hierarchy")
     train = np.concatenate([pairs[is_kept & is_edge], others[2 * held :][: len(others) // 2]])
-    return train, others[:held], others[held : 2 * held], pairs
+    return train, others[:held], others[held : 2 * held], np.sort(keys(pairs))
 
 
-def keys(pairs: Pairs) -> NDArray[np.int64]:
+def keys(pairs: Pairs) -> Keys:
     return pairs[:, 0] << 32 | pairs[:, 1]
 
 
-def with_negatives(true: Pairs, known: Pairs, nodes: int, draw: np.random.Generator) -> Labelled:
-    """Adds pairs with one end replaced, unless they are known to be true."""
+def with_negatives(true: Pairs, known: Keys, nodes: int, draw: np.random.Generator) -> Labelled:
+    """Adds pairs with one end replaced, unless their keys are among the sorted `known` ones."""
     false = np.repeat(true, NEGATIVES, axis=0)
     false[0::2, 0], false[1::2, 1] = draw.integers(nodes, size=(2, len(false) // 2))
-    false = false[~np.isin(keys(false), keys(known)) & (false[:, 0] != false[:, 1])]
-    return np.concatenate([true, false]), np.arange(len(true) + len(false)) < len(true)
+    wanted = np.sort(keys(false[false[:, 0] != false[:, 1]]))
+    wanted = wanted[known.take(known.searchsorted(wanted), mode="clip") != wanted]
+    pairs = np.concatenate([true, np.column_stack([wanted >> 32, wanted & 0xFFFFFFFF])])
+    return pairs, np.arange(len(pairs)) < len(true)
 
 
-def batches(labelled: Labelled, draw: np.random.Generator) -> Iterator[tuple[Tensor, Tensor]]:
-    rows = np.column_stack(labelled).astype(np.float32)
-    for some in np.array_split(draw.permutation(len(rows)), 1 + len(rows) // (BATCH * NEGATIVES)):
-        yield Tensor.from_array(rows[some, :2]), Tensor.from_array(rows[some, 2:])
+def batches(train: Pairs, nodes: int, draw: np.random.Generator) -> Iterator[tuple[Tensor, Tensor]]:
+    known = np.sort(keys(train))
+    for true in np.array_split(train[draw.permutation(len(train))], 1 + len(train) // BATCH):
+        pairs, is_true = with_negatives(true, known, nodes, draw)
+        yield Tensor(pairs.astype(np.float32)), Tensor(is_true.astype(np.float32)[:, None])
 
 
 def trained_start(train: Pairs, nodes: int, seed: int) -> nn.PoincareEmbedding:
     """A Poincaré embedding of the training pairs, shrunk. Cones do not train from random points."""
     first = st.HierarchyEmbedding(dim=DIM, closure=False, epochs=30, seed=seed)
-    first.fit(st.Hierarchy.from_edges([(str(below), str(above)) for above, below in train.tolist()]))
+    first.fit(
+        st.Hierarchy.from_edges([(str(below), str(above)) for above, below in train.tolist()])
+    )
     points = np.full((nodes, DIM), 0.05, np.float32)
     points[[int(name) for name in first.names]] = SHRINK * first.numpy()
     return nn.PoincareEmbedding.from_pretrained(points)
@@ -67,7 +73,9 @@ def trained_start(train: Pairs, nodes: int, seed: int) -> nn.PoincareEmbedding:
 def f1_scores(table: nn.PoincareEmbedding, *sets: Labelled) -> list[float]:
     """Of each set, at the threshold of the energy that is best for the first."""
     points = table.weight.detach()
-    found = [(nn.entailment_energy(*map(points.index_select, x.T)).numpy()[:, 0], y) for x, y in sets]
+    found = [
+        (nn.entailment_energy(*map(points.index_select, x.T)).numpy()[:, 0], y) for x, y in sets
+    ]
 
     def f1(energy: NDArray[np.float32], is_true: NDArray[np.bool_], most: float) -> float:
         return float(2 * is_true[energy <= most].sum() / (is_true.sum() + (energy <= most).sum()))
@@ -87,8 +95,7 @@ def run(tree: st.Hierarchy, epochs: int, seed: int = 0) -> None:
     optimizer = optim.RiemannianAdam(table.parameters(), lr=RATE, lazy=True)
     trainer, schedule = session.trainer(optimizer), optim.CosineLR(epochs, optimizer=optimizer)
     for _ in range(epochs):
-        labelled = with_negatives(train, train, nodes, draw)
-        session.train_epoch(trainer, table, loss, batches(labelled, draw))
+        session.train_epoch(trainer, table, loss, batches(train, nodes, draw))
         schedule.step()
     print("cones: validation F1 {:.3f}, test F1 {:.3f}".format(*f1_scores(table, *sets)))
 

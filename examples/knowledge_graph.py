@@ -53,10 +53,10 @@ class RotH(nn.Module):
 
     def forward(self, batch: Tensor) -> Tensor:
         """Scores the candidates of rows (head, relation, candidate, candidate, ...)."""
-        rows = IndexTensor(batch)
-        (x, root), tails = self.query(rows[:, :1], rows[:, 1:2]), rows[:, 2:]
+        heads, relations, tails = map(IndexTensor, np.hsplit(batch.numpy().astype(int), [1, 2]))
+        x, root = self.query(heads, relations)
         squared = self.squared_dist(x, root, *st.sampled_products(x, self.entity, tails))
-        return self.tail_bias[tails].reshape(len(rows), -1) + self.head_bias[rows[:, :1]] - squared
+        return self.tail_bias[tails].reshape(len(x), -1) + self.head_bias[heads] - squared
 
     def score_all(self, queries: IndexTensor) -> Tensor:
         x, root = self.query(queries[:, :1], queries[:, 1:])

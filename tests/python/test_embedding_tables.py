@@ -118,7 +118,10 @@ def test_gradients_are_bit_identical_for_any_number_of_threads():
     for threads in (1, 3):
         st.set_num_threads(threads)
         queries, points = tracked(x), tracked(table)
-        both = sampled_dist(queries, points, rows, BALL) + st.sampled_products(queries, points, rows)[0]
+        both = (
+            sampled_dist(queries, points, rows, BALL)
+            + st.sampled_products(queries, points, rows)[0]
+        )
         both.backward(st.Tensor.from_array(weights))
         results.append(queries.grad.numpy().tobytes() + points.grad.numpy().tobytes())
     st.set_num_threads(before)

@@ -149,3 +149,21 @@ def test_points_of_others_are_ranked_as_they_are(root):
     points["b"][0] = 0.4  # now b is nearer to c than top is
     result = example.with_points(hierarchy, points).evaluate_links(hierarchy, test)
     assert (result.mean_rank, result.map) == (2.0, 0.5)
+
+
+def test_roth_ranks_held_out_ancestors_of_mammals(root):
+    assert (
+        float(run(root, "knowledge_graph.py", "--epochs", "10").split()[1][:-1]) > 0.3
+    )  # chance: 0.007
+
+
+def test_roth_reads_a_file_of_triples(root, tmp_path):
+    teams = [(a, b) for a in range(200) for b in range(200) if a != b and a // 10 == b // 10]
+    (tmp_path / "triples").write_text("".join(f"no. {a}\tplays with\tno. {b}\n" for a, b in teams))
+    out = run(root, "knowledge_graph.py", tmp_path / "triples", "--epochs", "30")
+    assert float(out.split()[-1]) > 0.9  # hits@10; chance: 0.05
+
+
+def test_entailment_cones_improve_on_their_start(root):
+    start, cones = (float(x.split()[-1]) for x in run(root, "entailment_cones.py").splitlines())
+    assert cones > max(start + 0.02, 0.9)

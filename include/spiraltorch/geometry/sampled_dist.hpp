@@ -13,8 +13,8 @@ namespace spiraltorch::geometry {
 ///
 /// On the CPU no row is copied, and the gradient goes straight into the table's rows,
 /// bit-identically for any number of threads. The rows are gathered on a GPU, and if a point is not
-/// finite, beyond the ball's rim, beyond radius 9.9/√κ of the hyperboloid, or differs from its query
-/// by less than 10⁻⁸ of its norm.
+/// finite, beyond the ball's rim, beyond radius 9.9/√κ of the hyperboloid, or differs from its
+/// query by less than 10⁻⁸ of its norm.
 ///
 /// Throws as `ops::sampled_products` does.
 ///

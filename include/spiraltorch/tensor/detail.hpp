@@ -30,10 +30,10 @@ struct Storage {
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
 
   // Copy on write: see `reshaped`.
-  std::mutex lending;                  ///< guards changes of these members
-  std::atomic<bool> lent{false};       ///< another storage may have the same buffer
-  std::atomic<bool> pinned{false};     ///< its address is known outside, so it never lends again
-  std::shared_ptr<Buffer> own;         ///< a copy made by `pin`, while others may be reading `buffer`
+  std::mutex lending;               ///< guards changes of these members
+  std::atomic<bool> lent{false};    ///< another storage may have the same buffer
+  std::atomic<bool> pinned{false};  ///< its address is known outside, so it never lends again
+  std::shared_ptr<Buffer> own;      ///< a copy made by `pin`, while others may be reading `buffer`
   std::atomic<bool> is_in_own{false};  ///< the elements are in that copy from now on
 };
 

@@ -29,7 +29,8 @@ void check_binary(OpId op, const Oracle& oracle, double tolerance = 1.0,
   struct Form {
     std::int64_t a_rows, a_cols, b_rows, b_cols;
   };
-  for (const Shape shape : {Shape{1, 1}, {1, 7}, {3, 5}, {37, 129}, {257, 1}, {300, 301}, {1100, 2}, {250, 11}}) {
+  for (const Shape shape :
+       {Shape{1, 1}, {1, 7}, {3, 5}, {37, 129}, {257, 1}, {300, 301}, {1100, 2}, {250, 11}}) {
     for (const Form form : {Form{shape.rows, shape.cols, shape.rows, shape.cols},
                             {shape.rows, shape.cols, 1, shape.cols},
                             {shape.rows, 1, shape.rows, shape.cols},
@@ -140,8 +141,10 @@ TEST_CASE("functions, edge cases included") {
 TEST_CASE("sines and powers are within 0.52 ulp, edge cases included") {
   constexpr double kNearlyRounded = 0.52;
   for (const float scale : {3.0F, 1e5F}) {
-    check_unary(OpId::sin, [](double x) { return std::sin(x); }, kNearlyRounded, scale);
-    check_unary(OpId::cos, [](double x) { return std::cos(x); }, kNearlyRounded, scale);
+    check_unary(
+        OpId::sin, [](double x) { return std::sin(x); }, kNearlyRounded, scale);
+    check_unary(
+        OpId::cos, [](double x) { return std::cos(x); }, kNearlyRounded, scale);
   }
   for (const double e : {0.0, 0.5, 3.0, -5.0, 0.3, 7.0, -41.7}) {
     CAPTURE(e);

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::array kShapes{Shape{1, 1},     Shape{1, 9},      Shape{7, 3},    Shape{5000, 3},
                              Shape{3, 70001}, Shape{1, 200000}, Shape{40, 600}, Shape{257, 31},
- Shape{70, 2}, Shape{45, 16}, Shape{9, 33}};
+                             Shape{70, 2},    Shape{45, 16},    Shape{9, 33}};
 
 std::vector<std::vector<double>> groups(const Matrix& x, std::int64_t axis) {
   std::vector<std::vector<double>> out(
@@ -87,7 +87,8 @@ TEST_CASE("a NaN anywhere reaches the extremum") {
 }
 
 TEST_CASE("softmax and its logarithm") {
-  for (const Shape shape : {Shape{1, 1}, {3, 5}, {9, 1031}, {2, 20000}, {70, 16}, {45, 32}, {9, 33}}) {
+  for (const Shape shape :
+       {Shape{1, 1}, {3, 5}, {9, 1031}, {2, 20000}, {70, 16}, {45, 32}, {9, 33}}) {
     const Matrix x = random_matrix(shape.rows, shape.cols, 8, 4);
     const auto buffer = to_buffer(x);
     for (const bool logarithm : {false, true}) {

@@ -75,7 +75,8 @@ void sine(const WideRun& run, double phase) {
     const Doubles fourth = square * square;  // Estrin's scheme has the shortest chain
     const Doubles high = fused(fused(square, 1.0 / 6227020800, -1.0 / 39916800), fourth,
                                fused(square, 1.0 / 362880, -1.0 / 5040));
-    const Doubles sum = r * fused(fused(high, fourth, fused(square, 1.0 / 120, -1.0 / 6)), square, 1.0);
+    const Doubles sum =
+        r * fused(fused(high, fourth, fused(square, 1.0 / 120, -1.0 / 6)), square, 1.0);
     return Doubles(negated_if_odd(sum.low, whole.low), negated_if_odd(sum.high, whole.high));
   };
   map_wide(run, {-1e5F, 1e5F}, vector,
