@@ -157,7 +157,7 @@ def roth(options: argparse.Namespace) -> None:
     known = np.concatenate([train, validation, test])
     for kind in (example.RotH, RotE):
         start = time.process_time()
-        model = example.fit(kind, train, known, options.epochs or 100)
+        model = example.fit(kind, train, known, options.epochs or 80)
         print(f"{kind.__name__}: {time.process_time() - start:.0f} s")
         for name, triples in (("validation", validation), ("test", test)):
             print(f"  {name}: {example.report(model, triples, known)}", flush=True)
@@ -165,7 +165,7 @@ def roth(options: argparse.Namespace) -> None:
 
 def cones(options: argparse.Namespace) -> None:
     start = time.process_time()
-    entailment_cones.run(st.Hierarchy.wordnet_nouns(), options.epochs or 30)
+    entailment_cones.run(st.Hierarchy.wordnet_nouns(), options.epochs or 40)
     print(f"{time.process_time() - start:.0f} s")
 
 

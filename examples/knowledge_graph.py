@@ -17,7 +17,7 @@ import spiraltorch as st
 from spiraltorch import IndexTensor, Tensor, nn, optim
 
 MAMMALS = pathlib.Path(__file__).resolve().parents[1] / "data" / "wordnet_mammals.tsv"
-BALL, DIM, BATCH, NEGATIVES, RATE = st.PoincareBall(), 32, 500, 50, 0.005
+BALL, DIM, BATCH, NEGATIVES = st.PoincareBall(), 32, 500, 50
 Triples, Batch = NDArray[np.int64], tuple[Tensor, Tensor]
 
 
@@ -85,7 +85,9 @@ def fit(kind: type[RotH], train: Triples, known: Triples, epochs: int, seed: int
     session, draw = st.SpiralSession(device="cpu", seed=seed), np.random.default_rng(seed)
     entities, relations = (known.max(axis=0)[:2] + 1).tolist()
     model, loss = kind(entities, relations), nn.BinaryCrossEntropy()
-    optimizer = optim.Adam(model.parameters(), lr=RATE)
+    rates = {"entity": 0.01, "head_bias": 0.003, "tail_bias": 0.003}  # fast biases overfit
+    named = model.named_parameters()
+    optimizer = optim.Adam([{"params": [x], "lr": rates.get(name, 0.02)} for name, x in named])
     trainer, schedule = session.trainer(optimizer), optim.CosineLR(epochs, optimizer=optimizer)
     for _ in range(epochs):
         session.train_epoch(trainer, model, loss, batches(train, entities, draw))

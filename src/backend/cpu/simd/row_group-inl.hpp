@@ -11,8 +11,8 @@
 #include <array>
 #include <cstdint>
 #include <optional>
-#include <vector>
 
+#include "backend/cpu/allocator.hpp"
 #include "backend/cpu/simd/ball_block-inl.hpp"
 #include "backend/cpu/simd/rows.hpp"
 
@@ -100,7 +100,7 @@ class RowWalk {
         size_(across_ ? job.cols * kLanes : (job.cols + kLanes - 1) / kLanes * kLanes),
         in_place_(!across_ && size_ == job.cols),
         batch_(across_ ? 4 : 1),
-        panels_(static_cast<std::size_t>((3 * batch_ + 2) * size_)) {}
+        panels_((3 * batch_ + 2) * size_) {}
 
   /// The floats and the rows of a group.
   [[nodiscard]] std::int64_t size() const { return size_; }
@@ -128,7 +128,7 @@ class RowWalk {
   }
 
  private:
-  float* panel(std::int64_t number) { return panels_.data() + number * batch_ * size_; }
+  float* panel(std::int64_t number) { return panels_.get() + number * batch_ * size_; }
 
   const float* bring(const float* from, std::int64_t stride, std::int64_t rows, float* to,
                      float pad) const {
@@ -158,7 +158,7 @@ class RowWalk {
   std::int64_t size_;
   bool in_place_;
   std::int64_t batch_;  // groups that are turned at a time
-  std::vector<float> panels_;
+  Temporary panels_;
 };
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
