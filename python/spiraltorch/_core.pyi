@@ -2860,6 +2860,96 @@ def entailment_energy(parent: spiraltorch.typing.TensorLike, child: spiraltorch.
     (r, 1): the angle by which each child lies outside its parent's cone, and 0 inside it.
     """
 
+def sampled_products(queries: spiraltorch.typing.TensorLike, table: spiraltorch.typing.TensorLike, rows: spiraltorch.typing.RowNumbers | Tensor) -> tuple[Tensor, Tensor]:
+    """
+    Inner products of each query with its own k rows of a table, and those rows' squared norms.
+
+    On the CPU no row is copied, and the gradient goes straight into the table's rows.
+
+    Parameters
+    ----------
+    queries : Tensor of shape (n, c)
+    table : Tensor of shape (N, c)
+    rows : integers of shape (n, k)
+        The numbers of each query's rows. They may repeat.
+
+    Returns
+    -------
+    dots : Tensor of shape (n, k)
+        ``queries[i] · table[rows[i, j]]``.
+    squared_norms : Tensor of shape (n, k)
+        ``table[rows[i, j]] · table[rows[i, j]]``.
+
+    Raises
+    ------
+    OutOfRange
+        If a number is no row of the table.
+    InvalidArgument
+        If the shapes do not fit.
+    """
+
+def sampled_dist(queries: spiraltorch.typing.TensorLike, table: spiraltorch.typing.TensorLike, rows: spiraltorch.typing.RowNumbers | Tensor, manifold: Euclidean | PoincareBall | Lorentz, squared: bool = False) -> Tensor:
+    """
+    Distances from each query to its own k rows of a table.
+
+    Values and gradients are those of ``manifold.dist``, also for close points. On the CPU no row is
+    copied, unless a point is not finite, beyond the ball's rim, beyond radius 9.9/√κ of the
+    hyperboloid, or differs from its query by less than 1e-8 of its norm.
+
+    Parameters
+    ----------
+    queries : Tensor of shape (n, c)
+    table : Tensor of shape (N, c)
+    rows : integers of shape (n, k)
+        The numbers of each query's rows. They may repeat.
+    manifold : PoincareBall, Lorentz or nn.Euclidean
+        Where the queries and the rows lie.
+    squared : bool, default=False
+        Whether to return the squares.
+
+    Returns
+    -------
+    Tensor of shape (n, k)
+
+    Raises
+    ------
+    OutOfRange
+        If a number is no row of the table.
+    InvalidArgument
+        If the shapes do not fit.
+    """
+
+def filtered_ranks(score: Callable[[IndexTensor], spiraltorch.typing.TensorLike], examples: spiraltorch.typing.RowNumbers | Tensor, known: spiraltorch.typing.RowNumbers | Tensor | None = None, batch_size: int = 64) -> Tensor:
+    """
+    The rank of each example's true row among all rows of a table, for MRR and hits at k.
+
+    Only the scores of one batch of queries are held at a time.
+
+    Parameters
+    ----------
+    score : callable
+        Maps an IndexTensor of b queries, (b, m), to the (b, N) scores of all rows. Higher is better.
+        It is called without recording gradients.
+    examples : integers of shape (n, m + 1)
+        Each is a query and then its true row, such as (head, relation, tail).
+    known : integers of shape (p, m + 1), default=None
+        True examples, whose rows do not compete with the true row of the same query.
+    batch_size : int, default=64
+        The most queries in a call of `score`.
+
+    Returns
+    -------
+    Tensor of shape (n, 1)
+        Ranks from 1. Rows that tie with the true one count half.
+
+    Raises
+    ------
+    OutOfRange
+        If a true row has no score.
+    InvalidArgument
+        If a score is NaN, or the shapes do not fit.
+    """
+
 class ParamGroup:
     """Settings of a group of parameters as a mapping; "lr" may be set."""
 

@@ -113,8 +113,7 @@ st::Tensor dist_to_rows(const st::Tensor& queries, const st::Tensor& table, Give
   return st::geometry::sampled_dist(queries, table, numbers, manifold, squared);
 }
 
-st::Tensor ranks_of_rows(GivenScore score, GivenRows examples,
-                         Given<"spiraltorch.typing.RowNumbers | Tensor | None"> known,
+st::Tensor ranks_of_rows(GivenScore score, GivenRows examples, GivenRows known,
                          std::int64_t batch_size) {
   constexpr const char* kOp = "filtered_ranks";
   if (PyCallable_Check(score.ptr()) == 0) fail_type(kOp, score, "a function", "score");

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from importlib import import_module
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import numpy as np
@@ -264,6 +265,12 @@ CASES["entailment_energy"] = Case(lambda: st.nn, {"parent": X, "child": Y})
 
 # Graphs.
 CYCLE = [(0, 1), (1, 2), (2, 0)]
+SAMPLED = {"queries": X, "table": Y}, {"rows": CYCLE}
+CASES["sampled_products"] = Case(lambda: st, *SAMPLED)
+CASES["sampled_dist"] = Case(lambda: st.geometry, SAMPLED[0], {**SAMPLED[1], "manifold": ball})
+ranker = SimpleNamespace(filtered_ranks=lambda score: st.filtered_ranks(lambda _: score, CYCLE))
+CASES["filtered_ranks"] = Case(lambda: ranker, {"score": np.hstack([X, T]).tolist()})
+
 graph = st.SparseMatrix.from_edges(CYCLE, directed=True)
 for name in ("GraphConv", "GraphAttention", "HyperbolicGraphConv", "HyperbolicGraphAttention"):
     CASES[f"{name}.forward"] = Case(

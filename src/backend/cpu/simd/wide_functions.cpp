@@ -30,11 +30,12 @@ struct Interval {
 template <class Vector, class Scalar>
 HWY_INLINE void map_wide(const WideRun run, Interval range, Vector vector, Scalar scalar) {
   const auto step = [&](const float* x, const float* factors, float* out) HWY_ATTR {
-    const Doubles given = load(x);
-    Doubles y = vector(given);
-    const Doubles inside = where_at_most(given, range.high, given, -HUGE_VAL);
-    const W least = hn::Min(inside.low, inside.high);
-    if (!hn::AllTrue(Wide(), hn::Ge(least, hn::Set(Wide(), range.low)))) [[unlikely]] {
+    const hn::ScalableTag<float> d;
+    Doubles y = vector(load(x));
+    for (const float* at = x; at < x + kLanes; at += hn::MaxLanes(d)) {  // twice without SIMD
+      const auto above = hn::Ge(hn::LoadU(d, at), hn::Set(d, range.low));
+      if (hn::AllTrue(d, hn::And(above, hn::Le(hn::LoadU(d, at), hn::Set(d, range.high)))))
+        continue;
       std::array<double, kLanes> each{};
       store(y, each.data());
       for (std::size_t k = 0; k < each.size(); ++k) {
@@ -63,8 +64,12 @@ HWY_INLINE W negated_if_odd(W y, W whole) {
   return hn::Xor(y, hn::BitCast(Wide(), hn::ShiftLeft<63>(hn::BitCast(bits, whole))));
 }
 
-// Cody and Waite (1980): x − nπ is exact in its first part, which has 33 bits of π. Taylor's series
-// to the 13th power is then within 7·10⁻¹⁰, a hundredth of float32's last digit.
+// (sin r / r − 1)/r² in powers of r²: a least-squares fit of the relative error for |r| ≤ π/2, at
+// Chebyshev's nodes. That error is below 10⁻¹⁰, a thousandth of float32's last digit.
+constexpr std::array kSine{-0.1666666662486, 0.008333331067146, -0.0001984086375063,
+                           2.752518760848e-06, -2.388583976703e-08};
+
+// Cody and Waite (1980): x − nπ is exact in its first part, which has 33 bits of π.
 void sine(const WideRun& run, double phase) {
   const auto vector = [phase](Doubles x) HWY_ATTR {
     constexpr double kRounder = 0x1.8p52;  // the last bit of a sum with it is 1
@@ -73,10 +78,9 @@ void sine(const WideRun& run, double phase) {
     const Doubles r = fused(n, -1.2154201013012384e-10, fused(n, -0x1.921fb544p1, x));
     const Doubles square = r * r;
     const Doubles fourth = square * square;  // Estrin's scheme has the shortest chain
-    const Doubles high = fused(fused(square, 1.0 / 6227020800, -1.0 / 39916800), fourth,
-                               fused(square, 1.0 / 362880, -1.0 / 5040));
-    const Doubles sum =
-        r * fused(fused(high, fourth, fused(square, 1.0 / 120, -1.0 / 6)), square, 1.0);
+    const Doubles high = fused(fourth, kSine[4], fused(square, kSine[3], kSine[2]));
+    const Doubles series = fused(high, fourth, fused(square, kSine[1], kSine[0]));
+    const Doubles sum = r * fused(series, square, 1.0);
     return Doubles(negated_if_odd(sum.low, whole.low), negated_if_odd(sum.high, whole.high));
   };
   map_wide(run, {-1e5F, 1e5F}, vector,
