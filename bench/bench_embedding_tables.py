@@ -35,7 +35,7 @@ LABELS = np.tile(np.eye(1, 1 + NEGATIVES, dtype=np.float32), (BATCH, 1))
 Step = Callable[[example.Triples], float]  # returns the loss
 
 
-class RotE(example.RotH):  # type: ignore[misc, unused-ignore]
+class RotE(example.RotH):
     """The Euclidean twin: a rotation and a translation."""
 
     def query(self, heads: IndexTensor, relations: IndexTensor) -> tuple[Tensor, Tensor]:

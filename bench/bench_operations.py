@@ -6,6 +6,8 @@ cell has our microseconds and PyTorch's time divided by ours; "<" marks a ratio 
 of the geometry is geoopt, and that of the optimisers is PyTorch's fused one.
 """
 
+# mypy: disable-error-code="import-not-found"
+
 import argparse
 import time
 from collections.abc import Callable

@@ -72,10 +72,8 @@ def trained_start(train: Pairs, nodes: int, seed: int) -> nn.PoincareEmbedding:
 
 def f1_scores(table: nn.PoincareEmbedding, *sets: Labelled) -> list[float]:
     """Of each set, at the threshold of the energy that is best for the first."""
-    points = table.weight.detach()
-    found = [
-        (nn.entailment_energy(*map(points.index_select, x.T)).numpy()[:, 0], y) for x, y in sets
-    ]
+    at = table.weight.detach().index_select
+    found = [(nn.entailment_energy(at(x[:, 0]), at(x[:, 1])).numpy()[:, 0], y) for x, y in sets]
 
     def f1(energy: NDArray[np.float32], is_true: NDArray[np.bool_], most: float) -> float:
         return float(2 * is_true[energy <= most].sum() / (is_true.sum() + (energy <= most).sum()))
@@ -103,6 +101,6 @@ def run(tree: st.Hierarchy, epochs: int, seed: int = 0) -> None:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("hierarchy", nargs="?", default=MAMMALS)
-    parser.add_argument("--epochs", type=int, default=30)
+    parser.add_argument("--epochs", type=int, default=40)
     options = parser.parse_args()
     run(st.Hierarchy.read(options.hierarchy), options.epochs)

@@ -18,7 +18,8 @@ from spiraltorch import IndexTensor, Tensor, nn, optim
 
 MAMMALS = pathlib.Path(__file__).resolve().parents[1] / "data" / "wordnet_mammals.tsv"
 BALL, DIM, BATCH, NEGATIVES = st.PoincareBall(), 32, 500, 50
-Triples, Batch = NDArray[np.int64], tuple[Tensor, Tensor]
+Triples = NDArray[np.int64]
+Batch = tuple[Tensor, Tensor]
 
 
 class RotH(nn.Module):
@@ -103,7 +104,7 @@ def report(model: RotH, test: Triples, known: Triples) -> str:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("file", nargs="?", type=pathlib.Path)
-    parser.add_argument("--epochs", type=int, default=50)
+    parser.add_argument("--epochs", type=int, default=80)
     options = parser.parse_args()
     if options.file:
         names = np.loadtxt(options.file, str, delimiter="\t", comments=None, usecols=(0, 1, 2))
