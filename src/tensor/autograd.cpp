@@ -183,6 +183,12 @@ class Pass : NonCopyable {
 
   void run() {
     for (GraphNode* node : order_) visit(*node, node->needed, true);
+
+    // Rows join a dense gradient that is this pass' own in place, which saves a copy of the table.
+    for (detail::FoundGradient& found : leaves_) {
+      if (!found.dense || !detail::is_exclusive(*found.dense)) continue;
+      for (const auto& part : std::exchange(found.rows, {})) detail::add_rows(part, *found.dense);
+    }
     detail::add_to_leaves(leaves_);
   }
 
@@ -497,6 +503,7 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
     refuse("a tensor saved by a live graph");
   }
   if (target.impl()->requires_grad && recording) refuse("a tracked leaf outside no_grad");
+  detail::unshare(target);
   if (extent == Extent::whole) return;
   check_unwritten(op, target);
   if (target.impl()->node != nullptr && !recording) {

@@ -1,0 +1,106 @@
+"""Entailment cones (Ganea et al. 2018) predict which nodes of a hierarchy are ancestors of others.
+
+    python examples/entailment_cones.py [HIERARCHY] [--epochs N]
+
+HIERARCHY is any file that `Hierarchy.read` takes, by default WordNet's mammals. As in the paper,
+training sees the direct edges and half of the other ancestor pairs. A twentieth of those is for
+validation and another for the test, with ten corrupted pairs for each true one.
+"""
+
+import argparse
+import pathlib
+from collections.abc import Iterator
+
+import numpy as np
+from numpy.typing import NDArray
+
+import spiraltorch as st
+from spiraltorch import Tensor, nn, optim
+
+MAMMALS = pathlib.Path(__file__).resolve().parents[1] / "data" / "wordnet_mammals.tsv"
+DIM, BATCH, NEGATIVES, RATE, MARGIN, SHRINK = 10, 1000, 10, 0.003, 0.1, 0.7
+Pairs = NDArray[np.int64]  # rows (ancestor, descendant)
+Keys = NDArray[np.int64]  # one number for each pair
+Labelled = tuple[Pairs, NDArray[np.bool_]]
+
+
+def split(tree: st.Hierarchy, draw: np.random.Generator) -> tuple[Pairs, Pairs, Pairs, Keys]:
+    """The pairs for training, validation and test, and the keys of all. A sole root has none."""
+    pairs = np.array([(above, below) for below, above, _ in tree.closure().edges])
+    edges = np.array([(above, below) for below, above, _ in tree.edges])
+    root = tree.index(tree.roots()[0]) if len(tree.roots()) == 1 else -1
+    is_edge, is_kept = np.isin(keys(pairs), keys(edges)), pairs[:, 0] != root
+    others = draw.permutation(pairs[is_kept & ~is_edge])
+    held = len(others) // 20
+    if held == 0:
+        raise SystemExit("too few indirect ancestors to hold some out: use a deeper hierarchy")
+    train = np.concatenate([pairs[is_kept & is_edge], others[2 * held :][: len(others) // 2]])
+    return train, others[:held], others[held : 2 * held], np.sort(keys(pairs))
+
+
+def keys(pairs: Pairs) -> Keys:
+    return pairs[:, 0] << 32 | pairs[:, 1]
+
+
+def with_negatives(true: Pairs, known: Keys, nodes: int, draw: np.random.Generator) -> Labelled:
+    """Adds pairs with one end replaced, unless their keys are among the sorted `known` ones."""
+    false = np.repeat(true, NEGATIVES, axis=0)
+    false[0::2, 0], false[1::2, 1] = draw.integers(nodes, size=(2, len(false) // 2))
+    wanted = np.sort(keys(false[false[:, 0] != false[:, 1]]))
+    wanted = wanted[known.take(known.searchsorted(wanted), mode="clip") != wanted]
+    pairs = np.concatenate([true, np.column_stack([wanted >> 32, wanted & 0xFFFFFFFF])])
+    return pairs, np.arange(len(pairs)) < len(true)
+
+
+def batches(train: Pairs, nodes: int, draw: np.random.Generator) -> Iterator[tuple[Tensor, Tensor]]:
+    known = np.sort(keys(train))
+    for true in np.array_split(train[draw.permutation(len(train))], 1 + len(train) // BATCH):
+        pairs, is_true = with_negatives(true, known, nodes, draw)
+        yield Tensor(pairs.astype(np.float32)), Tensor(is_true.astype(np.float32)[:, None])
+
+
+def trained_start(train: Pairs, nodes: int, seed: int) -> nn.PoincareEmbedding:
+    """A Poincaré embedding of the training pairs, shrunk. Cones do not train from random points."""
+    first = st.HierarchyEmbedding(dim=DIM, closure=False, epochs=30, seed=seed)
+    first.fit(
+        st.Hierarchy.from_edges([(str(below), str(above)) for above, below in train.tolist()])
+    )
+    points = np.full((nodes, DIM), 0.05, np.float32)
+    points[[int(name) for name in first.names]] = SHRINK * first.numpy()
+    return nn.PoincareEmbedding.from_pretrained(points)
+
+
+def f1_scores(table: nn.PoincareEmbedding, *sets: Labelled) -> list[float]:
+    """Of each set, at the threshold of the energy that is best for the first."""
+    at = table.weight.detach().index_select
+    found = [(nn.entailment_energy(at(x[:, 0]), at(x[:, 1])).numpy()[:, 0], y) for x, y in sets]
+
+    def f1(energy: NDArray[np.float32], is_true: NDArray[np.bool_], most: float) -> float:
+        return float(2 * is_true[energy <= most].sum() / (is_true.sum() + (energy <= most).sum()))
+
+    best = max(np.quantile(found[0][0], np.linspace(0, 0.3, 301)), key=lambda x: f1(*found[0], x))
+    return [f1(*pair, best) for pair in found]
+
+
+def run(tree: st.Hierarchy, epochs: int, seed: int = 0) -> None:
+    draw, nodes = np.random.default_rng(seed), len(tree)
+    train, validation, test, known = split(tree, draw)
+    sets = [with_negatives(true, known, nodes, draw) for true in (validation, test)]
+    table = trained_start(train, nodes, seed)
+    print("start: validation F1 {:.3f}, test F1 {:.3f}".format(*f1_scores(table, *sets)))
+
+    session, loss = st.SpiralSession(device="cpu", seed=seed), nn.EntailmentConeLoss(margin=MARGIN)
+    optimizer = optim.RiemannianAdam(table.parameters(), lr=RATE, lazy=True)
+    trainer, schedule = session.trainer(optimizer), optim.CosineLR(epochs, optimizer=optimizer)
+    for _ in range(epochs):
+        session.train_epoch(trainer, table, loss, batches(train, nodes, draw))
+        schedule.step()
+    print("cones: validation F1 {:.3f}, test F1 {:.3f}".format(*f1_scores(table, *sets)))
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("hierarchy", nargs="?", default=MAMMALS)
+    parser.add_argument("--epochs", type=int, default=40)
+    options = parser.parse_args()
+    run(st.Hierarchy.read(options.hierarchy), options.epochs)

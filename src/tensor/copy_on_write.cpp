@@ -1,0 +1,62 @@
+// Buffers that reshaped tensors share until one of them is changed.
+#include <mutex>
+#include <utility>
+
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+
+namespace spiraltorch::detail {
+namespace {
+
+constexpr std::int64_t kLeastLent = 4096;  // elements: fewer are copied in a microsecond
+
+Tensor copy_of(const Tensor& x, Shape shape) {
+  Tensor out = Tensor::empty(shape.rows, shape.cols, x.device());
+  copy_bytes(*x.buffer(), 0, *out.buffer(), 0, static_cast<std::size_t>(x.size()) * sizeof(float));
+  return out;
+}
+
+}  // namespace
+
+Tensor reshaped(const Tensor& x, Shape shape) {
+  if (x.size() >= kLeastLent && x.device().is_cpu()) {
+    Storage& storage = *x.impl()->storage;
+    const std::lock_guard lock(storage.lending);
+    if (!storage.pinned && storage.writers == 0) {
+      Tensor out(std::make_shared<TensorImpl>());
+      out.impl()->shape = shape;
+      out.impl()->storage = std::make_shared<Storage>();
+      out.impl()->storage->buffer = storage.buffer;
+      out.impl()->storage->lent = storage.lent = true;
+      return out;
+    }
+  }
+  return copy_of(x, shape);
+}
+
+// Nobody else reads a tensor that is about to change, so its buffer can be replaced.
+void unshare(const Tensor& x) {
+  Storage& storage = *x.impl()->storage;
+  if (!storage.lent) return;
+  const NoInterrupt locked;
+  const std::lock_guard lock(storage.lending);
+  if (storage.lent && storage.buffer.use_count() > 1) {
+    storage.buffer = copy_of(x, x.shape()).buffer();
+  }
+  storage.lent = false;
+}
+
+void pin(const Tensor& x) {
+  Storage& storage = *x.impl()->storage;
+  if (storage.pinned) return;
+  const NoInterrupt locked;
+  const std::lock_guard lock(storage.lending);
+  if (storage.lent && storage.buffer.use_count() > 1) {
+    storage.own = copy_of(x, x.shape()).buffer();
+    storage.is_in_own = true;
+  }
+  storage.lent = false;
+  storage.pinned = true;
+}
+
+}  // namespace spiraltorch::detail
