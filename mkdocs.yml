@@ -84,7 +84,5 @@ nav:
       - architecture.md
       - internals/embedding-algorithm.md
       - internals/column-detection.md
-      - internals/kernels.md
       - internals/gpu-backends.md
       - internals/top-k.md
-      - internals/cost-model.md

@@ -12,7 +12,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Messages cost a latency and their bytes (Hockney 1994). docs/internals/cost-model.md explains
+// Messages cost a latency and their bytes (Hockney 1994). src/dist/cost-model.md explains
 // each count.
 namespace spiraltorch::distributed {
 namespace {

@@ -1,4 +1,4 @@
-"""docs/internals/kernels.md has every operation, and names their numbers as the library does."""
+"""src/runtime/calls/README.md has every operation, and names their numbers as the library does."""
 
 import pathlib
 import re
@@ -11,7 +11,7 @@ Row = tuple[list[str], list[str]]
 def page_rows(root: pathlib.Path) -> dict[str, Row]:
     """Of each operation the names in the columns `scalars` and `ints`."""
     rows: dict[str, Row] = {}
-    for line in (root / "docs/internals/kernels.md").read_text(encoding="utf-8").splitlines():
+    for line in (root / "src/runtime/calls/README.md").read_text(encoding="utf-8").splitlines():
         if not line.startswith("| `"):
             continue
         _, operations, _, scalars, ints, *_ = re.split(r"(?<!\\)\|", line)

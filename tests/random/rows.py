@@ -73,7 +73,7 @@ def layer_norm(x: np.ndarray) -> np.ndarray:
 def rowwise(function: Callable[..., np.ndarray], *inputs: Cells) -> Cells:
     """The function, and its sway from the size of each entry of its derivative."""
     constants = [x.value.real.astype(complex) for x in inputs]
-    if function is not gelu:  # docs/internals/kernels.md: such a row gives a row of NaN
+    if function is not gelu:  # src/runtime/calls/README.md: such a row gives a row of NaN
         for x in constants:
             x[~np.isfinite(x).all(1)] = np.nan
     plain = function(*constants)
@@ -100,6 +100,6 @@ def rowwise(function: Callable[..., np.ndarray], *inputs: Cells) -> Cells:
         for x in constants:
             near = length(x).real[:, 0] > 0.999
             out.slack[near] = out.sway[near] = np.inf
-    if function is dist:  # docs/internals/kernels.md: coincident points have gradient 0
+    if function is dist:  # src/runtime/calls/README.md: coincident points have gradient 0
         out.sway[value.real < 1e-3] = np.inf
     return out

@@ -55,7 +55,7 @@ struct SPIRALTORCH_API Cost {
   [[nodiscard]] std::string repr() const;
 };
 
-/// Estimates the cost of a part by the model of docs/internals/cost-model.md. The parts are
+/// Estimates the cost of a part by the model of src/dist/cost-model.md. The parts are
 /// "embedding", "sharded embedding", "evaluation", "training", "compressed training" and
 /// "selection". Throws `InvalidArgument` if the part is unknown or a number is not positive.
 [[nodiscard]] SPIRALTORCH_API Cost cost(std::string_view part, int ranks, const Workload& work = {},

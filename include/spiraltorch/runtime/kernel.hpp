@@ -38,7 +38,7 @@ struct KernelOperand {
 
 struct RankCall;
 
-/// What a kernel gets. Meaning of `scalars` and `ints` per op: docs/internals/kernels.md. Inputs
+/// What a kernel gets. Meaning of `scalars` and `ints` per op: src/runtime/calls/README.md. Inputs
 /// are valid: public functions check once, kernels assume. Kernels run on the stream of the
 /// operands' device; they may read `in` and write `out` only, and an `out` may be one of the `in`
 /// where the op says.

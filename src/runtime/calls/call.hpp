@@ -10,7 +10,7 @@
 #include "spiraltorch/runtime/kernel.hpp"
 
 // A call is a struct that gives a kernel's numbers their names. `fields()` ties them in the order
-// of docs/internals/kernels.md: doubles stand in `KernelArgs::scalars`, all others in
+// of src/runtime/calls/README.md: doubles stand in `KernelArgs::scalars`, all others in
 // `KernelArgs::ints`.
 namespace spiraltorch {
 

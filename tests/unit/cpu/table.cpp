@@ -8,10 +8,10 @@
 
 using namespace spiraltorch;
 
-TEST_CASE("every operation has a CPU kernel and a row in docs/internals/kernels.md") {
+TEST_CASE("every operation has a CPU kernel and a row in src/runtime/calls/README.md") {
   const BackendInfo* cpu = find_backend(DeviceType::cpu);
   REQUIRE(cpu != nullptr);
-  std::ifstream file(std::string(SPIRALTORCH_SOURCE_DIR) + "/docs/internals/kernels.md");
+  std::ifstream file(std::string(SPIRALTORCH_SOURCE_DIR) + "/src/runtime/calls/README.md");
   std::stringstream text;
   text << file.rdbuf();
   for (const OpInfo& op : kOps) {
