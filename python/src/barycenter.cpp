@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kStages = 5;
 constexpr double kQuietSeconds = 2.0;  // shorter calls show no progress bar
 
-constexpr const char* kBarycenterHelp = R"(Computes the weighted average of densities.
+constexpr const char* kBarycenterDoc = R"(Computes the weighted average of densities.
 
 Parameters
 ----------
@@ -225,5 +225,5 @@ void bind_barycenter(nb::module_& m) {
       },
       "densities"_a, "weights"_a = nb::none(), "entropy_weight"_a = 0.0, "beta_j"_a = 0.0,
       "coupling"_a = nb::none(), "mode"_a = "geometric", "positions"_a = nb::none(),
-      "reweight"_a = false, nb::kw_only(), "progress"_a = true, kBarycenterHelp);
+      "reweight"_a = false, nb::kw_only(), "progress"_a = true, kBarycenterDoc);
 }

@@ -25,7 +25,7 @@ using st::dataset::TableEncoding;
 namespace {
 
 constexpr const char* kName = "from_table";
-constexpr const char* kTable =
+constexpr const char* kFromTableDoc =
     "Reads a table, and detects the type of each column from the first 65,536 rows.\n\n"
     "The header is the first row that has the target and all named columns; up to 50\n"
     "title rows may precede it. Below it, a line that starts with # is data only if it\n"
@@ -304,5 +304,5 @@ void bind_dataset_table(nb::module_& m) {
         "categories"_a = "indicators", "points"_a = nb::none(), "gaps"_a = nb::none(),
         "dates"_a = nb::none(), "most_columns"_a = 4096, "delimiter"_a = nb::none(),
         "header"_a = nb::none(), "decimal"_a = nb::none(), "encoding"_a = nb::none(),
-        "default_gaps"_a = nb::none(), kTable);
+        "default_gaps"_a = nb::none(), kFromTableDoc);
 }

@@ -16,7 +16,7 @@ namespace {
 
 template <auto select>
 void def_selection(nb::module_& m, const char* name, const char* first_line) {
-  const std::string help =
+  const std::string doc =
       std::string(first_line) +
       "\n\n"
       "The result is that of one process on the whole matrix.\n\n"
@@ -40,7 +40,7 @@ void def_selection(nb::module_& m, const char* name, const char* first_line) {
         return select(local, k, {or_current(comm), shard, sorted, st::parse_nan_policy(name, nan)});
       },
       "local"_a.none(), "k"_a, nb::kw_only(), "comm"_a = nb::none(), "shard"_a = "cols",
-      "sorted"_a = true, "nan"_a = "last", help.c_str());
+      "sorted"_a = true, "nan"_a = "last", doc.c_str());
 }
 
 using GivenShards =

@@ -24,7 +24,7 @@ using st::Tensor;
 
 namespace {
 
-constexpr const char* kPredict =
+constexpr const char* kPredictDoc =
     "Runs a module in evaluation mode, without recording gradients.\n\n"
     "Parameters\n----------\n"
     "module : Module\n"
@@ -251,7 +251,7 @@ void bind_train_predictions(nb::module_& m) {
         return predicted(module, rows,
                          [&module](const auto& source) { return st::predict(module, source); });
       },
-      "module"_a, "rows"_a, kPredict);
+      "module"_a, "rows"_a, kPredictDoc);
   class_of<ModuleTrainer>().def(
       "predict",
       [](ModuleTrainer& self, const st::nn::ModulePtr& module, GivenRows rows) {
@@ -259,7 +259,7 @@ void bind_train_predictions(nb::module_& m) {
         return predicted(module, rows,
                          [&](const auto& source) { return self.predict(module, source); });
       },
-      "module"_a, "rows"_a, kPredict);
+      "module"_a, "rows"_a, kPredictDoc);
   bind_confusion(m);
   bind_curve(m);
 }

@@ -23,7 +23,7 @@ using st::dataset::TableEncoding;
 
 namespace {
 
-constexpr const char* kFitTable =
+constexpr const char* kFitTableDoc =
     "Trains a model on a table, and evaluates it on held-out rows.\n\n"
     "An option that has no effect gives a warning.\n\n"
     "Parameters\n----------\n"
@@ -261,5 +261,5 @@ void bind_train_table(nb::module_& m) {
         "hidden"_a.none().sig("(64,)") = nb::make_tuple(64), "dropout"_a = 0.5,
         "epochs"_a = nb::none(), "batch_size"_a = nb::none(), "lr"_a = 0.01, "penalty"_a = 1.0,
         "balanced"_a = false, "seed"_a = 0, "progress"_a = false, "random_state"_a = nb::none(),
-        "columns: typing.Any"_a, kFitTable);
+        "columns: typing.Any"_a, kFitTableDoc);
 }

@@ -109,6 +109,9 @@ def test_docstrings_of_bindings_are_free_but_messages_are_not(check):
         "lines.");"""
     assert check.lines_of_code(pathlib.Path("python/src/a.cpp"), binding) == 7
     assert check.lines_of_code(pathlib.Path("src/nn/a.cpp"), binding) == 10
+    raw = 'constexpr const char* kFitDoc = R"(One\n\nand two.)";\nauto kCode = R"(a\nb)";'
+    assert check.lines_of_code(pathlib.Path("python/src/a.cpp"), raw) == 3
+    assert check.lines_of_code(pathlib.Path("src/nn/README.md"), "Prose.") == 0
 
 
 @pytest.mark.parametrize(
