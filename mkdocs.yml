@@ -69,7 +69,7 @@ nav:
       - tabular.md
       - data-frames.md
       - serving.md
-  - Reference: [cli.md, configuration.md, errors.md, limitations.md, upgrading.md, api.md]
+  - Reference: [cli.md, configuration.md, errors.md, limitations.md, api.md]
   - Benchmarks:
       - benchmarks/README.md
       - benchmarks/embeddings.md
