@@ -1,5 +1,6 @@
 // Pickles and copies of plain results, as nested tuples of their fields. Stored pickles depend on
 // the order of these fields.
+#include <spiraltorch/classify/report.hpp>
 #include <spiraltorch/data/table.hpp>
 #include <spiraltorch/data/table_encoding.hpp>
 #include <spiraltorch/embed/vectors.hpp>
@@ -55,6 +56,13 @@ struct spiraltorch::ResultFields {
   SPIRALTORCH_FIELDS(VectorGuide, engine, metric, shrink, n, width, candidates, recall, r, lorentz)
   SPIRALTORCH_FIELDS(TableReport, table, trained, tested, metrics, baseline, confusion, history,
                      seconds, weight, positive, untested, untrained)
+  SPIRALTORCH_FIELDS(PathReport::Sure, threshold, answered, complete, right)
+  SPIRALTORCH_FIELDS(PathReport::Confusion, first, second, texts)
+  SPIRALTORCH_FIELDS(PathReport::Suspect, row, text, label, answer, label_confidence, confidence)
+  SPIRALTORCH_FIELDS(PathReport::Node, path, texts, right)
+  SPIRALTORCH_FIELDS(PathReport, learnt, tested, skipped, classes, accuracy, distance, calibration,
+                     levels, thresholds, confusions, suspects, nodes, untested, single,
+                     single_share, from_names, unknown, weighted, labels, precision, recall, f1)
 
   template <class T>
   static T blank() {
@@ -155,5 +163,6 @@ void bind_result_copies() {
   bind_fields<LazyBarycenter, LazyStage, st::DifferentialResonance, st::Launch, st::RankResult,
               st::SoT3DStep, st::MacroSummary, st::nn::LoadReport, dataset::EncodedColumn,
               dataset::EncodedTarget, dataset::TableColumn, st::ProgressEvent, st::Prediction,
-              st::ConfusionMatrix, st::LearningCurve, st::VectorGuide, st::TableReport>();
+              st::ConfusionMatrix, st::LearningCurve, st::VectorGuide, st::TableReport,
+              st::PathReport>();
 }

@@ -114,6 +114,22 @@ def test_graph_layers_train(gpu, name):
     assert_equal_on_both(program, gpu)
 
 
+@slow
+@pytest.mark.parametrize("name", GRAPH_LAYERS)
+def test_graph_layers_train_on_sampled_blocks_with_sparse_features(gpu, name):
+    def program():
+        layer = GRAPH_LAYERS[name]()
+        matrix = adjacency(self_loops=True, normalize="row")
+        nodes, (block,) = matrix.sample_neighbors([0, 7, 7, NODES - 1], [3], seed=0)
+        rows = list(range(nodes.cols))
+        features = st.SparseMatrix.from_coo(
+            rows, [row % 5 for row in rows], uniform(len(rows), 1, 0.2, 1), (len(rows), 5)
+        )
+        return after_three_steps(layer, optim.SGD(layer.parameters(), 0.01), features, block)
+
+    assert_equal_on_both(program, gpu)
+
+
 class Classifier(nn.Module):
     """A table of points on the hyperboloid, and two layers."""
 

@@ -119,6 +119,7 @@ MAKERS = [
     tensor_of, hierarchy_of, embedding_of, classifier_of, history_of, embedding_results,
     zspace_results, training_results,
     lambda rng, n: st.topk(tensor_of(rng, n), 2),
+    lambda rng, n: st.split_edges([(i, (i + s) % 50) for i in range(50) for s in range(1, 9)]),
     lambda rng, n: embedding_of(rng, n, manifold="lorentz", dtype="float64", curvature=-0.3),
     lambda rng, n: embedding_of(rng, n, manifold="euclidean"),
     lambda rng, n: tensor_of(rng, n) > 0,
@@ -246,9 +247,9 @@ BASES = {"Module", "Loss", "Optimizer", "Scheduler"}
 OTHERWISE = {"ShardedEmbedding", "PathReport"}
 
 
-# Objects with state or resources, and reports that are stored as text. All others are plain data.
+# Objects with state or resources. All others are plain data.
 NOT_PICKLED = """CallProgress Communicator DataIterator FitState Hypergrad Metric ModuleTrainer
-ParamGroup PathReport ProgressScope RoundtableSchedule Scope Server ShardedEmbedding
+ParamGroup ProgressScope RoundtableSchedule Scope Server ShardedEmbedding
 ShardedHierarchy SpiralDifferentialTrace SpiralSession SpiralSessionBuilder Table TableFit
 TextEncoder _ProgressLine"""
 
@@ -301,6 +302,7 @@ def test_shards_checkpoints_and_reports_load_again(size, tmp_path):
     report = classifier_of(rng, size).evaluate(names_of(rng, size), ["d"] * size)
     report.save(tmp_path / "report.json")
     assert json.loads((tmp_path / "report.json").read_bytes()) == json.loads(report.json())
+    assert pickle.loads(pickle.dumps(report)).json() == report.json()
 
 
 def listed(command, option):
@@ -437,3 +439,14 @@ def test_stored_files_with_names_in_a_tensor_and_a_checksum_of_edges(root):
     with pytest.raises(st.InvalidArgument, match="other edges"):
         e.resume(Hierarchy.from_parents([-1, 0, 0, 2]))
     assert e.resume(Hierarchy.from_parents([-1, 0, 0, 1]))
+
+
+def test_stored_pickles_of_plain_results_open(root):
+    stored = pickle.loads((root / "tests" / "compat" / "results" / "plain.pickle").read_bytes())
+    assert stored["barycenter"].density.data() == pytest.approx([0, 1, 0])  # between the two ends
+    assert len(stored["barycenter"].intermediates()) == 5
+    assert stored["prediction"].labels == ["dog", "cat"]
+    assert stored["confusion"].counts == [[1, 1], [0, 0]]
+    assert (stored["report"].tested, stored["report"].accuracy) == (2, 1.0)
+    assert [part.rows for part in (stored["split"].train, stored["split"].test)] == [170, 20]
+    assert stored["subtree"].path_text("Jigsaws") == "Saws > Jigsaws"
