@@ -1,7 +1,7 @@
 """A ResNet-18 on the hyperboloid beside PyTorch's: python bench/bench_torch_resnet.py [PART ...]
 
-"step" times both passes for 8 images of 32 × 32 at width 64, and measures the memory that the
-backward pass keeps. "digits" trains networks of width 16 on scikit-learn's digits.
+"step" times both passes for 8 and 32 images of 32 × 32 at width 64, and measures the memory that
+the backward pass keeps. "digits" trains networks of width 16 on scikit-learn's digits.
 """
 
 # mypy: disable-error-code="import-not-found, misc"
@@ -82,11 +82,12 @@ def main() -> None:
     torch.set_num_threads(1)
     kinds = {"hyperbolic": True, "Euclidean": False}
 
-    if "step" in parts:
-        images = torch.randn(8, 3, 32, 32)
+    for batch in (8, 32) if "step" in parts else ():
+        images = torch.randn(batch, 3, 32, 32)
         models = {name: ResNet18(kind, 3, 64) for name, kind in kinds.items()}
         leaves: list[Tensor] = [p for model in models.values() for p in model.parameters()]
-        compare("step", {name: functools.partial(m, images) for name, m in models.items()}, leaves)
+        steps: dict[str, Any] = {name: functools.partial(m, images) for name, m in models.items()}
+        compare(f"step of {batch} images", steps, leaves)
     for name, kind in kinds.items() if "digits" in parts else ():
         for seed in range(3):
             torch.manual_seed(seed)
