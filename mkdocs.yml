@@ -50,8 +50,8 @@ nav:
       - training.md
       - top-k.md
       - zspace.md
+      - pytorch.md
       - integrations.md
-      - torch-layers.md
       - gpu.md
       - distributed.md
       - cpp.md

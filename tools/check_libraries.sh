@@ -25,5 +25,5 @@ ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0 pytest-xdist=
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
 OMP_NUM_THREADS=1 "$python" -m pytest -q -rs -n "$(nproc)" --dist loadgroup tests/python/test_{torch*,jax,exchange,everyday_gradients,foreign_arrays}.py \
   tests/python/test_dist.py::test_torchrun_starts_ranks_of_gpus
-"$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (gpu.md or integrations.md or torch-layers.md)"
+"$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (gpu.md or integrations.md or pytorch.md)"
 "$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null

@@ -248,10 +248,24 @@ def test_weights_with_names_and_layouts_of_pytorch():
 
 
 def calls():
-    """The page's table of calls."""
-    page = (ROOT / "docs" / "integrations.md").read_text(encoding="utf-8")
+    """The page's table of calls, and those that are equal in both libraries."""
+    page = (ROOT / "docs" / "pytorch.md").read_text(encoding="utf-8")
     table = page.split("| geoopt | here |\n|---|---|\n")[1].split("\n\n")[0]
-    return [re.findall(r"`([^`]+)`", line) for line in table.splitlines()]
+    equal = [
+        "dist(x, y)",
+        "expmap(x, v)",
+        "expmap0(v)",
+        "logmap(x, y)",
+        "logmap0(x)",
+        "mobius_add(x, y)",
+        "mobius_matvec(m, x)",
+        "gyration(x, y, v)",
+        "inner(x, u, v, keepdim=True)",
+        "norm(x, v)",
+        "egrad2rgrad(x, v)",
+    ]
+    listed = [re.findall(r"`([^`]+)`", line) for line in table.splitlines()]
+    return listed + [[f"ball.{call}"] * 2 for call in equal]
 
 
 def outcome(thing, parameter):
