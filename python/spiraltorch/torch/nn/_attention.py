@@ -228,12 +228,30 @@ def lorentz_attention(
     manifold: Lorentz | None = None,
     compute_dtype: torch.dtype | None = None,
 ) -> Tensor:
-    """Attention between points (…, tokens, n + 1), without projections.
+    """Attention between points, without projections.
 
-    The arguments are those of `scaled_dot_product_attention`: a boolean `attn_mask` is True where
-    a query may attend, and may be a `causal_lower_right`. Leading axes are broadcast, so heads can
-    share keys. `temperature` is 2/`scale`, by default 2√n. `compute_dtype` is as in
-    `LorentzMultiheadAttention`. Accurate up to radius 10, also under autocast, and warns beyond 11.
+    It is accurate up to radius 10, also under autocast, and warns beyond 11.
+
+    Parameters
+    ----------
+    query, key, value : Tensor of shape (…, tokens, n + 1)
+        Points. Leading axes are broadcast, so heads can share keys.
+    attn_mask : Tensor, default=None
+        A boolean mask is True where a query may attend, and may be a `causal_lower_right`. A
+        float mask is added to the scores.
+    dropout_p, is_causal, scale, enable_gqa
+        As in `torch.nn.functional.scaled_dot_product_attention`.
+    temperature : float or Tensor, default=None
+        2/`scale`, by default 2√n.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    compute_dtype : torch.dtype, default=None
+        As in `LorentzMultiheadAttention`.
+
+    Returns
+    -------
+    Tensor
+        A point for each query.
     """
     name = "lorentz_attention"
     space = checked_manifold(name, manifold, Lorentz)
@@ -266,17 +284,34 @@ def lorentz_attention(
 class LorentzMultiheadAttention(Layer):
     """Multi-head attention on the hyperboloid (Chen et al. 2022).
 
-    Maps sequences of points (…, tokens, embed_dim + 1) to such sequences. Each head has a
-    hyperboloid of `head_dim` dimensions, by default embed_dim / num_heads. `q_proj`, `k_proj` and
-    `v_proj` give the heads' spatial coordinates, and `out_proj` reads all coordinates of their
-    results. `temperature` is trained. The other options, the masks and the pair that `forward`
-    returns are those of `torch.nn.MultiheadAttention`, but `batch_first` is True by default and
-    `need_weights` False. A query without any key gives the origin in each head.
+    Maps sequences of points (…, tokens, embed_dim + 1) to such sequences. `q_proj`, `k_proj`
+    and `v_proj` give the heads' spatial coordinates, and `out_proj` reads all coordinates of
+    their results. `temperature` is trained. A query without any key gives the origin in each
+    head.
 
-    With `compute_dtype=None` it attends in float64 where float32 would lose digits, from about
-    radius 3.5 of the heads' points. It is accurate up to radius 7, and warns from about 7.5.
-    `torch.float32` is accurate up to radius 3.5. Under autocast only the projections have half
-    precision; in bfloat16 gradients then have an error of 1% at radius 2 and of 10% at radius 4.
+    Under autocast only the projections have half precision; in bfloat16 gradients then have
+    an error of 1% at radius 2 and of 10% at radius 4.
+
+    Parameters
+    ----------
+    embed_dim : int
+        The number of spatial coordinates.
+    num_heads : int
+        The number of heads, each with a hyperboloid of its own.
+    dropout, bias, kdim, vdim
+        As in `torch.nn.MultiheadAttention`.
+    head_dim : int, default=None
+        The dimension of a head; None means embed_dim / num_heads.
+    batch_first : bool, default=True
+        Whether the tokens' axis follows the batch's. PyTorch's default is False.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    compute_dtype : torch.dtype, default=None
+        None attends in float64 where float32 would lose digits, from about radius 3.5 of the
+        heads' points. That is accurate up to radius 7, and warns from about 7.5.
+        `torch.float32` is accurate up to radius 3.5.
+    device, dtype : default=None
+        Those of the parameters.
     """
 
     def __init__(
@@ -335,8 +370,12 @@ class LorentzMultiheadAttention(Layer):
         average_attn_weights: bool = True,
         is_causal: bool = False,
     ) -> tuple[Tensor, Tensor | None]:
-        """The points, and with `need_weights` the weights before dropout. `key` is by default the
-        query, and `value` the key. Boolean masks are True where a key is hidden."""
+        """Returns the points and, with `need_weights`, the weights before dropout, or else None.
+
+        `key` is by default the `query`, and `value` the key. `key_padding_mask`, `attn_mask`,
+        `average_attn_weights` and `is_causal` are as in `torch.nn.MultiheadAttention`:
+        boolean masks are True where a key is hidden.
+        """
         sequences, kappa = self._sequences(query, key, value), kappa_of(self.manifold)
         space, weights = self._space(
             sequences, kappa, key_padding_mask, attn_mask, is_causal, need_weights=need_weights

@@ -224,7 +224,7 @@ class LorentzAvgPool1d(_AveragePool):
 class LorentzGlobalAvgPool2d(Layer):
     """Replace an image by the centroid of its points (Bdeir et al. 2024).
 
-    Maps points (…, height, width, n + 1) to points (…, n + 1).
+    Maps points x (…, height, width, n + 1) to points (…, n + 1).
 
     Parameters
     ----------

@@ -200,14 +200,27 @@ class _MLR(_Hyperplanes):
 class LorentzMLR(_MLR):
     """Multinomial logistic regression on the hyperboloid (Bdeir et al. 2024).
 
-    Maps points (…, in_features + 1) to logits (…, num_classes) for `torch.nn.CrossEntropyLoss`. A
-    logit is the signed distance from a class's hyperplane, times the norm of its normal. `weight`
-    (num_classes, in_features) has the normals, and `offset` the distances from the origin. `gain`
-    scales the initial normals.
+    Maps points (…, in_features + 1) to logits (…, num_classes) for
+    `torch.nn.CrossEntropyLoss`. A logit is the signed distance from a class's hyperplane,
+    times the norm of its normal. `weight` (num_classes, in_features) has the normals, and
+    `offset` the distances from the origin.
 
-    With `compute_dtype=None` it computes in float64 where float32 would lose digits, also under
-    autocast, and is accurate up to radius 12. `torch.float32` is accurate while the radius and the
-    largest offset sum to at most 10.
+    Parameters
+    ----------
+    in_features : int
+        The number of spatial coordinates.
+    num_classes : int
+        The number of logits.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    gain : float, default=1.0
+        Scales the initial normals.
+    compute_dtype : torch.dtype, default=None
+        None computes in float64 where float32 would lose digits, also under autocast, and is
+        accurate up to radius 12. `torch.float32` is accurate while the radius and the largest
+        offset sum to at most 10.
+    device, dtype : default=None
+        Those of the parameters.
     """
 
     _kind = Lorentz
@@ -228,9 +241,17 @@ class PoincareFC(_Hyperplanes):
     """The fully connected layer of the Poincaré ball (Shimizu et al. 2021).
 
     Maps points (…, in_features) to points (…, out_features), whose signed distances from the
-    coordinate hyperplanes are the logits of `PoincareMLR`. Parameters, options and accuracy are
-    those of that layer. Results are clipped at the ball's `rim`. With equal sizes the layer starts
+    coordinate hyperplanes are the logits of `PoincareMLR`. With equal sizes the layer starts
     near the identity (van Spengler et al. 2023), so that deep stacks pass their input on.
+
+    Parameters
+    ----------
+    in_features, out_features : int
+        The numbers of coordinates.
+    manifold : PoincareBall, default=None
+        None means curvature −1. Results are clipped at its `rim`.
+    gain, compute_dtype, device, dtype
+        As in `LorentzMLR`, whose accuracy it has.
     """
 
     _kind = PoincareBall

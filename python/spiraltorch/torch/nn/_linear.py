@@ -46,13 +46,27 @@ class Projection(torch.nn.Linear):
 class LorentzLinear(Layer):
     """A linear layer on the hyperboloid (Chen et al. 2022, in the form of Bdeir et al. 2024).
 
-    Maps points (…, in_features + 1) to points (…, out_features + 1). The spatial coordinates of
-    the result are `activation(x @ weight.T + bias)`, and its time follows from them. `weight` is
-    (out_features, in_features + 1), the transpose of the one in `spiraltorch.nn`. With equal sizes
-    the layer starts near the identity, so that deep stacks pass their input on.
+    Maps points (…, in_features + 1) to points (…, out_features + 1). The spatial coordinates
+    of the result are `activation(x @ weight.T + bias)`, and its time follows from them.
+    `weight` is (out_features, in_features + 1), the transpose of the one in `spiraltorch.nn`.
+    With equal sizes the layer starts near the identity, so that deep stacks pass their input
+    on.
 
-    Accurate at any radius in float32. Under autocast the product has half precision, which moves
-    a result by 0.1 at radius 4 in bfloat16.
+    Accurate at any radius in float32. Under autocast the product has half precision, which
+    moves a result by 0.1 at radius 4 in bfloat16.
+
+    Parameters
+    ----------
+    in_features, out_features : int
+        The numbers of spatial coordinates.
+    bias : bool, default=True
+        Whether to add a trained bias.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    activation : callable, default=None
+        A function of the spatial coordinates.
+    device, dtype : default=None
+        Those of the parameters.
     """
 
     def __init__(

@@ -45,15 +45,27 @@ class _Loss(Layer):
 class HyperbolicContrastiveLoss(_Loss):
     """The InfoNCE loss whose logits are −distance/temperature (Desai et al. 2023).
 
-    `forward(x, y)` takes points (…, pairs, coordinates) of `manifold`, by default the hyperboloid.
-    Row i of x matches row i of y, and the loss is the mean of both directions. With a `target` of
-    indices (…, rows of x), x is matched to these rows of y, in that direction only; y may then have
-    more rows, such as those gathered from other processes. Rows whose target is `ignore_index` have
-    the loss 0 and do not count in the mean, as in `torch.nn.CrossEntropyLoss`.
+    `forward(x, y)` takes points (…, pairs, coordinates). Row i of x matches row i of y, and
+    the loss is the mean of both directions. With a `target` of indices (…, rows of x), x is
+    matched to these rows of y, in that direction only; y may then have more rows, such as
+    those gathered from other processes. It is accurate at any radius in float32, also under
+    autocast.
 
-    With `learn_temperature` the parameter `logit_scale` is log(1/temperature), and each call
-    clamps it to a temperature of at least 0.01. The distances are those of `manifold.dist_matrix`:
-    accurate at any radius in float32, also under autocast.
+    Parameters
+    ----------
+    temperature : float, default=0.07
+        The divisor of the distances.
+    learn_temperature : bool, default=False
+        Whether to train it, as the parameter `logit_scale` = log(1/temperature). Each call
+        clamps it to a temperature of at least 0.01.
+    ignore_index : int, default=-100
+        Rows with this target have the loss 0, and do not count in the mean.
+    reduction : {'mean', 'sum', 'none'}, default='mean'
+        How the losses are combined.
+    manifold : Lorentz or PoincareBall, default=None
+        None means the hyperboloid of curvature −1.
+    device, dtype : default=None
+        Those of the parameters.
     """
 
     ignore_index = -100  # of pickles that have none
@@ -124,13 +136,23 @@ class HyperbolicContrastiveLoss(_Loss):
 class EntailmentConeLoss(_Loss):
     """The loss of entailment cones (Ganea et al. 2018; Desai et al. 2023).
 
-    `forward(parent, child)` takes points of `manifold`, by default the hyperboloid, and broadcasts
-    their leading axes. The loss of a pair is its `energy`. Where a boolean `target` is False the
-    child should be outside the cone, and the loss is max(0, margin − energy).
+    `forward(parent, child)` takes points, and broadcasts their leading axes. The loss of a
+    pair is its `energy`. Where a boolean `target` is False the child should be outside the
+    cone, and the loss is max(0, margin − energy). It is computed in float64, also under
+    autocast, and is accurate up to radius 12.
 
-    `aperture` is the constant K of both papers. A parent of norm r in the ball of curvature −1 has
-    a cone of half-angle asin(min(1, K(1 − r²)/r)), and both models give the same loss for the same
-    points. Computed in float64, also under autocast, and accurate up to radius 12.
+    Parameters
+    ----------
+    aperture : float, default=0.1
+        The constant K of both papers. A parent of norm r in the ball of curvature −1 has a
+        cone of half-angle asin(min(1, K(1 − r²)/r)).
+    margin : float, default=1.0
+        The angle by which a negative child should lie outside the cone.
+    reduction : {'mean', 'sum', 'none'}, default='mean'
+        How the losses are combined.
+    manifold : Lorentz or PoincareBall, default=None
+        None means the hyperboloid of curvature −1. Both give the same loss for the same
+        points.
     """
 
     def __init__(

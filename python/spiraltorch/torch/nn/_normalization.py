@@ -24,10 +24,20 @@ _FLOAT32_LIMIT = 3.6  # sinh of a centroid's radius; centring magnifies rounding
 class LorentzLayerNorm(Layer):
     """Layer normalisation of the spatial coordinates (Yang et al. 2024); the time follows.
 
-    Maps points (…, num_features + 1) to such points, at first at the radius asinh √num_features
-    for curvature −1. The options are those of `torch.nn.LayerNorm`.
+    Maps points x (…, num_features + 1) to such points, at first at the radius asinh
+    √num_features for curvature −1. It is accurate at any radius in float32, in which it also
+    computes under autocast.
 
-    Accurate at any radius in float32, in which it also computes under autocast.
+    Parameters
+    ----------
+    num_features : int
+        The number of spatial coordinates.
+    eps, elementwise_affine, bias
+        As in `torch.nn.LayerNorm`.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    device, dtype : default=None
+        Those of the parameters.
     """
 
     def __init__(
@@ -96,16 +106,30 @@ def _settings() -> torch.nn.Module:
 class LorentzBatchNorm(Layer):
     """Batch normalisation on the hyperboloid (Bdeir et al. 2024).
 
-    Maps points (…, num_features + 1) to such points, with statistics over all leading axes. The
-    batch's centroid is translated to the point `expmap0(bias)`, and the distances from it are
-    scaled so that their root mean square is `weight`. In evaluation mode it uses `running_mean`,
-    the spatial coordinates of a centroid, and `running_var`, a mean squared distance.
+    Maps points (…, num_features + 1) to such points, with statistics over all leading axes.
+    The batch's centroid is translated to the point `expmap0(bias)`, and the distances from it
+    are scaled so that their root mean square is `weight`. In evaluation mode it uses
+    `running_mean`, the spatial coordinates of a centroid, and `running_var`, a mean squared
+    distance.
 
     `torch.optim.swa_utils.update_bn` recomputes the statistics, and after
     `torch.nn.SyncBatchNorm.convert_sync_batchnorm` they are those of all processes.
 
     The points are centred in float64, also under autocast; on a CPU only if their centroid is
     beyond radius 2. Accurate up to radius 10.
+
+    Parameters
+    ----------
+    num_features : int
+        The number of spatial coordinates of the input x.
+    eps : float, default=1e-5
+        Added to the mean squared distance.
+    momentum : float, default=0.1
+        The weight of a new batch in the running statistics.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    device, dtype : default=None
+        Those of the parameters.
     """
 
     running_mean: Tensor

@@ -133,10 +133,22 @@ def normalize(total: Tensor, kappa: float | Tensor) -> Tensor:
 
 
 def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
-    """The points (…, n + 1) of the hyperboloid that have the spatial coordinates (…, n).
+    """Makes points of the hyperboloid from Euclidean features.
 
-    This takes Euclidean features to the hyperboloid. Their radius grows with the logarithm of
-    their norm, whereas under `expmap0` it is the norm itself.
+    Their radius grows with the logarithm of the features' norm, whereas under `expmap0` it is
+    the norm itself.
+
+    Parameters
+    ----------
+    space : Tensor of shape (…, n)
+        The spatial coordinates.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+
+    Returns
+    -------
+    Tensor of shape (…, n + 1)
+        The points, time first.
     """
     kappa = kappa_of(checked_manifold("add_time", manifold, Lorentz))
     space = checked_tensor("add_time", "space", space)
@@ -177,10 +189,24 @@ def lorentz_cat(points: Sequence[Tensor], manifold: Lorentz | None = None) -> Te
 def lorentz_centroid(
     x: Tensor, weights: Tensor | None = None, manifold: Lorentz | None = None
 ) -> Tensor:
-    """The centroids (…, n + 1) of sets of points (…, points, n + 1), as in Law et al. (2019).
+    """The centroids of sets of points (Law et al. 2019).
 
-    `weights` (…, points) are not negative; a boolean mask counts as 0 and 1. Where all are 0 the
-    result is the origin. Computed in float64, and accurate up to radius 12.
+    They are computed in float64, and are accurate up to radius 12.
+
+    Parameters
+    ----------
+    x : Tensor of shape (…, points, n + 1)
+        The sets.
+    weights : Tensor of shape (…, points), default=None
+        Not negative; a boolean mask counts as 0 and 1. Where all are 0 the result is the
+        origin.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+
+    Returns
+    -------
+    Tensor of shape (…, n + 1)
+        One point for each set.
     """
     name = "lorentz_centroid"
     space = checked_manifold(name, manifold, Lorentz)

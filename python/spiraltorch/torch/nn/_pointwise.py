@@ -43,7 +43,7 @@ def checked_activation(name: str, activation: Any) -> Callable[[Tensor], Tensor]
 class LorentzActivation(Layer):
     """Apply a function to the spatial coordinates (Bdeir et al. 2024); the time follows.
 
-    Maps points (…, n + 1) to such points.
+    Maps points x (…, n + 1) to such points.
 
     Parameters
     ----------
@@ -115,7 +115,7 @@ class LorentzEmbedding(torch.nn.Embedding):
         An index whose point is the origin and is not trained.
     manifold : Lorentz, default=None
         None means curvature −1.
-    **options
+    *args, **options
         Those of `torch.nn.Embedding`, such as `sparse`, `max_norm`, `device` and `dtype`.
 
     Raises
@@ -168,8 +168,9 @@ class ClippedExpmap0(Layer):
 class ChangeCurvature(Layer):
     """Scale points onto a manifold of another curvature (Yang et al. 2024).
 
-    Maps points of `source` to points of `target` of the same shape. Angles stay, and all distances
-    are multiplied by √(source's curvature / target's). Both curvatures may be learnable.
+    Maps points x of `source` to points of `target` of the same shape. Angles stay, and all
+    distances are multiplied by √(source's curvature / target's). Both curvatures may be
+    learnable.
 
     Parameters
     ----------

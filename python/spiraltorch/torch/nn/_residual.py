@@ -59,13 +59,22 @@ class _Midpoint(torch.autograd.Function):
 class LorentzResidual(Layer):
     """A residual connection on the hyperboloid (He et al. 2025).
 
-    `forward(x, y)` combines x and y with the weights 1 and `weight`, which is trained, and
-    multiplies the result's spatial coordinates by a fixed `scale`. The leading axes of x and y are
-    broadcast. `mode="centroid"` takes their centroid, with |`weight`|; that of distant points is
-    close to the origin. `mode="sum"` adds their spatial coordinates (Bdeir et al. 2024), which
-    keeps x's size and suits deep networks.
+    `forward(x, y)` combines x and y with the weights 1 and `weight`, which is trained. Their
+    leading axes are broadcast. It is accurate up to radius 10 in float32, in which it also
+    computes under autocast.
 
-    Accurate up to radius 10 in float32, in which it also computes under autocast.
+    Parameters
+    ----------
+    scale : float, default=1.0
+        Multiplies the result's spatial coordinates.
+    mode : {'centroid', 'sum'}, default='centroid'
+        'centroid' takes the centroid, with |`weight`|; that of distant points is close to the
+        origin. 'sum' adds the spatial coordinates (Bdeir et al. 2024), which keeps x's size
+        and suits deep networks.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    device, dtype : default=None
+        Those of the parameters.
     """
 
     mode = "centroid"  # of pickles that have none
@@ -112,7 +121,7 @@ class LorentzResidual(Layer):
 
 
 class BlockResidual(LorentzResidual):
-    """A sum, unless it has loaded the weight of a centroid, as blocks of 0.3 stored it.
+    """A sum, unless it has loaded the weight of a centroid, as earlier blocks stored it.
 
     The name of the parameter tells the two apart, because every format of a state keeps names.
     """

@@ -49,18 +49,33 @@ class _Activation(torch.nn.Module):
 
 
 class LorentzTransformerEncoderLayer(Layer):
-    """Self-attention and a feed-forward network on the hyperboloid, each with a residual connection
-    and layer normalisation.
+    """Self-attention and a feed-forward network on the hyperboloid.
 
-    Maps sequences of points (…, tokens, d_model + 1) to such sequences. The options and masks are
-    those of `torch.nn.TransformerEncoderLayer`, but `batch_first` is True by default. Activation
-    and dropout act on spatial coordinates. `head_dim`, `compute_dtype` and the accuracy are those
-    of `LorentzMultiheadAttention`.
+    Maps sequences of points (…, tokens, d_model + 1) to such sequences. Activation and
+    dropout act on spatial coordinates.
 
-    The residual connections add spatial coordinates, and their weights are stored as `sum_weight`.
-    A layer norm of that sum is the layer norm of the centroid (He et al. 2025), apart from
-    `layer_norm_eps`. They are centroids of `LorentzResidual` if `residual_scale` is not 1, and
-    after the block has loaded a state that was trained with centroids, whose key is `weight`.
+    The residual connections add spatial coordinates, and their weights are stored as
+    `sum_weight`. A layer norm of that sum is the layer norm of the centroid (He et al. 2025),
+    apart from `layer_norm_eps`. They are centroids after the block has loaded a state that
+    was trained with centroids, whose key is `weight`.
+
+    Parameters
+    ----------
+    d_model : int
+        The number of spatial coordinates.
+    nhead, dim_feedforward, dropout, activation, layer_norm_eps, norm_first, bias
+        As in `torch.nn.TransformerEncoderLayer`.
+    batch_first : bool, default=True
+        Whether the tokens' axis follows the batch's. PyTorch's default is False.
+    head_dim, compute_dtype
+        As in `LorentzMultiheadAttention`, whose accuracy it has.
+    residual_scale : float, default=1.0
+        With another value, the connections are centroids of `LorentzResidual` with this
+        scale.
+    manifold : Lorentz, default=None
+        None means curvature −1.
+    device, dtype : default=None
+        Those of the parameters.
     """
 
     def __init__(
@@ -110,6 +125,11 @@ class LorentzTransformerEncoderLayer(Layer):
         src_key_padding_mask: Tensor | None = None,
         is_causal: bool = False,
     ) -> Tensor:
+        """Maps the points `src`.
+
+        `src_mask`, `src_key_padding_mask` and `is_causal` are as in
+        `torch.nn.TransformerEncoderLayer`.
+        """
         x = self._points("src", src, self.self_attn.embed_dim, 2)
         masks: dict[str, Any] = {"attn_mask": src_mask, "key_padding_mask": src_key_padding_mask}
         if self._has_plain_parts():
