@@ -8433,24 +8433,63 @@ def sharded_topk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: C
     """
     The k largest elements of each row of a matrix in shards.
 
-    The bytes are those of one tensor. With shard='cols' ranks hold consecutive columns, or None,
-    and each gets the whole result. With 'rows' each gets that of its own rows.
+    The result is that of one process on the whole matrix.
+
+    Parameters
+    ----------
+    local : Tensor or None
+        This rank's part of the matrix.
+    k : int
+        The number of elements of each row.
+    comm : Communicator, optional
+        The ranks; by default the current ones.
+    shard : {'cols', 'rows'}, default 'cols'
+        With 'cols' the ranks hold consecutive columns, and each gets the whole
+        result. With 'rows' each gets that of its own rows.
+    sorted, nan
+        As in `spiraltorch.topk`.
     """
 
 def sharded_midk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: Communicator | None = None, shard: str = 'cols', sorted: bool = True, nan: str = 'last') -> RankResult:
     """
     The k central elements of each row of a matrix in shards.
 
-    The bytes are those of one tensor. With shard='cols' ranks hold consecutive columns, or None,
-    and each gets the whole result. With 'rows' each gets that of its own rows.
+    The result is that of one process on the whole matrix.
+
+    Parameters
+    ----------
+    local : Tensor or None
+        This rank's part of the matrix.
+    k : int
+        The number of elements of each row.
+    comm : Communicator, optional
+        The ranks; by default the current ones.
+    shard : {'cols', 'rows'}, default 'cols'
+        With 'cols' the ranks hold consecutive columns, and each gets the whole
+        result. With 'rows' each gets that of its own rows.
+    sorted, nan
+        As in `spiraltorch.topk`.
     """
 
 def sharded_bottomk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: Communicator | None = None, shard: str = 'cols', sorted: bool = True, nan: str = 'last') -> RankResult:
     """
     The k smallest elements of each row of a matrix in shards.
 
-    The bytes are those of one tensor. With shard='cols' ranks hold consecutive columns, or None,
-    and each gets the whole result. With 'rows' each gets that of its own rows.
+    The result is that of one process on the whole matrix.
+
+    Parameters
+    ----------
+    local : Tensor or None
+        This rank's part of the matrix.
+    k : int
+        The number of elements of each row.
+    comm : Communicator, optional
+        The ranks; by default the current ones.
+    shard : {'cols', 'rows'}, default 'cols'
+        With 'cols' the ranks hold consecutive columns, and each gets the whole
+        result. With 'rows' each gets that of its own rows.
+    sorted, nan
+        As in `spiraltorch.topk`.
     """
 
 def sharded_nearest(local: Index | None, points: spiraltorch.typing.Points, k: int = 10, *, comm: Communicator | None = None) -> tuple[IndexTensor, Tensor]:
@@ -8494,17 +8533,34 @@ class ShardedHierarchy:
     @staticmethod
     def read(paths: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath], columns: Sequence[int | str] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, *, comm: Communicator | None = None) -> ShardedHierarchy:
         """
-        Reads tables of child and parent, as `Hierarchy.read` does.
+        Reads a hierarchy, of which each rank keeps a part.
+
+        A single file may have any format of `Hierarchy.read`. Several must be tables of
+        child and parent in CSV, TSV or JSON Lines, optionally compressed. Levels, and
+        parents given by label, are refused. A root marker such as NULL or 0 is a node if
+        any file has a record for it. Whether 2.0 means 2, and whether a|b is a list, is
+        decided for each file. A prefixed parent, such as t1_x2 for the record x2, is a
+        separate name.
+
+        Labels are stored and synonyms dropped. Training ignores weights, but each other
+        than 1 takes 16 bytes on one rank.
 
         Parameters
         ----------
         paths : path or list of paths
-            Files or folders. Every rank names all of them, and opens its part.
+            Files or folders. Every rank names all of them, and reads whole files. Folders
+            are read recursively in name order, following links. READMEs, licences,
+            checksums, names that start with . or _, and the output of `save` are ignored;
+            any other skipped file gives a warning.
         columns : tuple, optional
             Child, parent and perhaps weight, by number or name. By default they are
-            detected in the first file.
+            detected in the first file, which may have only a header.
         header : bool, optional
-            Whether the first file has one. The others may repeat it.
+            Whether the first file has one. The others may repeat it in any column order,
+            also as the last comment before the first record. A first record of known
+            column names that no edge connects to an unambiguous name is an error if it is
+            the header in another spelling, and otherwise an edge, with a warning. With
+            False every record is an edge.
         delimiter : str, optional
             The character between cells.
         encoding : str, optional
@@ -9167,6 +9223,10 @@ class PathReport:
         """
 
     def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
 class PathClassifier:
     """
