@@ -19,6 +19,7 @@ namespace {
 constexpr std::int64_t kBlock = 32768;  // elements of one partial result
 constexpr std::int64_t kRowBlock = 1024;
 constexpr std::int64_t kWideColumns = 512;
+constexpr std::int64_t kLeastRun = 128;  // columns of a row that is reduced fastest by itself
 
 enum class Kind : std::uint8_t { sum, squares, max, min };
 
@@ -60,10 +61,11 @@ double reduce_run(Kind kind, const float* x, std::int64_t n) {
 
 void reduce_rows(Kind kind, const KernelOperand& x, double* out) {
   const auto* in = data<const float>(x);
-  if (x.cols > kBlock) {  // long rows split themselves
-    for (std::int64_t i = 0; i < x.rows; ++i) out[i] = reduce_run(kind, in + i * x.cols, x.cols);
-    return;
-  }
+  const auto each_run = [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t i = begin; i < end; ++i) out[i] = reduce_run(kind, in + i * x.cols, x.cols);
+  };
+  if (x.cols > kBlock) return each_run(0, x.rows);  // long rows split themselves
+  if (x.cols >= kLeastRun) return parallel_for(x.rows, 1 + kParallelGrain / x.cols, each_run);
   const RowsTable& table = rows_table();
   const std::array kernels{table.sum, table.sum_squares, table.max, table.min};  // by Kind
   spread_rows(kernels[static_cast<std::size_t>(kind)],

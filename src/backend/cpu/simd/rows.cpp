@@ -77,7 +77,7 @@ void row_sums(const RowJob& job) {
 template <int sign>
 void row_extrema(const RowJob& job) {
   RowWalk(job, {}).each([](const RowGroup g) HWY_ATTR {
-    Doubles top = double{-kInfinity};
+    Doubles top = -std::numeric_limits<double>::infinity();
     Doubles nans = 0.0;
     for (std::int64_t i = 0; i < g.size; i += kLanes) {
       const Doubles x = load(g.x + i) * sign;
