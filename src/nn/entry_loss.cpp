@@ -55,7 +55,7 @@ LossResult huber(const Tensor& prediction, const Tensor& target, const Tensor* w
                  double delta) {
   return entry_mean("Huber", prediction, target, weight, [delta](double p, double t) {
     const double d = p - t;
-    const double slope = std::copysign(std::min(delta, std::abs(d)), d);
+    const double slope = std::min(std::max(d, -delta), delta);
     return EntryValue{slope * (d - slope / 2), slope};
   });
 }

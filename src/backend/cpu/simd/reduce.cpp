@@ -1,6 +1,7 @@
 #include "backend/cpu/simd/reduce.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <limits>
 
 #include "backend/cpu/simd/level.hpp"
@@ -169,9 +170,19 @@ void add_weighted_to(const float* x, double w, double* sums, std::int64_t n) {
       [w](double v) { return w * v; });
 }
 
+// Whether some element is infinite or NaN, without a branch: a compiler makes vectors of it.
+bool has_non_finite(const float* x, std::int64_t n) {
+  constexpr std::uint32_t kExponent = 0x7F800000U;
+  std::uint32_t found = 0;
+  for (std::int64_t i = 0; i < n; ++i) {
+    found |= (std::bit_cast<std::uint32_t>(x[i]) & kExponent) == kExponent ? 1U : 0U;
+  }
+  return found != 0;
+}
+
 }  // namespace
-const ReduceTable kReduce{sum, sum_squares, max, min, add_rows_to, add_squares_to, add_weighted_to,
-                          dot};
+const ReduceTable kReduce{
+    sum, sum_squares, max, min, add_rows_to, add_squares_to, add_weighted_to, dot, has_non_finite};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

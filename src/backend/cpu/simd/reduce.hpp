@@ -17,6 +17,7 @@ struct ReduceTable {
   void (*add_squares_to)(const float* x, double* sums, std::int64_t n);
   void (*add_weighted_to)(const float* x, double w, double* sums, std::int64_t n);
   double (*dot)(const float* x, const float* y, std::int64_t n);
+  bool (*has_non_finite)(const float* x, std::int64_t n);
 };
 
 [[nodiscard]] const ReduceTable& reduce_table();
