@@ -35,6 +35,7 @@ TOPICS = {
     "Sessions and Z-space": r"Spiral.*|.*Barycenter.*|.*barycenter|Hypergrad|OpenTopos|TensorBiome"
     r"|.*Encoder|DifferentialResonance|Canvas",
     "Tensors and geometry": r".*Tensor|Mask|PoincareBall|Lorentz|where|attention|.*grad.*",
+    "Embedding tables": r"sampled_products|filtered_ranks",
     "Top-k selection": r"Rank.*|Launch|(top|mid|bottom)k|plan.*|rank|band_split|compact_range",
     "Taxonomies": r"Hierarchy.*|PathClassifier|SemanticIndex",
     "Tabular models": r"Table.*|fit_table",
