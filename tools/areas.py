@@ -50,7 +50,7 @@ AREAS = {
     "random": Area("", "damaged_pickles random_programs round_trips", "tests/fuzz"),
     "docs": Area(
         "",
-        "cpp_page examples guide help kernels_page links site snippets",
+        "cpp_page docstrings examples guide help kernels_page links site snippets",
         "examples/cpp tests/programs",
     ),
     "package": Area(

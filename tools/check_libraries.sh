@@ -23,7 +23,7 @@ ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0 pytest-xdist=
 [ "${1:-}" != --install ] || exit 0
 
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
-OMP_NUM_THREADS=1 "$python" -m pytest -q -rs -n "$(nproc)" --dist loadgroup tests/python/test_{torch*,jax,exchange,everyday_gradients,foreign_arrays}.py \
+OMP_NUM_THREADS=1 "$python" -m pytest -q -rs -n "$(nproc)" --dist loadgroup tests/python/test_{torch*,jax,docstrings,exchange,everyday_gradients,foreign_arrays}.py \
   tests/python/test_dist.py::test_torchrun_starts_ranks_of_gpus
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (gpu.md or integrations.md or pytorch.md)"
 "$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null

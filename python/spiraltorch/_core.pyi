@@ -1882,7 +1882,7 @@ class ZSpaceBarycenter:
 
     def view(self, path: spiraltorch.typing.AnyPath, colors: spiraltorch.typing.TensorLike | None = None) -> None:
         """
-        Draws the stages into an SVG file: curves, heat maps, or with colors bars of them.
+        Draws the stages into the SVG file at `path`, as curves or heat maps. With `colors`, an RGB row for each cell, they are bars of these.
         """
 
     def __repr__(self) -> str: ...

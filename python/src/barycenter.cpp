@@ -143,7 +143,8 @@ void bind_result(nb::module_& m) {
             on_file (&Found::view)(b.whole(), path, colors);
           },
           "path"_a, "colors"_a = nb::none(),
-          "Draws the stages into an SVG file: curves, heat maps, or with colors bars of them.")
+          "Draws the stages into the SVG file at `path`, as curves or heat maps. With `colors`, an "
+          "RGB row for each cell, they are bars of these.")
       .def("__repr__", [](const LazyBarycenter& b) { return b.known.repr(); });
 }
 

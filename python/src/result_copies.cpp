@@ -1,5 +1,7 @@
 // Pickles and copies of plain results, as nested tuples of their fields. Stored pickles depend on
 // the order of these fields.
+#include <nanobind/stl/map.h>
+
 #include <spiraltorch/classify/report.hpp>
 #include <spiraltorch/data/table.hpp>
 #include <spiraltorch/data/table_encoding.hpp>
