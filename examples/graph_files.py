@@ -23,12 +23,15 @@ def read_edges(
 
     # Refuse what may be a header, or columns that are no edges.
     others = {name for edge in edges[1:] for name in edge}
-    is_alone = others.isdisjoint(edges[0]) and not any(map(str.isdigit, "".join(edges[0])))
-    if header is None and is_alone and not table.report()["options"].get("header"):
+    is_alone = others.isdisjoint(edges[0])
+    is_size = edges[0][1] == str(len(edges) - 1) and edges[0][1] not in others
+    if header is None and (is_alone or is_size) and not table.report()["options"].get("header"):
         sys.exit(f"{path}: is {edges[0]} an edge? Pass --header or --no-header")
     sources, targets = ({edge[end] for edge in edges} for end in (0, 1))
-    if not columns and table.report()["unused_columns"] and sources.isdisjoint(targets):
+    if not columns and sources.isdisjoint(targets):
         sys.exit(f"{path}: its first two columns share no node. Choose two, as in --columns 0,2")
+    if not columns and table.report()["unused_columns"] and len(sources) == len(edges):
+        sys.exit(f"{path}: its first column may number the rows. Choose two, as in --columns 1,2")
     return edges
 
 
@@ -46,6 +49,9 @@ def read_rows(path: pathlib.Path, number: dict[str, int], what: str) -> dict[int
         return [row for row in stripped if row[0] in number and any(row[1:])]
 
     rows = max(map(matches, "\t;,| "), key=len)
+    seconds = {row[1] for row in rows if len(row) > 2}
+    if len(seconds) == len(rows) > 1 and seconds <= number.keys():
+        sys.exit(f"{path}: its first two columns both name nodes. Remove the numbers of the rows")
     found = {number[row[0]]: row[1:] for row in rows}
     print(f"{path.name}: {what} for {len(found)} of {len(number)} nodes, in {len(lines)} lines")
     if any(found[number[row[0]]] != row[1:] for row in rows):

@@ -54,7 +54,8 @@ table : Tensor of shape (N, c)
 rows : integers of shape (n, k)
     The numbers of each query's rows. They may repeat.
 manifold : PoincareBall, Lorentz or nn.Euclidean
-    Where the queries and the rows lie.
+    Where the queries and the rows lie. For a learnable curvature, pass ``to_unit`` of both and a
+    manifold of curvature -1, and apply ``from_unit`` to the distances.
 squared : bool, default=False
     Whether to return the squares.
 

@@ -113,7 +113,7 @@ void bind_model(nb::module_& m) {
       "summed. Its file holds all that a prediction needs.\n\n"
       "Parameters\n----------\n"
       "encoding : TableEncoding\n"
-      "    How rows become inputs, as in the `encoding` of a table's loader.\n"
+      "    How rows become inputs, as in `dataset.from_table(...).loader().encoding`.\n"
       "hidden : int or list of int or None, default (64,)\n"
       "    The sizes of the hidden layers. None gives a linear model.\n"
       "dropout : float, default 0.5\n"

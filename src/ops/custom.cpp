@@ -99,15 +99,13 @@ std::vector<std::vector<float>> recorded_jacobian(const Tensor& leaf,
 }
 
 // Describes the first entry of the Jacobian by input `which` that disagrees, if one does. That
-// input is a copy of `given`, which the function may read in its place.
+// input is a copy of `given`, which the function may read in its place, and which then changes too.
 std::optional<std::string> find_mismatch(const CheckedFunction& function,
                                          std::vector<Tensor> inputs, std::size_t which,
-                                         const Tensor& given, const Tensor& output,
+                                         const std::optional<Tensor>& given, const Tensor& output,
                                          const GradcheckOptions& options) {
   const Tensor leaf = inputs[which];
-  const bool is_read = !depends_on(output, leaf) || depends_on(output, given);
-  const auto jacobian =
-      recorded_jacobian(leaf, is_read ? std::optional(given) : std::nullopt, output);
+  const auto jacobian = recorded_jacobian(leaf, given, output);
   const NoGrad guard;
   for (std::int64_t e = 0; e < leaf.size(); ++e) {
     check_interrupt();
@@ -116,7 +114,7 @@ std::optional<std::string> find_mismatch(const CheckedFunction& function,
       inputs[which] = leaf.clone();
       inputs[which].set(at.rows, at.cols, value);
       std::optional<Substitution> substitution;
-      if (is_read) substitution.emplace(given, inputs[which]);
+      if (given) substitution.emplace(*given, inputs[which]);
       const Tensor result = function(inputs);
       check_same_shape("gradcheck", "result at a nearby input", result.shape(), output.shape());
       return result.data();
@@ -144,6 +142,14 @@ std::optional<std::string> find_mismatch(const CheckedFunction& function,
     }
   }
   return {};
+}
+
+// Whether the function's result changes with the values of a tensor that is not among its inputs.
+bool reads(const CheckedFunction& function, const std::vector<Tensor>& inputs, const Tensor& x) {
+  const NoGrad guard;
+  const std::vector<float> before = function(inputs).data();
+  const Substitution nearby(x, x.detach() * 0.999 + 1e-4);
+  return function(inputs).data() != before;
 }
 
 }  // namespace
@@ -208,7 +214,17 @@ bool gradcheck(const CheckedFunction& function, const std::vector<Tensor>& input
 
   for (std::size_t i = 0; i < leaves.size(); ++i) {
     if (!leaves[i].requires_grad()) continue;
-    const auto mismatch = find_mismatch(function, leaves, i, inputs[i], output, options);
+    const auto check = [&](const std::optional<Tensor>& given) {
+      return find_mismatch(function, leaves, i, given, output, options);
+    };
+
+    // A function may read the input itself, or a constant that was computed from it earlier.
+    const bool uses_copy = depends_on(output, leaves[i]);
+    const bool uses_input = !uses_copy || depends_on(output, inputs[i]);
+    auto mismatch = check(uses_input ? std::optional(inputs[i]) : std::nullopt);
+    if (mismatch && uses_copy && uses_input && !reads(function, leaves, inputs[i])) {
+      mismatch = check(std::nullopt);
+    }
     if (mismatch && options.raise_exception) fail(Errc::invalid_value, "gradcheck", *mismatch);
     if (mismatch) return false;
   }

@@ -119,6 +119,11 @@ Tensor reshape(const Tensor& x, std::int64_t rows, std::int64_t cols) {
   if (x.size() > 0) check_shape("reshape", shape.rows, shape.cols);
   check_axes("reshape", shape.rows, shape.cols);
   if (shape.size() != x.size()) refuse();
+  if (!is_recorded({&x})) {  // constants are often exported or written, so sharing would not last
+    Tensor out = x.detach().clone();
+    out.impl()->shape = shape;
+    return out;
+  }
   const Shape before = x.shape();
   return record(detail::reshaped(x, shape), "reshape", {x}, {}, [before](const BackwardContext& c) {
     Tensor same = c.gradient.detach();  // a gradient with several handles is never changed

@@ -136,6 +136,16 @@ std::vector<std::int32_t> sole_namesakes(const NameList& from, const NameList& t
   return out;
 }
 
+// Whether two names have one key only by English rules, although one is in another language.
+bool are_other_words(const MatchSide& ours, std::int32_t a, const MatchSide& theirs,
+                     std::int32_t b) {
+  const auto is_foreign = [](const NameLanguages& x) {
+    return !x.tags.empty() && !x.tags.contains("en");
+  };
+  return (is_foreign(ours.languages[at(a)]) || is_foreign(theirs.languages[at(b)])) &&
+         differ_in_ending(ours.texts.texts[at(a)], theirs.texts.texts[at(b)]);
+}
+
 /// The best kind of name that two nodes share.
 enum class Shared : std::uint8_t { nothing, other_language, related_synonym, synonym, label };
 /// Why a pair is assigned before all that have a lower precedence.
@@ -254,7 +264,8 @@ class Aligner {
       for (std::size_t j = 0; j < others.size(); ++j) {
         const std::int32_t a = rows[i], b = others[j];
         const NameKey key = ours.side.keys[at(a)];
-        const bool is_same = key != 0 && key == theirs.side.keys[at(b)];
+        const bool is_same = key != 0 && key == theirs.side.keys[at(b)] &&
+                             !are_other_words(ours.side, a, theirs.side, b);
         if (is_same) {
           const bool is_proper = a < ours.side.proper_names && b < theirs.side.proper_names;
           Shared kind = is_proper ? Shared::synonym : Shared::related_synonym;

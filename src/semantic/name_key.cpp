@@ -75,7 +75,7 @@ std::u32string arabic(const std::u32string& word) {
 }
 
 // The stems, still with "of".
-Stems name_tokens(std::string_view name) {
+Stems name_tokens(std::string_view name, bool is_english = true) {
   const std::u32string s = folded_name(name);
   Stems out;
   for (std::size_t i = 1, end = 0; i + 2 < s.size(); i = std::max(end, i + 1)) {
@@ -86,7 +86,7 @@ Stems name_tokens(std::string_view name) {
       continue;
     if (!out.empty() && out.back() == U"no" && is_figure(word[0])) out.back() = U"nr";  // "No. 5"
     const bool is_initial = out.empty() && word.size() == 1;  // as in "X ray"
-    out.push_back(is_initial ? word : stem_of(arabic(word)));
+    out.push_back(is_initial ? word : is_english ? stem_of(arabic(word)) : arabic(word));
   }
   return out;
 }
@@ -151,6 +151,10 @@ NameKey name_key(std::string_view name) {
   }
   const std::u32string text = joined(stems);
   return text.empty() ? 0 : checksum_of(std::as_bytes(std::span(text)), 0);
+}
+
+bool differ_in_ending(std::string_view a, std::string_view b) {
+  return joined(name_tokens(a, false)) != joined(name_tokens(b, false));
 }
 
 bool contradict(const Stems& a, const Stems& b) {

@@ -24,6 +24,8 @@ using Stems = std::vector<std::u32string>;
 /// for a name without stems, which equals no other.
 using NameKey = std::uint64_t;
 [[nodiscard]] NameKey name_key(std::string_view name);
+/// Whether two names of one key differ if no English plural is removed: "Mais" is not "Mai".
+[[nodiscard]] bool differ_in_ending(std::string_view a, std::string_view b);
 
 /// Whether numerals, signs or a negation differ: "type 1" is not "type 2", "< 5" not "> 5", "C" not
 /// "C++", and "non-stick" not "stick".

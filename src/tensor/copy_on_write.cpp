@@ -16,6 +16,15 @@ Tensor copy_of(const Tensor& x, Shape shape) {
   return out;
 }
 
+// Call with the lock held. The former buffer stays alive, as another thread may be reading it.
+void stop_sharing(const Tensor& x, Storage& storage) {
+  if (storage.lent && storage.buffer.use_count() > 1) {
+    storage.own = copy_of(x, x.shape()).buffer();
+    storage.is_in_own = storage.pinned = true;
+  }
+  storage.lent = false;
+}
+
 }  // namespace
 
 Tensor reshaped(const Tensor& x, Shape shape) {
@@ -34,16 +43,12 @@ Tensor reshaped(const Tensor& x, Shape shape) {
   return copy_of(x, shape);
 }
 
-// Nobody else reads a tensor that is about to change, so its buffer can be replaced.
 void unshare(const Tensor& x) {
   Storage& storage = *x.impl()->storage;
   if (!storage.lent) return;
   const NoInterrupt locked;
   const std::lock_guard lock(storage.lending);
-  if (storage.lent && storage.buffer.use_count() > 1) {
-    storage.buffer = copy_of(x, x.shape()).buffer();
-  }
-  storage.lent = false;
+  stop_sharing(x, storage);
 }
 
 void pin(const Tensor& x) {
@@ -51,11 +56,7 @@ void pin(const Tensor& x) {
   if (storage.pinned) return;
   const NoInterrupt locked;
   const std::lock_guard lock(storage.lending);
-  if (storage.lent && storage.buffer.use_count() > 1) {
-    storage.own = copy_of(x, x.shape()).buffer();
-    storage.is_in_own = true;
-  }
-  storage.lent = false;
+  stop_sharing(x, storage);
   storage.pinned = true;
 }
 

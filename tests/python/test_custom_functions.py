@@ -202,6 +202,12 @@ def test_a_cycle_through_a_function_is_collected_once_it_is_unreachable():
     assert alive() is None
 
 
+def test_gradcheck_holds_an_earlier_result_of_its_input_constant():
+    ball, x = st.PoincareBall(), st.Tensor([[0.1, 0.2]], requires_grad=True)
+    earlier = ball.expmap0(2 * x)
+    assert st.autograd.gradcheck(lambda copy: ball.dist(copy, earlier), [x])
+
+
 @pytest.mark.parametrize("gradient", [2.0, 100.0, None])
 def test_gradcheck_checks_the_parameters_that_a_function_reads_itself(gradient):
     class Square(st.autograd.Function):

@@ -90,6 +90,25 @@ def test_a_graph_network_misreads_no_table(root, tmp_path, head, row, advice):
     assert advice in done.stderr if advice else "30 nodes, 60 edges" in done.stdout
 
 
+@pytest.mark.parametrize(
+    ("head", "row", "labels", "advice"),
+    [
+        (",source,target\n", "{0},{1},{2}\n", "", "--columns 1,2"),
+        ("", "{1} {2} {{'weight': 2, 'kind': 'x'}}\n", "", "share no node"),
+        ("Gene1 Gene2\n", "g{1} g{2}\n", "", "--header"),
+        ("30 60\n", "{1} {2}\n", "", "--header"),
+        ("", "{1},{2}\n", ",node,class\n0,5,a\n1,7,b\n", "both name nodes"),
+    ],
+)
+def test_the_graph_example_refuses_ambiguous_files(root, tmp_path, head, row, labels, advice):
+    ring = [(i, (i + step) % 30) for i in range(30) for step in (1, 2)]
+    (tmp_path / "edges").write_text(head + "".join(row.format(i, *e) for i, e in enumerate(ring)))
+    (tmp_path / "labels").write_text(labels)
+    words = [sys.executable, root / "examples/graph_network.py", tmp_path / "edges"]
+    words += ["--labels", tmp_path / "labels"]
+    assert advice in subprocess.run(words, capture_output=True, text=True, check=False).stderr
+
+
 def test_wrong_targets_are_left_out(root):
     pytest.importorskip("sklearn", reason="scikit-learn is not installed")
     lines = run(root, "wrong_targets.py", "1").splitlines()

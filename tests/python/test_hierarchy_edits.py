@@ -289,6 +289,13 @@ def test_titles_decide_how_a_sheet_is_read(tmp_path, text):
         assert (V.s, SKOS.prefLabel, Literal("Saws", "en")) in graph
 
 
+@pytest.mark.parametrize("header", ["id,parent,name,children", "id,broader,name,narrower"])
+def test_a_count_of_children_names_no_node(tmp_path, header):
+    (tmp_path / "t.csv").write_text(f"{header}\n1,,Ann,2\n2,1,Bob,0\n3,1,Eve,1\n4,3,Tom,0\n")
+    edges = Hierarchy.read(tmp_path / "t.csv").edges_by_name()
+    assert sorted(edges) == [("2", "1"), ("3", "1"), ("4", "3")]
+
+
 def test_lists_of_children(tmp_path):
     path = saved(
         tmp_path, "a.csv", "id,name,children\n1,Tools,2|3\n2,Saws,4\n3,Files,\n4,Jigsaws,\n"

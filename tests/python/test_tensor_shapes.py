@@ -3,6 +3,7 @@
 import copy
 import operator
 import pickle
+import threading
 
 import numpy as np
 import pytest
@@ -10,7 +11,7 @@ import pytest
 import spiraltorch as st
 from spiraltorch import nn, optim
 
-ROWS, COLS = 200, 64  # enough for a reshaped tensor to share its memory
+ROWS, COLS = 200, 64  # enough for a tracked reshaped tensor to share its memory
 
 
 def step(x):
@@ -37,9 +38,10 @@ CHANGES = {
 @pytest.mark.parametrize("changed", [0, 1, 2])
 @pytest.mark.parametrize("change", CHANGES)
 def test_a_change_reaches_no_other_shape(change, changed):
-    x = st.Tensor.rand(ROWS, COLS)
+    x = st.Tensor.rand(ROWS, COLS).requires_grad_()
     before, y = x.data(), x.reshape(COLS, ROWS)
-    tensors = [x, y, y.reshape(-1, 8)]
+    tensors = [t.detach() for t in (x, y, y.reshape(-1, 8))]
+    del x, y
     CHANGES[change](tensors[changed])
     assert [t.data() == before for t in tensors] == [i != changed for i in range(3)]
 
@@ -48,7 +50,7 @@ def test_arrays_that_share_a_tensor_go_on_sharing_it():
     array = np.zeros((ROWS, COLS), np.float32)
     own = st.Tensor(ROWS, COLS)
     for x, view in ((st.Tensor.from_dlpack(array), array), (own, own.numpy())):
-        y = x.reshape(-1, 2)
+        y = x.detach().requires_grad_().reshape(-1, 2).detach()
         view += 1
         x.copy_(x + 1)
         assert (x.min().item(), view.min(), y.max().item()) == (2, 2, 0)
@@ -56,12 +58,23 @@ def test_arrays_that_share_a_tensor_go_on_sharing_it():
 
 def test_a_step_and_a_copy_leave_a_reshaped_parameter_alone():
     weight = nn.Parameter(st.Tensor(ROWS, COLS))
-    with st.no_grad():
-        flat = weight.reshape(1, -1)
+    flat = weight.reshape(1, -1).detach()
     twins = [copy.deepcopy(flat), pickle.loads(pickle.dumps(flat))]
     step(weight)
     assert weight.max().item() == -0.5
     assert [x.abs().max().item() for x in (flat, *twins)] == [0, 0, 0]
+
+
+def test_a_reader_survives_a_change_of_a_reshaped_tensor():
+    ones, left, found = st.Tensor.ones(1024, 1024), st.Tensor.ones(128, 1024), []
+    reader = threading.Thread(target=lambda: found.extend((left @ ones).min() for _ in range(8)))
+    reader.start()
+    while reader.is_alive():
+        flat = ones.detach().requires_grad_().reshape(1, -1).detach()
+        ones.fill_(1)
+        del flat
+        st.Tensor.full(1024, 1024, -7)  # takes any buffer that was freed
+    assert [x.item() for x in found] == [1024] * 8
 
 
 def test_gradients_share_nothing_with_each_other_or_the_caller():

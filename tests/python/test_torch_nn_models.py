@@ -108,10 +108,17 @@ def test_the_keys_of_a_state_choose_between_sums_and_centroids(norm_first):
     old.residual1, old.residual2 = nn.LorentzResidual(), nn.LorentzResidual()
     loaded = block(norm_first=norm_first)
     for source in (old, new):
-        loaded.load_state_dict(dict(source.state_dict()))  # without metadata
+        with pytest.warns(UserWarning, match="Load it also into existing copies"):
+            loaded.load_state_dict(dict(source.state_dict()))  # without metadata
         assert list(loaded.state_dict()) == list(source.state_dict())
         assert torch.equal(loaded(x), source(x))
         assert torch.equal(pickle.loads(pickle.dumps(loaded))(x), source(x))
+
+    with pytest.warns(UserWarning, match="centroid"):
+        loaded.load_state_dict(new.state_dict() | old.state_dict())
+    assert torch.equal(loaded(x), old(x))
+    new.residual1.weight = weight = torch.nn.Parameter(torch.ones(()))
+    assert dict(new.named_parameters())["residual1.sum_weight"] is weight
 
 
 def test_safetensors_stores_a_shared_learnable_curvature():
@@ -280,3 +287,18 @@ def test_sync_batch_norm_has_the_statistics_and_gradients_of_all_processes():
         distributed.destroy_process_group()
     assert_close((torch.cat(results), torch.cat(gradients)), outcome(whole, x))
     assert_close(states[1], whole.state_dict())
+
+
+@pytest.mark.parametrize("is_converted", [False, True])
+def test_initialisers_of_batch_norms_pass(is_converted):
+    def initialise(module):
+        if "BatchNorm" in type(module).__name__:
+            torch.nn.init.constant_(module.weight, 2)
+            module.bias.data.zero_()
+
+    layer = nn.LorentzBatchNorm(4)
+    keys = list(layer.state_dict())
+    if is_converted:
+        layer = torch.nn.SyncBatchNorm.convert_sync_batchnorm(layer)
+    assert layer.apply(initialise).weight.item() == 2
+    assert list(layer.state_dict()) == keys

@@ -23,9 +23,14 @@ bool is_row_index(const Evidence& e, std::size_t c) {
   return true;
 }
 
-// Whether a column such as "direct reports" counts the children: no other column holds integers.
+// Whether a column such as "direct reports" counts the children: no other column holds integers,
+// or its numbers repeat beside a column of ids.
 bool counts_children(const Evidence& e, std::size_t column) {
   if (!means_children(e.title(column))) return false;
+  const auto is_id = [&](std::size_t c) {
+    return e.words[c].is_id() && e.words[c].role == Role::none && e.is_key(c);
+  };
+  if (e[column].distinct < e[column].filled && e.any_column(is_id)) return true;
   for (std::size_t c = 0; c < e.sample.columns(); ++c) {
     if (c != column && e[c].whole) return false;
   }

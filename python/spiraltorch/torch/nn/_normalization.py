@@ -100,7 +100,16 @@ class _AllReduce(torch.autograd.Function):
 def _settings() -> torch.nn.Module:
     """A batch norm without state that is never called. PyTorch's tools find it by its class:
     `update_bn` sets its momentum to None, and `convert_sync_batchnorm` replaces it."""
-    return torch.nn.modules.batchnorm._BatchNorm(1, affine=False, track_running_stats=False)
+    batch_norm = torch.nn.modules.batchnorm._BatchNorm(1, affine=False, track_running_stats=False)
+    return _with_unused_weights(batch_norm)
+
+
+def _with_unused_weights(settings: torch.nn.Module) -> torch.nn.Module:
+    """Initialisers write to the weight and the bias of every batch norm that they find."""
+    for name in ("weight", "bias"):
+        settings._parameters.pop(name, None)
+        setattr(settings, name, torch.zeros(1, device="cpu"))
+    return settings
 
 
 class LorentzBatchNorm(Layer):
@@ -158,6 +167,12 @@ class LorentzBatchNorm(Layer):
     def __setstate__(self, state: dict[str, Any]) -> None:
         super().__setstate__(state)
         self._modules.setdefault("settings", _settings())  # of pickles that have none
+
+    def add_module(self, name: str, module: torch.nn.Module | None) -> None:
+        """Adds a child `module` under `name`, as `convert_sync_batchnorm` does."""
+        if name == "settings" and module is not None:
+            module = _with_unused_weights(module)
+        super().add_module(name, module)
 
     def reset_parameters(self) -> None:
         """Restores the initial parameters and running statistics."""

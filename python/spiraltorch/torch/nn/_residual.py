@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import warnings
 from typing import Any
 
 import torch
@@ -142,8 +143,19 @@ class BlockResidual(LorentzResidual):
     def __getattr__(self, name: str) -> Any:
         return super().__getattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name)
 
+    def __setattr__(self, name: str, value: Any) -> None:
+        super().__setattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name, value)
+
     def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
+        if prefix + "weight" in state:  # also if it was merged into this block's own state
+            state.pop(prefix + "sum_weight", None)
         for mode, name in _WEIGHT_NAMES.items():
-            if prefix + name in state:
+            if prefix + name in state and mode != self.mode:
                 self._set_mode(mode)
+                warnings.warn(
+                    f"this state changes a transformer block's residual connections to a {mode}. "
+                    "Load it also into existing copies of the model, such as an AveragedModel or "
+                    "those of other processes: copying the parameters is not enough",
+                    stacklevel=2,
+                )
         super()._load_from_state_dict(state, prefix, *rest)
