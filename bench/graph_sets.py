@@ -1,7 +1,7 @@
 """The graphs of bench_graph.py, as Chami et al. (2019) have them.
 
-Cora, Airport and Disease are downloaded from the authors' repository unless the folder has them. They are
-not shipped, because that repository states no licence.
+Cora, Airport and Disease are downloaded from the authors' repository unless the folder has them.
+They are not shipped, because that repository states no licence.
 """
 
 # mypy: disable-error-code="import-untyped,import-not-found"

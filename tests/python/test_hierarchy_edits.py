@@ -10,7 +10,7 @@ import pytest
 import rdflib
 from rdflib import RDF, SKOS, Literal, URIRef
 from serve_client import get
-from test_hierarchy_concepts import TOOLS, V, WORDS, random_thesaurus, read_graph, saved, skos_of
+from test_hierarchy_concepts import TOOLS, WORDS, V, random_thesaurus, read_graph, saved, skos_of
 
 import spiraltorch as st
 from spiraltorch.hierarchy import Hierarchy
