@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws the figures of docs/geometry.md with the library's own operations: draw_geometry.py [FOLDER]"""
+"""Draws the figures of docs/geometry.md with the library itself: draw_geometry.py [FOLDER]"""
 
 import pathlib
 import sys

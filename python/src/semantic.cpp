@@ -574,7 +574,7 @@ void bind_semantic(nb::module_& m) {
       "hierarchy"_a, "encoder"_a = nb::none());
   bind_tasks(c);
   bind_estimates(c);
-  c.def_prop_ro("hierarchy", &SemanticIndex::hierarchy, "The hierarchy.");
+  c.def_prop_ro("hierarchy", by_ref(&SemanticIndex::hierarchy), "The hierarchy.");
   c.def_prop_ro(
       "encoder", [](const SemanticIndex& x) { return x.encoder(); }, "The encoder, or None.");
   c.def("save", on_file(&SemanticIndex::save), "path"_a,

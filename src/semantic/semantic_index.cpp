@@ -65,7 +65,7 @@ SemanticIndex::SemanticIndex(Hierarchy hierarchy, std::optional<SentenceEncoder>
                                          Tensor());
 }
 
-const Hierarchy& SemanticIndex::hierarchy() const noexcept { return state_->hierarchy; }
+const Hierarchy& SemanticIndex::hierarchy() const& noexcept { return state_->hierarchy; }
 const std::optional<SentenceEncoder>& SemanticIndex::encoder() const noexcept {
   return state_->encoder;
 }

@@ -230,14 +230,18 @@ double TransportPlan::solve_at(double epsilon) {
 
 double TransportPlan::solve_exactly() {
   constexpr double kSharp = 16.0;
-  // The gap between the cost and its lower bound. For a few cells, more digits cost little.
-  const auto cells = std::ranges::count_if(masses_[0], [](double mass) { return mass > 0; });
-  const double gap = sources_.size() == 1 && cells <= 16 ? 5e-4 : 8e-3;
+  // The gap between the cost and its lower bound. For a few cells, more digits cost little. A
+  // barycenter needs them, or a little distant mass would allow the rest to be blurred.
+  const bool has_few = std::ranges::all_of(masses_, [](const Numbers& masses) {
+    return std::ranges::count_if(masses, [](double mass) { return mass > 0; }) <= 16;
+  });
+  const double gap = !has_few ? 8e-3 : sources_.size() == 1 ? 5e-4 : 1e-5;
   const double zero = std::max(1e-12 * extent_, gap * cells_.resolution() / 8.0);
   for (double epsilon = extent_ / kNarrower;; epsilon /= kNarrower) {
     descend(epsilon, std::max(zero, gap * cost_ / kNarrower));
     const double lower = std::max(0.0, dual(kSharp));
-    if (cost_ - lower < std::max(zero, gap * lower) || epsilon < zero) break;
+    if (cost_ - lower < std::max(zero, gap * lower) || epsilon < std::max(zero, 0.01 * gap * lower))
+      break;
   }
   report(1.0);
   return cost_;

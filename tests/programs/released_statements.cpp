@@ -51,10 +51,6 @@ float first_output(const st::nn::ModulePtr& model, const Tensor& x) {
   return st::predict(model, x).outputs().span()[0];
 }
 
-std::string last_node(const std::string& path) {
-  return *std::ranges::max_element(st::SemanticIndex::load(path).hierarchy().nodes());
-}
-
 // 3. Getters as projections and callables.
 
 void sort_by_name(std::vector<st::SentenceEncoder>& encoders) {

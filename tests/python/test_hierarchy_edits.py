@@ -259,7 +259,8 @@ def test_a_collapsed_cycle_has_one_label_for_each_language(tmp_path):
 
 
 def test_obo_keeps_its_idspace_and_counts_what_is_not_read(tmp_path):
-    text = "format-version: 1.4\nidspace: XY http://xy.example/XY_\n\n[Term]\nid: XY:1\nname: organ\n\n"
+    text = "format-version: 1.4\nidspace: XY http://xy.example/XY_\n\n"
+    text += "[Term]\nid: XY:1\nname: organ\n\n"
     text += "[Term]\nid: XY:2\nname: heart\nis_a: XY:1\nxref: A:1\nxref: A:2\ncomment: It beats\n"
     organs = Hierarchy.read(saved(tmp_path, "organs.obo", text))
     for hierarchy in (organs, pickle.loads(pickle.dumps(organs))):

@@ -138,6 +138,7 @@ def barycenter(mode, densities, weights=None, **more):
     return result["density"].numpy().ravel(), result["kl_energy"]
 
 
+@pytest.mark.filterwarnings("ignore:.*no cell has mass in all")  # of the geometric mean at 1e-8
 @pytest.mark.parametrize("mode", MODES)
 @pytest.mark.parametrize("place", range(3))
 @pytest.mark.parametrize("weight", [0, 1e-8])

@@ -213,7 +213,8 @@ class SPIRALTORCH_API SemanticIndex {
   [[nodiscard]] RankingScores evaluate_match(const SemanticIndex& other, const NodePairs& confirmed,
                                              std::uint64_t seed = 0) const;
 
-  [[nodiscard]] const Hierarchy& hierarchy() const noexcept SPIRALTORCH_BOUND;
+  [[nodiscard]] const Hierarchy& hierarchy() const& noexcept;
+  [[nodiscard]] Hierarchy hierarchy() const&& { return hierarchy(); }
   [[nodiscard]] const std::optional<SentenceEncoder>& encoder() const noexcept SPIRALTORCH_BOUND;
   [[nodiscard]] std::string repr() const;
 
