@@ -4604,7 +4604,8 @@ def sampled_dist(queries: spiraltorch.typing.TensorLike, table: spiraltorch.typi
     rows : integers of shape (n, k)
         The numbers of each query's rows. They may repeat.
     manifold : PoincareBall, Lorentz or nn.Euclidean
-        Where the queries and the rows lie.
+        Where the queries and the rows lie. For a learnable curvature, pass ``to_unit`` of both and a
+        manifold of curvature -1, and apply ``from_unit`` to the distances.
     squared : bool, default=False
         Whether to return the squares.
 
@@ -6201,7 +6202,7 @@ class TableModel(Module):
     Parameters
     ----------
     encoding : TableEncoding
-        How rows become inputs, as in the `encoding` of a table's loader.
+        How rows become inputs, as in `dataset.from_table(...).loader().encoding`.
     hidden : int or list of int or None, default (64,)
         The sizes of the hidden layers. None gives a linear model.
     dropout : float, default 0.5

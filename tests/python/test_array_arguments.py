@@ -281,7 +281,7 @@ CASES["SparseMatrix.__matmul__"] = Case(lambda: graph, {"x": X})
 CASES["SparseMatrix.__rmatmul__"] = Case(lambda: graph, {"x": [[1.0, 2.0, 3.0]]})
 CASES["SparseMatrix.with_values"] = Case(lambda: graph, {"values": T})
 CASES["SparseMatrix.from_edge_index"] = Case(
-    lambda: st.SparseMatrix, {"weights": T}, {"edge_index": np.transpose(CYCLE)}
+    lambda: st.SparseMatrix, {"weights": T}, {"edge_index": np.transpose(CYCLE).tolist()}
 )
 CASES["SparseMatrix.from_edges"] = Case(lambda: st.SparseMatrix, {"weights": T}, {"edges": CYCLE})
 CASES["SparseMatrix.from_coo"] = Case(
