@@ -231,11 +231,12 @@ double TransportPlan::solve_at(double epsilon) {
 double TransportPlan::solve_exactly() {
   constexpr double kSharp = 16.0;
   // The gap between the cost and its lower bound. For a few cells, more digits cost little. A
-  // barycenter needs them, or a little distant mass would allow the rest to be blurred.
+  // small barycenter needs them, or a little distant mass would allow the rest to be blurred.
   const bool has_few = std::ranges::all_of(masses_, [](const Numbers& masses) {
     return std::ranges::count_if(masses, [](double mass) { return mass > 0; }) <= 16;
   });
-  const double gap = !has_few ? 8e-3 : sources_.size() == 1 ? 5e-4 : 1e-5;
+  const double fine = sources_.size() == 1 ? 5e-4 : target_.cells.size() <= 2048 ? 1e-5 : 8e-3;
+  const double gap = has_few ? fine : 8e-3;
   const double zero = std::max(1e-12 * extent_, gap * cells_.resolution() / 8.0);
   for (double epsilon = extent_ / kNarrower;; epsilon /= kNarrower) {
     descend(epsilon, std::max(zero, gap * cost_ / kNarrower));
