@@ -43,6 +43,7 @@ class _Riemannian(torch.optim.Optimizer):
     _step_supports_amp_scaling = property(lambda self: False, lambda self, value: None)
 
     def step(self, closure: Any = None) -> Any:
+        """Updates the parameters, and returns the loss if `closure` recomputes it."""
         loss = None
         if closure is not None:
             with torch.enable_grad():
