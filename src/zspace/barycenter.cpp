@@ -146,23 +146,39 @@ Pairs coupled_pairs(const BarycenterOptions& options, std::size_t count) {
   return out;
 }
 
-// Σ_v J_uv D_uv for each density u.
-Numbers disagreements(const std::vector<Numbers>& shares, const Pairs& pairs,
-                      const BarycenterOptions& options,
-                      const std::optional<zspace::Transport>& transport) {
-  Numbers out(shares.size(), 0.0);
+// D_uv for each pair.
+Numbers pair_distances(const std::vector<Numbers>& shares, const Pairs& pairs,
+                       const std::optional<zspace::Transport>& transport) {
+  Numbers out;
   if (pairs.empty()) return out;
-  const auto j = options.coupling->data();
   const auto full = transport ? std::vector<Numbers>() : filled(shares);
   std::vector<Numbers> logs(full.size());
   std::ranges::transform(full, logs.begin(), zspace::logarithms);
   for (const auto& [u, v] : pairs) {
-    const double d = transport ? transport->distance(u, v)
-                               : symmetric_divergence(full[u], logs[u], full[v], logs[v]);
-    out[u] += j[u * out.size() + v] * d;
-    out[v] += j[v * out.size() + u] * d;
+    out.push_back(transport ? transport->distance(u, v)
+                            : symmetric_divergence(full[u], logs[u], full[v], logs[v]));
   }
   return out;
+}
+
+// Σ_v J_uv min(D_uv, most) for each of `count` densities u.
+Numbers disagreements(std::size_t count, const Pairs& pairs, const Numbers& distances,
+                      const BarycenterOptions& options, double most = HUGE_VAL) {
+  Numbers out(count, 0.0);
+  const auto j = pairs.empty() ? std::vector<float>() : options.coupling->data();
+  for (std::size_t k = 0; k < pairs.size(); ++k) {
+    const auto [u, v] = pairs[k];
+    out[u] += j[u * count + v] * std::min(distances[k], most);
+    out[v] += j[v * count + u] * std::min(distances[k], most);
+  }
+  return out;
+}
+
+// Squared distances are unbounded. Without a limit, the density that is nearest to a distant
+// outlier would take the weight of all others.
+double most_distance(const Numbers& distances, double beta) {
+  constexpr double kLargestExponent = 30.0;
+  return distances.empty() ? 0.0 : std::ranges::min(distances) + kLargestExponent / std::abs(beta);
 }
 
 // In logarithms, since the factors of all densities may underflow together.
@@ -288,11 +304,16 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
   }
 
   // How much the densities differ, and what that does to their weights.
-  const Numbers differences = disagreements(shares, pairs, options, transport);
+  const Numbers distances = pair_distances(shares, pairs, transport);
+  Numbers differences = disagreements(shares.size(), pairs, distances, options);
   const double coupling =
       0.5 * options.beta_j * std::accumulate(differences.begin(), differences.end(), 0.0);
   const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
   const double effective = total + options.entropy_weight;
+  if (options.reweight && transport) {
+    const double most = most_distance(distances, options.beta_j);
+    differences = disagreements(shares.size(), pairs, distances, options, most);
+  }
   if (options.reweight) weights = reweighted(weights, differences, options.beta_j);
 
   std::vector<zspace::TransportStage> solved;

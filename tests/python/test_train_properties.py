@@ -153,6 +153,13 @@ def test_a_density_of_weight_0_changes_nothing(mode, place, weight):
     assert got[1] == pytest.approx(energy, rel=tolerance)
 
 
+def test_a_remote_outlier_favours_none_of_the_others():
+    given = [tensor(x.reshape(1, -1)) for x in (*PEAKS, 1.0 * (CELLS == 21))]
+    coupled = {"beta_j": 1.0, "coupling": st.Tensor.ones(3, 3), "reweight": True}
+    result = st.z_space_barycenter(given, **MODES["positions"][1], **coupled)
+    assert result["weights"] == pytest.approx([1.5, 1.5, 0], abs=1e-6)  # by symmetry
+
+
 @pytest.mark.parametrize("order", [1, -1])
 def test_a_little_distant_mass_does_not_blur_the_rest(order):
     cell = np.eye(22)
