@@ -93,7 +93,7 @@ def folder(root, tmp_path, monkeypatch):
 
 
 # Libraries that may be missing.
-OTHERS = r"^(?:import|from) (?:spiraltorch\.)?(duckdb|jax|sklearn|torch)\b"
+OTHERS = r"^(?:import|from) (?:spiraltorch\.)?(duckdb|jax|pandas|sklearn|torch)\b"
 
 
 def with_tier(program):
