@@ -1,5 +1,7 @@
 """Reads the edges, labels and features of graph_network.py, and prints what it has read."""
 
+# mypy: disable-error-code="import-untyped,import-not-found"
+
 import csv
 import gzip
 import pathlib

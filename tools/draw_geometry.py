@@ -10,6 +10,11 @@ BALL, HYPERBOLOID = st.PoincareBall(), st.Lorentz()
 BLUE, RED, GREY = "#2f6db3", "#c2452d", "#888"
 
 
+def pair(point: st.Tensor) -> tuple[float, float]:
+    x, y = point.data()
+    return x, y
+
+
 class Panel:
     """A part of a figure whose origin is at (left, top), with `scale` pixels to a unit."""
 
@@ -37,8 +42,8 @@ class Panel:
 
     def geodesic(self, x: st.Tensor, y: st.Tensor) -> None:
         self.line([BALL.geodesic(x, y, step / 40).data() for step in range(41)], BLUE)
-        self.dot(*x.data())
-        self.dot(*y.data())
+        self.dot(*pair(x))
+        self.dot(*pair(y))
 
 
 def disk(left: float, caption: str) -> Panel:
@@ -58,10 +63,10 @@ def operations() -> list[Panel]:
         panel.text(0.72, 0.5, "y")
 
     for step in range(1, 8):
-        steps.dot(*BALL.geodesic(x, y, step / 8).data(), BLUE)
+        steps.dot(*pair(BALL.geodesic(x, y, step / 8)), BLUE)
     tangent = BALL.logmap(x, y)
     maps.arrow(x, tangent)
-    maps.text(*(x + tangent + 0.1).data(), "v", RED)
+    maps.text(*pair(x + tangent + 0.1), "v", RED)
     for step in range(5):
         point = BALL.geodesic(x, y, step / 4)
         transport.arrow(point, BALL.parallel_transport(x, point, st.Tensor([[0.0, -0.22]])))
@@ -80,7 +85,7 @@ def models() -> list[Panel]:
     for step in range(-4, 5):
         point = lifted(step / 2)
         panel.line([[0, -1], point.data()[::-1]], GREY, 'stroke-width="0.6"')
-        panel.dot(*point.data()[::-1], BLUE)
+        panel.dot(*pair(point)[::-1], BLUE)
         panel.dot(HYPERBOLOID.to_poincare(point).item(), 0, RED)
     panel.text(0, 2.6, "hyperboloid", BLUE)
     panel.text(2.0, -0.08, "Poincaré ball", RED)

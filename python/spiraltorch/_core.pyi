@@ -793,7 +793,7 @@ class Mask:
         """1 for true and 0 for false."""
 
     @overload
-    def __getitem__(self, key: tuple[int, int]) -> bool: ...
+    def __getitem__(self, key: tuple[int, int]) -> bool: ...  # type: ignore[overload-overlap]
 
     @overload
     def __getitem__(self, key: spiraltorch.typing.Indices) -> Mask: ...
@@ -2409,7 +2409,7 @@ class IndexTensor:
     def __iter__(self) -> Iterator[list[int]]: ...
 
     @overload
-    def __getitem__(self, key: tuple[int, int]) -> int: ...
+    def __getitem__(self, key: tuple[int, int]) -> int: ...  # type: ignore[overload-overlap]
 
     @overload
     def __getitem__(self, key: int | slice | tuple[int | slice, slice] | tuple[slice, int] | spiraltorch.typing.Indices) -> IndexTensor: ...
@@ -4285,11 +4285,7 @@ class GraphConv(Module):
 
     def __init__(self, input_dim: int, output_dim: int, name: str = 'graph_conv', *, bias: bool = True) -> None: ...
 
-    @overload
-    def forward(self, input: SparseMatrix, adjacency: SparseMatrix) -> Tensor: ...
-
-    @overload
-    def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
+    def forward(self, input: spiraltorch.typing.TensorLike | SparseMatrix, adjacency: SparseMatrix) -> Tensor:
         """
         Aggregates each node's neighbours.
 
@@ -4338,11 +4334,7 @@ class GraphAttention(Module):
 
     def __init__(self, input_dim: int, output_dim: int, name: str = 'graph_attention', *, bias: bool = True, heads: int = 1, negative_slope: float = 0.2, dropout: float = 0.0) -> None: ...
 
-    @overload
-    def forward(self, input: SparseMatrix, adjacency: SparseMatrix) -> Tensor: ...
-
-    @overload
-    def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
+    def forward(self, input: spiraltorch.typing.TensorLike | SparseMatrix, adjacency: SparseMatrix) -> Tensor:
         """
         Aggregates each node's neighbours.
 
@@ -4409,11 +4401,7 @@ class HyperbolicGraphConv(Module):
             The probability of dropping a weight in training (DropConnect).
         """
 
-    @overload
-    def forward(self, input: SparseMatrix, adjacency: SparseMatrix) -> Tensor: ...
-
-    @overload
-    def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
+    def forward(self, input: spiraltorch.typing.TensorLike | SparseMatrix, adjacency: SparseMatrix) -> Tensor:
         """
         Aggregates each node's neighbours.
 
@@ -4482,11 +4470,7 @@ class HyperbolicGraphAttention(Module):
             The probability of dropping a weight in training (DropConnect).
         """
 
-    @overload
-    def forward(self, input: SparseMatrix, adjacency: SparseMatrix) -> Tensor: ...
-
-    @overload
-    def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
+    def forward(self, input: spiraltorch.typing.TensorLike | SparseMatrix, adjacency: SparseMatrix) -> Tensor:
         """
         Aggregates each node's neighbours.
 
