@@ -24,6 +24,7 @@
 #include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/hierarchy/concept.hpp"
+#include "spiraltorch/hierarchy/diff.hpp"
 
 using namespace spiraltorch;
 
@@ -137,6 +138,14 @@ void check_skos(const Hierarchy& h) {
   }
 }
 
+// A hierarchy equals itself, and can be compared with its table of concepts.
+void check_concepts(const Hierarchy& h) {
+  const WarningScope quiet([](std::string_view) {});
+  demand(h.diff(h).empty(), "a difference from itself");
+  const std::string sheet = h.write_text("csv", WriteOptions{.layout = "concepts"});
+  (void)h.diff(Hierarchy::read_text(sheet, {.format = "csv"})).json();
+}
+
 void use(const Hierarchy& h) {
   (void)h.roots();
   (void)h.leaves();
@@ -147,6 +156,7 @@ void use(const Hierarchy& h) {
   const auto [train, test] = closed.split(0.5, 1);
   demand(train.edges().size() + test.edges().size() == closed.edges().size(), "a bad split");
   check_skos(h);
+  check_concepts(h);
 }
 
 // The squares of 1 to 59, modulo 97, in a dynamic block (Python's zlib, level 9).
@@ -259,6 +269,9 @@ std::vector<std::string> good_inputs() {
   add(any_table,
       "id,parent,prefLabel@en,prefLabel@fr,altLabel(separator=\";\"),notation^^<urn:t>,related\n"
       "1,,Tools,Outils,,10,2\n2,1,Saws,Scies,Blades;a\\;b,10.1|10.2,http://example.org/a\n");
+  add(any_table,
+      "id,skos:prefLabel@en,skos:narrower,conceptScheme,exactMatch\n"
+      "urn:a,Tools,Saws|urn:c,urn:s,urn:x\nurn:b,Saws,,,\nurn:c,Drills,,urn:s|urn:t,\n");
   add(any_table, "ancestor,descendant,depth\na,a,0\na,b,1\nb,c,1\na,c,2\n");
   add(json_keys, objects);
   for (const std::string& good : training_tables()) add(training, good);

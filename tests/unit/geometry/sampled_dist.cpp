@@ -11,6 +11,7 @@
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/ops/sampled.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
 
 using namespace spiraltorch;
 
@@ -52,6 +53,43 @@ TEST_CASE("sampled products and distances equal those of gathered rows") {
     }
   });
   check_error(Errc::out_of_range, [&] { (void)sampled(Tensor(2, 3), Tensor(4, 3)); });
+}
+
+TEST_CASE("sampled distances and their gradients are the same on one thread and on four") {
+  std::vector<std::int64_t> listed;
+  for (std::int64_t i = 0; i < std::int64_t{600} * 20; ++i) listed.push_back(i * i % 3001);
+  const auto rows = IndexTensor::from_values(600, 20, listed);
+  const auto on_threads = [&](int count) {
+    const ScopedThreadCount threads(count);
+    Tensor queries = 0.1 * Tensor::randn(600, 19, 1);
+    Tensor table = 0.1 * Tensor::randn(3001, 19, 2);
+    queries.requires_grad_(true);
+    table.requires_grad_(true);
+    const Tensor scores = geometry::sampled_dist(queries, table, rows, PoincareBall(-1));
+    scores.backward(Tensor::randn(600, 20, 3));
+    return std::vector{scores.data(), queries.grad().value_or(Tensor()).data(),
+                       table.grad().value_or(Tensor()).data()};
+  };
+  CHECK(on_threads(1) == on_threads(4));
+}
+
+TEST_CASE("filtered ranks among many rows, on several threads") {
+  const ScopedThreadCount threads(4);
+  constexpr std::int64_t kRows = 20000;
+  std::vector<float> falling;
+  for (std::int64_t j = 0; j < kRows; ++j) falling.push_back(static_cast<float>(-j));
+  const auto score = [&](const IndexTensor& queries) {
+    return Tensor(queries.rows(), 1) + Tensor(1, kRows, falling);
+  };
+
+  // Row j has the rank j + 1.
+  std::vector<std::int64_t> examples;
+  std::vector<float> expected;
+  for (std::int64_t i = 0; i < 100; ++i) {
+    examples.insert(examples.end(), {i, 202 * i + 1});
+    expected.push_back(static_cast<float>(202 * i + 2));
+  }
+  CHECK(ops::filtered_ranks(score, IndexTensor::from_values(100, 2, examples)).data() == expected);
 }
 
 TEST_CASE("filtered ranks skip known rows, and count ties half") {

@@ -82,3 +82,17 @@ TEST_CASE("graphs: an edge index, its split, sparse features and a sampled block
   CHECK(layer(ops::index_select(graph.to_dense(), nodes), blocks[0])
             .allclose(layer.forward_sparse(graph, graph).row(2)));
 }
+
+TEST_CASE("graphs: sampled neighbours keep the sums of rows with equal values") {
+  std::vector<std::int64_t> ring;
+  for (int i = 0; i < 5000; ++i) ring.insert(ring.end(), {i % 500, (i % 500 + 1 + i / 500) % 500});
+  const auto graph =
+      SparseMatrix::from_edges(IndexTensor::from_values(5000, 2, ring), 500,
+                               {.self_loops = true, .normalize = Normalization::row});
+  const auto targets = IndexTensor::from_values(1, 3, {499, 0, 250});
+  for (const std::int64_t fanout : {1, 3, 19, 20, 50}) {
+    const auto [nodes, blocks] = graph.sample_neighbors(targets, {fanout, fanout}, 0);
+    const Tensor sums = blocks[1].matmul(blocks[0].matmul(Tensor::ones(nodes.cols(), 1)));
+    CHECK(sums.allclose(Tensor::ones(3, 1)));
+  }
+}

@@ -212,3 +212,21 @@ TEST_CASE("record: a result that is also the input leaves the input's other uses
   }
   CHECK(x.is_leaf());
 }
+
+TEST_CASE("threads reshape one tensor, and each changes only its own result") {
+  const Tensor x = Tensor::ones(64, 128) * Tensor(1, 1, {3}, {.requires_grad = true});
+  std::atomic<int> right{0};
+  std::vector<std::thread> threads;
+  for (int t = 0; t < 4; ++t) {
+    threads.emplace_back([&, t] {
+      for (int round = 0; round < 50; ++round) {
+        Tensor own = x.reshape(128, 64);
+        const NoGrad untracked;
+        own.fill_(t);
+        right += own.sum().item() == 8192.0 * t && x.sum().item() == 8192.0 * 3 ? 1 : 0;
+      }
+    });
+  }
+  for (std::thread& thread : threads) thread.join();
+  CHECK(right == 4 * 50);
+}

@@ -159,6 +159,32 @@ TEST_CASE("positions say where cells lie") {
   check_sound(z_space_barycenter(ends, {}, options));
 }
 
+TEST_CASE("two blobs in three dimensions meet halfway, on a grid and off it") {
+  constexpr std::int64_t kSide = 9, kCells = kSide * kSide * kSide;
+  for (const double jitter : {0.0, 0.01}) {
+    Numbers places, first, second;
+    for (std::int64_t i = 0; i < kCells; ++i) {
+      double to_first = 0, to_second = 0;
+      for (const std::int64_t index : {i / (kSide * kSide), i / kSide % kSide, i % kSide}) {
+        places.push_back(double(index) + jitter * std::sin(double(places.size())));
+        to_first += std::pow(double(index) - 2, 2), to_second += std::pow(double(index) - 6, 2);
+      }
+      first.push_back(std::exp(-to_first)), second.push_back(std::exp(-to_second));
+    }
+    const Tensor positions(kCells, 3, std::span<const double>(places));
+    const std::vector<Tensor> ends{{1, kCells, std::span<const double>(first)},
+                                   {1, kCells, std::span<const double>(second)}};
+    const auto b = z_space_barycenter(
+        ends, {},
+        {.mode = BarycenterMode::transport, .positions = positions, .intermediates = false});
+    for (const float mean : b.density.matmul(positions).data()) {
+      CHECK(mean == doctest::Approx(4).epsilon(0.01));
+    }
+    CHECK(b.kl_energy ==
+          doctest::Approx(2 * 3 * 2 * 2).epsilon(0.02));  // two cells along each axis
+  }
+}
+
 TEST_CASE("without intermediates only the barycenter is computed") {
   const std::vector<Tensor> ends{peak({12, 14}, 3, 3, 1), peak({12, 14}, 8, 9, 2)};
   for (const auto mode : {BarycenterMode::geometric, BarycenterMode::transport}) {
