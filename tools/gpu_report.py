@@ -147,6 +147,9 @@ class Machine:
         command += ["--rehearse"] if self.is_rehearsal else []
         yield Part("gradients of the layers for PyTorch", command, [*self.torch, "cuda"])
 
+        command = [*pytest, "tests/python/test_torch_nn_convolution.py", "-k", "on_the_device"]
+        yield Part("a convolutional network for PyTorch", command, ["pytest", *self.torch, "cuda"])
+
         graphs = [*pytest, "tests/python/test_gpu_graphs.py"]
         graphs += ["--tier", "test"] if self.is_rehearsal else []
         shards = {"softmax": ["-tc=softmax: rows sum*"]} if self.is_rehearsal else UNIT_SHARDS

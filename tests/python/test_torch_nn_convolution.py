@@ -1,5 +1,6 @@
 """Convolution, pooling and the pointwise layers of spiraltorch.torch.nn against their formulas."""
 
+import copy
 import itertools
 import math
 import runpy
@@ -7,6 +8,8 @@ import runpy
 import pytest
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch_nn_cases import DEVICE  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, nn  # noqa: E402
 
@@ -139,6 +142,32 @@ def test_a_change_of_curvature_scales_all_distances(kind):
     assert_close(distances, source.dist(*x) / 2)
     distances.sum().backward()  # they are proportional to κ^−½
     assert_close(target.log_curvature.grad, -distances.sum() / 2)
+
+
+def test_a_network_on_the_device_agrees_with_float64_on_the_cpu():
+    first, second = Lorentz(-0.5, learnable=True), Lorentz(-2.0, learnable=True)
+    reference = torch.nn.Sequential(
+        nn.LorentzEmbedding(20, 6, manifold=first),
+        nn.LorentzConv2d(6, 8, 3, padding=1, manifold=first),
+        nn.LorentzBatchNorm(8, manifold=first),
+        nn.LorentzActivation(torch.tanh, manifold=first),
+        nn.LorentzAvgPool2d(2, manifold=first),
+        nn.LorentzConv1d(8, 8, 2, manifold=first),
+        nn.ChangeCurvature(first, second),
+        nn.LorentzGlobalAvgPool2d(manifold=second),
+        nn.ClippedExpmap0(manifold=second),
+        nn.LorentzMLR(9, 3, manifold=second),
+    )
+    indices = torch.randint(20, (4, 6, 6))
+
+    def results(model, indices):
+        logits = model(indices)
+        gradients = torch.autograd.grad(logits.square().sum(), list(model.parameters()))
+        return torch.cat([x.flatten() for x in (logits, *gradients)]).cpu().double()
+
+    found = results(copy.deepcopy(reference).to(DEVICE), indices.to(DEVICE))
+    expected = results(reference.double(), indices)
+    assert (found - expected).norm() < 5e-3 * expected.norm()  # cuDNN multiplies in TF32
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
