@@ -147,7 +147,10 @@ check_gpu() {
   cpp_tier gpu
   python_tier gpu
   tools/check_gpu.sh --emulated
-  PYTHON=$python tools/check_gpu.sh --rehearse --report build/gpu-report.md
+  # With PyTorch, so that the rehearsal skips none of the parts that can use the CPU.
+  tools/check_libraries.sh --install
+  install_wheel build/torchenv/bin/python
+  PYTHON=build/torchenv/bin/python tools/check_gpu.sh --rehearse --report build/gpu-report.md
 }
 
 check_ranks() {
