@@ -94,7 +94,8 @@ class RowWalk {
   /// `pad` fills x's last vector along a row, or else its first element does. Others get zeros.
   RowWalk(const RowJob& job, std::optional<float> pad)
       : job_(job),
-        pad_(pad),
+        pad_(pad.value_or(0.0F)),
+        has_pad_(pad.has_value()),
         across_(job.cols <= kMostAcross),
         height_(across_ ? kLanes : 1),
         size_(across_ ? job.cols * kLanes : (job.cols + kLanes - 1) / kLanes * kLanes),
@@ -115,7 +116,7 @@ class RowWalk {
     std::array<double, 4 * kLanes> results{};
     for (std::int64_t first = 0; first < job_.rows; first += batch_ * height_) {
       const RowJob some = job_.part(first, std::min(job_.rows, first + batch_ * height_));
-      const float* x = bring(some.x, job_.cols, some.rows, panel(0), pad_.value_or(*some.x));
+      const float* x = bring(some.x, job_.cols, some.rows, panel(0), has_pad_ ? pad_ : *some.x);
       const float* other = bring(some.other, job_.cols, some.rows, panel(1), 0.0F);
       float* out = in_place_ && some.out != nullptr ? some.out : panel(2);
       for (std::int64_t row = 0, at = 0; row < some.rows; row += height_, at += size_) {
@@ -152,7 +153,8 @@ class RowWalk {
   }
 
   RowJob job_;
-  std::optional<float> pad_;
+  float pad_;  // no optional, which g++ 12 for ARM reports as uninitialised
+  bool has_pad_;
   bool across_;
   std::int64_t height_;  // rows of a group
   std::int64_t size_;
