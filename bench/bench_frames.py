@@ -7,7 +7,7 @@ python bench/bench_frames.py clusters [--rows 1000000]
 frame, and the memory that writing adds (Linux). `clusters` reports rows per second of wall time.
 """
 
-# mypy: disable-error-code="import-untyped, import-not-found"
+# mypy: disable-error-code="import-untyped, import-not-found, no-untyped-call"
 
 import argparse
 import os
