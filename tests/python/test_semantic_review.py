@@ -337,6 +337,7 @@ def thesaurus(folder: Path, name: str, header: str, cells: str) -> Hierarchy:
         (("prefLabel@fr", "lait"), ("prefLabel@fi", "lait"), False),
         (("label,notation", "Knives,A1"), ("label,notation", "Lawn mowers,A1"), False),
         (("prefLabel@de", "Mais"), ("prefLabel@de", "Mai"), False),
+        (("prefLabel@fr", "fils"), ("label", "fil"), False),
         (("prefLabel@fr", "mois"), ("label", "moi"), False),
         (("prefLabel@de", "Mais"), ("label", "mais"), True),
         (("label", "Cloths"), ("label", "Clothes"), False),
