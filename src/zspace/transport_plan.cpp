@@ -235,8 +235,11 @@ double TransportPlan::solve_exactly() {
   const bool has_few = std::ranges::all_of(masses_, [](const Numbers& masses) {
     return std::ranges::count_if(masses, [](double mass) { return mass > 0; }) <= 16;
   });
-  const double fine = sources_.size() == 1 ? 5e-4 : target_.cells.size() <= 2048 ? 1e-5 : 8e-3;
-  const double gap = has_few ? fine : 8e-3;
+  double gap = 8e-3;
+  if (has_few && sources_.size() == 1)
+    gap = 5e-4;
+  else if (has_few && target_.cells.size() <= 2048)
+    gap = 1e-5;
   const double zero = std::max(1e-12 * extent_, gap * cells_.resolution() / 8.0);
   for (double epsilon = extent_ / kNarrower;; epsilon /= kNarrower) {
     descend(epsilon, std::max(zero, gap * cost_ / kNarrower));
