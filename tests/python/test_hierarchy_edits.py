@@ -217,6 +217,21 @@ def test_doubtful_edits_of_a_table_of_edges_warn(workshop, tmp_path, node, cells
         assert list(skos_of(edited, tmp_path).subjects(SKOS.topConceptOf)) == [V.tools]
 
 
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize(
+    ("titles", "rows"),
+    [
+        ("prefLabel,altLabel", ["a,,Tools,", "b,a,Saws,", "b,,,Sierras"]),
+        ("prefLabel,altLabel", ["a,,Tools,", "b,a,Saws,Handsaws", "b,a,Saws,Sierras"]),
+        ("label,language", ["a,,Tools,en", "b,a,Saws,en", "b,a,Scies,fr"]),
+    ],
+)
+def test_rows_of_one_id_may_complement_each_other(tmp_path, titles, rows):
+    table = "\n".join([f"id,parent,{titles}", *rows, "c,a,Drills,"])
+    tree = Hierarchy.read(saved(tmp_path, "table.csv", table))
+    assert [tree.label(node) for node in tree.children("a")] == ["Saws", "Drills"]
+
+
 @pytest.mark.parametrize(
     ("old", "new", "properties"),
     [

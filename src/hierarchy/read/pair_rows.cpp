@@ -21,6 +21,13 @@ std::string_view cell_text(const io::Table& record, std::size_t column) {
   return record[column].kind < io::Cell::Kind::nested ? stripped(record.text(column)) : "";
 }
 
+// Stores the hash of a text that is not empty. Returns whether it replaced a different one.
+bool replace_hash(std::size_t& stored, std::string_view text) {
+  if (text.empty()) return false;
+  const std::size_t before = std::exchange(stored, std::hash<std::string_view>()(text));
+  return before != 0 && before != stored;
+}
+
 }  // namespace
 
 void Rows::other_width(const io::Table& record) {
@@ -270,7 +277,8 @@ void PairRows::describe(std::int32_t node, const io::Table& record) {
   if (layout_.has_statements() || (layout_.label && has_ids)) check_texts(node, record);
 }
 
-// A node with several parents may have a record for each, which an edit must keep alike.
+// The records of one node may complement each other, with a synonym or a language in each. But it
+// has one label, and a record for another parent repeats all texts, which an edit must keep alike.
 void PairRows::check_texts(std::int32_t node, const io::Table& record) {
   const std::string& name = builder_.names()[node];
   if (layout_.label_language && !label(record).empty() &&
@@ -280,11 +288,14 @@ void PairRows::check_texts(std::int32_t node, const io::Table& record) {
   std::string texts = text(label(record), '\n', definition(record));
   for (const ConceptColumn& column : layout_.concept_columns)
     texts.append("\n").append(stripped(record.text(column.column)));
-  if (stripped(texts).empty()) return;
-  texts_.resize(at(builder_.names().size()));
-  const std::size_t hash = std::hash<std::string>()(texts);
-  if (const auto before = std::exchange(texts_[at(node)], hash); before != 0 && before != hash)
-    disagreeing_.push_back(name);
+  if (stripped(texts).empty() || has_record_languages_) return;
+
+  hashes_.resize(at(builder_.names().size()));
+  RecordHashes& before = hashes_[at(node)];
+  const bool has_other_label = replace_hash(before.label, label(record));
+  const bool has_other_parent = replace_hash(before.parent, cell_text(record, layout_.parents[0]));
+  const bool has_other_texts = replace_hash(before.texts, texts);
+  if (has_other_label || (has_other_parent && has_other_texts)) disagreeing_.push_back(name);
 }
 
 HierarchyBuilder PairRows::finish() {

@@ -101,11 +101,18 @@ class PairRows : public Rows {
     if (layout.skip > 0 && layout.child < layout.titles.size()) {
       title_ = layout.titles[layout.child];
     }
+    for (const std::string& title : layout.titles)
+      has_record_languages_ = has_record_languages_ || title == "language" || title == "lang";
   }
   void take(const io::Table& record);
   [[nodiscard]] HierarchyBuilder finish();
 
  private:
+  // Of a node's latest cells that were not empty, or 0.
+  struct RecordHashes {
+    std::size_t label = 0, parent = 0, texts = 0;
+  };
+
   void check_keys(const io::Table& record) const;
   [[noreturn]] void refuse_nameless(const io::Table& record) const;
   void without_child(const io::Table& record);
@@ -123,8 +130,9 @@ class PairRows : public Rows {
   std::string relation_ = "\n";  // the previous record's relation
   bool is_selected_ = true;      // whether such edges are read
   bool inverse_ = false;
-  std::vector<std::int32_t> lines_;  // node of each record
-  std::vector<std::size_t> texts_;   // by node: a hash of the texts in its first record, or 0
+  std::vector<std::int32_t> lines_;    // node of each record
+  std::vector<RecordHashes> hashes_;   // by node
+  bool has_record_languages_ = false;  // whether a column gives the language of each record
   std::vector<std::string> disagreeing_, untagged_;  // the names of records
 };
 
