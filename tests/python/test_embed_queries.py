@@ -68,7 +68,9 @@ def test_link_prediction(tree, trained):
     named = [(closure.nodes[c], closure.nodes[p]) for c, p, _ in closure.edges]
     train = Hierarchy.from_edges([e for i, e in enumerate(named) if i % 3])
     test = Hierarchy.from_edges(named[::3])
-    result = trained.evaluate_links(train, test)
+    seen = len(set(named[::3]) & set(TREE))
+    with pytest.warns(RuntimeWarning, match=f"fitted to {seen} of the {len(named[::3])} edges"):
+        result = trained.evaluate_links(train, test)
     rank, precision = figures(trained, links(trained, test), links(trained, train))
     assert result.mean_rank == pytest.approx(rank) and result.map == pytest.approx(precision)
     assert result.pairs == len(test.edges)

@@ -139,6 +139,26 @@ EmbeddingEvaluation evaluated(const PointTable& places, const EmbeddedNodes& nod
   return rank_ancestors("evaluate", places, hierarchy, rows, sample, seed, ranked).figures();
 }
 
+// Scores of edges that the embedding has seen say nothing about prediction.
+void warn_of_leakage(const EmbeddedNodes& nodes, const Hierarchy& fitted, const Hierarchy& test) {
+  const std::vector<std::int64_t> fitted_rows = rows_in(nodes, fitted);
+  const std::vector<std::int64_t> test_rows = rows_in(nodes, test);
+  std::vector<std::pair<std::int64_t, std::int64_t>> seen;
+  seen.reserve(fitted.edges().size());
+  for (const Edge& edge : fitted.edges())
+    seen.emplace_back(fitted_rows[at(edge.child)], fitted_rows[at(edge.parent)]);
+  std::ranges::sort(seen);
+
+  const auto leaked = std::ranges::count_if(test.edges(), [&](const Edge& edge) {
+    return std::ranges::binary_search(
+        seen, std::pair(test_rows[at(edge.child)], test_rows[at(edge.parent)]));
+  });
+  if (leaked == 0) return;
+  warn(text("[evaluate_links] the embedding was fitted to ", leaked, " of the ",
+            test.edges().size(),
+            " edges of test, so its scores are too good: fit it to train alone"));
+}
+
 EmbeddingEvaluation links_evaluated(const PointTable& places, const EmbeddedNodes& nodes,
                                     const Hierarchy& train, const Hierarchy& test) {
   const std::vector<std::string>& names = nodes.names;
@@ -287,7 +307,9 @@ EmbeddingEvaluation HierarchyEmbedding::evaluate_links(const Hierarchy& train,
         "[evaluate_links] constructed points reconstruct the given edges and predict missing ones "
         "poorly: train with the goal 'links'");
   }
-  return links_evaluated(places(now, false), *now->nodes, train, test);
+  EmbeddingEvaluation result = links_evaluated(places(now, false), *now->nodes, train, test);
+  if (now->hierarchy) warn_of_leakage(*now->nodes, *now->hierarchy, test);
+  return result;
 }
 
 }  // namespace spiraltorch
