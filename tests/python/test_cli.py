@@ -123,7 +123,10 @@ def test_eval_of_held_out_edges_and_of_a_sample(trained, tmp_path, mammals):
     test.write_tsv(tmp_path / "test.tsv")
     done = command("eval", out, tmp_path / "train.tsv", "--links", tmp_path / "test.tsv", "--json")
     assert done.returncode == 0, done.stderr
-    found, want = json.loads(done.stdout), HierarchyEmbedding.load(out).evaluate_links(train, test)
+    assert "fitted to 82 of the 82 edges" in done.stderr
+    with pytest.warns(RuntimeWarning, match="fitted to 82 of the 82 edges"):
+        want = HierarchyEmbedding.load(out).evaluate_links(train, test)
+    found = json.loads(done.stdout)
     assert (found["map"], found["pairs"]) == (want.map, want.pairs) and found["pairs"] == 82
     some = json.loads(command("eval", out, mammals, "--sample", "50", "--json").stdout)
     assert some["sampled"] and some["nodes"] == 50
