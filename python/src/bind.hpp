@@ -15,6 +15,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <thread>
 

@@ -12,6 +12,7 @@
 #include "base/shown.hpp"
 #include "classify/scorer.hpp"
 #include "io/number.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 

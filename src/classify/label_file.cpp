@@ -6,6 +6,7 @@
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
 #include "classify/answers.hpp"
+#include "classify/intake.hpp"
 #include "classify/table_reader.hpp"
 #include "io/bytes.hpp"
 #include "io/columnar.hpp"

@@ -6,6 +6,7 @@
 
 #include "embed/goal.hpp"
 #include "embed/train/schedule.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/detail.hpp"

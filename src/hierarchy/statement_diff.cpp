@@ -1,6 +1,8 @@
 // Compares the statements of two versions of a node. Only what both sources can hold is compared.
 #include <algorithm>
 #include <map>
+#include <set>
+#include <span>
 #include <tuple>
 
 #include "base/small_letters.hpp"
@@ -28,11 +30,11 @@ std::string comparable_text(std::string_view given) {
 // A blank node has another id in each file, so it is compared by its own statements.
 std::string blank_node_text(const Statements& statements, std::string_view id) {
   std::set<std::string> parts;
-  const StatementRows rows = statements.rows_of(Statements::kNoNode);
+  const auto rows = statements.rows_of(Statements::kNoNode);
   const std::int32_t subject = statements.terms.find(id);
   const auto first = std::ranges::lower_bound(rows, subject, {}, &Statements::Row::subject);
   const auto last = std::ranges::upper_bound(rows, subject, {}, &Statements::Row::subject);
-  for (const Statements::Row& row : StatementRows(first, last)) {
+  for (const Statements::Row& row : std::span(first, last)) {
     const Fact f = statements.fact(row);
     parts.insert(text(f.property, ' ', f.value.starts_with(io::kRdfBlank) ? "" : f.value, f.tag));
   }

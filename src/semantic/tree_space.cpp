@@ -1,6 +1,7 @@
 #include "semantic/tree_space.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 
 namespace spiraltorch::semantic {

@@ -6,6 +6,7 @@
 #include "base/index.hpp"
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"
+#include "embed/state.hpp"
 #include "embed/train/schedule.hpp"
 #include "hierarchy/cycles.hpp"
 #include "spiraltorch/base/error.hpp"
