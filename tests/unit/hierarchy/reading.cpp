@@ -12,6 +12,8 @@
 #include "hierarchy/read/word_lists.hpp"
 
 using namespace spiraltorch::read;
+using spiraltorch::composed;
+using spiraltorch::may_compose;
 
 TEST_CASE("a parent is one in any letter case and with any separator") {
   for (const char* name : {"parent",

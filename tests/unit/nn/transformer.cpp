@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "levels.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/ops/reduce.hpp"
