@@ -73,6 +73,7 @@ TEST_CASE("dist: all ranks refuse a selection alike") {
         std::vector<std::int64_t>{0, 0, 1});
 }
 
+#ifndef SPIRALTORCH_NO_TOOLKIT
 TEST_CASE("dist: neighbours over shards have the bytes of one index") {
   std::mt19937 random(2);
   const Tensor some = Tensor::randn(300, 3, 1).project_to_poincare(-1),
@@ -88,3 +89,4 @@ TEST_CASE("dist: neighbours over shards have the bytes of one index") {
     CHECK(same_bits(found.distances, expected.distances));
   }
 }
+#endif
