@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "embed/train/tiles/training.hpp"
 #include "embed/train/training.hpp"
 
 using namespace spiraltorch;
@@ -97,4 +98,23 @@ TEST_CASE("burn-in draws negatives by degree^power, batches draw all alike later
     check_counts(drawn({.sampling_power = power, .mode = "batch"}, 0), expected(power));
   }
   check_counts(drawn({.sampling_power = 1.0, .mode = "batch"}, kEpochs), expected(0.0));
+}
+
+TEST_CASE("burn-in in tiles weights negatives by degree^power") {
+  // All points are equally far apart, so a leaf's step away from a root, along that root's axis, is
+  // proportional to the root's weight. Root 2 has four times the degree of root 1.
+  const auto ratio = [](double power, std::int64_t epoch) {
+    const EmbeddingOptions o{
+        .dim = kNodes, .lr = 1e-4, .burn_in = 1, .sampling_power = power, .mode = "tiles"};
+    std::vector<double> points(static_cast<std::size_t>(kNodes * kNodes), 0.0);
+    for (std::size_t i = 0; i < points.size(); i += kNodes + 1) points[i] = 0.1;
+    EmbeddingTable table = table_on({}, points, o);
+    (void)tiles::training("test", three_stars(), o, nullptr)->epoch(table, epoch);
+    const auto moved = table.narrow.data();
+    constexpr std::size_t kLeafOfRoot0 = 3 * kNodes;
+    return static_cast<double>(moved[kLeafOfRoot0 + 2] / moved[kLeafOfRoot0 + 1]);
+  };
+  for (const double power : {0.5, 1.0})
+    CHECK(ratio(power, 0) == doctest::Approx(std::pow(4.0, power)).epsilon(0.01));
+  CHECK(ratio(1.0, 1) == doctest::Approx(1.0).epsilon(0.01));
 }
