@@ -31,7 +31,7 @@ struct Rows {
   [[nodiscard]] float* operator[](std::int64_t i) const { return first + i * stride; }
   // Prefetches a later one of the listed rows.
   void prefetch(std::span<const std::int64_t> list, std::int64_t position) const {
-    const std::int64_t later = std::min(position + kRowsAhead, std::ssize(list) - 1);
+    const std::int64_t later = std::min<std::int64_t>(position + kRowsAhead, std::ssize(list) - 1);
     prefetch_row((*this)[list.data()[later]], cols);
   }
   // How many tasks of so many pairs are worth a thread.

@@ -80,7 +80,7 @@ void scatter_add(const KernelArgs& args) {
     for (std::int64_t g = begin; g < end; ++g) {
       const auto listed = groups.positions(g);
       const std::int64_t* last = listed.data() + listed.size();
-      const std::int64_t ahead = std::min(kAhead, std::ssize(listed));
+      const std::int64_t ahead = std::min<std::int64_t>(kAhead, std::ssize(listed));
       if (groups.order.data() + count - listed.data() >= kAhead + ahead) {
         for (std::int64_t i = 0; i < ahead; ++i) {
           prefetch_row(source + listed.data()[kAhead + i] * cols, cols);
