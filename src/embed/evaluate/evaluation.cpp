@@ -308,7 +308,9 @@ EmbeddingEvaluation HierarchyEmbedding::evaluate_links(const Hierarchy& train,
         "poorly: train with the goal 'links'");
   }
   EmbeddingEvaluation result = links_evaluated(places(now, false), *now->nodes, train, test);
-  if (now->hierarchy) warn_of_leakage(*now->nodes, *now->hierarchy, test);
+  // Edges that `test` shares with `train` itself have been refused.
+  if (now->hierarchy && now->hierarchy.get() != &train)
+    warn_of_leakage(*now->nodes, *now->hierarchy, test);
   return result;
 }
 
