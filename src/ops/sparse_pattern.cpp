@@ -119,7 +119,7 @@ const std::vector<IndexTensor>& SparsePattern::rotations() const {
   return rotations_.get([this] {
     std::int64_t longest = 0;
     for (std::int64_t i = 0; i < shape.rows; ++i)
-      longest = std::max(longest, std::ssize(columns_of(i)));
+      longest = std::max<std::int64_t>(longest, std::ssize(columns_of(i)));
 
     std::vector<IndexTensor> tables;
     for (std::int64_t step = 1; step < longest; step *= 2) {
