@@ -140,9 +140,10 @@ def bench(threads):
 
 def bench_import():
     """Seconds and resident memory of a fresh interpreter that imports the package."""
+    # ru_maxrss would start at the peak of the parent process.
     code = (
-        "import time, resource; t = time.perf_counter(); import {0}; "
-        "print(time.perf_counter() - t, resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024)"
+        "import time; t = time.perf_counter(); import {0}; t = time.perf_counter() - t; "
+        "print(t, int(open('/proc/self/status').read().split('VmHWM:')[1].split()[0]) / 1024)"
     )
     for name in ("spiraltorch", "numpy", "torch", "geoopt"):
         if importlib.util.find_spec(name) is None:
