@@ -224,6 +224,8 @@ def test_doubtful_edits_of_a_table_of_edges_warn(workshop, tmp_path, node, cells
         ("prefLabel,altLabel", ["a,,Tools,", "b,a,Saws,", "b,,,Sierras"]),
         ("prefLabel,altLabel", ["a,,Tools,", "b,a,Saws,Handsaws", "b,a,Saws,Sierras"]),
         ("label,language", ["a,,Tools,en", "b,a,Saws,en", "b,a,Scies,fr"]),
+        ("Label,Language", ["a,,Tools,en", "b,a,Saws,en", "b,a,Scies,fr"]),
+        ("label,language_code", ["a,,Tools,en", "b,a,Saws,en", "b,a,Scies,fr"]),
     ],
 )
 def test_rows_of_one_id_may_complement_each_other(tmp_path, titles, rows):

@@ -18,6 +18,10 @@ bool is_preferred(const ConceptColumn& column) {
   return column.property->role == TextRole::preferred;
 }
 
+bool is_language_title(std::string_view title) {
+  return io::is_listed("language lang languagecode langcode locale", parse_title(title).word);
+}
+
 // The strings of a list in JSON or Arrow.
 std::vector<std::string> listed_texts(std::string_view json) {
   std::vector<std::string> out;
@@ -105,6 +109,7 @@ void find_concept_columns(const ReadOptions& options, TableLayout& layout) {
   layout.label_language.reset();
   layout.definition_language.reset();
   layout.language = options.language.value_or("");
+  layout.has_record_languages = std::ranges::any_of(layout.titles, is_language_title);
   if (layout.is_verbatim || layout.kind == TableLayout::Kind::children) return;
 
   std::vector<ConceptColumn> found;

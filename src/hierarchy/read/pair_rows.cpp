@@ -288,7 +288,7 @@ void PairRows::check_texts(std::int32_t node, const io::Table& record) {
   std::string texts = text(label(record), '\n', definition(record));
   for (const ConceptColumn& column : layout_.concept_columns)
     texts.append("\n").append(stripped(record.text(column.column)));
-  if (stripped(texts).empty() || has_record_languages_) return;
+  if (stripped(texts).empty() || layout_.has_record_languages) return;
 
   hashes_.resize(at(builder_.names().size()));
   RecordHashes& before = hashes_[at(node)];

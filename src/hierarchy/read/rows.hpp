@@ -101,8 +101,6 @@ class PairRows : public Rows {
     if (layout.skip > 0 && layout.child < layout.titles.size()) {
       title_ = layout.titles[layout.child];
     }
-    for (const std::string& title : layout.titles)
-      has_record_languages_ = has_record_languages_ || title == "language" || title == "lang";
   }
   void take(const io::Table& record);
   [[nodiscard]] HierarchyBuilder finish();
@@ -130,9 +128,8 @@ class PairRows : public Rows {
   std::string relation_ = "\n";  // the previous record's relation
   bool is_selected_ = true;      // whether such edges are read
   bool inverse_ = false;
-  std::vector<std::int32_t> lines_;    // node of each record
-  std::vector<RecordHashes> hashes_;   // by node
-  bool has_record_languages_ = false;  // whether a column gives the language of each record
+  std::vector<std::int32_t> lines_;                  // node of each record
+  std::vector<RecordHashes> hashes_;                 // by node
   std::vector<std::string> disagreeing_, untagged_;  // the names of records
 };
 

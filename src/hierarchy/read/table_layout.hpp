@@ -54,6 +54,7 @@ struct TableLayout {
   std::vector<ConceptColumn> concept_columns{};
   std::optional<std::size_t> label_language{}, definition_language{};  ///< columns of tags
   std::string language{};                                              ///< the wanted one, or empty
+  bool has_record_languages = false;  ///< a column gives the language of each record
   bool chooses_label = false;  ///< `label` is one of the preferred labels: the language decides
   bool is_closure = false;     ///< the parents are all ancestors, and `depth` is their distance
 
