@@ -24,6 +24,23 @@ printf 'name,parent\ndog,mammal\ncat,mammal\nmammal,animal\nöre,animal\n' >tree
 "$@" -m spiraltorch view tree.st --out tree.html
 grep -q SpiralTorch tree.html
 "$@" -c "import spiraltorch as st; print(st.__version__, st.topk(st.Tensor(1, 3, [1, 3, 2]), 1).indices)"
+
+# The interpreter exits while daemon threads compute, which depends on the wheel's own C++ library.
+cat >daemons.py <<'PROGRAM'
+import threading, time
+import spiraltorch as st
+
+x = st.Tensor.ones(1000, 1000)
+
+def work():
+    while True:
+        x.exp()
+
+for _ in range(2):
+    threading.Thread(target=work, daemon=True).start()
+time.sleep(0.2)
+PROGRAM
+"$@" daemons.py
 JOB
 
 say "Each Python that conda-forge has, from the wheel alone"

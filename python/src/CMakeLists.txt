@@ -19,3 +19,8 @@ spiraltorch_sources(_core
   "classify.cpp classify_inputs.cpp classify_results.cpp"
   barycenter.cpp result_copies.cpp sampled.cpp torch_kernels.cpp)
 target_precompile_headers(_core PRIVATE precompiled.hpp)
+
+# The file says why it has no exceptions.
+target_sources(_core PRIVATE interpreter_lock.cpp)
+set_source_files_properties(interpreter_lock.cpp TARGET_DIRECTORY _core PROPERTIES
+  COMPILE_OPTIONS -fno-exceptions SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)

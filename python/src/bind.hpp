@@ -12,13 +12,12 @@
 #include <nanobind/stl/variant.h>
 #include <nanobind/stl/vector.h>
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
-#include <thread>
 
+#include "interpreter_lock.hpp"
 #include "signatures.hpp"
 #include "tensor_argument.hpp"
 
@@ -78,18 +77,6 @@ void bind_command(nb::module_& m);
 /// Lets the library read and write Parquet and Feather through pyarrow or Polars.
 void install_columnar_codec();
 
-/// A thread that wants the interpreter's lock once the interpreter ends is unwound by Python
-/// (pthread_exit), which no destructor survives: it sleeps until the process is gone instead, as
-/// Python 3.14 has it.
-template <class F>
-auto or_sleep(F&& take_lock) noexcept {
-  try {
-    return take_lock();
-  } catch (...) {
-    while (true) std::this_thread::sleep_for(std::chrono::hours(1));
-  }
-}
-
 /// While it lives, this thread's ProgressScope hears of what is computed; null without one.
 [[nodiscard]] std::shared_ptr<void> watch_call();
 
@@ -111,7 +98,7 @@ class Unlock : NonCopyable {
  public:
   Unlock() : watch_(watch_call()), state_((++calls, PyEval_SaveThread())) {}
   ~Unlock() {
-    or_sleep([this] { PyEval_RestoreThread(state_); });
+    restore_thread(state_);
     --calls;
   }
 
@@ -126,7 +113,7 @@ class Unlock : NonCopyable {
 /// While it lives, this thread may touch Python objects.
 class Lock : NonCopyable {
  public:
-  Lock() : state_(or_sleep(PyGILState_Ensure)) {}
+  Lock() : state_(ensure_thread_state()) {}
   ~Lock() { PyGILState_Release(state_); }
 
  private:

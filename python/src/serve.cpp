@@ -18,7 +18,7 @@ struct PythonServer : st::Server {
     servers.erase(this);
     PyThreadState* state = PyEval_SaveThread();
     stop();
-    or_sleep([state] { PyEval_RestoreThread(state); });
+    restore_thread(state);
   }
 };
 
