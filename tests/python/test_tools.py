@@ -93,6 +93,7 @@ def test_the_toolkit_has_its_own_budget(check, root):
     assert list(check.over_budget(texts | {pathlib.Path("src/nn/c.cpp"): "x\n"})) == []
     (finding,) = check.over_budget(texts | {pathlib.Path("src/view/c.js"): "x\n"})
     assert f"toolkit's layers: {check.TOOLKIT_BUDGET + 1:,} lines" in finding
+    assert list(check.over_budget(texts | {pathlib.Path("src/io/c.cpp"): "x\n"})) == [finding]
     assert f"spiraltorch_toolkit_layers {check.TOOLKIT})" in (root / "CMakeLists.txt").read_text()
 
 
@@ -122,6 +123,9 @@ def test_docstrings_of_bindings_are_free_but_messages_are_not(check):
             '#include "b.hpp"\n\nnamespace a::b {\n/// x\nint x;  // y\nint y;\n}  // namespace\n',
         ),
         ("a.hpp", "/* x\n   y */\nnamespace {\nnamespace nb = nanobind;\n#define X 1\n"),
+        ("a.cpp", "f([] {\n  if (x) {\n  }  // y\n  },\n});\n"),
+        ("a.cpp", "} else {\n} while (x);\n}\n"),
+        ("a.py", "def f(\n    x,\n):\n    'y'\n"),
         ("a.py", '''"""x\n\ny"""\n# x\ndef f():\n    """x"""\n\n    return "y"\n'''),
     ],
 )
