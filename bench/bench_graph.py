@@ -6,12 +6,14 @@
     layers    PoincareFC against Linear
 
 Needs SciPy, and PyTorch for `speed`. Times are medians of runs that take turns, in CPU time on one
-thread, or in wall time on a GPU. The networks have two layers of 16 columns.
+thread, or in wall time and with fixed negative edges on a GPU. The networks have two layers of
+16 columns.
 """
 
 # mypy: disable-error-code="import-untyped,import-not-found"
 
 import argparse
+import functools
 import itertools
 import multiprocessing
 import pathlib
@@ -97,12 +99,15 @@ class Training:
     def distances(self, points: st.Tensor, ends: Sequence[st.IndexTensor]) -> st.Tensor:
         return self.model.squared_distances(*map(points.index_select, ends))
 
-    def epoch(self) -> float:
+    def negatives(self) -> list[st.IndexTensor]:
+        pairs = self.adjacency.sample_negative_edges(self.ones.rows)
+        return [pairs[:, 0], pairs[:, 1]]
+
+    def epoch(self, negatives: Sequence[st.IndexTensor] | None = None) -> float:
         self.optimizer.zero_grad()
         points = self.model(self.features, self.adjacency)
-        negative = self.adjacency.sample_negative_edges(self.ones.rows)
         near = self.distances(points, self.edges)
-        far = self.distances(points, [negative[:, 0], negative[:, 1]])
+        far = self.distances(points, negatives or self.negatives())
         loss = nn.FermiDiracLoss()(near, self.ones) + nn.FermiDiracLoss()(far, self.zeros)
         loss.backward()
         self.optimizer.step()
@@ -150,7 +155,13 @@ def compare_epochs(graphs: dict[str, Graph], device: str, torch_device: str) -> 
             ours = Training(graph, HGCN(graph.features.shape[1], learnable, dropout))
             matrix = ours.adjacency.to_scipy()
             theirs = graph_in_pytorch.Training(graph, matrix, learnable, dropout, torch_device)
-            own, peer = milliseconds([ours.epoch, theirs.epoch], 15, device)
+            epochs: list[Callable[[], float]] = [ours.epoch, theirs.epoch]
+            if device != "cpu":  # drawing negative edges on the host would hide the GPU's time
+                epochs = [
+                    functools.partial(ours.epoch, ours.negatives()),
+                    functools.partial(theirs.epoch, theirs.negatives()),
+                ]
+            own, peer = milliseconds(epochs, 15, device)
             kind = "learnable" if learnable else "fixed"
             print(f"| {name} | {kind} | {own:.1f} | {peer:.1f} | {peer / own:.2f} |", flush=True)
 

@@ -88,10 +88,13 @@ class Training(nn.Module):
         sines = root * gaps * scales.index_select(0, first) * scales.index_select(0, second)
         return sines.asinh().square() * (4 / kappa)
 
-    def epoch(self) -> float:
-        """Its negative edges are random pairs, which it does not check against the graph."""
+    def negatives(self) -> Tensor:
+        """Random pairs, which are not checked against the graph."""
+        return torch.randint_like(self.edges, self.nodes)
+
+    def epoch(self, negatives: Tensor | None = None) -> float:
         self.optimizer.zero_grad()
-        pairs = torch.cat([self.edges, torch.randint_like(self.edges, self.nodes)])
+        pairs = torch.cat([self.edges, self.negatives() if negatives is None else negatives])
         logits = 2 - self.squared_distances(pairs)
         loss = functional.binary_cross_entropy_with_logits(logits, self.labels)
         loss.backward()

@@ -1,5 +1,7 @@
 """Tests and benchmarks this machine's GPUs, and writes one Markdown report.
 
+The whole output of each failed part goes into a file beside it, whose name ends in `.log`.
+
 It needs the Python package, installed or as --wheel, and uses no network. Parts are skipped if they
 need a GPU, a test program or a package (pytest, torch, scipy, geoopt, sentence-transformers) that
 is missing. A failing part does not stop the others, and all end within eight minutes. The exit
@@ -13,6 +15,7 @@ import json
 import os
 import pathlib
 import platform
+import re
 import shutil
 import signal
 import subprocess
@@ -25,6 +28,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 STAGES = {"devices": 35, "tests": 170, "sanitizer": 60, "benchmarks": 200}  # at most, in seconds
+GRACE = 3  # seconds in which an interrupted part may print its results
 BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTorch on a GPU
     "topk": ("bench_torch_cuda.py topk", ()),
     "layers for PyTorch": ("bench_torch_nn.py block distances --device cuda", ()),
@@ -41,13 +45,15 @@ UNIT_SHARDS = {
     "top-k": ["-tc=*rank:*"],
     "other operations": ["-tce=ball:*,lorentz:*,*rank:*"],
 }
+PASSED_TEST = re.compile(r"::.* (PASSED|SKIPPED)\b")
 PROBE = """
 import importlib.metadata as metadata, importlib.util, json, pathlib, spiraltorch as st
 found = {one["backend"]: one["name"] for one in st.devices()[::-1] if one["backend"] != "cpu"}
 versions = {"spiraltorch": st.__version__}
+distributions = metadata.packages_distributions()
 for name in ("pytest", "torch", "geoopt", "sentence_transformers", "scipy", "cupy", "jax"):
     if importlib.util.find_spec(name):
-        versions[name] = metadata.version(metadata.packages_distributions()[name][0])
+        versions[name] = metadata.version(distributions[name][0])
 has_torch_gpu = "torch" in versions and __import__("torch").cuda.is_available()
 library = next(pathlib.Path(st.__file__).parent.glob("*wgpu_native*"), "")
 print(json.dumps([found, versions, has_torch_gpu, str(library)]))
@@ -100,6 +106,9 @@ class Part:
                 self.result = "passed" if status == 0 else f"failed with status {status}"
             except subprocess.TimeoutExpired:
                 self.result = "timed out"
+                process.send_signal(signal.SIGINT)  # pytest then prints its failures
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    process.wait(GRACE)
             finally:
                 with contextlib.suppress(ProcessLookupError, PermissionError):
                     os.killpg(process.pid, signal.SIGKILL)  # with its children
@@ -138,7 +147,8 @@ class Machine:
             yield Part(f"`examples/session` on {device}", command, [device], strict)
 
     def tests(self) -> Iterator[Part]:
-        pytest = [sys.executable, "-m", "pytest", "-q", "-rs", "--tb=short"]
+        # With -v, a failed test is named at once, before a later one can crash or hang.
+        pytest = [sys.executable, "-m", "pytest", "-v", "-rfEs", "--tb=short"]
         pytest += ["-p", "no:cacheprovider"]
         command = [*pytest, "tests/python/test_torch_cuda.py"]
         yield Part("`test_torch_cuda.py`", command, ["pytest", "PyTorch on a GPU", "cuda"])
@@ -170,9 +180,12 @@ class Machine:
             command = [sys.executable, "tools/gpu_memory_cases.py", case]
             if self.is_rehearsal:
                 yield Part(f"{case} on the CPU, without the tool", [*command, "cpu"], self.torch)
-            else:
-                needs = [*self.torch, "cuda", "compute-sanitizer"]
-                yield Part(f"compute-sanitizer: {case}", tool + command, needs, exact_blocks)
+                continue
+            needs = [*self.torch, "cuda", "compute-sanitizer"]
+            shares_memory = case in ("topk", "attention")
+            for check in ("memcheck", "racecheck") if shares_memory else ("memcheck",):
+                checked = [*tool, "--tool", check, *command]
+                yield Part(f"compute-sanitizer, {check}: {case}", checked, needs, exact_blocks)
 
     def benchmarks(self) -> Iterator[Part]:
         for name, (program, needs) in BENCHMARKS.items():
@@ -200,12 +213,30 @@ def run_stage(machine: Machine, stage: str, seconds: float) -> list[Part]:
 
 
 def details(part: Part) -> str:
-    """Tables stay Markdown, and other output is quoted: much of it after a failure."""
+    """Tables stay Markdown, and other output is quoted. Of a failure that is also the beginning,
+    since one illegal address fails all later tests."""
     if part.output.startswith("|") and not part.has_failed:
         return part.output.strip()
     lines = (part.output + (part.errors if part.has_failed else "")).strip().splitlines()
-    most = 150 if part.has_failed or "--check" in part.command else 8
-    return "\n".join(f"    {line}" for line in lines[-most:])
+    lines = [line for line in lines if not PASSED_TEST.search(line)]
+    if not (part.has_failed or "--check" in part.command):
+        lines = lines[-8:]
+    elif len(lines) > 150:
+        first_failure = next((i for i, line in enumerate(lines) if "= FAILURES =" in line), 0)
+        shown = {*range(30), *range(first_failure, first_failure + 70)}
+        beginning = [line for i, line in enumerate(lines[:-50]) if i in shown]
+        lines = [*beginning, "[The log has the whole output.]", *lines[-50:]]
+    return "\n".join(f"    {line}" for line in lines)
+
+
+def without_home(text: str) -> str:
+    return text.replace(str(pathlib.Path.home()), "~")
+
+
+def log(parts: list[Part]) -> str:
+    """The whole output of the parts that failed."""
+    failed = (part for part in parts if part.has_failed)
+    return without_home("".join(f"## {p.name}: {p.result}\n{p.output}{p.errors}\n" for p in failed))
 
 
 def report(machine: Machine, parts: list[Part]) -> str:
@@ -219,7 +250,7 @@ def report(machine: Machine, parts: list[Part]) -> str:
     lines += [f"| {part.name} | {part.result} | {part.seconds:.0f} |" for part in parts]
     for part in parts:
         lines += ["", f"## {part.name}", "", text] if (text := details(part)) else []
-    return "\n".join(lines).replace(str(pathlib.Path.home()), "~") + "\n"
+    return without_home("\n".join(lines)) + "\n"
 
 
 def use_emulators() -> None:
@@ -271,6 +302,7 @@ def main() -> int:
             parts += run_stage(machine, stage, seconds)
             spare = max(0.0, seconds - (time.monotonic() - start))
             options.report.write_text(report(machine, parts), encoding="utf-8")
+            pathlib.Path(f"{options.report}.log").write_text(log(parts), encoding="utf-8")
     print(f"Report: {options.report}{'' if machine.gpus else ' (no GPU was found)'}")
     return int(not machine.gpus or any(part.has_failed for part in parts))
 
