@@ -53,7 +53,7 @@ class ResNet18(torch.nn.Module):
         self.is_hyperbolic = is_hyperbolic
         widths = [width * factor for factor in (1, 1, 1, 2, 2, 4, 4, 8, 8)]
         head = (
-            (nn.LorentzGlobalAvgPool2d(), nn.LorentzMLR(8 * width, 10))
+            (nn.LorentzGlobalAvgPool2d(), nn.LorentzMLR(8 * width, 10, logit_scale=10))
             if is_hyperbolic
             else (torch.nn.AdaptiveAvgPool2d(1), torch.nn.Flatten(), torch.nn.Linear(8 * width, 10))
         )

@@ -28,7 +28,7 @@ def lorentz_network() -> torch.nn.Module:
         nn.LorentzBatchNorm(32),
         nn.LorentzActivation("relu"),
         nn.LorentzGlobalAvgPool2d(),
-        nn.LorentzMLR(32, 10),
+        nn.LorentzMLR(32, 10, logit_scale=10),
     )
 
 

@@ -33,7 +33,7 @@ class LanguageModel(torch.nn.Module):
         if is_hyperbolic:
             block = nn.LorentzTransformerEncoderLayer
             blocks = [block(DIM, HEADS, 4 * DIM, manifold=self.space) for _ in range(2)]
-            self.head = nn.LorentzMLR(DIM, len(LETTERS), manifold=self.space)
+            self.head = nn.LorentzMLR(DIM, len(LETTERS), logit_scale=10, manifold=self.space)
         else:
             euclidean = torch.nn.TransformerEncoderLayer
             blocks = [euclidean(DIM, HEADS, 4 * DIM, batch_first=True) for _ in range(2)]

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The bridges to PyTorch and JAX, beside geoopt, and ranks that torchrun starts. Needs micromamba and the wheel
+# The bridges to PyTorch and JAX, beside geoopt and transformers, and ranks that torchrun starts. Needs micromamba and the wheel
 # of test.sh. PyTorch comes from conda-forge, whose build for CPUs leaves out the gigabytes for GPUs.
 # With --install, it only installs these packages.
 set -euo pipefail
@@ -19,7 +19,7 @@ if [ "$(cat "$environment/wanted" 2>/dev/null)" != "${wanted[*]}" ]; then
 fi
 export PIP_ROOT_USER_ACTION=ignore # the environment is ours alone
 ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0 pytest-xdist==3.9.0 scikit-learn==1.9.1 \
-  safetensors==0.8.0
+  safetensors==0.8.0 transformers==5.27.1 accelerate==1.16.0 peft==0.22.0
 [ "${1:-}" != --install ] || exit 0
 
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl

@@ -10,7 +10,7 @@ except ImportError as error:
     ) from error
 
 from .._core import _expect_leaks  # type: ignore[attr-defined]
-from . import geoopt, nn
+from . import _constants, geoopt, nn  # noqa: F401
 from ._embedding import HyperbolicEmbedding, embedding_module
 from ._manifolds import Lorentz, Manifold, PoincareBall
 from ._optim import RiemannianAdam, RiemannianSGD

@@ -29,7 +29,11 @@ def curvature_gradient(
     """`tensors` are the operands and then the result, on the CPU. Each length has its gradient."""
     operation = _bridge.OPERATIONS[name]
     terms = zip((*operation.operands, -operation.result), gradients, tensors, strict=True)
-    total = sum(n * _torch_dot(dense(by), dense(x)) for n, by, x in terms if n and by is not None)
+    total = sum(
+        n * _torch_dot(dense(by), dense(x))
+        for n, by, x in terms
+        if n and by is not None and by.numel()
+    )
     return float(total) / (2 * curvature)
 
 

@@ -36,7 +36,7 @@ def _norm(x: Tensor) -> Tensor:
 
 def is_readable(x: Tensor) -> bool:
     """Whether a branch may depend on the values, without waiting for a GPU or being recorded."""
-    return not (x.is_cuda or torch.compiler.is_compiling() or torch._C._is_tracing())
+    return not (x.is_cuda or x.is_meta or torch.compiler.is_compiling() or torch._C._is_tracing())
 
 
 def _clipped(x: Tensor, most: float) -> Tensor:

@@ -12,6 +12,7 @@ import torch
 
 from .. import _bridge, _core
 from ._formulas import LEAST_NORM
+from ._loading import Loadable, is_stored, real_device
 from ._operands import checked
 from ._operations import Rim, matvec, operate
 
@@ -22,7 +23,7 @@ FIXED_CURVATURE = "fixed_curvature"  # its key in a `state_dict`
 _loads: Any = weakref.WeakKeyDictionary()
 
 
-class Manifold(torch.nn.Module):
+class Manifold(Loadable):
     """Points along the last axis of tensors; the other axes are broadcast. Results are float64
     if an operand is, and else float32, also for operands in half precision.
 
@@ -36,6 +37,7 @@ class Manifold(torch.nn.Module):
     ndim: ClassVar[int] = 1
     reversible: ClassVar[bool] = False
     _rim: Rim = None
+    _constant_buffers = (FIXED_CURVATURE,)
 
     def __init__(self, curvature: float | torch.Tensor = -1.0, *, learnable: bool = False) -> None:
         super().__init__()
@@ -43,6 +45,11 @@ class Manifold(torch.nn.Module):
             raise _core.InvalidArgument(
                 f"[{type(self).__name__}] curvature: got a tensor of shape "
                 f"{tuple(curvature.shape)}, expected one number"
+            )
+        if isinstance(curvature, torch.Tensor) and curvature.is_meta:
+            raise _core.InvalidArgument(
+                f"[{type(self).__name__}] curvature: got a tensor on the meta device, which has no "
+                "value, expected a number: pass learnable=True to train it"
             )
         value = curvature.item() if isinstance(curvature, torch.Tensor) else float(curvature)
         _bridge.space_of(self._rim, value)  # type: ignore[arg-type]  # checks both
@@ -52,6 +59,35 @@ class Manifold(torch.nn.Module):
             self.log_curvature = torch.nn.Parameter(torch.tensor(math.log(-value)))
         elif isinstance(curvature, torch.Tensor):
             self.given_curvature = curvature
+        self._was_meta = torch.empty(0).is_meta
+        self._add_buffer()
+
+    def _add_buffer(self) -> None:
+        """Loaders that place one tensor at a time need a buffer for each key. The curvature is not
+        read from it, because `half()` would round it and a GPU would have to be waited for."""
+        if self._is_fixed() and FIXED_CURVATURE not in self._buffers:
+            self._buffers[FIXED_CURVATURE] = torch.full((), self._value, device=real_device())
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        super().__setstate__(state)
+        self._add_buffer()  # of pickles that have none
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        if name != FIXED_CURVATURE or name not in self._buffers:
+            super().__setattr__(name, value)
+        elif is_stored(value) or (value.is_cpu and not self._was_meta):  # not uninitialised memory
+            self._set_fixed(value)
+
+    def _set_fixed(self, stored: torch.Tensor) -> None:
+        value = float(stored)
+        _bridge.space_of(None, value)  # checks it
+        self._value = value
+        if self.given_curvature is not None:
+            self.given_curvature.detach().fill_(value)
+        buffer = self._buffers.get(FIXED_CURVATURE)
+        if buffer is not None:
+            device = stored.device if buffer.is_meta else buffer.device
+            self._buffers[FIXED_CURVATURE] = torch.full_like(buffer, value, device=device)
 
     @property
     def curvature(self) -> float | torch.Tensor:
@@ -85,20 +121,20 @@ class Manifold(torch.nn.Module):
 
     def _save_to_state_dict(self, destination: Any, prefix: str, keep_vars: bool) -> None:
         super()._save_to_state_dict(destination, prefix, keep_vars)
-        if self._is_fixed():  # no buffer, which `half()` would round
+        destination.pop(prefix + FIXED_CURVATURE, None)
+        if self._is_fixed():
             destination[prefix + FIXED_CURVATURE] = self.fixed_curvature
         for name in () if keep_vars else self._parameters:
             _unshare(destination, prefix, name)
 
     def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
-        if self._is_fixed() and prefix + FIXED_CURVATURE in state:  # 0.2.0 did not store it
-            value = float(state.pop(prefix + FIXED_CURVATURE))
-            _bridge.space_of(None, value)  # checks it
-            self._value = value
-            if self.given_curvature is not None:
-                self.given_curvature.fill_(value)
+        key = prefix + FIXED_CURVATURE
+        if self._is_fixed() and key in state:
+            self._set_fixed(state.pop(key))
         missing, start = rest[2], len(rest[2])
         super()._load_from_state_dict(state, prefix, *rest)
+        if key in missing[start:]:  # it was read above, or 0.2.0 did not store it
+            missing.remove(key)
 
         # One key suffices for a shared manifold: `safetensors.torch.save_model` dropped the others.
         if _loads.get(self, [None])[0] is not missing:

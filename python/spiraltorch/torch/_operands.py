@@ -29,7 +29,7 @@ def checked(name: str, x: Any) -> torch.Tensor:
         raise InvalidArgument(
             f"[{name}] the layout {x.layout} is not supported: pass a dense tensor (x.to_dense())"
         )
-    if not (x.is_cpu or x.is_cuda):
+    if not (x.is_cpu or x.is_cuda or x.is_meta):
         raise DeviceError(
             f"[{name}] the tensor is on {x.device}: move it to the CPU (x.cpu()) or to CUDA"
         )

@@ -35,6 +35,8 @@ def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -
             f"[{name}] torch.func transformations are not supported: call this "
             "with whole batches, and use backward() for gradients"
         )
+    if isinstance(curvature, torch.Tensor) and curvature.is_meta:  # the model awaits its weights
+        given = tuple(checked(name, x).to("meta") for x in given)
     if compiling or torch._C._is_tracing():
         return _check_and_operate(name, rim, curvature, given, compiling)
 
@@ -58,7 +60,8 @@ def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -
 def _remember(key: tuple[Any, ...], given: tuple[Any, ...]) -> None:
     """Notes the rim and the layout of a checked call, if it is one kernel in float32."""
     name, rim = key[:2]
-    if name in OF_MATRICES or not all(x.dtype is torch.float32 and x.ndim for x in given):
+    is_float32 = all(x.dtype is torch.float32 and x.ndim for x in given)
+    if name in OF_MATRICES or not is_float32 or given[0].is_meta:
         return
     if layout := layout_of(name, rim is None, *(x.shape for x in given)):
         if len(_kernel_calls) >= _MOST_KERNEL_CALLS:
@@ -88,6 +91,8 @@ def _check_and_operate(
     leading = () if layout else leading_axes(name, rim is None, shapes)
     if isinstance(curvature, torch.Tensor):
         curvature = constant(curvature) or curvature
+    if operands[0].is_meta:
+        return by_formula(name, rim, curvature, operands).to(dtype)
     if name == "dist_matrix" and (is_double or is_cuda) and not compiling:
         distances = distances_by_product(rim, curvature, operands, dtype)
         if distances is not None:

@@ -12,6 +12,7 @@ from ._convolution import (
     LorentzConv2d,
     LorentzGlobalAvgPool2d,
 )
+from ._head import HyperbolicHead
 from ._hyperplanes import LorentzMLR, PoincareFC, PoincareMLR
 from ._linear import LorentzLinear
 from ._losses import EntailmentConeLoss, HyperbolicContrastiveLoss
@@ -32,6 +33,7 @@ __all__ = [
     "ClippedExpmap0",
     "EntailmentConeLoss",
     "HyperbolicContrastiveLoss",
+    "HyperbolicHead",
     "LorentzActivation",
     "LorentzAvgPool1d",
     "LorentzAvgPool2d",

@@ -9,7 +9,7 @@ the hyperboloid first.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
@@ -29,7 +29,7 @@ from ._precision import (
 # Both terms under the asinh are as large as t·cosh a. Up to here float32 leaves their difference
 # an error of 3e-5.
 _FLOAT32_LIMIT = 500.0
-_FARTHEST = 35.0  # a distance beyond any rim, whose sinh still has a square in float32
+FARTHEST = 35.0  # a distance beyond any rim, whose sinh still has a square in float32
 
 
 class _Logits(torch.autograd.Function):
@@ -73,7 +73,7 @@ class _BallPoint(torch.autograd.Function):
     def forward(ctx: Any, distances: Tensor, rim: float) -> Tensor:
         # Of a point beyond the rim only the direction counts, which a common shift keeps.
         sizes = distances.abs()
-        sizes.sub_((sizes.amax(-1, keepdim=True) - _FARTHEST).relu_()).relu_()
+        sizes.sub_((sizes.amax(-1, keepdim=True) - FARTHEST).relu_()).relu_()
 
         # Twice the sinh, by expm1: several times as fast as torch.sinh on a CPU.
         growth = sizes.expm1_()
@@ -116,26 +116,30 @@ def on_unit_hyperboloid(
     return x, conformal * (kappa * most / square.clamp_min(most)).sqrt(), conformal - 1
 
 
-def _largest_time(x: Tensor, manifold: Manifold) -> Tensor:
-    """An estimate of the cosh of the largest radius, at curvature −1."""
-    if isinstance(manifold, Lorentz):
-        return (largest(norm(x[..., 1:])).square() * kappa_of(manifold) + 1).sqrt().detach()
-    gap = 1 - largest(norm(x)).square() * kappa_of(manifold)
-    return 2 / gap.detach().clamp_min(1e-7) - 1
+class Rows(NamedTuple):
+    """Points as `on_unit_hyperboloid` describes them, and a factor for the logits of each."""
+
+    coordinates: Tensor
+    factor: float | Tensor
+    time: Tensor
+    gains: Tensor | None = None
 
 
-class _Hyperplanes(Layer):
+class Hyperplanes(Layer):
     """A hyperplane for each output: a row of `weight` is its normal, `offset` its position."""
 
-    _kind: type[Manifold]
+    _kinds: tuple[type[Manifold], ...]
     _initial_gain = 1.0
+    logit_scale = 1.0  # also of pickles that have none
 
     def __init__(
         self, in_features: int, outputs: int, manifold: Any, gain: float, **options: Any
     ) -> None:
-        super().__init__(manifold, self._kind)
+        super().__init__(manifold, *self._kinds)
         self.in_features = checked_size(self._name, "in_features", in_features)
         self.gain = checked_positive(self._name, "gain", gain)
+        scale = options.pop("logit_scale", 1.0)
+        self.logit_scale = checked_positive(self._name, "logit_scale", scale)
         self.compute_dtype = checked_compute_dtype(self._name, options.pop("compute_dtype"))
         self.weight = torch.nn.Parameter(torch.empty(outputs, in_features, **options))
         self.offset = torch.nn.Parameter(torch.empty(outputs, **options))
@@ -143,9 +147,30 @@ class _Hyperplanes(Layer):
 
     def reset_parameters(self) -> None:
         """Draws the normals, and puts all hyperplanes through the origin."""
-        bound = self._initial_gain * self.gain * self.in_features**-0.5
+        bound = self._initial_bound()
         torch.nn.init.uniform_(self.weight, -bound, bound)
-        torch.nn.init.zeros_(self.offset)
+        if self.offset is not None:
+            torch.nn.init.zeros_(self.offset)
+
+    def _initial_bound(self) -> float:
+        return float(self._initial_gain * self.gain * self.in_features**-0.5 / self.logit_scale)
+
+    def _metric_at_origin(self) -> int:
+        return 2 if isinstance(self.manifold, PoincareBall) else 1
+
+    def _checked_input(self, x: Tensor) -> Tensor:
+        return self._points("x", x, self.in_features)
+
+    def _largest_time(self, x: Tensor) -> Tensor:
+        """An estimate of the cosh of the largest radius, at curvature −1."""
+        kappa = kappa_of(self.manifold)
+        if isinstance(self.manifold, Lorentz):
+            return (largest(norm(x[..., 1:])).square() * kappa + 1).sqrt().detach()
+        gap = 1 - largest(norm(x)).square() * kappa
+        return 2 / gap.detach().clamp_min(1e-7) - 1
+
+    def _rows(self, x: Tensor, dtype: torch.dtype) -> Rows:
+        return Rows(*on_unit_hyperboloid(x, self.manifold, dtype))
 
     def _from_logits(self, logits: Tensor, dtype: torch.dtype) -> Tensor:
         """The layer's result from logits in the unit `_unit`."""
@@ -155,23 +180,25 @@ class _Hyperplanes(Layer):
         return kappa_of(self.manifold) ** -0.5
 
     def forward(self, x: Tensor) -> Tensor:
-        x = self._points("x", x, self.in_features)
+        x = self._checked_input(x)
         result_type = torch.promote_types(x.dtype, self.weight.dtype)
         points = x.reshape(-1, x.shape[-1])
-        twice = 2 if self._kind is PoincareBall else 1  # the ball's metric at the origin
-        offset = self.offset.to(widest_type(x)) * (twice * kappa_of(self.manifold) ** 0.5)
-        gain = offset.new_ones(()) * (twice * self._unit())
+        twice = self._metric_at_origin()
+        offset = self.weight.new_zeros(len(self.weight)) if self.offset is None else self.offset
+        offset = offset.to(widest_type(x)) * (twice * kappa_of(self.manifold) ** 0.5)
+        gain = offset.new_ones(()) * (twice * self.logit_scale * self._unit())
 
         def compute(dtype: torch.dtype) -> Tensor:
-            rows, factor, time = on_unit_hyperboloid(points, self.manifold, dtype)
+            rows, factor, time, gains = self._rows(points, dtype)
             space = times(rows, factor.to(dtype) if isinstance(factor, Tensor) else factor)
             logits = _Logits.apply(space, *(t.to(dtype) for t in (time, self.weight, offset, gain)))
+            logits = logits if gains is None else logits * gains.to(dtype)
             return self._from_logits(logits, result_type).to(result_type)
 
         if self.compute_dtype is not None or result_type is torch.float64:
             result = compute(self.compute_dtype or result_type)
         else:
-            size = _largest_time(points.detach(), self.manifold) * largest(offset.abs()).cosh()
+            size = self._largest_time(points.detach()) * largest(offset.abs()).cosh()
             result = in_sufficient_precision(compute, size > _FLOAT32_LIMIT)
         return result.reshape(*x.shape[:-1], result.shape[-1])
 
@@ -179,7 +206,7 @@ class _Hyperplanes(Layer):
         return f"{self.in_features}, {len(self.weight)}"
 
 
-class _MLR(_Hyperplanes):
+class _MLR(Hyperplanes):
     def __init__(
         self,
         in_features: int,
@@ -187,14 +214,19 @@ class _MLR(_Hyperplanes):
         *,
         manifold: Manifold | None = None,
         gain: float = 1.0,
+        logit_scale: float = 1.0,
         compute_dtype: torch.dtype | None = None,
         device: Any = None,
         dtype: Any = None,
     ) -> None:
         outputs = checked_size(type(self).__name__, "num_classes", num_classes)
         options = {"compute_dtype": compute_dtype, "device": device, "dtype": dtype}
-        super().__init__(in_features, outputs, manifold, gain, **options)
+        super().__init__(in_features, outputs, manifold, gain, logit_scale=logit_scale, **options)
         self.num_classes = outputs
+
+    def extra_repr(self) -> str:
+        scale = f", logit_scale={self.logit_scale:g}" if self.logit_scale != 1 else ""
+        return super().extra_repr() + scale
 
 
 class LorentzMLR(_MLR):
@@ -215,6 +247,11 @@ class LorentzMLR(_MLR):
         None means curvature −1.
     gain : float, default=1.0
         Scales the initial normals.
+    logit_scale : float, default=1.0
+        Multiplies the logits and divides the initial normals. Distances are much smaller than
+        Euclidean features, so with 1 the layer learns several times more slowly than a `Linear`
+        layer. Use 10 for a new model, or `HyperbolicHead` for Euclidean features. It is not
+        part of the `state_dict`.
     compute_dtype : torch.dtype, default=None
         None computes in float64 where float32 would lose digits, also under autocast, and is
         accurate up to radius 12. `torch.float32` is accurate while the radius and the largest
@@ -223,7 +260,7 @@ class LorentzMLR(_MLR):
         Those of the parameters.
     """
 
-    _kind = Lorentz
+    _kinds = (Lorentz,)
     _initial_gain = 3.0  # distances are logarithms of features, so short normals give flat logits
 
 
@@ -234,10 +271,10 @@ class PoincareMLR(_MLR):
     those of `LorentzMLR`, except that logits are twice as large and `offset` is half the distance.
     """
 
-    _kind = PoincareBall
+    _kinds = (PoincareBall,)
 
 
-class PoincareFC(_Hyperplanes):
+class PoincareFC(Hyperplanes):
     """The fully connected layer of the Poincaré ball (Shimizu et al. 2021).
 
     Maps points (…, in_features) to points (…, out_features), whose signed distances from the
@@ -254,7 +291,7 @@ class PoincareFC(_Hyperplanes):
         As in `LorentzMLR`, whose accuracy it has.
     """
 
-    _kind = PoincareBall
+    _kinds = (PoincareBall,)
     _initial_gain = 0.5  # near the origin the layer is x ↦ 2·weight·x
 
     def __init__(

@@ -12,6 +12,7 @@ from torch import Tensor
 
 from ..._core import DTypeError, InvalidArgument, Unsupported
 from .._curvature import CurvatureParameter, constant
+from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._operands import can_wait_for
 
@@ -160,7 +161,7 @@ def is_plain(module: Any, kind: Any) -> bool:
     return not (has_forward_hooks or module._backward_hooks or module._backward_pre_hooks)
 
 
-class Layer(torch.nn.Module):
+class Layer(Loadable):
     """A module whose inputs are points of `manifold`."""
 
     def __init__(self, manifold: Any, *kinds: type[Manifold]) -> None:

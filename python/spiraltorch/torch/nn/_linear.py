@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 import torch
 from torch import Tensor
 
+from .._loading import Loadable
 from .._manifolds import Lorentz
 from ._layer import HALF_TYPES, Layer, checked_size, kappa_of
 from ._points import lift
@@ -32,7 +33,7 @@ def _initialize(weight: Tensor, bias: Tensor | None, width: int) -> None:
         torch.nn.init.zeros_(bias)
 
 
-class Projection(torch.nn.Linear):
+class Projection(torch.nn.Linear, Loadable):
     """A `Linear` of several points side by side, whose times start with the weight 0."""
 
     def __init__(self, points: int, dim: int, outputs: int, bias: bool, **placement: Any) -> None:

@@ -99,7 +99,8 @@ class _AllReduce(torch.autograd.Function):
 
 def _settings() -> torch.nn.Module:
     """A batch norm without state that is never called. PyTorch's tools find it by its class:
-    `update_bn` sets its momentum to None, and `convert_sync_batchnorm` replaces it."""
+    `update_bn` sets its momentum to None, `convert_sync_batchnorm` replaces it, and loops that
+    freeze batch norms call its `eval`."""
     batch_norm = torch.nn.modules.batchnorm._BatchNorm(1, affine=False, track_running_stats=False)
     return _with_unused_weights(batch_norm)
 
@@ -166,12 +167,15 @@ class LorentzBatchNorm(Layer):
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         super().__setstate__(state)
-        self._modules.setdefault("settings", _settings())  # of pickles that have none
+        self._modules.setdefault("settings", _settings().train(self.training))  # of old pickles
+
+    def _uses_batch_statistics(self) -> bool:
+        return bool(self.training and self.settings.training)
 
     def add_module(self, name: str, module: torch.nn.Module | None) -> None:
         """Adds a child `module` under `name`, as `convert_sync_batchnorm` does."""
         if name == "settings" and module is not None:
-            module = _with_unused_weights(module)
+            module = _with_unused_weights(module).train(self.settings.training)
         super().add_module(name, module)
 
     def reset_parameters(self) -> None:
@@ -183,7 +187,7 @@ class LorentzBatchNorm(Layer):
     def forward(self, x: Tensor) -> Tensor:
         x, kappa = self._points("x", x, self.num_features), kappa_of(self.manifold)
         rows, wide = x.reshape(-1, x.shape[-1])[:, 1:], widest_type(x)
-        if self.training and len(rows) < 2:
+        if self._uses_batch_statistics() and len(rows) < 2:
             raise InvalidArgument(
                 f"[{self._name}] x: got shape {tuple(x.shape)}, expected at least 2 points in "
                 "training mode"
@@ -201,7 +205,7 @@ class LorentzBatchNorm(Layer):
         length = squared_norm(centred).clamp_min(LEAST_NORM**2).sqrt().to(x.dtype)
         radius = length.asinh()
         variance = self.running_var
-        if self.training:
+        if self._uses_batch_statistics():
             own = torch.cat((radius.square().sum(0), x.new_full((1,), len(rows))))
             squares, count = self._over_processes(own)
             variance = squares / (count * kappa)
@@ -220,7 +224,7 @@ class LorentzBatchNorm(Layer):
         """Times, spatial coordinates and those of the centroid, at curvature −1."""
         space = times(rows, root)
         time = (squared_norm(space) + 1).sqrt()
-        if not self.training:
+        if not self._uses_batch_statistics():
             return time.to(space.dtype), space, self._running_mean(root)
         total = self._over_processes(torch.cat((time.sum(0), space.sum(0))))
         return time.to(space.dtype), space, normalize(total, 1.0)[1:]

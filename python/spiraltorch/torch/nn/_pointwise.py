@@ -11,6 +11,7 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
+from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._layer import (
     Layer,
@@ -97,7 +98,7 @@ class LorentzDropout(LorentzActivation):
         super().__init__(dropout, manifold=manifold)
 
 
-class LorentzEmbedding(torch.nn.Embedding):
+class LorentzEmbedding(torch.nn.Embedding, Loadable):
     """A table of trainable points of the hyperboloid.
 
     Maps indices (…) to points (…, embedding_dim + 1). `weight` holds their spatial coordinates, so
@@ -128,6 +129,15 @@ class LorentzEmbedding(torch.nn.Embedding):
         super().__init__(*args, **options)
         checked_size("LorentzEmbedding", "embedding_dim", self.embedding_dim)
         self.manifold = checked_manifold("LorentzEmbedding", manifold, Lorentz)
+
+    @classmethod
+    def from_pretrained(cls, *args: Any, manifold: Lorentz | None = None, **options: Any) -> Any:
+        """A table of given spatial coordinates on this `manifold`. The other arguments are those of
+        `torch.nn.Embedding.from_pretrained`."""
+        table = super().from_pretrained(*args, **options)
+        if manifold is not None:
+            table.manifold = checked_manifold("LorentzEmbedding", manifold, Lorentz)
+        return table
 
     def forward(self, indices: Tensor) -> Tensor:
         return lift(super().forward(indices), kappa_of(self.manifold))

@@ -12,12 +12,14 @@ from torch import Tensor
 
 from ..._core import InvalidArgument
 from .._formulas import LEAST_NORM
+from .._loading import real_device, version_of
 from .._manifolds import Lorentz
 from ._layer import Layer, check_broadcast, checked_positive, kappa_of
 from ._points import dot, lift, norm, times
 from ._precision import refuse_second_derivative
 
 _WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
+_FLAG = "is_centroid"
 
 
 class _Midpoint(torch.autograd.Function):
@@ -108,13 +110,18 @@ class LorentzResidual(Layer):
         check_broadcast(self._name, x, y)
         dtype, kappa = torch.promote_types(x.dtype, y.dtype), kappa_of(self.manifold)
         x, y = torch.broadcast_tensors(x[..., 1:].to(dtype), y[..., 1:].to(dtype))
-        if self.mode == "sum":
-            return lift(self._sum(x, y), kappa)
-        weight = (self.weight.to(dtype) + torch.finfo(dtype).tiny).abs()  # has a gradient at 0
-        return lift(_Midpoint.apply(x, y, weight, x.new_ones(()) * kappa, self.scale), kappa)
+        return lift(self._space(x, y, kappa), kappa)
+
+    def _space(self, x: Tensor, y: Tensor, kappa: float | Tensor) -> Tensor:
+        """The same for spatial coordinates."""
+        return self._sum(x, y) if self.mode == "sum" else self._centroid(x, y, kappa)
+
+    def _centroid(self, x: Tensor, y: Tensor, kappa: float | Tensor) -> Tensor:
+        weight = (self.weight.to(x.dtype) + torch.finfo(x.dtype).tiny).abs()  # has a gradient at 0
+        space: Tensor = _Midpoint.apply(x, y, weight, x.new_ones(()) * kappa, self.scale)
+        return space
 
     def _sum(self, x: Tensor, y: Tensor) -> Tensor:
-        """Of spatial coordinates."""
         return times(torch.addcmul(x, y, self.weight.to(x.dtype)), self.scale)
 
     def extra_repr(self) -> str:
@@ -125,7 +132,11 @@ class BlockResidual(LorentzResidual):
     """A sum, unless it has loaded the weight of a centroid, as earlier blocks stored it.
 
     The name of the parameter tells the two apart, because every format of a state keeps names.
+    A flag among the buffers repeats the mode for copies that follow a model's parameters and
+    buffers, such as an `AveragedModel`. It is read only after something else has written to it.
     """
+
+    _constant_buffers = (_FLAG,)
 
     def __init__(self, initial_weight: float, **options: Any) -> None:
         super().__init__(**options)
@@ -139,14 +150,62 @@ class BlockResidual(LorentzResidual):
     def _set_mode(self, mode: str) -> None:
         self.mode = mode
         self._parameters[_WEIGHT_NAMES[mode]] = self._parameters.popitem()[1]
+        self._write_flag(self._buffers.get(_FLAG))
+
+    def _write_flag(self, beside: Tensor | None) -> None:
+        device = real_device() if beside is None or beside.is_meta else beside.device
+        with torch.inference_mode(False):
+            flag = torch.full((), float(self.mode == "centroid"), device=device)
+        self._buffers[_FLAG], self._flag_version = flag, flag._version
+        self._non_persistent_buffers_set.add(_FLAG)
+
+    def _knows_mode(self, *, may_wait: bool = False) -> bool:
+        """Follows a changed flag, unless the host would have to wait for a GPU."""
+        flag = self._buffers[_FLAG]
+        if torch.compiler.is_compiling() or version_of(flag) == self._flag_version:
+            return True
+        if flag.is_cpu or (may_wait and not flag.is_meta):
+            self._set_mode("centroid" if flag.item() > 0.5 else "sum")
+            return True
+        return False
+
+    def _is_sum(self) -> bool:
+        return self._knows_mode() and self.mode == "sum"
+
+    def _space(self, x: Tensor, y: Tensor, kappa: float | Tensor) -> Tensor:
+        if self._knows_mode():
+            return super()._space(x, y, kappa)
+        return torch.where(self._buffers[_FLAG] > 0.5, self._centroid(x, y, kappa), self._sum(x, y))
+
+    def _apply(self, *arguments: Any, **options: Any) -> Any:
+        self._knows_mode(may_wait=True)
+        super()._apply(*arguments, **options)
+        self._write_flag(self._buffers[_FLAG])
+        return self
+
+    def __getstate__(self) -> Any:
+        self._knows_mode(may_wait=True)
+        return super().__getstate__()
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        super().__setstate__(state)
+        self._write_flag(self.weight)
 
     def __getattr__(self, name: str) -> Any:
         return super().__getattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name)
 
     def __setattr__(self, name: str, value: Any) -> None:
-        super().__setattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name, value)
+        if name == _FLAG:  # transformers assigns uninitialised memory
+            self._write_flag(value)
+        else:
+            super().__setattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name, value)
+
+    def _save_to_state_dict(self, *arguments: Any) -> None:
+        self._knows_mode(may_wait=True)
+        super()._save_to_state_dict(*arguments)
 
     def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
+        self._knows_mode(may_wait=True)
         if prefix + "weight" in state:  # also if it was merged into this block's own state
             state.pop(prefix + "sum_weight", None)
         for mode, name in _WEIGHT_NAMES.items():
@@ -154,8 +213,8 @@ class BlockResidual(LorentzResidual):
                 self._set_mode(mode)
                 warnings.warn(
                     f"this state changes a transformer block's residual connections to a {mode}. "
-                    "Load it also into existing copies of the model, such as an AveragedModel or "
-                    "those of other processes: copying the parameters is not enough",
+                    "Load it also into existing copies of the model that are compiled, belong to "
+                    "other processes, or follow only its parameters and not its buffers",
                     stacklevel=2,
                 )
         super()._load_from_state_dict(state, prefix, *rest)

@@ -19,6 +19,7 @@ from ...._core import InvalidArgument, Unsupported
 from ... import _manifolds
 from ..._curvature import CurvatureParameter, constant
 from ..._formulas import is_readable
+from ..._loading import real_device
 from ..._operations import Rim, operate
 from .._borrowed import THEIRS, borrowed
 from .base import Manifold
@@ -116,6 +117,7 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
     ndim, reversible = 1, False
     curvature: Any = _Curvature()
     _stored: str
+    _initial: float | None = None  # of that parameter, unless it came from the meta device
 
     def _store(self, value: Tensor, learnable: bool, is_shared: bool = False) -> None:
         # Memory that is shared with a tensor on a GPU may change unnoticed.
@@ -123,10 +125,22 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
             torch.nn.Parameter if learnable or (is_shared and value.is_cuda) else CurvatureParameter
         )
         self.register_parameter(self._stored, kind(value.detach(), learnable))
+        self._initial = None if value.is_meta else value.item()
+
+    def reset_parameters(self) -> None:
+        """Sets a learnable curvature, or one that a loader left out, to its initial value."""
+        stored = getattr(self, self._stored)
+        if self._initial is not None and (stored.requires_grad or self._was_meta):
+            torch.nn.init.constant_(stored, self._initial)
+        elif self._was_meta and not stored.is_meta:
+            raise InvalidArgument(
+                f"[{type(self).__name__}] the curvature was a tensor on the meta device, and has no "
+                "initial value: pass a number"
+            )
 
     def _given(self, name: str, value: float | Tensor) -> Tensor:
-        number = torch.as_tensor(value)
-        if number.numel() != 1 or not 1e-12 <= number.item() <= 1e12:
+        number = value if isinstance(value, Tensor) else torch.as_tensor(value, device=real_device())
+        if number.numel() != 1 or not (number.is_meta or 1e-12 <= number.item() <= 1e12):
             raise InvalidArgument(
                 f"[{type(self).__name__}] {name}: got {value}, expected one number in [1e-12, 1e12]"
             )

@@ -1,0 +1,24 @@
+"""Buffers that stand for constants, which `DistributedDataParallel` need not broadcast.
+
+It would broadcast them in every forward pass. A model without other buffers would then hang when
+one process evaluates it alone.
+"""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import torch
+from torch.nn.modules.module import register_module_module_registration_hook
+
+
+def _exclude_constants(parent: torch.nn.Module, name: str, child: torch.nn.Module | None) -> None:
+    """Classes list such buffers in `_constant_buffers`."""
+    if child is not None and isinstance(parent, torch.nn.parallel.DistributedDataParallel):
+        ignored = getattr(parent, "parameters_to_ignore", set())
+        for path, module in child.named_modules(remove_duplicate=False):
+            for buffer in getattr(type(module), "_constant_buffers", ()):
+                ignored.add(f"{path}.{buffer}".lstrip("."))
+
+
+register_module_module_registration_hook(_exclude_constants)

@@ -1,0 +1,95 @@
+"""Models that are built on the meta device and filled key by key, as transformers loads them.
+
+Its `from_pretrained` replaces each parameter by a plain one: the stored values, or else
+uninitialised memory, which it then initialises only in the classes of modules that it knows. It
+marks the stored tensors, and afterwards each module, with the attribute `_is_hf_initialized`.
+"""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+from torch import Tensor
+from torch.nn.modules.module import register_module_parameter_registration_hook
+
+from ._curvature import CurvatureParameter
+from ._parameters import ManifoldParameter
+
+
+def is_stored(x: Tensor | None) -> bool:
+    """Whether transformers has read this tensor from a file, or is going to."""
+    return getattr(x, "_is_hf_initialized", False)
+
+
+def real_device() -> torch.device:
+    """The default device, or the CPU in place of the meta device."""
+    probe = torch.empty(0)
+    return torch.device("cpu") if probe.is_meta else probe.device
+
+
+class Loadable(torch.nn.Module):
+    """A module that initialises the tensors which the file of `from_pretrained` lacks."""
+
+    _was_meta = False  # until transformers has finished with it
+    _is_finished = False
+
+    @property
+    def _is_hf_initialized(self) -> bool:
+        return self._is_finished
+
+    @_is_hf_initialized.setter
+    def _is_hf_initialized(self, is_finished: bool) -> None:
+        self._is_finished = is_finished
+        if is_finished and self._was_meta and not torch.empty(0).is_meta:
+            self._reset_unwritten()
+            self._was_meta = False
+
+    def _reset_unwritten(self) -> None:
+        """Calls `reset_parameters` on a copy that shares only the tensors which nobody wrote."""
+
+        def is_unwritten(x: Tensor | None) -> bool:
+            return x is not None and not (x.is_meta or is_stored(x) or version_of(x))
+
+        def shared(tensors: dict[str, Any]) -> dict[str, Any]:
+            return {
+                name: x if x is None or is_unwritten(x) else torch.empty_like(x, device="meta")
+                for name, x in tensors.items()
+            }
+
+        tensors = *self._parameters.values(), *self._buffers.values()
+        if hasattr(self, "reset_parameters") and any(map(is_unwritten, tensors)):
+            twin: Any = object.__new__(type(self))
+            twin.__dict__.update(self.__dict__)
+            twin._parameters, twin._buffers = shared(self._parameters), shared(self._buffers)
+            twin.reset_parameters()
+
+
+def version_of(x: Tensor) -> int:
+    """How often x was changed in place, as far as PyTorch counts."""
+    return 0 if x.is_inference() else x._version
+
+
+def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) -> Any:
+    """What PyTorch registers in place of a new parameter, or None for that parameter itself."""
+    old = module._parameters.get(name)
+    is_loading = old is not None and old.is_meta
+    if isinstance(module, Loadable):
+        is_loading = is_loading or module._was_meta or torch.empty(0).is_meta
+        module._was_meta = is_loading
+        if is_loading and is_stored(old) and not (old.is_meta or is_stored(new)):
+            return old  # a manifold that stored layers share with new ones
+
+    # Points stay on their manifold, and a fixed curvature stays fixed.
+    is_special = isinstance(old, ManifoldParameter | CurvatureParameter)
+    if is_loading and is_special and type(new) is torch.nn.Parameter:
+        kept = Tensor._make_subclass(type(old), new.detach(), old.requires_grad)
+        kept.__dict__.update(old.__dict__ | new.__dict__)
+        kept.__dict__.pop("_cached", None)
+        return kept
+    return None
+
+
+register_module_parameter_registration_hook(_replacement)

@@ -1,0 +1,163 @@
+"""`HyperbolicHead`, the factor of the MLR layers, and what fine-tuning does to layers."""
+
+import copy
+import os
+import re
+import subprocess
+import sys
+
+import pytest
+
+import spiraltorch as st
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch.nn import functional  # noqa: E402
+from torch.testing import assert_close  # noqa: E402
+
+from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
+
+os.environ.setdefault("USE_HUB_KERNELS", "0")
+MODELS = [(Lorentz, nn.LorentzMLR), (PoincareBall, nn.PoincareMLR)]
+
+
+@pytest.fixture(autouse=True)
+def seeded():
+    torch.manual_seed(0)
+
+
+@pytest.mark.parametrize(("kind", "mlr_kind"), MODELS)
+@pytest.mark.parametrize("learnable", [False, True])
+@pytest.mark.parametrize("dtype", [torch.float32, torch.float64])
+def test_the_head_is_clipping_an_mlr_and_a_factor(kind, mlr_kind, learnable, dtype):
+    space = kind(-0.7, learnable=learnable)
+    head = nn.HyperbolicHead(9, 5, manifold=space, max_norm=1.5).to(dtype)
+    head.offset.detach().normal_(std=0.3)
+    mlr = mlr_kind(9, 5, manifold=space)
+    mlr.weight, mlr.offset = head.weight, head.offset
+    sizes = torch.tensor([0.01, 0.3, 0.7, 2, 100], dtype=dtype)[:, None]
+    x = (torch.randn(2, 5, 9, dtype=dtype) * sizes).requires_grad_()
+
+    # The logit of a long vector of equal features, for the unit normal of a coordinate.
+    clip, typical = nn.ClippedExpmap0(1.5, manifold=space), mlr_kind(9, 1, manifold=space).to(dtype)
+    typical.weight.detach().copy_(torch.eye(1, 9))
+    size = x.square().mean(-1, keepdim=True).sqrt().clamp_min(1)
+    results = head(x), mlr(clip(x)) * size / typical(clip(torch.ones(9, dtype=dtype)))
+    arriving, leaves = torch.randn_like(results[0]), [x, *head.parameters()]
+    found, expected = ([y, *torch.autograd.grad(y, leaves, arriving)] for y in results)
+    assert_close(found, expected, rtol=1e-3, atol=1e-4)
+
+
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall, geoopt.PoincareBall])
+@pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+def test_the_head_takes_what_a_linear_layer_takes(kind):
+    head = nn.HyperbolicHead(4, 3, False, manifold=kind())
+    assert [name for name, p in head.named_parameters() if p.requires_grad] == ["weight"]
+    for shape in ((4,), (0, 4), (2, 3, 4)):
+        x = torch.zeros(shape, requires_grad=True)
+        logits = head(x)
+        assert torch.equal(logits, torch.zeros(*shape[:-1], 3))
+        assert torch.autograd.grad(logits.sum(), x)[0].isfinite().all()
+
+    x = torch.randn(6, 4)
+    expected = head(x)
+    assert_close(torch.compile(head, backend="aot_eager", fullgraph=True)(x), expected)
+    with torch.autocast("cpu", torch.bfloat16):
+        assert_close(head(x), expected)
+    assert_close(head.bfloat16()(x.bfloat16()), expected, rtol=0.05, atol=0.05)
+    assert head.to("meta")(x.to("meta")).shape == (6, 3)
+    with pytest.raises(st.InvalidArgument, match="expected 4 Euclidean features"):
+        head(torch.ones(5))
+
+
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
+@pytest.mark.parametrize("size", [0.1, 1, 10])
+def test_the_head_learns_as_fast_as_a_linear_layer(kind, size):
+    datasets = pytest.importorskip("sklearn.datasets")
+    x, y = map(torch.from_numpy, datasets.load_digits(return_X_y=True))
+    x, accuracies = x.float() * size / 8, []
+    for head in (nn.HyperbolicHead(64, 10, manifold=kind()), torch.nn.Linear(64, 10)):
+        optimizer = torch.optim.AdamW(head.parameters())
+        for rows in torch.randint(1300, (150, 64)):
+            optimizer.zero_grad()
+            functional.cross_entropy(head(x[rows]), y[rows]).backward()
+            optimizer.step()
+        accuracies.append((head(x[1300:]).argmax(1) == y[1300:]).float().mean())
+    assert accuracies[0] > max(0.7, accuracies[1] - 0.02)
+
+
+@pytest.mark.parametrize(("kind", "mlr_kind"), MODELS)
+def test_logit_scale_multiplies_the_logits_and_not_the_first_ones(kind, mlr_kind):
+    x, layers = nn.ClippedExpmap0(manifold=kind())(torch.randn(6, 4)), []
+    for scale in (1, 10):
+        torch.manual_seed(1)
+        layers.append(mlr_kind(4, 3, logit_scale=scale))
+    plain, scaled = layers
+    assert_close(scaled(x), plain(x))
+    scaled.load_state_dict(plain.state_dict())
+    assert_close(scaled(x), 10 * plain(x))
+    with pytest.raises(st.InvalidArgument, match="logit_scale: got 0"):
+        mlr_kind(4, 3, logit_scale=0)
+
+
+@pytest.mark.parametrize("convert", [lambda m: m, torch.nn.SyncBatchNorm.convert_sync_batchnorm])
+def test_the_loop_that_freezes_batch_norms_freezes_ours(convert):
+    layer, x = convert(nn.LorentzBatchNorm(4)), nn.add_time(torch.randn(9, 4) + 3)
+    expected = copy.deepcopy(layer).eval()(x)
+    for module in layer.modules():
+        if isinstance(module, torch.nn.modules.batchnorm._BatchNorm):
+            module.eval()
+    assert torch.equal(layer(x), expected)
+    assert not layer.running_mean.any()
+    layer.train()(x)
+    assert layer.running_mean.all()
+
+
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall, geoopt.Lorentz, geoopt.PoincareBall])
+def test_an_empty_batch_gives_a_learnable_curvature_the_gradient_0(kind):
+    space, x = kind(learnable=True), torch.zeros(0, 3, requires_grad=True)
+    clip = nn.ClippedExpmap0(manifold=space)
+    for result in (space.dist(x, x), space.expmap0(x), space.expmap0(x.detach()), clip(x)):
+        assert torch.autograd.grad(result.sum(), list(space.parameters()))[0] == 0
+
+
+def test_a_pretrained_table_takes_a_manifold():
+    table = nn.LorentzEmbedding.from_pretrained(torch.tensor([[4.0]]), manifold=Lorentz(-1 / 9))
+    assert_close(table(torch.tensor(0)), torch.tensor([5.0, 4.0]))
+
+
+def test_lora_adapts_the_weights_of_lorentz_linear_layers():
+    peft = pytest.importorskip("peft")
+    model = torch.nn.Sequential(nn.LorentzTransformerEncoderLayer(8, 2, 16, 0.0))
+    x = nn.add_time(torch.randn(2, 5, 8))
+    before = model(x)
+    settings = peft.LoraConfig(
+        target_modules=["q_proj", "v_proj"], target_parameters=["linear1.weight", "linear2.weight"]
+    )
+    adapted = peft.get_peft_model(model, settings)
+    assert_close(adapted(x), before)
+    adapted(x).sin().sum().backward()
+    gradients = [p.grad for name, p in adapted.named_parameters() if "lora_B" in name]
+    assert [gradient.any() for gradient in gradients] == [True] * 4
+
+    torch.optim.SGD(adapted.parameters(), 0.1).step()
+    after = adapted(x)
+    assert_close(adapted.merge_and_unload()(x), after, rtol=1e-4, atol=1e-4)
+
+
+def test_the_example_fine_tunes_saves_and_loads(root, tmp_path):
+    transformers = pytest.importorskip("transformers")
+    pytest.importorskip("accelerate")
+    names = (root / "examples" / "products.csv").read_text(encoding="utf-8").lower()
+    words = ["[PAD]", "[UNK]", "[CLS]", "[SEP]", "[MASK]", *sorted(set(re.findall(r"\w+", names)))]
+    (tmp_path / "vocab.txt").write_text("\n".join(words), encoding="utf-8")
+    sizes = {"hidden_size": 32, "intermediate_size": 32, "num_attention_heads": 2}
+    config = transformers.BertConfig(vocab_size=len(words), num_hidden_layers=1, **sizes)
+    transformers.BertModel(config).save_pretrained(tmp_path)
+
+    command = [sys.executable, root / "examples" / "hyperbolic_head.py", "--encoder", tmp_path]
+    command += ["--epochs", "1"]
+    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=600)
+    losses = dict(re.findall(r"(\w+): accuracy .*, loss ([\d.]+)", done.stdout))
+    assert list(losses) == ["hyperbolic", "linear"], done.stderr
+    assert max(map(float, losses.values())) < 4  # uniform predictions of 55 classes have 4.007

@@ -1,0 +1,267 @@
+"""Modules for PyTorch that are built on the meta device and filled key by key."""
+
+import copy
+import inspect
+import os
+
+import pytest
+
+torch = pytest.importorskip("torch")
+
+from torch.testing import assert_close  # noqa: E402
+
+import spiraltorch as st  # noqa: E402
+from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, geoopt, nn  # noqa: E402
+
+os.environ.setdefault("USE_HUB_KERNELS", "0")
+
+
+class Points(torch.nn.Module):
+    """A user's module with points of its own."""
+
+    def __init__(self, ball, kind):
+        super().__init__()
+        self.ball, self.points = ball, kind(ball.expmap0(torch.full((2, 3), 0.1)), ball)
+
+
+def modules(learnable):
+    """One of every class. They share two manifolds."""
+    space, ball = Lorentz(-0.7, learnable=learnable), PoincareBall(-0.3, learnable=learnable)
+    sizes = {
+        "ClippedExpmap0": (),
+        "EntailmentConeLoss": (),
+        "HyperbolicHead": (4, 3),
+        "LorentzActivation": (),
+        "LorentzAvgPool1d": (2,),
+        "LorentzAvgPool2d": (2,),
+        "LorentzBatchNorm": (4,),
+        "LorentzConv1d": (4, 3, 2),
+        "LorentzConv2d": (4, 3, 2),
+        "LorentzDropout": (),
+        "LorentzEmbedding": (5, 4),
+        "LorentzGlobalAvgPool2d": (),
+        "LorentzLayerNorm": (4,),
+        "LorentzLinear": (4, 4),
+        "LorentzMLR": (4, 3),
+        "LorentzMultiheadAttention": (4, 2),
+        "LorentzResidual": (),
+        "LorentzTransformerEncoderLayer": (4, 2, 8),
+    }
+    found = {name: getattr(nn, name)(*given, manifold=space) for name, given in sizes.items()}
+    found |= {
+        "PoincareFC": nn.PoincareFC(4, 4, manifold=ball),
+        "PoincareMLR": nn.PoincareMLR(4, 3, manifold=ball),
+        "ChangeCurvature": nn.ChangeCurvature(space, Lorentz(-2.0)),
+        "HyperbolicContrastiveLoss": nn.HyperbolicContrastiveLoss(0.5, learn_temperature=True),
+        "geoopt_ball": geoopt.PoincareBall(0.5, learnable=learnable),
+        "geoopt_lorentz": geoopt.Lorentz(0.5, learnable=learnable),
+    }
+    return torch.nn.ModuleDict(found)
+
+
+def trained(model):
+    for value in (*model.parameters(), *model.buffers()):
+        if value.requires_grad or (value.ndim and value.is_floating_point()):
+            value.detach().add_(torch.rand_like(value) / 10)
+    return model
+
+
+def test_the_list_has_every_class():
+    classes = {name for name in nn.__all__ if inspect.isclass(getattr(nn, name))}
+    assert classes <= set(modules(False))
+
+
+@pytest.mark.parametrize("learnable", [False, True])
+def test_every_key_is_a_parameter_or_a_buffer(learnable):
+    model = modules(learnable)
+    known = model.named_parameters(remove_duplicate=False)
+    known = dict(known) | dict(model.named_buffers(remove_duplicate=False))
+    assert set(model.state_dict()) <= set(known)
+
+
+def test_half_precision_does_not_round_a_fixed_curvature():
+    layer = nn.LorentzMLR(4, 3, manifold=Lorentz(-0.7)).bfloat16()
+    assert layer.manifold.curvature == layer.state_dict()["manifold.fixed_curvature"].item() == -0.7
+
+
+@pytest.mark.parametrize("learnable", [False, True])
+def test_a_state_is_assigned_to_a_model_from_the_meta_device(learnable):
+    saved = trained(modules(learnable))
+    with torch.device("meta"):
+        loaded = modules(learnable)
+    loaded.load_state_dict(saved.state_dict(), assign=True)
+    assert_close(loaded.to("cpu").state_dict(), saved.state_dict(), rtol=0, atol=0)
+
+
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
+def test_operations_on_the_meta_device_give_the_shapes(kind):
+    space = kind(-0.5)
+    for device in ("cpu", "meta", "meta"):
+        x = nn.ClippedExpmap0(manifold=space)(torch.ones(5, 3, device=device))
+        results = x, space.dist(x, x[:1]), space.dist_matrix(x), space.gyromidpoint(x)
+        width = 3 + (kind is Lorentz)
+        assert [tuple(y.shape) for y in results] == [(5, width), (5,), (5, 5), (width,)]
+
+
+def test_a_curvature_without_a_value_is_refused():
+    with pytest.raises(st.InvalidArgument, match="meta device.*learnable=True"):
+        Lorentz(torch.empty((), device="meta"))
+
+
+def test_distributed_training_broadcasts_no_constant(tmp_path):
+    """Otherwise a process that evaluates alone would wait for the others."""
+    distributed = torch.distributed
+    distributed.init_process_group("gloo", f"file://{tmp_path / 'store'}", world_size=1, rank=0)
+    try:
+        block = nn.LorentzTransformerEncoderLayer(4, 2, 8)
+        assert not torch.nn.parallel.DistributedDataParallel(block).will_sync_module_buffers()
+        norm = torch.nn.parallel.DistributedDataParallel(nn.LorentzBatchNorm(4))
+        assert set(norm.named_module_buffers) == {"running_mean", "running_var"}
+    finally:
+        distributed.destroy_process_group()
+
+
+# Hugging Face's transformers
+
+
+@pytest.fixture
+def bert():
+    """A function that gives the class of a tiny BERT with further modules, and its settings."""
+    transformers = pytest.importorskip("transformers")
+    sizes = {"hidden_size": 4, "intermediate_size": 8, "num_attention_heads": 2, "vocab_size": 9}
+
+    def with_modules(make):
+        class Model(transformers.BertPreTrainedModel):
+            def __init__(self, config):
+                super().__init__(config)
+                self.bert, self.ours = transformers.BertModel(config), make()
+                self.post_init()
+
+            def forward(self, tokens):
+                features = self.bert(tokens).last_hidden_state
+                block, head = self.ours.LorentzTransformerEncoderLayer, self.ours.LorentzMLR
+                points = block(nn.add_time(features, block.manifold))
+                return self.ours.HyperbolicHead(features) + head(points)
+
+        return Model
+
+    torch.manual_seed(0)
+    torch.use_deterministic_algorithms(True)  # uninitialised tensors are NaN
+    yield with_modules, transformers.BertConfig(num_hidden_layers=1, **sizes)
+    torch.use_deterministic_algorithms(False)
+
+
+TOKENS = torch.tensor([[1, 2, 3]])
+
+
+@pytest.mark.parametrize("learnable", [False, True])
+def test_from_pretrained_reads_what_save_pretrained_wrote(bert, tmp_path, learnable):
+    kind = bert[0](lambda: modules(learnable))
+    saved = kind(bert[1]).eval()
+    trained(saved.ours)
+    saved.save_pretrained(tmp_path)
+    loaded = kind.from_pretrained(tmp_path)
+    assert_close(loaded.state_dict(), saved.state_dict(), rtol=0, atol=0)
+    assert torch.equal(loaded(TOKENS), saved(TOKENS))
+    is_trained = [[p.requires_grad for p in model.parameters()] for model in (loaded, saved)]
+    assert is_trained[0] == is_trained[1]
+
+
+@pytest.mark.parametrize("learnable", [False, True])
+def test_new_modules_on_a_pretrained_encoder_are_initialised(bert, tmp_path, learnable):
+    bert[0](torch.nn.Identity)(bert[1]).save_pretrained(tmp_path)
+    loaded = bert[0](lambda: modules(learnable)).from_pretrained(tmp_path)
+    first, second = (modules(learnable).state_dict() for _ in range(2))
+    for name, value in loaded.ours.state_dict().items():
+        if torch.equal(first[name], second[name]):
+            assert_close(value, first[name], msg=name)
+        else:  # it is random
+            assert 0 < value.abs().max() < 5, name
+    assert loaded(TOKENS).isfinite().all()
+
+
+def test_a_new_head_keeps_the_stored_curvature_and_the_other_weights(bert, tmp_path):
+    def without_head():
+        found = modules(True)
+        del found["HyperbolicHead"]
+        found["LorentzLinear"].bias = None
+        return found
+
+    saved = bert[0](without_head)(bert[1])
+    trained(saved.ours)
+    saved.save_pretrained(tmp_path)
+    loaded = bert[0](lambda: modules(True)).from_pretrained(tmp_path)
+    state = loaded.state_dict()
+    assert_close({name: state[name] for name in saved.state_dict()}, dict(saved.state_dict()))
+    assert not loaded.ours.LorentzLinear.bias.any()
+    assert loaded(TOKENS).isfinite().all()
+
+
+def test_a_models_own_initialisation_prevails(bert, tmp_path):
+    class Model(bert[0](lambda: nn.HyperbolicHead(4, 3))):
+        def _init_weights(self, module):
+            if isinstance(module, nn.HyperbolicHead):
+                torch.nn.init.constant_(module.weight, 0.25)
+
+    bert[0](torch.nn.Identity)(bert[1]).save_pretrained(tmp_path)
+    head = Model.from_pretrained(tmp_path).ours
+    assert head.weight.eq(0.25).all()
+    assert not head.offset.any()
+
+
+def test_the_stored_fixed_curvature_prevails(bert, tmp_path):
+    bert[0](lambda: Lorentz(-0.7))(bert[1]).save_pretrained(tmp_path)
+    assert bert[0](Lorentz).from_pretrained(tmp_path).ours.curvature == -0.7
+
+
+@pytest.mark.parametrize(
+    ("ball", "kind"),
+    [(PoincareBall, ManifoldParameter), (geoopt.PoincareBall, geoopt.ManifoldParameter)],
+)
+def test_loaded_points_stay_on_their_manifold(bert, tmp_path, ball, kind):
+    model = bert[0](lambda: Points(ball(), kind))
+    saved = trained(model(bert[1]))
+    saved.save_pretrained(tmp_path)
+    loaded = model.from_pretrained(tmp_path).ours
+    assert type(loaded.points) is kind
+    assert loaded.points.manifold is loaded.ball
+    assert torch.equal(loaded.points, saved.ours.points)
+
+
+# Copies of a block that has loaded a state with centroids
+
+
+def block_and_average(**options):
+    torch.manual_seed(0)
+    block = nn.LorentzTransformerEncoderLayer(8, 2, 16, dropout=0.0, norm_first=True)
+    old = {key.replace("sum_weight", "weight"): x.clone() for key, x in block.state_dict().items()}
+    average = torch.optim.swa_utils.AveragedModel(block, **options)
+    with pytest.warns(UserWarning, match="centroid"):
+        block.load_state_dict(old)
+    for _ in range(2):
+        average.update_parameters(block)
+    return block, average
+
+
+@pytest.mark.parametrize("use_buffers", [False, True])
+@pytest.mark.parametrize("then", [lambda m: m, copy.deepcopy, lambda m: m.double().float()])
+def test_an_averaged_model_follows_an_old_checkpoint(use_buffers, then):
+    block, average = block_and_average(use_buffers=use_buffers)
+    average, x = then(average), nn.add_time(torch.randn(2, 5, 8))
+    assert_close(average(x), block(x))
+    assert list(average.module.state_dict()) == list(block.state_dict())
+
+
+def test_it_does_so_without_reading_a_gpus_memory():
+    class OnGpu(torch.Tensor):
+        __torch_function__ = torch._C._disabled_torch_function_impl
+        is_cpu = False
+
+        def item(self):
+            raise AssertionError("the host waits")
+
+    block, average = block_and_average()
+    for residual in (average.module.residual1, average.module.residual2):
+        residual._buffers["is_centroid"].__class__ = OnGpu
+    x = nn.add_time(torch.randn(2, 5, 8))
+    assert_close(average(x), block(x))
