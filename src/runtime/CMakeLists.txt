@@ -10,6 +10,6 @@ target_sources(spiraltorch
           probe.cpp registry.cpp stream.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/backend.hpp ${inc}/buffer.hpp ${inc}/kernel.hpp ${inc}/library.hpp
-               ${inc}/lorentz_op.hpp ${inc}/op_id.hpp ${inc}/parallel.hpp
+               ${inc}/layer_detail.hpp ${inc}/lorentz_op.hpp ${inc}/op_id.hpp ${inc}/parallel.hpp
                ${inc}/precision.hpp ${inc}/probe.hpp ${inc}/stream.hpp)
 target_include_directories(spiraltorch PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

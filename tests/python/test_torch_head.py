@@ -34,7 +34,8 @@ def test_the_head_is_clipping_an_mlr_and_a_factor(kind, mlr_kind, learnable, dty
     head = nn.HyperbolicHead(9, 5, manifold=space, max_norm=1.5).to(dtype)
     head.offset.detach().normal_(std=0.3)
     mlr = mlr_kind(9, 5, manifold=space)
-    mlr.weight, mlr.offset = head.weight, head.offset
+    del mlr.offset
+    mlr.weight, mlr.offset = head.weight, head.offset / 3
     sizes = torch.tensor([0.01, 0.3, 0.7, 2, 100], dtype=dtype)[:, None]
     x = (torch.randn(2, 5, 9, dtype=dtype) * sizes).requires_grad_()
 

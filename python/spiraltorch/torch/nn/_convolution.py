@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 import torch
 from torch import Tensor
@@ -12,10 +12,10 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
+from ._fused import Fused, apply, matrix, run
 from ._layer import Layer, checked_size, kappa_of
 from ._linear import for_weight
-from ._points import lift, lorentz_centroid, normalize, squared_norm
-from ._precision import widest_type, without_autocast
+from ._points import LIFT, centroids, lorentz_centroid, squared_norm
 
 Sizes = int | tuple[int, ...]
 
@@ -40,7 +40,7 @@ class _Windows(Layer):
         return tuple(checked_size(name, argument, size, least) for size in sizes)
 
     def _grids(self, x: Tensor, channels: int | None = None) -> Tensor:
-        """The checked spatial coordinates, with one batch axis."""
+        """The checked points, with one batch axis."""
         x = self._points("x", x, channels, self._axes + 1)
         grid = x.shape[-1 - self._axes : -1]
         options = zip(self.kernel_size, self.dilation, self.padding, strict=True)
@@ -49,13 +49,34 @@ class _Windows(Layer):
             raise InvalidArgument(
                 f"[{self._name}] x: got a grid of {tuple(grid)} points, expected at least {least}"
             )
-        return x[None].flatten(0, -2 - self._axes)[..., 1:]
+        return x[None].flatten(0, -2 - self._axes)
 
     def _batched_like(self, x: Tensor, grids: Tensor) -> Tensor:
         return grids.reshape(*x.shape[: -1 - self._axes], *grids.shape[1:])
 
     def extra_repr(self) -> str:
         return f"kernel_size={self.kernel_size}, stride={self.stride}, padding={self.padding}"
+
+
+def _split_formula(points: Tensor) -> tuple[Tensor, Tensor]:
+    """The spatial coordinates and their squared norms."""
+    space = points[..., 1:]
+    return space, squared_norm(space).to(space.dtype)
+
+
+def _split_forward(points: Tensor) -> Any:
+    space, squares = (points.new_empty(*points.shape[:-1], n) for n in (points.shape[-1] - 1, 1))
+    run("split", matrix(points), matrix(space), squares)
+    return (space, squares), ()
+
+
+def _split_backward(by_space: Tensor, by_squares: Tensor, points: Tensor) -> Any:
+    by_points, space = points.new_empty(points.shape), matrix(points)[:, 1:]
+    run("split_gradient", space, matrix(by_space), by_squares.contiguous(), matrix(by_points))
+    return (by_points,)
+
+
+_SPLIT = Fused(_split_formula, _split_forward, _split_backward)
 
 
 class _Convolution(_Windows):
@@ -91,16 +112,24 @@ class _Convolution(_Windows):
             torch.nn.init.zeros_(self.bias)
 
     def forward(self, x: Tensor) -> Tensor:
-        space, kappa = self._grids(x, self.in_channels), kappa_of(self.manifold)
+        points, kappa = self._grids(x, self.in_channels), kappa_of(self.manifold)
+        space, squares = apply(_SPLIT, points)
 
         # The time of a window's concatenation needs only the sum of its squared norms.
-        with without_autocast(space):
-            ones = space.new_ones(1, 1, *self.kernel_size)
-            squares = self._convolved(squared_norm(space).to(space.dtype), ones)
-        time = (squares.clamp_min(0) + 1 / kappa).sqrt()
-
+        time = (self._window_sums(squares).clamp_min(0) + 1 / kappa).sqrt()
         result = self._convolved(for_weight(space, self.weight), self.weight, self.bias)
-        return lift(self._batched_like(x, torch.addcmul(result, time, self.time_weight)), kappa)
+        result, time = self._batched_like(x, result), self._batched_like(x, time)
+        lifted: Tensor = apply(LIFT, result, kappa, time, self.time_weight, False)
+        return lifted
+
+    def _window_sums(self, grids: Tensor) -> Tensor:
+        """Of grids with one channel. A convolution of them would take much longer."""
+        sums = functional.pad(grids, (0, 0, *(p for p in reversed(self.padding) for _ in "lr")))
+        for axis, (size, stride, dilation) in enumerate(
+            zip(self.kernel_size, self.stride, self.dilation, strict=True), 1
+        ):
+            sums = sums.unfold(axis, dilation * (size - 1) + 1, stride)[..., ::dilation].sum(-1)
+        return sums
 
     def _convolved(self, grids: Tensor, weight: Tensor, bias: Tensor | None = None) -> Tensor:
         convolve = functional.conv1d if self._axes == 1 else functional.conv2d
@@ -161,6 +190,25 @@ class LorentzConv1d(_Convolution):
     _axes = 1
 
 
+class _PoolWindows(NamedTuple):
+    """The `Windows` of grids with one batch axis."""
+
+    size: tuple[int, ...]
+    stride: tuple[int, ...]
+    padding: tuple[int, ...]
+
+    def sums(self, points: Tensor) -> Tensor:
+        pool = functional.avg_pool1d if len(self.size) == 1 else functional.avg_pool2d
+        return pool(points.movedim(-1, 1), self.size, self.stride, self.padding).movedim(1, -1)
+
+    def members(self, shape: torch.Size) -> Tensor:
+        grid = torch.arange(shape[1:-1].numel(), device="cpu").view(shape[1:-1])
+        grid = functional.pad(grid, [p for p in reversed(self.padding) for _ in "lr"], value=-1)
+        for axis, (size, stride) in enumerate(zip(self.size, self.stride, strict=True)):
+            grid = grid.unfold(axis, size, stride)
+        return grid.flatten(len(self.size)).contiguous()
+
+
 class _AveragePool(_Windows):
     def __init__(
         self,
@@ -178,11 +226,8 @@ class _AveragePool(_Windows):
             )
 
     def forward(self, x: Tensor) -> Tensor:
-        space, kappa = self._grids(x), kappa_of(self.manifold)
-        points = lift(space.to(widest_type(space)), kappa, is_private=True).movedim(-1, 1)
-        pool = functional.avg_pool1d if self._axes == 1 else functional.avg_pool2d
-        means = pool(points, self.kernel_size, self.stride, self.padding).movedim(1, -1)
-        return normalize(self._batched_like(x, means), kappa).to(space.dtype)
+        windows = _PoolWindows(self.kernel_size, self.stride, self.padding)
+        return self._batched_like(x, centroids(self._grids(x), kappa_of(self.manifold), windows))
 
 
 class LorentzAvgPool2d(_AveragePool):

@@ -23,7 +23,7 @@ class HyperbolicHead(Hyperplanes):
 
     Maps Euclidean features x (…, in_features) to logits (…, out_features). It maps x onto the
     manifold as `ClippedExpmap0` does, and classifies the point as `LorentzMLR` or `PoincareMLR`
-    does, whose `weight`, `offset` and accuracy it has.
+    does, whose `weight` and accuracy it has. `offset` is theirs times √in_features.
 
     The logits are multiplied by the root mean square of x, or by 1 if that is more, and divided by
     the distance of a clipped point from a typical hyperplane. That restores the size which
@@ -68,6 +68,10 @@ class HyperbolicHead(Hyperplanes):
 
     def _initial_bound(self) -> float:
         return 3 / self.in_features
+
+    def _offset_unit(self) -> float:
+        # With the unit 1, a step of the offset would move a logit as far as steps of all weights.
+        return float(super()._offset_unit() * self.in_features**-0.5)
 
     def _checked_input(self, x: Tensor) -> Tensor:
         x = checked_tensor(self._name, "x", x)

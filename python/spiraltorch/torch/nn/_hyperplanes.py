@@ -1,8 +1,6 @@
 """Layers of signed distances to hyperplanes (Shimizu et al. 2021; Bdeir et al. 2024).
 
-At curvature −1 the point (t, s) of the hyperboloid has the distance asinh(⟨s, ẑ⟩ cosh a − t sinh a)
-from the hyperplane with the normal z that is a from the origin. Points of the ball are mapped to
-the hyperboloid first.
+Points of the ball are mapped to the hyperboloid first.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
@@ -15,7 +13,9 @@ import torch
 from torch import Tensor
 
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size, kappa_of
+from ._logits import LOGITS
 from ._points import dot, norm, squared_norm, times
 from ._precision import (
     checked_compute_dtype,
@@ -23,46 +23,12 @@ from ._precision import (
     largest,
     refuse_second_derivative,
     widest_type,
-    without_autocast,
 )
 
 # Both terms under the asinh are as large as t·cosh a. Up to here float32 leaves their difference
 # an error of 3e-5.
 _FLOAT32_LIMIT = 500.0
 FARTHEST = 35.0  # a distance beyond any rim, whose sinh still has a square in float32
-
-
-class _Logits(torch.autograd.Function):
-    """gain·‖z‖ times the distances of the rows (t, s) from the hyperplanes (z, a)."""
-
-    @staticmethod
-    def forward(ctx: Any, s: Tensor, t: Tensor, z: Tensor, a: Tensor, gain: Tensor) -> Tensor:
-        length = norm(z)[:, 0]
-        inverse = length.reciprocal().masked_fill(length == 0, 0)
-        with without_autocast(s):
-            u = (s @ z.T).mul_(a.cosh() * inverse).addcmul_(t, -a.sinh())
-
-        # asinh|u| = ½ log1p(2|u|(|u| + √(1 + u²))), several times as fast as torch.asinh on a CPU.
-        root = torch.addcmul(u.new_ones(()), u, u).sqrt_()
-        doubled = torch.mul(u, root).abs_().addcmul_(u, u).mul_(2).log1p_().copysign_(u)
-        ctx.save_for_backward(s, t, z, a, gain, length, inverse, root, doubled)
-        return torch.mul(doubled, length * (gain / 2), out=u)  # the user may write into it
-
-    @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
-        refuse_second_derivative()
-        s, t, z, a, gain, length, inverse, root, doubled = ctx.saved_tensors
-        by_scale = (arriving * doubled).sum(0) * (length * gain / 2)  # by log(gain·‖z‖)
-        by_product = (arriving / root).mul_(gain * a.cosh())  # also moves a normal of 0
-        slope = length * a.tanh()
-        with without_autocast(s):
-            by_s = by_product @ z if ctx.needs_input_grad[0] else None
-            by_t = by_product @ -slope[:, None] if ctx.needs_input_grad[1] else None
-            by_z, with_time = by_product.T @ s, (t.T @ by_product)[0]
-
-        along = dot(by_z, z)[:, 0]
-        by_z.addcmul_(z, ((by_scale - along) * inverse * inverse)[:, None])
-        return by_s, by_t, by_z, along * a.tanh() - length * with_time, by_scale.sum() / gain
 
 
 class _BallPoint(torch.autograd.Function):
@@ -158,6 +124,10 @@ class Hyperplanes(Layer):
     def _metric_at_origin(self) -> int:
         return 2 if isinstance(self.manifold, PoincareBall) else 1
 
+    def _offset_unit(self) -> float:
+        """The distance from the origin of a hyperplane whose `offset` is 1."""
+        return self._metric_at_origin()
+
     def _checked_input(self, x: Tensor) -> Tensor:
         return self._points("x", x, self.in_features)
 
@@ -183,16 +153,15 @@ class Hyperplanes(Layer):
         x = self._checked_input(x)
         result_type = torch.promote_types(x.dtype, self.weight.dtype)
         points = x.reshape(-1, x.shape[-1])
-        twice = self._metric_at_origin()
         offset = self.weight.new_zeros(len(self.weight)) if self.offset is None else self.offset
-        offset = offset.to(widest_type(x)) * (twice * kappa_of(self.manifold) ** 0.5)
-        gain = offset.new_ones(()) * (twice * self.logit_scale * self._unit())
+        offset = offset.to(widest_type(x)) * (self._offset_unit() * kappa_of(self.manifold) ** 0.5)
+        gain = offset.new_ones(()) * (self._metric_at_origin() * self.logit_scale * self._unit())
 
         def compute(dtype: torch.dtype) -> Tensor:
             rows, factor, time, gains = self._rows(points, dtype)
             space = times(rows, factor.to(dtype) if isinstance(factor, Tensor) else factor)
-            logits = _Logits.apply(space, *(t.to(dtype) for t in (time, self.weight, offset, gain)))
-            logits = logits if gains is None else logits * gains.to(dtype)
+            operands = time, self.weight, offset, gain, gains
+            logits = apply(LOGITS, space, *(x if x is None else x.to(dtype) for x in operands))
             return self._from_logits(logits, result_type).to(result_type)
 
         if self.compute_dtype is not None or result_type is torch.float64:

@@ -15,6 +15,7 @@ from .._curvature import CurvatureParameter, constant
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._operands import can_wait_for
+from ._fused import has_kernel, matrix, run
 
 HALF_TYPES = (torch.float16, torch.bfloat16)
 _TOLERANCE = 0.02  # of a point's distance from its manifold: a few roundings to bfloat16
@@ -120,7 +121,9 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
             )
         return points
 
-    # Most inputs pass this test, which has the fewest operations.
+    # Most inputs pass one of these two tests, which have the fewest operations.
+    if has_kernel(x) and run("check", matrix(x), radius**-2, _TOLERANCE):
+        return points
     time, norm = x[..., 0], torch.linalg.vector_norm(x[..., 1:], dim=-1)
     expected = torch.hypot(norm, norm.new_full((), radius))
     if not x.numel() or all(abs(r.item() - 1) <= _TOLERANCE for r in (time / expected).aminmax()):

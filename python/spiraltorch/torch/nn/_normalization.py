@@ -10,15 +10,11 @@ import torch
 from torch import Tensor, distributed
 
 from ..._core import InvalidArgument
-from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz
-from .._operands import can_wait_for
+from ._batch_norm import BATCH_NORM, Statistics
+from ._fused import by_kernel, has_kernel
 from ._layer import Layer, checked_fraction, checked_positive, checked_size, kappa_of
-from ._points import dot, lift, norm, normalize, squared_norm, times
-from ._precision import widest_type, without_autocast
-
-_FARTHEST = 30.0  # of a normalised point from the bias, so that its squared norm stays finite
-_FLOAT32_LIMIT = 3.6  # sinh of a centroid's radius; centring magnifies rounding by its square
+from ._points import lift, normalize, times
 
 
 class LorentzLayerNorm(Layer):
@@ -77,14 +73,6 @@ class LorentzLayerNorm(Layer):
         return f"{self.num_features}, eps={self.eps:g}"
 
 
-def _translated(time: Tensor, space: Tensor, target: Tensor, factor: Any = 1.0) -> Tensor:
-    """The spatial coordinates of the rows (time, factor·space) after the translation that takes the
-    origin to the spatial coordinates `target`, at curvature −1."""
-    with without_autocast(space):
-        along = space @ (target / (1 + (1 + dot(target, target)).sqrt()))[:, None]
-        return torch.addcmul(times(space, factor), time + times(along, factor), target)
-
-
 class _AllReduce(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, x: Tensor, group: Any) -> Tensor:
@@ -125,8 +113,7 @@ class LorentzBatchNorm(Layer):
     `torch.optim.swa_utils.update_bn` recomputes the statistics, and after
     `torch.nn.SyncBatchNorm.convert_sync_batchnorm` they are those of all processes.
 
-    The points are centred in float64, also under autocast; on a CPU only if their centroid is
-    beyond radius 2. Accurate up to radius 10.
+    It computes in float64, also under autocast, and is accurate up to radius 10.
 
     Parameters
     ----------
@@ -186,66 +173,41 @@ class LorentzBatchNorm(Layer):
 
     def forward(self, x: Tensor) -> Tensor:
         x, kappa = self._points("x", x, self.num_features), kappa_of(self.manifold)
-        rows, wide = x.reshape(-1, x.shape[-1])[:, 1:], widest_type(x)
-        if self._uses_batch_statistics() and len(rows) < 2:
+        is_training = self._uses_batch_statistics()
+        if is_training and x.numel() < 2 * x.shape[-1]:
             raise InvalidArgument(
                 f"[{self._name}] x: got shape {tuple(x.shape)}, expected at least 2 points in "
                 "training mode"
             )
 
-        # Centre the points, in units in which the curvature is −1.
-        root = kappa.to(wide).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
-        is_narrow = rows.is_cpu and can_wait_for(rows)
-        time, space, mean = self._with_centroid(rows if is_narrow else rows.to(wide), root)
-        if is_narrow and not norm(mean) < _FLOAT32_LIMIT:
-            time, space, mean = self._with_centroid(rows.to(wide), root)
-        centred = _translated(time, space, -mean.to(space.dtype)).to(x.dtype)
+        given = None if is_training else (self.running_mean, self.running_var)
+        statistics = Statistics(self.eps, given, self._over_processes, [])
+        operands = x, kappa, self.weight, self.bias, statistics
+        is_fused = not (is_training and self._is_synchronized()) and has_kernel(*operands)
+        result: Tensor = by_kernel(BATCH_NORM, *operands) if is_fused else BATCH_NORM.formula(*operands)
+        if is_training:
+            self._update(statistics.found[0], statistics.found[1], kappa)
+        return result
 
-        # Scale their distances from the origin.
-        length = squared_norm(centred).clamp_min(LEAST_NORM**2).sqrt().to(x.dtype)
-        radius = length.asinh()
-        variance = self.running_var
-        if self._uses_batch_statistics():
-            own = torch.cat((radius.square().sum(0), x.new_full((1,), len(rows))))
-            squares, count = self._over_processes(own)
-            variance = squares / (count * kappa)
-            self._update(mean.detach(), variance.detach(), root)
-        stretch = self.weight.to(x.dtype) * (variance.to(x.dtype) + self.eps).rsqrt()
-        scaled = (radius * stretch).clamp(-_FARTHEST, _FARTHEST)
-
-        # Move them to the bias.
-        bias = times(self.bias.to(x.dtype), root)
-        distance = norm(bias).clamp_min(LEAST_NORM)
-        target = bias * (distance.sinh() / distance)
-        moved = _translated(scaled.cosh(), centred, target, scaled.sinh() / length)
-        return lift(times(moved, 1 / root).reshape(*x.shape[:-1], self.num_features), kappa)
-
-    def _with_centroid(self, rows: Tensor, root: float | Tensor) -> tuple[Tensor, Tensor, Tensor]:
-        """Times, spatial coordinates and those of the centroid, at curvature −1."""
-        space = times(rows, root)
-        time = (squared_norm(space) + 1).sqrt()
-        if not self._uses_batch_statistics():
-            return time.to(space.dtype), space, self._running_mean(root)
-        total = self._over_processes(torch.cat((time.sum(0), space.sum(0))))
-        return time.to(space.dtype), space, normalize(total, 1.0)[1:]
+    def _is_synchronized(self) -> bool:
+        return isinstance(self.settings, torch.nn.SyncBatchNorm) and distributed.is_initialized()
 
     def _over_processes(self, total: Tensor) -> Tensor:
-        if isinstance(self.settings, torch.nn.SyncBatchNorm) and distributed.is_initialized():
+        if self._is_synchronized():
             total = _AllReduce.apply(total, self.settings.process_group)
         return total
 
-    def _running_mean(self, root: float | Tensor) -> Tensor:
-        return self.running_mean.to(widest_type(self.running_mean)) * root
-
-    def _update(self, mean: Tensor, variance: Tensor, root: float | Tensor) -> None:
+    def _update(self, mean: Tensor, variance: Tensor, kappa: float | Tensor) -> None:
         momentum = self.momentum
         if self.settings.momentum is None or self.settings.momentum < 0:
             # `update_bn` averages its batches. They are counted in the value that it restores.
             self.settings.momentum = (self.settings.momentum or 0) - 1
             momentum = -1 / self.settings.momentum
         with torch.no_grad():
-            total = lift(self._running_mean(root), 1.0).lerp(lift(mean, 1.0), momentum)
-            self.running_mean.copy_(normalize(total, 1.0)[1:] / root)
+            root = kappa.to(mean.dtype).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
+            both = lift(torch.stack((times(self.running_mean.to(mean.dtype), root), mean)), 1.0)
+            total = both[0].lerp(both[1], momentum)
+            self.running_mean.copy_(times(normalize(total, 1.0)[1:], 1 / root))
             self.running_var.lerp_(variance.to(self.running_var.dtype), momentum)
 
     def extra_repr(self) -> str:

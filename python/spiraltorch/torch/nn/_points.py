@@ -4,15 +4,16 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
+from ._fused import Fused, apply, by_kernel, gradient_like, has_kernel, matrix, number, run
 from ._layer import HALF_TYPES, checked_manifold, checked_points, checked_tensor, kappa_of
-from ._precision import refuse_second_derivative, widest_type
+from ._precision import refuse_second_derivative, widest_type, without_autocast
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -70,8 +71,12 @@ class _Lift(torch.autograd.Function):
 
     @staticmethod
     def forward(ctx: Any, space: Tensor, kappa: float | Tensor, is_private: bool) -> Tensor:
-        time = time_of(norm(space), kappa)
-        point = torch.cat((time, space), -1)
+        if has_kernel(space, kappa):
+            point = _lift_forward(space, kappa, None, None, False)[0]
+            time = point[..., :1].clone()
+        else:
+            time = time_of(norm(space), kappa)
+            point = torch.cat((time, space), -1)
         learnable = kappa if ctx.needs_input_grad[1] else None
         ctx.save_for_backward(time, point if is_private else space, learnable)
         ctx.start = int(is_private)
@@ -87,13 +92,72 @@ class _Lift(torch.autograd.Function):
         return torch.addcmul(by_space, kept[..., ctx.start :], rate), by_kappa, None
 
 
+def _lift(space: Tensor, kappa: float | Tensor, is_private: bool = False) -> Tensor:
+    if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(kappa, Tensor))):
+        return torch.cat((time_of(norm(space), kappa), space), -1)
+    point: Tensor = _Lift.apply(space, kappa, is_private)
+    return point
+
+
+def _lift_formula(x: Tensor, kappa: Any, column: Any, row: Any, is_relu: bool) -> Tensor:
+    """With `is_relu`, x are points whose spatial coordinates are rectified. Otherwise x are spatial
+    coordinates, to which the products of a `column` (…, 1) and a `row` may be added."""
+    space = x[..., 1:].relu() if is_relu else x
+    if column is not None:
+        space = _AddOuter.apply(space, column, row)
+    return _lift(space.float() if space.dtype in HALF_TYPES else space, kappa)
+
+
+class _AddOuter(torch.autograd.Function):
+    """`addcmul`, whose backward pass would write two tensors of the size of x."""
+
+    @staticmethod
+    def forward(ctx: Any, x: Tensor, column: Tensor, row: Tensor) -> Tensor:
+        ctx.save_for_backward(column, row)
+        return torch.addcmul(x, column, row)
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        column, row = (x.to(arriving.dtype) for x in ctx.saved_tensors)
+        if torch.compiler.is_compiling():  # it fuses these
+            return arriving, dot(arriving, row), (arriving * column).sum_to_size(row.shape)
+        with without_autocast(arriving):
+            by_row = column.reshape(-1) @ arriving.reshape(-1, len(row))
+            return arriving, arriving @ row[:, None], by_row
+
+
+def _lift_call(x: Tensor, kappa: Any, column: Any, row: Any, is_relu: bool) -> tuple[Any, ...]:
+    outer = (None, None) if column is None else (column.contiguous(), row.contiguous())
+    return matrix(x)[:, 1:] if is_relu else matrix(x), number(kappa), is_relu, *outer
+
+
+def _lift_forward(x: Tensor, *options: Any) -> Any:
+    call = _lift_call(x, *options)
+    points = x.new_empty(*x.shape[:-1], call[0].shape[1] + 1)
+    run("lift", call, matrix(points))
+    return points, ()
+
+
+def _lift_backward(arriving: Tensor, x: Tensor, kappa: Any, column: Any, row: Any, is_relu: bool) -> Any:
+    by_x, by_column, by_row = (y if y is None else y.new_empty(y.shape) for y in (x, column, row))
+    by_space = matrix(by_x)
+    if is_relu:
+        by_space[:, 0].zero_()
+    out = by_space[:, 1:] if is_relu else by_space, by_column, by_row
+    by_kappa = run("lift_gradient", _lift_call(x, kappa, column, row, is_relu), matrix(arriving), out)
+    return by_x, gradient_like(kappa, by_kappa), by_column, by_row, None
+
+
+LIFT = Fused(_lift_formula, _lift_forward, _lift_backward)
+
+
 def lift(space: Tensor, kappa: float | Tensor, *, is_private: bool = False) -> Tensor:
     """The points with these spatial coordinates at curvature −κ, in at least float32. Private ones
     take less memory, and must not be changed in place."""
     space = space.float() if space.dtype in HALF_TYPES else space
-    if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(kappa, Tensor))):
-        return torch.cat((time_of(norm(space), kappa), space), -1)
-    point: Tensor = _Lift.apply(space, kappa, is_private)
+    if is_private and torch.is_grad_enabled() or not has_kernel(space, kappa):
+        return _lift(space, kappa, is_private)
+    point: Tensor = by_kernel(LIFT, space, kappa, None, None, False)
     return point
 
 
@@ -130,6 +194,61 @@ def normalize(total: Tensor, kappa: float | Tensor) -> Tensor:
     """Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin."""
     point = _Normalize.apply(total) if total.requires_grad else _normalized(total)[0]
     return times(point, kappa**-0.5)
+
+
+class Windows(Protocol):
+    """Sets of points, which are the same in each grid of a batch."""
+
+    def sums(self, points: Tensor) -> Tensor:
+        """Their sums, or multiples of these."""
+
+    def members(self, shape: torch.Size) -> Tensor:
+        """For points of this shape, the indices (*windows, window size) into a flattened grid; −1
+        is no point. A grid has as many axes as the windows, but at least one."""
+
+
+class _WholeSets:
+    def sums(self, points: Tensor) -> Tensor:
+        return points.sum(-2)
+
+    def members(self, shape: torch.Size) -> Tensor:
+        return torch.arange(shape[-2], device="cpu")
+
+
+def _wide(x: Tensor, kappa: float | Tensor) -> Tensor:
+    return lift(x[..., 1:].to(widest_type(x)), kappa, is_private=True)
+
+
+def _centroids_formula(x: Tensor, kappa: float | Tensor, windows: Windows) -> Tensor:
+    return normalize(windows.sums(_wide(x, kappa)), kappa).to(x.dtype)
+
+
+def _centroids_call(x: Tensor, kappa: Any, members: Tensor) -> tuple[torch.Size, tuple[Any, ...]]:
+    batch = x.shape[: -max(2, members.ndim)]
+    return batch, (matrix(x), number(kappa), batch.numel(), members, members.shape[-1])
+
+
+def _centroids_forward(x: Tensor, kappa: Any, windows: Windows) -> Any:
+    members = windows.members(x.shape)
+    batch, call = _centroids_call(x, kappa, members)
+    result = x.new_empty(*batch, *members.shape[:-1], x.shape[-1])
+    run("centroids", call, matrix(result))
+    return result, (members,)
+
+
+def _centroids_backward(arriving: Tensor, x: Tensor, kappa: Any, _: Any, members: Tensor) -> Any:
+    by_x, call = x.new_empty(x.shape), _centroids_call(x, kappa, members.contiguous())[1]
+    by_kappa = run("centroids_gradient", call, matrix(arriving), matrix(by_x))
+    return by_x, gradient_like(kappa, by_kappa), None
+
+
+_CENTROIDS = Fused(_centroids_formula, _centroids_forward, _centroids_backward)
+
+
+def centroids(x: Tensor, kappa: float | Tensor, windows: Windows) -> Tensor:
+    """The centroids of the windows of checked points."""
+    result: Tensor = apply(_CENTROIDS, x, kappa, windows)
+    return result
 
 
 def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
@@ -211,14 +330,12 @@ def lorentz_centroid(
     name = "lorentz_centroid"
     space = checked_manifold(name, manifold, Lorentz)
     x, kappa = checked_points(name, "x", x, space, axes=2), kappa_of(space)
-    points = lift(x[..., 1:].to(widest_type(x)), kappa, is_private=True)
-    if weights is not None:
-        if weights.shape not in (x.shape[:-1], x.shape[-2:-1]):
-            raise InvalidArgument(
-                f"[{name}] weights: got shape {tuple(weights.shape)}, expected "
-                f"{tuple(x.shape[:-1])}"
-            )
-        if weights.is_cpu and not torch.compiler.is_compiling() and (weights < 0).any():
-            raise InvalidArgument(f"[{name}] weights: got {weights.min()}, expected at least 0")
-        points = points * weights[..., None]
-    return normalize(points.sum(-2), kappa).to(x.dtype)
+    if weights is None:
+        return centroids(x, kappa, _WholeSets())
+    if weights.shape not in (x.shape[:-1], x.shape[-2:-1]):
+        raise InvalidArgument(
+            f"[{name}] weights: got shape {tuple(weights.shape)}, expected {tuple(x.shape[:-1])}"
+        )
+    if weights.is_cpu and not torch.compiler.is_compiling() and (weights < 0).any():
+        raise InvalidArgument(f"[{name}] weights: got {weights.min()}, expected at least 0")
+    return normalize((_wide(x, kappa) * weights[..., None]).sum(-2), kappa).to(x.dtype)

@@ -13,6 +13,7 @@ from torch.nn import functional
 from ..._core import InvalidArgument
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from ._fused import apply
 from ._layer import (
     Layer,
     checked_fraction,
@@ -20,9 +21,10 @@ from ._layer import (
     checked_positive,
     checked_size,
     checked_tensor,
+    is_plain,
     kappa_of,
 )
-from ._points import lift, norm
+from ._points import LIFT, lift, norm
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -69,10 +71,14 @@ class LorentzActivation(Layer):
         self.activation = checked_activation(self._name, activation)
 
     def forward(self, x: Tensor) -> Tensor:
-        space = self._points("x", x)[..., 1:]
+        x, kappa = self._points("x", x), kappa_of(self.manifold)
+        if self.activation in (functional.relu, torch.relu) or is_plain(self.activation, torch.nn.ReLU):
+            rectified: Tensor = apply(LIFT, x, kappa, None, None, True)
+            return rectified
+        space = x[..., 1:]
         if getattr(self.activation, "inplace", False):  # it would leave x with a wrong time
             space = space.clone()
-        return lift(self.activation(space), kappa_of(self.manifold))
+        return lift(self.activation(space), kappa)
 
 
 class LorentzDropout(LorentzActivation):

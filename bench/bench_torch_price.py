@@ -1,0 +1,164 @@
+"""What each layer for PyTorch costs beside the Euclidean layer that it replaces.
+
+    python bench/bench_torch_price.py [time] [work] [compiled] [--only WORD ...] [--profile]
+
+    time      both passes, as the least CPU time of interleaved rounds on one thread; a whole model
+              also takes a step of Adam
+    work      kernels, MiB read and written, and MiB saved, counted on the meta device. It takes the
+              path of a GPU, but always in float64 where a layer would look at its operands
+    compiled  the time of both sides under torch.compile. With conda-forge's PyTorch, Inductor emits
+              vector code only if LD_PRELOAD names that environment's libsleef.so
+"""
+
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
+
+import argparse
+import time
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+import torch
+import torch_twins
+from torch import Tensor
+from torch.utils._python_dispatch import TorchDispatchMode
+from torch.utils._pytree import tree_leaves
+
+from spiraltorch.torch import nn
+
+TOKENS, IMAGES = (4, 256, 256), (32, 16, 16, 64)  # channels last, also in the twin's memory
+FREE = ("empty", "detach", "_unsafe_view", "lift_fresh", "split", "new_empty")  # launch no kernel
+
+
+class Case(NamedTuple):
+    make: Callable[[bool], torch.nn.Module]  # the hyperbolic module, or its twin
+    shape: tuple[int, ...]
+    kind: str = "points"  # or "features", or the input of a whole model: "numbers" or "words"
+
+
+def pair(ours: Any, theirs: Any, *sizes: int, **options: Any) -> Callable[[bool], torch.nn.Module]:
+    return lambda is_hyperbolic: (ours if is_hyperbolic else theirs)(*sizes, **options)
+
+
+plain = torch.nn
+BLOCKS = nn.LorentzTransformerEncoderLayer, plain.TransformerEncoderLayer
+CASES = {
+    "linear": Case(pair(nn.LorentzLinear, plain.Linear, 256, 256), TOKENS),
+    "layer norm": Case(pair(nn.LorentzLayerNorm, plain.LayerNorm, 256), TOKENS),
+    "transformer layer": Case(pair(*BLOCKS, 256, 4, 1024, dropout=0.0, batch_first=True), TOKENS),
+    "convolution": Case(pair(nn.LorentzConv2d, plain.Conv2d, 64, 64, 3, padding=1), IMAGES),
+    "batch norm": Case(pair(nn.LorentzBatchNorm, plain.BatchNorm2d, 64), IMAGES),
+    "ReLU": Case(pair(nn.LorentzActivation, plain.ReLU), IMAGES),
+    "average pooling": Case(pair(nn.LorentzAvgPool2d, plain.AvgPool2d, 2), IMAGES),
+    "convolutional block": Case(lambda h: torch_twins.convolution_block(h, 64, 64), IMAGES),
+    "MLR of 4,000 classes": Case(pair(nn.LorentzMLR, plain.Linear, 256, 4000), TOKENS),
+    "head of 4,000 classes": Case(pair(nn.HyperbolicHead, plain.Linear, 256, 4000), TOKENS, "features"),
+    "narrow network": Case(torch_twins.narrow_network, (32, 1, 28, 28), "numbers"),
+    "language model": Case(torch_twins.LanguageModel, (8, 32), "words"),
+    "classifier of features": Case(torch_twins.feature_classifier, (256, 384), "numbers"),
+}
+
+
+def step_of(case: Case, is_hyperbolic: bool, part: str) -> Callable[[], None]:
+    """Both passes, which have run once."""
+    module: Any = case.make(is_hyperbolic)
+    x = torch.randint(512, case.shape) if case.kind == "words" else torch.randn(case.shape)
+    if case.kind == "points":
+        x = nn.add_time(x) if is_hyperbolic else x.movedim(-1, 1) if x.ndim == 4 else x
+    is_model = case.kind in ("numbers", "words")
+    x.requires_grad_(not is_model)
+    takes_steps = is_model and part != "work"
+    optimizer = torch.optim.Adam(module.parameters(), 1e-6) if takes_steps else None
+    arriving, leaves = torch.randn_like(module(x)), [x, *module.parameters()]
+    if part == "compiled":
+        module = torch.compile(module, fullgraph=True)
+
+    def step() -> None:
+        for leaf in leaves:
+            leaf.grad = None
+        module(x).backward(arriving)
+        if optimizer is not None:
+            optimizer.step()
+
+    step()
+    return step
+
+
+class Work(TorchDispatchMode):
+    def __init__(self) -> None:
+        super().__init__()
+        self.kernels, self.bytes = 0, 0
+
+    def __torch_dispatch__(self, function: Any, _: Any, given: Any = (), options: Any = None) -> Any:
+        result = function(*given, **(options or {}))
+        if not function.is_view and not function.__name__.startswith(FREE):
+            tensors = [x for x in tree_leaves((given, result)) if isinstance(x, Tensor)]
+            self.kernels += 1
+            self.bytes += sum(min(x.nbytes, x.untyped_storage().nbytes()) for x in tensors)
+        return result
+
+
+def work_of(case: Case, is_hyperbolic: bool) -> tuple[int, int, int]:
+    saved, work = {}, Work()
+
+    def keep(x: Tensor) -> Tensor:
+        saved[x.untyped_storage()._cdata] = x.untyped_storage()
+        return x
+
+    with torch.device("meta"):
+        step = step_of(case, is_hyperbolic, "work")
+    with work, torch.autograd.graph.saved_tensors_hooks(keep, lambda x: x):
+        step()
+    return work.kernels, work.bytes >> 20, sum(x.nbytes() for x in saved.values()) >> 20
+
+
+def milliseconds(steps: list[Callable[[], None]], rounds: int) -> list[float]:
+    best = [float("inf")] * len(steps)
+    for _ in range(rounds):
+        for i, step in enumerate(steps):
+            start = time.process_time()
+            step()
+            best[i] = min(best[i], 1e3 * (time.process_time() - start))
+    return best
+
+
+def print_times(cases: dict[str, Case], part: str, options: argparse.Namespace) -> None:
+    print(f"| {part} | Euclidean, ms | hyperbolic, ms | ratio |\n|---|--:|--:|--:|")
+    for name, case in cases.items():
+        steps = [step_of(case, is_hyperbolic, part) for is_hyperbolic in (False, True)]
+        twin, ours = milliseconds(steps, options.rounds)
+        print(f"| {name} | {twin:.1f} | {ours:.1f} | {ours / twin:.2f} |", flush=True)
+        if options.profile:
+            with torch.profiler.profile() as profile:
+                milliseconds(steps[1:], 10)
+            print(profile.key_averages().table("self_cpu_time_total", row_limit=14))
+
+
+def print_work(cases: dict[str, Case]) -> None:
+    titles = (f"{what} | twin's" for what in ("kernels", "MiB moved", "MiB saved"))
+    print(f"| work | {' | '.join(titles)} |\n|---|{'--:|' * 6}")
+    for name, case in cases.items():
+        pairs = zip(work_of(case, True), work_of(case, False), strict=True)
+        print(f"| {name} | {' | '.join(f'{ours} | {twin}' for ours, twin in pairs)} |", flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("parts", nargs="*", default=["time", "work"], help="time, work, compiled")
+    parser.add_argument("--only", nargs="+", default=[""], help="the cases with such a word")
+    parser.add_argument("--rounds", type=int, default=15)
+    parser.add_argument("--profile", action="store_true", help="list our slowest operations")
+    options = parser.parse_args()
+    if unknown := set(options.parts) - {"time", "work", "compiled"}:
+        parser.error(f"unknown part {unknown.pop()!r}: expected time, work or compiled")
+    torch.set_num_threads(1)
+
+    cases = {name: case for name, case in CASES.items() if any(w in name for w in options.only)}
+    for part in options.parts:
+        if part == "work":
+            print_work(cases)
+        else:
+            print_times(cases, part, options)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,119 @@
+"""Logits that are signed distances from hyperplanes.
+
+At curvature −1 the point (t, s) of the hyperboloid has the distance asinh(⟨s, ẑ⟩ cosh a − t sinh a)
+from the hyperplane with the normal z that is a from the origin. Its logit is that distance times
+‖z‖, a common `gain`, and the point's own factor in `gains`.
+"""
+
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from ._fused import Fused, matrix, run
+from ._points import dot, norm
+from ._precision import refuse_second_derivative, without_autocast
+
+
+def _lengths(z: Tensor) -> tuple[Tensor, Tensor]:
+    """The norms of the normals, and their inverses or 0."""
+    length = norm(z)[:, 0]
+    return length, length.reciprocal().masked_fill(length == 0, 0)
+
+
+def _by_hyperplanes(
+    sums: tuple[Tensor, Tensor, Tensor], z: Tensor, a: Tensor, gain: Tensor, length: Tensor
+) -> tuple[Tensor, Tensor, Tensor]:
+    """The gradients by z, a and gain, from three sums over the points. With g the gradient by the
+    asinh's argument times cosh a/‖z‖, they are Σ g·s, which also moves a normal of 0, Σ g·t, and
+    the gradient by gain·‖z‖."""
+    by_z, with_time, by_scale = sums
+    along, by_log_scale = dot(by_z, z)[:, 0], by_scale * length * gain
+    radial = ((by_log_scale - along) / length / length).masked_fill(length == 0, 0)
+    by_a = along * a.tanh() - length * with_time
+    return by_z.addcmul_(z, radial[:, None]), by_a, (by_scale * length).sum()
+
+
+def _asinh(u: Tensor) -> Tensor:
+    if not u.is_cpu:
+        return u.asinh_()
+    # Several times as fast as torch.asinh on a CPU.
+    size = u.abs()
+    root = torch.addcmul(u.new_ones(()), u, u).sqrt_()
+    return root.add_(size).mul_(size).mul_(2).log1p_().mul_(0.5).copysign_(u)
+
+
+class _Logits(torch.autograd.Function):
+    """Whatever concerns only a point or only a hyperplane is applied to the factors of the matrix
+    products, which are much smaller than the logits."""
+
+    @staticmethod
+    def forward(ctx: Any, *operands: Any) -> Tensor:
+        s, t, z, a, gain, gains = operands
+        length, inverse = _lengths(z)
+        points = torch.cat((s, t), -1)
+        with without_autocast(s):
+            u = points @ torch.cat((z * (a.cosh() * inverse)[:, None], -a.sinh()[:, None]), -1).T
+        distances = _asinh(u)
+        ctx.save_for_backward(points, z, a, gain, gains, length, distances)
+        logits = distances * (length * gain)
+        return logits if gains is None else logits.mul_(gains)
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        refuse_second_derivative()
+        points, z, a, gain, gains, length, distances = ctx.saved_tensors
+        factor = (gain * a.cosh())[:, None]
+        with without_autocast(points):
+            with_distances = arriving * distances
+            by_gains = None if gains is None else with_distances @ (length * gain)[:, None]
+            gains = torch.ones_like(points[:, :1]) if gains is None else gains
+            by_scale = (gains.T @ with_distances)[0]
+
+            by_u = arriving / distances.cosh()
+            by_s = by_t = None
+            if ctx.needs_input_grad[0] or ctx.needs_input_grad[1]:
+                planes = torch.cat((z * factor, (-gain * length * a.sinh())[:, None]), -1)
+                by_s, by_t = (by_u @ planes).mul_(gains).split_with_sizes((z.shape[1], 1), -1)
+            sums = by_u.T @ (points * gains)
+        with_space, with_time = sums[:, :-1] * factor, (sums[:, -1:] * factor)[:, 0]
+        by_planes = _by_hyperplanes((with_space, with_time, by_scale), z, a, gain, length)
+        return by_s, by_t, *by_planes, by_gains
+
+
+def _call(t: Tensor, a: Tensor, gain: Tensor, gains: Any, products: Tensor, length: Tensor) -> Any:
+    gains = t.new_ones(len(t)) if gains is None else gains.contiguous()
+    slope = (a.cosh() / length).masked_fill_(length == 0, 0)
+    return products, t.contiguous(), gains, slope, -a.sinh(), length * gain
+
+
+def _forward(s: Tensor, t: Tensor, z: Tensor, a: Tensor, gain: Tensor, gains: Any) -> Any:
+    with without_autocast(s):
+        saved = matrix(s @ z.T), norm(z)[:, 0]
+    logits = s.new_empty(len(s), len(z))
+    run("logits", _call(t, a, gain, gains, *saved), logits)
+    return logits, saved
+
+
+def _backward(arriving: Tensor, *operands: Any) -> Any:
+    s, t, z, a, gain, gains, products, length = operands
+    weighted, by_t, by_gains = (x.new_empty(x.shape) for x in (products, t, t))
+    by_scale, with_time = a.new_empty(2, len(a))
+    out = weighted, gain * a.cosh(), by_t, by_gains, by_scale, with_time
+    run("logits_gradient", _call(t, a, gain, gains, products, length), matrix(arriving), out)
+    with without_autocast(s):
+        by_s, with_space = weighted @ z if s.requires_grad else None, weighted.T @ s
+    by_planes = _by_hyperplanes((with_space, with_time, by_scale), z, a, gain, length)
+    return by_s, by_t, *by_planes, None if gains is None else by_gains
+
+
+def _formula(*operands: Any) -> Any:
+    return _Logits.apply(*operands)
+
+
+LOGITS = Fused(_formula, _forward, _backward)
+"""Of s (points, n), t (points, 1), z (classes, n), a (classes), gain and gains (points, 1) or None."""
