@@ -99,7 +99,9 @@ def main() -> None:
     print(f"| features | learning rate | {' | '.join(heads)} |\n|---|--:|--:|--:|--:|")
     table = []
     for (name, x, labels), rate in itertools.product(tasks(options), RATES):
-        runs = ([accuracy(head, x, labels, rate, seed) for seed in SEEDS] for head in heads.values())
+        runs = (
+            [accuracy(head, x, labels, rate, seed) for seed in SEEDS] for head in heads.values()
+        )
         table.append([statistics.mean(scores) for scores in runs])
         print(f"| {name} | {rate} | {' | '.join(f'{a:.3f}' for a in table[-1])} |", flush=True)
     means = (statistics.mean(column) for column in zip(*table, strict=True))

@@ -1,13 +1,13 @@
 """What each layer for PyTorch costs beside the Euclidean layer that it replaces.
 
-    python bench/bench_torch_price.py [time] [work] [compiled] [--only WORD ...] [--profile]
+python bench/bench_torch_price.py [time] [work] [compiled] [--only WORD ...] [--profile]
 
-    time      both passes, as the least CPU time of interleaved rounds on one thread; a whole model
-              also takes a step of Adam
-    work      kernels, MiB read and written, and MiB saved, counted on the meta device. It takes the
-              path of a GPU, but always in float64 where a layer would look at its operands
-    compiled  the time of both sides under torch.compile. With conda-forge's PyTorch, Inductor emits
-              vector code only if LD_PRELOAD names that environment's libsleef.so
+time      both passes, as the least CPU time of interleaved rounds on one thread; a whole model
+          also takes a step of Adam
+work      kernels, MiB read and written, and MiB saved, counted on the meta device. It takes the
+          path of a GPU, but always in float64 where a layer would look at its operands
+compiled  the time of both sides under torch.compile. With conda-forge's PyTorch, Inductor emits
+          vector code only if LD_PRELOAD names that environment's libsleef.so
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
@@ -51,7 +51,9 @@ CASES = {
     "average pooling": Case(pair(nn.LorentzAvgPool2d, plain.AvgPool2d, 2), IMAGES),
     "convolutional block": Case(lambda h: torch_twins.convolution_block(h, 64, 64), IMAGES),
     "MLR of 4,000 classes": Case(pair(nn.LorentzMLR, plain.Linear, 256, 4000), TOKENS),
-    "head of 4,000 classes": Case(pair(nn.HyperbolicHead, plain.Linear, 256, 4000), TOKENS, "features"),
+    "head of 4,000 classes": Case(
+        pair(nn.HyperbolicHead, plain.Linear, 256, 4000), TOKENS, "features"
+    ),
     "narrow network": Case(torch_twins.narrow_network, (32, 1, 28, 28), "numbers"),
     "language model": Case(torch_twins.LanguageModel, (8, 32), "words"),
     "classifier of features": Case(torch_twins.feature_classifier, (256, 384), "numbers"),
@@ -88,7 +90,9 @@ class Work(TorchDispatchMode):
         super().__init__()
         self.kernels, self.bytes = 0, 0
 
-    def __torch_dispatch__(self, function: Any, _: Any, given: Any = (), options: Any = None) -> Any:
+    def __torch_dispatch__(
+        self, function: Any, _: Any, given: Any = (), options: Any = None
+    ) -> Any:
         result = function(*given, **(options or {}))
         if not function.is_view and not function.__name__.startswith(FREE):
             tensors = [x for x in tree_leaves((given, result)) if isinstance(x, Tensor)]

@@ -20,7 +20,9 @@ class Pixels(torch.nn.Module):
 def convolution_block(is_hyperbolic: bool, inputs: int, outputs: int) -> torch.nn.Sequential:
     if is_hyperbolic:
         convolution = nn.LorentzConv2d(inputs, outputs, 3, padding=1)
-        return torch.nn.Sequential(convolution, nn.LorentzBatchNorm(outputs), nn.LorentzActivation())
+        return torch.nn.Sequential(
+            convolution, nn.LorentzBatchNorm(outputs), nn.LorentzActivation()
+        )
     plain = torch.nn.Conv2d(inputs, outputs, 3, padding=1)
     return torch.nn.Sequential(plain, torch.nn.BatchNorm2d(outputs), torch.nn.ReLU())
 
@@ -48,8 +50,12 @@ class LanguageModel(torch.nn.Module):
         self.is_hyperbolic, width = is_hyperbolic, self.WIDTH
         self.words = torch.nn.Embedding(self.WORDS, width)
         self.positions = torch.nn.Embedding(self.CONTEXT, width)
-        kind = nn.LorentzTransformerEncoderLayer if is_hyperbolic else torch.nn.TransformerEncoderLayer
-        self.blocks = torch.nn.ModuleList(kind(width, 4, 4 * width, batch_first=True) for _ in range(6))
+        kind = (
+            nn.LorentzTransformerEncoderLayer if is_hyperbolic else torch.nn.TransformerEncoderLayer
+        )
+        self.blocks = torch.nn.ModuleList(
+            kind(width, 4, 4 * width, batch_first=True) for _ in range(6)
+        )
         self.head = (
             nn.LorentzMLR(width, self.WORDS, logit_scale=LOGIT_SCALE)
             if is_hyperbolic

@@ -104,7 +104,9 @@ def main() -> None:
         return
 
     with tempfile.TemporaryDirectory() as temporary:
-        folders = {head: pathlib.Path(options.out or temporary, head) for head in ("hyperbolic", "linear")}
+        folders = {
+            head: pathlib.Path(options.out or temporary, head) for head in ("hyperbolic", "linear")
+        }
         for head, folder in folders.items():
             train(head, folder, options)
         for folder in folders.values():

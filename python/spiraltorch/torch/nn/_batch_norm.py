@@ -19,8 +19,8 @@ from torch.nn import functional
 
 from .._formulas import LEAST_NORM
 from ._fused import Fused, core, gradient_like, matrix, number, run
-from ._points import dot, norm, normalize, times
-from ._precision import refuse_second_derivative, widest_type, without_autocast
+from ._points import dot, norm, normalize, time_and_space, times
+from ._precision import is_eager, refuse_second_derivative, widest_type, without_autocast
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -38,103 +38,127 @@ class Statistics(NamedTuple):
     found: list[Tensor]  # receives those of the batch, with the mean at curvature −1
 
 
-# The batch passes through the next three functions in turn, so that their backward passes add to
-# one gradient. It has a time of 0 in between.
+class _Batch:
+    """The passes over the rows, as operations that a compiler fuses."""
+
+    def __init__(self, points: Tensor) -> None:
+        self.dtype, self.wide = points.dtype, points[:, 1:].to(widest_type(points))
+
+    def moments(self) -> Any:
+        """The squared norms of the spatial coordinates, and their sum."""
+        return dot(self.wide, self.wide), self.wide.sum(0)
+
+    def products(self, vectors: Tensor, squares: Tensor) -> Any:
+        return dot(self.wide, vectors[0]), dot(self.wide, vectors[1])
+
+    def combination(self, time: Tensor, factors: Tensor, *terms: Tensor) -> Any:
+        """Points from a multiple of each row, two columns of weights and their two vectors."""
+        first, second, vectors = terms
+        space = self.wide * factors + first * vectors[0] + second * vectors[1]
+        return torch.cat((time, space), -1).to(self.dtype)
+
+
+class _EagerBatch(_Batch):
+    """The same in few passes. The backward passes of the products and of the combination leave
+    their parts of the batch's gradient in `parts`. That of the moments runs last and adds them."""
+
+    def __init__(self, points: Tensor) -> None:
+        super().__init__(points.detach())
+        self.points, self.space = points, points.detach()[:, 1:]
+        self.parts: dict[str, tuple[Tensor, Tensor]] = {}
+
+    def moments(self) -> Any:
+        return _Moments.apply(self.points, self.wide, self.parts)
+
+    def products(self, vectors: Tensor, squares: Tensor) -> Any:
+        return _Products.apply(self.wide, vectors, squares, self.parts).split(1, -1)
+
+    def combination(self, time: Tensor, factors: Tensor, *terms: Tensor) -> Any:
+        weights = torch.cat(terms[:2], -1)
+        return _Combination.apply(self.space, time, factors, weights, terms[2], self.parts)
 
 
 class _Moments(torch.autograd.Function):
-    """The batch, the squared norms of its rows, and their sum."""
-
     @staticmethod
-    def forward(ctx: Any, points: Tensor) -> tuple[Tensor, Tensor, Tensor]:
-        x = points.to(widest_type(points), copy=True)
-        x[:, 0].zero_()
+    def forward(ctx: Any, points: Tensor, wide: Tensor, parts: Any) -> tuple[Tensor, Tensor]:
+        ctx.parts = parts
         ctx.save_for_backward(points)
-        return x, norm(x).square(), x.sum(0)
+        return norm(wide).square(), wide.sum(0)
 
     @staticmethod
-    def backward(ctx: Any, by_x: Tensor, by_squares: Tensor, by_total: Tensor) -> Any:
+    def backward(ctx: Any, by_squares: Tensor, by_total: Tensor) -> Any:
         refuse_second_derivative()
-        (points,) = ctx.saved_tensors
-        found = torch.addcmul(by_x, points, 2 * by_squares).add_(by_total).to(points.dtype)
-        found[:, 0].zero_()
-        return found
+        (points,), dtype = ctx.saved_tensors, ctx.saved_tensors[0].dtype
+        arriving, factors = ctx.parts.pop("combination")
+        by_products, vectors = ctx.parts.pop("products")
+
+        # These terms are as large as the coordinates, and round as these do.
+        by_products, factors, by_squares = (x.to(dtype) for x in (by_products, factors, by_squares))
+        vectors, by_total = (functional.pad(x, (1, 0)).to(dtype) for x in (vectors, by_total))
+        found = torch.addcmul(by_total, by_products[:, :1], vectors[0])
+        found.addcmul_(by_products[:, 1:], vectors[1]).addcmul_(points, by_squares, value=2)
+        found.addcmul_(arriving, factors)[:, 0].zero_()
+        return found, None, None
 
 
 class _Products(torch.autograd.Function):
-    """The batch, and the products of its rows with some vectors."""
-
     @staticmethod
-    def forward(ctx: Any, x: Tensor, vectors: Tensor) -> tuple[Tensor, Tensor]:
-        ctx.save_for_backward(x, vectors)
-        return x.view_as(x), x @ vectors.T
-
-    @staticmethod
-    def backward(ctx: Any, by_x: Tensor, by_products: Tensor) -> Any:
-        x, vectors = ctx.saved_tensors
-        with without_autocast(x):
-            return torch.addmm(by_x, by_products, vectors), by_products.T @ x
-
-
-class _Combination(torch.autograd.Function):
-    """A multiple of each row plus multiples of some vectors."""
-
-    @staticmethod
-    def forward(ctx: Any, x: Tensor, factors: Tensor, weights: Tensor, vectors: Tensor) -> Tensor:
-        ctx.save_for_backward(x, factors, weights, vectors)
-        return (weights @ vectors).addcmul_(x, factors)
+    def forward(ctx: Any, wide: Tensor, vectors: Tensor, squares: Tensor, parts: Any) -> Tensor:
+        ctx.parts = parts  # `squares` only makes the moments wait for this backward pass
+        ctx.save_for_backward(wide, vectors)
+        return wide @ vectors.T
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
-        x, factors, weights, vectors = ctx.saved_tensors
-        with without_autocast(x):
-            by_factors = (arriving[:, None] @ x[..., None])[:, 0]
-            return arriving * factors, by_factors, arriving @ vectors.T, weights.T @ arriving
+        wide, vectors = ctx.saved_tensors
+        if ctx.needs_input_grad[2]:
+            ctx.parts["products"] = arriving, vectors
+        with without_autocast(wide):
+            return None, arriving.T @ wide, None, None
 
 
-def _moments(points: Tensor) -> Any:
-    if not torch.compiler.is_compiling():
-        return _Moments.apply(points)
-    x = points[:, 1:].to(widest_type(points))  # a compiler fuses such operations on rows
-    return x, dot(x, x), functional.pad(x.sum(0), (1, 0))
+class _Combination(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, space: Tensor, time: Tensor, *operands: Any) -> Tensor:
+        factors, weights, vectors, ctx.parts = operands
+        ctx.save_for_backward(space, factors, weights, vectors)
+        points = space.new_empty(len(space), space.shape[1] + 1)
+        torch.addcmul(weights @ vectors, space, factors, out=points[:, 1:])
+        points[:, :1] = time
+        return points
 
-
-def _products(x: Tensor, vectors: Tensor) -> Any:
-    if not torch.compiler.is_compiling():
-        x, products = _Products.apply(x, vectors)
-        return x, *products.split(1, -1)
-    return x, dot(x, vectors[0, 1:]), dot(x, vectors[1, 1:])
-
-
-def _combination(x: Tensor, factors: Tensor, weights: tuple[Tensor, ...], vectors: Tensor) -> Any:
-    """The last of the weights is the time."""
-    if not torch.compiler.is_compiling():
-        origin = torch.eye(1, x.shape[1], dtype=x.dtype, device=x.device)
-        return _Combination.apply(x, factors, torch.cat(weights, -1), torch.cat((vectors, origin)))
-    space = x * factors + weights[0] * vectors[0, 1:] + weights[1] * vectors[1, 1:]
-    return torch.cat((weights[2], space), -1)
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        refuse_second_derivative()
+        space, factors, weights, vectors = ctx.saved_tensors
+        ctx.parts["combination"] = arriving, factors
+        by_time, by_space = time_and_space(arriving.to(vectors.dtype))
+        by_factors = dot(arriving[:, 1:], space).to(vectors.dtype)
+        with without_autocast(space):
+            return None, by_time, by_factors, by_space @ vectors.T, weights.T @ by_space, None
 
 
 def _formula(
     points: Tensor, kappa: float | Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
 ) -> Tensor:
     with without_autocast(points):
-        x, squares, total = _moments(points.reshape(-1, points.shape[-1]))
+        batch = (_EagerBatch if is_eager() else _Batch)(points.reshape(-1, points.shape[-1]))
+        x, (own_squares, total) = batch.wide, batch.moments()
         kappa = kappa.to(x.dtype) if isinstance(kappa, Tensor) else kappa
-        root, squares = kappa**0.5, times(squares, kappa)
+        root, squares = kappa**0.5, times(own_squares, kappa)
         time = (squares + 1).sqrt()
 
         # The centroid, and the target to which it moves.
         if statistics.given is None:
-            total = statistics.over_processes(torch.cat((time.sum(0), times(total[1:], root))))
+            total = statistics.over_processes(torch.cat((time.sum(0), times(total, root))))
             mean = normalize(total, 1.0)[1:]
         else:
             mean = statistics.given[0].to(x.dtype) * root
         shift = times(bias.to(x.dtype), root)
         distance = norm(shift).clamp_min(LEAST_NORM)
         target, target_time = shift * (distance.sinh() / distance), distance.cosh()
-        vectors = functional.pad(torch.stack((mean, target)), (1, 0))
-        x, with_mean, with_target = _products(x, times(vectors, root))
+        vectors = torch.stack((mean, target))
+        with_mean, with_target = batch.products(times(vectors, root), own_squares)
 
         # Distances from the centroid. From t − 1 and m₀ − 1, small ones keep their digits.
         mean_square = dot(mean, mean)
@@ -155,11 +179,13 @@ def _formula(
         stretch = weight.to(x.dtype) * (variance + statistics.eps).rsqrt()
         scaled = (radius * stretch).clamp(-_FARTHEST, _FARTHEST)
         cosh, factor = scaled.cosh(), scaled.sinh() / sinh
-        alpha = time - with_mean / (mean_time + 1)
-        along = factor * (with_target - alpha * dot(mean, target))
-        weights = -factor * alpha, cosh + along / (target_time + 1), cosh * target_time + along
-        result: Tensor = _combination(x, factor, tuple(times(w, 1 / root) for w in weights), vectors)
-        return result.to(points.dtype).reshape(points.shape)
+        alpha = torch.addcmul(time, with_mean, -1 / (mean_time + 1))
+        along = factor * torch.addcmul(with_target, alpha, -dot(mean, target))
+        new_time = times(torch.addcmul(along, cosh, target_time), 1 / root)
+        beta = torch.addcmul(cosh, along, 1 / (target_time + 1))
+        vectors = times(torch.stack((-mean, target)), 1 / root)
+        result: Tensor = batch.combination(new_time, factor, factor * alpha, beta, vectors)
+        return result.reshape(points.shape)
 
 
 def _call(points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, *rest: Any) -> tuple[Any, ...]:
@@ -168,7 +194,9 @@ def _call(points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, *rest: Any) 
     return matrix(points), number(kappa), weight.item(), bias.contiguous(), *settings, *memory
 
 
-def _forward(points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, statistics: Statistics) -> Any:
+def _forward(
+    points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, statistics: Statistics
+) -> Any:
     result, width = points.new_empty(points.shape), points.shape[-1]
     numbers = points.new_zeros(width + 1, dtype=torch.float64)
     notes = numbers.new_empty(points.numel() // width, core._layer_batch_norm_notes)
@@ -178,15 +206,27 @@ def _forward(points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, statistic
     else:
         mean.copy_(statistics.given[0]).mul_(number(kappa) ** 0.5)
         variance.copy_(statistics.given[1])
-    run("batch_norm", _call(points, kappa, weight, bias, statistics, numbers, notes), matrix(result))
+    run(
+        "batch_norm", _call(points, kappa, weight, bias, statistics, numbers, notes), matrix(result)
+    )
     return result, (numbers, notes)
 
 
-def _backward(arriving: Tensor, points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, *rest: Any) -> Any:
+def _backward(
+    arriving: Tensor, points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, *rest: Any
+) -> Any:
     by_points, by_bias = points.new_empty(points.shape), bias.new_empty(bias.shape)
     call = _call(points, kappa, weight, bias, *rest)
-    by_kappa, by_weight = run("batch_norm_gradient", call, matrix(arriving), matrix(by_points), by_bias)
-    return by_points, gradient_like(kappa, by_kappa), gradient_like(weight, by_weight), by_bias, None
+    by_kappa, by_weight = run(
+        "batch_norm_gradient", call, matrix(arriving), matrix(by_points), by_bias
+    )
+    return (
+        by_points,
+        gradient_like(kappa, by_kappa),
+        gradient_like(weight, by_weight),
+        by_bias,
+        None,
+    )
 
 
 BATCH_NORM = Fused(_formula, _forward, _backward)

@@ -1,6 +1,6 @@
 """Convolution and pooling on the hyperboloid (Bdeir et al. 2024), with channels last."""
 
-# mypy: disable-error-code="import-not-found, misc"
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
 
 from __future__ import annotations
 
@@ -15,7 +15,8 @@ from .._manifolds import Lorentz
 from ._fused import Fused, apply, matrix, run
 from ._layer import Layer, checked_size, kappa_of
 from ._linear import for_weight
-from ._points import LIFT, centroids, lorentz_centroid, squared_norm
+from ._points import LIFT, centroids, dot, lorentz_centroid, norm
+from ._precision import is_eager, refuse_second_derivative
 
 Sizes = int | tuple[int, ...]
 
@@ -58,10 +59,30 @@ class _Windows(Layer):
         return f"kernel_size={self.kernel_size}, stride={self.stride}, padding={self.padding}"
 
 
-def _split_formula(points: Tensor) -> tuple[Tensor, Tensor]:
+def _split_formula(points: Tensor) -> Any:
     """The spatial coordinates and their squared norms."""
+    if is_eager():
+        return _Split.apply(points)
     space = points[..., 1:]
-    return space, squared_norm(space).to(space.dtype)
+    return space, dot(space, space)
+
+
+class _Split(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, points: Tensor) -> tuple[Tensor, Tensor]:
+        ctx.save_for_backward(points)
+        return points[..., 1:], norm(points[..., 1:]).square()
+
+    @staticmethod
+    def backward(ctx: Any, by_space: Tensor, by_squares: Tensor) -> Tensor:
+        refuse_second_derivative()
+        space = ctx.saved_tensors[0][..., 1:]
+        if not torch._C._has_storage(by_space):  # batched gradients take no `out`
+            return functional.pad(torch.addcmul(by_space, space, by_squares, value=2), (1, 0))
+        found = by_space.new_empty(ctx.saved_tensors[0].shape)
+        torch.addcmul(by_space, space, by_squares, value=2, out=found[..., 1:])
+        found[..., 0].zero_()
+        return found
 
 
 def _split_forward(points: Tensor) -> Any:

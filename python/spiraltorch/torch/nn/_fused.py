@@ -11,7 +11,7 @@ from torch import Tensor
 from torch.autograd import forward_ad
 
 from ... import _core
-from ._precision import refuse_second_derivative
+from ._precision import is_eager, refuse_second_derivative
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -29,7 +29,7 @@ class Fused(NamedTuple):
 
 def has_kernel(*operands: Any) -> bool:
     """Whether the tensors are plain float32 memory, and nothing records what PyTorch computes."""
-    if torch.compiler.is_compiling() or torch._C._is_tracing() or forward_ad._current_level >= 0:
+    if not is_eager() or forward_ad._current_level >= 0:
         return False
     return not torch._C._len_torch_dispatch_stack() and all(map(_is_readable, operands))
 
@@ -66,7 +66,10 @@ class _Apply(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, operation: Fused, *operands: Any) -> Any:
         result, saved = operation.forward(*operands)
-        ctx.operation, ctx.others = operation, [None if isinstance(x, Tensor) else x for x in operands]
+        ctx.operation, ctx.others = (
+            operation,
+            [None if isinstance(x, Tensor) else x for x in operands],
+        )
         ctx.save_for_backward(*(x if isinstance(x, Tensor) else None for x in operands), *saved)
         return result
 
@@ -80,7 +83,9 @@ class _Apply(torch.autograd.Function):
 
         # Batched gradients, as of a vectorised Jacobian, have no memory that a kernel could read.
         wanted = ctx.needs_input_grad[1:]
-        leaves = [x.detach().requires_grad_() if w else x for x, w in zip(operands, wanted, strict=True)]
+        leaves = [
+            x.detach().requires_grad_() if w else x for x, w in zip(operands, wanted, strict=True)
+        ]
         with torch.enable_grad():
             result = ctx.operation.formula(*leaves)
         inputs = [x for x, is_wanted in zip(leaves, wanted, strict=True) if is_wanted]
@@ -101,4 +106,6 @@ def by_kernel(operation: Fused, *operands: Any) -> Any:
 
 def apply(operation: Fused, *operands: Any) -> Any:
     """By the kernel where it applies, and otherwise by the formula."""
-    return by_kernel(operation, *operands) if has_kernel(*operands) else operation.formula(*operands)
+    return (
+        by_kernel(operation, *operands) if has_kernel(*operands) else operation.formula(*operands)
+    )

@@ -67,7 +67,7 @@ class HyperbolicHead(Hyperplanes):
             self.register_parameter("offset", None)
 
     def _initial_bound(self) -> float:
-        return 3 / self.in_features
+        return float(self.in_features**-0.5 / 2)
 
     def _offset_unit(self) -> float:
         # With the unit 1, a step of the offset would move a logit as far as steps of all weights.
@@ -98,7 +98,9 @@ class HyperbolicHead(Hyperplanes):
 
         # A random direction has about this cosine with x.
         cosine = self.in_features**-0.5
-        typical_distance = (self._radii(lengths.new_full((), self.max_norm)).sinh() * cosine).asinh()
+        typical_distance = (
+            self._radii(lengths.new_full((), self.max_norm)).sinh() * cosine
+        ).asinh()
         typical_logit = typical_distance * (self._metric_at_origin() * self._unit())
         gains = (lengths * cosine).clamp_min(1) / typical_logit
         return Rows(x, radii.sinh() / lengths, radii.cosh(), gains)

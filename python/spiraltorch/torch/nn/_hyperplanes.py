@@ -96,6 +96,7 @@ class Hyperplanes(Layer):
 
     _kinds: tuple[type[Manifold], ...]
     _initial_gain = 1.0
+    _gives_logits = True
     logit_scale = 1.0  # also of pickles that have none
 
     def __init__(
@@ -161,7 +162,8 @@ class Hyperplanes(Layer):
             rows, factor, time, gains = self._rows(points, dtype)
             space = times(rows, factor.to(dtype) if isinstance(factor, Tensor) else factor)
             operands = time, self.weight, offset, gain, gains
-            logits = apply(LOGITS, space, *(x if x is None else x.to(dtype) for x in operands))
+            typed = (x if x is None else x.to(dtype) for x in operands)
+            logits = apply(LOGITS, space, *typed, result_type if self._gives_logits else dtype)
             return self._from_logits(logits, result_type).to(result_type)
 
         if self.compute_dtype is not None or result_type is torch.float64:
@@ -262,6 +264,7 @@ class PoincareFC(Hyperplanes):
 
     _kinds = (PoincareBall,)
     _initial_gain = 0.5  # near the origin the layer is x ↦ 2·weight·x
+    _gives_logits = False
 
     def __init__(
         self,

@@ -16,7 +16,7 @@ from torch import Tensor
 
 from ._fused import Fused, matrix, run
 from ._points import dot, norm
-from ._precision import refuse_second_derivative, without_autocast
+from ._precision import is_eager, refuse_second_derivative, without_autocast
 
 
 def _lengths(z: Tensor) -> tuple[Tensor, Tensor]:
@@ -53,15 +53,16 @@ class _Logits(torch.autograd.Function):
 
     @staticmethod
     def forward(ctx: Any, *operands: Any) -> Tensor:
-        s, t, z, a, gain, gains = operands
+        s, t, z, a, gain, gains, dtype = operands
         length, inverse = _lengths(z)
         points = torch.cat((s, t), -1)
         with without_autocast(s):
             u = points @ torch.cat((z * (a.cosh() * inverse)[:, None], -a.sinh()[:, None]), -1).T
         distances = _asinh(u)
         ctx.save_for_backward(points, z, a, gain, gains, length, distances)
-        logits = distances * (length * gain)
-        return logits if gains is None else logits.mul_(gains)
+        out = u.new_empty(u.shape, dtype=dtype) if is_eager() else None  # saves a conversion
+        logits = torch.mul(distances, length * gain, out=out)
+        return (logits if gains is None else logits.mul_(gains)).to(dtype)
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
@@ -82,7 +83,7 @@ class _Logits(torch.autograd.Function):
             sums = by_u.T @ (points * gains)
         with_space, with_time = sums[:, :-1] * factor, (sums[:, -1:] * factor)[:, 0]
         by_planes = _by_hyperplanes((with_space, with_time, by_scale), z, a, gain, length)
-        return by_s, by_t, *by_planes, by_gains
+        return by_s, by_t, *by_planes, by_gains, None
 
 
 def _call(t: Tensor, a: Tensor, gain: Tensor, gains: Any, products: Tensor, length: Tensor) -> Any:
@@ -91,7 +92,7 @@ def _call(t: Tensor, a: Tensor, gain: Tensor, gains: Any, products: Tensor, leng
     return products, t.contiguous(), gains, slope, -a.sinh(), length * gain
 
 
-def _forward(s: Tensor, t: Tensor, z: Tensor, a: Tensor, gain: Tensor, gains: Any) -> Any:
+def _forward(s: Tensor, t: Tensor, z: Tensor, a: Tensor, gain: Tensor, gains: Any, _: Any) -> Any:
     with without_autocast(s):
         saved = matrix(s @ z.T), norm(z)[:, 0]
     logits = s.new_empty(len(s), len(z))
@@ -100,7 +101,7 @@ def _forward(s: Tensor, t: Tensor, z: Tensor, a: Tensor, gain: Tensor, gains: An
 
 
 def _backward(arriving: Tensor, *operands: Any) -> Any:
-    s, t, z, a, gain, gains, products, length = operands
+    s, t, z, a, gain, gains, _, products, length = operands
     weighted, by_t, by_gains = (x.new_empty(x.shape) for x in (products, t, t))
     by_scale, with_time = a.new_empty(2, len(a))
     out = weighted, gain * a.cosh(), by_t, by_gains, by_scale, with_time
@@ -108,7 +109,7 @@ def _backward(arriving: Tensor, *operands: Any) -> Any:
     with without_autocast(s):
         by_s, with_space = weighted @ z if s.requires_grad else None, weighted.T @ s
     by_planes = _by_hyperplanes((with_space, with_time, by_scale), z, a, gain, length)
-    return by_s, by_t, *by_planes, None if gains is None else by_gains
+    return by_s, by_t, *by_planes, None if gains is None else by_gains, None
 
 
 def _formula(*operands: Any) -> Any:
@@ -116,4 +117,5 @@ def _formula(*operands: Any) -> Any:
 
 
 LOGITS = Fused(_formula, _forward, _backward)
-"""Of s (points, n), t (points, 1), z (classes, n), a (classes), gain and gains (points, 1) or None."""
+"""Of s (points, n), t (points, 1), z (classes, n), a (classes), gain, gains (points, 1) or None, and
+the type of the logits."""

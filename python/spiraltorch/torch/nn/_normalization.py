@@ -184,7 +184,9 @@ class LorentzBatchNorm(Layer):
         statistics = Statistics(self.eps, given, self._over_processes, [])
         operands = x, kappa, self.weight, self.bias, statistics
         is_fused = not (is_training and self._is_synchronized()) and has_kernel(*operands)
-        result: Tensor = by_kernel(BATCH_NORM, *operands) if is_fused else BATCH_NORM.formula(*operands)
+        result: Tensor = (
+            by_kernel(BATCH_NORM, *operands) if is_fused else BATCH_NORM.formula(*operands)
+        )
         if is_training:
             self._update(statistics.found[0], statistics.found[1], kappa)
         return result

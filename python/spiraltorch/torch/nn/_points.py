@@ -13,7 +13,7 @@ from ..._core import InvalidArgument
 from .._manifolds import Lorentz
 from ._fused import Fused, apply, by_kernel, gradient_like, has_kernel, matrix, number, run
 from ._layer import HALF_TYPES, checked_manifold, checked_points, checked_tensor, kappa_of
-from ._precision import refuse_second_derivative, widest_type, without_autocast
+from ._precision import is_eager, refuse_second_derivative, widest_type, without_autocast
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -102,10 +102,33 @@ def _lift(space: Tensor, kappa: float | Tensor, is_private: bool = False) -> Ten
 def _lift_formula(x: Tensor, kappa: Any, column: Any, row: Any, is_relu: bool) -> Tensor:
     """With `is_relu`, x are points whose spatial coordinates are rectified. Otherwise x are spatial
     coordinates, to which the products of a `column` (…, 1) and a `row` may be added."""
+    if is_relu and is_eager():
+        rectified: Tensor = _Rectify.apply(x, kappa)
+        return rectified
     space = x[..., 1:].relu() if is_relu else x
     if column is not None:
         space = _AddOuter.apply(space, column, row)
     return _lift(space.float() if space.dtype in HALF_TYPES else space, kappa)
+
+
+class _Rectify(torch.autograd.Function):
+    """It works on whole points, which saves the passes of slicing and of concatenation."""
+
+    @staticmethod
+    def forward(ctx: Any, x: Tensor, kappa: float | Tensor) -> Tensor:
+        point = x.relu()
+        point[..., :1] = time = time_of(norm(point[..., 1:]), kappa)
+        ctx.save_for_backward(x, time, kappa if ctx.needs_input_grad[1] else None)
+        return point
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        refuse_second_derivative()
+        x, time, kappa = ctx.saved_tensors
+        rate = arriving[..., :1] / time
+        by_x = torch.ops.aten.threshold_backward(torch.addcmul(arriving, x, rate), x, 0)
+        by_x[..., 0].zero_()
+        return by_x, None if kappa is None else rate.sum() / (-2 * kappa.square())
 
 
 class _AddOuter(torch.autograd.Function):
@@ -138,13 +161,17 @@ def _lift_forward(x: Tensor, *options: Any) -> Any:
     return points, ()
 
 
-def _lift_backward(arriving: Tensor, x: Tensor, kappa: Any, column: Any, row: Any, is_relu: bool) -> Any:
+def _lift_backward(
+    arriving: Tensor, x: Tensor, kappa: Any, column: Any, row: Any, is_relu: bool
+) -> Any:
     by_x, by_column, by_row = (y if y is None else y.new_empty(y.shape) for y in (x, column, row))
     by_space = matrix(by_x)
     if is_relu:
         by_space[:, 0].zero_()
     out = by_space[:, 1:] if is_relu else by_space, by_column, by_row
-    by_kappa = run("lift_gradient", _lift_call(x, kappa, column, row, is_relu), matrix(arriving), out)
+    by_kappa = run(
+        "lift_gradient", _lift_call(x, kappa, column, row, is_relu), matrix(arriving), out
+    )
     return by_x, gradient_like(kappa, by_kappa), by_column, by_row, None
 
 

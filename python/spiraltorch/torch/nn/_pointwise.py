@@ -72,7 +72,9 @@ class LorentzActivation(Layer):
 
     def forward(self, x: Tensor) -> Tensor:
         x, kappa = self._points("x", x), kappa_of(self.manifold)
-        if self.activation in (functional.relu, torch.relu) or is_plain(self.activation, torch.nn.ReLU):
+        if self.activation in (functional.relu, torch.relu) or is_plain(
+            self.activation, torch.nn.ReLU
+        ):
             rectified: Tensor = apply(LIFT, x, kappa, None, None, True)
             return rectified
         space = x[..., 1:]

@@ -22,6 +22,11 @@ def widest_type(x: Tensor) -> torch.dtype:
     return torch.float32 if x.device.type == "mps" else torch.float64
 
 
+def is_eager() -> bool:
+    """Whether operations run as they are called, and no compiler or tracer records them."""
+    return not (torch.compiler.is_compiling() or torch._C._is_tracing())
+
+
 def without_autocast(x: Tensor) -> Any:
     """A context in which products keep the type of their operands."""
     is_off = not (torch.compiler.is_compiling() or x.is_mps or torch._C._is_any_autocast_enabled())

@@ -139,7 +139,9 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
             )
 
     def _given(self, name: str, value: float | Tensor) -> Tensor:
-        number = value if isinstance(value, Tensor) else torch.as_tensor(value, device=real_device())
+        number = (
+            value if isinstance(value, Tensor) else torch.as_tensor(value, device=real_device())
+        )
         if number.numel() != 1 or not (number.is_meta or 1e-12 <= number.item() <= 1e12):
             raise InvalidArgument(
                 f"[{type(self).__name__}] {name}: got {value}, expected one number in [1e-12, 1e12]"

@@ -1,0 +1,180 @@
+"""The layers' fused kernels and their other paths, against float64 and each other."""
+
+import contextlib
+import copy
+import math
+import os
+import subprocess
+import sys
+
+import pytest
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch.testing import assert_close  # noqa: E402
+from torch.utils._python_dispatch import TorchDispatchMode  # noqa: E402
+from torch_nn_cases import KINDS, case_of, gradient_error, outcome, relative_error  # noqa: E402
+
+from spiraltorch.torch import Lorentz, nn  # noqa: E402
+from spiraltorch.torch.nn import _fused  # noqa: E402
+
+LAYERS = {
+    "layer norm": lambda n, **space: nn.LorentzLayerNorm(n, **space),
+    "relu": lambda n, **space: nn.LorentzActivation(**space),
+    "convolution": lambda n, **space: nn.LorentzConv2d(n, n + 2, (3, 2), 2, (2, 1), 2, **space),
+    "batch norm": lambda n, **space: nn.LorentzBatchNorm(n, **space),
+    "frozen batch norm": lambda n, **space: nn.LorentzBatchNorm(n, **space).eval(),
+    "pooling": lambda n, **space: nn.LorentzAvgPool2d((3, 2), (2, 1), 1, **space),
+    "pooling of sequences": lambda n, **space: nn.LorentzAvgPool1d(2, **space),
+    "global pooling": lambda n, **space: nn.LorentzGlobalAvgPool2d(**space),
+    "mlr": lambda n, **space: nn.LorentzMLR(n, n + 2, logit_scale=3, **space),
+    "head": lambda n, **space: nn.HyperbolicHead(n + 1, n + 2, **space),
+}
+
+
+class Formulas(TorchDispatchMode):
+    """Under any mode the layers use PyTorch's operations, as they do on a GPU."""
+
+    def __torch_dispatch__(self, function, types, arguments=(), options=None):
+        return function(*arguments, **(options or {}))
+
+
+def layer_and_input(name, width, learnable=True, grid=(2, 5, 4)):
+    torch.manual_seed(width)
+    layer = LAYERS[name](width, manifold=Lorentz(-0.7, learnable=learnable))
+    for key, value in (*layer.named_parameters(), *layer.named_buffers()):
+        value.detach().add_(0 if "manifold" in key else torch.rand_like(value) / 4)
+    return layer, torch.randn(*grid, width) / 2 + 0.3
+
+
+def results(layer, x):
+    """The result, all gradients and the buffers."""
+    layer, x = copy.deepcopy(layer).to(x.dtype), x.clone().requires_grad_()
+    y = layer(nn.add_time(x, layer.manifold))
+    arriving = torch.arange(y.numel()).square().sin().reshape(y.shape).to(y.dtype)
+    gradients = torch.autograd.grad(y, [x, *layer.parameters()], arriving)
+    return [y.detach(), *gradients, *layer.buffers()]
+
+
+@pytest.mark.parametrize("name", LAYERS)
+@pytest.mark.parametrize("width", [3, 16, 37])
+@pytest.mark.parametrize("path", [contextlib.nullcontext, Formulas])
+def test_float32_agrees_with_float64(name, width, path):
+    layer, x = layer_and_input(name, width, learnable=width != 16)
+    with path():
+        found = results(layer, x)
+    for ours, expected in zip(found, results(layer, x.double()), strict=True):
+        assert_close(ours.double(), expected, rtol=2e-4, atol=2e-5 * (1 + expected.abs().max()))
+
+
+@pytest.mark.parametrize("name", LAYERS)
+def test_the_formulas_gradients_are_those_of_finite_differences(name):
+    layer, x = layer_and_input(name, 2, grid=(2, 3, 3))
+    layer, x = layer.double(), x.double().requires_grad_()
+
+    def function(x, *parameters):
+        return layer(nn.add_time(x, layer.manifold))
+
+    assert torch.autograd.gradcheck(function, (x, *layer.parameters()), fast_mode=True)
+
+
+@pytest.mark.parametrize("name", LAYERS)
+def test_a_kernel_runs_in_both_passes(name, monkeypatch):
+    called, core = [], _fused.core
+
+    class Spy:
+        def __getattr__(self, kernel):
+            called.append(kernel)
+            return getattr(core, kernel)
+
+    layer, x = layer_and_input(name, 3)
+    points = nn.add_time(x, layer.manifold).detach().requires_grad_()
+    monkeypatch.setattr(_fused, "core", Spy())
+    layer(points).sum().backward()
+    assert any(f"{kernel}_gradient" in called for kernel in called)
+
+
+@pytest.mark.parametrize("name", LAYERS)
+def test_results_do_not_depend_on_the_number_of_threads(name):
+    """Matrix products and convolutions are PyTorch's, so only the kernels get more threads."""
+    layer, x = layer_and_input(name, 5, grid=(40, 17, 16))
+    found = []
+    for threads in (1, 3):
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(torch, "get_num_threads", lambda threads=threads: threads)
+            found.append(results(layer, x))
+    assert_close(*found, rtol=0, atol=0)
+
+
+@pytest.mark.parametrize("name", LAYERS)
+def test_any_layout_no_grad_and_nan(name):
+    layer, x = layer_and_input(name, 9)
+    points = nn.add_time(x, layer.manifold).detach()
+    expected = layer(points)
+    with torch.no_grad():
+        for moved in (points.mT.contiguous().mT, torch.stack((points, points), 1)[:, 1]):
+            assert_close(layer(moved), expected)
+    layer(points.requires_grad_()).mul_(2).sum().backward()  # a result may change in place
+    points.detach()[0, 2, 1, 3] = math.nan
+    assert layer(points).isnan().any()
+
+
+@pytest.mark.parametrize("name", ["relu", "convolution", "batch norm", "pooling", "mlr", "head"])
+@pytest.mark.filterwarnings("ignore:There is a performance drop")
+def test_a_vectorised_jacobian_is_the_plain_one(name):
+    layer, x = layer_and_input(name, 2, grid=(1, 3, 2))
+    points = nn.add_time(x, layer.manifold).detach()
+    jacobians = (torch.autograd.functional.jacobian(layer, points, vectorize=v) for v in (0, 1))
+    assert_close(*jacobians, rtol=1e-4, atol=1e-4)
+
+
+@pytest.mark.parametrize("name", ["batch_norm", "lorentz_mlr", "poincare_mlr", "poincare_fc"])
+def test_the_formulas_hold_up_to_the_documented_radius(name):
+    for seed, kind in enumerate(KINDS * 3):
+        for radius in (2, 6, 10):
+            case = case_of(name, kind, radius, (64, 16), seed=seed, learnable=True)
+            with Formulas():
+                found = outcome(case)
+            assert gradient_error(case, found, outcome(case.double())) < 0.01, (kind, radius)
+
+
+@pytest.mark.parametrize("path", [contextlib.nullcontext, Formulas])
+def test_batch_norm_of_tiny_points_is_euclidean(path):
+    x = (torch.randn(50, 6) + 1).requires_grad_()
+    centred = x - x.mean(0)
+    scaled = centred / centred.square().sum(1).mean().sqrt()
+    expected = Lorentz().expmap0(torch.nn.functional.pad(scaled, (1, 0)))
+    with path():
+        found = nn.LorentzBatchNorm(6, eps=1e-30)(nn.add_time(x * 1e-9))
+        gradient = torch.autograd.grad(found.sin().sum(), x)
+    assert relative_error([found.detach()], [expected.detach()]) < 1e-5
+    assert relative_error(gradient, torch.autograd.grad(expected.sin().sum(), x)) < 1e-4
+
+
+def test_the_kernels_of_the_lowest_instruction_set_agree_too():
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", __file__]
+    done = subprocess.run(
+        [*command, "-k", "float32_agrees and nullcontext"],
+        env=os.environ | {"SPIRALTORCH_SIMD": "baseline"},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert done.returncode == 0, done.stdout
+
+
+@pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+def test_a_small_model_under_inductor(tmp_path, monkeypatch):
+    monkeypatch.setenv("TORCHINDUCTOR_CACHE_DIR", str(tmp_path))
+    monkeypatch.setattr("torch._inductor.config.cpp.simdlen", 1)  # vector code may lack SLEEF
+    monkeypatch.setattr("torch._inductor.config.compile_threads", 1)
+    torch.manual_seed(0)
+    layers = nn.LorentzConv1d(3, 4, 2), nn.LorentzBatchNorm(4), nn.LorentzActivation()
+    model = torch.nn.Sequential(*layers, nn.LorentzMLR(4, 3, logit_scale=10))
+    twin, x = copy.deepcopy(model), nn.add_time(torch.randn(4, 6, 3))
+    found = []
+    for module, function in ((model, model), (twin, torch.compile(twin, fullgraph=True))):
+        logits = function(x)
+        gradients = torch.autograd.grad(logits.sin().sum(), list(module.parameters()))
+        found.append([logits, *gradients, *module.buffers()])
+    assert_close(*found, rtol=1e-3, atol=1e-3)
