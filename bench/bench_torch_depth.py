@@ -46,7 +46,7 @@ class Transformer(torch.nn.Module):
             else (torch.nn.TransformerEncoderLayer, torch.nn.LayerNorm, torch.nn.Linear)
         )
         self.norm = norm(WIDTH) if norm_first else torch.nn.Identity()
-        self.head = head(WIDTH, classes)
+        self.head = head(WIDTH, classes, **({"logit_scale": 10} if is_hyperbolic else {}))
         self.blocks = torch.nn.ModuleList(
             block(WIDTH, HEADS, 4 * WIDTH, 0.0, batch_first=True, norm_first=norm_first)
             for _ in range(depth)

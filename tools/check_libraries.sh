@@ -27,3 +27,4 @@ OMP_NUM_THREADS=1 "$python" -m pytest -q -rs -n "$(nproc)" --dist loadgroup test
   tests/python/test_dist.py::test_torchrun_starts_ranks_of_gpus
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (gpu.md or integrations.md or pytorch.md)"
 "$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null
+"$python" bench/bench_torch_price.py --rounds 1 --only network >/dev/null

@@ -15,7 +15,7 @@ from torch import Tensor
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size, kappa_of
-from ._logits import LOGITS
+from ._logits import LOGITS, logits_of, sines
 from ._points import dot, norm, squared_norm, times
 from ._precision import (
     checked_compute_dtype,
@@ -158,19 +158,29 @@ class Hyperplanes(Layer):
         offset = offset.to(widest_type(x)) * (self._offset_unit() * kappa_of(self.manifold) ** 0.5)
         gain = offset.new_ones(()) * (self._metric_at_origin() * self.logit_scale * self._unit())
 
-        def compute(dtype: torch.dtype) -> Tensor:
+        def operands(dtype: torch.dtype) -> list[Any]:
             rows, factor, time, gains = self._rows(points, dtype)
             space = times(rows, factor.to(dtype) if isinstance(factor, Tensor) else factor)
-            operands = time, self.weight, offset, gain, gains
-            typed = (x if x is None else x.to(dtype) for x in operands)
-            logits = apply(LOGITS, space, *typed, result_type if self._gives_logits else dtype)
+            others = time, self.weight, offset, gain, gains
+            return [space, *(x if x is None else x.to(dtype) for x in others)]
+
+        def compute(dtype: torch.dtype) -> Tensor:
+            logits = apply(LOGITS, *operands(dtype), result_type if self._gives_logits else dtype)
             return self._from_logits(logits, result_type).to(result_type)
 
         if self.compute_dtype is not None or result_type is torch.float64:
             result = compute(self.compute_dtype or result_type)
         else:
             size = self._largest_time(points.detach()) * largest(offset.abs()).cosh()
-            result = in_sufficient_precision(compute, size > _FLOAT32_LIMIT)
+            if torch.compiler.is_compiling() and self._gives_logits:
+                # A branch's backward pass repeats what it reads, and a product's reads no result.
+                u = in_sufficient_precision(
+                    lambda dtype: sines(*operands(dtype)[:4]).float(), size > _FLOAT32_LIMIT
+                )
+                narrow = operands(torch.float32)
+                result = logits_of(u, narrow[2], *narrow[4:])
+            else:
+                result = in_sufficient_precision(compute, size > _FLOAT32_LIMIT)
         return result.reshape(*x.shape[:-1], result.shape[-1])
 
     def extra_repr(self) -> str:

@@ -40,7 +40,7 @@ def _by_hyperplanes(
 
 def _asinh(u: Tensor) -> Tensor:
     if not u.is_cpu:
-        return u.asinh_()
+        return u.asinh()
     # Several times as fast as torch.asinh on a CPU.
     size = u.abs()
     root = torch.addcmul(u.new_ones(()), u, u).sqrt_()
@@ -60,9 +60,8 @@ class _Logits(torch.autograd.Function):
             u = points @ torch.cat((z * (a.cosh() * inverse)[:, None], -a.sinh()[:, None]), -1).T
         distances = _asinh(u)
         ctx.save_for_backward(points, z, a, gain, gains, length, distances)
-        out = u.new_empty(u.shape, dtype=dtype) if is_eager() else None  # saves a conversion
-        logits = torch.mul(distances, length * gain, out=out)
-        return (logits if gains is None else logits.mul_(gains)).to(dtype)
+        logits = torch.mul(distances, length * gain, out=u.new_empty(u.shape, dtype=dtype))
+        return logits if gains is None else logits.mul_(gains)
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
@@ -112,8 +111,47 @@ def _backward(arriving: Tensor, *operands: Any) -> Any:
     return by_s, by_t, *by_planes, None if gains is None else by_gains, None
 
 
+# For a compiler, which fuses the operations on elements and differentiates them itself.
+
+
+class _Asinh(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, u: Tensor) -> Tensor:
+        ctx.save_for_backward(u)
+        return _asinh(u)
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        (u,) = ctx.saved_tensors
+        return arriving * (u * u + 1).rsqrt()
+
+
+def _lengths_or_1(z: Tensor) -> Tensor:
+    """With the length 1, a normal of 0 has a gradient."""
+    squares = dot(z, z)[:, 0]
+    return squares.masked_fill(squares == 0, 1).sqrt()
+
+
+def sines(s: Tensor, t: Tensor, z: Tensor, a: Tensor) -> Tensor:
+    """The sinh of the distances. Only this part can lose digits."""
+    shifts = (-a.sinh()).masked_fill(dot(z, z)[:, 0] == 0, 0)
+    planes = torch.cat((z * (a.cosh() / _lengths_or_1(z))[:, None], shifts[:, None]), -1)
+    with without_autocast(s):
+        return torch.cat((s, t), -1) @ planes.T
+
+
+def logits_of(u: Tensor, z: Tensor, gain: Tensor, gains: Tensor | None) -> Tensor:
+    """From the result of `sines`."""
+    most = torch.finfo(u.dtype).max ** 0.5 / 4  # its square stays finite
+    logits: Tensor = _Asinh.apply(u.clamp(-most, most)) * (_lengths_or_1(z) * gain)
+    return logits if gains is None else logits * gains
+
+
 def _formula(*operands: Any) -> Any:
-    return _Logits.apply(*operands)
+    if is_eager():
+        return _Logits.apply(*operands)
+    s, t, z, a, gain, gains, dtype = operands
+    return logits_of(sines(s, t, z, a), z, gain, gains).to(dtype)
 
 
 LOGITS = Fused(_formula, _forward, _backward)
