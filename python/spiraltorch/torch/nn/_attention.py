@@ -33,8 +33,8 @@ from ._layer import (
 from ._linear import Projection, for_weight
 from ._points import lift, norm, normalize
 from ._precision import (
+    can_branch,
     checked_compute_dtype,
-    in_sufficient_precision,
     largest,
     widest_type,
     without_autocast,
@@ -109,7 +109,7 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
     amplification: Any = None if options.compute_dtype else _amplification(q, k, v, options)
     is_finite = isinstance(amplification, float) and math.isfinite(amplification)
 
-    def compute(dtype: torch.dtype) -> Tensor:
+    def compute(dtype: torch.dtype, q: Tensor = q, k: Tensor = k, v: Tensor = v) -> Tensor:
         kappa = options.kappa
         typed = options._replace(kappa=kappa.to(dtype) if isinstance(kappa, Tensor) else kappa)
         queries, keys = _query_and_key_rows(q.to(dtype), k.to(dtype), typed)
@@ -131,7 +131,20 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
     if result_type is torch.float64 or q.is_mps:
         return compute(result_type)
     if isinstance(amplification, Tensor):
-        return in_sufficient_precision(compute, amplification > _FLOAT32_LIMIT, options.dropout > 0)
+        if options.dropout > 0 or not can_branch():
+            return compute(widest_type(q))  # a branch's backward pass would draw other numbers
+
+        # That pass repeats the branch, so the usual case stays outside. It gets no far points.
+        is_far = amplification > _FLOAT32_LIMIT
+        near = compute(torch.float32, *(x.masked_fill(is_far, 0) for x in (q, k, v)))
+        shape = near.shape
+        far = torch.cond(
+            is_far,
+            lambda: compute(torch.float64),
+            lambda: q.new_zeros(shape, dtype=result_type),
+            (),
+        )
+        return torch.where(is_far, far, near)
     return compute(torch.float64 if amplification > _FLOAT32_LIMIT else torch.float32)
 
 

@@ -52,14 +52,13 @@ def largest(x: Tensor) -> Tensor:
 
 
 def in_sufficient_precision(
-    function: Callable[[torch.dtype], Tensor], is_ill_conditioned: Tensor, is_random: bool = False
+    function: Callable[[torch.dtype], Tensor], is_ill_conditioned: Tensor
 ) -> Tensor:
     """`function` of float64 if the flag is set or cannot be read, and else of float32."""
     wide = widest_type(is_ill_conditioned)
     if can_wait_for(is_ill_conditioned):
         return function(wide if is_ill_conditioned.item() else torch.float32)
-    # The backward pass of `cond` repeats the forward pass, and would draw other random numbers.
-    if torch.compiler.is_compiling() and _COND_HAS_GRADIENTS and not is_random:
+    if can_branch():
         result: Tensor = torch.cond(
             is_ill_conditioned, lambda: function(wide), lambda: function(torch.float32), ()
         )
@@ -68,6 +67,11 @@ def in_sufficient_precision(
 
 
 _COND_HAS_GRADIENTS = torch.__version__ >= "2.9"
+
+
+def can_branch() -> bool:
+    """Whether a compiler traces this call, and can differentiate `torch.cond`."""
+    return bool(torch.compiler.is_compiling() and _COND_HAS_GRADIENTS)
 
 
 def refuse_second_derivative() -> None:
