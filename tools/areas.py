@@ -38,7 +38,7 @@ AREAS = {
     "io": Area("io formats", "formats* reader_values"),
     "hierarchy": Area("hierarchy", "hierarchy*"),
     "embed": Area("embed", "distances embed embed_* growth relatives"),
-    "search": Area("search", "search"),
+    "search": Area("search", "search*"),
     "view": Area("view", "view*"),
     "semantic": Area("semantic", "semantic* sentence_encoder"),
     "classify": Area("classify", "classifier* clusters result_tables"),

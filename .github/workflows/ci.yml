@@ -115,7 +115,7 @@ jobs:
       matrix:
         python: ["3.10", "3.11", "3.13"] # one for each wheel
         system:
-          - { runner: macos-14, target: macos-arm64 }
+          - { runner: macos-15, target: macos-arm64 }
           - { runner: windows-2022, target: windows-x86_64 }
     defaults:
       run:

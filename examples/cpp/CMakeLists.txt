@@ -13,7 +13,7 @@ endif()
 
 set(sources around.cpp ball.cpp classifier.cpp first.cpp hello_session.cpp own_parts.cpp selection.cpp table.cpp)
 if(SPIRALTORCH_TOOLKIT)
-  list(APPEND sources learning.cpp service.cpp)
+  list(APPEND sources learning.cpp links.cpp service.cpp)
 endif()
 foreach(source IN LISTS sources)
   cmake_path(GET source STEM example)

@@ -4,7 +4,7 @@ from ._namesake import Watch
 
 with Watch():
     from . import _copies, _core, _shape, _signature
-    from ._autograd import no_grad
+    from ._autograd import no_grad, set_grad_enabled
     from ._core import (
         BarycenterIntermediate,
         CallProgress,
@@ -224,6 +224,7 @@ __all__ = [
     "search",
     "semantic",
     "serve",
+    "set_grad_enabled",
     "set_rng_state",
     "set_num_threads",
     "set_strict",

@@ -1,8 +1,13 @@
-"""Switching the recording of gradients off."""
+"""Switching the recording of gradients off and on."""
 
 from __future__ import annotations
 
-from ._core import _set_grad_enabled, is_grad_enabled  # type: ignore[attr-defined]
+from ._core import (  # type: ignore[attr-defined]
+    _enter_no_grad,
+    _restore_grad_mode,
+    _set_grad_enabled,
+    is_grad_enabled,
+)
 
 TYPE_CHECKING = False  # as typing has it, which takes a while to import
 if TYPE_CHECKING:
@@ -27,13 +32,14 @@ class no_grad:  # noqa: N801  (the name users know)
 
     _before: bool
 
-    def __enter__(self) -> Self:
-        self._before = is_grad_enabled()
-        _set_grad_enabled(False)
-        return self
+    if TYPE_CHECKING:
 
-    def __exit__(self, *exc_info: object) -> None:
-        _set_grad_enabled(self._before)
+        def __enter__(self) -> Self: ...
+        def __exit__(self, *exc_info: object) -> None: ...
+
+    else:  # native, so that Ctrl-C cannot skip them
+        __enter__ = _enter_no_grad
+        __exit__ = _restore_grad_mode
 
     def __call__(self, function: Callable[P, R]) -> Callable[P, R]:
         from functools import wraps
@@ -44,3 +50,34 @@ class no_grad:  # noqa: N801  (the name users know)
                 return function(*args, **kwargs)
 
         return wrapped
+
+
+class set_grad_enabled:  # noqa: N801  (the name users know)
+    """Sets whether this thread records gradients. As a context manager, it restores the former mode.
+
+    Parameters
+    ----------
+    mode : bool
+        Whether operations on tracked tensors are recorded.
+
+    Examples
+    --------
+    >>> import spiraltorch as st
+    >>> with st.set_grad_enabled(False):
+    ...     st.is_grad_enabled()
+    False
+    """
+
+    def __init__(self, mode: bool) -> None:
+        self._before = is_grad_enabled()
+        _set_grad_enabled(mode)
+
+    def __enter__(self) -> Self:
+        return self
+
+    if TYPE_CHECKING:
+
+        def __exit__(self, *exc_info: object) -> None: ...
+
+    else:
+        __exit__ = _restore_grad_mode

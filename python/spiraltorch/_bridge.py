@@ -57,6 +57,21 @@ def space_of(rim: float | None, curvature: float) -> Space:
     return Lorentz(curvature) if rim is None else PoincareBall(curvature, rim)
 
 
+def space_in_pytorch(points: Any) -> tuple[bool, float, float] | None:
+    """Whether a ManifoldParameter lies on the hyperboloid, its present curvature, and its rim."""
+    manifold, usual_rim = points.manifold, PoincareBall().rim()
+    kinds = {kind.__name__ for kind in type(manifold).__mro__}
+    if not hasattr(points, "detach") or kinds.isdisjoint(("PoincareBall", "Lorentz")):
+        return None
+    is_lorentz = "Lorentz" in kinds
+    if hasattr(manifold, "_curvature"):
+        curvature, rim = manifold._curvature(), manifold._rim
+    else:  # geoopt's own
+        curvature, rim = -1 / manifold.k if is_lorentz else -manifold.c, None
+    number = curvature.item() if hasattr(curvature, "item") else curvature
+    return is_lorentz, number, rim if isinstance(rim, float) else usual_rim
+
+
 def result_shape(name: str, operands: Sequence[Any]) -> tuple[int, int]:
     rows, width = operands[0].shape
     for x in operands[1:]:
@@ -96,8 +111,8 @@ def gradients(
         if is_wanted or by_curvature:
             operand.requires_grad_()
     before = is_grad_enabled()
-    _set_grad_enabled(True)  # the other library decides: ours may be off
     try:
+        _set_grad_enabled(True)  # the other library decides: ours may be off
         result = run(space, name, operands)
         result.backward(gradient)
     finally:

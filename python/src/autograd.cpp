@@ -1,5 +1,8 @@
-// The native halves of spiraltorch.autograd: custom operations and gradcheck.
+// The native halves of spiraltorch.autograd: the gradient mode, custom operations and gradcheck.
+#include <cstddef>
+#include <limits>
 #include <spiraltorch/ops/custom.hpp>
+#include <spiraltorch/tensor/autograd.hpp>
 #include <spiraltorch/tensor/joint_backward.hpp>
 #include <vector>
 
@@ -10,7 +13,19 @@ using st::Tensor;
 
 namespace {
 
-bool has_functions = false;  // guarded by the interpreter's lock
+// A collection of young objects follows a graph this far, or else a chain would take quadratic
+// time. Full collections, which become rarer as objects accumulate, follow all of it.
+constexpr std::size_t kNearOperations = 64;
+constexpr int kFullCollection = 2;  // its generation
+
+// The interpreter's lock guards both.
+bool has_functions = false;
+std::size_t operations_to_follow = kNearOperations;
+
+void note_collection(std::string_view phase, const nb::dict& info) {
+  const bool is_full = phase == "start" && nb::cast<int>(info["generation"]) == kFullCollection;
+  operations_to_follow = is_full ? std::numeric_limits<std::size_t>::max() : kNearOperations;
+}
 
 // Records results that Python has computed. `backward` takes their gradients and the saved tensors.
 std::vector<Tensor> record_function(const std::string& name, const std::vector<Tensor>& results,
@@ -31,7 +46,9 @@ std::vector<Tensor> record_function(const std::string& name, const std::vector<T
         return nb::cast<st::autograd::Gradients>((*held)(gradients, kept));
       },
       backward.ptr()};
-  has_functions = true;
+  if (!std::exchange(has_functions, true)) {
+    nb::module_::import_("gc").attr("callbacks").attr("append")(nb::cpp_function(note_collection));
+  }
   return function(inputs);
 }
 
@@ -52,12 +69,29 @@ bool check_gradients(const nb::callable& function, const std::vector<Tensor>& in
 int traverse_tensor(PyObject* self, visitproc visit, void* arg) {
   Py_VISIT(Py_TYPE(self));
   if (!has_functions || Unlock::calls > 0 || !nb::inst_ready(self)) return 0;
-  for (void* owner : st::detail::exclusive_owners(*nb::inst_ptr<Tensor>(self)))
+  const Tensor& x = *nb::inst_ptr<Tensor>(self);
+  for (void* owner : st::detail::exclusive_owners(x, operations_to_follow)) {
     Py_VISIT(static_cast<PyObject*>(owner));
+  }
   return 0;
 }
 
 void bind_autograd(nb::module_& m) {
+  // Methods of the classes in _autograd.py. Python raises KeyboardInterrupt on entering a function
+  // of its own, so an `__exit__` written in Python could be skipped.
+  m.attr("_enter_no_grad") = nb::cpp_function(
+      [](nb::handle self) {
+        self.attr("_before") = st::grad_enabled();
+        st::set_grad_enabled(false);
+        return nb::borrow(self);
+      },
+      nb::is_method(), nb::name("__enter__"));
+  m.attr("_restore_grad_mode") = nb::cpp_function(
+      [](nb::handle self, const nb::args& /*exc_info*/) {
+        st::set_grad_enabled(nb::cast<bool>(self.attr("_before")));
+      },
+      nb::is_method(), nb::name("__exit__"));
+
   m.def("_record_function", record_function);
   m.def("_gradcheck", check_gradients);
 }

@@ -79,7 +79,8 @@ constexpr const char* kReadPointsDoc =
     "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
     "    The model in which the points are given.\n"
     "curvature : float, default -1.0\n"
-    "    Its negative curvature.";
+    "    Its negative curvature. A space that the file records replaces both defaults.\n"
+    "    A stated value that differs from it gets a warning.";
 
 constexpr const char* kExportVectorsDoc =
     "Writes the points for a vector database.\n\n"
@@ -104,32 +105,33 @@ constexpr const char* kFromPointsDoc =
     "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
     "    The model in which the points are given.\n"
     "curvature : float, default -1.0\n"
-    "    Its negative curvature.";
+    "    Its negative curvature. The manifold of a Parameter replaces both defaults.\n"
+    "    A stated value that differs from it gets a warning.";
 
 void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   bind_guide(m);
   c.def_static(
       "from_points",
-      [](std::vector<std::string> names, GivenPoints points, std::string manifold,
-         double curvature) {
-        const auto rows = points_of("from_points", points);
+      [](std::vector<std::string> names, GivenPoints points, const Stated<std::string>& manifold,
+         Stated<double> curvature) {
+        auto rows = points_of("from_points", points);
+        const auto space = settle_space("from_points", rows, {manifold.value, curvature.value});
         const Unlock unlock;
-        return HierarchyEmbedding::from_points(std::move(names), rows,
-                                               {std::move(manifold), curvature});
+        return HierarchyEmbedding::from_points(std::move(names), rows, {space.first, space.second});
       },
-      "names"_a, "points"_a, "manifold"_a = "poincare", "curvature"_a = -1.0, kFromPointsDoc);
+      "names"_a, "points"_a, "manifold"_a = unstated("poincare"), "curvature"_a = unstated(-1.0),
+      kFromPointsDoc);
   c.def_static(
       "read_points",
-      [](GivenPath path, std::optional<std::vector<std::string>> names, std::string manifold,
-         double curvature) {
+      [](GivenPath path, std::optional<std::vector<std::string>> names,
+         const Stated<std::string>& manifold, Stated<double> curvature) {
         const std::string file = path_of(path);
         const Unlock unlock;
-        return HierarchyEmbedding::read_points(
-            file, names ? *std::move(names) : std::vector<std::string>(),
-            {std::move(manifold), curvature});
+        return st::detail::read_points(file, names ? *std::move(names) : std::vector<std::string>(),
+                                       {manifold.value, curvature.value});
       },
-      "path"_a, "names"_a = nb::none(), "manifold"_a = "poincare", "curvature"_a = -1.0,
-      kReadPointsDoc);
+      "path"_a, "names"_a = nb::none(), "manifold"_a = unstated("poincare"),
+      "curvature"_a = unstated(-1.0), kReadPointsDoc);
   c.def_static("from_gensim", from_gensim, "model"_a,
                "An embedding of the points of `model`, a PoincareModel of gensim.");
   c.def(

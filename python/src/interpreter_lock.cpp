@@ -8,11 +8,35 @@
 #include <unistd.h>
 #endif
 
+#if defined(__GLIBC__)
+// glibc exports the cleanup handlers of LinuxThreads, but no longer declares them.
+// NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming)
+extern "C" void _pthread_cleanup_push(_pthread_cleanup_buffer*, void (*)(void*), void*) noexcept;
+#endif
+
 namespace {
+
+// Python also ends a thread inside a callback, with the library's frames below it. A handler whose
+// buffer lies outside the stack runs before glibc unwinds any frame, so one per thread covers all
+// callbacks.
+void guard_callbacks() {
+#if defined(__GLIBC__)
+  thread_local _pthread_cleanup_buffer buffer{};
+  const auto sleep_during_finalisation = [](void*) {
+    while (Py_IsInitialized() == 0) {
+      pause();
+    }
+  };
+  if (buffer.__routine == nullptr) {
+    _pthread_cleanup_push(&buffer, sleep_during_finalisation, nullptr);
+  }
+#endif
+}
 
 // Elsewhere, a thread ends without unwinding.
 template <class F>
 void sleep_on_thread_exit(const F& take_lock) {
+  guard_callbacks();
 #if defined(__linux__)
   const auto sleep_forever = [](void*) {
     while (true) pause();

@@ -11,6 +11,8 @@
 #include "integer_arrays.hpp"
 #include "nn.hpp"
 #include "numpy_calls.hpp"
+#include "objects.hpp"
+#include "point_rows.hpp"
 #include "rank.hpp"
 
 using st::nn::Module;
@@ -207,6 +209,22 @@ st::Tensor look_up(Layer& layer, Given<"Tensor | spiraltorch.typing.RowNumbers">
   return layer.forward(numbers);
 }
 
+std::shared_ptr<st::nn::PoincareEmbedding> pretrained_table(GivenTensor given,
+                                                            Stated<double> curvature,
+                                                            std::string name, Stated<double> rim) {
+  const st::detail::KnownSpace foreign = space_in_pytorch(given);
+  const auto tensor = try_tensor_like(foreign ? given.attr("detach")() : nb::borrow(given));
+  if (!tensor) {
+    fail_type("from_pretrained", given, "a Tensor or an array", "points");
+  }
+  const st::Tensor points = foreign ? st::detail::in_space(*tensor, foreign) : *tensor;
+
+  const auto own = st::detail::space_of(points).value_or(st::detail::RecordedSpace());
+  const st::PoincareBall ball(curvature.value.value_or(own.curvature), rim.value.value_or(own.rim));
+  const Unlock unlock;
+  return st::nn::PoincareEmbedding::from_pretrained(points, ball, std::move(name));
+}
+
 void bind_embeddings(nb::module_& m) {
   using st::nn::Embedding;
   using st::nn::PoincareEmbedding;
@@ -224,14 +242,11 @@ void bind_embeddings(nb::module_& m) {
            "dim"_a, "curvature"_a = -1.0, "init_radius"_a = 1e-3, "name"_a = "poincare_embedding",
            "rim"_a = st::kBallMax, Unlocked())
       .def_static(
-          "from_pretrained",
-          [](const st::Tensor& points, double curvature, std::string name, double rim) {
-            const st::PoincareBall ball(curvature, rim);
-            const Unlock unlock;
-            return PoincareEmbedding::from_pretrained(points, ball, std::move(name));
-          },
-          "points"_a, "curvature"_a = -1.0, "name"_a = "poincare_embedding", "rim"_a = st::kBallMax,
-          "A table of these points, a copy; `rim` as of PoincareBall.")
+          "from_pretrained", pretrained_table, "points"_a, "curvature"_a = unstated(-1.0),
+          "name"_a = "poincare_embedding", "rim"_a = unstated(st::kBallMax),
+          "A table with a copy of these points; `rim` as of PoincareBall.\n\n"
+          "The ball of a Parameter replaces the defaults of `curvature` and `rim`. A stated\n"
+          "curvature that differs from it gets a warning.")
       .def("forward", look_up<PoincareEmbedding>, "input"_a, kForward)
       .def("distance", &PoincareEmbedding::distance, "i"_a, "j"_a, Unlocked(),
            "Between the points i and j.")

@@ -44,8 +44,34 @@ PointRows of_sequence(const char* op, nb::handle object) {
 
 }  // namespace
 
+st::detail::KnownSpace space_in_pytorch(nb::handle object) {
+  if (tensor_in(object) != nullptr || !nb::hasattr(object, "manifold")) {
+    return {};
+  }
+  const nb::object found =
+      nb::module_::import_("spiraltorch._bridge").attr("space_in_pytorch")(object);
+  if (found.is_none()) {
+    return {};
+  }
+  return st::detail::RecordedSpace{nb::cast<bool>(found[0]), nb::cast<double>(found[1]),
+                                   nb::cast<double>(found[2])};
+}
+
+std::pair<std::string, double> settle_space(const char* op, PointRows& points,
+                                            const st::detail::StatedSpace& stated) {
+  const st::detail::KnownSpace recorded = std::exchange(points.space, {});
+  std::pair out{stated.manifold_for(recorded), stated.curvature_for(recorded)};
+  st::detail::warn_of_other_space(op, recorded, out.first, out.second);
+  return out;
+}
+
 PointRows points_of(const char* op, nb::handle object) {
   if (const st::Tensor* tensor = tensor_in(object)) return {*tensor};
+  if (const st::detail::KnownSpace space = space_in_pytorch(object)) {
+    PointRows out = points_of(op, object.attr("detach")());
+    out.space = space;
+    return out;
+  }
   if (const nb::object array = unframed(object); !array.type().is(object.type())) {
     return points_of(op, array);
   }

@@ -197,7 +197,8 @@ constexpr const char* kIndexDoc =
     "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
     "    The model in which the points are given.\n"
     "curvature : float, default -1.0\n"
-    "    Its negative curvature.";
+    "    Its negative curvature. The manifold of a Parameter replaces both defaults.\n"
+    "    A stated value that differs from it gets a warning.";
 
 void bind_search(nb::module_& m) {
   auto c = nb::class_<Index>(m, "Index",
@@ -216,14 +217,16 @@ void bind_search(nb::module_& m) {
       "embedding"_a);
   c.def(
       "__init__",
-      [](Index* self, GivenPoints points, Names names, std::string manifold, double curvature) {
-        const auto rows = points_of("Index", points);
+      [](Index* self, GivenPoints points, Names names, const Stated<std::string>& manifold,
+         Stated<double> curvature) {
+        auto rows = points_of("Index", points);
+        const auto space = settle_space("Index", rows, {manifold.value, curvature.value});
         const Unlock unlock;
-        new (self) Index(rows, {std::move(manifold), curvature,
+        new (self) Index(rows, {space.first, space.second,
                                 names ? *std::move(names) : std::vector<std::string>()});
       },
-      "points"_a, "names"_a = nb::none(), "manifold"_a = "poincare", "curvature"_a = -1.0,
-      kIndexDoc);
+      "points"_a, "names"_a = nb::none(), "manifold"_a = unstated("poincare"),
+      "curvature"_a = unstated(-1.0), kIndexDoc);
   c.def("nearest", nearest_to<nb::str>, "name"_a, "k"_a = 10, "ancestors"_a = false,
         "rows"_a = nb::none(), kNearestToDoc);
   c.def("nearest", nearest_to<RowName>, "row"_a, "k"_a = 10, "ancestors"_a = false,

@@ -1,6 +1,7 @@
 #include <cmath>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/ops/compare.hpp>
 #include <spiraltorch/ops/elementwise.hpp>
 #include <spiraltorch/runtime/backend.hpp>
@@ -316,6 +317,21 @@ void def_operator(nb::class_<Tensor>& c, const char* name, const char* reflected
       nb::is_operator(), nb::sig(signature(reflected).c_str()));
 }
 
+// Python's `p -= step` makes a new tensor, so under `no_grad` a manual step would be lost silently.
+void def_augmented_operators(nb::class_<Tensor>& c) {
+  const auto warn_of_lost_step = [](const Tensor& x, nb::handle /*other*/) {
+    if (!st::grad_enabled() && x.is_leaf() && x.requires_grad()) {
+      st::warn(
+          "-=, +=, *= and /= make a new tensor and do not train the parameter: call "
+          "p.add_scaled_inplace(p.grad, -lr) or p.copy_(…), or use an optimiser");
+    }
+    return not_implemented();  // Python then calls the plain operator
+  };
+  for (const char* name : {"__iadd__", "__isub__", "__imul__", "__itruediv__"}) {
+    c.def(name, warn_of_lost_step, nb::is_operator());
+  }
+}
+
 void bind_operators(nb::class_<Tensor>& c) {
   c.def(
       "__array_ufunc__",
@@ -401,6 +417,7 @@ void bind_tensor(nb::module_& m) {
   bind_functions(c);
   bind_special_functions(c);
   bind_operators(c);
+  def_augmented_operators(c);
   c.def("add_scaled_inplace", &Tensor::add_scaled_inplace, "other"_a, "scale"_a, Unlocked(),
         "self += scale·other.");
   c.def(

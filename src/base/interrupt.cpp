@@ -135,7 +135,7 @@ void check_interrupt_now() {
   check_interrupt();
 }
 
-const char* Interrupted::what() const noexcept { return "interrupted by Ctrl-C"; }
+const char* Interrupted::what() const noexcept { return "the call was interrupted"; }
 
 CtrlC::CtrlC()
     : scope_(

@@ -265,11 +265,14 @@ void HierarchyEmbedding::check_hyperbolic(std::string_view op) const {
 }
 
 Tensor HierarchyEmbedding::vectors_of(const Tensor& unit) const {
-  if (options_.manifold != "lorentz") {
-    return radius() == 1.0 ? unit.clone() : unit.scale(radius());
+  const detail::RecordedSpace own{options_.manifold == "lorentz", options_.curvature};
+  if (!own.is_lorentz) {
+    return detail::in_space(radius() == 1.0 ? unit.clone() : unit.scale(radius()),
+                            is_euclidean() ? detail::KnownSpace() : own);
   }
   const std::vector<double> rows = PointTable(unit.to({}), {}, radius(), false).lorentz();
-  return Tensor(unit.rows(), unit.cols() + 1, std::span<const double>(rows)).to(unit.device());
+  const Tensor points(unit.rows(), unit.cols() + 1, std::span<const double>(rows));
+  return detail::in_space(points, own).to(unit.device());
 }
 
 Tensor HierarchyEmbedding::vectors() const {

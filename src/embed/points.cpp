@@ -40,8 +40,11 @@ HierarchyEmbedding HierarchyEmbedding::from_points(std::vector<std::string> name
          text("names: got ", names.size(), ", expected one for each of ", points.rows, " points"));
   }
   require(points.rows > 0, Errc::empty_input, kOp, "points must not be empty");
-  const std::int64_t dim = points.cols() - (space.manifold == "lorentz" ? 1 : 0);
-  HierarchyEmbedding out({.dim = dim, .manifold = space.manifold, .curvature = space.curvature});
+  const auto stated = detail::StatedSpace::unless_default(space.manifold, space.curvature);
+  const std::string manifold = stated.manifold_for(points.space);
+  const std::int64_t dim = points.cols() - (manifold == "lorentz" ? 1 : 0);
+  HierarchyEmbedding out(
+      {.dim = dim, .manifold = manifold, .curvature = stated.curvature_for(points.space)});
   std::vector<double> unit = out.space().placed(kOp, points);
   std::vector<float> narrow(unit.size());
   std::ranges::transform(unit, narrow.begin(), [](double x) { return static_cast<float>(x); });

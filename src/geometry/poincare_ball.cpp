@@ -250,6 +250,23 @@ double rim_of(const Manifold& manifold) noexcept {
   return ball == nullptr ? 1.0 : ball->rim();
 }
 
+detail::KnownSpace detail::record_of(const Manifold& manifold) noexcept {
+  if (const auto* ball = std::get_if<PoincareBall>(&manifold)) {
+    return RecordedSpace{false, ball->curvature(), ball->rim()};
+  }
+  if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold)) {
+    return RecordedSpace{true, hyperboloid->curvature()};
+  }
+  return {};
+}
+
+void detail::warn_of_other_manifold(std::string_view op, const Tensor& points,
+                                    const Manifold& manifold, bool once) {
+  if (const KnownSpace given = record_of(manifold)) {
+    warn_of_other_space(op, space_of(points), given->manifold(), given->curvature, once);
+  }
+}
+
 std::string shown_rim(const PoincareBall& ball) {
   return ball.rim() == kBallMax ? "" : text(", rim=", ball.rim());
 }

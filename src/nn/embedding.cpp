@@ -11,6 +11,21 @@
 #include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/tensor/recorded_space.hpp"
+
+namespace spiraltorch {
+
+Tensor detail::look_up(const Tensor& table, const IndexTensor& input) {
+  const IndexTensor flat =
+      input.rows() == 1
+          ? input
+          : IndexTensor::from_values(1, input.size(), input.data(), input.type(), input.device());
+  const Tensor found = ops::index_select(table, flat.to(table.device()));
+  if (input.cols() == 1) return found;
+  return ops::reshape(found, input.rows(), input.cols() * table.cols());
+}
+
+}  // namespace spiraltorch
 
 namespace spiraltorch::nn {
 namespace {
@@ -30,16 +45,6 @@ Tensor point_table(std::int64_t count, std::int64_t dim, const PoincareBall& bal
   return symmetric(count, dim, radius / std::sqrt(-ball.curvature()));
 }
 
-Tensor look_up(const Parameter& table, const IndexTensor& input) {
-  const IndexTensor flat =
-      input.rows() == 1
-          ? input
-          : IndexTensor::from_values(1, input.size(), input.data(), input.type(), input.device());
-  const Tensor found = ops::index_select(table, flat.to(table.device()));
-  if (input.cols() == 1) return found;
-  return ops::reshape(found, input.rows(), input.cols() * table.cols());
-}
-
 }  // namespace
 
 Embedding::Embedding(std::int64_t count, std::int64_t dim, std::string name)
@@ -50,7 +55,6 @@ Embedding::Embedding(std::int64_t count, std::int64_t dim, std::string name)
 Tensor Embedding::forward(const Tensor& input) {
   return forward(detail::integers_of("Embedding", input, {}));
 }
-Tensor Embedding::forward(const IndexTensor& input) { return look_up(weight_, input); }
 
 std::string Embedding::repr() const {
   return text("Embedding(", weight_.rows(), ", ", weight_.cols(), ", name='", name_, "')");
@@ -71,10 +75,15 @@ PoincareEmbedding::PoincareEmbedding(const Tensor& points, const PoincareBall& b
   register_parameter(name_ + "::weight", weight_);
 }
 
+std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tensor& points) {
+  return from_pretrained(points, detail::StatedSpace().curvature_for(detail::space_of(points)));
+}
+
 std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tensor& points,
                                                                       double curvature,
                                                                       std::string name) {
-  return from_pretrained(points, PoincareBall(curvature), std::move(name));
+  const double rim = detail::space_of(points).value_or(detail::RecordedSpace()).rim;
+  return from_pretrained(points, PoincareBall(curvature, rim), std::move(name));
 }
 
 std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tensor& points,
@@ -86,14 +95,21 @@ std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tens
          text("points, row ", row, ": got ", points.at(row, bad % points.cols()),
               ", expected finite coordinates"));
   }
+  if (const detail::KnownSpace& space = detail::space_of(points); space && space->is_lorentz) {
+    fail(Errc::curvature_mismatch, "from_pretrained",
+         text("points: got those of Lorentz(curvature=", space->curvature,
+              "), expected points of a ball: convert them with the hyperboloid's to_poincare, and "
+              "state their curvature"));
+  }
+  detail::warn_of_other_manifold("from_pretrained", points, ball);
+
   return std::shared_ptr<PoincareEmbedding>(
-      new PoincareEmbedding(points.detach(), ball, std::move(name)));
+      new PoincareEmbedding(detail::in_space(points.detach(), {}), ball, std::move(name)));
 }
 
 Tensor PoincareEmbedding::forward(const Tensor& input) {
   return forward(detail::integers_of("PoincareEmbedding", input, {}));
 }
-Tensor PoincareEmbedding::forward(const IndexTensor& input) { return look_up(weight_, input); }
 
 double PoincareEmbedding::distance(std::int64_t i, std::int64_t j) const {
   for (const std::int64_t k : {i, j}) {

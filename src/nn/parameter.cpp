@@ -44,6 +44,7 @@ State& state_of(const Tensor& x) { return static_cast<State&>(*x.impl()->sink); 
 
 Tensor own_copy(const Tensor& tensor, const Manifold& manifold) {
   const NoGrad guard;
+  detail::warn_of_other_manifold("Parameter", tensor, manifold);
   if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold))
     return hyperboloid->project(tensor);
   const auto* ball = std::get_if<PoincareBall>(&manifold);
@@ -53,7 +54,7 @@ Tensor own_copy(const Tensor& tensor, const Manifold& manifold) {
 }  // namespace
 
 Parameter::Parameter(const Tensor& tensor, const Manifold& manifold, bool requires_grad)
-    : Tensor(own_copy(tensor, manifold)) {
+    : Tensor(detail::in_space(own_copy(tensor, manifold), detail::record_of(manifold))) {
   impl()->sink = std::make_shared<State>(manifold);
   requires_grad_(requires_grad);
 }

@@ -67,6 +67,7 @@ Tensor checked_value(const std::string& name, const Parameter& parameter, const 
          text(name, ": got a non-finite entry, expected finite ones"));
   }
   check_inplace("load_state_dict", parameter);
+  detail::warn_of_other_manifold("load_state_dict", value, parameter.manifold());
   Tensor here = value.detach().to(parameter.device());
   if (const auto* hyperboloid = std::get_if<Lorentz>(&parameter.manifold()))
     return hyperboloid->project(here);

@@ -9,6 +9,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/recorded_space.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -58,7 +59,8 @@ Tensor spread(const Tensor& gradient, const IndexTensor& rows, Shape shape) {
 Tensor index_select(const Tensor& x, const IndexTensor& rows) {
   check_rows("index_select", x, rows);
   const Shape shape = x.shape();
-  return record(gather(x, rows), "index_select", {x}, {}, [rows, shape](const BackwardContext& c) {
+  Tensor out = detail::in_space(gather(x, rows), detail::space_of(x));
+  return record(std::move(out), "index_select", {x}, {}, [rows, shape](const BackwardContext& c) {
     const bool few = rows.size() * detail::kRowGradientShare <= shape.rows &&
                      shape.rows <= std::numeric_limits<std::int32_t>::max();
     if (c.rows == nullptr || !few) {

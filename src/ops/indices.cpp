@@ -10,6 +10,7 @@
 #include "ops/range.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/matrix.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -41,6 +42,21 @@ IndexTensor copied_integers(const ArrayView& array) {
   require(out.has_value(), Errc::invalid_value, "IndexTensor",
           "an index exceeds the range of int64");
   return *std::move(out);
+}
+
+// Reads a part of a tensor on the host in place.
+template <class T>
+std::vector<std::int64_t> sliced_values(const IndexTensor& x, ops::Range down, ops::Range across) {
+  const auto* all = static_cast<const T*>(host_view(*x.buffer()));
+  std::vector<std::int64_t> part(static_cast<std::size_t>(down.length * across.length));
+  auto next = part.begin();
+  for (std::int64_t i = 0; i < down.length; ++i) {
+    const std::int64_t first = (down.start + i * down.step) * x.cols() + across.start;
+    for (std::int64_t j = 0; j < across.length; ++j) {
+      *next++ = all[first + j * across.step];
+    }
+  }
+  return part;
 }
 
 }  // namespace
@@ -105,18 +121,36 @@ IndexTensor ops::select_index_rows(const IndexTensor& x, const IndexTensor& rows
 }
 
 IndexTensor ops::slice_indices(const IndexTensor& x, Slice rows, Slice cols) {
-  const Range down = resolve("slice", rows, x.rows());
+  Range down = resolve("slice", rows, x.rows());
   const Range across = resolve("slice", cols, x.cols());
-  const std::vector<std::int64_t> all = x.data();
-  std::vector<std::int64_t> part(static_cast<std::size_t>(down.length * across.length));
-  auto next = part.begin();
-  for (std::int64_t i = 0; i < down.length; ++i) {
-    const std::int64_t first = (down.start + i * down.step) * x.cols() + across.start;
-    for (std::int64_t j = 0; j < across.length; ++j) {
-      *next++ = all[static_cast<std::size_t>(first + j * across.step)];
-    }
+
+  // A GPU sends only the rows from the first selected one to the last.
+  IndexTensor host = x;
+  if (!x.device().is_cpu() && down.length * across.length > 0) {
+    const std::int64_t last = down.start + (down.length - 1) * down.step;
+    const std::int64_t first = std::min(down.start, last);
+    host = IndexTensor::empty(std::abs(last - down.start) + 1, x.cols(), x.type());
+    const std::size_t row_bytes = static_cast<std::size_t>(x.cols()) * size_of(x.type());
+    download(*x.buffer(), static_cast<std::size_t>(first) * row_bytes, host_view(*host.buffer()),
+             static_cast<std::size_t>(host.rows()) * row_bytes);
+    down.start -= first;
   }
+
+  const auto part = x.type() == ElementType::i32 ? sliced_values<std::int32_t>(host, down, across)
+                                                 : sliced_values<std::int64_t>(host, down, across);
   return IndexTensor::from_values(down.length, across.length, part, x.type(), x.device());
+}
+
+IndexTensor IndexTensor::slice(Slice rows, Slice cols) const {
+  return ops::slice_indices(*this, rows, cols);
+}
+
+IndexTensor IndexTensor::row(std::int64_t i) const {
+  return slice(ops::index_slice("row", "row", i, rows()), {});
+}
+
+IndexTensor IndexTensor::operator[](const IndexTensor& rows) const {
+  return ops::select_index_rows(*this, rows);
 }
 
 }  // namespace spiraltorch

@@ -4,12 +4,19 @@
 
 #include "ops/launch.hpp"
 #include "runtime/calls/loss.hpp"
+#include "spiraltorch/base/shape.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch::ops {
 namespace {
 
 template <class... Call>
 LossParts evaluate(OpId op, const Tensor& p, const Tensor& t, bool gradient, const Call&... call) {
+  check_same_device(op_info(op).name, {&p, &t});
+  if (op != OpId::cross_entropy || t.shape() != Shape{p.rows(), 1}) {
+    check_same_shape(op_info(op).name, "target", t.shape(), p.shape());
+  }
+
   LossParts parts{Tensor::empty(1, 1, p.device()), {}};
   if (gradient) parts.gradient = Tensor::empty(p.rows(), p.cols(), p.device());
   const std::array in{detail::operand_of(p), detail::operand_of(t)};

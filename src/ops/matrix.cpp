@@ -7,6 +7,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/recorded_space.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -120,7 +121,7 @@ Tensor reshape(const Tensor& x, std::int64_t rows, std::int64_t cols) {
   check_axes("reshape", shape.rows, shape.cols);
   if (shape.size() != x.size()) refuse();
   if (!is_recorded({&x})) {  // constants are often exported or written, so sharing would not last
-    Tensor out = x.detach().clone();
+    Tensor out = detail::in_space(x.detach().clone(), {});
     out.impl()->shape = shape;
     return out;
   }
@@ -136,7 +137,10 @@ Tensor slice(const Tensor& x, Slice rows, Slice cols) {
   const Range r = resolve("slice", rows, x.rows());
   const Range k = resolve("slice", cols, x.cols());
   const Shape shape = x.shape();
-  return record(select(x, r, k), "slice", {x}, {}, [r, k, shape](const BackwardContext& c) {
+  const bool has_whole_rows = k.length == x.cols() && k.step == 1;
+  Tensor out =
+      detail::in_space(select(x, r, k), has_whole_rows ? detail::space_of(x) : std::nullopt);
+  return record(std::move(out), "slice", {x}, {}, [r, k, shape](const BackwardContext& c) {
     return Gradients{scatter(c.gradient, shape, r, k)};
   });
 }
@@ -184,14 +188,14 @@ Tensor cat(List<Tensor> parts, Axis axis) {
 Tensor clone(const Tensor& x) {
   Tensor out = Tensor::empty(x.rows(), x.cols(), x.device());
   copy_bytes(*x.buffer(), 0, *out.buffer(), 0, static_cast<std::size_t>(x.size()) * sizeof(float));
-  return record(std::move(out), "clone", {x}, {},
+  return record(detail::in_space(std::move(out), detail::space_of(x)), "clone", {x}, {},
                 [](const BackwardContext& c) { return Gradients{c.gradient}; });
 }
 
 Tensor to_device(const Tensor& x, DeviceId device) {
   if (x.device() == device) return x;
   const auto values = x.host();
-  Tensor out = Tensor::empty(x.rows(), x.cols(), device);
+  Tensor out = detail::in_space(Tensor::empty(x.rows(), x.cols(), device), detail::space_of(x));
   upload(*out.buffer(), 0, values.get(), static_cast<std::size_t>(x.size()) * sizeof(float));
   const DeviceId home = x.device();
   return record(std::move(out), "to", {x}, {}, [home](const BackwardContext& c) {

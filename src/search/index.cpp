@@ -80,7 +80,7 @@ float rounded_distance(const SegmentedTree& segments, double radius, double orde
   return static_cast<float>(radius * (segments.flat ? apart : 2.0 * std::asinh(apart)));
 }
 
-PointRows::PointRows(const Tensor& points) : rows(points.rows()) {
+PointRows::PointRows(const Tensor& points) : rows(points.rows()), space(detail::space_of(points)) {
   const std::vector<float> all = points.data();
   values.assign(all.begin(), all.end());
 }
@@ -88,6 +88,10 @@ PointRows::PointRows(const Tensor& points) : rows(points.rows()) {
 Index::Index(std::unique_ptr<IndexParts> parts) noexcept : parts_(std::move(parts)) {}
 
 Index::Index(const PointRows& points, IndexOptions options) {
+  const auto stated = detail::StatedSpace::unless_default(options.manifold, options.curvature);
+  options.manifold = stated.manifold_for(points.space);
+  options.curvature = stated.curvature_for(points.space);
+
   auto state = std::make_shared<IndexState>();
   state->space = space_of(points, options);
   if (!options.names.empty()) {

@@ -34,6 +34,12 @@ bool place_ball(const double* from, std::int64_t dim, double radius, double* to)
 }  // namespace
 
 std::vector<double> Space::placed(std::string_view op, const PointRows& points) const {
+  if (points.rows * points.cols() != std::ssize(points.values)) {
+    fail(Errc::length_mismatch, op,
+         text("points: got ", points.values.size(), " numbers, expected equally many for each of ",
+              points.rows, " points"));
+  }
+  detail::warn_of_other_space(op, points.space, manifold(), curvature);
   if (points.rows > 0 && points.cols() != width()) {
     fail(Errc::shape_mismatch, op,
          text("points: got ", points.cols(), " numbers each, expected ", width()));

@@ -20,6 +20,9 @@ struct Space {
   [[nodiscard]] std::int64_t width() const noexcept {
     return dim + (model == Model::hyperboloid ? 1 : 0);
   }
+  [[nodiscard]] const char* manifold() const noexcept {
+    return model == Model::flat ? "euclidean" : model == Model::ball ? "poincare" : "lorentz";
+  }
   /// Validates points, and converts them to the tree's coordinates.
   [[nodiscard]] std::vector<double> placed(std::string_view op, const PointRows& points) const;
 };

@@ -34,10 +34,14 @@ constexpr const char* kModelCard = "README.md";
 
 std::string hub_cache() {
   using system::variable;
-  if (const auto cache = variable("HF_HUB_CACHE")) return *cache;
-  if (const auto home = variable("HF_HOME")) return *home + "/hub";
-  const std::string home = variable("HOME").value_or(variable("USERPROFILE").value_or(""));
-  return variable("XDG_CACHE_HOME").value_or(home + "/.cache") + "/huggingface/hub";
+  const std::string caches = variable("XDG_CACHE_HOME").value_or("~/.cache");
+  const std::string hub = variable("HF_HOME").value_or(caches + "/huggingface") + "/hub";
+  std::string cache =
+      variable("HF_HUB_CACHE").value_or(variable("HUGGINGFACE_HUB_CACHE").value_or(hub));
+  if (cache == "~" || cache.starts_with("~/") || cache.starts_with("~\\")) {
+    cache.replace(0, 1, variable("HOME").value_or(variable("USERPROFILE").value_or("")));
+  }
+  return cache;
 }
 
 // "owner/model", as opposed to a path.

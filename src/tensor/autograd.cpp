@@ -450,14 +450,13 @@ void detail::record_results(const std::vector<Tensor>& results, std::string_view
   }
 }
 
-std::vector<void*> detail::exclusive_owners(const Tensor& x) {
+std::vector<void*> detail::exclusive_owners(const Tensor& x, std::size_t most) {
   if (x.impl().use_count() != 1 || x.impl()->node.use_count() != 1) return {};
   std::vector<void*> out;
   std::vector<const GraphNode*> pending{x.impl()->node.get()};
   std::unordered_map<const GraphNode*, std::int64_t> uses;  // by the nodes that only x keeps alive
-  while (!pending.empty()) {
-    const GraphNode* node = pending.back();
-    pending.pop_back();
+  for (std::size_t i = 0; i < std::min(pending.size(), most); ++i) {
+    const GraphNode* node = pending[i];
     if (node->joint && node->joint->owner != nullptr) out.push_back(node->joint->owner);
     for (const GraphEdge& edge : node->edges) {
       if (edge.node != nullptr && ++uses[edge.node.get()] == edge.node.use_count())
@@ -504,6 +503,9 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
   }
   if (target.impl()->requires_grad && recording) refuse("a tracked leaf outside no_grad");
   detail::unshare(target);
+  if (target.impl()->space && target.impl()->sink == nullptr) {
+    target.impl()->space.reset();
+  }
   if (extent == Extent::whole) return;
   check_unwritten(op, target);
   if (target.impl()->node != nullptr && !recording) {

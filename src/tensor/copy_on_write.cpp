@@ -28,7 +28,8 @@ void stop_sharing(const Tensor& x, Storage& storage) {
 }  // namespace
 
 Tensor reshaped(const Tensor& x, Shape shape) {
-  if (x.size() >= kLeastLent && x.device().is_cpu()) {
+  // A parameter's next step would leave it with two buffers for good.
+  if (x.size() >= kLeastLent && x.device().is_cpu() && x.impl()->sink == nullptr) {
     Storage& storage = *x.impl()->storage;
     const std::lock_guard lock(storage.lending);
     if (!storage.pinned && storage.writers == 0) {

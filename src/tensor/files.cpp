@@ -9,6 +9,7 @@
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/exchange.hpp"
+#include "spiraltorch/tensor/recorded_space.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch {
@@ -44,13 +45,22 @@ void Tensor::save(std::ostream& out) const { save(StreamPath(out)); }
 Tensor Tensor::load(std::istream& in) { return load(StreamPath(in)); }
 
 void Tensor::save(const std::string& path) const {
+  SafetensorsMetadata metadata{{kSafetensorsChecksum, ""}};
+  if (const detail::KnownSpace& space = detail::space_of(*this)) {  // as in a module's file
+    const auto by_name = [](double number) { return text("{\"", kName, "\":", number, '}'); };
+    metadata[space->is_lorentz ? "hyperboloids" : "manifolds"] = by_name(space->curvature);
+    if (space->rim != kBallMax) {
+      metadata["rims"] = by_name(space->rim);
+    }
+  }
+
   const auto values = host();
   write_safetensors("save", path,
                     {{kName,
                       "F32",
                       {rows(), cols()},
                       std::as_bytes(std::span(values.get(), static_cast<std::size_t>(size())))}},
-                    {{kSafetensorsChecksum, ""}});
+                    metadata);
 }
 
 Tensor Tensor::load(const std::string& path) {
@@ -72,7 +82,8 @@ Tensor Tensor::load(const std::string& path) {
     throw FormatError("load", text("file '", path, "', entry '", entry.name, "': got type ",
                                    entry.dtype, ", expected real numbers"));
   }
-  return from_array({entry.bytes.data(), *type, shape.rows, shape.cols});
+  return detail::in_space(from_array({entry.bytes.data(), *type, shape.rows, shape.cols}),
+                          detail::stored_space(file, entry.name));
 }
 
 }  // namespace spiraltorch

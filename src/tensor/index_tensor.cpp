@@ -89,6 +89,20 @@ IndexTensor::IndexTensor(std::shared_ptr<Buffer> buffer, Shape shape, ElementTyp
   if (!buffer_->device().is_cpu()) bounds_ = std::make_shared<Bounds>();
 }
 
+IndexTensor::IndexTensor(std::int64_t rows, std::int64_t cols,
+                         std::initializer_list<std::int64_t> values)
+    : IndexTensor(narrowest({rows, cols}, values, true)) {}
+
+IndexTensor IndexTensor::narrowest(Shape shape, const std::vector<std::int64_t>& values,
+                                   bool were_signed) {
+  const auto [low, high] = bounds_of(std::span(values));
+  require(were_signed || low >= 0, Errc::invalid_value, "IndexTensor",
+          "an index exceeds the range of int64");
+  const bool is_narrow = std::in_range<std::int32_t>(low) && std::in_range<std::int32_t>(high);
+  return from_values(shape.rows, shape.cols, values,
+                     is_narrow ? ElementType::i32 : ElementType::i64);
+}
+
 IndexTensor IndexTensor::empty(std::int64_t rows, std::int64_t cols, ElementType type,
                                DeviceId device) {
   const Shape shape{rows, cols};

@@ -291,6 +291,7 @@ Tensor Tensor::detach() const {
   auto alias = std::make_shared<TensorImpl>();
   alias->storage = impl()->storage;
   alias->shape = impl()->shape;
+  alias->space = impl()->space;
   return Tensor(std::move(alias));
 }
 

@@ -5,6 +5,7 @@
 
 A call tolerates such changes, but `std::bind_front(&Hierarchy::parents, &h)` and a projection do not.
 Templates and functions that were released with overloads have no single type, and are not listed.
+The list begins with 0.4.0: some functions of earlier releases had other types.
 """
 
 import argparse

@@ -37,6 +37,7 @@ foreach(example IN ITEMS around ball classifier first hello_session own_parts se
 endforeach()
 if(SPIRALTORCH_TOOLKIT)
   spiraltorch_example(learning)
+  spiraltorch_example(links)
   spiraltorch_example(service)
   spiraltorch_example(plugin_host $<TARGET_FILE:plugin>)
 endif()

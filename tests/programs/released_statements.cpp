@@ -86,3 +86,46 @@ void name_nodes(const st::Hierarchy& h, const std::string& name, std::int32_t po
 bool is_on_hyperboloid(const st::nn::Parameter& p) {
   return std::holds_alternative<st::Lorentz>(p.manifold());
 }
+
+// 6. Visitors of a manifold: with the two cases of 0.3.0, and with the three of 0.4.0.
+
+struct TwoCases {
+  double operator()(const st::Euclidean&) const { return 0; }
+  double operator()(const st::PoincareBall& ball) const { return ball.curvature(); }
+};
+struct ThreeCases : TwoCases {
+  using TwoCases::operator();
+  double operator()(const st::Lorentz& hyperboloid) const { return hyperboloid.curvature(); }
+};
+double curvatures(const st::nn::Parameter& p) {
+  return std::visit(TwoCases(), p.manifold()) + std::visit(ThreeCases(), p.manifold());
+}
+
+// 7. Braces and lists of 0.4.0 that an IndexTensor must not make ambiguous.
+
+void edges_as_pairs(const std::vector<st::SparseMatrix::NodePair>& pairs) {
+  (void)st::SparseMatrix::from_edges(pairs);
+  (void)st::SparseMatrix::from_edges({{0, 1}});
+  (void)st::SparseMatrix::from_edges({{0, 1}, {1, 2}});
+  (void)st::SparseMatrix::from_edges({{0, 1}, {1, 2}, {2, 0}});
+  (void)st::SparseMatrix::from_edges({pairs[0], pairs[1]});
+}
+
+template <class Layer>
+void rows_of_a_table(Layer& layer, const st::IndexTensor& rows) {
+  (void)layer({1, 2, {0, 1}});
+  (void)layer.forward({2, 1});
+  (void)layer(rows);
+  (void)layer.forward(rows);
+  [[maybe_unused]] Tensor (Layer::*by_rows)(const st::IndexTensor&) = &Layer::forward;
+}
+template void rows_of_a_table(st::nn::Embedding&, const st::IndexTensor&);
+template void rows_of_a_table(st::nn::PoincareEmbedding&, const st::IndexTensor&);
+
+void pretrained(const Tensor& x) {
+  using Table = st::nn::PoincareEmbedding;
+  [[maybe_unused]] std::shared_ptr<Table> (*make)(const Tensor&, double, std::string) =
+      &Table::from_pretrained;
+  (void)Table::from_pretrained(x);
+  (void)Table::from_pretrained(x, -2);
+}

@@ -48,6 +48,33 @@ st::Tensor correct_writes(st::Tensor& x, const st::Tensor& y, nn::PoincareBatchN
   return st::Tensor::cat_rows({either(true), x[0], x.slice({0, 1}, {})});
 }
 
+template <class Rows>
+concept CanFill = requires(st::Tensor x, Rows rows) {
+  x[rows].fill_(0);
+};
+static_assert(!CanFill<st::IndexTensor>);
+
+void unnamed_scopes() {
+  st::InterruptScope([] {});                          // warning: nodiscard
+  st::ProgressScope([](const st::CallProgress&) {});  // warning: nodiscard
+  st::WarningScope([](std::string_view) {});          // warning: nodiscard
+  st::NoGrad();                                       // warning: nodiscard
+  st::CtrlC();                                        // warning: nodiscard
+  st::DeviceScope(st::DeviceId{});                    // warning: nodiscard
+  st::ScopedThreadCount(1);                           // warning: nodiscard
+}
+
+void ignored_results(const bool& stop) {
+  const st::InterruptScope first([&] { return stop; });               // warning: throw
+  const st::ProgressScope second([&](const auto&) { return stop; });  // warning: throw
+  const st::ProgressScope third([](const auto& at) { std::cout << at.done; });
+}
+
+double hyperboloid_as_ball(const st::Lorentz& hyperboloid) {
+  const st::PoincareBall ball = hyperboloid;  // warning: no ball
+  return ball.rim();
+}
+
 void null_names(const st::PathClassifier& classifier) {
   (void)classifier.top(nullptr);  // error: deleted
   std::cout << classifier.predict(std::string_view("tea")) << classifier.predict({"tea", "Acme"});
@@ -73,6 +100,9 @@ void dangling_views() {
   const auto& column = st::dataset::ColumnBatch().at(0);   // clang warning: temporary
   const auto& weight = nn::Linear(2, 2).weight();          // clang warning: temporary
   const auto& outputs = st::Prediction(weight).outputs();  // clang warning: temporary
-  std::cout << list.size() << column.index() << weight << outputs;
+  const auto& bias = nn::Linear(2, 2).bias();              // clang warning: temporary
+  const auto& log = nn::LearnableBall().log_curvature();   // clang warning: temporary
+  const auto& texts = nn::Linear(2, 2).metadata();         // clang warning: temporary
+  std::cout << list.size() << column.index() << weight << outputs << *bias << log << texts.size();
 }
 #endif

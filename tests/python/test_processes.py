@@ -123,6 +123,26 @@ PROGRAMS = {
         time.sleep(0.2)
         print(True)
     """,
+    "the end while threads are inside callbacks": """
+        inside = threading.Semaphore(0)
+        def linger(*_):
+            inside.release()
+            while True: time.sleep(0.001)
+        class Layer(st.nn.Module):
+            def forward(self, x): linger()
+        class Own(st.autograd.Function):
+            forward, backward = staticmethod(lambda ctx, x: x * 1.0), staticmethod(linger)
+        class Late:  # keeps the finalisation going until all threads have woken
+            def __del__(self, sleep=time.sleep): sleep(0.1)
+        x, tree = st.Tensor.ones(1, 1, requires_grad=True), Hierarchy.from_parents([-1, 0, 0, 1])
+        calls = [lambda: HierarchyEmbedding(dim=2).fit(tree, progress=linger),
+                 lambda: st.nn.Sequential(Layer())(x), lambda: Own.apply(x).backward()]
+        for call in calls:
+            threading.Thread(target=call, daemon=True).start()
+            assert inside.acquire(timeout=60)
+        os.late = Late()
+        print(True)
+    """,
     "no more threads to be had": """
         x = st.Tensor.ones(2000, 1000)
         resource.setrlimit(resource.RLIMIT_AS, (1 << 30, 1 << 30))

@@ -285,6 +285,29 @@ def test_unsupported_parts_are_named(tmp_path, folder):
         SentenceEncoder(tmp_path / "absent")
 
 
+@pytest.mark.parametrize(
+    ("variables", "cache"),
+    [
+        ({"HF_HUB_CACHE": "~/new", "HUGGINGFACE_HUB_CACHE": "~/old"}, "new"),
+        ({"HUGGINGFACE_HUB_CACHE": "~/old", "HF_HOME": "~/home"}, "old"),
+        ({"HF_HOME": "~/home", "XDG_CACHE_HOME": "~/caches"}, "home/hub"),
+        ({"XDG_CACHE_HOME": "~/caches"}, "caches/huggingface/hub"),
+        ({}, ".cache/huggingface/hub"),
+    ],
+)
+def test_the_cache_is_that_of_huggingface_hub(variables, cache, tmp_path, folder, monkeypatch):
+    model = tmp_path / cache / "models--acme--tiny"
+    (model / "snapshots" / "abc").mkdir(parents=True)
+    tiny_model(model / "snapshots" / "abc", folder / "vocab.txt")
+    add_modules(model / "snapshots" / "abc", "mean_tokens")
+    for name in ("HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE", "HF_HOME", "XDG_CACHE_HOME"):
+        monkeypatch.delenv(name, raising=False)
+    for name, value in {"HOME": str(tmp_path), **variables}.items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.setitem(sys.modules, "huggingface_hub", None)
+    assert SentenceEncoder("acme/tiny", revision="abc").revision == "abc"
+
+
 def test_downloads_happen_once_and_weights_come_last(tmp_path, folder, monkeypatch):
     calls, snapshot = [], tmp_path / "models--acme--tiny" / "snapshots" / "abc"
 

@@ -45,7 +45,7 @@ namespace detail {
 /// gives one for a session's device.
 class SPIRALTORCH_API DeviceScope {
  public:
-  explicit DeviceScope(DeviceId device) noexcept;
+  [[nodiscard]] explicit DeviceScope(DeviceId device) noexcept;
   ~DeviceScope();
   DeviceScope(const DeviceScope&) = delete;
   DeviceScope& operator=(const DeviceScope&) = delete;

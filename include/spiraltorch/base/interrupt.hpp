@@ -1,9 +1,11 @@
 // Cooperative cancellation of long calls, by a callback or by Ctrl-C.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <exception>
 #include <functional>
+#include <utility>
 
 #include "spiraltorch/base/api.hpp"
 
@@ -26,6 +28,14 @@ class TimeSpan {
   double seconds_;
 };
 
+namespace detail {
+/// A callback that seems to cancel a call by its result.
+template <class Callback, class... Arguments>
+concept ReturnsBool = requires(Callback& callback, Arguments... arguments) {
+  { callback(arguments...) } -> std::same_as<bool>;
+};
+}  // namespace detail
+
 /// While it exists, long calls of this thread call `check` about ten times a second, on this
 /// thread. An exception from `check` cancels the call: its results are dropped, and objects are
 /// left as its documentation says. Throw a type of your own, because some calls catch `Error`. The
@@ -38,7 +48,12 @@ class TimeSpan {
 /// @endcode
 class SPIRALTORCH_API InterruptScope {
  public:
-  explicit InterruptScope(std::function<void()> check, TimeSpan every = TimeSpan(0.1));
+  [[nodiscard]] explicit InterruptScope(std::function<void()> check,
+                                        TimeSpan every = TimeSpan(0.1));
+  template <detail::ReturnsBool Check>
+  [[deprecated("the result is ignored; throw to cancel the call")]] explicit InterruptScope(
+      Check check, TimeSpan every = TimeSpan(0.1))
+      : InterruptScope(std::function<void()>(std::move(check)), every) {}
   ~InterruptScope();
   InterruptScope(const InterruptScope&) = delete;
   InterruptScope& operator=(const InterruptScope&) = delete;
@@ -54,7 +69,7 @@ class SPIRALTORCH_API InterruptScope {
   InterruptScope* outer_;
 };
 
-/// The exception that a CtrlC scope throws.
+/// The exception that a CtrlC scope throws. Your own checks may throw it too.
 class SPIRALTORCH_API Interrupted : public std::exception {
  public:
   [[nodiscard]] const char* what() const noexcept override;
@@ -73,7 +88,7 @@ class SPIRALTORCH_API Interrupted : public std::exception {
 /// @endcode
 class SPIRALTORCH_API CtrlC {
  public:
-  CtrlC();
+  [[nodiscard]] CtrlC();
   ~CtrlC();
   CtrlC(const CtrlC&) = delete;
   CtrlC& operator=(const CtrlC&) = delete;
@@ -94,7 +109,7 @@ SPIRALTORCH_API InterruptCheck set_interrupt_check(InterruptCheck check) noexcep
 /// changes that must be atomic, and while holding a lock that a check may wait for.
 class SPIRALTORCH_API NoInterrupt {
  public:
-  NoInterrupt() noexcept;
+  [[nodiscard]] NoInterrupt() noexcept;
   ~NoInterrupt();
   NoInterrupt(const NoInterrupt&) = delete;
   NoInterrupt& operator=(const NoInterrupt&) = delete;

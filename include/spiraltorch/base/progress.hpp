@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -33,8 +34,12 @@ struct CallProgress {
 /// @endcode
 class SPIRALTORCH_API ProgressScope {
  public:
-  explicit ProgressScope(std::function<void(const CallProgress&)> report,
-                         TimeSpan every = TimeSpan(0.1));
+  [[nodiscard]] explicit ProgressScope(std::function<void(const CallProgress&)> report,
+                                       TimeSpan every = TimeSpan(0.1));
+  template <detail::ReturnsBool<const CallProgress&> Report>
+  [[deprecated("the result is ignored; throw to cancel the call")]] explicit ProgressScope(
+      Report report, TimeSpan every = TimeSpan(0.1))
+      : ProgressScope(std::function<void(const CallProgress&)>(std::move(report)), every) {}
 
  private:
   std::function<void(const CallProgress&)> report_;

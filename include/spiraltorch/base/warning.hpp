@@ -20,7 +20,7 @@ SPIRALTORCH_API WarningHandler set_warning_handler(WarningHandler handler) noexc
 /// to the standard error.
 class SPIRALTORCH_API WarningScope {
  public:
-  explicit WarningScope(std::function<void(std::string_view message)> handler);
+  [[nodiscard]] explicit WarningScope(std::function<void(std::string_view message)> handler);
   ~WarningScope();
   WarningScope(const WarningScope&) = delete;
   WarningScope& operator=(const WarningScope&) = delete;

@@ -112,7 +112,7 @@ SPIRALTORCH_API Communicator init(const InitOptions& options = {});
 /// alone.
 class SPIRALTORCH_API Scope {
  public:
-  explicit Scope(const Communicator& communicator = {});
+  [[nodiscard]] explicit Scope(const Communicator& communicator = {});
   ~Scope();
   Scope(const Scope&) = delete;
   Scope& operator=(const Scope&) = delete;

@@ -192,7 +192,9 @@ struct EmbeddingEvaluation {
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const EmbeddingEvaluation& evaluation);
 
 /// Where points lie that others trained. "poincare": in the ball of this curvature; "lorentz": on
-/// the hyperboloid, time first; "euclidean": in flat space.
+/// the hyperboloid, time first; "euclidean": in flat space. If the points or their file record a
+/// space (see `nn::Parameter`), it replaces these defaults, and other values that differ from it
+/// get a warning.
 struct PointSpace {
   std::string manifold = "poincare";
   double curvature = -1.0;
@@ -300,8 +302,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
                                                       const search::PointRows& points,
                                                       const PointSpace& space = {});
   /// The same from a file: word2vec's text format, CSV, rows of numbers, or safetensors with one
-  /// matrix, or one called "vectors". Names are the file's, where none are given, else the rows'
-  /// numbers.
+  /// matrix, one called "vectors", or a module's only table of points. Names are the file's, where
+  /// none are given, else the rows' numbers.
   [[nodiscard]] static HierarchyEmbedding read_points(const std::string& path,
                                                       std::vector<std::string> names = {},
                                                       const PointSpace& space = {});
@@ -539,5 +541,12 @@ class SPIRALTORCH_API HierarchyEmbedding {
   EmbeddingOptions options_;
   Current current_;
 };
+
+namespace detail {
+/// `HierarchyEmbedding::read_points` for callers who can tell a stated default from none.
+[[nodiscard]] SPIRALTORCH_API HierarchyEmbedding read_points(const std::string& path,
+                                                             std::vector<std::string> names,
+                                                             const StatedSpace& stated);
+}  // namespace detail
 
 }  // namespace spiraltorch

@@ -1,11 +1,13 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/geometry/lorentz.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
+#include "spiraltorch/tensor/recorded_space.hpp"
 
 namespace spiraltorch {
 
@@ -25,5 +27,13 @@ using Manifold = std::variant<Euclidean, PoincareBall, Lorentz>;
 [[nodiscard]] SPIRALTORCH_API std::string shown_rim(const PoincareBall& ball);
 /// "Euclidean()", "PoincareBall(curvature=-1)", "Lorentz(curvature=-1)".
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const Manifold& manifold);
+
+namespace detail {
+/// Returns the record that the points of a parameter on this manifold carry.
+[[nodiscard]] KnownSpace record_of(const Manifold& manifold) noexcept;
+/// Warns if a hyperbolic manifold is given points that carry another one.
+void warn_of_other_manifold(std::string_view op, const Tensor& points, const Manifold& manifold,
+                            bool once = false);
+}  // namespace detail
 
 }  // namespace spiraltorch

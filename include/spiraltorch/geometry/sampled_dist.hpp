@@ -16,7 +16,8 @@ namespace spiraltorch::geometry {
 /// finite, beyond the ball's rim, beyond radius 9.9/√κ of the hyperboloid, or differs from its
 /// query by less than 10⁻⁸ of its norm.
 ///
-/// Throws as `ops::sampled_products` does.
+/// Throws as `ops::sampled_products` does. It warns once if the table is a parameter of another
+/// hyperbolic space.
 ///
 /// @code
 ///   const auto rows = IndexTensor::from_values(1, 2, {2, 0});

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -7,6 +8,18 @@
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
+
+namespace spiraltorch::detail {
+
+/// Its argument is deduced, so that braces such as `layer({1, 2, {0, 1}})` make a `Tensor` and are
+/// not ambiguous.
+template <class Rows>
+concept DeducedIndices = std::convertible_to<const Rows&, IndexTensor>;
+
+/// Returns the (B, L·dim) rows of a table for (B, L) numbers.
+[[nodiscard]] SPIRALTORCH_API Tensor look_up(const Tensor& table, const IndexTensor& input);
+
+}  // namespace spiraltorch::detail
 
 namespace spiraltorch::nn {
 
@@ -22,9 +35,15 @@ class SPIRALTORCH_API Embedding final : public Module {
 
   /// Integers as float32 numbers: exact up to 2²⁴.
   Tensor forward(const Tensor& input) override;
-  Tensor forward(const IndexTensor& input);
+  template <detail::DeducedIndices Rows>
+  Tensor forward(const Rows& input) {
+    return detail::look_up(weight_, input);
+  }
   using Module::operator();
-  Tensor operator()(const IndexTensor& input) { return forward(input); }
+  template <detail::DeducedIndices Rows>
+  Tensor operator()(const Rows& input) {
+    return forward(input);
+  }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] std::string repr() const override;
 
@@ -41,18 +60,27 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   PoincareEmbedding(std::int64_t count, std::int64_t dim, double curvature = -1.0,
                     double init_radius = 1e-3, std::string name = "poincare_embedding",
                     double rim = kBallMax);
-  /// A table of these points, a copy on their device; each row is projected into the ball.
-  /// `non_finite`; `curvature`.
+  /// Returns a table with a copy of these points, on their device. Each row is projected into the
+  /// ball that the points carry (see `Parameter`), or else into that of curvature −1. Throws
+  /// `InvalidArgument` if a coordinate is not finite or the points carry a hyperboloid.
+  [[nodiscard]] static std::shared_ptr<PoincareEmbedding> from_pretrained(const Tensor& points);
+  /// The same with a stated curvature. It warns if the points carry another one.
   [[nodiscard]] static std::shared_ptr<PoincareEmbedding> from_pretrained(
-      const Tensor& points, double curvature = -1.0, std::string name = "poincare_embedding");
+      const Tensor& points, double curvature, std::string name = "poincare_embedding");
   /// The same in a ball whose rim may lie farther out.
   [[nodiscard]] static std::shared_ptr<PoincareEmbedding> from_pretrained(
       const Tensor& points, const PoincareBall& ball, std::string name = "poincare_embedding");
 
   Tensor forward(const Tensor& input) override;
-  Tensor forward(const IndexTensor& input);
+  template <detail::DeducedIndices Rows>
+  Tensor forward(const Rows& input) {
+    return detail::look_up(weight_, input);
+  }
   using Module::operator();
-  Tensor operator()(const IndexTensor& input) { return forward(input); }
+  template <detail::DeducedIndices Rows>
+  Tensor operator()(const Rows& input) {
+    return forward(input);
+  }
   /// Between the points i and j.
   [[nodiscard]] double distance(std::int64_t i, std::int64_t j) const;
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }

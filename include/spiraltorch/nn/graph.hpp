@@ -35,7 +35,9 @@ class SPIRALTORCH_API GraphLayer : public Module {
   Tensor forward(const Tensor& input) final;
 
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
-  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept { return bias_; }
+  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept SPIRALTORCH_BOUND {
+    return bias_;
+  }
 
  protected:
   GraphLayer(const char* type, Shape weight, std::string name, bool bias);

@@ -28,7 +28,9 @@ class SPIRALTORCH_API LearnableBall final : public Module {
   /// Creates the ball. `curvature` is the initial value. It and `rim` are as for `PoincareBall`.
   explicit LearnableBall(double curvature = -1.0, std::string name = "ball", double rim = kBallMax);
   Tensor forward(const Tensor& input) override { return expmap0(input); }
-  [[nodiscard]] const Parameter& log_curvature() const noexcept { return log_curvature_; }
+  [[nodiscard]] const Parameter& log_curvature() const noexcept SPIRALTORCH_BOUND {
+    return log_curvature_;
+  }
   /// Returns the current curvature as a tracked (1,1) tensor.
   [[nodiscard]] Tensor curvature() const;
   /// Returns 1/√κ as a tracked (1,1) tensor.

@@ -20,7 +20,9 @@ class SPIRALTORCH_API LearnableLorentz final : public Module {
   /// `curvature` is the initial value. Throws `InvalidArgument` (`curvature`) if `Lorentz` would.
   explicit LearnableLorentz(double curvature = -1.0, std::string name = "lorentz");
   Tensor forward(const Tensor& input) override { return expmap0(lift(input)); }
-  [[nodiscard]] const Parameter& log_curvature() const noexcept { return log_curvature_; }
+  [[nodiscard]] const Parameter& log_curvature() const noexcept SPIRALTORCH_BOUND {
+    return log_curvature_;
+  }
   /// Returns the current curvature as a tracked (1,1) tensor.
   [[nodiscard]] Tensor curvature() const;
   /// Returns 1/√κ as a tracked (1,1) tensor.

@@ -31,7 +31,9 @@ class SPIRALTORCH_API Linear final : public Module {
   /// Followed by Relu in the same operation.
   [[nodiscard]] Tensor forward(const Tensor& input, bool relu) const;
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
-  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept { return bias_; }
+  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept SPIRALTORCH_BOUND {
+    return bias_;
+  }
   [[nodiscard]] const std::string& name() const noexcept SPIRALTORCH_BOUND { return name_; }
   [[nodiscard]] std::string repr() const override;
 

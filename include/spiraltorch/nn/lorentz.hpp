@@ -32,7 +32,9 @@ class SPIRALTORCH_API LorentzLinear final : public Module {
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return hyperboloid_.curvature(); }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
-  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept { return bias_; }
+  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept SPIRALTORCH_BOUND {
+    return bias_;
+  }
   [[nodiscard]] std::string repr() const override;
 
  private:

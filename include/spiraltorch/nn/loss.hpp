@@ -213,7 +213,9 @@ class SPIRALTORCH_API CrossEntropy final : public Loss {
                                     const Tensor& weight) const override;
   [[nodiscard]] std::string repr() const override;
   /// None where all are 1.
-  [[nodiscard]] const std::vector<double>& class_weights() const noexcept { return class_weights_; }
+  [[nodiscard]] const std::vector<double>& class_weights() const noexcept SPIRALTORCH_BOUND {
+    return class_weights_;
+  }
   [[nodiscard]] std::optional<std::int64_t> ignore_index() const noexcept { return ignore_index_; }
   /// Whether it has no weights of classes, no smoothing and no ignored class.
   [[nodiscard]] bool plain() const noexcept {

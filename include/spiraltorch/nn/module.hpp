@@ -129,7 +129,8 @@ class SPIRALTORCH_API Module {
   /// A text that is saved and loaded with the module: class names, a vocabulary. An empty one takes
   /// the key away.
   void set_metadata(std::string_view key, std::string value);
-  [[nodiscard]] const std::map<std::string, std::string>& metadata() const noexcept {
+  [[nodiscard]] const std::map<std::string, std::string>& metadata() const noexcept
+      SPIRALTORCH_BOUND {
     return metadata_;
   }
   /// All below this one, each at its first place, with the path there: "0.", "0.inner.".

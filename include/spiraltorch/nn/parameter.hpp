@@ -14,6 +14,10 @@ namespace spiraltorch::nn {
 /// A leaf tensor that knows its manifold and may have a tape. A handle like any Tensor: copies
 /// share everything.
 ///
+/// Its copies, its rows and its file keep the manifold, which `search::Index`,
+/// `HierarchyEmbedding::from_points` and `PoincareEmbedding::from_pretrained` use. Results of
+/// computations do not.
+///
 /// A backward pass delivers its summed contribution once: to the tape (`accumulate_wave`), if there
 /// is one, else into `grad`; with a tape `grad` reads the tape's buffer.
 ///

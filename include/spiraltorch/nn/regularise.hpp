@@ -36,8 +36,12 @@ class SPIRALTORCH_API LayerNorm final : public Module {
   explicit LayerNorm(std::int64_t dim, double eps = 1e-5, std::string name = "layer_norm",
                      LayerNormOptions options = {});
   Tensor forward(const Tensor& input) override;
-  [[nodiscard]] const std::optional<Parameter>& weight() const noexcept { return weight_; }
-  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept { return bias_; }
+  [[nodiscard]] const std::optional<Parameter>& weight() const noexcept SPIRALTORCH_BOUND {
+    return weight_;
+  }
+  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept SPIRALTORCH_BOUND {
+    return bias_;
+  }
   [[nodiscard]] std::string repr() const override;
 
  private:

@@ -56,7 +56,9 @@ class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
   ZSpaceProjector(const OpenTopos& topos, const TextEncoder& encoder,
                   ProjectorOptions options = {});
 
-  [[nodiscard]] const ProjectorOptions& options() const noexcept { return options_; }
+  [[nodiscard]] const ProjectorOptions& options() const noexcept SPIRALTORCH_BOUND {
+    return options_;
+  }
   [[nodiscard]] double curvature() const noexcept { return topos_.curvature(); }
   [[nodiscard]] const OpenTopos& topos() const noexcept SPIRALTORCH_BOUND { return topos_; }
   /// The encoder, if it is a LanguageWaveEncoder; `unsupported` otherwise.

@@ -47,7 +47,7 @@ class SPIRALTORCH_API Sequences {
 /// however deeply they are nested in other modules. Without lengths nothing changes.
 class SPIRALTORCH_API SequenceScope {
  public:
-  explicit SequenceScope(std::optional<Sequences> lengths);
+  [[nodiscard]] explicit SequenceScope(std::optional<Sequences> lengths);
   ~SequenceScope();
   SequenceScope(const SequenceScope&) = delete;
   SequenceScope& operator=(const SequenceScope&) = delete;

@@ -6,8 +6,9 @@
 #include "spiraltorch/tensor/tensor.hpp"
 
 /// Losses as one operation: value and gradient from one pass over prediction p and target t.
-/// Nothing is recorded; shapes are the caller's to check. Evaluated in double (on devices without:
-/// float32), rounded once. A target or prediction that does not fit makes the value NaN.
+/// Nothing is recorded. Evaluated in double (on devices without: float32), rounded once. They throw
+/// `InvalidArgument` if the shapes do not fit, and `DeviceError` if the devices differ. An element
+/// outside its range makes the value NaN.
 namespace spiraltorch::ops {
 
 /// A loss and its gradient.

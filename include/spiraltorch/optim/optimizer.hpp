@@ -103,7 +103,9 @@ class SPIRALTORCH_API Optimizer {
   /// them, and no waiting for a device. Of a class from outside the library, its `step`.
   void step_finite();
   void zero_grad();
-  [[nodiscard]] const std::vector<ParamGroup>& param_groups() const noexcept { return groups_; }
+  [[nodiscard]] const std::vector<ParamGroup>& param_groups() const noexcept SPIRALTORCH_BOUND {
+    return groups_;
+  }
   [[nodiscard]] Rule rule() const noexcept { return rule_; }
   /// Of all groups, in order.
   [[nodiscard]] std::vector<nn::Parameter> parameters() const;

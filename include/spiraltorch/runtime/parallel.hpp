@@ -26,7 +26,7 @@ SPIRALTORCH_API void set_thread_count(int count);
 /// @endcode
 class SPIRALTORCH_API ScopedThreadCount {
  public:
-  explicit ScopedThreadCount(std::optional<int> count);
+  [[nodiscard]] explicit ScopedThreadCount(std::optional<int> count);
   ~ScopedThreadCount();
   ScopedThreadCount(const ScopedThreadCount&) = delete;
   ScopedThreadCount& operator=(const ScopedThreadCount&) = delete;

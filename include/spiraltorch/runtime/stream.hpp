@@ -40,7 +40,7 @@ class SPIRALTORCH_API StreamScope {
   using Allocate = std::function<std::shared_ptr<void>(std::size_t bytes)>;
 
   /// Throws `DeviceError` unless it is a CUDA or HIP device.
-  StreamScope(DeviceId device, void* stream, Allocate allocate);
+  [[nodiscard]] StreamScope(DeviceId device, void* stream, Allocate allocate);
   ~StreamScope();
   StreamScope(const StreamScope&) = delete;
   StreamScope& operator=(const StreamScope&) = delete;

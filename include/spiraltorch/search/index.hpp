@@ -27,7 +27,8 @@ namespace spiraltorch::search {
 
 class IndexParts;
 
-/// The space and the names of an index's points.
+/// The space and the names of an index's points. If they carry their space (see `nn::Parameter`),
+/// it replaces the defaults "poincare" and −1, and other values that differ from it get a warning.
 struct IndexOptions {
   /// "poincare": points of the ball; "lorentz": of the hyperboloid, time first.
   std::string manifold = "poincare";

@@ -21,7 +21,7 @@ SPIRALTORCH_API void set_grad_enabled(bool enabled) noexcept;
 /// While it lives, nothing is recorded on this thread.
 class NoGrad {
  public:
-  NoGrad() : before_(grad_enabled()) { set_grad_enabled(false); }
+  [[nodiscard]] NoGrad() : before_(grad_enabled()) { set_grad_enabled(false); }
   ~NoGrad() { set_grad_enabled(before_); }
   NoGrad(const NoGrad&) = delete;
   NoGrad& operator=(const NoGrad&) = delete;

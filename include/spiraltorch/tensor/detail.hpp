@@ -10,6 +10,7 @@
 #include "spiraltorch/base/shape.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
+#include "spiraltorch/tensor/recorded_space.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 /// What operations need of a tensor's inside. Not part of the API.
@@ -38,7 +39,8 @@ struct Storage {
 };
 
 /// Returns x's elements in another shape, as a constant that no later change of x reaches. A large
-/// tensor on the host shares its buffer with the result until either is changed.
+/// tensor on the host shares its buffer with the result until either is changed, unless it is a
+/// parameter.
 [[nodiscard]] SPIRALTORCH_API Tensor reshaped(const Tensor& x, Shape shape);
 /// Gives x a buffer that no reshaped tensor shares. It precedes every change in place.
 SPIRALTORCH_API void unshare(const Tensor& x);
@@ -83,6 +85,7 @@ struct TensorImpl {
   std::shared_ptr<const RowGradient> row_grad;  // the same of few rows; then `grad` is absent
   std::shared_ptr<GradientSink> sink;           // parameters only
   std::shared_ptr<GraphNode> node;              // results of recorded operations only
+  KnownSpace space;                             // of the rows, if they are known to be points
 };
 
 /// Has `explain` look for the reason, and throw it, if a (1,1) result is NaN: at once where the

@@ -1,8 +1,11 @@
 #pragma once
 
+#include <concepts>
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -11,15 +14,44 @@
 #include "spiraltorch/base/shape.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch {
 
-/// A two-dimensional, row-major matrix of integers: columns found by rank selection, counts.
-/// int32, or int64 where an element may exceed it. A handle: copies share storage. Axes may be 0.
+namespace detail {
+/// Truth values are no row numbers.
+template <class T>
+concept Integer = std::integral<T> && !std::same_as<T, bool>;
+}  // namespace detail
+
+/// A two-dimensional, row-major matrix of integers: rows to select, edges, or the columns that
+/// top-k selection found. It is int32, or int64 where an element may exceed that. Copies share
+/// their storage, and axes may be 0. `ops/indices.hpp` converts it from and to other arrays.
+///
+/// @code
+///   const IndexTensor edges(3, 2, {0, 1, 1, 2, 2, 0});
+///   const IndexTensor batch = edges.slice({0, 2}, {});
+///   const Tensor sources = Tensor::randn(3, 8)[batch.slice({}, {0, 1})];
+/// @endcode
 class SPIRALTORCH_API IndexTensor {
  public:
   /// Without rows and columns, until it is assigned to; so is one that was moved from.
   IndexTensor() noexcept;
+  /// Copies rows·cols integers in row-major order to the default device. Throws `InvalidArgument`
+  /// if their number differs or one exceeds int64.
+  IndexTensor(std::int64_t rows, std::int64_t cols, std::initializer_list<std::int64_t> values);
+  template <detail::Integer T>
+  IndexTensor(std::int64_t rows, std::int64_t cols, const std::vector<T>& values)
+      : IndexTensor(narrowest({rows, cols}, {values.begin(), values.end()}, std::is_signed_v<T>)) {}
+  /// Makes one row of a list, as in `index_select(x, rows)`.
+  template <detail::Integer T>
+  IndexTensor(const std::vector<T>& values)  // NOLINT(google-explicit-constructor)
+      : IndexTensor(1, std::ssize(values), values) {}
+  /// Makes a row of each pair, such as an edge. It is explicit because `SparseMatrix::from_edges`
+  /// takes both types.
+  template <detail::Integer T>
+  explicit IndexTensor(const std::vector<std::pair<T, T>>& pairs)
+      : IndexTensor(std::ssize(pairs), 2, flattened(pairs)) {}
   /// Uninitialised memory. `invalid_shape` for a negative axis; `dtype` unless i32 or i64.
   [[nodiscard]] static IndexTensor empty(std::int64_t rows, std::int64_t cols, ElementType type,
                                          DeviceId device = {});
@@ -51,6 +83,14 @@ class SPIRALTORCH_API IndexTensor {
   [[nodiscard]] std::int64_t item() const;
   /// Negative positions count from the end; `out_of_range`.
   [[nodiscard]] std::int64_t at(std::int64_t i, std::int64_t j) const;
+  [[nodiscard]] std::int64_t operator()(std::int64_t i, std::int64_t j) const { return at(i, j); }
+  /// Returns a copy of the rows and columns that Python's slices would select, in time proportional
+  /// to its size. `{0, 1}` is the first row or column, while `{0}` runs from there to the end.
+  [[nodiscard]] IndexTensor slice(Slice rows, Slice cols) const;
+  /// Returns a (1,cols) copy of a row. Negative numbers count from the end. Throws `OutOfRange`.
+  [[nodiscard]] IndexTensor row(std::int64_t i) const;
+  /// Returns a copy of the listed rows, as `row` does of one.
+  [[nodiscard]] IndexTensor operator[](const IndexTensor& rows) const;
   /// The same tensor if it is there already, else a copy.
   [[nodiscard]] IndexTensor to(DeviceId device) const;
   /// The smallest and the largest element, (0, -1) without elements. Host memory is read each time,
@@ -62,6 +102,19 @@ class SPIRALTORCH_API IndexTensor {
  private:
   struct Bounds;
   IndexTensor(std::shared_ptr<Buffer> buffer, Shape shape, ElementType type);
+  [[nodiscard]] static IndexTensor narrowest(Shape shape, const std::vector<std::int64_t>& values,
+                                             bool were_signed);
+  template <class T>
+  [[nodiscard]] static std::vector<T> flattened(const std::vector<std::pair<T, T>>& pairs) {
+    std::vector<T> out;
+    out.reserve(2 * pairs.size());
+    for (const auto& [first, second] : pairs) {
+      out.push_back(first);
+      out.push_back(second);
+    }
+    return out;
+  }
+
   std::shared_ptr<Buffer> buffer_;
   std::shared_ptr<Bounds> bounds_;  // of memory on a device
   Shape shape_;

@@ -1,6 +1,7 @@
 // Records an operation with several results. Programs use `autograd::MultiFunction`.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <optional>
 #include <string_view>
@@ -27,7 +28,9 @@ SPIRALTORCH_API void record_results(const std::vector<Tensor>& results, std::str
                                     const std::vector<Tensor>& inputs,
                                     const std::vector<Tensor>& saved, JointBackward backward);
 
-/// Returns the owners of the operations that this handle alone keeps alive.
-[[nodiscard]] SPIRALTORCH_API std::vector<void*> exclusive_owners(const Tensor& x);
+/// Returns the owners of the operations that this handle alone keeps alive. It looks at no more
+/// than `most` operations, the nearest first.
+[[nodiscard]] SPIRALTORCH_API std::vector<void*> exclusive_owners(const Tensor& x,
+                                                                  std::size_t most);
 
 }  // namespace spiraltorch::detail

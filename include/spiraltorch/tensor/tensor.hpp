@@ -58,6 +58,7 @@ struct Number {
 };
 }  // namespace detail
 
+class IndexTensor;
 class TensorElement;
 class TensorRow;
 
@@ -175,7 +176,8 @@ class SPIRALTORCH_API Tensor {
 
   // --- files --------------------------------------------------------------------------------
   /// A safetensors file that holds the elements under the name "tensor", replaced whole or not at
-  /// all; `io`.
+  /// all; `io`. It records the manifold of a parameter, which `load` passes on to `search::Index`
+  /// and others.
   void save(const std::string& path) const;
   void save(std::ostream& out) const;
   /// Of such a file, or any that holds one tensor of at most two axes: other number types are
@@ -206,6 +208,10 @@ class SPIRALTORCH_API Tensor {
   [[nodiscard]] TensorElement operator()(std::int64_t i, std::int64_t j) &;
   /// Row i, a copy, of which [j] is an element.
   [[nodiscard]] TensorRow operator[](std::int64_t i) const;
+  /// Returns a copy of the listed rows, as `ops::index_select` does. It is const so that a write to
+  /// it, which would be lost, does not compile.
+  // NOLINTNEXTLINE(readability-const-return-type)
+  [[nodiscard]] const Tensor operator[](const IndexTensor& rows) const;
 
   // --- arithmetic (broadcasting: (1,c), (r,1), (1,1)) ---------------------------------------
   [[nodiscard]] Tensor add(const Tensor& o) const;

@@ -53,7 +53,9 @@ class SPIRALTORCH_API EpochSource {
   [[nodiscard]] NextBatch for_evaluation() const;
   /// Batches of a pass, where known.
   [[nodiscard]] std::optional<std::int64_t> num_batches() const;
-  [[nodiscard]] const std::optional<DataLoader>& loader() const noexcept { return loader_; }
+  [[nodiscard]] const std::optional<DataLoader>& loader() const noexcept SPIRALTORCH_BOUND {
+    return loader_;
+  }
 
   EpochSource(const EpochSource&) = default;
   EpochSource& operator=(const EpochSource&) = default;

@@ -65,7 +65,9 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
   [[nodiscard]] dataset::TableEncoding encoding() const;
   /// Returns the names of the classes; empty if the target is a number.
   [[nodiscard]] std::vector<std::string> classes() const { return encoding().classes(); }
-  [[nodiscard]] const TableModelOptions& options() const noexcept { return options_; }
+  [[nodiscard]] const TableModelOptions& options() const noexcept SPIRALTORCH_BOUND {
+    return options_;
+  }
   [[nodiscard]] std::string repr() const override;
 
  protected:

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import math
+import warnings
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
@@ -26,6 +28,7 @@ class _Place(NamedTuple):
     value: _core.Tensor
     is_turned: bool = False
     is_vector: bool = False
+    curvature: float | None = None  # of its layer, if that has a fixed one
 
     def to_torch(self) -> torch.Tensor:
         tensor = torch.from_dlpack(self.value.detach().to("cpu").clone())
@@ -43,10 +46,12 @@ class _Place(NamedTuple):
 def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
     """The parameters of a native layer, whose names are "layer::weight"."""
     is_turned = type(layer).__name__ in _TURNED
+    curvature = getattr(layer, "curvature", lambda: None)()
+    fixed = curvature if isinstance(curvature, float) else None
     for name, parameter in layer.named_parameters():
         short = name.rpartition("::")[2]
         is_matrix = short == "weight" and not isinstance(layer, nn.LayerNorm)
-        yield _Place(prefix + short, parameter, is_matrix and is_turned, not is_matrix)
+        yield _Place(prefix + short, parameter, is_matrix and is_turned, not is_matrix, fixed)
 
 
 def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:
@@ -78,10 +83,28 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
             if isinstance(value, nn.Module):
                 yield from _places(value, f"{prefix}{name}.")
             elif isinstance(value, nn.Parameter):
-                yield _Place(prefix + name, value)
+                curvature = getattr(value.manifold, "curvature", lambda: None)()
+                yield _Place(prefix + name, value, curvature=curvature)
     for name, buffer in module.named_buffers():
         if "." not in name:  # its own
             yield _Place(prefix + name, buffer)
+
+
+def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, Any]) -> None:
+    """A native layer keeps its curvature, so weights of another one compute something else."""
+    own = {
+        f"{name[: name.rfind('.') + 1]}manifold.{FIXED_CURVATURE}": place.curvature
+        for name, place in places.items()
+        if place.curvature is not None
+    }
+    for key in sorted(own.keys() & state.keys()):
+        if not math.isclose(stored := float(state[key]), own[key], rel_tol=1e-6):
+            warnings.warn(
+                f"[state_from_torch] {key!r} is {stored:g}, but the module has the curvature "
+                f"{own[key]:g}: make the module with the stored one",
+                RuntimeWarning,
+                stacklevel=3,
+            )
 
 
 def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
@@ -101,9 +124,10 @@ def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:
         The model that receives them.
     state : dict
         A `state_dict`, also from `torch.load` or `safetensors.torch.load_file`. Both models
-        must have the same names.
+        must have the same names. A fixed curvature that differs from the module's gets a warning.
     """
     places = {place.name: place for place in _places(module)}
+    _warn_of_other_curvatures(places, state)
     state = {name: x for name, x in state.items() if name.rpartition(".")[2] != FIXED_CURVATURE}
     missing, unexpected = sorted(places.keys() - state.keys()), sorted(state.keys() - places.keys())
     if missing or unexpected:

@@ -110,6 +110,11 @@ void* map_pages(std::size_t size) {
 }
 
 [[noreturn]] void refuse(std::size_t bytes) {
+  if (bytes <= whole_memory()) {
+    fail(Errc::out_of_memory, "allocate",
+         text("the system refused ", bytes,
+              " more bytes: free some memory, or raise the limit of the process"));
+  }
   fail(Errc::out_of_memory, "allocate",
        text("bytes: got ", bytes, ", expected at most what the CPU has (", whole_memory(), ")"));
 }

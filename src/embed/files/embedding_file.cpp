@@ -207,6 +207,11 @@ HierarchyEmbedding HierarchyEmbedding::read(const SafetensorsFile& file, const s
   const StoredArrays stored{"load", path, "an embedding in safetensors", file};
   try {
     const SafetensorsMetadata& metadata = file.metadata;
+    if (metadata.contains("manifolds") || metadata.contains("hyperboloids")) {
+      stored.refuse(
+          "parameters without the names of their rows (convert a table with "
+          "HierarchyEmbedding.read_points(path, names).save)");
+    }
     const std::string& format = metadata.at("format");
     if (format != kFormat && format != kBatchFormat) stored.refuse("another format");
     HierarchyEmbedding out(parse_options(Json::parse(metadata.at("options"))));

@@ -49,7 +49,11 @@ std::string replace_white_space(std::string_view name, const std::string& space)
 // in double would misread float32's shortest form.
 class CoordinateText {
  public:
-  explicit CoordinateText(const HierarchyEmbedding& e) {
+  CoordinateText(const char* op, const HierarchyEmbedding& e) {
+    if (e.options().manifold != "euclidean" && e.options().curvature != -1.0) {
+      warn(text('[', op, "] this format cannot record the curvature ", e.options().curvature,
+                ": state it when you read the points, or use save"));
+    }
     if (e.options().dtype == "float64" || e.exact_nodes()) {
       wide_ = e.coordinates();
     } else {
@@ -132,7 +136,7 @@ void export_table(const HierarchyEmbedding& embedding, const std::string& path,
   const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
   const EmbeddedNodes& nodes = *EmbeddingState::of(now, kOp)->nodes;
   for (const auto* texts : {&nodes.names, &nodes.labels}) check_table_cells(*texts, delimiter);
-  const CoordinateText numbers(now);
+  const CoordinateText numbers(kOp, now);
   std::string header = nodes.labels.empty() ? "id" : text("id", delimiter, "label");
   for (std::size_t j = 0; j < numbers.cols(); ++j) header += text(delimiter, 'x', j);
   const Lines lines{header + '\n', nodes.names.size(), delimiter};
@@ -162,7 +166,7 @@ void HierarchyEmbedding::export_csv(const std::string& path, bool guard_formulas
     warn(text("[export_csv] name '", shown(*found), "': read_points drops a carriage return ",
               "before a line feed; save keeps names as they are"));
   }
-  write_lines("export_csv", path, CoordinateText(now), {"", names.size(), ','},
+  write_lines("export_csv", path, CoordinateText("export_csv", now), {"", names.size(), ','},
               [&](std::size_t i) { return cell_of_name(names[i], guard_formulas); });
 }
 
@@ -194,7 +198,7 @@ void HierarchyEmbedding::export_word2vec(const std::string& path,
     }
   }
   written.clear();
-  const CoordinateText numbers(now);
+  const CoordinateText numbers(kOp, now);
   write_lines(kOp, path, numbers,
               {text(names.size(), ' ', numbers.cols(), '\n'), names.size(), ' '}, name_of);
 }

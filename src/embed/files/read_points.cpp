@@ -58,8 +58,37 @@ std::vector<double> numbers_of(const SafetensorsEntry& entry) {
   return out;
 }
 
-// Reads the file's matrix. If there are several, it takes the one with a usual name for points.
-NamedRows read_tensors(const SafetensorsFile& file, const std::string& path) {
+// Finds the space of a matrix without a record in the curvature that is stored beside it. The
+// layers for PyTorch do not store the model, but no point of the hyperboloid lies inside the ball.
+detail::KnownSpace space_beside(const SafetensorsFile& file, const std::string& name,
+                                double first_coordinate, bool is_stated) {
+  const std::string own = name.substr(0, name.rfind('.') + 1) + "manifold.";
+  for (const SafetensorsEntry& entry : file.entries) {
+    const bool is_log = entry.name.ends_with("log_curvature");
+    const bool is_number =
+        type_of(entry) && std::ranges::count(entry.shape, 1) == std::ssize(entry.shape);
+    if (!is_number || !(is_log || entry.name.ends_with("fixed_curvature"))) {
+      continue;
+    }
+    double value = 0.0;
+    copy_array({entry.bytes.data(), *type_of(entry), 1, 1}, std::span(&value, 1));
+    const double curvature = is_log ? -std::exp(value) : value;
+    if (entry.name.starts_with(own)) {
+      return detail::RecordedSpace{first_coordinate * std::sqrt(-curvature) > kWidestRim,
+                                   curvature};
+    }
+    if (!is_stated && (is_log || curvature != -1.0)) {
+      warn(text('[', kRead, "] '", shown(entry.name), "' holds the curvature ", curvature,
+                ", but the file does not say whether '", shown(name),
+                "' holds points of that space: state `curvature` if it does"));
+    }
+  }
+  return {};
+}
+
+// Reads the file's matrix. If there are several, it takes the one with a usual name for points, or
+// else the only one of several points that has a recorded space.
+NamedRows read_tensors(const SafetensorsFile& file, const std::string& path, bool is_stated) {
   std::vector<const SafetensorsEntry*> tables;
   std::vector<std::string> called;
   for (const SafetensorsEntry& entry : file.entries) {
@@ -71,13 +100,23 @@ NamedRows read_tensors(const SafetensorsFile& file, const std::string& path) {
     constexpr std::array<std::string_view, 4> kUsual{"vectors", "embeddings", "weight", "points"};
     return std::ranges::find(kUsual, e->name) != kUsual.end();
   };
-  const auto found = tables.size() == 1 ? tables.begin() : std::ranges::find_if(tables, is_usual);
+  const auto has_points = [&file](const SafetensorsEntry* e) {
+    return e->shape[0] > 1 && detail::stored_space(file, e->name).has_value();
+  };
+  auto found = tables.size() == 1 ? tables.begin() : std::ranges::find_if(tables, is_usual);
+  if (found == tables.end() && std::ranges::count_if(tables, has_points) == 1) {
+    found = std::ranges::find_if(tables, has_points);
+  }
   if (found == tables.end()) {
     fail(Errc::io, kRead,
          text("file '", path, "': got ", tables.empty() ? "no matrix" : "the matrices ",
               shown_names(called), ", expected one alone, or one called 'vectors'"));
   }
   NamedRows out{{}, {numbers_of(**found), (*found)->shape[0]}};
+  out.points.space = detail::stored_space(file, (*found)->name);
+  if (!out.points.space) {
+    out.points.space = space_beside(file, (*found)->name, out.points.values[0], is_stated);
+  }
   if (const auto names = file.metadata.find("names"); names != file.metadata.end()) {
     try {
       out.names = Json::parse(names->second).get<std::vector<std::string>>();
@@ -284,36 +323,60 @@ HierarchyEmbedding with_labels(const HierarchyEmbedding& points, std::vector<std
   return EmbeddingState::embedding(points.options(), std::move(state));
 }
 
+// An embedding's own file keeps its space, whatever is stated.
+HierarchyEmbedding read_embedding(const std::string& path, std::vector<std::string> names,
+                                  const detail::StatedSpace& stated) {
+  HierarchyEmbedding own = HierarchyEmbedding::load(path);
+  const PointSpace space{own.options().manifold, own.options().curvature};
+  if (stated.manifold.value_or(space.manifold) != space.manifold ||
+      stated.curvature.value_or(space.curvature) != space.curvature) {
+    warn(text('[', kRead, "] the stated space is ignored, because the file is an embedding in '",
+              space.manifold, "' with curvature ", space.curvature));
+  }
+  if (names.empty()) {
+    return own;
+  }
+  return HierarchyEmbedding::from_points(std::move(names), {own.coordinates(), own.size()}, space);
+}
+
 }  // namespace
 
 HierarchyEmbedding HierarchyEmbedding::read_points(const std::string& path,
                                                    std::vector<std::string> names,
                                                    const PointSpace& space) {
+  return detail::read_points(path, std::move(names),
+                             detail::StatedSpace::unless_default(space.manifold, space.curvature));
+}
+
+HierarchyEmbedding detail::read_points(const std::string& path, std::vector<std::string> names,
+                                       const StatedSpace& stated) {
   NamedRows read;
   const std::string head(io::open_bytes(kRead, path)->next());
   if (holds_tensors(head)) {
-    const SafetensorsFile file = read_safetensors(kRead, path);
-    const auto format = file.metadata.find("format");
-    if (format != file.metadata.end() && format->second.starts_with("spiraltorch.embedding/")) {
-      // its own file states its space
-      HierarchyEmbedding own = HierarchyEmbedding::read(file, path);
-      if (names.empty()) return own;
-      return from_points(std::move(names), {own.coordinates(), own.size()},
-                         {own.options().manifold, own.options().curvature});
+    SafetensorsFile file = read_safetensors(kRead, path);
+    if (file.metadata["format"].starts_with("spiraltorch.embedding/")) {
+      file = {};
+      return read_embedding(path, std::move(names), stated);
     }
-    read = read_tensors(file, path);
+    read = read_tensors(file, path, stated.curvature.has_value());
   } else {
     const char delimiter = delimiter_of(head, path);
     read = delimiter == 0 ? read_lines(path) : read_table(path, delimiter);
     if (read.may_lack_names && read.points.rows > 0) {
-      detect_first_column(read, !names.empty(), space);
+      detect_first_column(read, !names.empty(),
+                          {stated.manifold_for({}), stated.curvature_for({})});
     }
   }
   if (!names.empty()) read.names = std::move(names);
   if (read.names.empty()) {
     for (std::int64_t row = 0; row < read.points.rows; ++row) read.names.push_back(text(row));
   }
-  HierarchyEmbedding out = from_points(std::move(read.names), read.points, space);
+
+  const KnownSpace recorded = std::exchange(read.points.space, {});
+  const PointSpace space{stated.manifold_for(recorded), stated.curvature_for(recorded)};
+  warn_of_other_space(kRead, recorded, space.manifold, space.curvature);
+  HierarchyEmbedding out =
+      HierarchyEmbedding::from_points(std::move(read.names), read.points, space);
   return read.labels.empty() ? out : with_labels(out, std::move(read.labels));
 }
 

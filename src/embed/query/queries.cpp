@@ -116,7 +116,11 @@ std::vector<double> HierarchyEmbedding::placed(std::string_view op, const Tensor
     fail(Errc::invalid_value, op,
          text("point: got ", point.repr(), ", expected one inside the ball of radius ", radius()));
   }
-  if (lorentz) (void)space().placed(op, point);  // refuses a point off the hyperboloid
+  if (lorentz) {
+    (void)space().placed(op, point);  // refuses a point off the hyperboloid
+  } else {
+    detail::warn_of_other_space(op, detail::space_of(point), options_.manifold, options_.curvature);
+  }
   return out;
 }
 
@@ -187,7 +191,8 @@ Tensor HierarchyEmbedding::to_poincare() const {
   const State now = fitted("to_poincare");
   check_hyperbolic("to_poincare");
   const Tensor& unit = now->table.narrow;
-  return radius() == 1.0 ? unit.clone() : unit.scale(radius());
+  return detail::in_space(radius() == 1.0 ? unit.clone() : unit.scale(radius()),
+                          detail::RecordedSpace{false, options_.curvature});
 }
 
 Tensor HierarchyEmbedding::to_lorentz() const {
@@ -195,7 +200,8 @@ Tensor HierarchyEmbedding::to_lorentz() const {
   check_hyperbolic("to_lorentz");
   const Tensor& unit = now->table.narrow;
   const std::vector<double> rows = places(now).lorentz();
-  return Tensor(unit.rows(), unit.cols() + 1, std::span<const double>(rows)).to(unit.device());
+  const Tensor points(unit.rows(), unit.cols() + 1, std::span<const double>(rows));
+  return detail::in_space(points, {{true, options_.curvature}}).to(unit.device());
 }
 
 std::shared_ptr<nn::PoincareEmbedding> HierarchyEmbedding::to_module(std::string name) const {

@@ -110,6 +110,9 @@ struct AdamTerms {
     if (k.decay != 0.0 && !k.decoupled) h = hn::MulAdd(decay, w, h);
     const V m = flushed(lane, hn::MulAdd(beta1, lane.load(x.first + i), hn::Mul(rest1, h)));
     V u = hn::MulAdd(beta2, lane.load(x.second + i), hn::Mul(hn::Mul(rest2, h), h));
+    if constexpr (!Lane<D>::kIsWide) {  // in double, a tiny `eps` may leave such a moment relevant
+      u = flushed(lane, u);
+    }
     lane.store(m, x.first + i);
     lane.store(u, x.second + i);
     if (x.most != nullptr) {

@@ -1,0 +1,40 @@
+// Arguments whose defaults give way to the space that points carry.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <spiraltorch/tensor/recorded_space.hpp>
+
+#include "bind.hpp"
+
+/// An argument without a value if the caller left it out. Its default, which `unstated` makes, is
+/// recognised by its identity, so the signature still shows that default.
+template <class T>
+struct Stated {
+  std::optional<T> value{};
+};
+
+inline std::set<PyObject*> unstated_defaults;  // filled on import, and never released
+
+template <class T>
+nb::object unstated(const T& value) {
+  nb::object made = nb::cast(value);
+  unstated_defaults.insert(made.inc_ref().ptr());
+  return made;
+}
+
+template <class T>
+struct nanobind::detail::type_caster<Stated<T>> {
+  NB_TYPE_CASTER(Stated<T>, make_caster<T>::Name)
+
+  bool from_python(handle source, std::uint32_t flags, cleanup_list* cleanup) noexcept {
+    make_caster<T> inner;
+    if (!inner.from_python(source, flags, cleanup)) {
+      return false;
+    }
+    if (!unstated_defaults.contains(source.ptr())) {
+      value.value = std::move(inner.value);
+    }
+    return true;
+  }
+};

@@ -1,0 +1,89 @@
+// Finds the space of points, and reconciles it with the one that a caller states.
+#include "spiraltorch/tensor/recorded_space.hpp"
+
+#include <cmath>
+#include <map>
+
+#include "base/json.hpp"
+#include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+
+namespace spiraltorch::detail {
+namespace {
+
+constexpr double kSameCurvature = 1e-6;  // relative; above the rounding error of float32
+
+// Reads a matrix's number from the JSON object under a key of the metadata.
+std::optional<double> stored_number(const SafetensorsFile& file, const char* key,
+                                    const std::string& name) {
+  const auto object = file.metadata.find(key);
+  if (object == file.metadata.end()) {
+    return {};
+  }
+  try {
+    const auto numbers = Json::parse(object->second).get<std::map<std::string, double>>();
+    return numbers.contains(name) ? std::optional(numbers.at(name)) : std::nullopt;
+  } catch (const JsonError&) {  // another program uses this key
+    return {};
+  }
+}
+
+std::string space_text(std::string_view manifold, double curvature) {
+  return manifold == "euclidean" ? "Euclidean space"
+                                 : text("'", manifold, "' with curvature ", curvature);
+}
+
+}  // namespace
+
+StatedSpace StatedSpace::unless_default(const std::string& manifold, double curvature) {
+  return {manifold == "poincare" ? std::nullopt : std::optional(manifold),
+          curvature == -1.0 ? std::nullopt : std::optional(curvature)};
+}
+
+std::string StatedSpace::manifold_for(const KnownSpace& recorded) const {
+  return manifold.value_or(recorded.value_or(RecordedSpace()).manifold());
+}
+
+double StatedSpace::curvature_for(const KnownSpace& recorded) const {
+  return curvature.value_or(recorded && manifold != "euclidean" ? recorded->curvature : -1.0);
+}
+
+const KnownSpace& space_of(const Tensor& points) noexcept { return points.impl()->space; }
+
+Tensor in_space(Tensor points, const KnownSpace& space) {
+  if (points.defined()) {
+    points.impl()->space = space;
+  }
+  return points;
+}
+
+KnownSpace stored_space(const SafetensorsFile& file, const std::string& name) {
+  if (const auto curvature = stored_number(file, "manifolds", name)) {
+    return RecordedSpace{false, *curvature, stored_number(file, "rims", name).value_or(kBallMax)};
+  }
+  if (const auto curvature = stored_number(file, "hyperboloids", name)) {
+    return RecordedSpace{true, *curvature};
+  }
+  return {};
+}
+
+void warn_of_other_space(std::string_view op, const KnownSpace& recorded, std::string_view manifold,
+                         double curvature, bool once) {
+  if (!recorded || (manifold == recorded->manifold() &&
+                    std::abs(curvature / recorded->curvature - 1.0) <= kSameCurvature)) {
+    return;
+  }
+  const std::string message = text(
+      '[', op, "] the points belong to ", space_text(recorded->manifold(), recorded->curvature),
+      ", but are read as points of ", space_text(manifold, curvature),
+      ", which changes their distances: use their own space, or convert them");
+  if (once) {
+    warn_once(message);
+  } else {
+    warn(message);
+  }
+}
+
+}  // namespace spiraltorch::detail

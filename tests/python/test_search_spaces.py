@@ -1,0 +1,197 @@
+"""Points keep their manifold from a training loop to an index, a file and the server."""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+import pytest
+from serve_client import get
+
+import spiraltorch as st
+from spiraltorch import nn, optim
+from spiraltorch.search import Index
+from spiraltorch.serve import Server
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+TREE = st.Hierarchy.from_edges([(f"n{i}", f"n{(i - 1) // 3}") for i in range(1, 121)])
+POINTS = [[0.45, 0.0], [0.0, 0.4]]
+from_points, read_points = st.HierarchyEmbedding.from_points, st.HierarchyEmbedding.read_points
+
+
+class Model(nn.Module):
+    def __init__(self, table: nn.Parameter) -> None:
+        super().__init__()
+        self.table = table
+        self.head = nn.PoincareLinear(2, 3)  # its bias is a point too
+
+
+def distance_at(curvature: float) -> Any:
+    """The distance of the two POINTS in the ball."""
+    gaps = (1 + curvature * 0.45**2) * (1 + curvature * 0.4**2)
+    half = math.asinh(math.sqrt(-curvature / gaps) * math.hypot(0.45, 0.4))
+    return pytest.approx(2 * half / math.sqrt(-curvature), rel=1e-5)
+
+
+def table_at(curvature: float) -> nn.Parameter:
+    return nn.Parameter(st.Tensor(POINTS), st.PoincareBall(curvature))
+
+
+def first_distance(found: Any) -> Any:
+    return found.nearest("0", 1)[0][1]
+
+
+def trained(space: st.PoincareBall | st.Lorentz) -> nn.Parameter:
+    start = 0.05 * st.Tensor.randn(len(TREE), 4, seed=0)
+    table = nn.Parameter(
+        space.expmap0(space.lift(start) if isinstance(space, st.Lorentz) else start), space
+    )
+    edges, rng = np.array([edge[:2] for edge in TREE.edges]), np.random.default_rng(0)
+    optimizer = optim.RiemannianAdam([table], lr=0.05)
+    for _ in range(60):
+        candidates = np.c_[edges[:, 1], rng.integers(len(TREE), size=(len(edges), 10))]
+        optimizer.zero_grad()
+        distances = st.geometry.sampled_dist(table[edges[:, 0]], table, candidates, space)
+        nn.CrossEntropy()(-distances, st.Tensor(len(edges), 1)).backward()
+        optimizer.step()
+    return table
+
+
+@pytest.mark.parametrize("curvature", [-0.25, -2.0])
+@pytest.mark.parametrize("model", [st.PoincareBall, st.Lorentz])
+def test_every_route_gives_the_ten_neighbours_of_the_loop(
+    model: Any, curvature: float, tmp_path: Path
+) -> None:
+    space, names = model(curvature), TREE.nodes
+    table = trained(space)
+    distances = space.dist_matrix(table).detach().numpy()
+    nearest = np.argsort(distances, kind="stable")[:, 1:11]
+    expected = [[names[j] for j in row] for row in nearest]
+
+    table.save(tmp_path / "table")
+    Model(table).save(tmp_path / "model")
+    Index(table, names).save(tmp_path / "index")
+    read_points(tmp_path / "model", names).save(tmp_path / "embedding")
+    embedding = st.HierarchyEmbedding.load(tmp_path / "embedding")
+    routes: list[Any] = [
+        Index(table, names),
+        Index(st.Tensor.load(tmp_path / "table"), names),
+        Index.load(tmp_path / "index"),
+        Index(embedding.vectors, names),
+        Index(embedding.to_poincare(), names),
+        Index(embedding.to_lorentz(), names),
+        Index(embedding.to_module().weight, names),
+        from_points(names, table),
+        read_points(tmp_path / "table", names),
+        embedding,
+    ]
+    for route in routes:
+        found = [route.nearest(name, 10) for name in names]
+        assert [[name for name, _ in row] for row in found] == expected
+        assert np.allclose([d for _, d in found[5]], distances[5, nearest[5]], rtol=1e-3)
+
+    TREE.write(tmp_path / "tree.csv")
+    with Server(tmp_path / "embedding", tmp_path / "tree.csv", port=0) as server:
+        for name, row in list(zip(names, expected, strict=True))[::10]:
+            nodes = get(server, "/nearest", node=name, k=10).json["nodes"]
+            assert [node["name"] for node in nodes] == row
+    for file in ("table", "model"):
+        with pytest.raises(st.FormatError, match=r"without the names of their rows.*read_points"):
+            Server(tmp_path / file, tmp_path / "tree.csv", port=0)
+
+
+def test_copies_and_rows_keep_the_manifold_and_computed_tensors_do_not() -> None:
+    table = table_at(-4.0)
+    kept = [table.detach().clone(), table[:2], table[[0, 1]], Model(table).state_dict()["table"]]
+    assert [Index(points).curvature for points in kept] == [-4.0] * 4
+
+    changed = table.detach().clone()
+    changed.copy_(2 * changed)
+    plain = [changed, 2 * table.detach(), table[:, :1], table.detach().reshape(4, 1)]
+    plain += [nn.Parameter(table), nn.Parameter(st.Tensor(POINTS))]
+    assert [Index(points).curvature for points in plain] == [-1.0] * 6
+    with st.no_grad():
+        table.copy_(0.5 * table)
+    assert Index(table).curvature == -4.0
+
+
+@pytest.mark.parametrize("stated", [-1.0, -1, -2.0])
+def test_a_stated_curvature_is_used_with_one_warning(stated: float, tmp_path: Path) -> None:
+    table = table_at(-4.0)
+    table.save(tmp_path / "table")
+    with pytest.warns(RuntimeWarning, match="belong to 'poincare' with curvature -4") as seen:
+        found = [
+            first_distance(Index(table, curvature=stated)),
+            first_distance(from_points(["0", "1"], table, curvature=stated)),
+            first_distance(read_points(tmp_path / "table", curvature=stated)),
+            nn.PoincareEmbedding.from_pretrained(table, stated).distance(0, 1),
+        ]
+    assert found == [distance_at(stated)] * 4
+    assert len(seen) == 4
+    assert first_distance(Index(table, manifold="poincare", curvature=-4)) == distance_at(-4)
+
+
+def test_points_of_another_space_get_a_warning() -> None:
+    table, index = table_at(-4.0), Index(POINTS)
+    calls = [
+        lambda: index.nearest(table),
+        lambda: index.within(table[0], 1.0),
+        lambda: index.add(table),
+        lambda: from_points(["a", "b"], POINTS).nearest(table[0]),
+        lambda: from_points(["a", "b"], table, manifold="euclidean"),
+        lambda: nn.Parameter(table, st.PoincareBall()),
+        lambda: Model(table_at(-1.0)).load_state_dict(Model(table).state_dict()),
+        lambda: st.geometry.sampled_dist(table, table, [[0], [1]], st.PoincareBall(-0.123)),
+    ]
+    for call in calls:
+        with pytest.warns(RuntimeWarning, match="belong to 'poincare' with curvature -4") as seen:
+            call()
+        assert len(seen) == 1
+
+
+def test_a_pretrained_table_keeps_its_ball(tmp_path: Path) -> None:
+    ball = st.PoincareBall(-0.25, rim=0.999999)
+    nn.PoincareEmbedding.from_pretrained(nn.Parameter(4 * st.Tensor(POINTS), ball)).save(
+        tmp_path / "module"
+    )
+    st.Tensor.load(tmp_path / "module").save(tmp_path / "tensor")
+    table = nn.PoincareEmbedding.from_pretrained(st.Tensor.load(tmp_path / "tensor"))
+    assert table.ball() == ball
+    assert table.distance(0, 1) / 4 == distance_at(-4)
+
+    with pytest.raises(st.InvalidArgument, match=r"Lorentz.*to_poincare"):
+        nn.PoincareEmbedding.from_pretrained(nn.Parameter(st.Tensor(2, 3), st.Lorentz()))
+
+
+def test_a_stored_parameter_keeps_its_manifold(root: Path) -> None:
+    file = root / "tests" / "compat" / "hyperboloid" / "parameter.safetensors"
+    assert first_distance(Index(st.Tensor.load(file))) == distance_at(-4)
+
+
+def test_an_embeddings_file_keeps_its_space_whatever_is_stated(tmp_path: Path) -> None:
+    from_points(["0", "1"], table_at(-4.0)).save(tmp_path / "embedding")
+    with pytest.warns(RuntimeWarning, match="stated space is ignored"):
+        assert first_distance(read_points(tmp_path / "embedding", curvature=-1)) == distance_at(-4)
+
+
+@pytest.mark.parametrize("method", ["export_csv", "export_table", "export_word2vec"])
+def test_formats_without_a_curvature_say_so(method: str, tmp_path: Path) -> None:
+    with pytest.warns(RuntimeWarning, match="cannot record the curvature -4"):
+        getattr(from_points(["0", "1"], table_at(-4.0)), method)(tmp_path / "points")
+    assert first_distance(read_points(tmp_path / "points", curvature=-4)) == distance_at(-4)
+
+
+def test_a_table_beside_a_learnable_curvature_needs_a_stated_one(tmp_path: Path) -> None:
+    class Learnt(nn.Module):
+        def __init__(self) -> None:
+            super().__init__()
+            self.ball = nn.LearnableBall(-4.0)
+            self.weight = nn.Parameter(st.Tensor(POINTS))
+
+    Learnt().save(tmp_path / "model")
+    with pytest.warns(RuntimeWarning, match=r"holds the curvature -4.*state `curvature`"):
+        read_points(tmp_path / "model")
+    assert first_distance(read_points(tmp_path / "model", curvature=-4)) == distance_at(-4)

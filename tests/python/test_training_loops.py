@@ -1,0 +1,143 @@
+"""Hand-written training loops: manual steps, the gradient mode, idle rows and memory."""
+
+from __future__ import annotations
+
+import gc
+import mmap
+import operator
+import signal
+import subprocess
+import sys
+import weakref
+from typing import Any
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn, optim
+
+# The timer's signal gets the handler of Ctrl-C.
+INTERRUPTED = """
+import signal, sys
+import spiraltorch as st
+x = st.Tensor.ones(200, 200).requires_grad_()
+class Square(st.autograd.Function):
+    @staticmethod
+    def forward(ctx, x): return x @ x
+def function(): Square.apply(x)
+def block():
+    with st.no_grad(): y = x @ x
+@st.no_grad()
+def decorated(): return x @ x
+signal.signal(signal.SIGALRM, signal.default_int_handler)
+for work in (function, block, decorated):
+    left_on = 0
+    for attempt in range(50):
+        try:
+            signal.setitimer(signal.ITIMER_REAL, 0.002 + attempt * 0.00003)
+            while True: work()
+        except KeyboardInterrupt: left_on += st.is_grad_enabled()
+        st.set_grad_enabled(True)
+    print(left_on)
+"""
+
+
+class Keep(st.autograd.Function):
+    """The identity, whose context keeps an object."""
+
+    @staticmethod
+    def forward(ctx: Any, *args: Any, **_: Any) -> Any:
+        x, ctx.kept = args
+        return x * 1.0
+
+
+class Owner:
+    last: st.Tensor
+
+
+@pytest.mark.parametrize("change", [operator.isub, operator.iadd, operator.imul, operator.itruediv])
+def test_a_lost_manual_step_names_the_method_that_works(change: Any) -> None:
+    for p in (nn.Parameter(st.Tensor.ones(1, 2)), st.Tensor.ones(1, 2, requires_grad=True)):
+        p.sum().backward()
+        assert p.grad is not None
+        with st.no_grad():
+            with pytest.warns(RuntimeWarning, match=r"p\.add_scaled_inplace\(p\.grad, -lr\)"):
+                result = change(p, 0.5 * p.grad)
+            assert (result[0, 0], p[0, 0]) == (change(1.0, 0.5), 1.0)
+            p.add_scaled_inplace(p.grad, -0.5)
+        assert p.tolist() == [[0.5, 0.5]]
+
+
+def test_other_augmented_assignments_are_silent() -> None:
+    p = nn.Parameter(st.Tensor.ones(1, 2))
+    total: st.Tensor = p
+    total += 1
+    with st.no_grad():
+        total -= p
+        total *= np.full((1, 2), 3.0)  # type: ignore[arg-type]
+    assert (total.tolist(), p.tolist()) == ([[3, 3]], [[1, 1]])
+    with pytest.raises(TypeError):
+        total += "a"  # type: ignore[operator]
+
+
+@pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="needs a timer's signal")
+def test_fifty_interruptions_leave_gradients_on() -> None:
+    printed = subprocess.check_output([sys.executable, "-c", INTERRUPTED], text=True, timeout=120)
+    assert printed.split() == ["50"] * 3
+
+
+def test_the_gradient_mode_is_set_by_a_call_or_for_a_block() -> None:
+    x = st.Tensor.ones(1, 1, requires_grad=True)
+    with st.no_grad():
+        with st.set_grad_enabled(True):
+            assert (x * x).requires_grad
+        assert not (x * x).requires_grad
+        st.set_grad_enabled(True)
+        assert (x * x).requires_grad
+    with pytest.raises(KeyError), st.set_grad_enabled(False):
+        raise KeyError(st.is_grad_enabled())
+    assert st.is_grad_enabled()
+
+
+def test_only_a_full_collection_follows_a_long_chain_of_functions() -> None:
+    owner = Owner()
+    y = Keep.apply(st.Tensor.ones(1, 1, requires_grad=True), owner)
+    for _ in range(1000):
+        y = Keep.apply(y, None)
+    assert len(gc.get_referents(y)) < 100
+
+    owner.last, alive = y, weakref.ref(owner)
+    del owner, y
+    gc.collect()
+    assert alive() is None
+
+
+@pytest.mark.parametrize("manifold", [st.nn.Euclidean(), st.Lorentz()], ids=repr)
+def test_adams_moments_of_idle_rows_become_zero_and_not_denormal(manifold: Any) -> None:
+    weight = nn.Parameter(st.Tensor(2, 9), manifold)
+    adam = optim.RiemannianAdam([weight], betas=(0.8, 0.8))
+    weight.grad = st.Tensor.full(2, 9, 1e-3)
+    adam.step()
+    weight.grad = st.Tensor(2, 9)
+    for _ in range(400):  # 0.8⁴⁰⁰ is 2·10⁻³⁹
+        adam.step()
+    print(adam.state_dict())
+    raise SystemExit
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+def test_a_reshaped_parameter_is_not_held_twice_after_a_step() -> None:
+    def megabytes() -> float:
+        st.free_unused_memory()
+        with open("/proc/self/statm", encoding="ascii") as file:
+            return int(file.read().split()[1]) * mmap.PAGESIZE / 2**20
+
+    before = megabytes()
+    weight = nn.Parameter(st.Tensor.ones(4096, 4096))
+    flat = weight.reshape(-1, 8)
+    flat.sum().backward()
+    optim.SGD([weight], lr=0.1).step()
+    del flat
+    weight.grad = None
+    assert megabytes() - before < 1.5 * 64
