@@ -3113,7 +3113,12 @@ class PoincareEmbedding(Module):
 
     @staticmethod
     def from_pretrained(points: spiraltorch.typing.TensorLike, curvature: float = -1.0, name: str = 'poincare_embedding', rim: float = 0.99999) -> PoincareEmbedding:
-        """A table of these points, a copy; `rim` as of PoincareBall."""
+        """
+        A table with a copy of these points; `rim` as of PoincareBall.
+
+        The ball of a Parameter replaces the defaults of `curvature` and `rim`. A stated
+        curvature that differs from it gets a warning.
+        """
 
     def forward(self, input: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
         """
@@ -7315,7 +7320,8 @@ class HierarchyEmbedding:
         manifold : {'poincare', 'lorentz'}, default 'poincare'
             The model in which the points are given.
         curvature : float, default -1.0
-            Its negative curvature.
+            Its negative curvature. The manifold of a Parameter replaces both defaults.
+            A stated value that differs from it gets a warning.
         """
 
     @staticmethod
@@ -7336,7 +7342,8 @@ class HierarchyEmbedding:
         manifold : {'poincare', 'lorentz'}, default 'poincare'
             The model in which the points are given.
         curvature : float, default -1.0
-            Its negative curvature.
+            Its negative curvature. A space that the file records replaces both defaults.
+            A stated value that differs from it gets a warning.
         """
 
     @staticmethod
@@ -7906,7 +7913,8 @@ class Index:
         manifold : {'poincare', 'lorentz'}, default 'poincare'
             The model in which the points are given.
         curvature : float, default -1.0
-            Its negative curvature.
+            Its negative curvature. The manifold of a Parameter replaces both defaults.
+            A stated value that differs from it gets a warning.
         """
 
     @overload

@@ -1,6 +1,7 @@
 #include "optim/hyperboloid.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "ops/launch.hpp"
@@ -15,19 +16,25 @@ namespace {
 // Operations recompute the time coordinate, so a row of zeros is the origin.
 Tensor origin_beside(const Tensor& x) { return {1, x.cols(), {.device = x.device()}}; }
 
+// The moments of idle rows decay to 0, not to denormal numbers, at which some processors are slow.
+Tensor without_denormals(const Tensor& x) {
+  constexpr double kLeast = std::numeric_limits<float>::min();
+  return x - x.clamp(-kLeast, kLeast);
+}
+
 // Updates the moments in state[1…] by the Riemannian gradient h, and returns the step's direction.
 Tensor update_moments(const Lorentz& hyperboloid, const OptimStepCall& rule, const Tensor& h,
                       std::vector<Tensor>& state) {
   if (state.size() == 1) return h;
   Tensor& first = state[1];
   if (!rule.adam) {
-    first = rule.beta1 * first + h;
+    first = without_denormals(rule.beta1 * first + h);
     return rule.nesterov ? h + rule.beta1 * first : first;
   }
 
   const Tensor length = vectors_at_origin(hyperboloid, state[0], h).norm(Axis::cols);
-  first = rule.beta1 * first + (1.0 - rule.beta1) * h;
-  state[2] = rule.beta2 * state[2] + (1.0 - rule.beta2) * length * length;
+  first = without_denormals(rule.beta1 * first + (1.0 - rule.beta1) * h);
+  state[2] = without_denormals(rule.beta2 * state[2] + (1.0 - rule.beta2) * length * length);
   if (state.size() > 3) state[3] = ops::maximum(state[3], state[2]);  // AMSGrad
   const Tensor divisor = (state.back() / rule.correction2).sqrt() + rule.narrow_eps();
   return first / (rule.correction1 * divisor);

@@ -122,8 +122,8 @@ def test_adams_moments_of_idle_rows_become_zero_and_not_denormal(manifold: Any) 
     weight.grad = st.Tensor(2, 9)
     for _ in range(400):  # 0.8⁴⁰⁰ is 2·10⁻³⁹
         adam.step()
-    print(adam.state_dict())
-    raise SystemExit
+    moments = adam.state_dict()["slots"][0]
+    assert [np.count_nonzero(moments[name].numpy()) for name in ("first", "second")] == [0, 0]
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")

@@ -48,7 +48,8 @@ TEST_CASE("a parameter's manifold replaces the defaults") {
     const PoincareBall ball(-kappa);
     const nn::Parameter table(two_points(), ball);
     const nn::Parameter lifted(ball.to_lorentz(two_points()), Lorentz(-kappa));
-    for (const Tensor& points : {Tensor(table), Tensor(lifted), reloaded(table), reloaded(lifted)}) {
+    for (const Tensor& points :
+         {Tensor(table), Tensor(lifted), reloaded(table), reloaded(lifted)}) {
       CHECK(in_index(points) == distance_at(kappa));
       CHECK(in_index(points, {.curvature = -kappa}) == distance_at(kappa));
       CHECK(in_embedding(points) == distance_at(kappa));
@@ -76,8 +77,9 @@ TEST_CASE("values that do not fill their rows are refused") {
   check_error(Errc::length_mismatch, [&] { (void)search::Index(ragged); });
   check_error(Errc::length_mismatch, [&] { (void)index.nearest(ragged); });
   check_error(Errc::length_mismatch, [&] { (void)index.add(ragged); });
-  check_error(Errc::length_mismatch,
-              [&] { (void)HierarchyEmbedding::from_points({"a", "b", "c"}, ragged); });
+  check_error(Errc::length_mismatch, [&] {
+    (void)HierarchyEmbedding::from_points({"a", "b", "c"}, ragged);
+  });
 }
 
 TEST_CASE("a visitor without a case for the hyperboloid throws if it meets one") {
