@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 class Same(st.autograd.Function):
     @staticmethod
-    def forward(_: Any, *args: Any, **__: Any) -> Any:
+    def forward(ctx: Any, *args: Any, **_: Any) -> Any:  # noqa: ARG004
         return args[0] * 1.0
 
 

@@ -119,9 +119,9 @@ CHANGES = [
         "a geodesic from y to x",
     ),
     Change(
-        "python/spiraltorch/_autograd.py",
-        "_set_grad_enabled(self._before)",
-        "_set_grad_enabled(True)",
+        "python/src/autograd.cpp",
+        'st::set_grad_enabled(nb::cast<bool>(self.attr("_before")));',
+        "st::set_grad_enabled(self.is_valid());",
         "test_tensor.py",
         "an inner no_grad ends the outer one",
     ),

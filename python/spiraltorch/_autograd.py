@@ -53,7 +53,7 @@ class no_grad:  # noqa: N801  (the name users know)
 
 
 class set_grad_enabled:  # noqa: N801  (the name users know)
-    """Sets whether this thread records gradients. As a context manager, it restores the former mode.
+    """Sets whether this thread records gradients; as a context manager, for one block.
 
     Parameters
     ----------

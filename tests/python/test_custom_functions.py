@@ -161,7 +161,7 @@ def test_backward_gets_the_gradients_of_all_results_in_one_call():
     (first + 3 * second.exp()).sum().backward()
     assert x.grad.item() == 1.0
     with st.no_grad():
-        x += 1  # the graph has released it
+        x.fill_(2)  # the graph has released it
 
 
 def test_results_can_be_differentiated_one_after_the_other():

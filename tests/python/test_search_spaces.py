@@ -1,5 +1,7 @@
 """Points keep their manifold from a training loop to an index, a file and the server."""
 
+# mypy: disable-error-code="no-untyped-call"
+
 from __future__ import annotations
 
 import math

@@ -75,10 +75,10 @@ def test_other_augmented_assignments_are_silent() -> None:
     total += 1
     with st.no_grad():
         total -= p
-        total *= np.full((1, 2), 3.0)  # type: ignore[arg-type]
+        total *= np.full((1, 2), 3.0)
     assert (total.tolist(), p.tolist()) == ([[3, 3]], [[1, 1]])
     with pytest.raises(TypeError):
-        total += "a"  # type: ignore[operator]
+        total += "a"
 
 
 @pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="needs a timer's signal")
@@ -141,3 +141,13 @@ def test_a_reshaped_parameter_is_not_held_twice_after_a_step() -> None:
     del flat
     weight.grad = None
     assert megabytes() - before < 1.5 * 64
+
+
+@pytest.mark.parametrize("offset", [0, 2**40], ids=["int32", "int64"])
+def test_batches_of_edges_are_numpys_slices(offset: int, device: str) -> None:
+    array = offset + np.arange(60).reshape(20, 3)
+    edges = st.IndexTensor(array, device=device)
+    for key in (np.s_[5:9, :], np.s_[17:3:-4, ::-2], np.s_[19:40, 1:], np.s_[::7, :1]):
+        assert edges[key].tolist() == array[key].tolist()
+        assert edges[key].device == edges.device
+    assert edges[4:4].shape == (0, 3)

@@ -126,8 +126,8 @@ TEST_CASE("thread counts out of range are refused") {
   CHECK_THROWS_AS(set_thread_count(0), Error);
   CHECK_THROWS_AS(set_thread_count(5000), Error);
   const int before = thread_count();
-  CHECK_THROWS_AS(ScopedThreadCount(0), Error);
-  CHECK_THROWS_AS(ScopedThreadCount(5000), Error);
+  CHECK_THROWS_AS((void)ScopedThreadCount(0), Error);
+  CHECK_THROWS_AS((void)ScopedThreadCount(5000), Error);
   CHECK(thread_count() == before);
 }
 
