@@ -64,6 +64,7 @@ def test_the_query_of_the_guide_in_sqlite(root, tmp_path, mammals):
 
 
 @pytest.mark.parametrize("space", SPACES, ids=str)
+@pytest.mark.filterwarnings("ignore:.*cannot record the curvature")
 def test_text_exports_keep_the_certified_numbers(tree, space, tmp_path):
     e = tree.embed(**space)
     e.export_csv(tmp_path / "e.csv")
