@@ -442,14 +442,15 @@ void bind_hierarchy_write(nb::module_&) {
           [](const Hierarchy& h, GivenPath path, const std::optional<std::string>& format,
              bool guard_formulas, const std::string& layout,
              const std::optional<std::string>& base_iri, const std::optional<std::string>& language,
-             const std::optional<std::string>& iris) {
+             const std::optional<std::string>& iris, bool byte_order_mark) {
             unlocked([&, file = path_of(path)] {
-              h.write(file, format, {layout, guard_formulas, base_iri, language, iris});
+              h.write(file, format,
+                      {layout, guard_formulas, base_iri, language, iris, byte_order_mark});
             });
           },
           "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false, nb::kw_only(),
           "layout"_a = "edges", "base_iri"_a = nb::none(), "language"_a = nb::none(),
-          "iris"_a = nb::none(),
+          "iris"_a = nb::none(), "byte_order_mark"_a = false,
           "Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, "
           ".graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. "
           "JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). "
@@ -457,7 +458,8 @@ void bind_hierarchy_write(nb::module_&) {
           "with `language`. `iris` names a node without an id by its name ('names', the default "
           "with `base_iri`) or by its path ('paths'). One warning counts what the file leaves out. "
           "guard_formulas=True, for csv and tsv, puts a single quote before names and labels that "
-          "spreadsheets would run, such as '=1+1'; read takes it for a part of the name.")
+          "spreadsheets would run, such as '=1+1'; read takes it for a part of the name. "
+          "byte_order_mark=True, for csv and tsv, lets Excel recognise UTF-8.")
       .def(
           "to_pandas",
           [](const Hierarchy& h, std::string_view layout) {

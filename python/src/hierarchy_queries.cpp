@@ -1,5 +1,6 @@
 // The exact queries of `Hierarchy`, its `diff`, and the similarity of an embedding's nodes.
 #include <nanobind/ndarray.h>
+#include <nanobind/stl/map.h>
 
 #include <array>
 #include <cmath>
@@ -320,6 +321,9 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
   list("renamed", &Diff::renamed, &Diff::newer, "Nodes with another label.");
   list("edited", &Diff::edited, &Diff::newer,
        "Nodes with other statements, such as synonyms, translations, notes or mappings.");
+  c.def_ro(
+      "edited_schemes", &Diff::edited_schemes,
+      "Of two SKOS files, each concept scheme whose own statements differ, with their properties.");
   c.def_prop_ro(
       "replaced_by", [](const Diff& d) -> Result<"dict[str, list[str]]"> {
         nb::dict out;
@@ -342,7 +346,7 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
         unlocked([&, file = path_of(path)] { st::write_view(d, file); });
       },
       "path"_a, "Writes an HTML page to `path` that shows the changes on the map.");
-  c.def("__len__", [](const Diff& d) { return d.changes.size(); });
+  c.def("__len__", [](const Diff& d) { return d.changes.size() + d.edited_schemes.size(); });
   c.def("__repr__", [](const Diff& d) { return st::text("HierarchyDiff(", d.summary(), ')'); });
   c.def("__getstate__", [](const Diff& d) -> AnyTuple { return nb::make_tuple(d.older, d.newer); });
   c.def("__setstate__", [](Diff& d, const std::tuple<Hierarchy, Hierarchy>& versions) {

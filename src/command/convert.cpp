@@ -79,6 +79,8 @@ void add_convert(Parser& parser) {
          a->options.language);
   c.add_flag("--guard-formulas", a->options.guard_formulas,
              "csv and tsv: escape names that spreadsheets would run as formulas, such as =1+1");
+  c.add_flag("--byte-order-mark", a->options.byte_order_mark,
+             "csv and tsv: begin with a byte order mark, by which Excel recognises UTF-8");
   c.add_flag("--json", a->json, "print the results as JSON");
   add_reading(parser, c, a->reading);
 }

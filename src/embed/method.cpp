@@ -39,6 +39,7 @@ std::vector<std::int32_t> canonical_order(std::string_view op, const Hierarchy& 
 
 construct::Construction construct_by_method(NodeRows parents, std::vector<std::int32_t> order,
                                             const EmbeddingOptions& options) {
+  const std::size_t nodes = order.size();
   const bool insists = options.method == EmbeddingMethod::construct;
   construct::Construction out =
       run_construction(std::move(parents), std::move(order), options,
@@ -47,6 +48,11 @@ construct::Construction construct_by_method(NodeRows parents, std::vector<std::i
     fail(Errc::unsupported, "fit",
          text("cannot construct the embedding: ", out.obstacle,
               " (use more dimensions, or fit with the method 'auto', which trains then)"));
+  }
+  if (insists && out.certificate.inexact > 0 && distributed::current().rank() == 0) {
+    warn(text("[fit] the construction is not exact: for ", out.certificate.inexact, " of ", nodes,
+              " nodes the ancestors are not the nearest neighbours. Use more than ", options.dim,
+              " dimensions, or the method 'auto', which also tries training"));
   }
   return out;
 }

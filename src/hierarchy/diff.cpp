@@ -4,7 +4,6 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/strings.hpp"
-#include "base/unicode_nfc.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/statements.hpp"
@@ -77,6 +76,14 @@ Json change_record(const HierarchyDiff& diff, const NodeChange& change) {
   return out;
 }
 
+Json scheme_records(const HierarchyDiff& diff) {
+  Json out = Json::array();
+  for (const auto& [scheme, properties] : diff.edited_schemes) {
+    out.push_back(Json{{"name", scheme}, {"properties", properties}});
+  }
+  return out;
+}
+
 }  // namespace
 
 HierarchyDiff Hierarchy::diff(const Hierarchy& newer) const {
@@ -97,21 +104,23 @@ HierarchyDiff Hierarchy::diff(const Hierarchy& newer) const {
       continue;
     }
     if (has_moved(out, old, node)) note("moved", out.moved, old, node);
-    const std::string_view was = short_label(*this, old), is = short_label(newer, node);
-    if (was != is && composed(was) != composed(is)) note("renamed", out.renamed, old, node);
+    if (is_renamed(out, old, node)) note("renamed", out.renamed, old, node);
     if (!edits_of(out, old, node).empty()) note("edited", out.edited, old, node);
   }
   for (std::int32_t old = 0; old < size(); ++old) {
     if (out.new_indices[at(old)] < 0) note("removed", out.removed, old, -1);
   }
   std::ranges::stable_sort(out.changes, {}, &NodeChange::kind);
+  compare_schemes(out);
+  warn_of_uncompared(out);
   return out;
 }
 
 std::string HierarchyDiff::summary() const {
   return spiraltorch::text(added.size(), " added, ", removed.size(), " removed, ", moved.size(),
                            " moved, ", renamed.size(), " renamed",
-                           edited.empty() ? "" : spiraltorch::text(", ", edited.size(), " edited"));
+                           edited.empty() ? "" : spiraltorch::text(", ", edited.size(), " edited"),
+                           edited_schemes.empty() ? "" : ", scheme edited");
 }
 
 NodeIds HierarchyDiff::replacements(const NodeChange& change) const {
@@ -145,6 +154,9 @@ std::string HierarchyDiff::text() const {
                                 : path_and_name(newer, change.new_index);
     out += (more.empty() ? "" : ": ") + more + '\n';
   }
+  for (const auto& [scheme, properties] : edited_schemes) {
+    out += "edited   scheme " + printable(scheme + ": " + join(properties, " and ")) + '\n';
+  }
   return out;
 }
 
@@ -157,6 +169,9 @@ std::string HierarchyDiff::json() const {
     }
     out.set(kind, std::move(records));
   }
+  if (!edited_schemes.empty()) {
+    out.set("edited_schemes", scheme_records(*this));
+  }
   return out.dump({.spaced = true});
 }
 
@@ -167,14 +182,15 @@ ResultTable HierarchyDiff::table() const {
     keys.insert(keys.end(), {"definition", "synonyms", "old_definition", "old_synonyms"});
   if (std::ranges::any_of(changes, [&](const auto& one) { return !replacements(one).empty(); }))
     keys.emplace_back("replaced_by");
-  if (std::ranges::any_of(changes, [&](auto& one) { return !further_edits(*this, one).empty(); }))
+  if (!edited_schemes.empty() ||
+      std::ranges::any_of(changes, [&](auto& one) { return !further_edits(*this, one).empty(); })) {
     keys.emplace_back("properties");
+  }
   std::vector<ResultTable::Column> columns{{"change"}};
   for (const std::string& key : keys) columns.push_back({key});
   return {columns, [diff = *this, keys](const ResultTable::Visitor& visit) {
-            for (const NodeChange& change : diff.changes) {
-              std::vector<std::string> cells{change.kind};
-              const Json record = change_record(diff, change);
+            const auto put = [&](const std::string& kind, const Json& record) {
+              std::vector<std::string> cells{kind};
               for (const std::string& key : keys) {
                 const Json value = record.contains(key) ? record[key] : Json();
                 cells.push_back(value.is_array()  ? join(value.get<std::vector<std::string>>(), "|")
@@ -182,6 +198,12 @@ ResultTable HierarchyDiff::table() const {
                                                   : value.string());
               }
               visit({cells.begin(), cells.end()});
+            };
+            for (const NodeChange& change : diff.changes) {
+              put(change.kind, change_record(diff, change));
+            }
+            for (const Json& record : scheme_records(diff)) {
+              put("edited", record);
             }
           }};
 }

@@ -12,6 +12,8 @@
 #include "hierarchy/statements.hpp"
 #include "hierarchy/write/notes.hpp"
 #include "io/graph/rdf_words.hpp"
+#include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/hierarchy/concept.hpp"
 #include "spiraltorch/hierarchy/diff.hpp"
 
 namespace spiraltorch {
@@ -27,15 +29,26 @@ std::string comparable_text(std::string_view given) {
   return out;
 }
 
-// A blank node has another id in each file, so it is compared by its own statements.
-std::string blank_node_text(const Statements& statements, std::string_view id) {
-  std::set<std::string> parts;
+// Of a subject that is no node.
+std::span<const Statements::Row> rows_about(const Statements& statements, std::string_view id) {
   const auto rows = statements.rows_of(Statements::kNoNode);
   const std::int32_t subject = statements.terms.find(id);
   const auto first = std::ranges::lower_bound(rows, subject, {}, &Statements::Row::subject);
   const auto last = std::ranges::upper_bound(rows, subject, {}, &Statements::Row::subject);
-  for (const Statements::Row& row : std::span(first, last)) {
-    const Fact f = statements.fact(row);
+  return {first, last};
+}
+
+// Whether a scheme's statement is one that the writer of SKOS derives from the concepts.
+bool declares_scheme(const Fact& fact) {
+  return fact.property == vocabulary::kHasTop ||
+         (fact.property == vocabulary::kType && fact.value == vocabulary::kScheme);
+}
+
+// A blank node has another id in each file, so it is compared by its own statements.
+std::string blank_node_text(const Statements& statements, std::string_view id) {
+  std::set<std::string> parts;
+  for (const Statements::Row& row : rows_about(statements, id)) {
+    const Fact f = vocabulary::without_string_type(statements.fact(row));
     parts.insert(text(f.property, ' ', f.value.starts_with(io::kRdfBlank) ? "" : f.value, f.tag));
   }
   return join({parts.begin(), parts.end()}, "\n");
@@ -52,6 +65,12 @@ std::string name_of_property(const Fact& fact) {
   const std::string name = vocabulary::compact_iri(vocabulary::skos_property(fact));
   return text(name.starts_with("skos:") ? name.substr(name.find(':') + 1) : name,
               fact.language().empty() ? "" : "@", fact.language());
+}
+
+// A scheme's title may be dct:title as well as skos:prefLabel, so it keeps its property.
+std::string name_of_scheme_property(const Fact& fact) {
+  return text(vocabulary::compact_iri(fact.property), fact.language().empty() ? "" : "@",
+              fact.language());
 }
 
 class StatementComparison {
@@ -71,6 +90,7 @@ class StatementComparison {
   [[nodiscard]] std::multimap<Key, Fact> keyed(const Hierarchy& h, std::int32_t node) const {
     std::multimap<Key, Fact> out;
     for (Fact fact : facts_of(h, node)) {
+      fact = vocabulary::without_string_type(fact);
       if (vocabulary::is_structural(fact) || (!has_texts_ && fact.role > TextRole::identifier))
         continue;
       if (fact.property == vocabulary::kTopOf) {  // which implies skos:inScheme
@@ -78,6 +98,18 @@ class StatementComparison {
         fact.property = vocabulary::kInScheme;
       }
       if (is_rdf_ || write::column_property(fact) != nullptr) out.emplace(key_of(h, fact), fact);
+    }
+    return out;
+  }
+
+  /// The same for a scheme, without what follows from its concepts.
+  [[nodiscard]] std::multimap<Key, Fact> keyed(const Hierarchy& h, std::string_view scheme) const {
+    std::multimap<Key, Fact> out;
+    for (const Statements::Row& row : rows_about(statements_of(h), scheme)) {
+      const Fact fact = vocabulary::without_string_type(statements_of(h).fact(row));
+      if (!declares_scheme(fact)) {
+        out.emplace(key_of(h, fact), fact);
+      }
     }
     return out;
   }
@@ -110,7 +142,75 @@ class StatementComparison {
   bool is_rdf_, has_roles_, has_texts_, compares_tops_;
 };
 
+// Whether the other version has a node's label as a preferred one, in as many languages.
+bool keeps_label(const Hierarchy& h, std::int32_t node, const Hierarchy& other,
+                 std::int32_t there) {
+  const auto is_label = [&label = h.label(node)](const Fact& fact) {
+    return fact.role == TextRole::preferred &&
+           comparable_text(fact.value) == comparable_text(label);
+  };
+  const auto languages = std::ranges::count_if(facts_of(h, node), is_label);
+  return languages > 0 && std::ranges::count_if(facts_of(other, there), is_label) >= languages;
+}
+
+// Whether the label differs only because a translation was added or removed.
+bool is_translated(const HierarchyDiff& diff, std::int32_t old, std::int32_t node) {
+  return comparable_text(diff.older.label(old)) != comparable_text(diff.newer.label(node)) &&
+         (keeps_label(diff.older, old, diff.newer, node) ||
+          keeps_label(diff.newer, node, diff.older, old));
+}
+
 }  // namespace
+
+bool is_renamed(const HierarchyDiff& diff, std::int32_t old, std::int32_t node) {
+  const std::string_view was = short_label(diff.older, old), is = short_label(diff.newer, node);
+  return was != is && composed(was) != composed(is) && !is_translated(diff, old, node);
+}
+
+void compare_schemes(HierarchyDiff& diff) {
+  if (!statements_of(diff.older).traits.is_verbatim ||
+      !statements_of(diff.newer).traits.is_verbatim) {
+    return;
+  }
+  const StatementComparison comparison(diff, false);
+  for (const auto& [h, other] :
+       {std::tie(diff.older, diff.newer), std::tie(diff.newer, diff.older)}) {
+    for (const Concept& scheme : h.schemes()) {
+      const auto theirs = comparison.keyed(other, scheme.name);
+      for (const auto& [key, fact] : comparison.keyed(h, scheme.name)) {
+        if (!theirs.contains(key) && !scheme.name.starts_with(io::kRdfBlank)) {
+          diff.edited_schemes[scheme.name].push_back(name_of_scheme_property(fact));
+        }
+      }
+    }
+  }
+  for (auto& [scheme, names] : diff.edited_schemes) {
+    std::ranges::sort(names);
+    names.erase(std::ranges::unique(names).begin(), names.end());
+  }
+}
+
+void warn_of_uncompared(const HierarchyDiff& diff) {
+  const auto is_rdf = [](const Hierarchy& h) { return statements_of(h).traits.names_are_iris; };
+  const bool was_rdf = is_rdf(diff.older);
+  const Hierarchy& source = was_rdf ? diff.older : diff.newer;
+  if (was_rdf == is_rdf(diff.newer) ||
+      !HierarchyBuilder::was_read(was_rdf ? diff.newer : diff.older)) {
+    return;
+  }
+
+  const Statements& statements = statements_of(source);
+  StatementCounts counts = statements.left_out;
+  write::count_left_out(source, true, counts);
+  counts[write::kOtherResources] -=
+      std::ranges::count_if(statements.rows_of(Statements::kNoNode),
+                            [&](const auto& row) { return declares_scheme(statements.fact(row)); });
+  if (const auto items = write::describe_counts(counts); !items.empty()) {
+    warn(text("diff: a table cannot hold these statements of the ", was_rdf ? "old" : "new",
+              " version, so they are not compared: ", join(items, ", "),
+              ". A file that is written from the table lacks them: keep the RDF file"));
+  }
+}
 
 std::vector<std::string> edited_properties(const HierarchyDiff& diff, std::int32_t old,
                                            std::int32_t node, bool has_moved) {
@@ -120,14 +220,17 @@ std::vector<std::string> edited_properties(const HierarchyDiff& diff, std::int32
   const auto were = comparison.keyed(diff.older, old), are = comparison.keyed(diff.newer, node);
   const auto before = HierarchyBuilder::names_of(diff.older);
   const auto after = HierarchyBuilder::names_of(diff.newer);
-  const bool is_renamed = before->label(old) != after->label(node);
+  const bool has_new_label = before->label(old) != after->label(node);
+  const bool is_translation = has_new_label && is_translated(diff, old, node);
 
   // The node's own ids and labels are no edits, and neither is the id of a node that it replaces.
   const auto is_told_otherwise = [&](const Fact& fact, bool is_new) {
     if (fact.role > TextRole::identifier) return false;
     const std::string_view name = strip(fact.value);
     const std::string& label = is_new ? after->label(node) : before->label(old);
-    if (name == label && fact.role == TextRole::preferred) return is_renamed || fact.tag.empty();
+    if (name == label && fact.role == TextRole::preferred) {
+      return !is_translation && (has_new_label || fact.tag.empty());
+    }
     return name == (*before)[old] || name == (*after)[node] ||
            (is_new && before->find(name) >= 0 && after->find(name) < 0);
   };

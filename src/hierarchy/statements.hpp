@@ -101,5 +101,11 @@ void show_statements(NodeNames& names, std::string_view language, bool keeps_tex
 [[nodiscard]] std::vector<std::string> edited_properties(const HierarchyDiff& diff,
                                                          std::int32_t old, std::int32_t node,
                                                          bool has_moved);
+/// Whether a node has another label. One that only gives way to a translation does not count.
+[[nodiscard]] bool is_renamed(const HierarchyDiff& diff, std::int32_t old, std::int32_t node);
+/// Sets `edited_schemes`.
+void compare_schemes(HierarchyDiff& diff);
+/// Of an RDF file and a table, warns of the statements that the table cannot hold.
+void warn_of_uncompared(const HierarchyDiff& diff);
 
 }  // namespace spiraltorch

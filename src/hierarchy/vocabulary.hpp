@@ -18,6 +18,7 @@ inline constexpr std::string_view kBroader = "http://www.w3.org/2004/02/skos/cor
 inline constexpr std::string_view kNarrower = "http://www.w3.org/2004/02/skos/core#narrower";
 inline constexpr std::string_view kInScheme = "http://www.w3.org/2004/02/skos/core#inScheme";
 inline constexpr std::string_view kTopOf = "http://www.w3.org/2004/02/skos/core#topConceptOf";
+inline constexpr std::string_view kHasTop = "http://www.w3.org/2004/02/skos/core#hasTopConcept";
 inline constexpr std::string_view kRelated = "http://www.w3.org/2004/02/skos/core#related";
 inline constexpr std::string_view kReplaces = "http://purl.org/dc/terms/replaces";
 
@@ -103,6 +104,15 @@ inline constexpr Property kSchemeColumn{"conceptScheme", kInScheme, TextRole::ot
   return fact.kind == ValueKind::resource &&
          (fact.property == kBroader || fact.property == kNarrower ||
           (fact.property == kType && fact.value == kConcept));
+}
+
+/// In RDF 1.1 a literal without a datatype is an xsd:string.
+[[nodiscard]] inline Fact without_string_type(Fact fact) {
+  if (fact.kind == ValueKind::typed && fact.tag == "http://www.w3.org/2001/XMLSchema#string") {
+    fact.kind = ValueKind::text;
+    fact.tag = {};
+  }
+  return fact;
 }
 
 /// Whether a text has the form of a language tag (BCP 47), such as "de" or "pt-BR".

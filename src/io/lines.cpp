@@ -156,14 +156,33 @@ bool LineReader::join() {
   return false;
 }
 
+// Whether other text is UTF-8 beyond ASCII, more often than by accident. Of the later lines, those
+// count that have been read ahead.
+bool LineReader::mixes_encodings(std::string_view valid_part) const {
+  std::int64_t valid = utf8_lines_ + (is_simple(valid_part) ? 0 : 1);
+  std::int64_t invalid = 1;
+  for (std::string_view rest = rest_; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find(rules_.end));
+    if (!is_simple(line)) {
+      ++(find_invalid_utf8(line) ? invalid : valid);
+    }
+    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
+  }
+  return 5 * valid >= invalid;
+}
+
 void LineReader::check_text(std::size_t from) const {
   const std::string_view checked = line_.substr(from);
   if (is_simple(checked)) return;
   if (const auto bad = find_invalid_utf8(checked)) {
     refuse(text(place(), ": got invalid UTF-8 at byte ", offset_ + from + *bad,
-                " of the file, expected UTF-8 text (the option encoding names another, such as "
-                "windows-1252)"));
+                " of the file, expected UTF-8 text ",
+                mixes_encodings(checked.substr(0, *bad))
+                    ? "as in other lines. The file mixes two encodings, and no option reads both: "
+                      "open it as UTF-8 in an editor, and retype the damaged characters"
+                    : "(the option encoding names another, such as windows-1252)"));
   }
+  ++utf8_lines_;
   const std::size_t nul = checked.find('\0');
   if (nul == std::string_view::npos) return;
   refuse(text(place(), ": got a NUL at byte ", offset_ + from + nul,

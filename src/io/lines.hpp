@@ -70,6 +70,7 @@ class LineReader {
   [[nodiscard]] bool refill();
   void keep(std::string_view part);
   void own_line();
+  [[nodiscard]] bool mixes_encodings(std::string_view valid_part) const;
 
   const char* op_;
   std::string path_;
@@ -81,7 +82,8 @@ class LineReader {
   std::string cut_;        // the storage of joined lines, and of a line that spans chunks
   std::string_view line_;
   std::int64_t number_ = 0;
-  std::int64_t count_ = 0;  // lines read
+  std::int64_t count_ = 0;               // lines read
+  mutable std::int64_t utf8_lines_ = 0;  // checked lines with characters beyond ASCII
   std::uint64_t offset_ = 0;
   std::uint64_t next_offset_ = 0;
 };

@@ -15,6 +15,7 @@ from view_browser import (
     show,
     state,
     svg,
+    two_frames,
     webdriver,
 )
 
@@ -211,3 +212,22 @@ def test_colours_by_name(browser, tmp_path):
     assert browser.run(LEGEND) == ["red2", "Teal1"]
     dots = "return [...document.querySelectorAll('#legend i')].map((e) => e.style.background)"
     assert browser.run(dots) == ["rgb(255, 0, 0)", "rgb(0, 128, 128)"]
+
+
+def test_the_frame_of_a_resize_is_not_black(browser, tmp_path):
+    """Observers run in order and before painting, so a later one sees what the frame shows."""
+    below("abc").view(tmp_path / "view.html")
+    show(browser, tmp_path / "view.html")
+    browser.run("""
+        const canvas = document.querySelector("canvas");
+        window.corners = [];
+        new ResizeObserver(() => {
+          corners.push([...canvas.getContext("2d").getImageData(0, 0, 1, 1).data]);
+        }).observe(canvas);""")
+    two_frames(browser)
+    for width in (700, 900, 500):
+        browser.run("document.querySelector('canvas').style.width = arguments[0] + 'px'", width)
+        two_frames(browser)
+    before, *resized = browser.run("return corners")
+    assert any(before[:3])
+    assert resized == [before] * 3

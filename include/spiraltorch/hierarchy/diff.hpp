@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -19,7 +20,8 @@ struct NodeChange {
 };
 
 /// The result of `Hierarchy::diff`. Nodes are matched by id; those without one by path, then by
-/// label, then by their children. A moved subtree is one change.
+/// label, then by their children. A moved subtree is one change. Of an RDF file and a table, only
+/// what a table can hold is compared, and a warning counts the rest.
 ///
 /// @code
 ///   std::cout << Hierarchy::read("v1.csv").diff(Hierarchy::read("v2.csv")).text();
@@ -30,9 +32,12 @@ struct SPIRALTORCH_API HierarchyDiff {
   std::vector<NodeChange> changes{};
   /// Names in `newer`; those of removed nodes in `older`.
   std::vector<std::string> added{}, removed{}, moved{}, renamed{}, edited{};
+  /// Of two SKOS files, the IRI of each concept scheme whose own statements differ, with their
+  /// properties, such as "dct:license".
+  std::map<std::string, std::vector<std::string>> edited_schemes{};
 
   /// Returns whether there is no change.
-  [[nodiscard]] bool empty() const noexcept { return changes.empty(); }
+  [[nodiscard]] bool empty() const noexcept { return changes.empty() && edited_schemes.empty(); }
   /// Returns counts such as "2 added, 0 removed, 1 moved, 0 renamed", and the edited nodes if there
   /// are any.
   [[nodiscard]] std::string summary() const;
@@ -46,7 +51,7 @@ struct SPIRALTORCH_API HierarchyDiff {
   /// Returns a JSON object with a list for each kind. A change has the keys name, label, path and
   /// parents, and the same with "old_" before them. An edited node also has definition and
   /// synonyms, old and new, and the list properties if others have changed. A replaced one has
-  /// replaced_by.
+  /// replaced_by. If a scheme was edited, the list edited_schemes has its name and properties.
   [[nodiscard]] std::string json() const;
   /// Returns a row for each change: its kind, then these keys. '|' separates the items of a list.
   [[nodiscard]] ResultTable table() const;

@@ -150,6 +150,8 @@ struct WriteOptions {
   /// SKOS: whether a node without an id is named by its name alone ("names") or by its path
   /// ("paths"). By default by its name with a `base_iri`, and else by its path.
   std::optional<std::string> iris{};
+  /// CSV and TSV: begins the file with a byte order mark, by which Excel recognises UTF-8.
+  bool byte_order_mark = false;
 };
 
 /// Named nodes and directed, weighted edges child → parent. Ids follow first appearance.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/small_letters.hpp"
+#include "hierarchy/node_iris.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/word_lists.hpp"
 #include "io/word_list.hpp"
@@ -61,6 +62,17 @@ void take_title_tag(std::string_view& title, ConceptColumn& out) {
   title = stripped(title.substr(0, mark));
 }
 
+// Whether a comma or a semicolon follows an IRI, and ends its line or precedes another IRI.
+bool ends_iri(std::string_view item, std::string_view rest) {
+  if ((rest[0] != ',' && rest[0] != ';') || !is_absolute_iri(stripped(item))) {
+    return false;
+  }
+  const std::string_view next = stripped(rest.substr(1, rest.find_first_of("\n|") - 1));
+  const bool is_in_query = item.find('?') != item.npos && next.data() == rest.data() + 1;
+  return next.empty() ||
+         (!is_in_query && is_absolute_iri(next.substr(0, next.find_first_of(",; "))));
+}
+
 }  // namespace
 
 std::optional<ConceptColumn> parse_concept_title(std::string_view title) {
@@ -102,7 +114,8 @@ std::vector<std::string> split_items(std::string_view cell, const ConceptColumn&
     if (column.separator != 0 && cell[i] == '\\' &&
         cell.substr(i + 1).starts_with(column.separator)) {
       out.back() += cell[++i];
-    } else if (cell[i] == column.separator || (by_lines && cell[i] == '\n')) {
+    } else if (cell[i] == column.separator || (by_lines && cell[i] == '\n') ||
+               (column.property->is_link && ends_iri(out.back(), cell.substr(i)))) {
       out.emplace_back();
     } else {
       out.back() += cell[i];

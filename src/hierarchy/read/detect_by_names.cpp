@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "hierarchy/node_iris.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
 #include "io/word_list.hpp"
@@ -172,11 +173,27 @@ void separate_namesakes(const Evidence& e, TableLayout& layout) {
   layout.by_label = true;
 }
 
+// Whether a column such as "ID" has an id for each row, and most of them are IRIs.
+bool holds_own_iris(const Evidence& e, std::size_t column) {
+  if (!io::is_listed("id identifier conceptid termid", e.words[column].word) ||
+      !e.is_filled(column)) {
+    return false;
+  }
+  std::size_t iris = 0;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    iris += is_absolute_iri(e.value(r, column)) ? 1U : 0U;
+  }
+  return 2 * iris > e.rows();
+}
+
 // The concepts of a thesaurus keep their IRIs, even if their relatives are given by label.
 void keep_iris(const Evidence& e, TableLayout& layout) {
-  const Columns iris = e.select_columns([&](std::size_t c) {
+  Columns iris = e.select_columns([&](std::size_t c) {
     return io::is_listed("uri iri concepturi conceptiri", e.words[c].word) && e.is_filled(c);
   });
+  if (iris.empty()) {
+    iris = e.select_columns([&](std::size_t c) { return holds_own_iris(e, c); });
+  }
   const auto title = parse_concept_title(e.title(layout.child));
   if (iris.empty() || !title || title->property->role != TextRole::preferred) return;
   layout.label = std::exchange(layout.child, iris[0]);

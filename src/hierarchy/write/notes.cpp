@@ -7,12 +7,14 @@
 #include <utility>
 
 #include "base/index.hpp"
+#include "base/shown.hpp"
 #include "hierarchy/node_graph.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/concept_columns.hpp"
 #include "hierarchy/vocabulary.hpp"
 #include "io/graph/rdf_words.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::write {
 namespace {
@@ -62,7 +64,10 @@ class NoteCollector {
 
   std::vector<Fact> begin(std::int32_t node) {
     std::vector<Fact> facts = facts_of(h_, node);
-    for (Fact& fact : facts) fact.value = read::stripped(fact.value);
+    for (Fact& fact : facts) {
+      fact = vocabulary::without_string_type(fact);
+      fact.value = read::stripped(fact.value);
+    }
     node_ = node;
     known_.clear();
     return facts;
@@ -182,7 +187,7 @@ void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_ou
   const Statements& statements = statements_of(h);
   const auto names = HierarchyBuilder::names_of(h);
   if (const auto others = std::ssize(statements.rows_of(Statements::kNoNode)); others > 0)
-    left_out["statements about schemes and other resources"] += others;
+    left_out[kOtherResources] += others;
   for (std::int32_t node = 0; node < h.size(); ++node) {
     check_interrupt();
     for (const Fact& fact : facts_of(h, node)) {
@@ -200,6 +205,24 @@ void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_ou
       }
     }
   }
+}
+
+std::vector<std::string> describe_counts(const StatementCounts& left_out) {
+  constexpr std::size_t kMostKinds = 20;
+  std::vector<std::pair<std::string, std::int64_t>> kinds(left_out.begin(), left_out.end());
+  std::erase_if(kinds, [](const auto& kind) { return kind.second == 0; });
+  std::ranges::stable_sort(kinds, std::greater(), [](const auto& kind) { return kind.second; });
+  std::vector<std::string> items;
+  std::int64_t others = 0;
+  for (const auto& [kind, count] : kinds) {
+    if (items.size() < kMostKinds) {
+      items.push_back(text(printable(kind), " (", count, ')'));
+    } else {
+      others += count;
+    }
+  }
+  if (others > 0) items.push_back(text("other statements (", others, ')'));
+  return items;
 }
 
 std::int64_t count_inner_top_concepts(const Hierarchy& h) {

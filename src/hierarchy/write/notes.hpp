@@ -18,6 +18,9 @@ struct NoteColumn {
 };
 using NodeNotes = std::vector<NoteColumn>;
 
+/// The kind of the statements that are about no node.
+inline constexpr const char* kOtherResources = "statements about schemes and other resources";
+
 [[nodiscard]] bool has_more_than_labels(const Hierarchy& h);
 /// The property of the column that holds a fact; null if there is none.
 [[nodiscard]] const vocabulary::Property* column_property(const Fact& fact);
@@ -29,6 +32,8 @@ using NodeNotes = std::vector<NoteColumn>;
 /// Counts by kind what these columns cannot hold or, without `has_notes`, all that a format of
 /// names, labels and edges cannot.
 void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_out);
+/// Such as "dct:created (12)", the most frequent kinds first.
+[[nodiscard]] std::vector<std::string> describe_counts(const StatementCounts& left_out);
 /// Counts the top concepts that do not follow from the edges.
 [[nodiscard]] std::int64_t count_inner_top_concepts(const Hierarchy& h);
 

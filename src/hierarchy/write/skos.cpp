@@ -15,6 +15,7 @@
 #include "hierarchy/vocabulary.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "io/graph/rdf_words.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/warning.hpp"
 
@@ -69,6 +70,25 @@ std::int64_t enforce_label_conditions(std::vector<Fact>& facts, std::string_view
   return removed;
 }
 
+// Whether an id has the form "prefix:local".
+bool is_compact_iri(std::string_view id) {
+  const std::size_t colon = id.find(':');
+  return colon != id.npos && colon + 1 < id.size() && io::is_letter(id[0]) &&
+         percent_encoded(id, ":/#") == id;
+}
+
+// The first few. IRIs differ at their ends, so they are not shortened.
+std::string whole_names(const std::set<std::string>& names) {
+  constexpr std::size_t kMostNames = 5, kLongest = 200;
+  std::string out;
+  auto name = names.begin();
+  for (std::size_t i = 0; i < std::min(kMostNames, names.size()); ++i, ++name) {
+    out +=
+        text(i == 0 ? "'" : ", '", name->size() > kLongest ? shown(*name) : printable(*name), "'");
+  }
+  return names.size() > kMostNames ? text(out, " and ", names.size() - kMostNames, " more") : out;
+}
+
 class SkosWriter {
  public:
   SkosWriter(const Hierarchy& h, const WriteOptions& options, StatementCounts& left_out)
@@ -83,7 +103,8 @@ class SkosWriter {
             node_iris(h, base_,
                       {.keeps_obo = !options.base_iri && options.iris != "names",
                        .uses_paths = options.iris ? options.iris == "paths" : !options.base_iri})),
-        left_out_(left_out) {
+        left_out_(left_out),
+        has_default_base_(!options.base_iri) {
     // Concepts that get their IRIs here get a scheme too, unless the source names one.
     const auto is_new = [this](const std::string& iri) { return iri.starts_with(base_); };
     has_own_scheme_ = !is_verbatim_ && (options.base_iri || std::ranges::any_of(iris_, is_new)) &&
@@ -99,7 +120,7 @@ class SkosWriter {
     if (has_own_scheme_) {
       begin(bracketed(base_));
       put(vocabulary::kType, name_of(vocabulary::kScheme));
-      for (const std::int32_t root : graph_.roots) put(kHasTop, iri_of(root));
+      for (const std::int32_t root : graph_.roots) put(vocabulary::kHasTop, iri_of(root));
     }
     put_other_subjects();
     for (std::int32_t node = 0; node < h_.size(); ++node) {
@@ -107,7 +128,13 @@ class SkosWriter {
       put_concept(node);
     }
     put_named_schemes();
-    if (!is_verbatim_) warn_of_violations();
+    if (!is_verbatim_) {
+      warn_of_violations();
+      warn_of_dangling_links();
+    }
+    if (has_default_base_) {
+      warn_of_placeholders();
+    }
 
     std::string head;
     for (const auto& [prefix, space] : vocabulary::kPrefixes) {
@@ -119,8 +146,6 @@ class SkosWriter {
   }
 
  private:
-  static constexpr std::string_view kHasTop = "http://www.w3.org/2004/02/skos/core#hasTopConcept";
-
   static std::string bracketed(std::string_view iri) { return text('<', iri, '>'); }
   [[nodiscard]] std::string iri_of(std::int32_t node) const { return bracketed(iris_[at(node)]); }
 
@@ -273,7 +298,7 @@ class SkosWriter {
     for (const auto& [scheme, tops] : named_schemes_) {
       begin(scheme);
       put(vocabulary::kType, name_of(vocabulary::kScheme));
-      for (const std::string& top : tops) put(kHasTop, top);
+      for (const std::string& top : tops) put(vocabulary::kHasTop, top);
     }
   }
 
@@ -299,6 +324,50 @@ class SkosWriter {
              shown_names({violators.begin(), violators.end()})));
   }
 
+  // A deleted row leaves the links to it in other rows. Other vocabularies have relatedMatch.
+  void warn_of_dangling_links() {
+    const std::unordered_set<std::string_view> concepts(iris_.begin(), iris_.end());
+    std::set<std::string> rows, targets;
+    for (const Statements::Row& row : statements_.rows) {
+      check_interrupt();
+      const Fact fact = statements_.fact(row);
+      if (row.node < 0 || fact.property != vocabulary::kRelated ||
+          fact.kind != ValueKind::resource) {
+        continue;
+      }
+      const std::string target = resource(fact.value);  // without an IRI it counts as left out
+      if (target.starts_with('<') && !concepts.contains(target.substr(1, target.size() - 2))) {
+        rows.insert(names_[row.node]);
+        targets.emplace(fact.value);
+      }
+    }
+    if (!rows.empty()) {
+      warn(text("write: skos:related points to ", whole_names(targets),
+                ", which no row defines. Remove the link from ", whole_names(rows),
+                ", or use relatedMatch for a concept of another vocabulary"));
+    }
+  }
+
+  // A hierarchy without any IRI is expected to get the default base. One with IRIs is not.
+  void warn_of_placeholders() const {
+    std::set<std::string> invented;
+    bool has_iris = false;
+    for (std::int32_t node = 0; node < h_.size(); ++node) {
+      const std::string& name = names_[node];
+      const bool is_invented = !is_absolute_iri(name) && iris_[at(node)].starts_with(base_);
+      has_iris = has_iris || is_absolute_iri(name) || (is_compact_iri(name) && has_id(h_, node));
+      if (is_invented) {
+        invented.insert(name);
+      }
+    }
+    if (has_iris && !invented.empty()) {
+      warn(text("write: the placeholder ", base_, " begins the IRIs of ", whole_names(invented),
+                has_own_scheme_ ? ", and names the scheme of all concepts" : "",
+                ". Give these rows full IRIs, declare their prefix in a row PREFIX above the "
+                "header, or pass base_iri"));
+    }
+  }
+
   const Hierarchy& h_;
   const NodeNames& names_;
   const Statements& statements_;
@@ -307,6 +376,7 @@ class SkosWriter {
   std::string language_, base_;
   std::vector<std::string> iris_;
   StatementCounts& left_out_;
+  bool has_default_base_;
   bool has_own_scheme_ = false, has_notations_ = false;
   std::map<std::pair<std::int32_t, std::int32_t>, bool>
       is_broader_;                                                 // of the linked pairs of nodes

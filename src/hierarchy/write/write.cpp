@@ -117,10 +117,9 @@ bool holds_texts(const WriteOptions& options) {
   return options.layout == "edges" || options.layout == "concepts";
 }
 
-// One warning counts all that the file lacks, the most frequent kinds first.
+// One warning counts all that the file lacks.
 void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options,
                     StatementCounts left_out) {
-  constexpr std::size_t kMostKinds = 20;
   const bool has_edges = options.layout == "edges";
   if (!has_edges || form.name == "skos")
     left_out["weights"] =
@@ -131,19 +130,7 @@ void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOpt
     left_out["skos:topConceptOf of concepts with parents"] = count_inner_top_concepts(h);
   for (const auto& [kind, count] : statements_of(h).left_out) left_out[kind] += count;
 
-  std::vector<std::pair<std::string, std::int64_t>> kinds(left_out.begin(), left_out.end());
-  std::erase_if(kinds, [](const auto& kind) { return kind.second == 0; });
-  std::ranges::stable_sort(kinds, std::greater(), [](const auto& kind) { return kind.second; });
-  std::vector<std::string> items;
-  std::int64_t others = 0;
-  for (const auto& [kind, count] : kinds) {
-    if (items.size() < kMostKinds) {
-      items.push_back(text(printable(kind), " (", count, ')'));
-    } else {
-      others += count;
-    }
-  }
-  if (others > 0) items.push_back(text("other statements (", others, ')'));
+  std::vector<std::string> items = describe_counts(left_out);
   const std::vector<std::string>& unused = HierarchyBuilder::report_of(h).unused_columns;
   if (form.name == "skos" && !unused.empty()) items.push_back(read::describe_unused(unused));
   if (items.empty()) return;
@@ -179,6 +166,7 @@ void check_options(const std::string& path, const std::optional<std::string>& fo
   check_layout(options.layout);
   check(options.layout == "edges" || form.is_table(), "layout", "csv, tsv, parquet and feather");
   check(!options.guard_formulas || form.delimiter != 0, "guard_formulas", "csv and tsv");
+  check(!options.byte_order_mark || form.delimiter != 0, "byte_order_mark", "csv and tsv");
   check(!options.base_iri || form.name == "skos", "base_iri", "skos");
   check(!options.language || form.name == "skos", "language", "skos");
   check(!options.iris || form.name == "skos", "iris", "skos");
@@ -205,7 +193,13 @@ std::function<void(const io::PutText&)> prepare_content(const Hierarchy& h, cons
     };
   }
   warn_of_losses(h, form, options, std::move(left_out));
-  return out;
+  if (!options.byte_order_mark) {
+    return out;
+  }
+  return [content = std::move(out)](const io::PutText& put) {
+    put("\xEF\xBB\xBF");
+    content(put);
+  };
 }
 
 void refuse_name(std::string_view name, std::string_view expected) {

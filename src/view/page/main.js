@@ -133,7 +133,8 @@
     if (painter.canvas.clientWidth === painter.width && painter.canvas.clientHeight === painter.height) return;
     painter.resize();
     painter.room = null;
-    ask(false);
+    settle();
+    last = painter.draw(view, false);  // resizing has cleared the canvas, and the next frame is too late
   }).observe(painter.canvas);
 
   // What a test or a page around this one may read and do.
