@@ -2753,6 +2753,12 @@ class SparseMatrix:
     def to(self, device: str) -> SparseMatrix:
         """The matrix itself if it is there already, else a copy on the device."""
 
+    def index_select(self, rows: spiraltorch.typing.Indices) -> SparseMatrix:
+        """
+        The matrix of the `rows` that an IndexTensor or a list names, such as a batch's features.
+        They may repeat. It is differentiable by the values.
+        """
+
     def to_dense(self) -> Tensor:
         """The matrix as a Tensor."""
 
@@ -2788,7 +2794,7 @@ class EdgeSplit:
 
     @property
     def nodes(self) -> int:
-        """The number of nodes."""
+        """The number of nodes, of both kinds if there are two."""
 
     @property
     def isolated(self) -> int:
@@ -2800,7 +2806,7 @@ class EdgeSplit:
 
     def __setstate__(self, arg: tuple[IndexTensor, IndexTensor, IndexTensor, IndexTensor, IndexTensor, int, int], /) -> None: ...
 
-def split_edges(edges: Tensor | spiraltorch.typing.RowNumbers, nodes: int | None = None, *, validation: float = 0.05, test: float = 0.1, directed: bool = False, seed: int | None = None) -> EdgeSplit:
+def split_edges(edges: Tensor | spiraltorch.typing.RowNumbers, nodes: int | tuple[int, int] | None = None, *, validation: float = 0.05, test: float = 0.1, directed: bool = False, seed: int | None = None) -> EdgeSplit:
     """
     Splits edges for link prediction, so that no pair of nodes is in two parts.
 
@@ -2811,8 +2817,9 @@ def split_edges(edges: Tensor | spiraltorch.typing.RowNumbers, nodes: int | None
     ----------
     edges : (m, 2) integers
         The two nodes of each edge. Transpose an edge_index.
-    nodes : int, optional
-        By default the largest index is the last node.
+    nodes : int or (int, int), optional
+        By default the largest index is the last node. Two numbers count the sources and the
+        targets of a bipartite graph, each numbered from 0. Every negative then has one of each.
     validation, test : float, default 0.05 and 0.1
         The fractions of the linked pairs that are held out.
     directed : bool, default False
@@ -2823,7 +2830,8 @@ def split_edges(edges: Tensor | spiraltorch.typing.RowNumbers, nodes: int | None
     Returns
     -------
     EdgeSplit
-        The three parts, and negatives for the held-out ones.
+        The three parts, and negatives for the held-out ones. In an undirected graph with one kind
+        of node, all have the smaller node first.
 
     Raises
     ------
@@ -4615,7 +4623,8 @@ def filtered_ranks(score: Callable[[IndexTensor], spiraltorch.typing.TensorLike]
     ----------
     score : callable
         Maps an IndexTensor of b queries, (b, m), to the (b, N) scores of all rows. Higher is better.
-        It is called without recording gradients.
+        It is called without recording gradients. A Tensor is float32, but the scores of a float64
+        array on the CPU are compared in float64.
     examples : integers of shape (n, m + 1)
         Each is a query and then its true row, such as (head, relation, tail).
     known : integers of shape (p, m + 1), default=None

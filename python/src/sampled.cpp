@@ -1,18 +1,29 @@
 // Binds the operations of embedding tables.
 #include "sampled.hpp"
 
+#include <nanobind/ndarray.h>
+
+#include <algorithm>
+#include <cmath>
+#include <iterator>
+#include <span>
 #include <spiraltorch/geometry/sampled_dist.hpp>
+#include <spiraltorch/ops/indices.hpp>
 #include <spiraltorch/ops/sampled.hpp>
 #include <utility>
+#include <vector>
 
 #include "arrays.hpp"
 #include "integer_arrays.hpp"
+#include "numpy_calls.hpp"
 #include "objects.hpp"
 
 namespace {
 
 using GivenRows = Given<"spiraltorch.typing.RowNumbers | Tensor">;
 using GivenScore = Given<"collections.abc.Callable[[IndexTensor], spiraltorch.typing.TensorLike]">;
+
+constexpr const char* kFilteredRanks = "filtered_ranks";
 
 constexpr const char* kSampledProductsDoc =
     R"(Inner products of each query with its own k rows of a table, and those rows' squared norms.
@@ -79,7 +90,8 @@ Parameters
 ----------
 score : callable
     Maps an IndexTensor of b queries, (b, m), to the (b, N) scores of all rows. Higher is better.
-    It is called without recording gradients.
+    It is called without recording gradients. A Tensor is float32, but the scores of a float64
+    array on the CPU are compared in float64.
 examples : integers of shape (n, m + 1)
     Each is a query and then its true row, such as (head, relation, tail).
 known : integers of shape (p, m + 1), default=None
@@ -114,15 +126,55 @@ st::Tensor dist_to_rows(const st::Tensor& queries, const st::Tensor& table, Give
   return st::geometry::sampled_dist(queries, table, numbers, manifold, squared);
 }
 
+// The numbers of nested lists, or of a host array of 64 bits. None for other scores.
+std::vector<double> wide_scores(nb::handle given) {
+  std::vector<double> out;
+  if (PyList_Check(given.ptr()) != 0 && is_sequence(given[0])) {
+    for (const nb::handle row : given) {
+      std::ranges::copy(numbers(kFilteredRanks, row), std::back_inserter(out));
+    }
+    return out;
+  }
+  nb::ndarray<nb::ro, nb::device::cpu> array;
+  const bool is_wide = tensor_in(given) == nullptr && nb::try_cast(unframed(given), array, false) &&
+                       array.dtype().bits == 64;
+  PyErr_Clear();
+  return is_wide ? numbers(kFilteredRanks, given) : out;
+}
+
+// Rounding to float32 would make ties. So wide scores become -1, 0 or 1 as they compare with the
+// true row's, which gives the same ranks. What is invalid stays so, for the caller to refuse.
+st::Tensor comparable_scores(nb::handle given, std::span<const std::int64_t> true_rows) {
+  st::Tensor scores = import_placed(given, true);
+  std::vector<double> wide = scores.size() > 0 ? wide_scores(given) : std::vector<double>();
+  const auto is_scored = [&](std::int64_t row) { return row >= 0 && row < scores.cols(); };
+  if (wide.empty() || scores.rows() != std::ssize(true_rows) ||
+      !std::ranges::all_of(true_rows, is_scored)) {
+    return scores;
+  }
+
+  auto next = wide.begin();
+  for (const std::int64_t row : true_rows) {
+    next = std::transform(next, next + scores.cols(), next, [own = next[row]](double other) {
+      return std::isnan(other) ? other : (other > own ? 1.0 : 0.0) - (other < own ? 1.0 : 0.0);
+    });
+  }
+  return {scores.rows(), scores.cols(), std::span<const double>(wide)};
+}
+
 st::Tensor ranks_of_rows(GivenScore score, GivenRows examples, GivenRows known,
                          std::int64_t batch_size) {
-  constexpr const char* kOp = "filtered_ranks";
-  if (PyCallable_Check(score.ptr()) == 0) fail_type(kOp, score, "a function", "score");
-  const st::IndexTensor tests = index_tensor_of(kOp, "examples", examples);
-  const auto filter = known.is_none() ? st::IndexTensor() : index_tensor_of(kOp, "known", known);
-  const auto call = [score](const st::IndexTensor& queries) {
+  if (PyCallable_Check(score.ptr()) == 0) fail_type(kFilteredRanks, score, "a function", "score");
+  const st::IndexTensor tests = index_tensor_of(kFilteredRanks, "examples", examples);
+  const auto filter =
+      known.is_none() ? st::IndexTensor() : index_tensor_of(kFilteredRanks, "known", known);
+  std::int64_t done = 0;  // the batches come in order
+  const auto call = [&](const st::IndexTensor& queries) {
+    const std::int64_t first = std::exchange(done, done + queries.rows());
+    const auto true_rows =
+        st::ops::slice_indices(tests, {first, done}, {tests.cols() - 1, tests.cols()}).data();
     const Lock lock;
-    return import_placed(score(nb::cast(queries, nb::rv_policy::copy)), true);
+    return comparable_scores(score(nb::cast(queries, nb::rv_policy::copy)), true_rows);
   };
   const Unlock unlock;
   return st::ops::filtered_ranks(call, tests, filter, batch_size);

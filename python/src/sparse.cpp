@@ -21,6 +21,13 @@ namespace {
 using GivenIndices = Given<"spiraltorch.typing.Indices">;
 using ShapePair = std::pair<std::int64_t, std::int64_t>;
 using OptionalText = std::optional<std::string>;
+using NodeCounts = std::optional<std::variant<std::int64_t, ShapePair>>;
+
+template <class Options>
+void set_node_counts(Options& options, const NodeCounts& nodes) {
+  if (nodes && nodes->index() == 0) options.nodes = std::get<0>(*nodes);
+  if (nodes && nodes->index() == 1) std::tie(options.nodes, options.targets) = std::get<1>(*nodes);
+}
 
 st::Normalization normalization_of(const OptionalText& word) {
   if (!word) return st::Normalization::none;
@@ -95,14 +102,13 @@ SparseMatrix from_edges(Given<"Tensor | spiraltorch.typing.RowNumbers"> edges,
 }
 
 SparseMatrix from_edge_index(Given<"Tensor | spiraltorch.typing.RowNumbers"> edge_index,
-                             std::optional<std::variant<std::int64_t, ShapePair>> nodes,
+                             const NodeCounts& nodes,
                              Given<"spiraltorch.typing.TensorLike | None"> weights, bool self_loops,
                              const OptionalText& normalize) {
   const IndexTensor ends = index_tensor_of("SparseMatrix", "edge_index", edge_index);
   const auto values = weights.is_none() ? std::nullopt : std::optional(sparse_values_of(weights));
   st::EdgeIndexOptions options{.self_loops = self_loops, .normalize = normalization_of(normalize)};
-  if (nodes && nodes->index() == 0) options.nodes = std::get<0>(*nodes);
-  if (nodes && nodes->index() == 1) std::tie(options.nodes, options.targets) = std::get<1>(*nodes);
+  set_node_counts(options, nodes);
   const Unlock unlock;
   return SparseMatrix::from_edge_index(ends, options, values);
 }
@@ -114,6 +120,12 @@ std::pair<IndexTensor, std::vector<SparseMatrix>> sample_neighbors(
   const Unlock unlock;
   st::SampledBlocks out = a.sample_neighbors(nodes, fanouts, seed);
   return {std::move(out.nodes), std::move(out.blocks)};
+}
+
+SparseMatrix selected_rows(const SparseMatrix& a, GivenIndices rows) {
+  const IndexTensor numbers = index_tensor_of("index_select", "rows", rows);
+  const Unlock unlock;
+  return a.index_select(numbers);
 }
 
 SparseMatrix from_hierarchy(const st::Hierarchy& hierarchy, bool directed, bool self_loops,
@@ -273,6 +285,17 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
         ">>> nodes.data(), [block.shape() for block in blocks]\n([0, 1, 2], [(2, 3), (1, 2)])");
 }
 
+st::EdgeSplit split_edges(Given<"Tensor | spiraltorch.typing.RowNumbers"> edges,
+                          const NodeCounts& nodes, double validation, double test, bool directed,
+                          std::optional<std::uint64_t> seed) {
+  const IndexTensor pairs = index_tensor_of("split_edges", "edges", edges);
+  st::EdgeSplitOptions options{
+      .validation = validation, .test = test, .directed = directed, .seed = seed};
+  set_node_counts(options, nodes);
+  const Unlock unlock;
+  return st::split_edges(pairs, options);
+}
+
 using SplitState = std::tuple<IndexTensor, IndexTensor, IndexTensor, IndexTensor, IndexTensor,
                               std::int64_t, std::int64_t>;
 
@@ -285,7 +308,7 @@ void bind_edge_split(nb::module_& m) {
       .def_ro("validation_negatives", &EdgeSplit::validation_negatives,
               "As many pairs without an edge.")
       .def_ro("test_negatives", &EdgeSplit::test_negatives, "As many other pairs without an edge.")
-      .def_ro("nodes", &EdgeSplit::nodes, "The number of nodes.")
+      .def_ro("nodes", &EdgeSplit::nodes, "The number of nodes, of both kinds if there are two.")
       .def_ro("isolated", &EdgeSplit::isolated,
               "The held-out edges with an end that has no training edge.")
       .def("__repr__",
@@ -302,29 +325,26 @@ void bind_edge_split(nb::module_& m) {
         std::apply([&s](const auto&... parts) { new (&s) EdgeSplit{parts...}; }, state);
       });
   m.def(
-      "split_edges",
-      [](Given<"Tensor | spiraltorch.typing.RowNumbers"> edges, std::optional<std::int64_t> nodes,
-         double validation, double test, bool directed, std::optional<std::uint64_t> seed) {
-        const IndexTensor pairs = index_tensor_of("split_edges", "edges", edges);
-        const Unlock unlock;
-        return st::split_edges(pairs, {nodes, validation, test, directed, seed});
-      },
-      "edges"_a, "nodes"_a = nb::none(), nb::kw_only(), "validation"_a = 0.05, "test"_a = 0.1,
-      "directed"_a = false, "seed"_a = nb::none(),
+      "split_edges", split_edges, "edges"_a, "nodes"_a = nb::none(), nb::kw_only(),
+      "validation"_a = 0.05, "test"_a = 0.1, "directed"_a = false, "seed"_a = nb::none(),
       "Splits edges for link prediction, so that no pair of nodes is in two parts.\n\n"
       "Repeated edges count once, and self-loops are left out. A warning counts the held-out "
       "edges\n"
       "at nodes without a training edge, which only features can predict.\n\n"
       "Parameters\n----------\n"
       "edges : (m, 2) integers\n    The two nodes of each edge. Transpose an edge_index.\n"
-      "nodes : int, optional\n    By default the largest index is the last node.\n"
+      "nodes : int or (int, int), optional\n    By default the largest index is the last node. "
+      "Two numbers count the sources and the\n    targets of a bipartite graph, each numbered from "
+      "0. Every negative then has one of each.\n"
       "validation, test : float, default 0.05 and 0.1\n    The fractions of the linked pairs that "
       "are held out.\n"
       "directed : bool, default False\n    Whether edges keep their direction. Both directions of "
       "a "
       "pair stay in one part.\n"
       "seed : int, optional\n    By default the process-wide generator is used.\n\n"
-      "Returns\n-------\nEdgeSplit\n    The three parts, and negatives for the held-out ones.\n\n"
+      "Returns\n-------\nEdgeSplit\n    The three parts, and negatives for the held-out ones. In "
+      "an undirected "
+      "graph with one kind\n    of node, all have the smaller node first.\n\n"
       "Raises\n------\nInvalidArgument\n    If a part would be empty, or too few pairs lack an "
       "edge.\n\n"
       ">>> ring = [(i, (i + step) % 50) for i in range(50) for step in (1, 2, 3, 4)]\n"
@@ -363,6 +383,10 @@ void bind_sparse(nb::module_& m) {
       },
       "device"_a, Unlocked(),
       "The matrix itself if it is there already, else a copy on the device.");
+  c.def(
+      "index_select", selected_rows, "rows"_a,
+      "The matrix of the `rows` that an IndexTensor or a list names, such as a batch's features.\n"
+      "They may repeat. It is differentiable by the values.");
   c.def("to_dense", &SparseMatrix::to_dense, Unlocked(), "The matrix as a Tensor.");
   c.def("to_scipy", to_scipy, "A copy as a scipy.sparse.csr_array.");
   c.def("__getstate__", sparse_state);

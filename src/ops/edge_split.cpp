@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "base/checks.hpp"
@@ -13,6 +15,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/base/word_stream.hpp"
+#include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/sparse.hpp"
 
 namespace spiraltorch {
@@ -21,6 +24,51 @@ namespace {
 using EdgeEnds = std::vector<std::int64_t>;  // two for each edge
 
 constexpr const char* kSplitEdges = "split_edges";
+
+constexpr const char* kTranspose = "Transpose an edge_index, a row of sources and a row of targets";
+
+// The graph in one numbering. If it is bipartite, the targets follow the sources.
+struct GraphToSplit {
+  EdgeEnds ends;
+  std::int64_t nodes;
+  std::int64_t first_target;  // 0 with one kind of node
+};
+
+GraphToSplit read_graph(const IndexTensor& edges, const EdgeSplitOptions& options) {
+  if (!options.targets) {
+    auto [ends, nodes] = detail::read_edges(kSplitEdges, edges, options.nodes, kTranspose);
+    return {std::move(ends), nodes, 0};
+  }
+
+  require(options.nodes.has_value(), Errc::invalid_value, kSplitEdges,
+          "a bipartite graph needs its number of sources in `nodes`");
+  const std::array counts{*options.nodes, *options.targets};
+  check_count(kSplitEdges, "the number of sources", counts[0], 1, INT32_MAX);
+  check_count(kSplitEdges, "the number of targets", counts[1], 1, INT32_MAX - counts[0]);
+  EdgeEnds ends = detail::read_edges(kSplitEdges, edges, INT32_MAX, kTranspose).ends;
+  for (std::size_t i = 0; i < ends.size(); ++i) {
+    if (ends[i] >= counts[i % 2]) {
+      fail(Errc::out_of_range, kSplitEdges,
+           text(i % 2 == 0 ? "source" : "target", " of edge ", i / 2, ": got ", ends[i],
+                ", expected an index in [0, ", counts[i % 2], "): number each kind from 0"));
+    }
+    ends[i] += i % 2 == 0 ? 0 : counts[0];
+  }
+  return {std::move(ends), counts[0] + counts[1], counts[0]};
+}
+
+// Whether no node is in both columns, as the edges are given or with the smaller node first.
+// The centre of a star is no kind.
+bool has_two_kinds(const GraphToSplit& graph, bool sorts_ends) {
+  std::vector<unsigned char> columns(at(graph.nodes));  // a bit for each
+  for (std::size_t i = 0; i < graph.ends.size(); i += 2) {
+    const std::size_t first = sorts_ends && graph.ends[i] > graph.ends[i + 1] ? 1 : 0;
+    columns[at(graph.ends[i + first])] |= 1U;
+    columns[at(graph.ends[i + 1 - first])] |= 2U;
+  }
+  return std::ranges::count(columns, 3) == 0 && std::ranges::count(columns, 1) > 1 &&
+         std::ranges::count(columns, 2) > 1;
+}
 
 // Two different nodes, the smaller first, and the directions in which they are linked.
 struct LinkedPair {
@@ -54,30 +102,71 @@ std::size_t held_out_pairs(const char* name, double fraction, std::size_t pairs)
        text(name, ": ", fraction, " of ", pairs, " edges is none: pass a larger fraction, or 0"));
 }
 
+IndexTensor edge_rows(EdgeEnds ends, std::int64_t first_target = 0) {
+  for (std::size_t i = 1; i < ends.size(); i += 2) {
+    ends[i] -= first_target;
+  }
+  return IndexTensor::from_values(std::ssize(ends) / 2, 2, ends);
+}
+
+// The matrix whose free positions are the possible negatives. A bipartite graph's has a row for
+// each source and a column for each target. If it is square, a full column is appended, because
+// the diagonal of a square matrix is never drawn.
+SparseMatrix taken_positions(const GraphToSplit& graph) {
+  if (graph.first_target == 0) return SparseMatrix::from_edges(edge_rows(graph.ends), graph.nodes);
+
+  Shape shape{graph.first_target, graph.nodes - graph.first_target};
+  EdgeEnds ends = graph.ends;
+  if (shape.rows == shape.cols) {
+    for (std::int64_t source = 0; source < shape.rows; ++source) {
+      ends.insert(ends.end(), {source, graph.nodes});
+    }
+    ++shape.cols;
+  }
+  const IndexTensor edges = edge_rows(std::move(ends), graph.first_target);
+  return SparseMatrix::from_coo(ops::slice_indices(edges, {}, {0, 1}),
+                                ops::slice_indices(edges, {}, {1, 2}),
+                                Tensor::ones(edges.rows(), 1), shape);
+}
+
 // Draws different pairs without an edge. Each round keeps the new ones of a sample.
-EdgeEnds draw_negatives(const SparseMatrix& graph, std::int64_t count, WordStream& random) {
+EdgeEnds draw_negatives(const GraphToSplit& graph, std::int64_t count, bool directed,
+                        WordStream& random) {
+  const SparseMatrix taken = taken_positions(graph);
   std::set<SparseMatrix::NodePair> seen;
   EdgeEnds out;
   while (std::ssize(seen) < count) {
     check_interrupt();
-    const EdgeEnds drawn = graph.sample_negative_edges(count, random.word()).data();
+    const EdgeEnds drawn = taken.sample_negative_edges(count, random.word()).data();
     for (std::size_t i = 0; i < drawn.size() && std::ssize(seen) < count; i += 2) {
-      if (seen.insert(std::minmax(drawn[i], drawn[i + 1])).second)
-        out.insert(out.end(), {drawn[i], drawn[i + 1]});
+      const SparseMatrix::NodePair pair{drawn[i], graph.first_target + drawn[i + 1]};
+      const SparseMatrix::NodePair sorted = std::minmax(pair.first, pair.second);
+      if (seen.insert(sorted).second) {
+        // Undirected edges have the smaller node first. Another order would tell the label.
+        const auto [a, b] = directed ? pair : sorted;
+        out.insert(out.end(), {a, b});
+      }
     }
   }
   return out;
 }
 
-IndexTensor edge_rows(const EdgeEnds& ends) {
-  return IndexTensor::from_values(std::ssize(ends) / 2, 2, ends);
+void check_free_pairs(const GraphToSplit& graph, std::int64_t linked, std::int64_t wanted) {
+  const std::int64_t sources = graph.first_target;
+  const std::int64_t all =
+      sources == 0 ? graph.nodes * (graph.nodes - 1) / 2 : sources * (graph.nodes - sources);
+  if (all - linked < wanted) {
+    fail(Errc::invalid_value, kSplitEdges,
+         text("only ", all - linked, " pairs of nodes lack an edge, and ", wanted,
+              " negatives are needed: hold out fewer edges"));
+  }
 }
 
 }  // namespace
 
 EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options) {
-  const auto [ends, nodes] = detail::read_edges(kSplitEdges, edges, options.nodes);
-  std::vector<LinkedPair> pairs = linked_pairs(ends, options.directed);
+  const GraphToSplit graph = read_graph(edges, options);
+  std::vector<LinkedPair> pairs = linked_pairs(graph.ends, options.directed);
   const std::size_t tested = held_out_pairs("test", options.test, pairs.size());
   const std::size_t held = tested + held_out_pairs("validation", options.validation, pairs.size());
   require(held < pairs.size(), Errc::invalid_value, kSplitEdges,
@@ -97,16 +186,18 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
 
   // Draw the negatives of both parts together, so that they differ.
   const std::int64_t wanted = (std::ssize(test) + std::ssize(validation)) / 2;
-  if (const std::int64_t free = nodes * (nodes - 1) / 2 - std::ssize(pairs); free < wanted) {
-    fail(Errc::invalid_value, kSplitEdges,
-         text("only ", free, " pairs of nodes lack an edge, and ", wanted,
-              " negatives are needed: hold out fewer edges"));
-  }
-  const EdgeEnds negatives = draw_negatives(SparseMatrix::from_edges(edges, nodes), wanted, random);
+  check_free_pairs(graph, std::ssize(pairs), wanted);
+  const EdgeEnds negatives = draw_negatives(graph, wanted, options.directed, random);
   const auto middle = negatives.begin() + std::ssize(test);
+  if (!options.targets && (has_two_kinds(graph, false) || has_two_kinds(graph, true))) {
+    warn(
+        "split_edges: the graph seems to be bipartite, and negatives that join two nodes of one "
+        "kind inflate the score. Number each kind from 0, and pass nodes=(sources, targets), or "
+        "`targets` in C++");
+  }
 
   // Count the held-out edges of which the training edges say nothing.
-  std::vector<bool> is_trained(at(nodes), false);
+  std::vector<bool> is_trained(at(graph.nodes), false);
   for (const std::int64_t node : train) is_trained[at(node)] = true;
   std::int64_t isolated = 0;
   for (const EdgeEnds* part : {&test, &validation}) {
@@ -118,12 +209,12 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
               " held-out edges end at an isolated node, which has no training edge. Only features "
               "can predict them, and features such as the degree would mark them as negative"));
   }
-  return {edge_rows(train),
-          edge_rows(validation),
-          edge_rows(test),
-          edge_rows({middle, negatives.end()}),
-          edge_rows({negatives.begin(), middle}),
-          nodes,
+  return {edge_rows(std::move(train), graph.first_target),
+          edge_rows(std::move(validation), graph.first_target),
+          edge_rows(std::move(test), graph.first_target),
+          edge_rows({middle, negatives.end()}, graph.first_target),
+          edge_rows({negatives.begin(), middle}, graph.first_target),
+          graph.nodes,
           isolated};
 }
 

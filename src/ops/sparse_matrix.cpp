@@ -1,6 +1,7 @@
 // Builds sparse matrices from users' input, and converts them.
 #include <algorithm>
 #include <limits>
+#include <numeric>
 #include <string_view>
 
 #include "ops/launch.hpp"
@@ -70,14 +71,13 @@ IndexTensor index_row(const Indices& indices, DeviceId device = {}) {
 }  // namespace
 
 detail::EdgeList detail::read_edges(std::string_view op, const IndexTensor& edges,
-                                    std::optional<std::int64_t> nodes) {
+                                    std::optional<std::int64_t> nodes,
+                                    std::string_view edge_index_advice) {
   if (edges.cols() != 2 && edges.size() != 0) {
     fail(Errc::shape_mismatch, op,
          text("edges: got shape ", to_text(edges.shape()),
               ", expected one row of two nodes per edge",
-              edges.rows() == 2 ? ". from_edge_index takes a row of sources and a row of targets; "
-                                  "to transpose a directed edge_index would reverse its edges here"
-                                : ""));
+              edges.rows() == 2 ? text(". ", edge_index_advice) : ""));
   }
   require(nodes || edges.size() != 0, Errc::empty_input, op,
           "a graph without edges needs its number of nodes");
@@ -135,7 +135,10 @@ SparseMatrix SparseMatrix::from_csr(const IndexTensor& indptr, const IndexTensor
 SparseMatrix SparseMatrix::from_edges(const IndexTensor& edges, std::optional<std::int64_t> nodes,
                                       const GraphOptions& options,
                                       const std::optional<Tensor>& weights) {
-  auto [ends, size] = detail::read_edges(kSparse, edges, nodes);
+  auto [ends, size] =
+      detail::read_edges(kSparse, edges, nodes,
+                         "from_edge_index takes a row of sources and a row of targets; "
+                         "to transpose a directed edge_index would reverse its edges here");
   const auto for_each_entry = [&, &ends = ends](const auto& put) {  // with the edge that it is from
     for (std::size_t i = 0; i < ends.size(); i += 2) {
       const auto edge = static_cast<std::int64_t>(i / 2);
@@ -214,7 +217,7 @@ SparseMatrix SparseMatrix::from_edges(List<NodePair> edges, std::optional<std::i
                     nodes, options, weights);
 }
 
-Shape SparseMatrix::shape() const noexcept { return pattern_ ? pattern_->shape : Shape{}; }
+Shape SparseMatrix::shape() const noexcept { return pattern_->shape; }
 IndexTensor SparseMatrix::row_indices() const { return pattern_->rows; }
 IndexTensor SparseMatrix::col_indices() const { return pattern_->columns; }
 
@@ -247,6 +250,32 @@ SparseMatrix SparseMatrix::with_self_loops() const {
   const Tensor ones = column_of_ones(added, device());
   return from_coo(index_row(row_list), index_row(col_list),
                   nnz() == 0 ? ones : Tensor::cat_rows({values_, ones}), shape());
+}
+
+SparseMatrix SparseMatrix::index_select(const IndexTensor& rows) const {
+  require(rows.size() > 0, Errc::empty_input, "index_select",
+          "rows must not be empty: a sparse matrix has at least one row");
+  check_vector("rows", rows.shape(), rows.size());
+  const Indices chosen = rows.data();
+  check_indices("rows, position", chosen, this->rows());
+
+  const detail::Positions positions = [&](const auto& put) {
+    for (std::size_t i = 0; i < chosen.size(); ++i) {
+      for (const std::int32_t col : pattern_->columns_of(chosen[i])) {
+        put(static_cast<std::int64_t>(i), col);
+      }
+    }
+  };
+  auto pattern = detail::compress_positions({rows.size(), cols()}, positions, device());
+
+  // A row's entries stay together and keep their order.
+  Indices entries;
+  for (const std::int64_t row : chosen) {
+    const std::int64_t count = std::ssize(pattern_->columns_of(row));
+    entries.resize(entries.size() + static_cast<std::size_t>(count));
+    std::iota(entries.end() - count, entries.end(), pattern_->entry_at(row, 0));
+  }
+  return {std::move(pattern), ops::index_select(values_, index_row(entries, device()))};
 }
 
 SparseMatrix SparseMatrix::transpose() const {

@@ -51,9 +51,10 @@ struct EdgeList {
   std::vector<std::int64_t> ends;
   std::int64_t nodes;
 };
-/// Checks the arguments of `SparseMatrix::from_edges`.
+/// Checks the arguments of `SparseMatrix::from_edges`. The advice is for edges in two rows.
 [[nodiscard]] EdgeList read_edges(std::string_view op, const IndexTensor& edges,
-                                  std::optional<std::int64_t> nodes);
+                                  std::optional<std::int64_t> nodes,
+                                  std::string_view edge_index_advice);
 
 /// The seed, or else one from the process-wide generator.
 [[nodiscard]] std::uint64_t seed_or_drawn(std::optional<std::uint64_t> seed);

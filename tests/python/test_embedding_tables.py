@@ -176,6 +176,20 @@ def test_filtered_ranks_equal_a_count_over_all_scores(batch_size):
     assert max(sizes) == min(batch_size, 40)
 
 
+@pytest.mark.parametrize("convert", [np.asarray, np.asfortranarray, np.ndarray.tolist])
+@pytest.mark.parametrize("batch_size", [1, 3])
+def test_filtered_ranks_keep_apart_what_float32_would_tie(convert, batch_size):
+    falling = 1 / (1 + np.exp(-np.array([30.0, 29, 28, 28, 27])))  # all are 1 in float32
+
+    def score(queries):
+        return convert(np.tile(falling, (len(queries), 1)))
+
+    ranks = st.filtered_ranks(score, [[0, 0], [0, 4], [0, 2], [1, 4]], [[1, 0]], batch_size)
+    assert ranks.data() == [1, 5, 3.5, 4]
+    with pytest.raises(st.OutOfRange, match="got 5"):
+        st.filtered_ranks(score, [[0, 5]])
+
+
 def test_filtered_ranks_record_nothing_and_need_no_filter():
     table = tracked([[3], [1], [2], [-np.inf]])
 

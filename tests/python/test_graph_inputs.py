@@ -70,10 +70,69 @@ def test_a_split_warns_of_isolated_nodes_and_refuses_what_cannot_be():
         (star[:10], {}, "validation: 0.05 of 10 edges is none"),
         (star, {"validation": 0.5, "test": 0.5}, "no edge is left for training"),
         (complete, {}, "only 0 pairs of nodes lack an edge"),
-        (np.array(star).T, {}, "row of sources"),
+        (np.array(star).T, {}, "per edge. Transpose an edge_index"),
     ]:
         with pytest.raises(st.InvalidArgument, match=message):
             st.split_edges(edges, **options)
+
+
+def trained_auc(split, offset, concatenates):
+    """The test AUC of a table of nodes and a decoder, trained on uniform negatives."""
+    st.manual_seed(0)
+    rng = np.random.default_rng(1)  # with the seed of the edges, the negatives would repeat them
+    table = nn.Parameter(0.1 * st.Tensor.randn(split.nodes, 8))
+    decoder = nn.Sequential(nn.Linear(16, 16), nn.Relu(), nn.Linear(16, 1))
+
+    def score(pairs):
+        a, b = (table.index_select(ends) for ends in (np.asarray(pairs) + (0, offset)).T)
+        return decoder(st.Tensor.cat_cols([a, b])) if concatenates else 1 - ((a - b) ** 2).sum(1)
+
+    optimizer = st.optim.Adam([table, *decoder.parameters()], lr=0.03)
+    labels = st.Tensor(np.repeat([[1.0], [0.0]], 2000, axis=0))
+    for _ in range(40):
+        negatives = rng.integers((offset or split.nodes, split.nodes - offset), size=(2000, 2))
+        pairs = np.vstack([rng.choice(split.train.numpy(), 2000), negatives])
+        optimizer.zero_grad()
+        nn.BinaryCrossEntropy()(score(pairs), labels).backward()
+        optimizer.step()
+    true, false = (score(x).detach().numpy().ravel() for x in (split.test, split.test_negatives))
+    return np.sort(false).searchsorted(true).mean() / len(false)
+
+
+@pytest.mark.parametrize("concatenates", [False, True])
+@pytest.mark.parametrize("kind", ["undirected", "directed", "bipartite"])
+def test_nothing_can_be_learnt_of_a_random_graph(kind, concatenates):
+    """With 3,800 test edges or more, the AUC of chance has a deviation below 0.007."""
+    nodes = (900, 100) if kind == "bipartite" else 1000
+    edges = np.random.default_rng(0).integers(nodes, size=(22000, 2))
+    split = st.split_edges(edges, nodes, test=0.2, directed=kind == "directed", seed=0)
+    auc = trained_auc(split, 900 if kind == "bipartite" else 0, concatenates)
+    assert auc == pytest.approx(0.5, abs=0.03)
+
+
+@pytest.mark.filterwarnings("ignore:.*isolated node")
+@pytest.mark.parametrize("shape", [(5, 5), (8, 3), (3, 8)])
+def test_a_bipartite_split_can_draw_every_pair_without_an_edge(shape):
+    """Four pairs are free, and four negatives are needed. (i, i) is a pair like any other."""
+    free = {(0, 0), (2, 2), (1, 2), (2, 0)}
+    edges = sorted(set(np.ndindex(shape)) - free)
+    split = st.split_edges(edges, shape, validation=0.1, test=0.1)
+    rows = [tuple(row) for name in PARTS for row in getattr(split, name)]
+    assert (sorted(rows[:-4]), set(rows[-4:]), split.nodes) == (edges, free, sum(shape))
+    with pytest.raises(st.InvalidArgument, match="only 4 pairs"):
+        st.split_edges(edges, shape, test=0.3)
+
+
+def test_two_kinds_of_node_in_one_numbering_are_noticed():
+    pairs = np.random.default_rng(0).integers((40, 20), size=(600, 2))
+    joined, interleaved = pairs + (0, 40), 2 * pairs + (0, 1)
+    for edges in (joined, interleaved, np.vstack([joined, joined[:, ::-1]])):
+        with pytest.warns(RuntimeWarning, match=r"bipartite.*nodes=\(sources, targets\)"):
+            st.split_edges(edges, seed=0)
+    with pytest.raises(st.OutOfRange, match="target of edge 0.*number each kind from 0"):
+        st.split_edges(joined, (40, 20))
+    with pytest.raises(st.InvalidArgument, match="the number of targets"):
+        st.split_edges(pairs, (40, 0))
 
 
 @pytest.mark.parametrize("self_loops", [False, True])
@@ -133,6 +192,38 @@ def test_blocks_of_all_neighbours_give_the_rows_of_the_whole_graph(name):
     sampled = layers[1](layers[0](x.index_select(nodes), blocks[0]), blocks[1])
     found = values_and_gradients(layers, sampled)
     expected = values_and_gradients(layers, layers[1](layers[0](x, whole), whole)[targets])
+    np.testing.assert_allclose(found, expected, atol=1e-5)
+
+
+@pytest.mark.parametrize("rows", [[3, 0, 3, 2], [1], [1, 1]])
+def test_selected_rows_and_their_gradient_are_those_of_a_dense_matrix(rows):
+    at = [0, 0, 2, 3, 3], [4, 1, 0, 2, 3]  # row 1 is empty
+    values = st.Tensor(5, 1, [1, 2, 3, 4, 5], requires_grad=True)
+    dense = np.zeros((4, 5))
+    dense[at] = values.data()
+    selected = st.SparseMatrix.from_coo(*at, values, (4, 5)).index_select(rows)
+    assert selected.to_dense().tolist() == dense[rows].tolist()
+    (selected @ st.Tensor.ones(5, 1)).sum().backward()
+    assert values.grad.data() == [rows.count(row) for row in at[0]]
+
+
+def test_selecting_rows_checks_them():
+    matrix = st.SparseMatrix.from_edges([(0, 1)])
+    for rows in ([], [[0, 1], [1, 0]]):
+        with pytest.raises(st.InvalidArgument, match="rows"):
+            matrix.index_select(rows)
+    for row in (-1, 2):
+        with pytest.raises(st.OutOfRange, match=f"position 1: got {row}"):
+            matrix.index_select([0, row])
+
+
+@pytest.mark.parametrize("name", LAYERS)
+def test_a_sampled_batch_takes_sparse_features(name):
+    layer, whole = LAYERS[name](), st.SparseMatrix.from_edges(random_edges(60, 70), 60)
+    features = st.SparseMatrix.from_coo(*random_edges((60, 4), 90).T, [0.2] * 90, (60, 4))
+    nodes, (block,) = whole.sample_neighbors([5, 17, 5, 0], [-1])
+    found = values_and_gradients([layer], layer(features.index_select(nodes), block))
+    expected = values_and_gradients([layer], layer(features.to_dense(), whole)[[5, 17, 5, 0]])
     np.testing.assert_allclose(found, expected, atol=1e-5)
 
 

@@ -16,14 +16,19 @@ struct EdgeSplitOptions {
   double test = 0.1;                    ///< the same
   bool directed = false;                ///< whether (i, j) and (j, i) are different edges
   std::optional<std::uint64_t> seed{};  ///< by default from the process-wide generator
+  /// Makes the graph bipartite, such as one of users and items. An edge is then one of `nodes`
+  /// sources and one of so many targets, and each kind is numbered from 0.
+  std::optional<std::int64_t> targets{};
 };
 
 /// The result of `split_edges`. Each tensor has a row of two nodes per edge, on the default device.
 struct EdgeSplit {
   IndexTensor train, validation, test;
   /// As many pairs without an edge in either direction as there are held-out edges. All differ.
+  /// They have the form of the edges: a source and a target, or the smaller node first if
+  /// undirected.
   IndexTensor validation_negatives, test_negatives;
-  std::int64_t nodes = 0;
+  std::int64_t nodes = 0;     ///< of both kinds, if there are two
   std::int64_t isolated = 0;  ///< the held-out edges with an end that no training edge has
 };
 
@@ -31,9 +36,10 @@ struct EdgeSplit {
 ///
 /// Repeated edges count once, self-loops are left out, and the two directions of a pair stay
 /// together. The result does not depend on the order of the edges. It warns if `isolated` is not 0,
-/// since only features can tell of such edges. Throws `InvalidArgument` if the fractions leave no
-/// edge for training or none for a part that is asked for, or if too few pairs lack an edge, and
-/// `OutOfRange` for an unknown node.
+/// since only features can tell of such edges, and if a graph without `targets` seems to have two
+/// kinds of node. Throws `InvalidArgument` if the fractions leave no edge for training or none for
+/// a part that is asked for, or if too few pairs lack an edge, and `OutOfRange` for an unknown
+/// node.
 ///
 /// @code
 ///   const EdgeSplit split = split_edges(edges, {.seed = 0});

@@ -61,6 +61,11 @@ class SPIRALTORCH_API SparseMatrix {
  public:
   using NodePair = std::pair<std::int64_t, std::int64_t>;
 
+  // No moves, so that every matrix has a pattern.
+  SparseMatrix(const SparseMatrix&) noexcept = default;
+  SparseMatrix& operator=(const SparseMatrix&) noexcept = default;
+  ~SparseMatrix() = default;
+
   /// Builds a matrix from the row, the column and the value of each entry, in any order. Each
   /// argument is one row or one column. Values at one position are summed. The matrix is on the
   /// device of `values`, and is differentiable by them. Throws `InvalidArgument`
@@ -133,6 +138,11 @@ class SPIRALTORCH_API SparseMatrix {
   [[nodiscard]] SparseMatrix normalize(Normalization kind = Normalization::symmetric) const;
   /// Returns the matrix with the softmax of the stored entries of each row.
   [[nodiscard]] SparseMatrix softmax() const;
+  /// Returns the matrix of the rows that a (1,m) or (m,1) tensor names, such as the features of a
+  /// sampled batch. They may repeat. The time depends on these rows alone, and the result is
+  /// differentiable by the values. Throws `InvalidArgument` if none is named, and `OutOfRange` for
+  /// an unknown one.
+  [[nodiscard]] SparseMatrix index_select(const IndexTensor& rows) const;
   [[nodiscard]] SparseMatrix transpose() const;
   [[nodiscard]] SparseMatrix to(DeviceId device) const;
   [[nodiscard]] Tensor to_dense() const;

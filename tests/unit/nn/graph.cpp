@@ -83,6 +83,42 @@ TEST_CASE("graphs: an edge index, its split, sparse features and a sampled block
             .allclose(layer.forward_sparse(graph, graph).row(2)));
 }
 
+TEST_CASE("graphs: negatives have the form of the edges") {
+  std::vector<std::int64_t> ends;  // each of 40 users has 5 of 10 items
+  for (int i = 0; i < 200; ++i) {
+    ends.insert(ends.end(), {i % 40, (i % 40 + i / 40) % 10});
+  }
+  const auto edges = IndexTensor::from_values(200, 2, ends);
+  const EdgeSplit plain = split_edges(edges, {.seed = 0});
+  const EdgeSplit rated = split_edges(edges, {.nodes = 40, .seed = 0, .targets = 10});
+  for (std::int64_t i = 0; i < plain.test_negatives.rows(); ++i) {
+    CHECK(plain.test_negatives.at(i, 0) < plain.test_negatives.at(i, 1));
+  }
+  REQUIRE(rated.test_negatives.rows() == 20);
+  for (std::int64_t i = 0; i < 20; ++i) {
+    const std::int64_t user = rated.test_negatives.at(i, 0), item = rated.test_negatives.at(i, 1);
+    CHECK((user < 40 && item < 10 && (item + 40 - user) % 10 >= 5));
+  }
+  CHECK_THROWS_AS((void)split_edges(edges, {.targets = 10}), InvalidArgument);
+}
+
+TEST_CASE("SparseMatrix: selected rows are those of the dense matrix") {
+  const auto rows = IndexTensor::from_values(1, 3, {2, 0, 2});
+  const SparseMatrix graph = path_graph();
+  CHECK(graph.index_select(rows).to_dense().allclose(ops::index_select(graph.to_dense(), rows)));
+}
+
+TEST_CASE("SparseMatrix: one that was moved from keeps its entries") {
+  // NOLINTBEGIN(bugprone-use-after-move,performance-move-const-arg)
+  SparseMatrix graph = SparseMatrix::from_edges({{0, 1}, {1, 2}});
+  SparseMatrix other = std::move(graph);
+  other = std::move(graph);
+  CHECK(graph.row_indices().data() == std::vector<std::int64_t>{0, 1, 1, 2});
+  CHECK(graph.transpose().to_dense().allclose(other.to_dense()));
+  CHECK(graph.sample_negative_edges(1).rows() == 1);
+  // NOLINTEND(bugprone-use-after-move,performance-move-const-arg)
+}
+
 TEST_CASE("graphs: sampled neighbours keep the sums of rows with equal values") {
   std::vector<std::int64_t> ring;
   for (int i = 0; i < 5000; ++i) ring.insert(ring.end(), {i % 500, (i % 500 + 1 + i / 500) % 500});
