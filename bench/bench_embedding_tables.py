@@ -22,7 +22,7 @@ from typing import Any
 import numpy as np
 
 import spiraltorch as st
-from spiraltorch import IndexTensor, Tensor, nn, optim
+from spiraltorch import Tensor, nn, optim
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "examples"))
 import entailment_cones
@@ -33,16 +33,6 @@ ENTITIES, RELATIONS, BATCH, NEGATIVES = 40_943, 22, 500, 50  # WN18RR, as Chami 
 LABELS = np.tile(np.eye(1, 1 + NEGATIVES, dtype=np.float32), (BATCH, 1))
 
 Step = Callable[[example.Triples], float]  # returns the loss
-
-
-class RotE(example.RotH):
-    """The Euclidean twin: a rotation and a translation."""
-
-    def query(self, heads: IndexTensor, relations: IndexTensor) -> tuple[Tensor, Tensor]:
-        return self.rotate(self.entity[heads], relations) + self.after[relations], Tensor(1, 1)
-
-    def squared_dist(self, x: Tensor, root: Tensor, dots: Tensor, norms: Tensor) -> Tensor:
-        return (x * x).sum(axis=1) - 2 * dots + norms
 
 
 def our_step(model: example.RotH, lazy: bool) -> Step:
@@ -153,14 +143,14 @@ def roth(options: argparse.Namespace) -> None:
             with urllib.request.urlopen(f"{SOURCE}/original/{path.name}") as response:
                 path.write_bytes(response.read())
 
-    train, validation, test = example.numbered(*(np.loadtxt(path, str) for path in paths))
-    known = np.concatenate([train, validation, test])
-    for kind in (example.RotH, RotE):
+    graph = example.read_graph(options.data)
+    for name in ("RotH", "RotE"):
         start = time.process_time()
-        model = example.fit(kind, train, known, options.epochs or 80)
-        print(f"{kind.__name__}: {time.process_time() - start:.0f} s")
-        for name, triples in (("validation", validation), ("test", test)):
-            print(f"  {name}: {example.report(model, triples, known)}", flush=True)
+        model = example.fit(graph, example.Settings(options.epochs or 80, euclidean=name == "RotE"))
+        print(f"{name}: {time.process_time() - start:.0f} s")
+        for part, triples in (("validation", graph.validation), ("test", graph.test)):
+            mrr, hits = example.scores(model, triples, graph.known())
+            print(f"  {part}: MRR {mrr:.3f}, hits@10 {hits:.3f}", flush=True)
 
 
 def cones(options: argparse.Namespace) -> None:

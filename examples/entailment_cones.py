@@ -1,18 +1,22 @@
 """Entailment cones (Ganea et al. 2018) predict which nodes of a hierarchy are ancestors of others.
 
-    python examples/entailment_cones.py [HIERARCHY] [--epochs N]
+    python examples/entailment_cones.py [HIERARCHY] [--epochs N] [--save MODEL]
+    python examples/entailment_cones.py --model MODEL --query NODE
 
 HIERARCHY is any file that `Hierarchy.read` takes, by default WordNet's mammals. As in the paper,
 training sees the direct edges and half of the other ancestor pairs. A twentieth of those is for
-validation and another for the test, with ten corrupted pairs for each true one.
+validation and another for the test, with ten corrupted pairs for each true one. The table with the
+best validation F1 is kept, which may be the start. A query lists a node's predicted ancestors.
 """
 
 import argparse
 import pathlib
 from collections.abc import Iterator
+from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
+from training_runs import BestState, load, number_of, run_program, save
 
 import spiraltorch as st
 from spiraltorch import Tensor, nn, optim
@@ -70,37 +74,69 @@ def trained_start(train: Pairs, nodes: int, seed: int) -> nn.PoincareEmbedding:
     return nn.PoincareEmbedding.from_pretrained(points)
 
 
-def f1_scores(table: nn.PoincareEmbedding, *sets: Labelled) -> list[float]:
-    """Of each set, at the threshold of the energy that is best for the first."""
-    at = table.weight.detach().index_select
-    found = [(nn.entailment_energy(at(x[:, 0]), at(x[:, 1])).numpy()[:, 0], y) for x, y in sets]
+def f1_scores(table: nn.PoincareEmbedding, labelled: Labelled, thresholds: Any = None) -> Any:
+    """Rows (F1, threshold of the energy). By default the thresholds are 301 quantiles."""
+    (pairs, is_true), at = labelled, table.weight.detach().index_select
+    energy = nn.entailment_energy(at(pairs[:, 0]), at(pairs[:, 1])).numpy()[:, 0]
+    if thresholds is None:
+        thresholds = np.quantile(energy, np.linspace(0, 0.3, 301))
+    hits, predicted = (
+        np.sort(x).searchsorted(thresholds, "right") for x in (energy[is_true], energy)
+    )
+    return np.column_stack([2 * hits / (is_true.sum() + predicted), thresholds])
 
-    def f1(energy: NDArray[np.float32], is_true: NDArray[np.bool_], most: float) -> float:
-        return float(2 * is_true[energy <= most].sum() / (is_true.sum() + (energy <= most).sum()))
 
-    best = max(np.quantile(found[0][0], np.linspace(0, 0.3, 301)), key=lambda x: f1(*found[0], x))
-    return [f1(*pair, best) for pair in found]
+def report(name: str, table: nn.PoincareEmbedding, validation: Labelled, test: Labelled) -> float:
+    """Prints both scores at the threshold that is best for validation, and returns that."""
+    score, threshold = max(f1_scores(table, validation), key=lambda row: row[0])
+    tested = f1_scores(table, test, [threshold])[0, 0]
+    print(f"{name}: validation F1 {score:.3f}, test F1 {tested:.3f}", flush=True)
+    return float(threshold)
 
 
-def run(tree: st.Hierarchy, epochs: int, seed: int = 0) -> None:
+def run(tree: st.Hierarchy, epochs: int, seed: int = 0) -> tuple[Tensor, float]:
+    """Returns the best points, and the largest energy of a predicted ancestor."""
     draw, nodes = np.random.default_rng(seed), len(tree)
-    train, validation, test, known = split(tree, draw)
-    sets = [with_negatives(true, known, nodes, draw) for true in (validation, test)]
+    train, *held_out, known = split(tree, draw)
+    validation, test = (with_negatives(true, known, nodes, draw) for true in held_out)
     table = trained_start(train, nodes, seed)
-    print("start: validation F1 {:.3f}, test F1 {:.3f}".format(*f1_scores(table, *sets)))
+    report("start", table, validation, test)
 
     session, loss = st.SpiralSession(device="cpu", seed=seed), nn.EntailmentConeLoss(margin=MARGIN)
     optimizer = optim.RiemannianAdam(table.parameters(), lr=RATE, lazy=True)
     trainer, schedule = session.trainer(optimizer), optim.CosineLR(epochs, optimizer=optimizer)
-    for _ in range(epochs):
+    best = BestState(table, "F1", epochs)
+    best.offer(0, f1_scores(table, validation)[:, 0].max())
+    for epoch in range(1, epochs + 1):
         session.train_epoch(trainer, table, loss, batches(train, nodes, draw))
         schedule.step()
-    print("cones: validation F1 {:.3f}, test F1 {:.3f}".format(*f1_scores(table, *sets)))
+        best.offer(epoch, f1_scores(table, validation)[:, 0].max())
+    best.restore()
+    return table.weight.detach(), report("cones", table, validation, test)
+
+
+def main(options: argparse.Namespace) -> None:
+    tree = st.Hierarchy.read(options.hierarchy)
+    points, threshold = run(tree, options.epochs, options.seed)
+    if options.save:
+        facts = {"names": list(tree.nodes), "roots": tree.roots(), "threshold": threshold}
+        save(options.save, "entailment_cones.py", {"points": points}, facts)
+
+
+def answer(options: argparse.Namespace) -> None:
+    """Prints the predicted ancestors and their energies. A sole root is left out."""
+    tensors, facts = load(options.model, "entailment_cones.py")
+    points, names = tensors["points"], facts["names"]
+    node = number_of(options.query, names, "node")
+    energy = nn.entailment_energy(points, points.index_select([node] * len(names))).numpy()[:, 0]
+    for i in np.argsort(energy, kind="stable")[: (energy <= facts["threshold"]).sum()]:
+        if i != node and [names[i]] != facts["roots"]:
+            print(f"{names[i]}\t{energy[i]:.3f}")
 
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("hierarchy", nargs="?", default=MAMMALS)
     parser.add_argument("--epochs", type=int, default=40)
-    options = parser.parse_args()
-    run(st.Hierarchy.read(options.hierarchy), options.epochs)
+    parser.add_argument("--query", metavar="NODE", help="whose ancestors to predict")
+    run_program(parser, main, answer)
