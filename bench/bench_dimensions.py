@@ -1,6 +1,6 @@
 """Both geometries by dimension: bench_dimensions.py [--data FOLDER] [--figure FILE.svg]
 
-Each task, geometry and dimension tries three learning rates with three seeds, and takes the rate
+Each task, geometry and dimension tries a task's learning rates with three seeds, and takes the rate
 with the best mean validation score. Reconstruction holds nothing out, so its own score decides.
 Needs SciPy. Cora and Disease are downloaded; unpack umls.tar.gz of the repository
 TimDettmers/ConvE into FOLDER/umls.
@@ -45,7 +45,7 @@ class Run(NamedTuple):
 
 class Task(NamedTuple):
     title: str
-    rates: tuple[float, float, float]
+    rates: tuple[float, ...]
     train: Callable[[Run], Scores]
 
 
@@ -83,10 +83,10 @@ def tasks(folder: pathlib.Path) -> list[Task]:
     cora = functools.partial(links, as_example(graph_sets.cora(folder)))
     umls = functools.partial(triples, knowledge_graph.read_graph(folder / "umls"))
     return [
-        Task("Ancestors in a hierarchy (mammals), MAP", (0.01, 0.05, 0.25), mammals),
-        Task("Links in a tree (Disease), ROC AUC", (0.01, 0.03, 0.1), disease),
-        Task("Links in a citation graph (Cora), ROC AUC", (0.003, 0.01, 0.03), cora),
-        Task("Knowledge graph (UMLS), MRR", (0.003, 0.01, 0.03), umls),
+        Task("Ancestors in a hierarchy (mammals), MAP", (0.01, 0.05, 0.25, 1.0), mammals),
+        Task("Links in a tree (Disease), ROC AUC", (0.01, 0.03, 0.1, 0.3), disease),
+        Task("Links in a citation graph (Cora), ROC AUC", (0.01, 0.03, 0.1), cora),
+        Task("Knowledge graph (UMLS), MRR", (0.01, 0.03, 0.1), umls),
     ]
 
 

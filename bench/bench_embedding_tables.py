@@ -146,7 +146,7 @@ def roth(options: argparse.Namespace) -> None:
     graph = example.read_graph(options.data)
     for name in ("RotH", "RotE"):
         start = time.process_time()
-        model = example.fit(graph, example.Settings(options.epochs or 80, euclidean=name == "RotE"))
+        model = example.fit(graph, example.Settings(options.epochs, euclidean=name == "RotE"))
         print(f"{name}: {time.process_time() - start:.0f} s")
         for part, triples in (("validation", graph.validation), ("test", graph.test)):
             mrr, hits = example.scores(model, triples, graph.known())

@@ -46,10 +46,10 @@ class Graph(NamedTuple):
 
 
 class Settings(NamedTuple):
-    epochs: int = 80
+    epochs: int | None = None
     dim: int = 32
     euclidean: bool = False
-    lr: float = 0.01  # of the entities; the other rates are in proportion
+    lr: float | None = None  # of the entities; the relations have twice this rate
     seed: int = 0
 
 
@@ -199,16 +199,23 @@ def new_model(entities: int, relations: int, settings: Settings) -> RotH:
     return (RotE if settings.euclidean else RotH)(entities, 2 * relations, settings.dim)
 
 
+def epochs_and_rate(graph: Graph, settings: Settings) -> tuple[int, float]:
+    """A large graph with many triples for each entity overfits in a long or fast training."""
+    triples = len(graph.train) // 2
+    is_dense = triples > max(100_000, 10 * len(graph.entities))
+    epochs = (24 if is_dense else 80) if settings.epochs is None else settings.epochs
+    rate = 0.004 if is_dense and epochs >= 24 else 0.01
+    return epochs, rate if settings.lr is None else settings.lr
+
+
 def fit(graph: Graph, settings: Settings) -> RotH:
     """Returns the model in the state with the best validation MRR."""
-    epochs, entities = settings.epochs, len(graph.entities)
+    (epochs, rate), entities = epochs_and_rate(graph, settings), len(graph.entities)
     session = st.SpiralSession(device="cpu", seed=settings.seed)
     model, loss = new_model(entities, len(graph.relations), settings), nn.BinaryCrossEntropy()
-    factors = {"entity": 1, "head_bias": 0.3, "tail_bias": 0.3}  # fast biases overfit
+    rates = {"entity": rate, "head_bias": 0.003, "tail_bias": 0.003}  # fast biases overfit
     named = model.named_parameters()
-    optimizer = optim.Adam(
-        [{"params": [x], "lr": settings.lr * factors.get(name, 2)} for name, x in named]
-    )
+    optimizer = optim.Adam([{"params": [x], "lr": rates.get(name, 2 * rate)} for name, x in named])
     trainer, schedule = session.trainer(optimizer), optim.CosineLR(epochs, optimizer=optimizer)
 
     draw, known = np.random.default_rng(settings.seed), graph.known()
@@ -268,9 +275,9 @@ def answer(options: argparse.Namespace) -> None:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("file", nargs="?", type=pathlib.Path, help="or the folder of a split")
-    parser.add_argument("--epochs", type=int, default=Settings().epochs)
+    parser.add_argument("--epochs", type=int, help="80, or 24 for a large and dense graph")
     parser.add_argument("--dim", type=int, default=Settings().dim)
-    parser.add_argument("--lr", type=float, default=Settings().lr)
+    parser.add_argument("--lr", type=float, help="0.01, or 0.004 for such a graph")
     parser.add_argument("--euclidean", action="store_true", help="train the twin, RotE")
     parser.add_argument("--query", nargs=3, metavar=("HEAD", "RELATION", "TAIL"), help="one is '?'")
     run_program(parser, main, answer)

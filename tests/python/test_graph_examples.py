@@ -154,6 +154,19 @@ def test_roth_takes_a_published_split_and_answers_from_its_file(tmp_path, flags)
     assert all(re.fullmatch(r"p5\d", name) for name in members)
 
 
+def test_only_large_and_dense_graphs_get_the_shorter_training(imported):
+    example = imported("knowledge_graph")
+
+    def chosen(entities, triples, **given):
+        graph = example.Graph([""] * entities, [], range(2 * triples), [], [])
+        return example.epochs_and_rate(graph, example.Settings(**given))
+
+    assert chosen(40_943, 86_835) == chosen(135, 5216) == chosen(10**6, 10**6) == (80, 0.01)
+    assert chosen(14_541, 272_115) == (24, 0.004)
+    assert chosen(14_541, 272_115, epochs=2) == (2, 0.01)
+    assert chosen(14_541, 272_115, lr=0.1) == (24, 0.1)
+
+
 def test_a_long_name_costs_its_own_length_and_a_short_line_is_refused(imported, tmp_path):
     example, rows = imported("knowledge_graph"), [(i, "r", i + 1) for i in range(2000)]
     path = written(tmp_path / "triples", [*rows, (0, "abstract", "x" * 2000)])
