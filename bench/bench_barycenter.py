@@ -1,11 +1,15 @@
-"""Transport barycenters beside POT: python bench/bench_barycenter.py [images] [colours]
+"""Transport barycenters beside POT: python bench/bench_barycenter.py [PART...]
 
 It needs POT, scikit-learn and Pillow. All times are CPU seconds on one thread, for one density.
 Images are compared with their closed forms. The colours are those of scikit-learn's two sample
-photographs, and are compared with the linear program's optimum.
+photographs, and are compared with the linear program's optimum. The parts are colours, images,
+centred and hard. The digits of centred are MNIST's if the variable MNIST names the file
+t10k-images-idx3-ubyte.gz, and else scikit-learn's, enlarged.
 """
 
+import gzip
 import os
+import pathlib
 import resource
 import sys
 import time
@@ -18,7 +22,7 @@ os.environ.update(SPIRALTORCH_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1", OMP_NUM
 import numpy as np
 import ot  # type: ignore[import-not-found]
 from scipy.linalg import sqrtm  # type: ignore[import-untyped]
-from sklearn.datasets import load_sample_images  # type: ignore[import-untyped]
+from sklearn.datasets import load_digits, load_sample_images  # type: ignore[import-untyped]
 
 import spiraltorch as st
 
@@ -77,6 +81,54 @@ def compare_images() -> None:
             )
 
 
+def shapes(side: int) -> Array:
+    """A ring, a square and a cross around one centre."""
+    a, b = np.abs(np.indices((side, side)) / side - 0.5)
+    r = np.hypot(a, b)
+    ring, cross = (r > 0.15) & (r < 0.25), (np.minimum(a, b) < 0.05) & (r < 0.28)
+    return np.array([ring, np.maximum(a, b) < 0.2, cross], float)
+
+
+def digits() -> Array:
+    """Ten handwritten threes."""
+    if "MNIST" not in os.environ:
+        data = load_digits()
+        return np.array([np.kron(x, np.ones((3, 3))) for x in data.images[data.target == 3][:10]])
+    pixels = gzip.decompress(pathlib.Path(os.environ["MNIST"]).read_bytes())
+    threes = [18, 30, 32, 44, 51, 63, 68, 76, 87, 90]
+    return np.frombuffer(pixels, "u1", offset=16).reshape(-1, 28, 28)[threes].astype(float)
+
+
+def compare_centred() -> None:
+    print("| centred images | seconds | POT's seconds | × | seconds to read the energy |")
+    cases = {"ten digits": digits(), "shapes, 64²": shapes(64), "shapes, 128²": shapes(128)}
+    for name, images in cases.items():
+        images /= images.sum((1, 2), keepdims=True)
+        _, seconds = timed(ours, images)
+        _, peer = timed(ot.bregman.convolutional_barycenter2d_debiased, images, 0.004)
+        result = st.z_space_barycenter(list(images), mode="transport", progress=False)
+        _, energy = timed(result.get, "kl_energy")
+        print(f"| {name} | {seconds:.3f} | {peer:.2f} | {peer / seconds:.1f} | {energy:.2f} |")
+
+
+def time_hard_cases() -> None:
+    random = np.random.default_rng(0)
+    colours = np.indices((32, 32, 32), float).reshape(3, -1).T
+    palettes = np.zeros((5, len(colours)))
+    for palette in palettes:
+        palette[random.choice(len(colours), 8, replace=False)] = 0.1 + random.random(8)
+    cases = {
+        "two densities on 1,000 scattered points": (
+            random.random((2, 1000)),
+            random.random((1000, 2)),
+        ),
+        "five palettes of eight colours among 32³": (palettes, colours),
+        "two 128² images of white noise": (random.random((2, 128, 128)), None),
+    }
+    for name, arguments in cases.items():
+        print(f"{name}: {timed(ours, *arguments)[1]:.2f} s", flush=True)
+
+
 def histograms(bins: int) -> tuple[Array, Array]:
     """The photographs' colour histograms, and the colour of each bin."""
     pixels = [image.reshape(-1, 3) for image in load_sample_images().images]
@@ -114,5 +166,6 @@ def compare_colours() -> None:
 if __name__ == "__main__":
     warnings.simplefilter("ignore")
     parts = {"colours": compare_colours, "images": compare_images}
+    parts |= {"centred": compare_centred, "hard": time_hard_cases}
     for name in sys.argv[1:] or parts:
         parts[name]()

@@ -1927,8 +1927,9 @@ def z_space_barycenter(densities: Sequence[spiraltorch.typing.TensorLike], weigh
         for transport sum(W[u] * squared Wasserstein distance) within 1%. 'entropy' is the density's,
         in nats. 'coupling_energy' is beta_j / 2 * sum(J * D). 'objective' is kl_energy -
         entropy_weight * entropy + coupling_energy. 'effective_weight' is sum(W) + entropy_weight.
-        'intermediates' are five stages that end at the barycenter; for transport they are computed
-        when first read. With `reweight`, 'weights' are those that were used.
+        'intermediates' are five stages that end at the barycenter. With `reweight`, 'weights' are
+        those that were used. For transport, the stages, 'kl_energy' and 'objective' are computed when
+        first read, which can take much longer than the density.
 
     Raises
     ------
@@ -2136,6 +2137,23 @@ class SpiralDifferentialTrace:
 
     def resonate_with_hypergrad(self, hypergrad: Hypergrad) -> DifferentialResonance:
         """The same, and the barycenter's path onto the tape."""
+
+    def objective_gradient(self, *, output: float | None = None, barycenter: float | None = None, tower: float | None = None) -> Tensor:
+        """
+        Returns the gradient, by the seed, of a weighted sum at the end of the flow.
+
+        Pass it to a tape's `accumulate_wave`, and `apply` lowers the sum. By default each part that the
+        trace has counts once. Distances are hyperbolic if there are deformations, and else Euclidean.
+
+        Parameters
+        ----------
+        output : float, default=None
+            The weight of the sum of the explained outputs. A negative weight raises them.
+        barycenter : float, default=None
+            The weight of the distance from the barycenter's density, which needs the seed's shape.
+        tower : float, default=None
+            The weight of the distance from each level of `with_infinity`.
+        """
 
     @property
     def sot_plan(self) -> SoT3DPlan | None:
@@ -3149,9 +3167,13 @@ class PoincareLinear(Module):
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class PoincareMLR(Module):
-    """Logits from signed distances to hyperplanes of the ball."""
+    """
+    Logits from signed distances to hyperplanes of the ball.
 
-    def __init__(self, dim: int, classes: int, curvature: float = -1.0, name: str = 'poincare_mlr', *, gain: float = 1.0, rim: float = 0.99999) -> None: ...
+    `logit_scale` multiplies the logits and divides the initial weights, as in `LorentzMLR`.
+    """
+
+    def __init__(self, dim: int, classes: int, curvature: float = -1.0, name: str = 'poincare_mlr', *, gain: float = 1.0, rim: float = 0.99999, logit_scale: float = 1.0) -> None: ...
 
     def curvature(self) -> float:
         """That of the ball."""
@@ -4248,9 +4270,12 @@ class LorentzMLR(Module):
         The prefix of the parameters' names in `state_dict`.
     gain : float, default 1.0
         Scales the initial weights.
+    logit_scale : float, default 1.0
+        Multiplies the logits and divides the initial weights, so that Adam moves the
+        logits that much faster. Stored weights need the value that they were trained with.
     """
 
-    def __init__(self, dim: int, classes: int, curvature: float = -1.0, name: str = 'lorentz_mlr', *, gain: float = 1.0) -> None: ...
+    def __init__(self, dim: int, classes: int, curvature: float = -1.0, name: str = 'lorentz_mlr', *, gain: float = 1.0, logit_scale: float = 1.0) -> None: ...
 
     def curvature(self) -> float:
         """The curvature of the hyperboloid."""

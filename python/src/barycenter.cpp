@@ -1,5 +1,7 @@
 #include "barycenter.hpp"
 
+#include <algorithm>
+#include <cmath>
 #include <spiraltorch/base/progress.hpp>
 #include <utility>
 
@@ -47,8 +49,9 @@ dict
     for transport sum(W[u] * squared Wasserstein distance) within 1%. 'entropy' is the density's,
     in nats. 'coupling_energy' is beta_j / 2 * sum(J * D). 'objective' is kl_energy -
     entropy_weight * entropy + coupling_energy. 'effective_weight' is sum(W) + entropy_weight.
-    'intermediates' are five stages that end at the barycenter; for transport they are computed
-    when first read. With `reweight`, 'weights' are those that were used.
+    'intermediates' are five stages that end at the barycenter. With `reweight`, 'weights' are
+    those that were used. For transport, the stages, 'kl_energy' and 'objective' are computed when
+    first read, which can take much longer than the density.
 
 Raises
 ------
@@ -87,17 +90,24 @@ AnyDict barycenter_dict(const LazyBarycenter& lazy) {
   d["objective"] = b.objective;
   d["effective_weight"] = b.effective_weight;
   d["intermediates"] = lazy_stages(lazy);
-  return d;
+  if (!std::isnan(b.objective)) {
+    return d;
+  }
+  const nb::object kind = nb::module_::import_("spiraltorch._lazy_dict").attr("LazyDict");
+  return nb::borrow<nb::dict>(
+      kind.attr("deferring")(d, nb::find(lazy), nb::make_tuple("kl_energy", "objective")));
 }
 
 template <class T>
-auto of_stage(T st::BarycenterIntermediate::*member) {
-  return [member](const LazyStage& stage) -> T { return stage.get().*member; };
+auto of_stage(T st::BarycenterIntermediate::*member, bool energies = false) {
+  return [=](const LazyStage& stage) -> T { return stage.get(energies).*member; };
 }
 
 template <class T>
-auto of_result(T st::ZSpaceBarycenter::*member) {
-  return [member](const LazyBarycenter& b) -> T { return b.known.*member; };
+auto of_result(T st::ZSpaceBarycenter::*member, bool energies = false) {
+  return [=](LazyBarycenter& b) -> T {
+    return b.with({.stages = false, .energies = energies}).*member;
+  };
 }
 
 void bind_stage(nb::module_& m) {
@@ -107,15 +117,17 @@ void bind_stage(nb::module_& m) {
                         "first density, and the barycenter (1). `z_space_barycenter` describes "
                         "its energies.")
       .def_prop_ro("interpolation", of_stage(&Stage::interpolation))
-      .def_prop_ro("density", [](const LazyStage& s) { return s.get().density.clone(); })
-      .def_prop_ro("kl_energy", of_stage(&Stage::kl_energy))
+      .def_prop_ro("density", [](const LazyStage& s) { return s.get(false).density.clone(); })
+      .def_prop_ro("kl_energy", of_stage(&Stage::kl_energy, true))
       .def_prop_ro("entropy", of_stage(&Stage::entropy))
-      .def_prop_ro("objective", of_stage(&Stage::objective))
+      .def_prop_ro("objective", of_stage(&Stage::objective, true))
       .def(
-          "as_tuple", [](const LazyStage& s) { return s.get().as_tuple(); },
+          "as_tuple", [](const LazyStage& s) { return s.get(true).as_tuple(); },
           "(interpolation, density, kl_energy, entropy, objective).")
       .def("__repr__", [](const LazyStage& s) {
-        if (nb::cast<const LazyBarycenter&>(s.of).densities.empty()) return s.get().repr();
+        if (nb::cast<const LazyBarycenter&>(s.of).densities.empty()) {
+          return s.get(true).repr();
+        }
         const double alpha = static_cast<double>(s.index) / (kStages - 1);
         return st::text("BarycenterIntermediate(interpolation=", alpha, ")");
       });
@@ -127,10 +139,10 @@ void bind_result(nb::module_& m) {
       m, "ZSpaceBarycenter",
       "The barycenter of densities and its energies, which `z_space_barycenter` describes.")
       .def_prop_ro("density", [](const LazyBarycenter& b) { return b.known.density.clone(); })
-      .def_prop_ro("kl_energy", of_result(&Found::kl_energy))
+      .def_prop_ro("kl_energy", of_result(&Found::kl_energy, true))
       .def_prop_ro("entropy", of_result(&Found::entropy))
       .def_prop_ro("coupling_energy", of_result(&Found::coupling_energy))
-      .def_prop_ro("objective", of_result(&Found::objective))
+      .def_prop_ro("objective", of_result(&Found::objective, true))
       .def_prop_ro("effective_weight", of_result(&Found::effective_weight))
       .def_prop_ro("weights", of_result(&Found::weights), "Of the densities, after reweighting.")
       .def("intermediates", lazy_stages,
@@ -140,36 +152,58 @@ void bind_result(nb::module_& m) {
       .def(
           "view",
           [](LazyBarycenter& b, GivenPath path, const std::optional<Tensor>& colors) {
-            on_file (&Found::view)(b.whole(), path, colors);
+            on_file (&Found::view)(b.with({.stages = true, .energies = false}), path, colors);
           },
           "path"_a, "colors"_a = nb::none(),
           "Draws the stages into the SVG file at `path`, as curves or heat maps. With `colors`, an "
           "RGB row for each cell, they are bars of these.")
-      .def("__repr__", [](const LazyBarycenter& b) { return b.known.repr(); });
+      .def("__repr__",
+           [](LazyBarycenter& b) { return b.with({.stages = false, .energies = true}).repr(); });
 }
 
 }  // namespace
 
-st::ZSpaceBarycenter LazyBarycenter::whole() {
-  if (!densities.empty()) {
-    LazyBarycenter all = *this;  // another thread may finish first
-    all.options.intermediates = true;
-    known.intermediates = solved(all).intermediates;
+st::ZSpaceBarycenter LazyBarycenter::with(Needs needs) {
+  const bool lacks_stages =
+      needs.stages && (needs.energies || known.intermediates.size() < kStages);
+  if (densities.empty() || !(lacks_stages || (needs.energies && std::isnan(known.objective)))) {
+    return known;
+  }
+  LazyBarycenter arguments = *this;
+  arguments.options.intermediates = needs.stages;
+  arguments.options.energies = needs.energies;
+  const st::ZSpaceBarycenter found = solved(arguments);
+  if (densities.empty()) {
+    return known;  // another thread has finished first
+  }
+
+  // What was known stays, so that a value is the same whenever it is read.
+  if (std::isnan(known.objective)) {
+    known.kl_energy = found.kl_energy;
+    known.objective = found.objective;
+  }
+  if (needs.stages) {
+    known.intermediates = found.intermediates;
+  }
+  known.intermediates.back().kl_energy = known.kl_energy;
+  known.intermediates.back().objective = known.objective;
+  const auto is_unknown = [](const auto& stage) { return std::isnan(stage.objective); };
+  if (needs.stages && std::ranges::none_of(found.intermediates, is_unknown)) {
     densities.clear();
   }
   return known;
 }
 
-st::BarycenterIntermediate LazyStage::get() const {
-  auto& result = nb::cast<LazyBarycenter&>(of);
-  const auto& stages = result.known.intermediates;
-  return index + 1 == kStages ? stages.at(stages.size() - 1)
-                              : result.whole().intermediates.at(index);
+st::BarycenterIntermediate LazyStage::get(bool energies) const {
+  const bool is_last = index + 1 == kStages;
+  const auto stages = nb::cast<LazyBarycenter&>(of).with({!is_last, energies}).intermediates;
+  return stages.at(is_last ? stages.size() - 1 : index);
 }
 
 LazyBarycenter solve_barycenter(GivenTensors densities, GivenNumbers weights,
                                 st::BarycenterOptions options, bool progress) {
   options.intermediates = options.mode == st::BarycenterMode::geometric;
+  options.energies = false;
   LazyBarycenter out{{},
                      tensors_of(densities),
                      optional_numbers("barycenter", weights),
@@ -186,15 +220,18 @@ LazyBarycenter solve_barycenter(GivenTensors densities, GivenNumbers weights,
   return out;
 }
 
-st::ZSpaceBarycenter barycenter_of(const char* op, nb::handle given) {
-  if (nb::isinstance<LazyBarycenter>(given)) return nb::cast<LazyBarycenter&>(given).whole();
+st::ZSpaceBarycenter barycenter_of(const char* op, nb::handle given, bool energies) {
+  const LazyBarycenter::Needs needs{.stages = true, .energies = energies};
+  if (nb::isinstance<LazyBarycenter>(given)) {
+    return nb::cast<LazyBarycenter&>(given).with(needs);
+  }
   std::vector<LazyStage> stages;
   if (!nb::isinstance<nb::dict>(given) ||
       !nb::try_cast(given.attr("get")("intermediates"), stages) || stages.empty()) {
     raise_type_error("[", op, "] barycenter: expected a ZSpaceBarycenter, or the dict that ",
                      "z_space_barycenter returns");
   }
-  return nb::cast<LazyBarycenter&>(stages[0].of).whole();
+  return nb::cast<LazyBarycenter&>(stages[0].of).with(needs);
 }
 
 std::vector<st::BarycenterIntermediate> stages_of(nb::handle list) {
@@ -202,7 +239,7 @@ std::vector<st::BarycenterIntermediate> stages_of(nb::handle list) {
     throw nb::type_error("[accumulate_barycenter_path] expected a sequence of intermediates");
   }
   std::vector<st::BarycenterIntermediate> out;
-  for (const nb::handle item : list) out.push_back(nb::cast<LazyStage>(item).get());
+  for (const nb::handle item : list) out.push_back(nb::cast<LazyStage>(item).get(false));
   return out;
 }
 

@@ -1,4 +1,4 @@
-// Python's barycenters, whose stages are computed when they are first asked for.
+// Python's barycenters, whose stages and energies are computed when they are first asked for.
 #pragma once
 
 #include <cstddef>
@@ -12,14 +12,18 @@
 /// The class `ZSpaceBarycenter`. It changes only under the interpreter's lock.
 struct LazyBarycenter {
   st::ZSpaceBarycenter known;
-  // The arguments, until all stages are known; then there are no densities.
+  // The arguments, until all stages and energies are known; then there are no densities.
   std::vector<st::Tensor> densities;
   std::optional<std::vector<double>> weights;
   st::BarycenterOptions options;
   bool progress = false;
 
-  /// Returns the result with all of its stages.
-  [[nodiscard]] st::ZSpaceBarycenter whole();
+  /// What is read of a result. Energies that are not known yet are NaN.
+  struct Needs {
+    bool stages, energies;
+  };
+  /// Returns `known`, after computing what it lacks of that.
+  [[nodiscard]] st::ZSpaceBarycenter with(Needs needs);
 };
 
 /// The class `BarycenterIntermediate`.
@@ -27,7 +31,7 @@ struct LazyStage {
   nb::object of;  // a LazyBarycenter, which copies and pickles of its stages share
   std::size_t index = 0;
 
-  [[nodiscard]] st::BarycenterIntermediate get() const;
+  [[nodiscard]] st::BarycenterIntermediate get(bool energies) const;
 };
 
 using GivenBarycenter = Given<"ZSpaceBarycenter | dict[str, typing.Any]">;
@@ -35,8 +39,8 @@ using GivenBarycenter = Given<"ZSpaceBarycenter | dict[str, typing.Any]">;
 [[nodiscard]] LazyBarycenter solve_barycenter(GivenTensors densities, GivenNumbers weights,
                                               st::BarycenterOptions options, bool progress);
 /// Reads a `ZSpaceBarycenter`, or the dict of one.
-[[nodiscard]] st::ZSpaceBarycenter barycenter_of(const char* op, nb::handle given);
-/// Reads a sequence of `BarycenterIntermediate`.
+[[nodiscard]] st::ZSpaceBarycenter barycenter_of(const char* op, nb::handle given, bool energies);
+/// Reads a sequence of `BarycenterIntermediate`, for their densities.
 [[nodiscard]] std::vector<st::BarycenterIntermediate> stages_of(nb::handle list);
 
 void bind_barycenter(nb::module_& m);

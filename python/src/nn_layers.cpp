@@ -257,17 +257,19 @@ void bind_hyperbolic(nb::module_& m) {
       .def("curvature", &PoincareLinear::curvature, "That of the ball.")
       .def_prop_ro("weight", &PoincareLinear::weight)
       .def_prop_ro("bias", &PoincareLinear::bias);
-  nb::class_<PoincareMLR, Module>(m, "PoincareMLR", nb::is_final(),
-                                  "Logits from signed distances to hyperplanes of the ball.")
+  nb::class_<PoincareMLR, Module>(
+      m, "PoincareMLR", nb::is_final(),
+      "Logits from signed distances to hyperplanes of the ball.\n\n"
+      "`logit_scale` multiplies the logits and divides the initial weights, as in `LorentzMLR`.")
       .def(
           "__init__",
           [](PoincareMLR* self, std::int64_t dim, std::int64_t classes, double curvature,
-             std::string name, double gain, double rim) {
+             std::string name, double gain, double rim, double logit_scale) {
             construct_layer(self, dim, classes, curvature, std::move(name),
-                            st::nn::PoincareMLROptions{gain, rim});
+                            st::nn::PoincareMLROptions{gain, rim, logit_scale});
           },
           "dim"_a, "classes"_a, "curvature"_a = -1.0, "name"_a = "poincare_mlr", nb::kw_only(),
-          "gain"_a = 1.0, "rim"_a = st::kBallMax)
+          "gain"_a = 1.0, "rim"_a = st::kBallMax, "logit_scale"_a = 1.0)
       .def("curvature", &PoincareMLR::curvature, "That of the ball.")
       .def_prop_ro("weight", &PoincareMLR::weight)
       .def_prop_ro("offset", &PoincareMLR::offset);

@@ -76,16 +76,19 @@ void bind_nn_lorentz(nb::module_& m) {
       "name : str\n"
       "    The prefix of the parameters' names in `state_dict`.\n"
       "gain : float, default 1.0\n"
-      "    Scales the initial weights.")
+      "    Scales the initial weights.\n"
+      "logit_scale : float, default 1.0\n"
+      "    Multiplies the logits and divides the initial weights, so that Adam moves the\n"
+      "    logits that much faster. Stored weights need the value that they were trained with.")
       .def(
           "__init__",
           [](LorentzMLR* self, std::int64_t dim, std::int64_t classes, double curvature,
-             std::string name, double gain) {
+             std::string name, double gain, double logit_scale) {
             construct_layer(self, dim, classes, curvature, std::move(name),
-                            st::nn::LorentzMLROptions{gain});
+                            st::nn::LorentzMLROptions{gain, logit_scale});
           },
           "dim"_a, "classes"_a, "curvature"_a = -1.0, "name"_a = "lorentz_mlr", nb::kw_only(),
-          "gain"_a = 1.0)
+          "gain"_a = 1.0, "logit_scale"_a = 1.0)
       .def("curvature", &LorentzMLR::curvature, "The curvature of the hyperboloid.")
       .def_prop_ro("weight", &LorentzMLR::weight)
       .def_prop_ro("offset", &LorentzMLR::offset);

@@ -38,7 +38,10 @@ struct spiraltorch::ResultFields {
   SPIRALTORCH_FIELDS(BarycenterIntermediate, alpha, density, energy, entropy, objective)
   SPIRALTORCH_FIELDS(ZSpaceBarycenter, density, energy, entropy, coupling, objective, weight,
                      stages, weights)
-  SPIRALTORCH_FIELDS(BarycenterOptions, gamma, beta, coupling, mode, positions, reweight, stages)
+  static auto of(BarycenterOptions& x) {  // `energies` is set for each solve, and is not stored
+    auto& [gamma, beta, coupling, mode, positions, reweight, stages, energies] = x;
+    return std::tie(gamma, beta, coupling, mode, positions, reweight, stages);
+  }
   SPIRALTORCH_FIELDS(DifferentialResonance, seed, values, outputs, unexplained, mixes_rows)
   SPIRALTORCH_FIELDS(Launch, kernel, grid, block, shared_bytes)
   SPIRALTORCH_FIELDS(RankResult, values, indices, plan, trace)

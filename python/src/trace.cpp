@@ -42,6 +42,26 @@ Trace& via_module(Trace& trace, Given<"Module | collections.abc.Callable[[Tensor
   return trace.via([kept](const Tensor& x) { return call(*kept, x); }, output);
 }
 
+constexpr const char* kObjectiveGradientDoc =
+    R"(Returns the gradient, by the seed, of a weighted sum at the end of the flow.
+
+Pass it to a tape's `accumulate_wave`, and `apply` lowers the sum. By default each part that the
+trace has counts once. Distances are hyperbolic if there are deformations, and else Euclidean.
+
+Parameters
+----------
+output : float, default=None
+    The weight of the sum of the explained outputs. A negative weight raises them.
+barycenter : float, default=None
+    The weight of the distance from the barycenter's density, which needs the seed's shape.
+tower : float, default=None
+    The weight of the distance from each level of `with_infinity`.)";
+
+Tensor objective_gradient(const Trace& trace, std::optional<double> output,
+                          std::optional<double> barycenter, std::optional<double> tower) {
+  return trace.objective_gradient({output, barycenter, tower});
+}
+
 void view(const DifferentialResonance& r, GivenPath path,
           std::optional<std::pair<std::int64_t, std::int64_t>> shape,
           std::optional<std::vector<std::string>> names, std::optional<std::string> title,
@@ -140,7 +160,7 @@ void bind_trace(nb::module_& m) {
       .def(
           "with_barycenter",
           [](Trace& t, GivenBarycenter barycenter) -> Trace& {
-            return t.with_barycenter(barycenter_of("with_barycenter", barycenter));
+            return t.with_barycenter(barycenter_of("with_barycenter", barycenter, true));
           },
           "barycenter"_a, kSelf,
           "Sets a barycenter as a reference: the result has its objectives and the path's "
@@ -181,6 +201,8 @@ void bind_trace(nb::module_& m) {
       .def("resonate", &Trace::resonate, Unlocked(), "Evaluates the trace along its path.")
       .def("resonate_with_hypergrad", &Trace::resonate_with_hypergrad, "hypergrad"_a, Unlocked(),
            "The same, and the barycenter's path onto the tape.")
+      .def("objective_gradient", objective_gradient, nb::kw_only(), "output"_a = nb::none(),
+           "barycenter"_a = nb::none(), "tower"_a = nb::none(), Unlocked(), kObjectiveGradientDoc)
       .def_prop_ro(
           "sot_plan", [](const Trace& t) -> Result<"SoT3DPlan | None"> {
             return t.sot_plan() ? nb::cast(*t.sot_plan()) : nb::none();

@@ -86,7 +86,7 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
     : ball_(curvature, options.rim),
       name_(std::move(name)),
       options_(options),
-      weight_(uniform_weight("PoincareMLR", dim, classes, options.gain)),
+      weight_(head_weight("PoincareMLR", {dim, classes}, options.gain, options.logit_scale)),
       offset_(Tensor(1, classes)) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::offset", offset_);
@@ -95,13 +95,15 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
 Tensor PoincareMLR::forward(const Tensor& input) {
   check_columns("PoincareMLR", input, weight_.rows());
   check_same_device("PoincareMLR", {&input, &weight_});
-  return geometry::hyperplane_logits(ball_, input, weight_, offset_);
+  const Tensor logits = geometry::hyperplane_logits(ball_, input, weight_, offset_);
+  return options_.logit_scale == 1.0 ? logits : logits * options_.logit_scale;
 }
 
 std::string PoincareMLR::repr() const {
   return text("PoincareMLR(", weight_.rows(), ", ", weight_.cols(), ", ", curvature(), ", name='",
               name_, "'", options_.gain == 1.0 ? "" : text(", gain=", options_.gain),
-              shown_rim(ball_), ")");
+              shown_rim(ball_),
+              options_.logit_scale == 1.0 ? "" : text(", logit_scale=", options_.logit_scale), ")");
 }
 
 PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double curvature,

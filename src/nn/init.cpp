@@ -41,6 +41,11 @@ Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out, do
   return symmetric(in, out, factor * gain / std::sqrt(static_cast<double>(in)));
 }
 
+Tensor head_weight(std::string_view op, Shape shape, double gain, double logit_scale) {
+  check_positive(op, "logit_scale", logit_scale);
+  return uniform_weight(op, shape.rows, shape.cols, gain, 1.0 / logit_scale);
+}
+
 Tensor near_identity(const Tensor& random, double scale) {
   if (random.rows() != random.cols()) return random;
   std::vector<float> values = random.data();

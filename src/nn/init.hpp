@@ -15,6 +15,8 @@ namespace spiraltorch::nn {
 /// positive.
 [[nodiscard]] Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out,
                                     double gain, double factor = 1.0);
+/// The weight of a head whose logits are multiplied by `logit_scale`, which must be positive.
+[[nodiscard]] Tensor head_weight(std::string_view op, Shape shape, double gain, double logit_scale);
 /// Returns scale·I plus a tenth of a square random weight, and any other weight as it is. A stack
 /// of such layers passes its input on (van Spengler et al. 2023), and the noise keeps layers
 /// different.

@@ -64,8 +64,8 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
                        LorentzMLROptions options)
     : hyperboloid_(curvature),
       name_(std::move(name)),
-      gain_(options.gain),
-      weight_(uniform_weight("LorentzMLR", dim, classes, options.gain)),
+      options_(options),
+      weight_(head_weight("LorentzMLR", {dim, classes}, options.gain, options.logit_scale)),
       offset_(Tensor(1, classes)) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::offset", offset_);
@@ -75,12 +75,13 @@ Tensor LorentzMLR::forward(const Tensor& input) {
   check_points("LorentzMLR", input, weight_, weight_.rows());
   const double radius = hyperboloid_.radius();
   return hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *
-         radius;
+         (radius * options_.logit_scale);
 }
 
 std::string LorentzMLR::repr() const {
   return text("LorentzMLR(", weight_.rows(), ", ", weight_.cols(), ", ", curvature(), ", name='",
-              name_, "'", gain_ == 1.0 ? "" : text(", gain=", gain_), ")");
+              name_, "'", options_.gain == 1.0 ? "" : text(", gain=", options_.gain),
+              options_.logit_scale == 1.0 ? "" : text(", logit_scale=", options_.logit_scale), ")");
 }
 
 }  // namespace spiraltorch::nn

@@ -28,7 +28,8 @@ Shape position_shape(std::string_view op, std::int64_t max_len, std::int64_t dim
   return {max_len, dim};
 }
 
-Tensor initial_positions(Shape shape) { return Tensor::randn(shape.rows, shape.cols) * 0.02; }
+// At the scale of an `Embedding`, whose vectors would drown smaller ones.
+Tensor initial_positions(Shape shape) { return Tensor::randn(shape.rows, shape.cols); }
 
 Tensor add_positions(std::string_view op, const Tensor& x, const Tensor& table) {
   check_tokens(op, x, table.cols());

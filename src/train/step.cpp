@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/type.hpp"
+#include "nn/steep_parameters.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -46,6 +47,10 @@ Step::Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* s
                });
   } else if (!plain.empty()) {
     fallback_ = std::make_unique<optim::SGD>(std::move(plain), optim::SgdOptions{});
+  }
+  if (options.optimizer == nullptr && !options.clip_norm) {
+    steep_ = nn::steep_parameters(module);
+    std::erase_if(steep_, [](const nn::Parameter& p) { return !p.requires_grad(); });
   }
 }
 
@@ -95,6 +100,18 @@ void Step::backward(const Work& work, const Tensor& gradient) {
 void Step::clip(double norm) {
   if (options_.clip_norm && norm > *options_.clip_norm) {
     (void)optim::clip_grad_norm_(parameters_, *options_.clip_norm);
+  }
+  if (steep_.empty()) {
+    return;
+  }
+
+  // One long step takes points to where gradients are larger still. Rates below the tapes' default
+  // may take steps of the same length.
+  const auto& tape = steep_.front().tape();
+  const double rate = tape != nullptr ? tape->learning_rate() : *fallback_rate_;
+  const double most = std::max(1.0, TrainerOptions{}.hyper_learning_rate / rate);
+  if (norm > most) {
+    (void)optim::clip_grad_norm_(steep_, most);
   }
 }
 

@@ -363,7 +363,11 @@ void ModuleTrainer::State::advise_on_steps() {
 void ModuleTrainer::State::end_epoch() {
   forget_place();
   ++epoch;
-  if (first_loss) advise(train::advice_on_loss(*first_loss, last_stats->mean_loss));
+  // The figures in this advice differ in each epoch, so it is remembered by its kind.
+  const auto advice = first_loss ? train::advice_on_loss(*first_loss, last_stats->mean_loss) : "";
+  if (!advice.empty() && told.insert("divergence").second) {
+    warn(advice);
+  }
 }
 
 EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::AnyLoss& loss,

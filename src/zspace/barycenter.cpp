@@ -8,8 +8,8 @@
 #include "base/long_call.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "zspace/checks.hpp"
+#include "zspace/soft_sums.hpp"
 #include "zspace/transport.hpp"
-#include "zspace/transport_plan.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -318,7 +318,9 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
 
   std::vector<zspace::TransportStage> solved;
   if (transport) {
-    for (const double alpha : alphas) solved.push_back(transport->stage(weights, alpha));
+    for (const double alpha : alphas) {
+      solved.push_back(transport->stage(weights, alpha, options.energies));
+    }
   } else {
     solved = geometric_stages(std::move(shares), weights, total, effective, alphas);
   }
@@ -327,7 +329,8 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
     const auto& [p, energy] = solved[k];
     const double entropy = entropy_of(p);
     const double objective = energy - options.entropy_weight * entropy + coupling;
-    zspace::check_finite(kName, "objective", objective);
+    const bool is_left_out = transport && !options.energies && std::isnan(energy);
+    zspace::check_finite(kName, "objective", is_left_out ? coupling : objective);
     stages.push_back(
         {alphas[k], as_tensor(p, shape, densities[0].device()), energy, entropy, objective});
   }

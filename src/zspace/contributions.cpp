@@ -21,11 +21,12 @@ Numbers host_numbers(const Tensor& x) {
   return {host.get(), host.get() + x.size()};
 }
 
-std::int64_t column_for(std::span<const double> row, std::optional<std::int64_t> output) {
+std::int64_t column_for(std::string_view op, std::span<const double> row,
+                        std::optional<std::int64_t> output) {
   const std::int64_t cols = std::ssize(row);
   if (!output) return std::max_element(row.begin(), row.end()) - row.begin();
   if (*output < cols) return *output;
-  fail(Errc::out_of_range, "resonate", text("output: got ", *output, ", expected 0 to ", cols - 1));
+  fail(Errc::out_of_range, op, text("output: got ", *output, ", expected 0 to ", cols - 1));
 }
 
 // Half of the .001 that is promised. Where the answer changes by less than 1, its changes count.
@@ -344,21 +345,21 @@ class Integral {
 }  // namespace
 
 ExplainedOutputs::ExplainedOutputs(TensorFunction model, const Tensor& seed,
-                                   std::optional<std::int64_t> output)
-    : model_(std::move(model)) {
+                                   std::optional<std::int64_t> output, std::string_view op)
+    : model_(std::move(model)), op_(op) {
   const Tensor answer = model_(seed.clone());
-  require(answer.size() > 0, Errc::empty_input, "resonate",
+  require(answer.size() > 0, Errc::empty_input, op_,
           "model: got an output without elements, expected some");
   shape_ = answer.shape();
   const Numbers all = host_numbers(answer);
   const auto cols = static_cast<std::size_t>(shape_.cols);
   for (std::size_t i = 0; i < all.size(); i += cols) {
-    columns_.push_back(column_for(std::span(all).subspan(i, cols), output));
+    columns_.push_back(column_for(op_, std::span(all).subspan(i, cols), output));
   }
 }
 
 Tensor ExplainedOutputs::checked(Tensor answer) const {
-  check_same_shape("resonate", "model's output", answer.shape(), shape_);
+  check_same_shape(op_, "model's output", answer.shape(), shape_);
   return answer;
 }
 
@@ -376,7 +377,7 @@ Numbers ExplainedOutputs::at(const Tensor& x) const {
   Numbers out = unchecked(x);
   for (std::size_t i = 0; i < out.size(); ++i) {
     if (std::isfinite(out[i])) continue;
-    fail(Errc::non_finite, "resonate",
+    fail(Errc::non_finite, op_,
          text("model's output: got ", out[i], " at (", i, ", ", columns_[i],
               "), expected finite numbers along the path"));
   }
@@ -401,7 +402,7 @@ Numbers ExplainedOutputs::gradient(const Tensor& x, std::span<const double> weig
   Numbers out = host_numbers(*found);
   for (const double v : out) {
     if (std::isfinite(v)) continue;
-    fail(Errc::non_finite, "resonate",
+    fail(Errc::non_finite, op_,
          text("model's gradient: got ", v, ", expected finite numbers along the path"));
   }
   return out;

@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "spiraltorch/tensor/tensor.hpp"
@@ -17,8 +18,10 @@ using TensorFunction = std::function<Tensor(const Tensor&)>;
 /// The model gets copies of the inputs, which it may store and change.
 class ExplainedOutputs {
  public:
-  /// Selects the column `output`, or else each row's largest output at the seed.
-  ExplainedOutputs(TensorFunction model, const Tensor& seed, std::optional<std::int64_t> output);
+  /// Selects the column `output`, or else each row's largest output at the seed. Errors name
+  /// `op`.
+  ExplainedOutputs(TensorFunction model, const Tensor& seed, std::optional<std::int64_t> output,
+                   std::string_view op = "resonate");
 
   [[nodiscard]] const std::vector<std::int64_t>& columns() const noexcept { return columns_; }
   /// The selected output of each row.
@@ -36,6 +39,7 @@ class ExplainedOutputs {
  private:
   [[nodiscard]] Tensor checked(Tensor answer) const;
   TensorFunction model_;
+  std::string_view op_;
   Shape shape_;
   std::vector<std::int64_t> columns_;
   mutable bool has_gradient_ = false;

@@ -70,14 +70,15 @@ void centre(std::vector<Share>& shares) {
 Numbers deblurred(const TransportCells& cells, const TransportPlan& plan, double epsilon) {
   constexpr std::int64_t kReach = 2;
   const Region& region = plan.target();
-  const Numbers logs = deconvolved(cells, region, plan.arrived(), epsilon);
+  const Numbers arrived = plan.arrived();
+  const Numbers logs = deconvolved(cells, region, arrived, epsilon);
   const std::array origins{plan.mean_origins(0), plan.mean_origins(1)};
   const std::int64_t rows = region.box[0].count;
   const std::int64_t cols = region.box[1].count;
   Numbers out(logs.size(), 0.0);
   std::vector<Share> shares;
   for (std::size_t z = 0; z < out.size(); ++z) {
-    if (plan.arrived()[z] < 1e-14) continue;
+    if (arrived[z] < 1e-14) continue;
     const auto [row, col] = std::div(static_cast<std::int64_t>(z), cols);
     if (col == 0) check_interrupt();
     shares.clear();
@@ -93,7 +94,7 @@ Numbers deblurred(const TransportCells& cells, const TransportPlan& plan, double
       }
     }
     centre(shares);
-    for (const Share& s : shares) out[s.cell] += plan.arrived()[z] * s.weight;
+    for (const Share& s : shares) out[s.cell] += arrived[z] * s.weight;
   }
   return out;
 }

@@ -225,7 +225,8 @@ Tensor SpiralDifferentialTrace::answer(const Tensor& x) const {
   return out;
 }
 
-DifferentialResonance SpiralDifferentialTrace::resonate() const {
+// Runs work that calls the model, and leaves the modules' buffers as they were.
+void SpiralDifferentialTrace::while_tracing(const std::function<void()>& work) const {
   const NoGrad guard;
   const Tracing tracing;
   std::vector<std::pair<Tensor, Tensor>> saved;
@@ -233,13 +234,18 @@ DifferentialResonance SpiralDifferentialTrace::resonate() const {
     for (const auto& [name, buffer] : of_module()) saved.emplace_back(buffer, buffer.clone());
   }
   try {
-    DifferentialResonance out = evaluate();
-    restore_buffers(saved);
-    return out;
+    work();
   } catch (...) {
     restore_buffers(saved);
     throw;
   }
+  restore_buffers(saved);
+}
+
+DifferentialResonance SpiralDifferentialTrace::resonate() const {
+  DifferentialResonance out(seed_);
+  while_tracing([&] { out = evaluate(); });
+  return out;
 }
 
 DifferentialResonance SpiralDifferentialTrace::evaluate() const {

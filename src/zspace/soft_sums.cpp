@@ -3,16 +3,28 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <cstring>
-#include <numbers>
+#include <utility>
 
+#include "backend/cpu/simd/level.hpp"
+#include "backend/cpu/simd/targets.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
-// Inlined code takes its caller's instruction set.
-#define SPIRALTORCH_INLINE __attribute__((always_inline))
+#undef HWY_TARGET_INCLUDE
+#define HWY_TARGET_INCLUDE "zspace/soft_sums.cpp"
+#include "hwy/foreach_target.h"
+// Highway's headers follow foreach_target, which sets their target.
+#include "hwy/contrib/math/math-inl.h"
+#include "hwy/highway.h"
 
-namespace spiraltorch::zspace {
+HWY_BEFORE_NAMESPACE();
+namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
+
+namespace hn = hwy::HWY_NAMESPACE;
+using zspace::CostRows;
+using zspace::Interval;
+using zspace::kEmpty;
+using zspace::Numbers;
 
 constexpr double kNegligible = 30.0;  // terms this far below the largest logarithm are left out
 constexpr std::int64_t kTile = 8;     // results of one matrix product
@@ -21,74 +33,26 @@ constexpr double kHalfTile = 0.5 * (kTile - 1);
 constexpr double kMatrixRange = 300.0;
 constexpr double kVectorRange = 350.0;
 constexpr std::int64_t kGrain = 1 << 16;  // terms that are worth a thread
+constexpr std::size_t kBlock = CostRows::kBlock;
 
-// GCC's and Clang's vectors: two numbers on every machine, four with AVX2. They are passed by
-// reference, because a call by value depends on the instruction set.
-using Two = double __attribute__((vector_size(16)));
-using Four = double __attribute__((vector_size(32)));
-template <class V>
-constexpr std::int64_t kLanes = sizeof(V) / sizeof(double);
+using Doubles = hn::CappedTag<double, kBlock>;
+using Vector = hn::Vec<Doubles>;
+constexpr std::size_t kLanes = hn::MaxLanes(Doubles());
 
-#ifdef __x86_64__
-template <class F>
-__attribute__((target("avx2,fma"))) void with_avx2(const F& body) {
-  body(Four{});
+HWY_INLINE Vector all(double value) { return hn::Set(Doubles(), value); }
+HWY_INLINE Vector load(const double* from) { return hn::LoadU(Doubles(), from); }
+HWY_INLINE void store(Vector value, double* to) { hn::StoreU(value, Doubles(), to); }
+HWY_INLINE bool any_above(Vector x, Vector bound) {
+  return !hn::AllFalse(Doubles(), hn::Gt(x, bound));
 }
-#endif
-
-// Calls body(V{}) for the widest vector V of this machine.
-template <class F>
-void with_vectors(const F& body) {
-#ifdef __x86_64__
-  if (__builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma")) return with_avx2(body);
-#endif
-  body(Two{});
+HWY_INLINE Vector exponential(Vector x) {
+  return hn::Exp(Doubles(), hn::Max(x, all(-kVectorRange)));
 }
 
-template <class V>
-inline SPIRALTORCH_INLINE void load(V& to, const double* from) {
-  std::memcpy(&to, from, sizeof(V));
-}
-
-template <class V>
-inline SPIRALTORCH_INLINE void raise(V& to, const V& by) {
-  to = by > to ? by : to;
-}
-
-template <class V>
-inline SPIRALTORCH_INLINE bool any_above(const V& x, const V& bound) {
-  const auto above = x > bound;
-  if constexpr (kLanes<V> == 4) return (above[0] | above[1] | above[2] | above[3]) != 0;
-  return (above[0] | above[1]) != 0;
-}
-
-constexpr double kRound = 0x1.8p52;  // adding it leaves the nearest integer in the lowest bits
-
-// x ← eˣ within 1e-12: 2ⁿ·e^r with |r| ≤ ln 2 / 2, and e^r by its Taylor series.
-template <class V>
-inline SPIRALTORCH_INLINE void exponentiate(V& x) {
-  using Bits = decltype(x < V{});
-  raise(x, V{} - kVectorRange);
-  const V shifted = x * std::numbers::log2e + kRound;
-  const V r = x - (shifted - kRound) * std::numbers::ln2;
-  const V s = r * r;
-  const V even =
-      1.0 / 2 + s * (1.0 / 24 + s * (1.0 / 720 + s * (1.0 / 40320 + s * (1.0 / 3628800))));
-  const V odd = 1.0 + s * (1.0 / 6 + s * (1.0 / 120 + s * (1.0 / 5040 + s * (1.0 / 362880))));
-  x = (V)((Bits)(1.0 + r * odd + s * even) + ((Bits)shifted << 52));
-}
-
-// x ← ln x within 1e-12: x = 2ⁿ·m with √½ ≤ m < √2, and ln m = 2 artanh((m − 1)/(m + 1)).
-template <class V>
-inline SPIRALTORCH_INLINE void take_logarithm(V& x) {
-  using Bits = decltype(x < V{});
-  const Bits n = ((Bits)x - (Bits)(V{} + 0.5 * std::numbers::sqrt2)) >> 52;
-  const V m = (V)((Bits)x - (n << 52));
-  const V r = (m - 1.0) / (m + 1.0);
-  const V s = r * r;
-  const V tail = 2.0 / 7 + s * (2.0 / 9 + s * (2.0 / 11 + s * (2.0 / 13)));
-  x = ((V)(n + (Bits)(V{} + kRound)) - kRound) * std::numbers::ln2 +
-      r * (2.0 + s * (2.0 / 3 + s * (2.0 / 5 + s * tail)));
+// ln(eᵃ + eᵇ)
+HWY_INLINE Vector add_logarithms(Vector a, Vector b) {
+  const Vector top = hn::Max(a, b);
+  return top + hn::Log(Doubles(), all(1.0) + exponential(hn::Min(a, b) - top));
 }
 
 // The sums along one axis, for as many lines at once as a vector has lanes.
@@ -113,92 +77,80 @@ class AxisSums {
   }
 
   // `lines` has the lanes of each cell together. The first `used` lines are written to `out`.
-  template <class V>
-  SPIRALTORCH_INLINE void sum(const double* lines, std::int64_t used, double* out) const {
+  void sum(const double* lines, std::int64_t used, double* out) const {
     double centre = static_cast<double>(to_.first - from_.first) + kHalfTile;
-    std::int64_t begin = reach<V>(lines, centre - 0.5 * kTile, 0).first;
+    std::int64_t begin = reach(lines, centre - 0.5 * kTile, 0).first;
     for (std::int64_t j = 0; j < to_.count; j += kTile, centre += kTile) {
       // The cells that matter move right as z does, so the tile's borders bound them.
-      const auto [next, end] = reach<V>(lines, centre + 0.5 * kTile, begin);
-      std::array<V, kTile> tile;
-      product(lines, begin, std::min(end, begin + rows_), centre, tile);
+      const auto [next, end] = reach(lines, centre + 0.5 * kTile, begin);
+      Tile tile = product(lines, begin, std::min(end, begin + rows_), centre);
       for (std::int64_t x = begin + rows_; x < end; x += rows_) {
-        std::array<V, kTile> more;
-        product(lines, x, std::min(end, x + rows_), centre, more);
-        for (std::size_t k = 0; k < kTile; ++k) add_logarithms(tile[k], more[k]);
+        const Tile more = product(lines, x, std::min(end, x + rows_), centre);
+        for (std::size_t k = 0; k < tile.size(); k += kLanes) {
+          store(add_logarithms(load(&tile[k]), load(&more[k])), &tile[k]);
+        }
       }
       begin = next;
 
       for (std::int64_t k = 0; k < std::min(kTile, to_.count - j); ++k) {
         for (std::int64_t lane = 0; lane < used; ++lane) {
-          out[lane * to_.count + j + k] = tile[static_cast<std::size_t>(k)][lane];
+          out[lane * to_.count + j + k] = tile[static_cast<std::size_t>(k * kWidth + lane)];
         }
       }
     }
   }
 
  private:
-  template <class V>
-  SPIRALTORCH_INLINE void term(V& out, const double* lines, std::int64_t x, double z) const {
+  static constexpr auto kWidth = static_cast<std::int64_t>(kLanes);
+  using Tile = std::array<double, kTile * kWidth>;
+
+  [[nodiscard]] HWY_INLINE Vector term(const double* lines, std::int64_t x, double z) const {
     const double distance = static_cast<double>(x) - z;
-    load(out, lines + x * kLanes<V>);
-    out -= scale_ * distance * distance;
+    return load(lines + x * kWidth) - all(scale_ * distance * distance);
   }
 
   // The range of cells, from `begin` on, whose terms matter at z. It is never empty.
-  template <class V>
-  [[nodiscard]] SPIRALTORCH_INLINE std::pair<std::int64_t, std::int64_t> reach(
-      const double* lines, double z, std::int64_t begin) const {
-    V least = V{} + 0.5 * kEmpty;
-    V t;
+  [[nodiscard]] HWY_INLINE std::pair<std::int64_t, std::int64_t> reach(const double* lines,
+                                                                       double z,
+                                                                       std::int64_t begin) const {
+    Vector least = all(0.5 * kEmpty);
     std::int64_t end = begin + 1;
     for (std::int64_t x = begin; x < from_.count; ++x) {
-      term(t, lines, x, z);
-      if (!any_above(t, least)) continue;
-      raise(least, t - kNegligible);
-      end = x + 1;
+      if (const Vector t = term(lines, x, z); any_above(t, least)) {
+        least = hn::Max(least, t - all(kNegligible));
+        end = x + 1;
+      }
     }
-    for (; begin + 1 < end; ++begin) {
-      term(t, lines, begin, z);
-      if (any_above(t, least)) break;
+    while (begin + 1 < end && !any_above(term(lines, begin, z), least)) {
+      ++begin;
     }
     return {begin, end};
   }
 
-  template <class V>
-  SPIRALTORCH_INLINE void product(const double* lines, std::int64_t begin, std::int64_t end,
-                                  double centre, std::array<V, kTile>& out) const {
-    V top = V{} + kEmpty;
-    V t;
+  [[nodiscard]] Tile product(const double* lines, std::int64_t begin, std::int64_t end,
+                             double centre) const {
+    Vector top = all(kEmpty);
     for (std::int64_t x = begin; x < end; ++x) {
-      term(t, lines, x, centre);
-      raise(top, t);
+      top = hn::Max(top, term(lines, x, centre));
     }
-    std::array<V, kTile> sums{};
+
+    std::array<Vector, kTile> sums;
+    sums.fill(all(0.0));
     const double* row = matrix_.data();
     for (std::int64_t x = begin; x < end; ++x, row += kTile) {
-      term(t, lines, x, centre);
-      t = (t - top) + kVectorRange;
-      exponentiate(t);
-      for (std::size_t k = 0; k < kTile; ++k) sums[k] += t * row[k];
+      const Vector t = exponential((term(lines, x, centre) - top) + all(kVectorRange));
+      for (std::size_t k = 0; k < kTile; ++k) {
+        sums[k] = hn::MulAdd(t, all(row[k]), sums[k]);
+      }
     }
+
+    Tile out;
     for (std::size_t k = 0; k < kTile; ++k) {
       const double j = static_cast<double>(k) - kHalfTile;
-      take_logarithm(sums[k]);
-      out[k] = sums[k] + top +
-               (scale_ * j * (2.0 * (static_cast<double>(begin) - centre) - j) - kVectorRange);
+      const double factor = scale_ * j * (2.0 * (static_cast<double>(begin) - centre) - j);
+      store(hn::Log(Doubles(), sums[k]) + top + all(factor - kVectorRange), &out[k * kLanes]);
     }
-  }
-
-  // a ← ln(eᵃ + eᵇ)
-  template <class V>
-  static SPIRALTORCH_INLINE void add_logarithms(V& a, const V& b) {
-    V less = a < b ? a - b : b - a;
-    raise(a, b);
-    exponentiate(less);
-    less += 1.0;
-    take_logarithm(less);
-    a += less;
+    return out;
   }
 
   Interval from_;
@@ -208,102 +160,134 @@ class AxisSums {
   Numbers matrix_;  // exp(2s·ij), rows_ × kTile
 };
 
-// sums += exp(terms − top), unless that is negligible.
-template <class V>
-inline SPIRALTORCH_INLINE void add_exponentials(V& sums, const V& terms, const V& top) {
-  if (!any_above(terms, top - kNegligible)) return;
-  V x = terms - top;
-  exponentiate(x);
-  sums += x;
+// sums + exp(terms − top), unless that is negligible.
+HWY_INLINE Vector add_exponentials(Vector sums, Vector terms, Vector top) {
+  return any_above(terms, top - all(kNegligible)) ? sums + exponential(terms - top) : sums;
 }
 
-// Calls body(V{}, first, last) for parts of [0, count), where each item has that many terms.
+// Calls body(first, last) for parts of [0, count), where each item has that many terms.
 template <class F>
 void in_parallel(std::size_t count, std::size_t terms, const F& body) {
   const std::int64_t grain = 1 + kGrain / static_cast<std::int64_t>(terms);
   parallel_for(static_cast<std::int64_t>(count), grain, [&](std::int64_t first, std::int64_t last) {
-    with_vectors([&](const auto& zero) SPIRALTORCH_INLINE {
-      body(zero, static_cast<std::size_t>(first), static_cast<std::size_t>(last));
-    });
+    body(static_cast<std::size_t>(first), static_cast<std::size_t>(last));
   });
 }
 
-constexpr std::size_t kBlock = CostRows::kBlock;
 std::size_t blocks_of(std::size_t count) { return (count + kBlock - 1) / kBlock; }
 
-}  // namespace
-
-Numbers soft_sums_along(const Numbers& in, Interval from, Interval to, double scale) {
+Numbers along(const Numbers& in, Interval from, Interval to, double scale) {
   const auto cells = static_cast<std::size_t>(from.count);
   const auto results = static_cast<std::size_t>(to.count);
   const std::size_t lines = in.size() / cells;
   const AxisSums sums(from, to, scale);
   Numbers out(lines * results);
-  const auto part = [&]<class V>(const V&, std::size_t first, std::size_t last) SPIRALTORCH_INLINE {
-    constexpr std::size_t kWidth = kLanes<V>;
-    Numbers group(cells * kWidth);
-    for (std::size_t i = first * kBlock; i < std::min(lines, last * kBlock); i += kWidth) {
+  const auto part = [&](std::size_t first, std::size_t last) HWY_ATTR {
+    Numbers group(cells * kLanes);
+    for (std::size_t i = first * kBlock; i < std::min(lines, last * kBlock); i += kLanes) {
       for (std::size_t k = 0; k < group.size(); ++k) {
-        group[k] = in[k / kWidth * lines + std::min(i + k % kWidth, lines - 1)];
+        group[k] = in[k / kLanes * lines + std::min(i + k % kLanes, lines - 1)];
       }
-      const auto used = static_cast<std::int64_t>(std::min(kWidth, lines - i));
-      sums.sum<V>(group.data(), used, &out[i * results]);
+      const auto used = static_cast<std::int64_t>(std::min(kLanes, lines - i));
+      sums.sum(group.data(), used, &out[i * results]);
     }
   };
   in_parallel(blocks_of(lines), kBlock * kTile * results, part);
   return out;
 }
 
-Numbers soft_sums_to_columns(const Numbers& in, const CostRows& costs, double scale) {
+Numbers to_columns(const Numbers& in, const CostRows& costs, double scale) {
   Numbers tops(blocks_of(costs.columns) * kBlock, kEmpty);
   Numbers sums(tops.size(), 0.0);
-  const auto part = [&]<class V>(const V&, std::size_t first, std::size_t last) SPIRALTORCH_INLINE {
-    for (const bool summing : {false, true}) {
-      for (std::size_t i = 0; i < in.size(); ++i) {
-        for (std::size_t j = first * kBlock; j < last * kBlock; j += kLanes<V>) {
-          V cost;
-          V top;
-          V sum;
-          load(cost, costs.rows[i] + j);
-          load(top, &tops[j]);
-          load(sum, &sums[j]);
-          if (summing) add_exponentials<V>(sum, in[i] - scale * cost, top);
-          if (!summing) raise<V>(top, in[i] - scale * cost);
-          std::memcpy(summing ? &sums[j] : &tops[j], summing ? &sum : &top, sizeof(V));
-        }
+  const auto term = [&](std::size_t i, std::size_t j) HWY_ATTR {
+    return hn::NegMulAdd(all(scale), load(costs.rows[i] + j), all(in[i]));
+  };
+  const auto part = [&](std::size_t first, std::size_t last) HWY_ATTR {
+    for (std::size_t i = 0; i < in.size(); ++i) {
+      for (std::size_t j = first * kBlock; j < last * kBlock; j += kLanes) {
+        store(hn::Max(load(&tops[j]), term(i, j)), &tops[j]);
       }
+    }
+    for (std::size_t i = 0; i < in.size(); ++i) {
+      for (std::size_t j = first * kBlock; j < last * kBlock; j += kLanes) {
+        store(add_exponentials(load(&sums[j]), term(i, j), load(&tops[j])), &sums[j]);
+      }
+    }
+    for (std::size_t j = first * kBlock; j < last * kBlock; j += kLanes) {
+      store(load(&tops[j]) + hn::Log(Doubles(), load(&sums[j])), &tops[j]);
     }
   };
   in_parallel(blocks_of(costs.columns), kBlock * in.size(), part);
   tops.resize(costs.columns);
-  for (std::size_t j = 0; j < tops.size(); ++j) tops[j] += std::log(sums[j]);
   return tops;
 }
 
-Numbers soft_sums_to_rows(Numbers in, const CostRows& costs, double scale) {
+Numbers to_rows(Numbers in, const CostRows& costs, double scale) {
   in.resize(blocks_of(in.size()) * kBlock, kEmpty);
   Numbers out(costs.rows.size());
-  const auto part = [&]<class V>(const V&, std::size_t first, std::size_t last) SPIRALTORCH_INLINE {
+  const auto term = [&](std::size_t i, std::size_t j) HWY_ATTR {
+    return hn::NegMulAdd(all(scale), load(costs.rows[i] + j), load(&in[j]));
+  };
+  const auto part = [&](std::size_t first, std::size_t last) HWY_ATTR {
     for (std::size_t i = first; i < last; ++i) {
-      V top = V{} + kEmpty;
-      V sum{};
-      for (const bool summing : {false, true}) {
-        for (std::size_t j = 0; j < in.size(); j += kLanes<V>) {
-          V value;
-          V cost;
-          load(value, &in[j]);
-          load(cost, costs.rows[i] + j);
-          if (summing) add_exponentials<V>(sum, value - scale * cost, top);
-          if (!summing) raise<V>(top, value - scale * cost);
-        }
-        for (int lane = 0; lane < kLanes<V>; ++lane) raise<V>(top, V{} + top[lane]);
+      Vector top = all(kEmpty);
+      for (std::size_t j = 0; j < in.size(); j += kLanes) {
+        top = hn::Max(top, term(i, j));
       }
-      for (int lane = 1; lane < kLanes<V>; ++lane) sum[0] += sum[lane];
-      out[i] = top[0] + std::log(sum[0]);
+      top = hn::MaxOfLanes(Doubles(), top);
+
+      Vector sum = all(0.0);
+      for (std::size_t j = 0; j < in.size(); j += kLanes) {
+        sum = add_exponentials(sum, term(i, j), top);
+      }
+      out[i] = hn::GetLane(top) + std::log(hn::GetLane(hn::SumOfLanes(Doubles(), sum)));
     }
   };
   in_parallel(out.size(), in.size(), part);
   return out;
 }
 
-}  // namespace spiraltorch::zspace
+// Replaces each number by f of it.
+template <class F>
+HWY_INLINE Numbers mapped(Numbers numbers, F f) {
+  const std::size_t size = numbers.size();
+  const std::size_t whole = size / kLanes * kLanes;
+  for (std::size_t i = 0; i < whole; i += kLanes) {
+    store(f(load(&numbers[i])), &numbers[i]);
+  }
+
+  std::array<double, kLanes> rest{};
+  std::copy_n(numbers.data() + whole, size - whole, rest.data());
+  store(f(load(rest.data())), rest.data());
+  std::copy_n(rest.data(), size - whole, numbers.data() + whole);
+  return numbers;
+}
+
+Numbers exponentials(Numbers logs) {
+  return mapped(std::move(logs), [](Vector x) HWY_ATTR {
+    const Vector range = all(kVectorRange);
+    return hn::IfThenElseZero(hn::Gt(x, hn::Neg(range)), exponential(hn::Min(x, range)));
+  });
+}
+
+Numbers logarithms(Numbers masses) {
+  return mapped(std::move(masses), [](Vector x) HWY_ATTR {
+    return hn::IfThenElse(hn::Gt(x, all(0.0)), hn::Log(Doubles(), x), all(kEmpty));
+  });
+}
+
+}  // namespace
+const zspace::SoftSums kSoftSums{along, to_columns, to_rows, exponentials, logarithms};
+}  // namespace spiraltorch::cpu::HWY_NAMESPACE
+HWY_AFTER_NAMESPACE();
+
+#if HWY_ONCE
+const spiraltorch::zspace::SoftSums& spiraltorch::zspace::soft_sums() {
+  using namespace cpu;
+  static const SimdVersion<SoftSums> kVersions[] = {
+#define SPIRALTORCH_SIMD_TABLE kSoftSums
+#include "backend/cpu/simd/versions.inc"
+  };
+  return pick_version<SoftSums>(kVersions);
+}
+#endif

@@ -4,7 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <span>
+#include <utility>
 #include <vector>
 
 namespace spiraltorch::zspace {
@@ -19,9 +19,6 @@ struct Interval {
   std::int64_t count = 0;
 };
 
-/// Sums along the first axis of `in`, whose cells are 1 apart. That axis is the result's last.
-[[nodiscard]] Numbers soft_sums_along(const Numbers& in, Interval from, Interval to, double scale);
-
 /// Rows of a matrix of squared distances.
 struct CostRows {
   std::vector<const double*> rows;
@@ -29,8 +26,27 @@ struct CostRows {
   static constexpr std::size_t kBlock = 4;  ///< rows are padded to a multiple of it
 };
 
-/// `in` has a number for each row and the result one for each column, or the reverse.
-[[nodiscard]] Numbers soft_sums_to_columns(const Numbers& in, const CostRows& costs, double scale);
-[[nodiscard]] Numbers soft_sums_to_rows(Numbers in, const CostRows& costs, double scale);
+/// The kernels, in one version for each instruction set.
+struct SoftSums {
+  /// Sums along the first axis of `in`, whose cells are 1 apart. That axis is the result's last.
+  Numbers (*along)(const Numbers& in, Interval from, Interval to, double scale);
+  /// `in` has a number for each row and the result one for each column, or the reverse.
+  Numbers (*to_columns)(const Numbers& in, const CostRows& costs, double scale);
+  Numbers (*to_rows)(Numbers in, const CostRows& costs, double scale);
+  Numbers (*exponentials)(Numbers logs);
+  Numbers (*logarithms)(Numbers masses);
+};
+
+[[nodiscard]] const SoftSums& soft_sums();
+
+/// Returns eˣ, which is 0 below x = −350 and constant above 350.
+[[nodiscard]] inline Numbers exponentials(Numbers logs) {
+  return soft_sums().exponentials(std::move(logs));
+}
+
+/// Returns the logarithms of masses, with `kEmpty` for 0.
+[[nodiscard]] inline Numbers logarithms(Numbers masses) {
+  return soft_sums().logarithms(std::move(masses));
+}
 
 }  // namespace spiraltorch::zspace

@@ -190,7 +190,8 @@ double Transport::distance(std::size_t u, std::size_t v) const {
   return TransportPlan(*cells_, shares_[u], shares_[v], kUnits).solve_exactly();
 }
 
-std::pair<Numbers, std::optional<double>> Transport::mixed(const Numbers& factors) const {
+std::pair<Numbers, Numbers> Transport::mixed(const Numbers& factors, std::int64_t units) const {
+  Numbers distances(factors.size(), std::nan(""));
   std::vector<const Numbers*> densities;
   Numbers used;
   for (std::size_t u = 0; u < factors.size(); ++u) {
@@ -199,18 +200,18 @@ std::pair<Numbers, std::optional<double>> Transport::mixed(const Numbers& factor
     used.push_back(factors[u]);
   }
   if (used.size() == 1) {
-    LongCall::step(kMixUnits);
-    return {*densities[0], std::nullopt};
+    LongCall::step(units);
+    return {*densities[0], distances};
   }
   const double sum = std::reduce(used.begin(), used.end());
   for (double& factor : used) factor /= sum;
 
   const bool image = image_cols_ > 0;
   Numbers density = image ? moved_cells(*cells_, densities, used, image_cols_) : Numbers();
-  if (!density.empty()) return {std::move(density), std::nullopt};
+  if (!density.empty()) return {std::move(density), distances};
 
-  TransportPlan plan(*cells_, densities, used, image ? kMargin : 0, kMixUnits);
-  const double cost = image ? plan.solve_at(kImageBlur) - kImageBlur : plan.solve_exactly();
+  TransportPlan plan(*cells_, densities, used, image ? kMargin : 0, units);
+  (void)(image ? plan.solve_at(kImageBlur) : plan.solve_exactly());
   const Numbers found = image ? deblurred(*cells_, plan, kImageBlur) : plan.arrived();
 
   const Region& region = plan.target();
@@ -219,10 +220,15 @@ std::pair<Numbers, std::optional<double>> Transport::mixed(const Numbers& factor
   for (std::size_t z = 0; z < found.size(); ++z) {
     if (region.cells[z] != Region::kOutside) density[region.cells[z]] = found[z] / mass;
   }
-  return {std::move(density), !image || cost > kFar ? std::optional(cost) : std::nullopt};
+  for (std::size_t u = 0, k = 0; u < factors.size(); ++u) {
+    if (factors[u] > kLeastFactor) {
+      distances[u] = plan.costs()[k++] - (image ? kImageBlur : 0.0);
+    }
+  }
+  return {std::move(density), std::move(distances)};
 }
 
-TransportStage Transport::stage(const Numbers& weights, double alpha) const {
+TransportStage Transport::stage(const Numbers& weights, double alpha, bool solves_energy) const {
   const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
   Numbers factors(weights.size());
   for (std::size_t u = 0; u < factors.size(); ++u) {
@@ -230,9 +236,25 @@ TransportStage Transport::stage(const Numbers& weights, double alpha) const {
   }
   if (!cells_) return line_barycenter(shares_, factors, weights);
 
-  auto [density, cost] = mixed(factors);
-  if (cost && alpha == 1.0) return {std::move(density), total * *cost};
+  // The plans' own distances will do if their error is small beside the energy. For images it is
+  // that of the blur. Elsewhere it is 1% of what the stage minimises, which at α = 1 is the energy.
+  auto [density, distances] = mixed(factors, solves_energy ? kMixUnits : kUnits);
   double energy = 0.0;
+  double minimised = 0.0;
+  for (std::size_t u = 0; u < weights.size(); ++u) {
+    if (factors[u] > kLeastFactor || weights[u] / total > kLeastFactor) {
+      energy += weights[u] / total * distances[u];
+      minimised += factors[u] * distances[u];
+    }
+  }
+  if (image_cols_ > 0 ? energy > kFar : energy >= minimised) {
+    return {std::move(density), total * std::max(0.0, energy)};
+  }
+  if (!solves_energy) {
+    return {std::move(density), std::nan("")};
+  }
+
+  energy = 0.0;
   const std::int64_t units = (kUnits - kMixUnits) / std::ssize(weights);
   for (std::size_t u = 0; u < weights.size(); ++u) {
     if (!(weights[u] > 0) || density == shares_[u]) continue;

@@ -27,11 +27,13 @@ class Transport {
   /// The squared distance between two of the densities.
   [[nodiscard]] double distance(std::size_t u, std::size_t v) const;
   /// The barycenter for the weights (1 − α)·e₁ + α·W/ΣW, and its energy for the weights W.
-  [[nodiscard]] TransportStage stage(const Numbers& weights, double alpha) const;
+  /// Without `solves_energy`, an energy that needs further solves is NaN.
+  [[nodiscard]] TransportStage stage(const Numbers& weights, double alpha,
+                                     bool solves_energy) const;
 
  private:
-  /// The barycenter off a line, and its mean squared distance if that comes with it.
-  [[nodiscard]] std::pair<Numbers, std::optional<double>> mixed(const Numbers& factors) const;
+  /// The barycenter off a line, and its squared distance from each density; NaN where unknown.
+  [[nodiscard]] std::pair<Numbers, Numbers> mixed(const Numbers& factors, std::int64_t units) const;
 
   const std::vector<Numbers>& shares_;
   std::size_t image_cols_ = 0;           // 0 with positions

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <numeric>
+#include <utility>
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -14,22 +16,25 @@ namespace {
 constexpr std::size_t kMostCells = 1 << 20;
 constexpr std::int64_t kMostAlongAxis = 8192;
 constexpr std::size_t kMostNumbers = 1 << 24;  // of all densities on a grid, or of distances
+constexpr std::size_t kFewCells = 64;
 constexpr double kUneven = 1e-3;  // of a step: float32 rounds the longest axis by half as much
 constexpr double kTail = 1e-10;   // mass that may lie beyond each side of a support's box
 
 }  // namespace
 
 TransportCells::TransportCells(Shape image, std::size_t densities)
-    : axes_{{image.rows, 1.0}, {image.cols, 1.0}}, order_(static_cast<std::size_t>(image.size())) {
-  check_grid(densities);
+    : axes_{{image.rows, 1.0}, {image.cols, 1.0}},
+      order_(static_cast<std::size_t>(image.size())),
+      densities_(densities) {
+  check_grid();
   std::iota(order_.begin(), order_.end(), std::size_t{0});
 }
 
 TransportCells::TransportCells(std::span<const float> positions,
                                const std::vector<Numbers>& densities)
-    : order_(densities[0].size(), Region::kOutside) {
+    : order_(densities[0].size(), Region::kOutside), densities_(densities.size()) {
   if (find_grid(positions)) {
-    check_grid(densities.size());
+    check_grid();
     return;
   }
   axes_.clear();
@@ -86,14 +91,14 @@ bool TransportCells::find_grid(std::span<const float> positions) {
   return !axes_.empty() && std::ranges::count(order_, Region::kOutside) == 0;
 }
 
-void TransportCells::check_grid(std::size_t densities) const {
+void TransportCells::check_grid() const {
   const std::int64_t longest = std::ranges::max(axes_, {}, &Axis::count).count;
-  const std::size_t most = std::min(kMostCells, kMostNumbers / densities);
+  const std::size_t most = std::min(kMostCells, kMostNumbers / densities_);
   if (order_.size() <= most && longest <= kMostAlongAxis) return;
   fail(
       Errc::invalid_value, "barycenter",
       text("grid: got ", order_.size(), " cells and ", longest, " along an axis, expected at most ",
-           most, " and ", kMostAlongAxis, " for ", densities, " densities. Use a coarser grid"));
+           most, " and ", kMostAlongAxis, " for ", densities_, " densities. Use a coarser grid"));
 }
 
 Region TransportCells::in_box(std::vector<Interval> box) const {
@@ -137,6 +142,39 @@ Region TransportCells::support(const Numbers& density) const {
   return in_box(std::move(box));
 }
 
+Region TransportCells::listed(Region support, const Numbers& density, const Region& target) const {
+  const auto has_mass = [&](std::size_t cell) { return density[cell] > 0; };
+  const auto count = static_cast<std::size_t>(std::ranges::count_if(support.cells, has_mass));
+  if (axes_.empty() || count > kFewCells ||
+      count * target.cells.size() > kMostNumbers / densities_) {
+    return support;
+  }
+
+  Region out{{}, {}, {.rows = {}, .columns = target.cells.size()}};
+  out.storage = std::make_shared<std::vector<Numbers>>(count);
+  for (std::size_t x = 0; x < support.cells.size(); ++x) {
+    if (!has_mass(support.cells[x])) {
+      continue;
+    }
+    // Squared distances add up over the axes, of which the last runs fastest.
+    Numbers row{0.0};
+    auto rest = static_cast<std::int64_t>(x);
+    for (std::size_t k = axes_.size(); k-- > 0; rest /= support.box[k].count) {
+      const std::int64_t from = support.box[k].first + rest % support.box[k].count;
+      const Numbers inner = std::exchange(row, {});
+      for (std::int64_t i = 0; i < target.box[k].count; ++i) {
+        const double way = static_cast<double>(target.box[k].first + i - from) * axes_[k].step;
+        std::ranges::transform(inner, std::back_inserter(row),
+                               [way](double square) { return square + way * way; });
+      }
+    }
+    row.resize(row.size() + CostRows::kBlock);
+    out.costs.rows.push_back(((*out.storage)[out.cells.size()] = std::move(row)).data());
+    out.cells.push_back(support.cells[x]);
+  }
+  return out;
+}
+
 Region TransportCells::between(std::span<const Region> supports, const Numbers& factors,
                                std::int64_t margin) const {
   if (axes_.empty()) return {order_, {}, {}};
@@ -162,10 +200,11 @@ Region TransportCells::destination(const Numbers& density) const {
 
 Numbers TransportCells::soft_sums(Numbers in, const Region& from, const Region& to,
                                   double scale) const {
-  if (!from.costs.rows.empty()) return soft_sums_to_columns(in, from.costs, scale);
-  if (!to.costs.rows.empty()) return soft_sums_to_rows(std::move(in), to.costs, scale);
+  const SoftSums& sums = zspace::soft_sums();
+  if (!from.costs.rows.empty()) return sums.to_columns(in, from.costs, scale);
+  if (!to.costs.rows.empty()) return sums.to_rows(std::move(in), to.costs, scale);
   for (std::size_t k = 0; k < axes_.size(); ++k) {
-    in = soft_sums_along(in, from.box[k], to.box[k], scale * axes_[k].step * axes_[k].step);
+    in = sums.along(in, from.box[k], to.box[k], scale * axes_[k].step * axes_[k].step);
   }
   return in;
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <span>
 #include <vector>
 
@@ -15,7 +16,8 @@ struct Region {
   static constexpr std::size_t kOutside = -std::size_t{1};
   std::vector<std::size_t> cells;  ///< indices into a density, or `kOutside` in a grid's margin
   std::vector<Interval> box;       ///< on a grid, its extent along each axis
-  CostRows costs;                  ///< without a grid, the distances from a support to all cells
+  CostRows costs;                  ///< for a list of cells, their distances to a target's
+  std::shared_ptr<std::vector<Numbers>> storage{};  ///< of a grid's `costs`
 };
 
 class TransportCells {
@@ -27,6 +29,9 @@ class TransportCells {
 
   /// The cells with mass; on a grid, the box around them.
   [[nodiscard]] Region support(const Numbers& density) const;
+  /// A grid's support as a list, if it has so few cells with mass that their pairs with `target`
+  /// are quicker than sums along the axes.
+  [[nodiscard]] Region listed(Region support, const Numbers& density, const Region& target) const;
   /// The cells on which a barycenter of these supports can lie, and on a grid `margin` more.
   [[nodiscard]] Region between(std::span<const Region> supports, const Numbers& factors,
                                std::int64_t margin) const;
@@ -43,7 +48,7 @@ class TransportCells {
 
  private:
   [[nodiscard]] bool find_grid(std::span<const float> positions);
-  void check_grid(std::size_t densities) const;
+  void check_grid() const;
   [[nodiscard]] Region in_box(std::vector<Interval> box) const;
 
   struct Axis {
@@ -52,7 +57,8 @@ class TransportCells {
   };
   std::vector<Axis> axes_;          // none without a grid
   std::vector<std::size_t> order_;  // the index in a density of each cell of the row-major grid
-  std::vector<Numbers> costs_;      // without a grid, a row for each cell that ever has mass
+  std::size_t densities_;
+  std::vector<Numbers> costs_;  // without a grid, a row for each cell that ever has mass
 };
 
 }  // namespace spiraltorch::zspace

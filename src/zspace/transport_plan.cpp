@@ -26,6 +26,16 @@ Numbers plus(Numbers a, double factor, const Numbers& b) {
   return a;
 }
 
+// ln Σ exp(logs)
+double log_sum(Numbers logs) {
+  const double top = std::ranges::max(logs);
+  for (double& v : logs) {
+    v -= top;
+  }
+  const Numbers terms = exponentials(std::move(logs));
+  return top + std::log(std::reduce(terms.begin(), terms.end()));
+}
+
 Numbers on_region(const Numbers& density, const Region& region) {
   Numbers out;
   for (const std::size_t cell : region.cells) out.push_back(density[cell]);
@@ -36,17 +46,18 @@ Numbers on_region(const Numbers& density, const Region& region) {
 
 }  // namespace
 
-Numbers logarithms(Numbers masses) {
-  for (double& v : masses) v = v > 0 ? std::log(v) : kEmpty;
-  return masses;
-}
-
 TransportPlan::TransportPlan(const TransportCells& cells,
                              const std::vector<const Numbers*>& densities, Numbers factors,
                              std::int64_t margin, std::int64_t units)
     : cells_(cells), units_(units), factors_(std::move(factors)) {
-  for (const Numbers* density : densities) add_source(*density);
-  target_ = cells.between(sources_, factors_, margin);
+  std::vector<Region> supports;
+  for (const Numbers* density : densities) {
+    supports.push_back(cells.support(*density));
+  }
+  target_ = cells.between(supports, factors_, margin);
+  for (std::size_t u = 0; u < supports.size(); ++u) {
+    add_source(std::move(supports[u]), *densities[u], margin > 0);  // `mean_origins` needs boxes
+  }
 }
 
 TransportPlan::TransportPlan(const TransportCells& cells, const Numbers& from, const Numbers& to,
@@ -58,72 +69,106 @@ TransportPlan::TransportPlan(const TransportCells& cells, const Numbers& from, c
       wanted_(on_region(to, target_)),
       log_wanted_(logarithms(wanted_)),
       extent_(std::max(cells.extent(target_), kLeastExtent)) {
-  add_source(from);
+  add_source(cells.support(from), from, false);
 }
 
-void TransportPlan::add_source(const Numbers& density) {
-  sources_.push_back(cells_.support(density));
-  masses_.push_back(on_region(density, sources_.back()));
-  log_masses_.push_back(logarithms(masses_.back()));
-  cost_ = extent_ = std::max(extent_, cells_.extent(sources_.back()));
+void TransportPlan::add_source(Region support, const Numbers& density, bool keeps_box) {
+  cost_ = extent_ = std::max(extent_, cells_.extent(support));
+  Source& source = sources_.emplace_back();
+  source.region =
+      keeps_box ? std::move(support) : cells_.listed(std::move(support), density, target_);
+  source.masses = on_region(density, source.region);
+  source.log_masses = logarithms(source.masses);
+  for (std::size_t x = 0; x < source.masses.size(); ++x) {
+    if (source.masses[x] > 0) {
+      source.used.push_back(x);
+    }
+  }
+  source.first = now_.potentials.size();
+  now_.potentials.resize(source.first + source.used.size());
 }
 
-// g_u, which includes the logarithm of a given target's mass.
-Numbers TransportPlan::attraction(const Numbers& potentials, std::size_t u) const {
-  Numbers out = log_wanted_;
-  out.resize(target_.cells.size());
-  const double scale = 1.0 / std::sqrt(factors_[u]);
-  for (std::size_t z = 0; z < out.size(); ++z) out[z] += scale * potentials[u * out.size() + z];
+// f_u on the whole region of a source.
+Numbers TransportPlan::supply(const Numbers& potentials, std::size_t u) const {
+  const Source& source = sources_[u];
+  Numbers out = source.log_masses;
+  for (std::size_t k = 0; k < source.used.size(); ++k) {
+    out[source.used[k]] += potentials[source.first + k];
+  }
   return out;
+}
+
+// The soft sums of a source, in each direction.
+Numbers TransportPlan::to_target(Numbers in, std::size_t u) const {
+  const Source& source = sources_[u];
+  return source.kernel ? source.kernel->to_columns(std::move(in))
+                       : cells_.soft_sums(std::move(in), source.region, target_, 1.0 / epsilon_);
+}
+
+Numbers TransportPlan::to_source(Numbers in, std::size_t u) const {
+  const Source& source = sources_[u];
+  return source.kernel ? source.kernel->to_rows(std::move(in))
+                       : cells_.soft_sums(std::move(in), target_, source.region, 1.0 / epsilon_);
 }
 
 TransportPlan::Point TransportPlan::evaluate(Numbers potentials) const {
-  check_interrupt();
+  // What each source would bring to the target's cells without g_u, and the mean logarithm of that.
   Point out;
-  std::vector<Numbers> logs;  // of the mass that each source brings to each cell
+  std::vector<Numbers> brought;
+  Numbers mean(target_.cells.size(), 0.0);
   for (std::size_t u = 0; u < sources_.size(); ++u) {
-    const Numbers g = attraction(potentials, u);
-    const Numbers sums = cells_.soft_sums(g, target_, sources_[u], 1.0 / epsilon_);
-    out.value += factors_[u] * dot(masses_[u], sums);
-    Numbers sent = plus(log_masses_[u], -1.0, sums);
-    logs.push_back(
-        plus(cells_.soft_sums(std::move(sent), sources_[u], target_, 1.0 / epsilon_), 1.0, g));
+    check_interrupt();
+    brought.push_back(to_target(supply(potentials, u), u));
+    mean = plus(std::move(mean), factors_[u], brought.back());
   }
-  out.value -= dot(wanted_, potentials);
+
+  // The g_u turn it into the target's density, up to a total mass.
+  const bool is_given = !wanted_.empty();
+  const double log_total = is_given ? 0.0 : log_sum(mean);
+  out.value = is_given ? dot(wanted_, mean) : log_total;
+  out.log_density = is_given ? log_wanted_ : std::move(mean);
+  for (const Numbers& logs : brought) {
+    out.attractions.push_back(plus(out.log_density, -1.0, logs));
+  }
+  for (double& v : out.log_density) {
+    v -= log_total;
+  }
+
   out.potentials = std::move(potentials);
-  compare(logs, out);
+  out.gradient.resize(out.potentials.size());
+  out.step_sizes.resize(out.potentials.size());
+  for (std::size_t u = 0; u < sources_.size(); ++u) {
+    compare(u, log_total, out);
+  }
   return out;
 }
 
-// Finds the gradient, and the step sizes that turn it into Sinkhorn's step.
-void TransportPlan::compare(const std::vector<Numbers>& logs, Point& point) const {
-  constexpr double kTiny = 1e-9;      // keeps the ratio defined where all sources agree
-  constexpr double kNothing = -70.0;  // logarithm of a mass that is too small to matter
-  const std::size_t n = target_.cells.size();
+// Compares what a source sends with its mass. That gives the gradient, and the step sizes that turn
+// it into Sinkhorn's step.
+void TransportPlan::compare(std::size_t u, double log_total, Point& point) const {
+  constexpr double kTiny = 1e-9;  // keeps the ratio defined where both agree
+  const Source& source = sources_[u];
+  const Numbers sums = to_source(point.attractions[u], u);
+  Numbers log_ratios(source.used.size());
+  for (std::size_t k = 0; k < log_ratios.size(); ++k) {
+    log_ratios[k] = point.potentials[source.first + k] + sums[source.used[k]] - log_total;
+  }
+  const Numbers ratios = exponentials(log_ratios);
+
   // Cells that hold too little to matter take shorter steps, or they would overshoot.
-  const double least = 3.0 * tolerance_ / static_cast<double>(n);
-  point.gradient.resize(point.potentials.size());
-  point.arrived.resize(n);
-  point.step_sizes.resize(n);
-  Numbers brought(logs.size());
-  for (std::size_t z = 0; z < n; ++z) {
-    double mean_log = 0.0;
-    for (std::size_t u = 0; u < logs.size(); ++u) {
-      brought[u] = logs[u][z] > kNothing ? std::exp(logs[u][z]) : 0.0;
-      point.arrived[z] += factors_[u] * brought[u];
-      mean_log += factors_[u] * logs[u][z];
-    }
-    const double goal = wanted_.empty() ? point.arrived[z] : wanted_[z];
-    const double log_goal = wanted_.empty() ? mean_log : log_wanted_[z];
-    double difference = kTiny * goal;
-    double log_difference = kTiny;
-    for (std::size_t u = 0; u < logs.size(); ++u) {
-      point.gradient[u * n + z] = std::sqrt(factors_[u]) * (brought[u] - goal);
-      point.error += factors_[u] * std::abs(brought[u] - goal);
-      difference = std::max(difference, std::abs(brought[u] - goal));
-      log_difference = std::max(log_difference, std::abs(logs[u][z] - log_goal));
-    }
-    point.step_sizes[z] = kOverRelaxed * log_difference / (difference + least * log_difference);
+  const double least = 3.0 * tolerance_ / static_cast<double>(ratios.size());
+  const double factor = factors_[u];
+  for (std::size_t k = 0; k < ratios.size(); ++k) {
+    const std::size_t i = source.first + k;
+    const double mass = source.masses[source.used[k]];
+    point.value -= factor * mass * point.potentials[i];
+    point.gradient[i] = factor * mass * (ratios[k] - 1.0);
+    point.error += std::abs(point.gradient[i]);
+
+    const double difference = mass * std::max(kTiny, std::abs(ratios[k] - 1.0));
+    const double log_difference = std::max(kTiny, std::abs(log_ratios[k]));
+    point.step_sizes[i] =
+        kOverRelaxed * log_difference / (factor * (difference + least * log_difference));
   }
 }
 
@@ -135,9 +180,8 @@ Numbers TransportPlan::direction(const std::deque<Secant>& history) const {
     parts.push_back(dot(s.step, out) / s.curvature);
     out = plus(std::move(out), -parts.back(), s.change);
   }
-  const std::size_t n = now_.step_sizes.size();
-  for (std::size_t first = 0; first < out.size(); first += n) {
-    for (std::size_t z = 0; z < n; ++z) out[first + z] *= now_.step_sizes[z];
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    out[i] *= now_.step_sizes[i];
   }
   for (std::size_t k = history.size(); k-- > 0;) {
     const double back = dot(history[k].change, out) / history[k].curvature;
@@ -175,30 +219,78 @@ bool TransportPlan::search(std::deque<Secant>& history) {
   return false;
 }
 
-// Solves for an ε, starting from the last one's potentials. `last` is the ε expected at the end.
+// Takes steps until the unmatched mass is tolerable. `last` is the ε expected at the end.
+void TransportPlan::converge(double last) {
+  const double first_error = now_.error;
+  std::deque<Secant> history;
+  for (int step = 0; step < kMostSteps && now_.error > tolerance_; ++step) {
+    const double left = std::log(now_.error / tolerance_) / std::log(first_error / tolerance_);
+    report(0.9 * std::sqrt(last / epsilon_ / std::pow(kNarrower, left)));  // steps grow as 1/√ε
+    if (search(history)) continue;
+    if (history.empty()) break;
+    history.clear();
+  }
+}
+
+// Gives listed sources sparse kernels for the next ε. Returns whether any has one.
+bool TransportPlan::prune() {
+  bool is_sparse = false;
+  for (std::size_t u = 0; u < now_.attractions.size(); ++u) {
+    Source& source = sources_[u];
+    if (source.region.costs.rows.empty()) {
+      continue;
+    }
+    // The sums are those that the plan has, which may differ from the masses.
+    const Numbers rows = supply(now_.potentials, u);
+    const Numbers& columns = now_.attractions[u];
+    const SparseKernel::Plan plan{rows, columns, 1.0 / epsilon_,
+                                  plus(to_source(columns, u), 1.0, rows),
+                                  plus(to_target(rows, u), 1.0, columns)};
+    source.kernel = SparseKernel::of(source.region.costs, plan, kNarrower);
+    is_sparse = is_sparse || source.kernel;
+  }
+  return is_sparse;
+}
+
+// The potentials to start from at the next ε. In units of cost, those of the last two are
+// extrapolated linearly in ε, which saves up to half of the steps.
+Numbers TransportPlan::predicted() {
+  Numbers out = now_.potentials;
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    out[i] = kNarrower * out[i] + (solved_ > 1 ? out[i] - kNarrower * former_[i] : 0.0);
+  }
+  former_ = now_.potentials;
+  ++solved_;
+  return out;
+}
+
+// Solves for the first ε, or for 1/kNarrower of the last one.
 void TransportPlan::descend(double epsilon, double last) {
-  now_.potentials.resize(sources_.size() * target_.cells.size());
-  for (double& v : now_.potentials) v *= epsilon_ / epsilon;
+  const bool is_sparse = prune();
+  const Numbers start = predicted();
   epsilon_ = epsilon;
 
   // Unmatched mass may change the cost by 1% if it has far to go. Large problems settle for more.
   const double size = 1e-6 * static_cast<double>(target_.cells.size());
   tolerance_ = std::clamp(0.01 * cost_ / extent_, std::min(1e-4, size * size), 2e-3);
-  now_ = evaluate(std::move(now_.potentials));
-  const double first_error = now_.error;
-  std::deque<Secant> history;
-  for (int step = 0; step < kMostSteps && now_.error > tolerance_; ++step) {
-    const double left = std::log(now_.error / tolerance_) / std::log(first_error / tolerance_);
-    report(0.9 * std::sqrt(last / epsilon / std::pow(kNarrower, left)));  // steps grow as 1/√ε
-    if (search(history)) continue;
-    if (history.empty()) break;
-    history.clear();
+  now_ = evaluate(start);
+  converge(last);
+
+  // A pair that was left out may have been needed, so the dense kernel has the last word.
+  if (is_sparse) {
+    for (Source& source : sources_) {
+      source.kernel.reset();
+    }
+    now_ = std::min(evaluate(now_.potentials), evaluate(start),
+                    [](const Point& a, const Point& b) { return a.value < b.value; });
+    converge(last);
   }
 
   // The derivative of s·dual(s) at 1 is the cost, corrected to first order for unmatched mass.
   constexpr double kBy = 0.01;
-  const double rise = (1.0 + kBy) * dual(1.0 + kBy) - (1.0 - kBy) * dual(1.0 - kBy);
-  cost_ = std::max(0.0, rise / (2.0 * kBy));
+  costs_ = plus(Numbers(sources_.size()), (1.0 + kBy) / (2.0 * kBy), duals(1.0 + kBy));
+  costs_ = plus(std::move(costs_), -(1.0 - kBy) / (2.0 * kBy), duals(1.0 - kBy));
+  cost_ = std::max(0.0, dot(factors_, costs_));
 }
 
 void TransportPlan::report(double fraction) {
@@ -208,17 +300,17 @@ void TransportPlan::report(double fraction) {
   reported_ = std::max(done, reported_);
 }
 
-// The dual objective of the present potentials for ε/sharpness: a lower bound on the least cost.
-double TransportPlan::dual(double sharpness) const {
-  double sum = 0.0;
+// Each source's dual objective for ε/sharpness: a lower bound on its least cost to the target.
+Numbers TransportPlan::duals(double sharpness) const {
+  const Numbers density = exponentials(now_.log_density);
+  Numbers out;
   for (std::size_t u = 0; u < sources_.size(); ++u) {
-    Numbers g = attraction(now_.potentials, u);
+    Numbers g = now_.attractions[u];
     for (double& v : g) v *= sharpness;
-    sum += dot(wanted_, g);
-    sum -= factors_[u] *
-           dot(masses_[u], cells_.soft_sums(g, target_, sources_[u], sharpness / epsilon_));
+    const Numbers sums = cells_.soft_sums(g, target_, sources_[u].region, sharpness / epsilon_);
+    out.push_back((dot(density, g) - dot(sources_[u].masses, sums)) * epsilon_ / sharpness);
   }
-  return sum * epsilon_ / sharpness;
+  return out;
 }
 
 double TransportPlan::solve_at(double epsilon) {
@@ -232,9 +324,8 @@ double TransportPlan::solve_exactly() {
   constexpr double kSharp = 16.0;
   // The gap between the cost and its lower bound. For a few cells, more digits cost little. A
   // small barycenter needs them, or a little distant mass would allow the rest to be blurred.
-  const bool has_few = std::ranges::all_of(masses_, [](const Numbers& masses) {
-    return std::ranges::count_if(masses, [](double mass) { return mass > 0; }) <= 16;
-  });
+  const bool has_few =
+      std::ranges::all_of(sources_, [](const Source& s) { return s.used.size() <= 16; });
   double gap = 8e-3;
   if (has_few && sources_.size() == 1)
     gap = 5e-4;
@@ -243,7 +334,7 @@ double TransportPlan::solve_exactly() {
   const double zero = std::max(1e-12 * extent_, gap * cells_.resolution() / 8.0);
   for (double epsilon = extent_ / kNarrower;; epsilon /= kNarrower) {
     descend(epsilon, std::max(zero, gap * cost_ / kNarrower));
-    const double lower = std::max(0.0, dual(kSharp));
+    const double lower = std::max(0.0, dot(factors_, duals(kSharp)));
     if (cost_ - lower < std::max(zero, gap * lower) || epsilon < std::max(zero, 0.01 * gap * lower))
       break;
   }
@@ -251,13 +342,24 @@ double TransportPlan::solve_exactly() {
   return cost_;
 }
 
+// Each source sends exactly its mass here, divided in the proportions of its plan.
+Numbers TransportPlan::arrived() const {
+  Numbers out(target_.cells.size(), 0.0);
+  for (std::size_t u = 0; u < sources_.size(); ++u) {
+    const Numbers& g = now_.attractions[u];
+    const Numbers sent = plus(sources_[u].log_masses, -1.0, to_source(g, u));
+    out = plus(std::move(out), factors_[u], exponentials(plus(to_target(sent, u), 1.0, g)));
+  }
+  return out;
+}
+
 double TransportPlan::share(std::size_t from, std::size_t to) const {
-  Numbers g = attraction(now_.potentials, 0);
-  const Numbers all = cells_.soft_sums(g, target_, sources_[0], 1.0 / epsilon_);
+  Numbers g = now_.attractions[0];
+  const Numbers all = to_source(g, 0);
   for (std::size_t z = 0; z < g.size(); ++z) g[z] = target_.cells[z] == to ? g[z] : kEmpty;
-  const Numbers one = cells_.soft_sums(g, target_, sources_[0], 1.0 / epsilon_);
-  const auto x = static_cast<std::size_t>(std::ranges::find(sources_[0].cells, from) -
-                                          sources_[0].cells.begin());
+  const Numbers one = to_source(g, 0);
+  const std::vector<std::size_t>& cells = sources_[0].region.cells;
+  const auto x = static_cast<std::size_t>(std::ranges::find(cells, from) - cells.begin());
   return x < all.size() ? std::exp(one[x] - all[x]) : 0.0;
 }
 
@@ -266,18 +368,16 @@ Numbers TransportPlan::mean_origins(std::size_t axis) const {
   constexpr double kTilt = 1e-3;
   Numbers out(target_.cells.size(), 0.0);
   for (std::size_t u = 0; u < sources_.size(); ++u) {
-    const Region& source = sources_[u];
-    const Numbers sums =
-        cells_.soft_sums(attraction(now_.potentials, u), target_, source, 1.0 / epsilon_);
+    const Region& source = sources_[u].region;
+    const Numbers sums = to_source(now_.attractions[u], u);
     Numbers coordinates;
     for (std::int64_t x = 0; x < std::ssize(sums); ++x) {
       const auto [row, col] = std::div(x, source.box[1].count);
       coordinates.push_back(static_cast<double>(source.box[axis].first + (axis == 0 ? row : col)));
     }
     for (const double tilt : {kTilt, -kTilt}) {
-      const Numbers sent = plus(plus(log_masses_[u], -1.0, sums), tilt, coordinates);
-      out = plus(std::move(out), 0.5 * factors_[u] / tilt,
-                 cells_.soft_sums(sent, source, target_, 1.0 / epsilon_));
+      const Numbers sent = plus(plus(sources_[u].log_masses, -1.0, sums), tilt, coordinates);
+      out = plus(std::move(out), 0.5 * factors_[u] / tilt, to_target(sent, u));
     }
   }
   return out;

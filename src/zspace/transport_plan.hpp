@@ -2,18 +2,19 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 #include <vector>
 
+#include "zspace/sparse_kernel.hpp"
 #include "zspace/transport_cells.hpp"
 
 namespace spiraltorch::zspace {
 
-/// Returns the logarithms of masses, with `kEmpty` for 0.
-[[nodiscard]] Numbers logarithms(Numbers masses);
-
-/// Plans that move the cell x of source u to z in proportion to exp(g_u(z) − |x − z|²/ε). The
-/// potentials g_u minimise the convex semi-dual problem (Cuturi & Peyré 2016), so that all sources
-/// arrive as one density. The method is L-BFGS with Sinkhorn's step as its preconditioner.
+/// Plans that move exp(f_u(x) + g_u(z) − |x − z|²/ε) from the cell x of source u to z. The unknowns
+/// are the f_u of the cells with mass. The g_u follow from them, such that all sources arrive as
+/// one density; for a barycenter that is a geometric mean (Benamou et al. 2015). The f_u minimise
+/// the convex semi-dual problem (Cuturi & Peyré 2016), by L-BFGS with Sinkhorn's step as its
+/// preconditioner.
 class TransportPlan {
  public:
   /// To the barycenter of `densities`, whose `factors` sum to 1. `margin` leaves room for its blur.
@@ -31,17 +32,27 @@ class TransportPlan {
 
   [[nodiscard]] const Region& target() const { return target_; }
   /// The mass that arrives at each cell of `target()`.
-  [[nodiscard]] const Numbers& arrived() const { return now_.arrived; }
+  [[nodiscard]] Numbers arrived() const;
+  /// The mean squared distance of each source's plan.
+  [[nodiscard]] const Numbers& costs() const { return costs_; }
   /// Between two densities on a grid: the part of the mass at one cell that goes to another.
   [[nodiscard]] double share(std::size_t from, std::size_t to) const;
   /// For images: the mean coordinate, over all sources, from which each cell's mass comes.
   [[nodiscard]] Numbers mean_origins(std::size_t axis) const;
 
  private:
-  // The sources' potentials and gradients stand one after the other, each times √factor.
+  struct Source {
+    Region region;
+    Numbers masses, log_masses;
+    std::vector<std::size_t> used;       // the region's cells with mass
+    std::size_t first;                   // of its unknowns
+    std::optional<SparseKernel> kernel;  // replaces the dense sums, while there is one
+  };
   struct Point {
-    Numbers potentials, gradient;
-    Numbers arrived, step_sizes;  // of each target cell
+    // One number for each unknown. A potential is f_u less the logarithm of the cell's mass.
+    Numbers potentials, gradient, step_sizes;
+    std::vector<Numbers> attractions;  // g_u
+    Numbers log_density;               // of the target
     double value = 0.0;
     double error = 0.0;  // the unmatched mass
   };
@@ -49,30 +60,37 @@ class TransportPlan {
     Numbers step, change;
     double curvature;
   };
-  void add_source(const Numbers& density);
-  [[nodiscard]] Numbers attraction(const Numbers& potentials, std::size_t u) const;
+  void add_source(Region support, const Numbers& density, bool keeps_box);
+  [[nodiscard]] Numbers supply(const Numbers& potentials, std::size_t u) const;
+  [[nodiscard]] Numbers to_target(Numbers in, std::size_t u) const;
+  [[nodiscard]] Numbers to_source(Numbers in, std::size_t u) const;
   [[nodiscard]] Point evaluate(Numbers potentials) const;
-  void compare(const std::vector<Numbers>& logs, Point& point) const;
+  void compare(std::size_t u, double log_total, Point& point) const;
   [[nodiscard]] Numbers direction(const std::deque<Secant>& history) const;
   [[nodiscard]] bool search(std::deque<Secant>& history);
+  void converge(double last);
+  [[nodiscard]] bool prune();
+  [[nodiscard]] Numbers predicted();
   void descend(double epsilon, double last);
   void report(double fraction);
-  [[nodiscard]] double dual(double sharpness) const;
+  [[nodiscard]] Numbers duals(double sharpness) const;
 
   static constexpr double kLeastExtent = 1e-100;  // stands for 0, where all cells coincide
   const TransportCells& cells_;
   std::int64_t units_;
   std::int64_t reported_ = 0;
   Numbers factors_;
-  std::vector<Region> sources_;
-  std::vector<Numbers> masses_, log_masses_;
+  std::vector<Source> sources_;
   Region target_;
   Numbers wanted_, log_wanted_;   // the target's mass; none for a barycenter
   double extent_ = kLeastExtent;  // the largest of the sources' and the target's
   double epsilon_ = 0.0;
   double tolerance_ = 0.0;  // for the unmatched mass
   double cost_ = 0.0;       // the mean squared distance at the last ε
+  Numbers costs_;           // the same of each source
   Point now_;
+  Numbers former_;  // the potentials at the ε before the last
+  int solved_ = 0;  // how many ε
 };
 
 }  // namespace spiraltorch::zspace

@@ -1,5 +1,6 @@
 """Transport barycenters against closed forms and linear programs; their limits and progress."""
 
+import copy
 import pickle
 
 import numpy as np
@@ -160,6 +161,105 @@ def test_stages_are_computed_when_they_are_read():
     for stages in (result["intermediates"], stored["intermediates"]):
         assert [np.asarray(s.density).argmax() // 32 for s in stages] == [4, 8, 12, 16, 20]
         assert stages[4].objective == result["objective"]
+
+
+def solves_during(action):
+    """Whether the action runs the solver."""
+    heard = []
+    with st.ProgressScope(heard.append, every=0):
+        action()
+    return bool(heard)
+
+
+NEAR = np.random.default_rng(0).random((2, 6, 7)).astype("f4") ** 3
+
+
+def test_the_energy_is_computed_when_it_is_first_read(tmp_path):
+    session, ends = st.SpiralSession(device="cpu"), [st.Tensor.from_array(x.copy()) for x in NEAR]
+    result = session.barycenter(ends, mode="transport")
+    ends[0].fill_(1)
+    assert not solves_during(lambda: (result.density, result.entropy, result.as_dict()["density"]))
+    result.view(tmp_path / "stages.svg")
+    session.align_hypergrad(session.hypergrad(6, 7), result)
+    stored = pickle.loads(pickle.dumps(result))
+    assert solves_during(lambda: result.kl_energy)
+    assert not solves_during(lambda: (result.objective, result.intermediates()[4].objective))
+
+    for found in (result, stored):
+        stages = found.intermediates()
+        exact = [objective({"density": s.density}, NEAR, grid(6, 7)) for s in stages]
+        assert [s.kl_energy for s in stages] == pytest.approx(exact, rel=0.01)
+        assert found.objective == stages[4].objective == result.kl_energy
+
+
+@pytest.mark.parametrize(
+    "read",
+    [
+        dict,
+        copy.copy,
+        copy.deepcopy,
+        lambda d: d.copy(),
+        lambda d: {**d},
+        lambda d: {} | d,
+        lambda d: d | {},
+        lambda d: dict(d.items()),
+        lambda d: dict(zip(d, d.values(), strict=True)),
+        lambda d: pickle.loads(pickle.dumps(d)),
+        lambda d: {key: d.get(key) for key in d},
+        lambda d: {key: d.setdefault(key, 0) for key in d},
+        lambda d: {key: d.pop(key) for key in list(d)},
+        lambda d: dict(reversed([d.popitem() for _ in range(len(d))])),
+    ],
+)
+def test_every_way_to_read_the_dict_gives_the_energy(read):
+    result = solve(NEAR)
+    assert isinstance(result, dict) and result.get("weights") is None
+    plain = read(result)
+    assert type(plain) is dict and list(plain) == list(solve(NEAR[:, :1]))
+    assert plain["kl_energy"] == plain["objective"]
+    assert plain["objective"] == pytest.approx(objective(plain, NEAR, grid(6, 7)), rel=0.01)
+
+
+def test_the_dict_is_shown_and_compared_with_its_energy():
+    results = solve(NEAR), solve(NEAR), solve(NEAR)
+    assert f"'objective': {results[0]['objective']}" in repr(solve(NEAR))
+    for result in results:
+        del result["density"], result["intermediates"]
+    assert results[1] == results[2] and dict(results[0]) == results[1]
+
+
+@pytest.mark.parametrize("kind", ["far images", "grid", "scattered"])
+def test_the_energies_of_stages_are_their_densities_objectives(kind):
+    random = np.random.default_rng(1)
+    densities, weights = random.random((3, 2, 40)) ** 3, [1, 0.5, 2]
+    places = random.random((80, 2)).astype("f4") if kind == "scattered" else grid(2, 40)
+    if kind == "far images":
+        densities *= np.abs(np.arange(40) - np.array([3, 20, 36])[:, None, None]) < 4
+    result = solve(densities, weights, positions=None if kind == "far images" else places)
+    for stage in result["intermediates"]:
+        exact = objective({"density": stage.density}, densities, places, weights)
+        assert stage.kl_energy == pytest.approx(exact, rel=0.01)
+
+
+@pytest.mark.parametrize("apart", [0, 10])
+def test_pruned_pairs_do_not_change_the_optimum(apart):
+    random = np.random.default_rng(apart)
+    places = (random.random((90, 2)) + apart * random.integers(3, size=(90, 1))).astype("f4")
+    a, b = random.random((2, 90)) ** 3
+    least = least_energy(shares(a), shares(b), places)
+    result = solve([a, b], positions=places)
+    assert objective(result, [a, b], places) == pytest.approx(least, rel=0.005)
+
+
+def test_palettes_on_a_grid_reach_the_linear_program():
+    random = np.random.default_rng(0)
+    places = random.permutation(grid(7, 9, 11) * [1, 0.5, 2]).astype("f4")
+    ends = np.zeros((2, len(places)))
+    ends[0, :8], ends[1, 8:16] = random.random((2, 8)) + 0.1
+    squares = ((places[:16, None] - places) ** 2).sum(-1)
+    meeting = (squares[:8, None] + squares[8:]).min(2)
+    least = way(shares(ends[0, :8]), shares(ends[1, 8:16]), None, meeting)
+    assert solve(ends, positions=places)["kl_energy"] == pytest.approx(least, rel=1e-3)
 
 
 def test_a_solve_reports_progress_and_can_be_cancelled():

@@ -43,6 +43,9 @@ class SPIRALTORCH_API PoincareLinear final : public Module {
 struct PoincareMLROptions {
   double gain = 1.0;      ///< factor of the weight's first values
   double rim = kBallMax;  ///< as of `PoincareBall`
+  /// Multiplies the logits and divides the initial weights, so that Adam moves the logits that much
+  /// faster. Stored weights need the value that they were trained with.
+  double logit_scale = 1.0;
 };
 
 /// Logits from signed distances to hyperplanes, in the form of Shimizu, Mukuta & Harada (2021):

@@ -47,6 +47,9 @@ class SPIRALTORCH_API LorentzLinear final : public Module {
 /// Settings of `LorentzMLR`.
 struct LorentzMLROptions {
   double gain = 1.0;  ///< scales the initial weights
+  /// Multiplies the logits and divides the initial weights, so that Adam moves the logits that much
+  /// faster. Stored weights need the value that they were trained with.
+  double logit_scale = 1.0;
 };
 
 /// Multinomial logistic regression on the hyperboloid (Bdeir et al. 2024). Column z of the weight
@@ -71,7 +74,7 @@ class SPIRALTORCH_API LorentzMLR final : public Module {
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_, &offset_}; }
   Lorentz hyperboloid_;
   std::string name_;
-  double gain_;
+  LorentzMLROptions options_;
   Parameter weight_;
   Parameter offset_;
 };

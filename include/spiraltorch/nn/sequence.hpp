@@ -24,7 +24,7 @@ class SPIRALTORCH_API SequenceModule : public Module {
   Tensor operator()(const Tensor& input, const Sequences& lengths);
 };
 
-/// Adds a trained vector for each position in a sequence; they start as N(0, 0.02²). `forward`
+/// Adds a trained vector for each position in a sequence; they start as N(0, 1). `forward`
 /// throws `OutOfRange` if a sequence is longer than `max_len`.
 class SPIRALTORCH_API LearnedPositions final : public SequenceModule {
  public:

@@ -67,8 +67,12 @@ struct BarycenterOptions {
   /// less the more it differs from those coupled to it.
   bool reweight = false;
   /// Whether to compute all five stages. Otherwise `intermediates` holds only the last one, the
-  /// barycenter, which with transport takes about a quarter of the time.
+  /// barycenter. With transport each stage is a solve of its own.
   bool intermediates = true;
+  /// With transport, whether to solve for the energies that do not come with the densities. For
+  /// images whose mass moves by less than 9 cells, that takes 10 to 100 times as long as the
+  /// density. Otherwise such a `kl_energy` and `objective` are NaN.
+  bool energies = true;
 };
 
 /// Computes the weighted average of densities. They are of one shape, and each is divided by its

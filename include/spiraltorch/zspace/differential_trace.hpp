@@ -31,6 +31,13 @@ struct TraceSettings {
   std::optional<OpenTopos> topos{};
 };
 
+/// The weights of a trace's objective. By default each part that the trace has counts once.
+struct TraceWeights {
+  std::optional<double> output{};      ///< of the explained outputs' sum; negative to raise them
+  std::optional<double> barycenter{};  ///< of the distance from the barycenter's density
+  std::optional<double> tower{};       ///< of the distance from each level of `with_infinity`
+};
+
 /// Whether this thread is evaluating a model for `SpiralDifferentialTrace::resonate`. Its inputs
 /// are then points of a path, not data, so layers leave their running statistics alone.
 [[nodiscard]] SPIRALTORCH_API bool is_tracing() noexcept;
@@ -72,7 +79,8 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
     return via_function(std::move(model), output);
   }
   /// Appends a module, anything with a `forward`. Its parameters' gradients, its buffers and its
-  /// mode stay as they are: with dropout, call `eval()` first.
+  /// mode stay as they are: with dropout, call `eval()` first. It runs on the device of its
+  /// parameters, and the results are on the seed's.
   template <class M>
   requires requires(M& module, const Tensor& x) {
     { module.forward(x) } -> std::convertible_to<Tensor>;
@@ -80,7 +88,16 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   SpiralDifferentialTrace& via(const std::shared_ptr<M>& module,
                                std::optional<std::int64_t> output = {}) {
     if (module == nullptr) return via_function({}, output);
-    via_function([module](const Tensor& x) -> Tensor { return module->forward(x); }, output);
+    const auto forward = [module](const Tensor& x) -> Tensor {
+      if constexpr (requires { x.to(module->parameters().front().device()); }) {
+        const auto& own = module->parameters();
+        if (!own.empty() && own.front().device() != x.device()) {
+          return Tensor(module->forward(x.to(own.front().device()))).to(x.device());
+        }
+      }
+      return module->forward(x);
+    };
+    via_function(forward, output);
     if constexpr (requires { Buffers(module->named_buffers()); }) {
       buffers_.emplace_back([module] { return module->named_buffers(); });
     }
@@ -110,6 +127,19 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   [[nodiscard]] DifferentialResonance resonate() const;
   /// The same, then the barycenter's path onto the tape; if either fails, neither takes effect.
   DifferentialResonance resonate_with_hypergrad(Hypergrad& tape) const;
+  /// Returns the gradient, by the seed, of a weighted sum at the end of the flow: the explained
+  /// outputs, the distance from the barycenter, and the distances from the levels. These are the
+  /// last rows of `path_answers`, `path_barycenter_distances` and `path_tower_distances`. A
+  /// distance of 0 has the gradient 0. A tape that accumulates the result lowers the sum.
+  ///
+  /// Errors: `empty_input` (no part, or a weight for a missing one); `non_finite`; `shape_mismatch`
+  /// (a barycenter of another shape than the seed's); `graph` (a model that records no gradient).
+  ///
+  /// @code
+  ///   tape.accumulate_wave(trace.objective_gradient({.output = -1.0, .barycenter = 0.5}));
+  ///   tape.apply(x);
+  /// @endcode
+  [[nodiscard]] Tensor objective_gradient(const TraceWeights& weights = {}) const;
 
   [[nodiscard]] Tensor seed() const { return seed_.clone(); }
   /// The spiral plan that the session attached (sot/plan.hpp), or null.
@@ -128,7 +158,10 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   using Function = std::function<Tensor(const Tensor&)>;
   using Buffers = std::vector<std::pair<std::string, Tensor>>;
   struct Path;
+  void while_tracing(const std::function<void()>& work) const;
   [[nodiscard]] DifferentialResonance evaluate() const;
+  [[nodiscard]] Tensor flow_end(const Tensor& seed) const;
+  [[nodiscard]] Tensor output_gradient(const Tensor& at, double weight) const;
   SpiralDifferentialTrace& via_function(Function model, std::optional<std::int64_t> output);
   [[nodiscard]] Tensor checked_copy(std::string_view op, std::string_view what,
                                     const Tensor& tensor) const;

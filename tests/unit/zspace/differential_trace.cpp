@@ -194,3 +194,35 @@ TEST_CASE("what overflows into NaN is reported") {
   check_error(Errc::non_finite, [&] { (void)trace.resonate_with_hypergrad(tape); });
   CHECK(tape.gradient() == std::vector<float>{0, 0});
 }
+
+TEST_CASE("the objective's gradient agrees with finite differences of the resonance") {
+  const TraceWeights weights{.output = -2.0, .barycenter = 0.5, .tower = 0.25};
+  const Tensor kernel(2, 2, {1.0F, 0.5F, -0.25F, 1.25F});
+  for (const bool deforms : {false, true}) {
+    const auto trace_at = [&](const Tensor& seed) {
+      auto trace = trace_of(seed);
+      if (deforms) {
+        trace.deform(Tensor(1, 2, {0.5F, -0.7F}), Tensor(1, 2, {0.3F, 0.4F}));
+      }
+      trace.via(kernel).via([](const Tensor& x) { return x.tanh(); }, 1);
+      trace.with_barycenter_from({1, 1}, kDensities).with_infinity({kDensities[0], kSeed * -2.0});
+      return trace;
+    };
+    const auto objective = [&](const Tensor& seed) {
+      const DifferentialResonance r = trace_at(seed).resonate();
+      return *weights.output * r.path_answers().row(-1).item() +
+             *weights.barycenter * r.path_barycenter_distances().row(-1).item() +
+             *weights.tower * r.path_tower_distances().row(-1).sum().item();
+    };
+
+    const Tensor gradient = trace_at(kSeed).objective_gradient(weights);
+    for (std::int64_t j = 0; j < 2; ++j) {
+      const Tensor move = Tensor::eye(2).row(j) * 2e-3;
+      const double slope = (objective(kSeed + move) - objective(kSeed - move)) / 4e-3;
+      CHECK(gradient.at(0, j) == doctest::Approx(slope).epsilon(1e-3));
+    }
+  }
+  check_error(Errc::empty_input, [] { (void)trace_of(kSeed).objective_gradient(); });
+  check_error(Errc::empty_input,
+              [&] { (void)trace_of(kSeed).via(kernel).objective_gradient({.tower = 1.0}); });
+}

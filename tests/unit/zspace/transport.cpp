@@ -1,5 +1,6 @@
 #include <cmath>
 
+#include "backend/cpu/simd/level.hpp"
 #include "check_error.hpp"
 #include "golden.hpp"
 #include "spiraltorch/zspace/barycenter.hpp"
@@ -195,6 +196,48 @@ TEST_CASE("without intermediates only the barycenter is computed") {
     CHECK(last.density.data() == all.density.data());
     CHECK(last.objective == all.objective);
   }
+}
+
+TEST_CASE("without energies, those that need further solves are NaN") {
+  const std::vector<Tensor> near{peak({16, 16}, 6, 7, 1), peak({16, 16}, 8, 7, 1)};
+  const std::vector<Tensor> far{peak({16, 40}, 7, 6, 1), peak({16, 40}, 7, 32, 1)};
+  const BarycenterOptions quick{.mode = BarycenterMode::transport, .energies = false};
+  const auto all = z_space_barycenter(near, {}, kMove);
+  const auto some = z_space_barycenter(near, {}, quick);
+  CHECK(all.kl_energy == doctest::Approx(2).epsilon(0.01));  // each peak moves by one cell
+  CHECK(some.density.data() == all.density.data());
+  CHECK(std::isnan(some.kl_energy));
+  CHECK(std::isnan(some.objective));
+
+  // Stage α lies 13α cells from the first peak, and 26 − 13α from the second.
+  const auto stages = z_space_barycenter(far, {}, quick).intermediates;
+  for (std::size_t k = 1; k < stages.size(); ++k) {
+    const double way = 13 * stages[k].interpolation;
+    CHECK(stages[k].kl_energy ==
+          doctest::Approx(way * way + (26 - way) * (26 - way)).epsilon(0.01));
+  }
+}
+
+TEST_CASE("every instruction set moves a peak halfway, on a grid and off it") {
+  const Shape grid{13, 15};
+  const std::vector<Tensor> ends{peak(grid, 4, 4, 1), peak(grid, 8, 10, 1)};
+  const Tensor middle = peak(grid, 6, 7, 1);
+  const Tensor jittered = Tensor::from_fn(grid.size(), 2, [&](std::int64_t i, std::int64_t axis) {
+    return double(axis == 0 ? i / grid.cols : i % grid.cols) + 0.003 * std::sin(double(i + axis));
+  });
+  const cpu::SimdLevel before = cpu::simd_level();
+  for (const cpu::SimdLevel level : cpu::simd_levels()) {
+    cpu::set_simd_level(level);
+    CAPTURE(cpu::simd_level_name(level));
+    for (const auto& positions : {std::optional<Tensor>(), std::optional(jittered)}) {
+      const auto b = z_space_barycenter(
+          ends, {},
+          {.mode = BarycenterMode::transport, .positions = positions, .intermediates = false});
+      CHECK((b.density - middle / middle.sum()).abs().sum().item() < (positions ? 0.2 : 0.01));
+      CHECK(b.kl_energy == doctest::Approx(2 * (2 * 2 + 3 * 3)).epsilon(0.01));
+    }
+  }
+  cpu::set_simd_level(before);
 }
 
 TEST_CASE("coupling adds a constant") {

@@ -1,0 +1,205 @@
+"""Every native layer trains with a session's default tapes and with default Adam."""
+
+import pickle
+import warnings
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn
+
+DIM, CLASSES, ROWS, TRAINED = 16, 4, 900, 640
+
+
+class OnGraph(nn.Module):
+    """Runs a graph layer on nodes whose only edges are loops."""
+
+    def __init__(self, layer):
+        super().__init__()
+        self.layer = layer
+
+    def forward(self, x):
+        return self.layer(x, st.SparseMatrix.from_edges([(i, i) for i in range(x.rows)], x.rows))
+
+
+def projector():
+    return nn.ZSpaceProjector(st.OpenTopos(-1.0), st.LanguageWaveEncoder(-1.0, 0.5))
+
+
+def flat(*layers):
+    return [*layers, nn.Linear(DIM, CLASSES)]
+
+
+def in_ball(*layers):
+    return [projector(), *layers, nn.PoincareMLR(DIM, CLASSES)]
+
+
+def on_hyperboloid(*layers):
+    return [nn.LearnableLorentz(), *layers, nn.LorentzMLR(DIM, CLASSES)]
+
+
+def of_tokens(*layers):
+    """Each row is a sequence of two tokens."""
+    inner = nn.Sequential(flat(nn.Linear(DIM // 2, DIM), *layers))
+    return [nn.Packed(inner, token_dim=DIM // 2)]
+
+
+def attention():
+    return nn.Residual(nn.MultiheadAttention(DIM, 2))
+
+
+MODELS = {
+    "Linear": flat,
+    "activations": lambda: flat(nn.Residual(nn.Sequential(nn.Linear(DIM, DIM), *activations()))),
+    "LayerNorm": lambda: flat(nn.LayerNorm(DIM), nn.Dropout(0.1)),
+    "PoincareMLR": in_ball,
+    "PoincareMLR after Linear": lambda: [nn.Linear(DIM, DIM), *in_ball()],
+    "PoincareLinear": lambda: in_ball(nn.PoincareLinear(DIM, DIM)),
+    "PoincareFC": lambda: in_ball(nn.PoincareFC(DIM, DIM)),
+    "PoincareBatchNorm": lambda: in_ball(nn.PoincareBatchNorm(DIM)),
+    "LearnableBall": lambda: [nn.LearnableBall(), nn.PoincareMLR(DIM, CLASSES)],
+    "LorentzMLR": on_hyperboloid,
+    "LorentzLinear": lambda: on_hyperboloid(nn.LorentzLinear(DIM, DIM)),
+    "GraphConv": lambda: flat(OnGraph(nn.GraphConv(DIM, DIM))),
+    "GraphAttention": lambda: flat(OnGraph(nn.GraphAttention(DIM, DIM))),
+    "HyperbolicGraphConv": lambda: in_ball(OnGraph(nn.HyperbolicGraphConv(DIM, DIM))),
+    "HyperbolicGraphAttention": lambda: in_ball(OnGraph(nn.HyperbolicGraphAttention(DIM, DIM))),
+    "MultiheadAttention": lambda: of_tokens(
+        nn.SinusoidalPositions(2, DIM), attention(), nn.FirstTokenPooling()
+    ),
+    "TransformerBlock": lambda: of_tokens(
+        nn.LearnedPositions(2, DIM), nn.TransformerBlock(DIM, 2), nn.MeanPooling()
+    ),
+    "Embedding": lambda: flat(nn.Embedding(3 * CLASSES, DIM)),
+    "PoincareEmbedding": lambda: in_ball(nn.PoincareEmbedding(3 * CLASSES, DIM))[1:],
+}
+
+
+def activations():
+    return [nn.Relu(), nn.Gelu(), nn.Tanh(), nn.Sigmoid(), nn.Softmax()]
+
+
+def predictions(make, x, y, trained, seed, with_adam):
+    """Trains on the first rows for 20 epochs, and returns the classes of the others."""
+    session = st.SpiralSession(device="cpu", seed=seed)
+    model = nn.Sequential(make())
+    if with_adam:
+        trainer = session.trainer(st.optim.RiemannianAdam(model.parameters()))
+    else:
+        session.prepare_module(model)
+        trainer = session.trainer()
+    x, y = x.astype("f4"), y.astype("f4")
+    batches = st.dataset.from_tensors(x[:trained], y[:trained]).shuffle(seed).batched(32)
+    trainer.fit(model, nn.CrossEntropy(), batches, 20, progress=False)
+    return np.array(st.predict(model, x[trained:]).classes)
+
+
+def blobs(seed):
+    """Rows of norm 4.5, like the pixels of small digits. The projector puts them at distance 9."""
+    random = np.random.default_rng(seed)
+    y = random.integers(CLASSES, size=ROWS)
+    centres = np.kron(np.eye(CLASSES), np.ones(2))
+    x = 0.5 + 1.2 * np.tile(centres, 2)[y] + 0.6 * random.normal(size=(ROWS, DIM))
+    return x, y
+
+
+def test_every_layer_has_a_model():
+    kinds = {getattr(nn, name) for name in nn.__all__}
+    layers = {kind for kind in kinds if isinstance(kind, type) and issubclass(kind, nn.Module)}
+    used = {type(part) for make in MODELS.values() for part in nn.Sequential(make()).modules()}
+    assert layers - used == {nn.Module, nn.ModuleList}  # these have no forward pass
+
+
+# The far rows make steps of SGD overshoot. Adam is slow there: see the next test.
+@pytest.mark.parametrize(("with_adam", "scale"), [(False, 1), (False, 0.4), (True, 0.4)])
+@pytest.mark.parametrize("name", MODELS)
+def test_a_layer_trains_as_well_as_linear(name, with_adam, scale):
+    for seed in range(3):
+        x, y = blobs(seed)
+        x *= scale
+        linear = (predictions(flat, x, y, TRAINED, seed, with_adam) == y[TRAINED:]).mean()
+        if name.endswith("Embedding"):
+            x = (y + CLASSES * (np.arange(ROWS) % 3))[:, None]
+        found = predictions(MODELS[name], x, y, TRAINED, seed, with_adam)
+        assert (found == y[TRAINED:]).mean() > max(0.85, linear - 0.06)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_adam_classifies_far_points_from_shorter_normals(seed):
+    def make():
+        return [projector(), nn.PoincareMLR(DIM, CLASSES, gain=0.25)]
+
+    x, y = blobs(seed)
+    assert (predictions(make, x, y, TRAINED, seed, with_adam=True) == y[TRAINED:]).mean() > 0.9
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_tapes_find_a_rare_class_as_well_as_adam(seed):
+    """Like spam among encoded texts: one point in eight, all at the radius of `NgramEncoder`."""
+    random = np.random.default_rng(seed)
+    y = random.random(3000) < 0.125
+    x = random.normal(size=(3000, 256)) + 0.3 * y[:, None] + np.resize([0.6, -0.6], 256)
+    x *= np.tanh(1) / np.linalg.norm(x, axis=1, keepdims=True)
+
+    def f1(with_adam):
+        found = predictions(lambda: [nn.PoincareMLR(256, 2)], x, y, 1500, seed, with_adam)
+        return 2 * (found * y[1500:]).sum() / (found.sum() + y[1500:].sum())
+
+    assert f1(with_adam=False) > max(0.9, f1(with_adam=True) - 0.03)
+
+
+@pytest.mark.parametrize(("rate", "length"), [(0.05, 0.05), (0.005, 0.05), (0.5, 0.5)])
+@pytest.mark.parametrize("clip_norm", [None, 1e30])
+def test_steps_are_bounded_up_to_the_last_hyperbolic_layer(rate, length, clip_norm):
+    session = st.SpiralSession(device="cpu", hyper_learning_rate=rate, seed=0)
+    model = nn.Sequential(
+        nn.Linear(2, 2), projector(), nn.PoincareLinear(2, 2, bias=False), nn.Linear(2, 1)
+    )
+    x, y, loss = st.Tensor(1, 2, [0.3, 0.4]), st.Tensor(1, 1, [1000]), nn.MeanSquaredError()
+    loss(model(x), y).backward()
+    before = [np.array(p.tolist()) for p in model.parameters()]
+    steps = [rate * np.array(p.grad.tolist()) for p in model.parameters()]
+    if clip_norm is None:
+        whole = np.sqrt(sum((step**2).sum() for step in steps[:3]))
+        assert whole > length
+        steps[:3] = [step * length / whole for step in steps[:3]]
+    session.trainer(clip_norm=clip_norm).train_epoch(session.prepare_module(model), loss, [(x, y)])
+    for p, start, step in zip(model.parameters(), before, steps, strict=True):
+        assert np.array(p.tolist()) == pytest.approx(start - step, rel=1e-4, abs=1e-6)
+
+
+@pytest.mark.parametrize("kind", [nn.PoincareMLR, nn.PoincareFC, nn.LorentzMLR])
+def test_offsets_get_a_sixteenth_of_the_rate(kind):
+    layer = st.SpiralSession(device="cpu", hyper_learning_rate=0.32).prepare_module(kind(3, 2))
+    assert [p.tape.learning_rate() for p in layer.parameters()] == [0.32, 0.02]
+
+
+@pytest.mark.parametrize(("kind", "columns"), [(nn.PoincareMLR, 3), (nn.LorentzMLR, 4)])
+def test_logit_scale_keeps_the_first_logits_and_multiplies_stored_ones(kind, columns):
+    x = st.Tensor.rand(5, columns, seed=1) * 0.5
+    st.manual_seed(0)
+    plain = kind(3, 2)
+    st.manual_seed(0)
+    scaled = pickle.loads(pickle.dumps(kind(3, 2, logit_scale=10)))
+    assert scaled(x).data() == pytest.approx(plain(x).data(), abs=1e-5)
+    scaled.load_state_dict(plain.state_dict())
+    assert scaled(x).data() == pytest.approx((10 * plain(x)).data(), abs=1e-5)
+    for bad in (0, -1, np.inf, np.nan):
+        with pytest.raises(ValueError, match="logit_scale: got"):
+            kind(3, 2, logit_scale=bad)
+
+
+def test_positions_start_at_the_scale_of_embeddings():
+    st.manual_seed(0)
+    tokens, positions = nn.Embedding(64, 64), nn.LearnedPositions(64, 64)
+    assert np.std(positions.weight.data()) == pytest.approx(np.std(tokens.weight.data()), rel=0.1)
+
+
+def test_divergence_warns_once():
+    x, model = st.Tensor(8, 1, range(8)), nn.Linear(1, 1)
+    trainer = st.ModuleTrainer(optimizer=st.optim.SGD(model.parameters(), lr=0.1))
+    with warnings.catch_warnings(record=True) as seen:
+        warnings.simplefilter("always")
+        trainer.fit(model, nn.MeanSquaredError(), [(x, 3 * x)], 15, progress=False)
+    assert ["diverges" in str(warning.message) for warning in seen] == [True]
