@@ -154,6 +154,7 @@ void TransportPlan::compare(std::size_t u, double log_total, Point& point) const
     log_ratios[k] = point.potentials[source.first + k] + sums[source.used[k]] - log_total;
   }
   const Numbers ratios = exponentials(log_ratios);
+  point.log_ratios.insert(point.log_ratios.end(), log_ratios.begin(), log_ratios.end());
 
   // Cells that hold too little to matter take shorter steps, or they would overshoot.
   const double least = 3.0 * tolerance_ / static_cast<double>(ratios.size());
@@ -255,12 +256,17 @@ bool TransportPlan::prune() {
 // The potentials to start from at the next ε. In units of cost, those of the last two are
 // extrapolated linearly in ε, which saves up to half of the steps.
 Numbers TransportPlan::predicted() {
-  Numbers out = now_.potentials;
-  for (std::size_t i = 0; i < out.size(); ++i) {
-    out[i] = kNarrower * out[i] + (solved_ > 1 ? out[i] - kNarrower * former_[i] : 0.0);
+  if (++descents_ == 1) {
+    return now_.potentials;
   }
-  former_ = now_.potentials;
-  ++solved_;
+
+  // A full Sinkhorn step first corrects the cells of tiny mass, whose errors would grow otherwise.
+  Numbers solved = plus(now_.potentials, -1.0, now_.log_ratios);
+  Numbers out(solved.size());
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    out[i] = kNarrower * solved[i] + (descents_ > 2 ? solved[i] - kNarrower * former_[i] : 0.0);
+  }
+  former_ = std::move(solved);
   return out;
 }
 
@@ -276,14 +282,19 @@ void TransportPlan::descend(double epsilon, double last) {
   now_ = evaluate(start);
   converge(last);
 
-  // A pair that was left out may have been needed, so the dense kernel has the last word.
+  // If a pair that was left out was needed, the dense kernel finds more unmatched mass.
   if (is_sparse) {
     for (Source& source : sources_) {
       source.kernel.reset();
     }
-    now_ = std::min(evaluate(now_.potentials), evaluate(start),
-                    [](const Point& a, const Point& b) { return a.value < b.value; });
-    converge(last);
+    const double sparse_error = now_.error;
+    now_ = evaluate(now_.potentials);
+    if (!(now_.error <= 1.1 * sparse_error)) {
+      if (Point before = evaluate(start); !(now_.value <= before.value)) {
+        now_ = std::move(before);
+      }
+      converge(last);
+    }
   }
 
   // The derivative of s·dual(s) at 1 is the cost, corrected to first order for unmatched mass.

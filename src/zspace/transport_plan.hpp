@@ -51,6 +51,7 @@ class TransportPlan {
   struct Point {
     // One number for each unknown. A potential is f_u less the logarithm of the cell's mass.
     Numbers potentials, gradient, step_sizes;
+    Numbers log_ratios;                // of what a cell sends to its mass
     std::vector<Numbers> attractions;  // g_u
     Numbers log_density;               // of the target
     double value = 0.0;
@@ -90,7 +91,7 @@ class TransportPlan {
   Numbers costs_;           // the same of each source
   Point now_;
   Numbers former_;  // the potentials at the ε before the last
-  int solved_ = 0;  // how many ε
+  int descents_ = 0;
 };
 
 }  // namespace spiraltorch::zspace

@@ -70,7 +70,7 @@ struct BarycenterOptions {
   /// barycenter. With transport each stage is a solve of its own.
   bool intermediates = true;
   /// With transport, whether to solve for the energies that do not come with the densities. For
-  /// images whose mass moves by less than 9 cells, that takes 10 to 100 times as long as the
+  /// images whose mass moves by less than 9 cells, that takes 2 to 40 times as long as the
   /// density. Otherwise such a `kl_energy` and `objective` are NaN.
   bool energies = true;
 };
