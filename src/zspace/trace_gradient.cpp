@@ -19,9 +19,9 @@ double part_weight(std::string_view name, std::optional<double> given, bool has_
   const double weight = given.value_or(has_part ? 1.0 : 0.0);
   zspace::check_finite(kObjectiveGradient, name, weight);
   if (weight != 0.0 && !has_part) {
-    fail(
-        Errc::empty_input, kObjectiveGradient,
-        text(name, ": got the weight ", weight, " for a part that the trace lacks: call ", setter));
+    fail(Errc::empty_input, kObjectiveGradient,
+         text(name, ": got the weight ", weight,
+              ", expected none for a part that the trace lacks: call ", setter));
   }
   return weight;
 }

@@ -15,6 +15,7 @@ namespace {
 constexpr double kNarrower = 3.0;  // the ratio of one ε to the next
 constexpr std::size_t kHistory = 6;
 constexpr int kMostSteps = 1000;      // at one ε
+constexpr int kLastSteps = 50;        // of Sinkhorn's iteration, if those did not suffice
 constexpr double kOverRelaxed = 2.0;  // the longest multiple of Sinkhorn's step that is stable
 
 double dot(const Numbers& a, const Numbers& b) {
@@ -221,16 +222,25 @@ bool TransportPlan::search(std::deque<Secant>& history) {
 }
 
 // Takes steps until the unmatched mass is tolerable. `last` is the ε expected at the end.
-void TransportPlan::converge(double last) {
+// Returns false if no step could be found before that.
+bool TransportPlan::converge(double last) {
   const double first_error = now_.error;
   std::deque<Secant> history;
-  for (int step = 0; step < kMostSteps && now_.error > tolerance_; ++step) {
+  bool has_moved = true;
+  for (int step = 0; has_moved && step < kMostSteps && now_.error > tolerance_; ++step) {
     const double left = std::log(now_.error / tolerance_) / std::log(first_error / tolerance_);
     report(0.9 * std::sqrt(last / epsilon_ / std::pow(kNarrower, left)));  // steps grow as 1/√ε
-    if (search(history)) continue;
-    if (history.empty()) break;
-    history.clear();
+    if (!search(history)) {
+      has_moved = !history.empty();
+      history.clear();
+    }
   }
+
+  // Long steps that end unfinished can leave mass on distant cells. Sinkhorn's steps take it back.
+  for (int step = 0; step < kLastSteps && now_.error > tolerance_; ++step) {
+    now_ = evaluate(plus(now_.potentials, -1.0, now_.log_ratios));
+  }
+  return has_moved;
 }
 
 // Gives listed sources sparse kernels for the next ε. Returns whether any has one.
@@ -253,46 +263,50 @@ bool TransportPlan::prune() {
   return is_sparse;
 }
 
-// The potentials to start from at the next ε. In units of cost, those of the last two are
-// extrapolated linearly in ε, which saves up to half of the steps.
-Numbers TransportPlan::predicted() {
+// Moves to the start for a new ε. In units of cost, the potentials of the last two ε are
+// extrapolated linearly, which saves up to half of the steps.
+void TransportPlan::predict() {
   if (++descents_ == 1) {
-    return now_.potentials;
+    now_ = evaluate(now_.potentials);
+    return;
   }
 
   // A full Sinkhorn step first corrects the cells of tiny mass, whose errors would grow otherwise.
-  Numbers solved = plus(now_.potentials, -1.0, now_.log_ratios);
-  Numbers out(solved.size());
-  for (std::size_t i = 0; i < out.size(); ++i) {
-    out[i] = kNarrower * solved[i] + (descents_ > 2 ? solved[i] - kNarrower * former_[i] : 0.0);
+  const Numbers solved = plus(now_.potentials, -1.0, now_.log_ratios);
+  const Numbers unchanged = plus(Numbers(solved.size()), kNarrower, solved);
+  now_ = evaluate(descents_ > 2 ? plus(plus(unchanged, 1.0, solved), -1.0, former_) : unchanged);
+  former_ = unchanged;
+
+  // Potentials jump when a little distant mass begins to matter, which must not be extrapolated.
+  if (descents_ > 2 && !(now_.error < 0.25)) {
+    if (Point other = evaluate(unchanged); !(now_.value <= other.value)) {
+      now_ = std::move(other);
+    }
   }
-  former_ = std::move(solved);
-  return out;
 }
 
 // Solves for the first ε, or for 1/kNarrower of the last one.
 void TransportPlan::descend(double epsilon, double last) {
   const bool is_sparse = prune();
-  const Numbers start = predicted();
   epsilon_ = epsilon;
 
-  // Unmatched mass may change the cost by 1% if it has far to go. Large problems settle for more.
+  // Unmatched mass changes the cost if it has far to go. Large problems settle for more.
   const double size = 1e-6 * static_cast<double>(target_.cells.size());
-  tolerance_ = std::clamp(0.01 * cost_ / extent_, std::min(1e-4, size * size), 2e-3);
-  now_ = evaluate(start);
-  converge(last);
+  tolerance_ = std::clamp(accuracy_ * cost_ / extent_, std::min(1e-4, size * size), 2e-3);
+  predict();
+  const Numbers start = now_.potentials;
+  const bool has_moved = converge(last);
 
-  // If a pair that was left out was needed, the dense kernel finds more unmatched mass.
+  // If a pair that was left out was needed, the steps stall, or the dense kernel finds more
+  // unmatched mass. Then that kernel starts again.
   if (is_sparse) {
     for (Source& source : sources_) {
       source.kernel.reset();
     }
     const double sparse_error = now_.error;
     now_ = evaluate(now_.potentials);
-    if (!(now_.error <= 1.1 * sparse_error)) {
-      if (Point before = evaluate(start); !(now_.value <= before.value)) {
-        now_ = std::move(before);
-      }
+    if (!has_moved || !(std::abs(now_.error - sparse_error) <= 0.1 * tolerance_)) {
+      now_ = evaluate(start);
       converge(last);
     }
   }
@@ -338,10 +352,11 @@ double TransportPlan::solve_exactly() {
   const bool has_few =
       std::ranges::all_of(sources_, [](const Source& s) { return s.used.size() <= 16; });
   double gap = 8e-3;
-  if (has_few && sources_.size() == 1)
-    gap = 5e-4;
-  else if (has_few && target_.cells.size() <= 2048)
+  if (has_few && sources_.size() == 1) {
+    gap = accuracy_ = 5e-4;
+  } else if (has_few && target_.cells.size() <= 2048) {
     gap = 1e-5;
+  }
   const double zero = std::max(1e-12 * extent_, gap * cells_.resolution() / 8.0);
   for (double epsilon = extent_ / kNarrower;; epsilon /= kNarrower) {
     descend(epsilon, std::max(zero, gap * cost_ / kNarrower));

@@ -69,9 +69,9 @@ class TransportPlan {
   void compare(std::size_t u, double log_total, Point& point) const;
   [[nodiscard]] Numbers direction(const std::deque<Secant>& history) const;
   [[nodiscard]] bool search(std::deque<Secant>& history);
-  void converge(double last);
+  bool converge(double last);
   [[nodiscard]] bool prune();
-  [[nodiscard]] Numbers predicted();
+  void predict();
   void descend(double epsilon, double last);
   void report(double fraction);
   [[nodiscard]] Numbers duals(double sharpness) const;
@@ -86,11 +86,12 @@ class TransportPlan {
   Numbers wanted_, log_wanted_;   // the target's mass; none for a barycenter
   double extent_ = kLeastExtent;  // the largest of the sources' and the target's
   double epsilon_ = 0.0;
+  double accuracy_ = 0.01;  // the fraction of the cost that unmatched mass may change
   double tolerance_ = 0.0;  // for the unmatched mass
   double cost_ = 0.0;       // the mean squared distance at the last ε
   Numbers costs_;           // the same of each source
   Point now_;
-  Numbers former_;  // the potentials at the ε before the last
+  Numbers former_;  // the potentials at the last ε, in the units of the present one
   int descents_ = 0;
 };
 

@@ -87,7 +87,7 @@ def test_buffers_stay_as_they_were():
 def test_bad_objectives_are_refused():
     with pytest.raises(st.InvalidArgument, match="no objective: call via"):
         SESSION.trace(SEED).objective_gradient()
-    with pytest.raises(st.InvalidArgument, match=r"tower: got the weight 2 .* call with_infinity"):
+    with pytest.raises(st.InvalidArgument, match=r"tower: got the weight 2, .* call with_infinity"):
         SESSION.trace(SEED).via(network()).objective_gradient(tower=2)
     with pytest.raises(ValueError, match="output: got nan"):
         SESSION.trace(SEED).via(network()).objective_gradient(output=np.nan)

@@ -251,6 +251,17 @@ def test_pruned_pairs_do_not_change_the_optimum(apart):
     assert objective(result, [a, b], places) == pytest.approx(least, rel=0.005)
 
 
+@pytest.mark.parametrize("seed", range(6))
+def test_no_mass_strays_to_distant_cells(seed):
+    """Mass meets at a distant cell only if a density brings some from there."""
+    random = np.random.default_rng(seed)
+    places, densities = random.random((60, 2)), random.random((4, 60)) ** 4
+    places[:3] += [[3], [30], [100]]
+    densities[:, :3] *= 1e-6
+    found = shares(solve(densities, positions=places)["density"])
+    assert found[1:3].sum() < sum(shares(d)[:3].sum() for d in densities) + 1e-7
+
+
 def test_palettes_on_a_grid_reach_the_linear_program():
     random = np.random.default_rng(0)
     places = random.permutation(grid(7, 9, 11) * [1, 0.5, 2]).astype("f4")
