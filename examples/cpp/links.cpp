@@ -20,7 +20,7 @@ int main() {
   for (const auto& edge : mammals.edges()) {
     edges.emplace_back(edge.child, edge.parent);
   }
-  const st::EdgeSplit split = st::split_edges(st::IndexTensor(edges));
+  const st::EdgeSplit split = st::split_edges(edges);
   const auto adjacency = st::SparseMatrix::from_edges(
       split.train, split.nodes, {.self_loops = true, .normalize = st::Normalization::symmetric});
   std::printf("%d nodes, %d training edges\n", int(split.nodes), int(split.train.rows()));

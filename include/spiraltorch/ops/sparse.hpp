@@ -91,6 +91,14 @@ class SPIRALTORCH_API SparseMatrix {
                                                std::optional<std::int64_t> nodes = {},
                                                const GraphOptions& options = {},
                                                const std::optional<Tensor>& weights = {});
+  /// Chooses the list for pairs that also convert to an `IndexTensor`.
+  template <std::convertible_to<List<NodePair>> Pairs = std::initializer_list<NodePair>>
+  [[nodiscard]] static SparseMatrix from_edges(const Pairs& edges,
+                                               std::optional<std::int64_t> nodes = {},
+                                               const GraphOptions& options = {},
+                                               const std::optional<Tensor>& weights = {}) {
+    return from_edges(List<NodePair>(edges), nodes, options, weights);
+  }
   /// Builds the adjacency matrix of a (2,m) tensor of sources and targets, as PyTorch Geometric
   /// reads it: edges are directed, a target aggregates its sources, and a repeated edge counts each
   /// time. Throws as `from_coo`, and also if `edge_index` has not two rows.

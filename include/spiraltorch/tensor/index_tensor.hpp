@@ -43,14 +43,15 @@ class SPIRALTORCH_API IndexTensor {
   template <detail::Integer T>
   IndexTensor(std::int64_t rows, std::int64_t cols, const std::vector<T>& values)
       : IndexTensor(narrowest({rows, cols}, {values.begin(), values.end()}, std::is_signed_v<T>)) {}
-  /// Makes one row of a list, as in `index_select(x, rows)`.
+  /// Makes one row of a list, as in `index_select(x, {7, 8, 30})`.
+  IndexTensor(std::initializer_list<std::int64_t> values)
+      : IndexTensor(1, std::ssize(values), values) {}
   template <detail::Integer T>
   IndexTensor(const std::vector<T>& values)  // NOLINT(google-explicit-constructor)
       : IndexTensor(1, std::ssize(values), values) {}
-  /// Makes a row of each pair, such as an edge. It is explicit because `SparseMatrix::from_edges`
-  /// takes both types.
+  /// Makes a row of each pair, such as an edge.
   template <detail::Integer T>
-  explicit IndexTensor(const std::vector<std::pair<T, T>>& pairs)
+  IndexTensor(const std::vector<std::pair<T, T>>& pairs)  // NOLINT(google-explicit-constructor)
       : IndexTensor(std::ssize(pairs), 2, flattened(pairs)) {}
   /// Uninitialised memory. `invalid_shape` for a negative axis; `dtype` unless i32 or i64.
   [[nodiscard]] static IndexTensor empty(std::int64_t rows, std::int64_t cols, ElementType type,

@@ -28,7 +28,7 @@ TEST_CASE("index tensors are made of braces, of vectors of any integers, and of 
   CHECK(IndexTensor(std::vector<int>()).shape() == Shape{1, 0});
   const std::vector<std::pair<int, int>> pairs{{0, 1}, {1, 2}, {2, 3}};
   CHECK(IndexTensor(pairs).tolist() == Rows{{0, 1}, {1, 2}, {2, 3}});
-  CHECK(split_edges(IndexTensor(pairs), {.validation = 0, .test = 0}).train.rows() == 3);
+  CHECK(split_edges(pairs, {.validation = 0, .test = 0}).train.rows() == 3);
 
   constexpr std::int64_t kLargest = std::numeric_limits<std::int32_t>::max();
   CHECK(IndexTensor(1, 2, {-kLargest - 1, kLargest}).dtype() == "int32");
@@ -51,7 +51,7 @@ TEST_CASE("index tensors are sliced by Python's rules") {
     CHECK(x.slice({}, {}).type() == type);
     CHECK(x.row(-1).tolist() == Rows{{30, 31}});
     CHECK(x(2, 1) == 21);
-    CHECK(x[std::vector{3, 0, -3}].tolist() == Rows{{30, 31}, {0, 1}, {10, 11}});
+    CHECK(x[{3, 0, -3}].tolist() == Rows{{30, 31}, {0, 1}, {10, 11}});
     check_error(Errc::out_of_range, [&] { (void)x.row(4); });
     check_error(Errc::out_of_range, [&] { (void)x(0, 2); });
   }
@@ -60,14 +60,14 @@ TEST_CASE("index tensors are sliced by Python's rules") {
 TEST_CASE("a list of numbers selects rows of a tensor and nodes of a graph") {
   const Tensor x(3, 1, {10, 20, 30}, {.requires_grad = true});
   const std::vector<int> rows{2, 0, 2};
-  CHECK(ops::index_select(x, rows).data() == std::vector<float>{30, 10, 30});
+  CHECK(ops::index_select(x, {2, 0, 2}).data() == std::vector<float>{30, 10, 30});
   CHECK(x[rows].data() == std::vector<float>{30, 10, 30});
   x[rows].sum().backward();
   CHECK(x.grad()->data() == std::vector<float>{1, 0, 2});
   check_error(Errc::out_of_range, [&] { (void)x[std::vector{3}]; });
 
   const auto path = SparseMatrix::from_edges({{0, 1}, {1, 2}});
-  CHECK(path.sample_neighbors(std::vector{2}, {-1}).nodes.tolist() == Rows{{2, 1}});
+  CHECK(path.sample_neighbors({2}, {-1}).nodes.tolist() == Rows{{2, 1}});
 }
 
 TEST_CASE("the loss operations refuse a target of another shape") {
