@@ -116,11 +116,19 @@ void rows_of_a_table(Layer& layer, const st::IndexTensor& rows) {
   (void)layer({1, 2, {0, 1}});
   (void)layer.forward({2, 1});
   (void)layer(rows);
+  (void)layer({rows});
   (void)layer.forward(rows);
   [[maybe_unused]] Tensor (Layer::*by_rows)(const st::IndexTensor&) = &Layer::forward;
 }
 template void rows_of_a_table(st::nn::Embedding&, const st::IndexTensor&);
 template void rows_of_a_table(st::nn::PoincareEmbedding&, const st::IndexTensor&);
+
+std::size_t members(const st::search::PointRows& points) {
+  const auto& [values, rows] = points;
+  auto [own_values, own_rows] = st::search::PointRows(values, rows);
+  own_values.resize(static_cast<std::size_t>(++own_rows));
+  return own_values.size();
+}
 
 void pretrained(const Tensor& x) {
   using Table = st::nn::PoincareEmbedding;

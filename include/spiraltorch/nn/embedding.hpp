@@ -11,8 +11,8 @@
 
 namespace spiraltorch::detail {
 
-/// Its argument is deduced, so that braces such as `layer({1, 2, {0, 1}})` make a `Tensor` and are
-/// not ambiguous.
+/// A template yields to a plain function, so braces such as `layer({1, 2, {0, 1}})` make a `Tensor`
+/// and are not ambiguous.
 template <class Rows>
 concept DeducedIndices = std::convertible_to<const Rows&, IndexTensor>;
 
@@ -35,12 +35,12 @@ class SPIRALTORCH_API Embedding final : public Module {
 
   /// Integers as float32 numbers: exact up to 2²⁴.
   Tensor forward(const Tensor& input) override;
-  template <detail::DeducedIndices Rows>
+  template <detail::DeducedIndices Rows = IndexTensor>
   Tensor forward(const Rows& input) {
     return detail::look_up(weight_, input);
   }
   using Module::operator();
-  template <detail::DeducedIndices Rows>
+  template <detail::DeducedIndices Rows = IndexTensor>
   Tensor operator()(const Rows& input) {
     return forward(input);
   }
@@ -72,12 +72,12 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
       const Tensor& points, const PoincareBall& ball, std::string name = "poincare_embedding");
 
   Tensor forward(const Tensor& input) override;
-  template <detail::DeducedIndices Rows>
+  template <detail::DeducedIndices Rows = IndexTensor>
   Tensor forward(const Rows& input) {
     return detail::look_up(weight_, input);
   }
   using Module::operator();
-  template <detail::DeducedIndices Rows>
+  template <detail::DeducedIndices Rows = IndexTensor>
   Tensor operator()(const Rows& input) {
     return forward(input);
   }
