@@ -83,6 +83,3 @@ nav:
   - Internals:
       - architecture.md
       - internals/embedding-algorithm.md
-      - internals/column-detection.md
-      - internals/gpu-backends.md
-      - internals/top-k.md

@@ -28,7 +28,7 @@ def test_the_index_lists_every_page_in_the_order_of_the_site():
 
 
 def test_the_readme_is_short():
-    assert len(read(ROOT / "README.md").splitlines()) <= 160
+    assert len(read(ROOT / "README.md").splitlines()) <= 145
 
 
 @pytest.mark.parametrize("name", PAGES)

@@ -9,6 +9,7 @@ from conftest import ROOT
 PAGES = [
     *(ROOT / name for name in ("README.md", "CONTRIBUTING.md", "CHANGELOG.md")),
     *sorted((ROOT / "docs").rglob("*.md")),
+    *sorted((ROOT / "src").rglob("README.md")),
 ]
 FOLDERS = "bench|data|docs|examples|include|src|tests|tools"
 

@@ -17,7 +17,7 @@ enum class Role : std::uint8_t { none, child, parent, relation, weight, level };
 /// Which of a thing's names a column holds.
 enum class NameKind : std::uint8_t { plain, id, label };
 
-/// A column's name, understood. docs/internals/column-detection.md has the words as a table.
+/// A column's name, understood. README.md in this folder has the words as a table.
 struct ColumnTitle {
   std::string word;  ///< lowercase letters and digits: "parentid" of "Parent_ID"
   std::string stem;  ///< what remains without the words for role and kind of name
