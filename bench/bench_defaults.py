@@ -2,7 +2,7 @@
 
 It needs scikit-learn. Cells are the least and the greatest held-out score of five seeds after 20
 epochs: the accuracy on digits, and the F1 on the SMS Spam Collection, if its file is given (a label
-and a text in each line). The last column has 7 epochs of Adam and features clipped to the norm 1.
+and a text in each line). "Short" is 7 epochs of Adam and features clipped to the norm 1.
 """
 
 import pathlib
@@ -57,7 +57,9 @@ def compare(title: str, x: Array, y: Array) -> None:
     for name in MODELS:
         short = x if name == "Linear" else x / np.maximum(1, np.linalg.norm(x, axis=1))[:, None]
         runs = [(x, False, 20), (x, True, 20), (short, True, 7)]
-        scores = np.array([[score(name, v, y, s, *how) for s in range(5)] for v, *how in runs])
+        scores = np.array(
+            [[score(name, v, y, s, adam, n) for s in range(5)] for v, adam, n in runs]
+        )
         cells = " | ".join(f"{row.min():.2f} to {row.max():.2f}" for row in scores)
         print(f"| {name} | {cells} | {(scores[0] - scores[1]).min():+.3f} |", flush=True)
 

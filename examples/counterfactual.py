@@ -66,7 +66,7 @@ def counterfactual(
     while reader.ranking(path[-1])[0] != goal and len(path) <= MOST_STEPS:
         trace = session.trace(path[-1]).via(reader).via(st.Tensor.log_softmax, output=goal)
         trace.with_barycenter(barycenter).with_infinity([image])
-        tape.accumulate_wave(trace.objective_gradient(output=-0.02, barycenter=1.0, tower=0.5))
+        tape.accumulate_wave(trace.objective_gradient(output=-0.004, barycenter=1.0, tower=0.5))
         moved = path[-1].clone()
         tape.apply(moved)
         path.append(moved.relu() / moved.relu().sum())  # a density again
@@ -106,16 +106,18 @@ def main(file: str = "counterfactual.svg") -> None:
         goal = reader.ranking(image)[1]
         path = counterfactual(session, reader, image, goal, barycenters[goal])
         if reader.ranking(path[-1])[0] == goal:
-            ends = path[-1], barycenters[goal].density
-            found.append((path, *((end - image).norm().item() for end in ends)))
+            change, replacement = path[-1] - image, barycenters[goal].density - image
+            found.append((path, change.norm().item(), replacement.norm().item()))
     paths, changes, replacements = zip(*found, strict=True)
     smaller = sum(change < replacement for _, change, replacement in found)
     print(f"{len(found)} of {COUNT} digits change their class")
     print(f"{smaller} by less than replacing them with the barycenter")
-    print(f"mean change {statistics.mean(changes):.3f}, against {statistics.mean(replacements):.3f}")
+    print(
+        f"mean change {statistics.mean(changes):.3f}, against {statistics.mean(replacements):.3f}"
+    )
 
-    # The path of median length.
-    path = sorted(paths, key=len)[len(paths) // 2]
+    # The longest path shows the most.
+    path = max(paths, key=len)
     steps = [round(k * (len(path) - 1) / 4) for k in range(5)]
     frames = [(f"step {k}: reads {reader.ranking(path[k])[0]}", path[k]) for k in steps]
     goal = reader.ranking(path[-1])[0]
