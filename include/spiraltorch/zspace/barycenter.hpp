@@ -71,7 +71,7 @@ struct BarycenterOptions {
   bool intermediates = true;
   /// With transport, whether to solve for the energies that do not come with the densities. For
   /// images whose mass moves by less than 9 cells, that takes 2 to 40 times as long as the
-  /// density. Otherwise such a `kl_energy` and `objective` are NaN.
+  /// density. If false, `kl_energy` and `objective` are NaN where they would need that.
   bool energies = true;
 };
 
