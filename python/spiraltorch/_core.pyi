@@ -6685,9 +6685,9 @@ class Hierarchy:
 
     def __repr__(self) -> str: ...
 
-    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False, *, layout: str = 'edges', base_iri: str | None = None, language: str | None = None, iris: str | None = None) -> None:
+    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False, *, layout: str = 'edges', base_iri: str | None = None, language: str | None = None, iris: str | None = None, byte_order_mark: bool = False) -> None:
         """
-        Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, .graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag with `language`. `iris` names a node without an id by its name ('names', the default with `base_iri`) or by its path ('paths'). One warning counts what the file leaves out. guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name.
+        Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, .graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag with `language`. `iris` names a node without an id by its name ('names', the default with `base_iri`) or by its path ('paths'). One warning counts what the file leaves out. guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name. byte_order_mark=True, for csv and tsv, lets Excel recognise UTF-8.
         """
 
     def to_pandas(self, layout: str = 'edges') -> Any:
@@ -7869,6 +7869,12 @@ class HierarchyDiff:
     def edited(self) -> list[str]:
         """
         Nodes with other statements, such as synonyms, translations, notes or mappings.
+        """
+
+    @property
+    def edited_schemes(self) -> dict[str, list[str]]:
+        """
+        Of two SKOS files, each concept scheme whose own statements differ, with their properties.
         """
 
     @property

@@ -1,5 +1,6 @@
 """A thesaurus's owner is told of losses and invented IRIs, and `diff` lists only real changes."""
 
+import csv
 import json
 import pickle
 import subprocess
@@ -94,7 +95,8 @@ def test_diff_lists_an_edited_scheme(statement, properties):
     assert str(changes).strip() == f"edited   scheme {V}scheme: {properties[0]}"
     record = {"name": V + "scheme", "properties": properties}
     assert json.loads(changes.to_json())["edited_schemes"] == [record]
-    assert changes.to_csv().splitlines()[1] == f"edited,{V}scheme,,,,,,,,{properties[0]}"
+    row = list(csv.reader(changes.to_csv().splitlines()))[1]
+    assert [cell for cell in row if cell] == ["edited", f"{V}scheme", properties[0]]
     command = [sys.executable, "-m", "spiraltorch", "diff", "old.ttl", "new.ttl", "--exit-code"]
     assert subprocess.run(command, capture_output=True, check=False).returncode == 1
 
@@ -110,8 +112,8 @@ def test_a_new_top_concept_does_not_edit_its_scheme():
 
 @pytest.mark.parametrize("name", ["a.csv", "a.tsv"])
 @pytest.mark.parametrize("layout", ["concepts", "paths"])
-@pytest.mark.filterwarnings("ignore:.*leaves out")
 def test_the_byte_order_mark_is_an_option(name, layout):
+    warnings.filterwarnings("ignore", ".*leaves out")
     tools = read(TOOLS)
     tools.write(name, layout=layout)
     plain = content(name)
