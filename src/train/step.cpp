@@ -48,9 +48,15 @@ Step::Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* s
   } else if (!plain.empty()) {
     fallback_ = std::make_unique<optim::SGD>(std::move(plain), optim::SgdOptions{});
   }
-  if (options.optimizer == nullptr && !options.clip_norm) {
+
+  // Only a loss whose own gradient is bounded gives a meaning to a fixed bound: the gradients of a
+  // regression grow with its targets.
+  const bool classifies = find_type<const nn::CrossEntropy>(&loss) != nullptr ||
+                          find_type<const nn::BinaryCrossEntropy>(&loss) != nullptr;
+  if (classifies && options.optimizer == nullptr && !options.clip_norm) {
     steep_ = nn::steep_parameters(module);
-    std::erase_if(steep_, [](const nn::Parameter& p) { return !p.requires_grad(); });
+    std::erase_if(steep_,
+                  [](const nn::Parameter& p) { return !p.requires_grad() || p.tape() == nullptr; });
   }
 }
 
@@ -106,9 +112,12 @@ void Step::clip(double norm) {
   }
 
   // One long step takes points to where gradients are larger still. Rates below the tapes' default
-  // may take steps of the same length.
+  // may take steps of the same length, which a schedule then shortens.
   const auto& tape = steep_.front().tape();
-  const double rate = tape != nullptr ? tape->learning_rate() : *fallback_rate_;
+  if (tape == nullptr) {
+    return;  // a callback has detached it
+  }
+  const double rate = tape->base_rate();
   const double most = std::max(1.0, TrainerOptions{}.hyper_learning_rate / rate);
   if (norm > most) {
     (void)optim::clip_grad_norm_(steep_, most);

@@ -13,6 +13,7 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 from torch.testing import assert_close  # noqa: E402
 from torch.utils._python_dispatch import TorchDispatchMode  # noqa: E402
+from torch.utils.checkpoint import checkpoint  # noqa: E402
 from torch_nn_cases import KINDS, case_of, gradient_error, outcome, relative_error  # noqa: E402
 
 from spiraltorch.torch import Lorentz, nn  # noqa: E402
@@ -178,3 +179,111 @@ def test_a_small_model_under_inductor(tmp_path, monkeypatch):
         gradients = torch.autograd.grad(logits.sin().sum(), list(module.parameters()))
         found.append([logits, *gradients, *module.buffers()])
     assert_close(*found, rtol=1e-3, atol=1e-3)
+
+
+PATHS = [contextlib.nullcontext, Formulas]
+
+
+def gradients_of(name, call):
+    layer, space = layer_and_input(name, 5)
+    x = nn.add_time(space.requires_grad_(), layer.manifold)
+    y = call(layer, x)
+    return torch.autograd.grad(y.sin().sum(), [space, *layer.parameters()])
+
+
+def checkpointed(layer, x):
+    return checkpoint(layer, x, use_reentrant=False)
+
+
+def with_other_strides(layer, x):
+    def transposed(saved):
+        return saved.detach().mT.contiguous().mT if saved.ndim > 1 else saved.detach()
+
+    with torch.autograd.graph.saved_tensors_hooks(transposed, lambda saved: saved):
+        return layer(x)
+
+
+def then_masked(layer, x):
+    y = layer(x)
+    x[:, 0] = 0
+    return y
+
+
+@pytest.mark.parametrize("path", PATHS)
+@pytest.mark.parametrize("name", LAYERS)
+@pytest.mark.parametrize("call", [checkpointed, with_other_strides])
+def test_gradients_do_not_depend_on_how_tensors_are_saved(name, path, call):
+    with path():
+        found, expected = (gradients_of(name, f) for f in (call, lambda layer, x: layer(x)))
+    assert_close(found, expected, rtol=1e-4, atol=1e-4)
+
+
+@pytest.mark.parametrize("path", PATHS)
+@pytest.mark.parametrize("name", ["relu", "batch norm", "pooling", "global pooling"])
+def test_an_input_may_change_after_the_call(name, path):
+    with path():
+        found, expected = (gradients_of(name, f) for f in (then_masked, lambda layer, x: layer(x)))
+    assert_close(found, expected)
+
+
+@pytest.mark.parametrize(
+    ("name", "key", "shape"),
+    [
+        ("convolution", "weight", (512, 5, 3, 2)),
+        ("convolution", "weight", (7, 5, 1, 1)),
+        ("convolution", "time_weight", (2,)),
+        ("batch norm", "bias", (1,)),
+        ("mlr", "offset", (2,)),
+        ("mlr", "weight", (512, 5)),
+    ],
+)
+def test_a_parameter_of_a_wrong_shape_is_refused(name, key, shape):
+    layer, space = layer_and_input(name, 5)
+    setattr(layer, key, torch.nn.Parameter(torch.ones(shape)))
+    if name == "convolution":
+        layer.bias = None
+    with pytest.raises(RuntimeError, match=r"size|shape"):
+        layer(nn.add_time(space, layer.manifold))
+
+
+def test_classes_may_share_an_offset():
+    layer, x = nn.LorentzMLR(4, 512), nn.add_time(torch.randn(8, 4))
+    layer.offset.detach().fill_(0.3)
+    shared = copy.deepcopy(layer)
+    shared.offset = torch.nn.Parameter(torch.tensor([0.3]))
+    for each in (layer, shared):
+        each(x).sum().backward()
+    assert_close(shared.offset.grad, layer.offset.grad.sum(0, keepdim=True))
+
+
+def test_batch_norm_of_constant_points_releases_its_graph():
+    layer, x = nn.LorentzBatchNorm(4).double(), nn.add_time(torch.randn(8, 4).double())
+    y, arriving = layer(x), torch.ones(8, 5).double()
+    y.backward(arriving)
+    assert arriving._use_count() == 1
+
+
+def test_batch_norm_follows_an_assigned_mode():
+    layer, x = nn.LorentzBatchNorm(4), nn.add_time(torch.randn(8, 4) + 2)
+    expected = copy.deepcopy(layer)(x)
+    layer.eval()
+    layer.training = True
+    assert_close(layer(x), expected)
+
+
+@pytest.mark.parametrize("kind", [nn.LorentzMLR, nn.HyperbolicHead])
+def test_an_offloaded_curvature_is_refused(kind):
+    layer = kind(4, 2, manifold=Lorentz(learnable=True))
+    layer.manifold.to("meta")
+    x = nn.add_time(torch.randn(3, 4 if kind is nn.LorentzMLR else 3))
+    with pytest.raises(ValueError, match="keep its manifolds on a real device"):
+        layer(x)
+
+
+@pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+def test_self_attention_compiles_whole():
+    def attend(x):
+        return nn.lorentz_attention(x, x, x)
+
+    x = nn.add_time(torch.randn(2, 1, 3, 4)).requires_grad_()
+    assert_close(torch.compile(attend, backend="aot_eager", fullgraph=True)(x), attend(x))

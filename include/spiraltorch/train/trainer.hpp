@@ -37,9 +37,9 @@ struct TrainerOptions {
 /// Trains modules. Each batch: prediction, loss and its gradient (weighted by a schedule's bands),
 /// one backward pass, the gradient's norm over all parameters (clipped to clip_norm), then the
 /// update: the optimizer's if there is one; else each parameter's tape applies, and parameters
-/// without tape take an SGD step of the fallback rate on their manifold. With neither optimizer
-/// nor clip_norm, the gradients up to the last hyperbolic layer are clipped to the norm 1, or to
-/// 0.05/rate if that is more.
+/// without tape take an SGD step of the fallback rate on their manifold. With a cross entropy and
+/// neither optimizer nor clip_norm, the tapes' gradients up to the last hyperbolic layer are
+/// clipped to the norm 1, or to 0.05/rate if that is more.
 ///
 /// A loss, gradient or norm that is not finite is `non_finite` with the batch's number and the
 /// first bad parameter; any exception leaves parameters, optimizer and rates as before its batch

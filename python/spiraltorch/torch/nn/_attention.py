@@ -137,11 +137,11 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
         # That pass repeats the branch, so the usual case stays outside. It gets no far points.
         is_far = amplification > _FLOAT32_LIMIT
         near = compute(torch.float32, *(x.masked_fill(is_far, 0) for x in (q, k, v)))
-        shape = near.shape
+        shape, operands = near.shape, [x.clone() for x in (q, k, v)]  # they must not share memory
         far = torch.cond(
             is_far,
-            lambda: compute(torch.float64),
-            lambda: q.new_zeros(shape, dtype=result_type),
+            lambda: compute(torch.float64, *operands),
+            lambda: operands[0].new_zeros(shape, dtype=result_type),
             (),
         )
         return torch.where(is_far, far, near)

@@ -75,7 +75,8 @@ class _EagerBatch(_Batch):
 
     def combination(self, time: Tensor, factors: Tensor, *terms: Tensor) -> Any:
         weights = torch.cat(terms[:2], -1)
-        return _Combination.apply(self.space, time, factors, weights, terms[2], self.parts)
+        parts = self.parts if self.points.requires_grad else None  # nothing else would empty it
+        return _Combination.apply(self.space, time, factors, weights, terms[2], parts)
 
 
 class _Moments(torch.autograd.Function):
@@ -88,7 +89,8 @@ class _Moments(torch.autograd.Function):
     @staticmethod
     def backward(ctx: Any, by_squares: Tensor, by_total: Tensor) -> Any:
         refuse_second_derivative()
-        (points,), dtype = ctx.saved_tensors, ctx.saved_tensors[0].dtype
+        (points,) = ctx.saved_tensors
+        dtype = points.dtype
         arriving, factors = ctx.parts.pop("combination")
         by_products, vectors = ctx.parts.pop("products")
 
@@ -112,7 +114,7 @@ class _Products(torch.autograd.Function):
     def backward(ctx: Any, arriving: Tensor) -> Any:
         wide, vectors = ctx.saved_tensors
         if ctx.needs_input_grad[2]:
-            ctx.parts["products"] = arriving, vectors
+            ctx.parts["products"] = arriving, vectors.detach()
         with without_autocast(wide):
             return None, arriving.T @ wide, None, None
 
@@ -131,7 +133,8 @@ class _Combination(torch.autograd.Function):
     def backward(ctx: Any, arriving: Tensor) -> Any:
         refuse_second_derivative()
         space, factors, weights, vectors = ctx.saved_tensors
-        ctx.parts["combination"] = arriving, factors
+        if ctx.parts is not None:
+            ctx.parts["combination"] = arriving, factors.detach()
         by_time, by_space = time_and_space(arriving.to(vectors.dtype))
         by_factors = dot(arriving[:, 1:], space).to(vectors.dtype)
         with without_autocast(space):
@@ -229,4 +232,8 @@ def _backward(
     )
 
 
-BATCH_NORM = Fused(_formula, _forward, _backward)
+def _fits(points: Tensor, _: Any, weight: Tensor, bias: Tensor, __: Statistics) -> bool:
+    return weight.numel() == 1 and bias.shape == (points.shape[-1] - 1,)
+
+
+BATCH_NORM = Fused(_formula, _forward, _backward, _fits)

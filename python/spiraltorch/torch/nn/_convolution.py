@@ -76,10 +76,11 @@ class _Split(torch.autograd.Function):
     @staticmethod
     def backward(ctx: Any, by_space: Tensor, by_squares: Tensor) -> Tensor:
         refuse_second_derivative()
-        space = ctx.saved_tensors[0][..., 1:]
+        (points,) = ctx.saved_tensors
+        space = points[..., 1:]
         if not torch._C._has_storage(by_space):  # batched gradients take no `out`
             return functional.pad(torch.addcmul(by_space, space, by_squares, value=2), (1, 0))
-        found = by_space.new_empty(ctx.saved_tensors[0].shape)
+        found = by_space.new_empty(points.shape)
         torch.addcmul(by_space, space, by_squares, value=2, out=found[..., 1:])
         found[..., 0].zero_()
         return found

@@ -25,6 +25,7 @@ class Fused(NamedTuple):
     formula: Callable[..., Any]
     forward: Callable[..., tuple[Any, tuple[Tensor, ...]]]  # the result, and tensors to save
     backward: Callable[..., tuple[Any, ...]]  # of the result's gradients, operands and saved ones
+    fits: Callable[..., bool] | None = None  # whether parameters have the shapes that kernels read
 
 
 def has_kernel(*operands: Any) -> bool:
@@ -57,6 +58,11 @@ def number(x: float | Tensor) -> float:
     return x.item() if isinstance(x, Tensor) else x
 
 
+def private(x: Tensor) -> Tensor:
+    """An input to save for the backward pass. The caller may change its own in place."""
+    return x.clone() if torch.is_grad_enabled() and is_eager() else x
+
+
 def gradient_like(x: Any, value: float) -> Tensor | None:
     """The gradient of an operand that may be a number."""
     return torch.full_like(x, value) if isinstance(x, Tensor) else None
@@ -79,7 +85,8 @@ class _Apply(torch.autograd.Function):
         tensors, count = ctx.saved_tensors, len(ctx.others)
         operands = [y if x is None else x for x, y in zip(tensors, ctx.others, strict=False)]
         if has_kernel(*arriving, *tensors[:count]):
-            return None, *ctx.operation.backward(*arriving, *operands, *tensors[count:])
+            saved = (x.contiguous() for x in tensors[count:])  # hooks may change their strides
+            return None, *ctx.operation.backward(*arriving, *operands, *saved)
 
         # Batched gradients, as of a vectorised Jacobian, have no memory that a kernel could read.
         wanted = ctx.needs_input_grad[1:]
@@ -106,6 +113,6 @@ def by_kernel(operation: Fused, *operands: Any) -> Any:
 
 def apply(operation: Fused, *operands: Any) -> Any:
     """By the kernel where it applies, and otherwise by the formula."""
-    return (
-        by_kernel(operation, *operands) if has_kernel(*operands) else operation.formula(*operands)
-    )
+    if has_kernel(*operands) and (operation.fits is None or operation.fits(*operands)):
+        return by_kernel(operation, *operands)
+    return operation.formula(*operands)

@@ -13,7 +13,13 @@ from ..._core import InvalidArgument
 from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._hyperplanes import FARTHEST, Hyperplanes, Rows
-from ._layer import checked_positive, checked_size, checked_tensor, kappa_of
+from ._layer import (
+    check_curvature_is_loaded,
+    checked_positive,
+    checked_size,
+    checked_tensor,
+    kappa_of,
+)
 from ._points import norm
 from ._precision import largest, widest_type
 
@@ -75,6 +81,7 @@ class HyperbolicHead(Hyperplanes):
 
     def _checked_input(self, x: Tensor) -> Tensor:
         x = checked_tensor(self._name, "x", x)
+        check_curvature_is_loaded(self._name, x, self.manifold)
         if x.shape[-1] != self.in_features:
             raise InvalidArgument(
                 f"[{self._name}] x: got shape {tuple(x.shape)}, expected {self.in_features} "

@@ -155,6 +155,8 @@ class Hyperplanes(Layer):
         result_type = torch.promote_types(x.dtype, self.weight.dtype)
         points = x.reshape(-1, x.shape[-1])
         offset = self.weight.new_zeros(len(self.weight)) if self.offset is None else self.offset
+        if offset.shape != self.weight.shape[:1]:
+            offset = offset.expand(len(self.weight))  # one for all classes, or an error
         offset = offset.to(widest_type(x)) * (self._offset_unit() * kappa_of(self.manifold) ** 0.5)
         gain = offset.new_ones(()) * (self._metric_at_origin() * self.logit_scale * self._unit())
 

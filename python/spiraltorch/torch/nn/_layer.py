@@ -18,6 +18,7 @@ from .._operands import can_wait_for
 from ._fused import has_kernel, matrix, run
 
 HALF_TYPES = (torch.float16, torch.bfloat16)
+_DEFAULT = Lorentz()  # of compiled functions, because a compiler cannot construct one
 _TOLERANCE = 0.02  # of a point's distance from its manifold: a few roundings to bfloat16
 
 
@@ -46,7 +47,7 @@ def checked_fraction(name: str, argument: str, value: Any) -> float:
 def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifold:
     """A manifold of one of these kinds; for None the first kind at curvature −1."""
     if manifold is None:
-        return kinds[0]()
+        return _DEFAULT if kinds[0] is Lorentz and torch.compiler.is_compiling() else kinds[0]()
     if not isinstance(manifold, kinds):
         found = f"{type(manifold).__module__}.{type(manifold).__name__}"
         expected = " or ".join(f"spiraltorch.torch.{kind.__name__}" for kind in kinds)
@@ -105,10 +106,20 @@ def _is_learnable(manifold: Manifold) -> bool:
     return getattr(manifold._curvature(), "requires_grad", False)
 
 
+def check_curvature_is_loaded(name: str, x: Tensor, manifold: Manifold) -> None:
+    """Offloading moves a manifold's parameter back only for its `forward`, which nothing calls."""
+    if not x.is_meta and any(p is not None and p.is_meta for p in manifold._parameters.values()):
+        raise InvalidArgument(
+            f"[{name}] manifold: got a learnable curvature on the meta device, expected a value: "
+            "load it, and when offloading a model, keep its manifolds on a real device"
+        )
+
+
 def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) -> Tensor:
     """The points, or an error if one is off the manifold. NaN passes, and so do the rows of zeros
     that pad a batch. Stored points lag behind a learnable curvature, so then only the light cone is
     checked, or twice the ball's radius."""
+    check_curvature_is_loaded(name, points, manifold)
     curvature, x = manifold._curvature(), points.detach()
     radius = (-(curvature.item() if isinstance(curvature, Tensor) else curvature)) ** -0.5
 

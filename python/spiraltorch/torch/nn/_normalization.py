@@ -12,7 +12,7 @@ from torch import Tensor, distributed
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
 from ._batch_norm import BATCH_NORM, Statistics
-from ._fused import by_kernel, has_kernel
+from ._fused import apply, private
 from ._layer import Layer, checked_fraction, checked_positive, checked_size, kappa_of
 from ._points import lift, normalize, times
 
@@ -156,6 +156,11 @@ class LorentzBatchNorm(Layer):
         super().__setstate__(state)
         self._modules.setdefault("settings", _settings().train(self.training))  # of old pickles
 
+    def __setattr__(self, name: str, value: Any) -> None:
+        super().__setattr__(name, value)
+        if name == "training" and "settings" in self._modules:
+            self.settings.training = value
+
     def _uses_batch_statistics(self) -> bool:
         return bool(self.training and self.settings.training)
 
@@ -182,10 +187,10 @@ class LorentzBatchNorm(Layer):
 
         given = None if is_training else (self.running_mean, self.running_var)
         statistics = Statistics(self.eps, given, self._over_processes, [])
-        operands = x, kappa, self.weight, self.bias, statistics
-        is_fused = not (is_training and self._is_synchronized()) and has_kernel(*operands)
+        operands = private(x), kappa, self.weight, self.bias, statistics
+        is_shared = is_training and self._is_synchronized()
         result: Tensor = (
-            by_kernel(BATCH_NORM, *operands) if is_fused else BATCH_NORM.formula(*operands)
+            BATCH_NORM.formula(*operands) if is_shared else apply(BATCH_NORM, *operands)
         )
         if is_training:
             self._update(statistics.found[0], statistics.found[1], kappa)

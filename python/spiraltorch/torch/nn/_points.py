@@ -11,7 +11,7 @@ from torch import Tensor
 
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
-from ._fused import Fused, apply, by_kernel, gradient_like, has_kernel, matrix, number, run
+from ._fused import Fused, apply, by_kernel, gradient_like, has_kernel, matrix, number, private, run
 from ._layer import HALF_TYPES, checked_manifold, checked_points, checked_tensor, kappa_of
 from ._precision import is_eager, refuse_second_derivative, widest_type, without_autocast
 
@@ -175,7 +175,11 @@ def _lift_backward(
     return by_x, gradient_like(kappa, by_kappa), by_column, by_row, None
 
 
-LIFT = Fused(_lift_formula, _lift_forward, _lift_backward)
+def _lift_fits(x: Tensor, _: Any, column: Any, row: Any, __: bool) -> bool:
+    return column is None or (row.shape == x.shape[-1:] and column.shape[:-1] == x.shape[:-1])
+
+
+LIFT = Fused(_lift_formula, _lift_forward, _lift_backward, _lift_fits)
 
 
 def lift(space: Tensor, kappa: float | Tensor, *, is_private: bool = False) -> Tensor:
@@ -274,7 +278,7 @@ _CENTROIDS = Fused(_centroids_formula, _centroids_forward, _centroids_backward)
 
 def centroids(x: Tensor, kappa: float | Tensor, windows: Windows) -> Tensor:
     """The centroids of the windows of checked points."""
-    result: Tensor = apply(_CENTROIDS, x, kappa, windows)
+    result: Tensor = apply(_CENTROIDS, private(x) if has_kernel(x) else x, kappa, windows)
     return result
 
 

@@ -13,7 +13,7 @@ from torch.nn import functional
 from ..._core import InvalidArgument
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from ._fused import apply
+from ._fused import apply, private
 from ._layer import (
     Layer,
     checked_fraction,
@@ -75,7 +75,7 @@ class LorentzActivation(Layer):
         if self.activation in (functional.relu, torch.relu) or is_plain(
             self.activation, torch.nn.ReLU
         ):
-            rectified: Tensor = apply(LIFT, x, kappa, None, None, True)
+            rectified: Tensor = apply(LIFT, private(x), kappa, None, None, True)
             return rectified
         space = x[..., 1:]
         if getattr(self.activation, "inplace", False):  # it would leave x with a wrong time
