@@ -3,7 +3,7 @@
 speed    a step of RotH against the same model in plain PyTorch
 scaling  a lazy step as the table grows
 roth     RotH and its Euclidean twin on WN18RR (Dettmers et al. 2018), which is downloaded to
-         --data unless that folder has train.txt, valid.txt and test.txt
+         --data unless that folder has train.txt, valid.txt and test.txt, as that of FB15k-237
 cones    entailment cones on WordNet's nouns
 
 All times are CPU time on one thread.
