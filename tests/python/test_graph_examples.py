@@ -144,7 +144,7 @@ def test_roth_takes_a_published_split_and_answers_from_its_file(tmp_path, flags)
 
     written(tmp_path / "valid.txt", triples[::20])
     model = tmp_path / "model.safetensors"
-    done = run("knowledge_graph.py", tmp_path, *flags, "--epochs", 50, "--save", model)
+    done = run("knowledge_graph.py", tmp_path, *flags, "--save", model)
     assert "triples: 899 for training, 50 validation, 53 test" in done.stderr
     assert "2 test entities have no training triple; they are in 3 test triples" in done.stderr
     assert float(done.stdout.split()[-1]) > 0.9  # hits@10; chance: 0.1
