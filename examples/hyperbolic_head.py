@@ -1,4 +1,4 @@
-"""Fine-tunes all-MiniLM-L6-v2 with a hyperbolic head and with `Linear`, by Hugging Face's `Trainer`.
+"""Fine-tunes all-MiniLM-L6-v2 with a hyperbolic head and with `Linear`, by transformers' Trainer.
 
 Both classify product names into 55 classes. Each model is saved, loaded in a new process and tested
 there on a held-out fifth of the names.

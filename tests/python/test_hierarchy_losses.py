@@ -216,7 +216,8 @@ def test_a_new_label_is_a_rename_even_if_another_language_keeps_the_old_one():
 @pytest.mark.parametrize("cell", ["{},\n{}", "{};\r\n{};", "{}, {}", "{},{}", "{} ,\n{},"])
 def test_no_iri_ends_in_a_separator(cell):
     first, second = V + "a,b", V + "find?in=http://x.example/,http://y.example/"
-    table = f'id,parent,prefLabel,exactMatch\n{V}1,,Tools,\n{V}2,{V}1,Saws,"{cell.format(first, second)}"\n'
+    cell = cell.format(first, second)
+    table = f'id,parent,prefLabel,exactMatch\n{V}1,,Tools,\n{V}2,{V}1,Saws,"{cell}"\n'
     assert read(table, "t.csv").to_columns("concepts")["exactMatch"][1] == f"{first}|{second}"
 
 

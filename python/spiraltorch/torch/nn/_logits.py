@@ -155,5 +155,5 @@ def _formula(*operands: Any) -> Any:
 
 
 LOGITS = Fused(_formula, _forward, _backward)
-"""Of s (points, n), t (points, 1), z (classes, n), a (classes), gain, gains (points, 1) or None, and
-the type of the logits."""
+"""Of s (points, n), t (points, 1), z (classes, n), a (classes), gain, gains (points, 1) or None,
+and the type of the logits."""

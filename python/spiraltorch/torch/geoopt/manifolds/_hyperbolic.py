@@ -134,8 +134,8 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
             torch.nn.init.constant_(stored, self._initial)
         elif self._was_meta and not stored.is_meta:
             raise InvalidArgument(
-                f"[{type(self).__name__}] the curvature was a tensor on the meta device, and has no "
-                "initial value: pass a number"
+                f"[{type(self).__name__}] the curvature was a tensor on the meta device, and has "
+                "no initial value: pass a number"
             )
 
     def _given(self, name: str, value: float | Tensor) -> Tensor:
