@@ -46,7 +46,8 @@ class Transformer(torch.nn.Module):
             else (torch.nn.TransformerEncoderLayer, torch.nn.LayerNorm, torch.nn.Linear)
         )
         self.norm = norm(WIDTH) if norm_first else torch.nn.Identity()
-        self.head = head(WIDTH, classes, **({"logit_scale": 10} if is_hyperbolic else {}))
+        options: dict[str, Any] = {"logit_scale": 10} if is_hyperbolic else {}
+        self.head = head(WIDTH, classes, **options)
         self.blocks = torch.nn.ModuleList(
             block(WIDTH, HEADS, 4 * WIDTH, 0.0, batch_first=True, norm_first=norm_first)
             for _ in range(depth)

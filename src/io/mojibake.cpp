@@ -35,6 +35,10 @@ bool is_plain_mojibake(std::string_view bytes) {
     const std::size_t end = i + utf8_length(bytes[i]);
     const bool is_followed = end < bytes.size() && utf8_length(bytes[end]) > 1;
     const bool is_latin = lead == 0xC4 || lead == 0xC5;
+    const bool is_product = lead == 0xD7 && i > 0 && bytes[i - 1] >= '0' && bytes[i - 1] <= '9';
+    if (is_product) {
+      return false;  // as in "2×½×¼"
+    }
     if (lead == 0xC2 || lead == 0xC3 || lead == 0xE2 || (lead > 0xC3 && is_followed) ||
         (is_latin && (is_small(i - 1) || (is_small(end) && bytes[i + 1] != '\xA0')))) {
       return true;

@@ -141,6 +141,7 @@ def test_correct_text_gets_none():
         "SÃO PAULO",
         "MAÇÃ",
         "2×½",
+        "2×½×¼×¾ inch",
         "Ø½",
         "château",
         "«é\u00a0»",
@@ -226,6 +227,13 @@ def test_a_column_of_iris_names_the_concepts(title):
     rows = f"{V}1,soil,\n{V}2,clay,soil\n{V}3,sand,soil\n{V}4,loam,soil\n{V}5,kaolin,clay\n"
     soils = read(f"{title},prefLabel,broader\n{rows}", "t.csv")
     assert soils.parents(V + "5") == [V + "2"]
+
+
+@pytest.mark.parametrize("last_id", ["", V + "1"])
+def test_iris_that_are_missing_or_repeated_leave_the_labels_as_names(last_id):
+    rows = "".join(f"{V}{i},soil {i},soil\n" for i in range(1, 30))
+    soils = read(f"ID,prefLabel,broader\n{V}0,soil,\n{rows}{last_id},clay,soil\n", "t.csv")
+    assert (len(soils), soils.parents("clay")) == (31, ["soil"])
 
 
 def test_a_construction_that_is_not_exact_gets_a_warning(root):

@@ -167,7 +167,7 @@ def check_step(model, loss, y, rate, length, train):
     before = [np.array(p.tolist()) for p in model.parameters()]
     steps = [rate * np.array(p.grad.tolist()) for p in model.parameters()]
     whole = np.sqrt(sum((step**2).sum() for step in steps[:3]))
-    assert whole > (length or 10 * rate)
+    assert whole > (length or 0.05)
     if length is not None:
         steps[:3] = [step * length / whole for step in steps[:3]]
     model.zero_grad()
@@ -197,7 +197,8 @@ def test_a_classifiers_steps_are_bounded_up_to_the_last_hyperbolic_layer(rate, l
 )
 def test_other_steps_are_those_of_sgd(kind, has_tapes, clip_norm):
     st.manual_seed(0)
-    model, loss, rate = steep_model(), kind(), 1e-4
+    model, loss = steep_model(), kind()
+    rate = 1e-4 if kind is nn.MeanSquaredError else 0.05
     trainer = st.ModuleTrainer(
         hyper_learning_rate=rate, fallback_learning_rate=rate, clip_norm=clip_norm
     )

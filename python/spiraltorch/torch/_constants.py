@@ -15,7 +15,7 @@ from torch.nn.modules.module import register_module_module_registration_hook
 def _exclude_constants(parent: torch.nn.Module, name: str, child: torch.nn.Module | None) -> None:
     """Classes list such buffers in `_constant_buffers`."""
     if child is not None and isinstance(parent, torch.nn.parallel.DistributedDataParallel):
-        ignored = getattr(parent, "parameters_to_ignore", set())
+        ignored: set[str] = getattr(parent, "parameters_to_ignore", set())
         for path, module in child.named_modules(remove_duplicate=False):
             for buffer in getattr(type(module), "_constant_buffers", ()):
                 ignored.add(f"{path}.{buffer}".lstrip("."))

@@ -233,7 +233,7 @@ def _backward(
 
 
 def _fits(points: Tensor, _: Any, weight: Tensor, bias: Tensor, __: Statistics) -> bool:
-    return weight.numel() == 1 and bias.shape == (points.shape[-1] - 1,)
+    return bool(weight.numel() == 1 and bias.shape == (points.shape[-1] - 1,))
 
 
 BATCH_NORM = Fused(_formula, _forward, _backward, _fits)
