@@ -119,6 +119,11 @@ class Part:
         self.seconds = time.monotonic() - start
 
 
+# A background job ignores interrupts, and its parts would inherit that.
+if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
 class Machine:
     """The GPUs, packages and programs that parts may need."""
 

@@ -1,11 +1,13 @@
 #include "spiraltorch/geometry/lorentz.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 
 #include "geometry/gradient.hpp"
 #include "geometry/operands.hpp"
 #include "ops/launch.hpp"
+#include "ops/temporary.hpp"
 #include "runtime/calls/lorentz.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -60,37 +62,38 @@ Tensor run(LorentzOp op, double kappa, Operands operands) {
   return run_rows(op, kappa, rows, geometry::common_rows(name, operands).rows);
 }
 
-// By y, on the CPU, whose kernel sums over the rows of x.
+// By y, of the distances of all pairs. The CPU's kernel sums over the rows of x. A GPU's gives the
+// terms of that sum, for a block of rows at a time.
 Tensor gradient_by_second(const Tensor& x, const Tensor& y, const Tensor& g, double kappa) {
-  return ops::run_new(OpId::lorentz_dist_matrix, y.shape(), y.device(),
-                      {operand_of(x), operand_of(y), operand_of(g)}, {kappa});
+  const auto run_kernel = [&](const Tensor& rows, const Tensor& arriving, Shape shape) {
+    return ops::run_new(OpId::lorentz_dist_matrix, shape, y.device(),
+                        {operand_of(rows), operand_of(y), operand_of(arriving)}, {kappa});
+  };
+  if (g.size() == 0) {
+    return ops::zeros(y.shape(), y.device());
+  }
+  if (y.device().is_cpu()) {
+    return run_kernel(x, g, y.shape());
+  }
+
+  const auto step = std::max<std::int64_t>(1, ops::most_temporary_numbers(y.device()) / y.size());
+  Tensor sum;
+  for (std::int64_t first = 0; first < x.rows(); first += step) {
+    const auto block = [&](const Tensor& all) {
+      return step < x.rows() ? all.slice({first, std::min(first + step, x.rows())}, {}) : all;
+    };
+    const Tensor rows = block(x);
+    const Tensor part = ops::sum(run_kernel(rows, block(g), {rows.rows(), y.size()}), Axis::rows);
+    sum = sum.defined() ? ops::add(sum, part) : part;
+  }
+  return ops::reshape(sum, y.rows(), y.cols());
 }
 
-// By x (r,c) and y (s,c) of the distances of all pairs; on a GPU a row of the shorter one at a
-// time.
+// By x (r,c) and y (s,c) of the distances of all pairs.
 Gradients dist_matrix_gradients(const Tensor& x, const Tensor& y, const Tensor& g, double kappa,
                                 bool by_x, bool by_y) {
-  if (x.device() == DeviceId{} && g.size() > 0) {
-    return {by_x ? std::optional(gradient_by_second(y, x, ops::transpose(g), kappa)) : std::nullopt,
-            by_y ? std::optional(gradient_by_second(x, y, g, kappa)) : std::nullopt};
-  }
-  if (x.rows() > y.rows()) {
-    const Gradients both = dist_matrix_gradients(y, x, ops::transpose(g), kappa, by_y, by_x);
-    return {both[1], both[0]};
-  }
-  const LorentzInfo& info = lorentz_info(LorentzOp::dist);
-  std::vector<Tensor> rows;
-  std::optional<Tensor> sum;
-  for (std::int64_t i = 0; i < x.rows(); ++i) {
-    const Tensor column = ops::transpose(g.row(i));
-    Gradients both = gradients_of(info, kappa, {x.row(i), y}, column, {by_x, by_y});
-    if (by_x) rows.push_back(*both[0]);
-    if (by_y) sum = sum ? ops::add(*sum, *both[1]) : *both[1];
-  }
-  Gradients out(2);
-  if (by_x) out[0] = Tensor::cat_rows(rows);
-  out[1] = sum;
-  return out;
+  return {by_x ? std::optional(gradient_by_second(y, x, ops::transpose(g), kappa)) : std::nullopt,
+          by_y ? std::optional(gradient_by_second(x, y, g, kappa)) : std::nullopt};
 }
 
 }  // namespace

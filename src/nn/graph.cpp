@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "nn/init.hpp"
+#include "ops/sparse_composed.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/regularise.hpp"
-#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch::nn {
@@ -80,12 +80,23 @@ void GraphLayer::add_attention(std::int64_t heads) {
 
 SparseMatrix GraphLayer::attention(const Tensor& h, const SparseMatrix& adjacency,
                                    std::int64_t head, double negative_slope) const {
-  const auto of_ends = [&](const Parameter& vectors, const IndexTensor& nodes) {
-    return ops::index_select(h.matmul(vectors.slice({}, {head, head + 1})), nodes);
+  const auto of_nodes = [&](const Parameter& vectors) {
+    return h.matmul(vectors.slice({}, {head, head + 1}));
   };
-  const Tensor scores = of_ends(*own_scores_, adjacency.row_indices()) +
-                        of_ends(*neighbour_scores_, adjacency.col_indices());
+  const Tensor scores = detail::at_rows(adjacency, of_nodes(*own_scores_)) +
+                        detail::at_columns(adjacency, of_nodes(*neighbour_scores_));
   return adjacency.with_values(scores.leaky_relu(negative_slope)).softmax();
+}
+
+Tensor GraphLayer::attention_by_heads(const Tensor& all, const SparseMatrix& adjacency,
+                                      double negative_slope) const {
+  const auto of_nodes = [&](const Parameter& vectors) {
+    const Tensor terms = all * vectors.transpose().reshape(1, all.cols());
+    return terms.reshape(-1, vectors.rows()).sum(Axis::cols).reshape(all.rows(), vectors.cols());
+  };
+  const Tensor scores = detail::at_rows(adjacency, of_nodes(*own_scores_)) +
+                        detail::at_columns(adjacency, of_nodes(*neighbour_scores_));
+  return detail::softmax_by_heads(adjacency, scores.leaky_relu(negative_slope));
 }
 
 std::string GraphLayer::constructor_text(const std::string& more) const {
@@ -143,6 +154,19 @@ Tensor GraphAttention::propagate_sparse(const SparseMatrix& input, const SparseM
 Tensor GraphAttention::attend(const Tensor& all, const SparseMatrix& adjacency) const {
   const std::int64_t width = all.cols() / options_.heads;
   Dropout dropout(training() ? options_.dropout : 0.0);
+
+  // A GPU takes all heads at once. It draws each head's mask as the CPU does.
+  if (!all.device().is_cpu() && adjacency.nnz() > 0) {
+    Tensor weights = attention_by_heads(all, adjacency, options_.negative_slope);
+    if (training() && options_.dropout > 0.0) {
+      const Tensor ones = Tensor::ones(adjacency.nnz(), 1, {.device = all.device()});
+      std::vector<Tensor> masks(static_cast<std::size_t>(options_.heads));
+      std::ranges::generate(masks, [&] { return dropout(ones); });
+      weights = weights * Tensor::cat_cols(masks);
+    }
+    const Tensor sums = detail::product_by_heads(adjacency, weights, all);
+    return bias() ? sums + *bias() : sums;
+  }
 
   std::vector<Tensor> parts;
   for (std::int64_t head = 0; head < options_.heads; ++head) {

@@ -3,12 +3,12 @@
 #include <utility>
 
 #include "nn/init.hpp"
+#include "ops/sparse_composed.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/layers.hpp"
 #include "spiraltorch/nn/graph.hpp"
 #include "spiraltorch/nn/regularise.hpp"
-#include "spiraltorch/ops/gather.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -139,11 +139,9 @@ Tensor HyperbolicGraphAttention::aggregate(const PoincareBall& ball, const Tenso
   if (adjacency.nnz() == 0) return ball.logmap0(targets);
   const Tensor weights = attention(ball.logmap0(h), adjacency, 0, kScoreSlope).values();
 
-  const IndexTensor own = adjacency.row_indices();
   const Tensor towards =
-      ball.logmap(ops::index_select(h, own), ops::index_select(h, adjacency.col_indices()));
-  const Tensor zeros(targets.rows(), h.cols(), {.device = h.device()});
-  return ball.logmap0(ball.expmap(targets, ops::index_add(zeros, own, towards * weights)));
+      ball.logmap(detail::at_rows(adjacency, h), detail::at_columns(adjacency, h));
+  return ball.logmap0(ball.expmap(targets, detail::row_sums(adjacency, towards * weights)));
 }
 
 }  // namespace spiraltorch::nn

@@ -1,13 +1,13 @@
-// The differentiable operations of sparse matrices. The CPU has a kernel for each. On GPUs they are
-// composed from gathers, scatters and elementwise operations.
+// The differentiable operations of sparse matrices. The CPU has a kernel for each. GPUs use those
+// of sparse_composed.hpp.
 #include "base/checks.hpp"
 #include "ops/launch.hpp"
+#include "ops/sparse_composed.hpp"
 #include "ops/sparse_pattern.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
-#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/sparse.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
@@ -17,18 +17,8 @@ namespace {
 using detail::operand_of;
 using detail::SparsePattern;
 
-// Row `to[e]` of the result sums values[e]·x[from[e]].
-Tensor scatter_products(const IndexTensor& to, const IndexTensor& from, const Tensor& values,
-                        const Tensor& x, std::int64_t rows) {
-  return ops::index_add(ops::zeros({rows, x.cols()}, x.device()), to,
-                        ops::index_select(x, from) * values);
-}
-
 // A·x.
 Tensor sparse_product(const SparsePattern& a, const Tensor& values, const Tensor& x) {
-  if (!x.device().is_cpu() || a.entries() == 0) {
-    return scatter_products(a.rows, a.columns, values, x, a.shape.rows);
-  }
   return ops::run_new(
       OpId::sparse_matmul, {a.shape.rows, x.cols()}, x.device(),
       {a.offsets.operand(), a.columns.operand(), operand_of(values), operand_of(x)});
@@ -36,9 +26,6 @@ Tensor sparse_product(const SparsePattern& a, const Tensor& values, const Tensor
 
 // Aᵀ·x.
 Tensor transposed_product(const SparsePattern& a, const Tensor& values, const Tensor& x) {
-  if (!x.device().is_cpu() || a.entries() == 0) {
-    return scatter_products(a.columns, a.rows, values, x, a.shape.cols);
-  }
   const auto& [turned, order] = a.transposed();
   return ops::run_new(OpId::sparse_matmul, {a.shape.cols, x.cols()}, x.device(),
                       {turned->offsets.operand(), turned->columns.operand(), operand_of(values),
@@ -47,27 +34,9 @@ Tensor transposed_product(const SparsePattern& a, const Tensor& values, const Te
 
 // The entries of gradient·xᵀ at the pattern's positions.
 Tensor sampled_product(const SparsePattern& a, const Tensor& x, const Tensor& gradient) {
-  if (!x.device().is_cpu()) {
-    return (ops::index_select(gradient, a.rows) * ops::index_select(x, a.columns)).sum(Axis::cols);
-  }
   return ops::run_new(
       OpId::sparse_values_grad, {a.entries(), 1}, x.device(),
       {a.offsets.operand(), a.columns.operand(), operand_of(x), operand_of(gradient)});
-}
-
-// For each entry, the sum of the values that share its group: its row, or its column.
-Tensor group_totals(const Tensor& values, const IndexTensor& groups, std::int64_t count) {
-  const Tensor sums = ops::index_add(ops::zeros({count, 1}, values.device()), groups, values);
-  return ops::index_select(sums, groups);
-}
-
-Tensor composed_softmax(const SparsePattern& a, const Tensor& values) {
-  Tensor largest = values.detach();
-  for (const IndexTensor& rotation : a.rotations()) {
-    largest = ops::maximum(largest, ops::index_select(largest, rotation));
-  }
-  const Tensor powers = ops::exp(values - largest);
-  return powers / group_totals(powers, a.rows, a.shape.rows);
 }
 
 }  // namespace
@@ -79,6 +48,9 @@ Tensor SparseMatrix::matmul(const Tensor& x) const {
               to_text(x.device()), "': move the matrix with to()"));
   }
   check_row_count("matmul", "tensor", x.shape(), cols());
+  if (!device().is_cpu() || nnz() == 0) {
+    return detail::product_by_heads(*this, values_, x);
+  }
   const auto product = [&] {
     const NoGrad guard;
     return sparse_product(*pattern_, values_, x);
@@ -100,7 +72,9 @@ Tensor SparseMatrix::matmul(const Tensor& x) const {
 
 SparseMatrix SparseMatrix::softmax() const {
   if (nnz() == 0) return *this;
-  if (!device().is_cpu()) return {pattern_, composed_softmax(*pattern_, values_)};
+  if (!device().is_cpu()) {
+    return {pattern_, detail::softmax_by_heads(*this, values_)};
+  }
 
   const Tensor shares = ops::run_new(OpId::sparse_softmax, values_.shape(), device(),
                                      {pattern_->offsets.operand(), operand_of(values_)});
@@ -118,13 +92,13 @@ SparseMatrix SparseMatrix::normalize(Normalization kind) const {
     fail(Errc::invalid_value, "normalize", text("values: got ", least, ", expected numbers >= 0"));
   }
 
-  const auto degrees = [this](const IndexTensor& groups, std::int64_t count) {
-    const Tensor sums = ops::index_add(ops::zeros({count, 1}, device()), groups, values_);
-    return ops::index_select(ops::where(sums > 0.0, sums, detail::beside(sums, 1.0)), groups);
+  const auto degrees = [](const Tensor& sums) {
+    return ops::where(sums > 0.0, sums, detail::beside(sums, 1.0));
   };
-  const Tensor of_rows = degrees(pattern_->rows, rows());
+  const Tensor of_rows = detail::at_rows(*this, degrees(detail::row_sums(*this, values_)));
   if (kind == Normalization::row) return {pattern_, values_ / of_rows};
-  return {pattern_, values_ / (of_rows.sqrt() * degrees(pattern_->columns, cols()).sqrt())};
+  const Tensor of_columns = detail::at_columns(*this, degrees(detail::column_sums(*this, values_)));
+  return {pattern_, values_ / (of_rows.sqrt() * of_columns.sqrt())};
 }
 
 }  // namespace spiraltorch

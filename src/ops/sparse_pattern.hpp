@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/lazy.hpp"
+#include "spiraltorch/ops/sparse.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
 
 namespace spiraltorch::detail {
@@ -28,6 +29,9 @@ struct SparsePattern {
   IndexTensor rows;          ///< i32 (1, entries), on the matrix's device
   IndexTensor columns;       ///< the same
 
+  [[nodiscard]] static const std::shared_ptr<const SparsePattern>& of(const SparseMatrix& matrix) {
+    return matrix.pattern_;
+  }
   [[nodiscard]] std::int64_t entries() const noexcept { return columns.size(); }
   /// The ascending columns of a row's entries.
   [[nodiscard]] std::span<const std::int32_t> columns_of(std::int64_t row) const;

@@ -69,6 +69,7 @@ def run(*arguments):
 
 
 @pytest.mark.parametrize("seed", range(30))
+@pytest.mark.filterwarnings("ignore:.*construction is not exact")
 def test_the_certificate_agrees_with_the_formula_and_the_evaluator(seed):
     chance = random.Random(seed)
     shape = {
@@ -86,6 +87,7 @@ def test_the_certificate_agrees_with_the_formula_and_the_evaluator(seed):
         assert e.exact_nodes == len(e)
 
 
+@pytest.mark.filterwarnings("ignore:.*construction is not exact")
 def test_the_certificate_counts_inexact_nodes():
     e = Hierarchy.from_edges(random_edges(800, joins=0.5)).embed(5, method="construct")
     assert 0 < e.exact_nodes == exact_rows(e).sum() < len(e)

@@ -131,6 +131,7 @@ def test_the_report_finds_nothing_to_improve(embedding):
 
 
 @pytest.mark.parametrize("options", [{}, {"dim": 2, "dtype": "float64"}], ids=str)
+@pytest.mark.filterwarnings("ignore:.*construction is not exact")
 def test_the_view_has_finite_points(mammals, options):
     page = Hierarchy.read(mammals).embed(method="construct", **options).view_html()
     assert "beagle.n.01" in page
@@ -169,6 +170,7 @@ SLOW_EDGES = random_edges(6000, joins=0.15)
 
 @pytest.mark.parametrize("one_call", [True, False])
 @pytest.mark.usefixtures("late_bars")
+@pytest.mark.filterwarnings("ignore:.*construction is not exact")
 def test_the_bar_shows_a_construction(one_call, caplog):
     tree = Hierarchy.from_edges(SLOW_EDGES)
     if one_call:

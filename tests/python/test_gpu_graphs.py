@@ -61,6 +61,51 @@ def test_sparse_product_and_softmax_with_gradients(gpu):
     assert_equal_on_both(program, gpu)
 
 
+@pytest.mark.parametrize("kind", ["row", "symmetric"])
+def test_normalisation_of_learned_weights(gpu, kind):
+    def program():
+        matrix = adjacency()
+        weights = uniform(matrix.nnz, 1, 0.1, 2, requires_grad=True)
+        values = matrix.with_values(weights).normalize(kind).values
+        weighted_sum(values).backward()
+        return values, weights.grad
+
+    assert_equal_on_both(program, gpu)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "heads", "width", "dropout"),
+    [
+        (400, 3, 2, 0.3),  # more entries than a workgroup sorts
+        pytest.param(400, 3, 2100, 0.0, marks=slow),  # a head exceeds WebGPU's intermediate results
+    ],
+)
+def test_attention_by_heads_with_gradients(gpu, nodes, heads, width, dropout):
+    def program():
+        edges = np.random.default_rng(0).integers(0, nodes, (4500, 2))
+        layer = nn.GraphAttention(5, heads * width, heads=heads, dropout=dropout)
+        x = uniform(nodes, 5, requires_grad=True)
+        output = layer(x, st.SparseMatrix.from_edges(edges, nodes))
+        weighted_sum(output).backward()
+        return output, x.grad, *(p.grad for p in layer.parameters())
+
+    assert_equal_on_both(program, gpu)
+
+
+@pytest.mark.parametrize("sizes", [(7, 11, 3), pytest.param((130, 129, 1024), marks=slow)])
+def test_distances_of_all_pairs_on_the_hyperboloid_with_gradients(gpu, sizes):
+    """The larger pairs exceed WebGPU's intermediate results."""
+
+    def program():
+        space = st.Lorentz(-0.7)
+        x, y = (uniform(n, sizes[2] + 1, seed=n, requires_grad=True) for n in sizes[:2])
+        distances = space.dist_matrix(x, y)
+        (weighted_sum(distances) + weighted_sum(space.dist_matrix(y[:5]))).backward()
+        return distances, x.grad, y.grad
+
+    assert_equal_on_both(program, gpu)
+
+
 DOMAINS = {
     **dict.fromkeys(["sinh", "cosh", "asinh", "softplus", "expm1", "leaky_relu"], (-8, 8)),
     **dict.fromkeys(["atanh", "asin", "acos", "log1p"], (-0.99, 0.99)),

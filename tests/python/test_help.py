@@ -26,6 +26,7 @@ VAGUE = re.compile(
     r"\barg\d*: |\bobject\b|\b(?:dict|list|tuple|Iterable|Iterator|Sequence)\b(?!\[)"
 )
 ANYTHING = {"__eq__", "__ne__", "__contains__", "__exit__"}
+ANYTHING |= {"__iadd__", "__isub__", "__imul__", "__itruediv__"}  # they only warn, and then decline
 OWN = {"__getstate__", "__setstate__"}  # of pickle
 
 

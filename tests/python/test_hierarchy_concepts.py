@@ -309,6 +309,7 @@ def test_write_skos_keeps_iris_when_a_namesake_is_added(tmp_path: Path) -> None:
         ("PO:0009011", "http://purl.obolibrary.org/obo/PO_0009011"),
     ],
 )
+@pytest.mark.filterwarnings("ignore:.*the placeholder")
 def test_write_skos_gives_valid_iris(tmp_path: Path, name: str, iri: str) -> None:
     graph = skos_of(Hierarchy.from_edges([(name, "Top")]), tmp_path)
     assert list(graph.subjects(SKOS.broader)) == [URIRef(iri)]

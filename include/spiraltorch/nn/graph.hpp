@@ -46,6 +46,9 @@ class SPIRALTORCH_API GraphLayer : public Module {
   /// Returns each row's softmax of leaky_relu(⟨a, h_i⟩ + ⟨b, h_j⟩), for the vectors of a head.
   [[nodiscard]] SparseMatrix attention(const Tensor& h, const SparseMatrix& adjacency,
                                        std::int64_t head, double negative_slope) const;
+  /// The same for all heads at once, whose features lie side by side: a row for each entry.
+  [[nodiscard]] Tensor attention_by_heads(const Tensor& all, const SparseMatrix& adjacency,
+                                          double negative_slope) const;
   /// Returns the constructor call, with `more` after the name.
   [[nodiscard]] std::string constructor_text(const std::string& more) const;
 

@@ -178,6 +178,8 @@ class SPIRALTORCH_API SparseMatrix {
                                                std::optional<std::uint64_t> seed = {}) const;
 
  private:
+  friend struct detail::SparsePattern;
+
   SparseMatrix(std::shared_ptr<const detail::SparsePattern> pattern, Tensor values) noexcept
       : pattern_(std::move(pattern)), values_(std::move(values)) {}
 

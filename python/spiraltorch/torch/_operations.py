@@ -25,6 +25,7 @@ Rim = float | tuple[float, float] | None
 
 _kernel_calls: dict[tuple[Any, ...], tuple[float | None, Layout]] = {}
 _MOST_KERNEL_CALLS = 4096
+_WIDEST_FOR_KERNEL = 128  # columns; a matrix product wins beyond
 
 
 def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -> torch.Tensor:
@@ -93,7 +94,8 @@ def _check_and_operate(
         curvature = constant(curvature) or curvature
     if operands[0].is_meta:
         return by_formula(name, rim, curvature, operands).to(dtype)
-    if name == "dist_matrix" and (is_double or is_cuda) and not compiling:
+    is_matrix = name == "dist_matrix" and not compiling
+    if is_matrix and (is_double or (is_cuda and _prefers_product(rim, curvature, operands))):
         distances = distances_by_product(rim, curvature, operands, dtype)
         if distances is not None:
             return distances
@@ -110,8 +112,15 @@ def _check_and_operate(
         result: torch.Tensor = geometry(name, rim, curvature, rows)
     else:
         result = apply(name, rim, curvature, None, rows)
-    is_matrix = name in OF_MATRICES or len(leading) == 1
-    return result if is_matrix else result.reshape(*leading, result.shape[-1])
+    has_one_axis = name in OF_MATRICES or len(leading) == 1
+    return result if has_one_axis else result.reshape(*leading, result.shape[-1])
+
+
+def _prefers_product(rim: Rim, curvature: Any, operands: list[torch.Tensor]) -> bool:
+    """For distances on a GPU. Without gradients, the ball's kernel is one launch and no wait."""
+    is_tracked = any(getattr(x, "requires_grad", False) for x in (curvature, *operands))
+    is_wide = operands[0].shape[-1] > _WIDEST_FOR_KERNEL
+    return rim is None or is_wide or (is_tracked and torch.is_grad_enabled())
 
 
 def _has_float64_kernel(name: str) -> bool:

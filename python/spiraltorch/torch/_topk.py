@@ -16,6 +16,7 @@ from ._native import _allocator, call
 # The types that float32 holds exactly, with their numbers in the core's NumberType.
 _NUMBER_TYPES = {torch.float16: 0, torch.bfloat16: 1, torch.float32: 2}
 _HAS_NATIVE_KERNELS = torch.version.cuda is not None
+_MOST_AT_ONCE = 2**30  # elements: with int64 indices, the 8 GiB of a buffer on a GPU
 
 Selection = tuple[torch.Tensor, torch.Tensor]
 
@@ -23,8 +24,10 @@ Selection = tuple[torch.Tensor, torch.Tensor]
 def _select_natively(x: torch.Tensor, k: int, largest: bool, ordered: bool) -> Selection | None:
     """One or two CUDA kernels that read `x` as it is and write PyTorch's types, if they apply."""
     rows, cols = x.shape
-    if not (type(k) is int and 0 < k <= cols and x.is_contiguous()) or x.is_neg():
+    if not (type(k) is int and 0 < k <= cols) or x.is_neg():
         return None
+    if not x.is_contiguous() or x.data_ptr() % 16:
+        x = x.clone(memory_format=torch.contiguous_format)
     device, dtype, address = x.device, x.dtype, x.data_ptr()
     values = torch.empty(rows, k, dtype=dtype, device=device)
     indices = torch.empty(rows, k, dtype=torch.int64, device=device)
@@ -49,6 +52,11 @@ def _select(
     x: torch.Tensor, k: int, largest: bool, ordered: bool
 ) -> tuple[torch.Tensor, torch.Tensor]:
     """The values and the int64 columns of each row of a matrix."""
+    if x.is_cuda and x.numel() > _MOST_AT_ONCE:
+        rows = _MOST_AT_ONCE // x.shape[1]
+        blocks = x.split(rows - rows % 8 or rows)  # multiples of 8 keep their addresses aligned
+        parts = [_select(block, k, largest, ordered) for block in blocks]
+        return torch.cat([part[0] for part in parts]), torch.cat([part[1] for part in parts])
     if x.is_cuda and _HAS_NATIVE_KERNELS and (found := _select_natively(x, k, largest, ordered)):
         return found
     select = _core.topk if largest else _core.bottomk
@@ -97,8 +105,8 @@ def topk(
     Parameters
     ----------
     input : Tensor
-        Types that float32 cannot hold exactly, and devices other than the CPU and CUDA, are
-        passed on to `torch.topk`.
+        Types that float32 cannot hold exactly, devices other than the CPU and CUDA, and on
+        CUDA an axis of more than 2³⁰ elements, are passed on to `torch.topk`.
     k : int
         The number of elements.
     dim : int, default -1
@@ -121,6 +129,8 @@ def topk(
     is_served = isinstance(x, torch.Tensor) and x.dtype in _NUMBER_TYPES
     is_served = is_served and (x.is_cuda or x.is_cpu) and x.layout is torch.strided
     if not is_served or x.ndim == 0 or x.numel() == 0 or (not is_compiling() and is_transformed(x)):
+        return torch.topk(x, k, dim, largest, sorted)
+    if x.is_cuda and x.shape[dim] > _MOST_AT_ONCE:
         return torch.topk(x, k, dim, largest, sorted)
     is_matrix = x.ndim == 2 and dim in (-1, 1)
     turned = x if is_matrix else x.movedim(dim, -1)

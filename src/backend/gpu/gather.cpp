@@ -116,7 +116,11 @@ void scatter_add_rows(const KernelArgs& args) {
   if (out.buffer != x.buffer) {
     copy_block(device, block_of(x), 0, block_of(out), 0, static_cast<std::uint64_t>(x.size()) * 4);
   }
-  sort_pairs(device, pairs, args.in[2]);
+  if (!args.ints.empty() && args.ints[0] != 0) {
+    sort_tiles(device, pairs, args.in[2], true);  // it makes the pairs, which are in order already
+  } else {
+    sort_pairs(device, pairs, args.in[2]);
+  }
   const auto run = [&](Task& task, std::int64_t tiles, std::int64_t blocks) {
     task.u(count).u(x.cols).u(piece).u(pieces).u(tiles).u(blocks).u(0);
     task.run(static_cast<std::uint64_t>(blocks));

@@ -91,12 +91,24 @@ void run_lorentz_plane_gradient(const LorentzInfo& info, const KernelArgs& args,
   dispatch(task, p, read_call<LorentzRowsCall>(args).kappa);
 }
 
+// The distances of all pairs or, with their gradients, each pair's gradient by its second point.
 void run_lorentz_dist_matrix(const KernelArgs& args) {
   const LorentzInfo& info = lorentz_info(LorentzOp::dist);
-  Params p = params_of(info, args, args.out[0].size());
-  p.x_divisor = p.other_modulus = args.out[0].cols;
-  p.strides = {args.in[0].cols, args.in[1].cols};
-  run(info, args, p);
+  const KernelOperand& x = args.in[0];
+  const KernelOperand& y = args.in[1];
+  Params p = params_of(info, args, x.rows * y.rows);
+  p.x_divisor = p.other_modulus = y.rows;
+  p.strides = {x.cols, y.cols};
+  if (args.in.size() == 2) {
+    return run(info, args, p);
+  }
+
+  const KernelOperand& g = args.in[2];
+  p.strides[3] = 1;
+  p.wanted = 2;
+  Task task = plane_task(info, args, p, true);
+  task.bind(x).bind(y).bind(x).bind(g).bind(g).bind(args.out[0]).bind(g);
+  dispatch(task, p, read_call<LorentzRowsCall>(args).kappa);
 }
 
 // Operations of one row of the hyperboloid, and of a vector of the ball: the ball's kernels with

@@ -129,6 +129,14 @@ def includes(got: object, expected: object) -> bool:
     return same(got, expected)
 
 
+def is_as_good(got: object, expected: dict) -> bool:
+    """The pickle of an unread transport stage has its problem, which each release solves anew."""
+    if not isinstance(got, dict) or got["interpolation"] != expected["interpolation"]:
+        return False
+    cells = zip(sum(got["density"], []), sum(expected["density"], []), strict=True)
+    return sum(abs(a - b) for a, b in cells) < 0.02 and abs(got["objective"] / expected["objective"] - 1) < 1e-3
+
+
 def check() -> int:
     answers, failures = json.loads(ANSWERS.read_text()), 0
     if importlib.util.find_spec("torch") is None:
@@ -138,7 +146,7 @@ def check() -> int:
             got = answer(FILES / name)
         except Exception as error:
             got = repr(error)
-        if not includes(got, expected):
+        if not (is_as_good if "BarycenterIntermediate" in name else includes)(got, expected):
             failures += 1
             print(f"{name}: got {got}, expected {expected}")
     print(f"{len(answers)} pickles and mappings of 0.4.0: {failures} failures")

@@ -75,13 +75,19 @@ CALL NAMED(nvrtcCompileProgram, hiprtcCompileProgram)(void* handle, int, const c
     made.log = "kernel.cu(7): error: as the test wants it";
     return failed;
   }
+  if (fake::is_dry()) {
+    made.code = "nothing";
+    return 0;
+  }
   const char* temporary = std::getenv("TMPDIR");
   std::string folder = std::string(temporary == nullptr ? "/tmp" : temporary) + "/fake_gpu_XXXXXX";
   if (mkdtemp(folder.data()) == nullptr) return 1;
   std::ofstream(folder + "/kernel.cpp") << kShim << made.text;
-  const std::string command = "cd '" + folder +
-                              "' && c++ -std=c++20 -O1 -w -fPIC -shared -ffp-contract=off "
-                              "-fno-strict-aliasing -o kernel.so kernel.cpp 2>log";
+  const std::string command =
+      "cd '" + folder +
+      "' && c++ -std=c++20 -O1 -w -fPIC -shared -ffp-contract=off "
+      "-fsanitize=alignment,bounds,shift -fsanitize-undefined-trap-on-error "
+      "-fno-strict-aliasing -o kernel.so kernel.cpp 2>log";
   const int failed = std::system(command.c_str());
   made.log = content(folder + "/log");
   const std::string library = content(folder + "/kernel.so");

@@ -18,13 +18,15 @@ namespace fake {
 
 // A forked child cannot use a driver that its parent has initialised.
 static pid_t owner = 0;
+static std::map<std::string, int> calls;
+static std::mutex calls_mutex;
+
+bool is_dry() { return std::getenv("FAKE_GPU_DRY") != nullptr; }
 
 int failure(const char* call) {
   const bool compiles = std::strstr(call, "rtc") != nullptr;
   if (!compiles && owner != 0 && owner != getpid()) return 3;  // …_ERROR_NOT_INITIALIZED
-  static std::map<std::string, int> calls;
-  static std::mutex mutex;
-  const std::lock_guard lock(mutex);
+  const std::lock_guard lock(calls_mutex);
   static int lost = 0;  // a code from 700 to 719: every later call fails as well
   if (lost != 0) return lost;
   const int number = ++calls[call];
@@ -57,6 +59,7 @@ namespace {
 
 constexpr int kOutOfMemory = 2, kNoDevice = 100, kNotFound = 500, kNoImage = 200;
 constexpr int kNone = -1;
+constexpr std::size_t kMostDryBytes = std::size_t{32} << 20;  // larger blocks stay untouched
 
 bool is_initialised = false;
 thread_local std::vector<int> entered;  // CUDA: contexts; HIP: the device alone
@@ -113,6 +116,11 @@ void fake::need_device() {
 void fake::check_use(void* stream, const void* at, std::size_t bytes) {
   wait(stream);
   check_range(at, bytes, "a library's work on memory that is not the device's");
+}
+
+CALL fakeCalls(const char* call) {
+  const std::lock_guard lock(fake::calls_mutex);
+  return fake::calls[call];
 }
 
 CALL NAMED(cuInit, hipInit)(unsigned) {
@@ -193,6 +201,9 @@ CALL NAMED(cuMemAlloc_v2, hipMalloc)(void** out, std::size_t bytes) {
   if (bytes > total() - allocated) return kOutOfMemory;
   *out = std::aligned_alloc(256, (bytes + 255) / 256 * 256);
   if (*out == nullptr) return kOutOfMemory;
+  if (fake::is_dry() && bytes <= kMostDryBytes) {
+    std::memset(*out, 0, bytes);
+  }
   memory[reinterpret_cast<std::uintptr_t>(*out)] = bytes;
   allocated += bytes;
   return 0;
@@ -220,7 +231,9 @@ CALL NAMED(cuMemcpyHtoDAsync_v2, hipMemcpyHtoDAsync)(void* to, const void* from,
 
 CALL NAMED(cuMemcpyDtoDAsync_v2, hipMemcpyDtoDAsync)(void* to, const void* from, std::size_t bytes,
                                                      void* stream) {
-  fake::enqueue(stream, [=] { std::memcpy(to, from, bytes); });
+  if (!fake::is_dry() || bytes <= kMostDryBytes) {
+    fake::enqueue(stream, [=] { std::memcpy(to, from, bytes); });
+  }
   return failure(__func__);
 }
 
@@ -235,6 +248,10 @@ CALL NAMED(cuMemcpyDtoHAsync_v2, hipMemcpyDtoHAsync)(void* to, const void* from,
 CALL NAMED(cuModuleLoadData, hipModuleLoadData)(void** module, const void* image) {
   need_device();
   if (const int failed = failure(__func__)) return failed;
+  if (fake::is_dry()) {
+    *module = &allocated;  // any address
+    return 0;
+  }
   std::uint64_t bytes = 0;
   std::memcpy(&bytes, image, sizeof bytes);
   const int file = memfd_create("kernel", 0);
@@ -253,6 +270,10 @@ CALL NAMED(cuModuleGetFunction, hipModuleGetFunction)(void** function, void* mod
                                                       const char* name) {
   need_device();
   if (const int failed = failure(__func__)) return failed;
+  if (fake::is_dry()) {
+    *function = module;
+    return 0;
+  }
   auto* found = new fake::Kernel{reinterpret_cast<void (*)(fake::Arguments)>(dlsym(module, name)),
                                  static_cast<fake::Machine**>(dlsym(module, "machine")),
                                  static_cast<char* const*>(dlsym(module, "shared_memory"))};
@@ -277,6 +298,9 @@ CALL NAMED(cuLaunchKernel, hipModuleLaunchKernel)(void* function, unsigned x, un
   for (const void* binding : given.bindings) {
     if (binding != nullptr)
       check_range(binding, 1, "a kernel over memory that is not the device's");
+  }
+  if (fake::is_dry()) {
+    return 0;
   }
   fake::enqueue(stream, [=] {
     fake::run(*static_cast<const fake::Kernel*>(function), given, {x, y, z}, threads, false);

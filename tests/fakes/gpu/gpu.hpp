@@ -17,6 +17,8 @@
 //   FAKE_GPU_SHARED    CUDA: the bytes of shared memory that a kernel may request (49152)
 //   FAKE_GPU_LATE      if set, kernels and copies run only when somebody waits for their stream
 //   FAKE_GPU_UNIFIED   if set, all of the host's memory counts as the device's
+//   FAKE_GPU_DRY       if set, kernels are neither compiled nor run, so that sizes cost nothing;
+//                      fakeCalls("cuLaunchKernel") tells how often a function has been called
 //   FAKE_GPU_NCCL      NCCL's version (22705)
 //   FAKE_GPU_TEXTS     a folder that takes the kernels' texts
 //   FAKE_GPU_COMPILED  a file that takes a line for every kernel compiled
@@ -31,6 +33,7 @@ namespace fake {
 
 /// What FAKE_GPU_FAIL says of a call.
 int failure(const char* call);
+[[nodiscard]] bool is_dry();
 [[noreturn]] void forbidden(const char* what);
 /// Ends the process unless the thread has a context.
 void need_device();

@@ -1,0 +1,25 @@
+// Differentiable operations on the entries of a sparse matrix, composed from gathers and from sums
+// of sorted rows. GPUs use them in place of the CPU's sparse kernels. Nothing is sorted in a call:
+// sums over columns use the pattern's cached transpose. A tensor of entries has a row for each.
+#pragma once
+
+#include "spiraltorch/ops/sparse.hpp"
+
+namespace spiraltorch::detail {
+
+/// For each entry (i, j), row i of x.
+[[nodiscard]] Tensor at_rows(const SparseMatrix& a, const Tensor& x);
+/// For each entry (i, j), row j of x.
+[[nodiscard]] Tensor at_columns(const SparseMatrix& a, const Tensor& x);
+/// For each row of the matrix, the sum over its entries.
+[[nodiscard]] Tensor row_sums(const SparseMatrix& a, const Tensor& entries);
+/// For each column of the matrix, the sum over its entries.
+[[nodiscard]] Tensor column_sums(const SparseMatrix& a, const Tensor& entries);
+
+/// The softmax over each row's entries, for each column of `scores`.
+[[nodiscard]] Tensor softmax_by_heads(const SparseMatrix& a, const Tensor& scores);
+/// Column h of `values` gives the matrix that multiplies the h-th of as many equal groups of x's
+/// columns. The values of `a` are not read.
+[[nodiscard]] Tensor product_by_heads(const SparseMatrix& a, const Tensor& values, const Tensor& x);
+
+}  // namespace spiraltorch::detail
