@@ -23,6 +23,7 @@ from spiraltorch import Tensor, nn, optim
 
 MAMMALS = pathlib.Path(__file__).resolve().parents[1] / "data" / "wordnet_mammals.tsv"
 DIM, BATCH, NEGATIVES, RATE, MARGIN, SHRINK = 10, 1000, 10, 0.003, 0.1, 0.7
+QUERIES, CANDIDATES = 200, 1000  # for the threshold that is saved
 Pairs = NDArray[np.int64]  # rows (ancestor, descendant)
 Keys = NDArray[np.int64]  # one number for each pair
 Labelled = tuple[Pairs, NDArray[np.bool_]]
@@ -115,10 +116,30 @@ def run(tree: st.Hierarchy, epochs: int, seed: int = 0) -> tuple[Tensor, float]:
     return table.weight.detach(), report("cones", table, validation, test)
 
 
+def query_threshold(tree: st.Hierarchy, points: Tensor) -> float:
+    """The energy with the best F1 on a sample of queries. A query meets all nodes, so it has far
+    more than ten false candidates for each ancestor."""
+    root = tree.index(tree.roots()[0]) if len(tree.roots()) == 1 else -1
+    energies, are_true = [], []
+    for node in np.random.default_rng(0).permutation(len(tree))[:QUERIES].tolist():
+        energy = nn.entailment_energy(points, points.index_select([node] * len(tree))).numpy()[:, 0]
+        nearest = np.argsort(energy, kind="stable")[:CANDIDATES]
+        nearest = nearest[(nearest != node) & (nearest != root)]
+        energies.append(energy[nearest])
+        are_true.append(np.isin(nearest, [tree.index(x) for x in tree.ancestors(tree.nodes[node])]))
+    energy, is_true = np.concatenate(energies), np.concatenate(are_true)
+    thresholds = np.unique(energy)
+    hits, listed = (np.sort(x).searchsorted(thresholds, "right") for x in (energy[is_true], energy))
+    best = np.argmax(hits / (is_true.sum() + listed))
+    print(f"queries against all nodes: precision {hits[best] / listed[best]:.3f}")
+    return float(thresholds[best])
+
+
 def main(options: argparse.Namespace) -> None:
     tree = st.Hierarchy.read(options.hierarchy)
-    points, threshold = run(tree, options.epochs, options.seed)
+    points, _ = run(tree, options.epochs, options.seed)
     if options.save:
+        threshold = query_threshold(tree, points)
         facts = {"names": list(tree.nodes), "roots": tree.roots(), "threshold": threshold}
         save(options.save, "entailment_cones.py", {"points": points}, facts)
 

@@ -101,8 +101,12 @@ def read_labels(path: pathlib.Path, number: dict[str, int]) -> dict[int, str]:
     array = np.load(path).squeeze()
     if array.ndim != 1:
         sys.exit(f"{path}: expected one class for each node, but its shape is {array.shape}")
-    print(f"{path.name}: labels for {len(array)} nodes")
-    return dict(enumerate(map(str, array[array_rows(path, number, len(array))])))
+    rows = array_rows(path, number, len(array))
+    labels = {i: str(label) for i, label in enumerate(array[rows]) if str(label) != "nan"}
+    print(f"{path.name}: labels for {len(labels)} of {len(number)} nodes")
+    if {"-1", "-1.0"} & set(labels.values()):
+        print("-1 counts as a class. If it marks nodes without a label, replace it by NaN.")
+    return labels
 
 
 def read_features(path: pathlib.Path, number: dict[str, int]) -> Features:
@@ -128,14 +132,26 @@ def read_features(path: pathlib.Path, number: dict[str, int]) -> Features:
     return array.index_select(array_rows(path, number, array.rows))
 
 
-def prepared(features: Features) -> Features:
-    """Bags of words become sparse, and each row is divided by its sum. Others become dense."""
+def are_words(features: Features) -> bool:
+    """Mostly 0 and never negative, with several entries in a row and no column that all rows have,
+    as a measurement beside one-hot columns would be."""
+    is_sparse = isinstance(features, st.SparseMatrix)
     values = features.values() if isinstance(features, st.SparseMatrix) else features
-    used = (values > 0).to_tensor().sum().item()
-    if not 0 < used <= features.rows * features.cols / 10 or values.min().item() < 0:
+    is_used = (values > 0).to_tensor()
+    used = is_used.sum().item()
+    if not features.rows < used <= features.rows * features.cols / 10 or values.min().item() < 0:
+        return False
+    if isinstance(features, st.SparseMatrix):
+        is_used = features.with_values(is_used).transpose() @ st.Tensor.ones(features.rows, 1)
+    return (is_used if is_sparse else is_used.sum(axis=0)).max().item() < features.rows
+
+
+def prepared(features: Features, normalize: bool = True) -> Features:
+    """Bags of words become sparse, and each row is divided by its sum. Others become dense."""
+    if not (normalize and are_words(features)):
         return features.to_dense() if isinstance(features, st.SparseMatrix) else features
 
-    print("The features are mostly 0 and never negative, so each row is divided by its sum.")
+    print("The features look like words, so each row is divided by its sum (see --no-normalize).")
     if isinstance(features, st.Tensor):
         entries = [
             (i, j, x)
@@ -196,6 +212,8 @@ def numbered(pairs: list[tuple[str, str]], bipartite: bool | None = False) -> Gr
     if bipartite is None:
         bipartite = first.isdisjoint(second) and min(len(first), len(second)) > 1
     if bipartite and not first.isdisjoint(second):
+        if {(b, a) for a, b in pairs} == set(pairs):
+            sys.exit("--bipartite: each edge is listed in both directions. Keep one kind first")
         print("Both columns use the same names, so those of the second get the prefix 'item:'.")
         return numbered([(a, f"item:{b}") for a, b in pairs], True)
 
@@ -215,4 +233,5 @@ def with_files(graph: Graph, options: argparse.Namespace) -> Graph:
     number = {name: i for i, name in enumerate(graph.names)}
     features = read_features(options.features, number) if options.features else graph.features
     labels = read_labels(options.labels, number) if options.labels else graph.labels
-    return graph._replace(features=None if features is None else prepared(features), labels=labels)
+    features = None if features is None else prepared(features, not options.no_normalize)
+    return graph._replace(features=features, labels=labels)

@@ -292,6 +292,7 @@ if __name__ == "__main__":
         "--bipartite", action=argparse.BooleanOptionalAction, help="two kinds of node"
     )
     parser.add_argument("--features", type=pathlib.Path)
+    parser.add_argument("--no-normalize", action="store_true", help="features that look like words")
     parser.add_argument("--labels", type=pathlib.Path)
     parser.add_argument("--epochs", type=int, help="by default 200, and more while they help")
     parser.add_argument("--dim", type=int, default=Settings().dim)

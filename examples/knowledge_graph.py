@@ -27,6 +27,7 @@ from spiraltorch import IndexTensor, Tensor, nn, optim
 MAMMALS = pathlib.Path(__file__).resolve().parents[1] / "data" / "wordnet_mammals.tsv"
 BALL, BATCH, NEGATIVES = st.PoincareBall(), 500, 50
 VALIDATED = 3000  # the most queries of a validation during training
+HEADERS = "head\trelation\ttail", "subject\tpredicate\tobject"
 OPENERS: dict[str, Callable[..., Any]] = {".gz": gzip.open, ".bz2": bz2.open, ".xz": lzma.open}
 Triples = NDArray[np.int64]
 Batch = tuple[Tensor, Tensor]
@@ -107,9 +108,13 @@ class RotE(RotH):
 
 
 def read_triples(path: pathlib.Path) -> Iterator[Sequence[str]]:
+    """Leaves out a header, and triples whose fourth column is -1, as the false ones of FB13."""
     with OPENERS.get(path.suffix, open)(path, "rt", encoding="utf-8-sig") as lines:
         for number, line in enumerate(lines, 1):
             cells = line.rstrip("\n").split("\t")
+            is_header = number == 1 and "\t".join(cells[:3]).lower() in HEADERS
+            if is_header or cells[3:] == ["-1"]:
+                continue
             if len(cells) >= 3:
                 yield cells[:3]
             elif line.strip():
@@ -182,6 +187,10 @@ def read_graph(path: pathlib.Path | None) -> Graph:
     note(
         f"{len(unseen)} test entities have no training triple; they are in {affected} test triples"
     )
+    shape = len(entities), len(relations), len(entities)
+    keys = [np.ravel_multi_index(tuple(part.T), shape) for part in (test, train)]
+    if seen := np.isin(keys[0], keys[1]).sum():
+        note(f"{seen} test triples are also training triples, which inflates the score")
     return Graph(entities, relations, *map(with_inverses, parts))
 
 

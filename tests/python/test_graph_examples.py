@@ -127,8 +127,28 @@ def test_only_bags_of_words_are_normalised(imported, tmp_path):
         files.read_features(tmp_path / "words.npz", {"1": 0, "0": 1}),
     ):
         assert files.prepared(read).to_dense().tolist() == (words / [[4], [2]]).tolist()
-    for other in (-words, words + 1, 0 * words):
-        assert files.prepared(st.Tensor(other)).tolist() == other.tolist()
+    amounts, measured = np.diag([1.0, 2] * 10), np.eye(40)
+    measured[:, 0] = np.arange(1, 41)
+    for other in (-words, words + 1, 0 * words, amounts, measured):
+        for given in (st.Tensor(other), st.SparseMatrix.from_scipy(scipy.sparse.csr_array(other))):
+            assert files.prepared(given).tolist() == other.tolist()
+    assert files.prepared(st.Tensor(words), normalize=False).tolist() == words.tolist()
+
+
+def test_nan_is_no_class_and_mirrored_pairs_have_no_two_kinds(imported, tmp_path):
+    files = imported("graph_files")
+    np.save(tmp_path / "y.npy", [2, np.nan, 0])
+    assert files.read_labels(tmp_path / "y.npy", {"0": 0, "1": 1, "2": 2}) == {0: "2.0", 2: "0.0"}
+    with pytest.raises(SystemExit, match="both directions"):
+        files.numbered([("u", "i"), ("i", "u")], bipartite=True)
+
+
+def test_a_header_and_false_triples_are_left_out_and_overlaps_counted(imported, tmp_path, capsys):
+    rows = [("Head", "relation", "tail"), ("a", "r", "b", 1), ("a", "r", "c", -1)]
+    for name in ("train", "valid", "test"):
+        written(tmp_path / f"{name}.txt", rows)
+    assert imported("knowledge_graph").read_graph(tmp_path).entities == ["a", "b"]
+    assert "1 test triples are also training triples" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize("flags", [[], ["--euclidean"]])
