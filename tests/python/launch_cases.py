@@ -100,7 +100,7 @@ for space in (BALL, HYPERBOLOID):
             add(f"{type(space).__name__}.{name}", getattr(space, name), kinds)
 add("PoincareBall.mobius_matvec", BALL.mobius_matvec, "mx")
 add("PoincareBall.to_lorentz", BALL.to_lorentz, "x")
-add("PoincareBall.product_dist", BALL.product_dist, "xx")
+add("PoincareBall.product_dist", lambda x: BALL.product_dist(x.detach(), x.detach()), "x")
 add("Lorentz.mobius_matvec", lambda m, x: HYPERBOLOID.mobius_matvec(m[1:, 1:], x), "mx")
 add("Lorentz.from_poincare_tangent", HYPERBOLOID.from_poincare_tangent, "pp")
 add("Lorentz.to_poincare_tangent", HYPERBOLOID.to_poincare_tangent, "xx")
@@ -115,9 +115,9 @@ def candidates(x):
 add("sampled_products", lambda x, y: st.sampled_products(x, y, candidates(x))[0], "xx")
 add("sampled_dist", lambda x, y: st.geometry.sampled_dist(x, y, candidates(x), BALL), "xx")
 add("SparseMatrix.matmul", lambda a, v, x: a.with_values(v) @ x, "Avx")
-add("SparseMatrix.softmax", lambda a, v: a.with_values(v).softmax().values, "Av")
-add("SparseMatrix.normalize", lambda a, v: a.with_values(v).normalize("symmetric").values, "Av")
-add("SparseMatrix.transpose", lambda a, v: a.with_values(v).transpose().values, "Av")
+add("SparseMatrix.softmax", lambda a, v: a.with_values(v).softmax().values(), "Av")
+add("SparseMatrix.normalize", lambda a, v: a.with_values(v).normalize("symmetric").values(), "Av")
+add("SparseMatrix.transpose", lambda a, v: a.with_values(v).transpose().values(), "Av")
 
 LAYERS = {
     "": "Gelu Relu Sigmoid Softmax Tanh LearnableBall LearnableLorentz Dropout",

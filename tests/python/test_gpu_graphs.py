@@ -66,7 +66,7 @@ def test_normalisation_of_learned_weights(gpu, kind):
     def program():
         matrix = adjacency()
         weights = uniform(matrix.nnz, 1, 0.1, 2, requires_grad=True)
-        values = matrix.with_values(weights).normalize(kind).values
+        values = matrix.with_values(weights).normalize(kind).values()
         weighted_sum(values).backward()
         return values, weights.grad
 
