@@ -31,6 +31,25 @@ constexpr const char* kLorentzLinearDoc =
     ">>> LorentzLinear(3, 2)(points).shape()\n"
     "(5, 3)";
 
+constexpr const char* kLorentzMlrDoc =
+    "Multinomial logistic regression on the hyperboloid (Bdeir et al. 2024).\n\n"
+    "It maps (r, dim + 1) points to (r, classes) logits, which grow with the signed\n"
+    "distances to hyperplanes. Train it with `CrossEntropy`.\n\n"
+    "Parameters\n----------\n"
+    "dim : int\n"
+    "    The number of spatial coordinates.\n"
+    "classes : int\n"
+    "    The number of classes.\n"
+    "curvature : float, default -1.0\n"
+    "    The negative curvature.\n"
+    "name : str\n"
+    "    The prefix of the parameters' names in `state_dict`.\n"
+    "gain : float, default 1.0\n"
+    "    Scales the initial weights.\n"
+    "logit_scale : float, default 1.0\n"
+    "    Multiplies the logits and divides the initial weights, so that Adam moves the\n"
+    "    logits that much faster. Stored weights need the value that they were trained with.";
+
 void bind_nn_lorentz(nb::module_& m) {
   nb::class_<LearnableLorentz, Module> c(
       m, "LearnableLorentz", nb::is_final(),
@@ -61,25 +80,7 @@ void bind_nn_lorentz(nb::module_& m) {
       .def_prop_ro("weight", &LorentzLinear::weight)
       .def_prop_ro("bias", &LorentzLinear::bias);
 
-  nb::class_<LorentzMLR, Module>(
-      m, "LorentzMLR", nb::is_final(),
-      "Multinomial logistic regression on the hyperboloid (Bdeir et al. 2024).\n\n"
-      "It maps (r, dim + 1) points to (r, classes) logits, which grow with the signed\n"
-      "distances to hyperplanes. Train it with `CrossEntropy`.\n\n"
-      "Parameters\n----------\n"
-      "dim : int\n"
-      "    The number of spatial coordinates.\n"
-      "classes : int\n"
-      "    The number of classes.\n"
-      "curvature : float, default -1.0\n"
-      "    The negative curvature.\n"
-      "name : str\n"
-      "    The prefix of the parameters' names in `state_dict`.\n"
-      "gain : float, default 1.0\n"
-      "    Scales the initial weights.\n"
-      "logit_scale : float, default 1.0\n"
-      "    Multiplies the logits and divides the initial weights, so that Adam moves the\n"
-      "    logits that much faster. Stored weights need the value that they were trained with.")
+  nb::class_<LorentzMLR, Module>(m, "LorentzMLR", nb::is_final(), kLorentzMlrDoc)
       .def(
           "__init__",
           [](LorentzMLR* self, std::int64_t dim, std::int64_t classes, double curvature,

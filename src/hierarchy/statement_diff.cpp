@@ -186,7 +186,7 @@ void compare_schemes(HierarchyDiff& diff) {
   }
   for (auto& [scheme, names] : diff.edited_schemes) {
     std::ranges::sort(names);
-    names.erase(std::ranges::unique(names).begin(), names.end());
+    names.erase(std::unique(names.begin(), names.end()), names.end());
   }
 }
 

@@ -8,6 +8,7 @@
 
 #include "nn/init.hpp"
 #include "ops/sparse_composed.hpp"
+#include "ops/temporary.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/regularise.hpp"
@@ -155,8 +156,9 @@ Tensor GraphAttention::attend(const Tensor& all, const SparseMatrix& adjacency) 
   const std::int64_t width = all.cols() / options_.heads;
   Dropout dropout(training() ? options_.dropout : 0.0);
 
-  // A GPU takes all heads at once. It draws each head's mask as the CPU does.
-  if (!all.device().is_cpu() && adjacency.nnz() > 0) {
+  // A GPU takes all heads at once if their scores fit. It draws each head's mask as the CPU does.
+  const std::int64_t scores = adjacency.nnz() * options_.heads;
+  if (!all.device().is_cpu() && scores > 0 && scores <= ops::most_temporary_numbers(all.device())) {
     Tensor weights = attention_by_heads(all, adjacency, options_.negative_slope);
     if (training() && options_.dropout > 0.0) {
       const Tensor ones = Tensor::ones(adjacency.nnz(), 1, {.device = all.device()});

@@ -151,6 +151,18 @@ Tensor column_sums(const SparseMatrix& a, const Tensor& entries) {
                        });
 }
 
+Tensor transposed_entries(const SparseMatrix& a, const Tensor& entries) {
+  const IndexTensor& order = SparsePattern::of(a)->transposed().order;
+  if (uses_general_kernels(a)) {
+    return ops::index_select(entries, order);
+  }
+  return record_linear(gathered(entries, order), "index_select", entries, a,
+                       [](const SparsePattern& pattern, const Tensor& gradient) {
+                         return gathered(gradient,
+                                         pattern.transposed().pattern->transposed().order);
+                       });
+}
+
 Tensor softmax_by_heads(const SparseMatrix& a, const Tensor& scores) {
   const SharedPattern& pattern = SparsePattern::of(a);
   const Tensor constant = scores.detach();

@@ -15,6 +15,8 @@ namespace spiraltorch::detail {
 [[nodiscard]] Tensor row_sums(const SparseMatrix& a, const Tensor& entries);
 /// For each column of the matrix, the sum over its entries.
 [[nodiscard]] Tensor column_sums(const SparseMatrix& a, const Tensor& entries);
+/// The entries in the order of the transposed matrix.
+[[nodiscard]] Tensor transposed_entries(const SparseMatrix& a, const Tensor& entries);
 
 /// The softmax over each row's entries, for each column of `scores`.
 [[nodiscard]] Tensor softmax_by_heads(const SparseMatrix& a, const Tensor& scores);

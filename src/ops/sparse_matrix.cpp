@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "ops/launch.hpp"
+#include "ops/sparse_composed.hpp"
 #include "ops/sparse_pattern.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -279,8 +280,7 @@ SparseMatrix SparseMatrix::index_select(const IndexTensor& rows) const {
 }
 
 SparseMatrix SparseMatrix::transpose() const {
-  const auto& [pattern, order] = pattern_->transposed();
-  return {pattern, ops::index_select(values_, order)};
+  return {pattern_->transposed().pattern, detail::transposed_entries(*this, values_)};
 }
 
 SparseMatrix SparseMatrix::to(DeviceId device) const {

@@ -284,7 +284,7 @@ HWY_AFTER_NAMESPACE();
 #if HWY_ONCE
 const spiraltorch::zspace::SoftSums& spiraltorch::zspace::soft_sums() {
   using namespace cpu;
-  static const SimdVersion<SoftSums> kVersions[] = {
+  static constexpr SimdVersion<SoftSums> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kSoftSums
 #include "backend/cpu/simd/versions.inc"
   };

@@ -52,6 +52,7 @@ TransportPlan::TransportPlan(const TransportCells& cells,
                              std::int64_t margin, std::int64_t units)
     : cells_(cells), units_(units), factors_(std::move(factors)) {
   std::vector<Region> supports;
+  supports.reserve(densities.size());
   for (const Numbers* density : densities) {
     supports.push_back(cells.support(*density));
   }
@@ -127,7 +128,7 @@ TransportPlan::Point TransportPlan::evaluate(Numbers potentials) const {
   const bool is_given = !wanted_.empty();
   const double log_total = is_given ? 0.0 : log_sum(mean);
   out.value = is_given ? dot(wanted_, mean) : log_total;
-  out.log_density = is_given ? log_wanted_ : std::move(mean);
+  out.log_density = is_given ? Numbers(log_wanted_) : std::move(mean);
   for (const Numbers& logs : brought) {
     out.attractions.push_back(plus(out.log_density, -1.0, logs));
   }

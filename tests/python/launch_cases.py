@@ -187,6 +187,13 @@ def growth(checking):
     return {name: [launches(CASES[name], rows) for rows in (8, 512)] for name in names}
 
 
+def growth_on_graphs():
+    """Beyond the 2,048 entries that one launch sorts."""
+    names = (name for name in CASES if "Graph" in name or "Sparse" in name)
+    dry = (name for name in names if name not in CHECKING)
+    return {name: [launches(CASES[name], rows) for rows in (512, 20_000)] for name in dry}
+
+
 # Real sizes.
 
 

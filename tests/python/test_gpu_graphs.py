@@ -62,11 +62,11 @@ def test_sparse_product_and_softmax_with_gradients(gpu):
 
 
 @pytest.mark.parametrize("kind", ["row", "symmetric"])
-def test_normalisation_of_learned_weights(gpu, kind):
+def test_normalisation_and_transpose_of_learned_weights(gpu, kind):
     def program():
         matrix = adjacency()
         weights = uniform(matrix.nnz, 1, 0.1, 2, requires_grad=True)
-        values = matrix.with_values(weights).normalize(kind).values()
+        values = matrix.with_values(weights).normalize(kind).transpose().values()
         weighted_sum(values).backward()
         return values, weights.grad
 

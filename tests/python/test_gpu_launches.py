@@ -52,6 +52,12 @@ def test_launches_do_not_grow_with_the_rows(gpu, checking):  # noqa: F811
     assert {name: pair for name, pair in counts.items() if pair[1] > 1.25 * pair[0] + 4} == {}
 
 
+def test_operations_on_a_graph_sort_nothing(gpu):  # noqa: F811
+    counts = evaluate(gpu, "growth_on_graphs()")
+    assert len(counts) == 7
+    assert {name: pair for name, pair in counts.items() if pair[1] > pair[0] + 8} == {}
+
+
 @pytest.mark.parametrize(
     ("arguments", "most"),
     [
@@ -59,6 +65,7 @@ def test_launches_do_not_grow_with_the_rows(gpu, checking):  # noqa: F811
         ("distances, 1024, 512", 50),
         ("on_large_graph, lambda: nn.GraphConv(64, 64), 64", 30),
         ("on_large_graph, lambda: nn.GraphAttention(64, 64, heads=8), 64", 150),
+        ("on_large_graph, lambda: nn.GraphAttention(8, 1024, heads=1024), 8", 100_000),  # by heads
         ("on_large_graph, lambda: lambda x, matrix: matrix @ x, 1024", 200),
     ],
 )

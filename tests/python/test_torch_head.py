@@ -152,13 +152,13 @@ def test_the_example_fine_tunes_saves_and_loads(root, tmp_path):
     names = (root / "examples" / "products.csv").read_text(encoding="utf-8").lower()
     words = ["[PAD]", "[UNK]", "[CLS]", "[SEP]", "[MASK]", *sorted(set(re.findall(r"\w+", names)))]
     (tmp_path / "vocab.txt").write_text("\n".join(words), encoding="utf-8")
-    sizes = {"hidden_size": 32, "intermediate_size": 32, "num_attention_heads": 2}
+    sizes = {"hidden_size": 128, "intermediate_size": 32, "num_attention_heads": 2}
     config = transformers.BertConfig(vocab_size=len(words), num_hidden_layers=1, **sizes)
     transformers.BertModel(config).save_pretrained(tmp_path)
 
     command = [sys.executable, root / "examples" / "hyperbolic_head.py", "--encoder", tmp_path]
-    command += ["--epochs", "1"]
+    command += ["--epochs", "3"]
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=600)
     losses = dict(re.findall(r"(\w+): accuracy .*, loss ([\d.]+)", done.stdout))
     assert list(losses) == ["hyperbolic", "linear"], done.stderr
-    assert max(map(float, losses.values())) < 4  # uniform predictions of 55 classes have 4.007
+    assert max(map(float, losses.values())) < 3.95  # uniform predictions of 55 classes have 4.007

@@ -12,7 +12,7 @@ from torch import Tensor
 from ..._core import InvalidArgument
 from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from ._hyperplanes import FARTHEST, Hyperplanes, Rows
+from ._hyperplanes import FARTHEST, Rows, _Hyperplanes
 from ._layer import (
     check_curvature_is_loaded,
     checked_positive,
@@ -24,7 +24,7 @@ from ._points import norm
 from ._precision import largest, widest_type
 
 
-class HyperbolicHead(Hyperplanes):
+class HyperbolicHead(_Hyperplanes):
     """A hyperbolic classifier in the place of `torch.nn.Linear`.
 
     Maps Euclidean features x (…, in_features) to logits (…, out_features). It maps x onto the
@@ -81,12 +81,12 @@ class HyperbolicHead(Hyperplanes):
 
     def _checked_input(self, x: Tensor) -> Tensor:
         x = checked_tensor(self._name, "x", x)
-        check_curvature_is_loaded(self._name, x, self.manifold)
         if x.shape[-1] != self.in_features:
             raise InvalidArgument(
                 f"[{self._name}] x: got shape {tuple(x.shape)}, expected {self.in_features} "
                 "Euclidean features along the last axis"
             )
+        check_curvature_is_loaded(self._name, x, self.manifold)
         return x
 
     def _radii(self, lengths: Tensor) -> Tensor:

@@ -91,7 +91,7 @@ class Rows(NamedTuple):
     gains: Tensor | None = None
 
 
-class Hyperplanes(Layer):
+class _Hyperplanes(Layer):
     """A hyperplane for each output: a row of `weight` is its normal, `offset` its position."""
 
     _kinds: tuple[type[Manifold], ...]
@@ -189,7 +189,7 @@ class Hyperplanes(Layer):
         return f"{self.in_features}, {len(self.weight)}"
 
 
-class _MLR(Hyperplanes):
+class _MLR(_Hyperplanes):
     def __init__(
         self,
         in_features: int,
@@ -257,7 +257,7 @@ class PoincareMLR(_MLR):
     _kinds = (PoincareBall,)
 
 
-class PoincareFC(Hyperplanes):
+class PoincareFC(_Hyperplanes):
     """The fully connected layer of the Poincaré ball (Shimizu et al. 2021).
 
     Maps points (…, in_features) to points (…, out_features), whose signed distances from the

@@ -77,7 +77,7 @@ class BatchNorm {
     const std::int64_t cols = x_.cols;
     const std::unique_ptr<Slopes[]> slopes(new Slopes[static_cast<std::size_t>(x_.rows)]);
     std::vector<double> sums = sum_rows<double>(
-        x_.rows, block_, kSums + 3 * cols, [&](std::int64_t i, double* to) HWY_ATTR {
+        x_.rows, block_, std::int64_t{kSums} + 3 * cols, [&](std::int64_t i, double* to) HWY_ATTR {
           slopes[static_cast<std::size_t>(i)] = row_backward(i, arriving.row(i), to);
         });
     double* by_mean = sums.data() + kSums;

@@ -182,7 +182,7 @@ namespace spiraltorch {
 
 const detail::PoolingLayerKernels& detail::pooling_layer_kernels() {
   using namespace cpu;  // the list of versions is written for it
-  static const SimdVersion<PoolingLayerKernels> kVersions[] = {
+  static constexpr SimdVersion<PoolingLayerKernels> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kPoolingLayers
 #include "backend/cpu/simd/versions.inc"
   };

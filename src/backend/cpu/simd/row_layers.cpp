@@ -215,7 +215,7 @@ namespace spiraltorch {
 
 const detail::RowLayerKernels& detail::row_layer_kernels() {
   using namespace cpu;  // the list of versions is written for it
-  static const SimdVersion<RowLayerKernels> kVersions[] = {
+  static constexpr SimdVersion<RowLayerKernels> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kRowLayers
 #include "backend/cpu/simd/versions.inc"
   };
