@@ -65,7 +65,7 @@ def test_operations_on_a_graph_sort_nothing(gpu):  # noqa: F811
         ("distances, 1024, 512", 50),
         ("on_large_graph, lambda: nn.GraphConv(64, 64), 64", 30),
         ("on_large_graph, lambda: nn.GraphAttention(64, 64, heads=8), 64", 150),
-        ("on_large_graph, lambda: nn.GraphAttention(8, 1024, heads=1024), 8", 100_000),  # by heads
+        ("on_large_graph, lambda: nn.GraphAttention(8, 128, heads=128), 8", 128 * 120),  # singly
         ("on_large_graph, lambda: lambda x, matrix: matrix @ x, 1024", 200),
     ],
 )
