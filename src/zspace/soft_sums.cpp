@@ -277,7 +277,7 @@ Numbers logarithms(Numbers masses) {
 }
 
 }  // namespace
-const zspace::SoftSums kSoftSums{along, to_columns, to_rows, exponentials, logarithms};
+constexpr zspace::SoftSums kSoftSums{along, to_columns, to_rows, exponentials, logarithms};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

@@ -170,9 +170,9 @@ detail::BatchNormGradients batch_norm_gradient(const detail::BatchNormCall& call
 }  // namespace
 }  // namespace row_loop
 
-const detail::PoolingLayerKernels kPoolingLayers{row_loop::batch_norm,
-                                                 row_loop::batch_norm_gradient, row_loop::centroids,
-                                                 row_loop::centroids_gradient};
+constexpr detail::PoolingLayerKernels kPoolingLayers{
+    row_loop::batch_norm, row_loop::batch_norm_gradient, row_loop::centroids,
+    row_loop::centroids_gradient};
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();

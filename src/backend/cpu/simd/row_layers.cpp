@@ -203,7 +203,7 @@ void logits_gradient(const LogitsCall& given, FloatRows arriving,
 }  // namespace
 }  // namespace row_loop
 
-const detail::RowLayerKernels kRowLayers{
+constexpr detail::RowLayerKernels kRowLayers{
     row_loop::are_on_hyperboloid, row_loop::lift,   row_loop::lift_gradient,  row_loop::split,
     row_loop::split_gradient,     row_loop::logits, row_loop::logits_gradient};
 
