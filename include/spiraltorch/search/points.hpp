@@ -42,8 +42,10 @@ auto&& get(Points&& points) noexcept {
 
 }  // namespace spiraltorch::search
 
+/// @cond
 template <>
 struct std::tuple_size<spiraltorch::search::PointRows> : std::integral_constant<std::size_t, 2> {};
 template <std::size_t kMember>
 struct std::tuple_element<kMember, spiraltorch::search::PointRows>
     : std::tuple_element<kMember, std::pair<std::vector<double>, std::int64_t>> {};
+/// @endcond
