@@ -175,8 +175,7 @@ void separate_namesakes(const Evidence& e, TableLayout& layout) {
 
 // Whether a column such as "ID" has an id for each row, and most of them are IRIs.
 bool holds_own_iris(const Evidence& e, std::size_t column) {
-  if (!io::is_listed("id identifier conceptid termid", e.words[column].word) ||
-      !e.is_key(column)) {
+  if (!io::is_listed("id identifier conceptid termid", e.words[column].word) || !e.is_key(column)) {
     return false;
   }
   std::size_t iris = 0;
