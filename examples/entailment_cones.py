@@ -29,11 +29,21 @@ Keys = NDArray[np.int64]  # one number for each pair
 Labelled = tuple[Pairs, NDArray[np.bool_]]
 
 
+def sole_root(tree: st.Hierarchy) -> int:
+    """Its index, or -1 if there are several roots."""
+    return tree.index(tree.roots()[0]) if len(tree.roots()) == 1 else -1
+
+
+def energies_above(points: Tensor, node: int) -> NDArray[np.float32]:
+    """The energy of each node as an ancestor of this one."""
+    return nn.entailment_energy(points, points.index_select([node] * len(points))).numpy()[:, 0]
+
+
 def split(tree: st.Hierarchy, draw: np.random.Generator) -> tuple[Pairs, Pairs, Pairs, Keys]:
     """The pairs for training, validation and test, and the keys of all. A sole root has none."""
     pairs = np.array([(above, below) for below, above, _ in tree.closure().edges])
     edges = np.array([(above, below) for below, above, _ in tree.edges])
-    root = tree.index(tree.roots()[0]) if len(tree.roots()) == 1 else -1
+    root = sole_root(tree)
     is_edge, is_kept = np.isin(keys(pairs), keys(edges)), pairs[:, 0] != root
     others = draw.permutation(pairs[is_kept & ~is_edge])
     held = len(others) // 20
@@ -119,10 +129,10 @@ def run(tree: st.Hierarchy, epochs: int, seed: int = 0) -> tuple[Tensor, float]:
 def query_threshold(tree: st.Hierarchy, points: Tensor) -> float:
     """The energy with the best F1 on a sample of queries. A query meets all nodes, so it has far
     more than ten false candidates for each ancestor."""
-    root = tree.index(tree.roots()[0]) if len(tree.roots()) == 1 else -1
+    root = sole_root(tree)
     energies, are_true = [], []
     for node in np.random.default_rng(0).permutation(len(tree))[:QUERIES].tolist():
-        energy = nn.entailment_energy(points, points.index_select([node] * len(tree))).numpy()[:, 0]
+        energy = energies_above(points, node)
         nearest = np.argsort(energy, kind="stable")[:CANDIDATES]
         nearest = nearest[(nearest != node) & (nearest != root)]
         energies.append(energy[nearest])
@@ -149,7 +159,7 @@ def answer(options: argparse.Namespace) -> None:
     tensors, facts = load(options.model, "entailment_cones.py")
     points, names = tensors["points"], facts["names"]
     node = number_of(options.query, names, "node")
-    energy = nn.entailment_energy(points, points.index_select([node] * len(names))).numpy()[:, 0]
+    energy = energies_above(points, node)
     for i in np.argsort(energy, kind="stable")[: (energy <= facts["threshold"]).sum()]:
         if i != node and [names[i]] != facts["roots"]:
             print(f"{names[i]}\t{energy[i]:.3f}")

@@ -135,15 +135,16 @@ def read_features(path: pathlib.Path, number: dict[str, int]) -> Features:
 def are_words(features: Features) -> bool:
     """Mostly 0 and never negative, with several entries in a row and no column that all rows have,
     as a measurement beside one-hot columns would be."""
-    is_sparse = isinstance(features, st.SparseMatrix)
     values = features.values() if isinstance(features, st.SparseMatrix) else features
     is_used = (values > 0).to_tensor()
     used = is_used.sum().item()
     if not features.rows < used <= features.rows * features.cols / 10 or values.min().item() < 0:
         return False
     if isinstance(features, st.SparseMatrix):
-        is_used = features.with_values(is_used).transpose() @ st.Tensor.ones(features.rows, 1)
-    return (is_used if is_sparse else is_used.sum(axis=0)).max().item() < features.rows
+        by_column = features.with_values(is_used).transpose() @ st.Tensor.ones(features.rows, 1)
+    else:
+        by_column = is_used.sum(axis=0)
+    return by_column.max().item() < features.rows
 
 
 def prepared(features: Features, normalize: bool = True) -> Features:

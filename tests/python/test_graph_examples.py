@@ -157,9 +157,9 @@ def test_roth_takes_a_published_split_and_answers_from_its_file(tmp_path, flags)
     pairs = [(a, b) for a in range(100) for b in range(100) if a != b and a // 10 == b // 10]
     triples = [(f"p{a}", "works with", f"p{b}") for a, b in pairs]
     triples += [(f"p{a}", "in", f"team{a // 10}") for a in range(1, 100)]
-    strangers = [("x", "in", "team0"), ("x", "works with", "y"), ("p1", "works with", "y")]
+    unseen = [("x", "in", "team0"), ("x", "works with", "y"), ("p1", "works with", "y")]
     written(tmp_path / "train.txt", [x for i, x in enumerate(triples) if i % 20 > 1], "\r\n")
-    written(tmp_path / "test.txt", triples[1::20] + strangers)
+    written(tmp_path / "test.txt", triples[1::20] + unseen)
     assert "valid.txt is missing" in run("knowledge_graph.py", tmp_path, fails=True).stderr
 
     written(tmp_path / "valid.txt", triples[::20])

@@ -326,6 +326,9 @@ class SkosWriter {
 
   // A deleted row leaves the links to it in other rows. Other vocabularies have relatedMatch.
   void warn_of_dangling_links() {
+    if (statements_.rows.empty()) {
+      return;  // a plain hierarchy needs no set of its IRIs
+    }
     const std::unordered_set<std::string_view> concepts(iris_.begin(), iris_.end());
     std::set<std::string> rows, targets;
     for (const Statements::Row& row : statements_.rows) {

@@ -161,9 +161,6 @@ class LorentzBatchNorm(Layer):
         if name == "training" and "settings" in self._modules:
             self.settings.training = value
 
-    def _uses_batch_statistics(self) -> bool:
-        return bool(self.training and self.settings.training)
-
     def add_module(self, name: str, module: torch.nn.Module | None) -> None:
         """Adds a child `module` under `name`, as `convert_sync_batchnorm` does."""
         if name == "settings" and module is not None:
@@ -178,7 +175,7 @@ class LorentzBatchNorm(Layer):
 
     def forward(self, x: Tensor) -> Tensor:
         x, kappa = self._points("x", x, self.num_features), kappa_of(self.manifold)
-        is_training = self._uses_batch_statistics()
+        is_training = self.training and self.settings.training
         if is_training and x.numel() < 2 * x.shape[-1]:
             raise InvalidArgument(
                 f"[{self._name}] x: got shape {tuple(x.shape)}, expected at least 2 points in "
