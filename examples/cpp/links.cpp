@@ -30,7 +30,8 @@ int main() {
   const nn::Parameter features(0.1 * st::Tensor::randn(split.nodes, 16));
   nn::HyperbolicGraphConv layer(16, 16, ball, "conv", {.relu = false, .euclidean_input = true});
   const auto distances = [&](const st::Tensor& points, const st::IndexTensor& pairs) {
-    return ball.dist(points[pairs.slice({}, {0, 1})], points[pairs.slice({}, {1, 2})], true);
+    return ball.dist(st::ops::index_select(points, pairs.slice({}, {0, 1})),
+                     st::ops::index_select(points, pairs.slice({}, {1, 2})), true);
   };
 
   // Each batch of edges gets as many pairs without an edge.

@@ -1,6 +1,5 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
-#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
@@ -24,10 +23,6 @@ Tensor Tensor::reshape(std::int64_t r, std::int64_t c) const { return ops::resha
 Tensor Tensor::slice(Slice r, Slice c) const { return ops::slice(*this, r, c); }
 Tensor Tensor::row(std::int64_t i) const {
   return ops::slice(*this, ops::index_slice("row", "row", i, rows()), Slice{});
-}
-// NOLINTNEXTLINE(readability-const-return-type)
-const Tensor Tensor::operator[](const IndexTensor& rows) const {
-  return ops::index_select(*this, rows.to(device()));
 }
 
 Tensor Tensor::add(const Tensor& o) const { return ops::add(*this, o); }

@@ -39,10 +39,10 @@ def compile_lines(include: pathlib.Path, lines: list[str], *flags: str) -> dict[
 def signatures_in(include: pathlib.Path) -> dict[str, str]:
     """Returns the type of each public function whose address can be taken."""
     names = [
-        f"{scope}::{name}"
+        f"{scope}::{name.replace(' ', '')}"
         for scope, kinds in names_in(include).items()
         for name in kinds.get("functions", [])
-        if scope and "detail" not in scope and name.isidentifier() and not scope.endswith(f"::{name}")
+        if scope and "detail" not in scope and not name.startswith("~") and not scope.endswith(f"::{name}")
     ]
     failed = compile_lines(include, [f"using T{i} = decltype(&{n});" for i, n in enumerate(names)], "-fsyntax-only")
     calls = [f'show<decltype(&{n})>("{n}");' for i, n in enumerate(names) if i not in failed]

@@ -48,12 +48,6 @@ st::Tensor correct_writes(st::Tensor& x, const st::Tensor& y, nn::PoincareBatchN
   return st::Tensor::cat_rows({either(true), x[0], x.slice({0, 1}, {})});
 }
 
-template <class Rows>
-concept CanFill = requires(st::Tensor x, Rows rows) {
-  x[rows].fill_(0);
-};
-static_assert(!CanFill<st::IndexTensor>);
-
 void unnamed_scopes() {
   st::InterruptScope([] {});                          // warning: nodiscard
   st::ProgressScope([](const st::CallProgress&) {});  // warning: nodiscard

@@ -31,7 +31,7 @@ concept Integer = std::integral<T> && !std::same_as<T, bool>;
 /// @code
 ///   const IndexTensor edges(3, 2, {0, 1, 1, 2, 2, 0});
 ///   const IndexTensor batch = edges.slice({0, 2}, {});
-///   const Tensor sources = Tensor::randn(3, 8)[batch.slice({}, {0, 1})];
+///   const Tensor sources = ops::index_select(Tensor::randn(3, 8), batch.slice({}, {0, 1}));
 /// @endcode
 class SPIRALTORCH_API IndexTensor {
  public:

@@ -58,7 +58,6 @@ struct Number {
 };
 }  // namespace detail
 
-class IndexTensor;
 class TensorElement;
 class TensorRow;
 
@@ -208,10 +207,6 @@ class SPIRALTORCH_API Tensor {
   [[nodiscard]] TensorElement operator()(std::int64_t i, std::int64_t j) &;
   /// Row i, a copy, of which [j] is an element.
   [[nodiscard]] TensorRow operator[](std::int64_t i) const;
-  /// Returns a copy of the listed rows, as `ops::index_select` does. It is const so that a write to
-  /// it, which would be lost, does not compile.
-  // NOLINTNEXTLINE(readability-const-return-type)
-  [[nodiscard]] const Tensor operator[](const IndexTensor& rows) const;
 
   // --- arithmetic (broadcasting: (1,c), (r,1), (1,1)) ---------------------------------------
   [[nodiscard]] Tensor add(const Tensor& o) const;

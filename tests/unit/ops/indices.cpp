@@ -61,10 +61,10 @@ TEST_CASE("a list of numbers selects rows of a tensor and nodes of a graph") {
   const Tensor x(3, 1, {10, 20, 30}, {.requires_grad = true});
   const std::vector<int> rows{2, 0, 2};
   CHECK(ops::index_select(x, {2, 0, 2}).data() == std::vector<float>{30, 10, 30});
-  CHECK(x[rows].data() == std::vector<float>{30, 10, 30});
-  x[rows].sum().backward();
+  CHECK(ops::index_select(x, rows).data() == std::vector<float>{30, 10, 30});
+  ops::index_select(x, rows).sum().backward();
   CHECK(x.grad()->data() == std::vector<float>{1, 0, 2});
-  check_error(Errc::out_of_range, [&] { (void)x[std::vector{3}]; });
+  check_error(Errc::out_of_range, [&] { (void)ops::index_select(x, std::vector{3}); });
 
   const auto path = SparseMatrix::from_edges({{0, 1}, {1, 2}});
   CHECK(path.sample_neighbors({2}, {-1}).nodes.tolist() == Rows{{2, 1}});
