@@ -222,6 +222,18 @@ def test_no_iri_ends_in_a_separator(cell):
     assert read(table, "t.csv").to_columns("concepts")["exactMatch"][1] == f"{first}|{second}"
 
 
+@pytest.mark.filterwarnings("ignore:write")
+@pytest.mark.parametrize(
+    ("name", "layout"),
+    [("t.csv", "concepts"), ("t.csv", "edges"), ("t.json", "edges"), ("t.graphml", "edges")],
+)
+def test_written_iris_that_end_in_a_separator_are_read_whole(name, layout):
+    iris = ["http://x.example/Robotics;", "http://x.example/Yes,"]
+    tools = read(TOOLS + f":saws skos:exactMatch <{iris[0]}>, <{iris[1]}> .")
+    tools.write(name, layout=layout)
+    assert "|".join(iris) in Hierarchy.read(name).to_columns("concepts")["exactMatch"]
+
+
 @pytest.mark.parametrize("title", ["ID", "identifier", "Concept ID", "URI"])
 def test_a_column_of_iris_names_the_concepts(title):
     rows = f"{V}1,soil,\n{V}2,clay,soil\n{V}3,sand,soil\n{V}4,loam,soil\n{V}5,kaolin,clay\n"

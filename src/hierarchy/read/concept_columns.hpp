@@ -23,6 +23,7 @@ struct ConceptColumn {
   bool has_label_language = false;  ///< whether the column `kLabelLanguage` gives the tag
   bool is_common_word = false;      ///< "note": an ordinary table may have such a title
   bool is_plain_label = false;      ///< "label_fi": its position decides whether it is shown
+  bool is_as_written = false;       ///< the file may be one that `write` made
   std::size_t column = 0;
 };
 

@@ -120,6 +120,7 @@ void find_concept_columns(const ReadOptions& options, TableLayout& layout) {
     auto column = parse_concept_title(layout.titles[c]);
     if (!column) continue;
     column->column = c;
+    column->is_as_written = std::ranges::count(layout.titles, "parent") > 0;
     is_thesaurus = is_thesaurus || (!column->is_common_word && !column->has_label_language);
     const bool is_label = is_preferred(*column) && (c == layout.label || c == layout.child) &&
                           layout.more_labels.empty();
@@ -167,8 +168,10 @@ void add_node_cells(const std::map<std::int32_t, NodeCells>& cells, NodeNames& n
     add_tagged(*out, node, TextRole::definition, cell("definition"), cell(kDefinitionLanguage));
     if (!cell("definition").empty()) names.definitions.emplace(node, cell("definition"));
     for (const auto& [key, value] : own) {
-      if (const auto column = parse_concept_title(key); column && key != "definition")
+      if (auto column = parse_concept_title(key); column && key != "definition") {
+        column->is_as_written = true;
         add_items(*out, node, *column, split_items(value, *column), cell(kLabelLanguage));
+      }
     }
   }
   out->sort();
