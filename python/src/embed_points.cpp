@@ -115,7 +115,8 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       [](std::vector<std::string> names, GivenPoints points, const Stated<std::string>& manifold,
          Stated<double> curvature) {
         auto rows = points_of("from_points", points);
-        const auto space = settle_space("from_points", rows, {manifold.value, curvature.value});
+        const st::detail::StatedSpace stated{manifold.value, curvature.value};
+        const auto space = stated.settle("from_points", rows.space);
         const Unlock unlock;
         return HierarchyEmbedding::from_points(std::move(names), rows, {space.first, space.second});
       },

@@ -57,14 +57,6 @@ st::detail::KnownSpace space_in_pytorch(nb::handle object) {
                                    nb::cast<double>(found[2])};
 }
 
-std::pair<std::string, double> settle_space(const char* op, PointRows& points,
-                                            const st::detail::StatedSpace& stated) {
-  const st::detail::KnownSpace recorded = std::exchange(points.space, {});
-  std::pair out{stated.manifold_for(recorded), stated.curvature_for(recorded)};
-  st::detail::warn_of_other_space(op, recorded, out.first, out.second);
-  return out;
-}
-
 PointRows points_of(const char* op, nb::handle object) {
   if (const st::Tensor* tensor = tensor_in(object)) return {*tensor};
   if (const st::detail::KnownSpace space = space_in_pytorch(object)) {

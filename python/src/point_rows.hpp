@@ -13,9 +13,3 @@
 
 /// Returns the space of a ManifoldParameter of PyTorch, and nothing for other objects.
 [[nodiscard]] st::detail::KnownSpace space_in_pytorch(nb::handle object);
-
-/// Returns the manifold and the curvature in which points are read, and warns if they carry others.
-/// It removes their record, so that the library takes a stated default as it is.
-[[nodiscard]] std::pair<std::string, double> settle_space(const char* op,
-                                                          st::search::PointRows& points,
-                                                          const st::detail::StatedSpace& stated);

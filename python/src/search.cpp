@@ -220,7 +220,8 @@ void bind_search(nb::module_& m) {
       [](Index* self, GivenPoints points, Names names, const Stated<std::string>& manifold,
          Stated<double> curvature) {
         auto rows = points_of("Index", points);
-        const auto space = settle_space("Index", rows, {manifold.value, curvature.value});
+        const st::detail::StatedSpace stated{manifold.value, curvature.value};
+        const auto space = stated.settle("Index", rows.space);
         const Unlock unlock;
         new (self) Index(rows, {space.first, space.second,
                                 names ? *std::move(names) : std::vector<std::string>()});

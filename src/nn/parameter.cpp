@@ -56,6 +56,7 @@ Tensor own_copy(const Tensor& tensor, const Manifold& manifold) {
 Parameter::Parameter(const Tensor& tensor, const Manifold& manifold, bool requires_grad)
     : Tensor(detail::in_space(own_copy(tensor, manifold), detail::record_of(manifold))) {
   impl()->sink = std::make_shared<State>(manifold);
+  impl()->storage->is_of_parameter = true;
   requires_grad_(requires_grad);
 }
 
@@ -96,6 +97,7 @@ void Parameter::move_to(DeviceId device) {
   std::optional<Tensor> gradient;
   if (impl()->grad) gradient = impl()->grad->to(device);
   impl()->storage = moved.impl()->storage;
+  impl()->storage->is_of_parameter = true;
   impl()->grad = std::move(gradient);
 }
 

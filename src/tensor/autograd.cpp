@@ -410,6 +410,7 @@ void connect(const Tensor& result, std::string_view op, const std::vector<Tensor
 }  // namespace
 
 void detail::add_outside_writer(const Tensor& x) {
+  watch_space(x);
   x.impl()->storage->writers.fetch_add(1);
   const auto result = x.impl()->storage->result.lock();
   if (result == nullptr || result->node == nullptr || result->node->is_freed()) return;
@@ -504,6 +505,7 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
   if (target.impl()->requires_grad && recording) refuse("a tracked leaf outside no_grad");
   detail::unshare(target);
   if (target.impl()->space && target.impl()->sink == nullptr) {
+    detail::watch_space(target);  // for the other handles of its memory
     target.impl()->space.reset();
   }
   if (extent == Extent::whole) return;

@@ -1,13 +1,16 @@
 // Finds the space of points, and reconciles it with the one that a caller states.
 #include "spiraltorch/tensor/recorded_space.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <map>
+#include <span>
 
 #include "base/json.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 
 namespace spiraltorch::detail {
@@ -30,6 +33,10 @@ std::optional<double> stored_number(const SafetensorsFile& file, const char* key
   }
 }
 
+const float* host_values(const Tensor& points) {
+  return static_cast<const float*>(host_view(*points.buffer()));
+}
+
 std::string space_text(std::string_view manifold, double curvature) {
   return manifold == "euclidean" ? "Euclidean space"
                                  : text("'", manifold, "' with curvature ", curvature);
@@ -50,13 +57,47 @@ double StatedSpace::curvature_for(const KnownSpace& recorded) const {
   return curvature.value_or(recorded && manifold != "euclidean" ? recorded->curvature : -1.0);
 }
 
-const KnownSpace& space_of(const Tensor& points) noexcept { return points.impl()->space; }
+std::pair<std::string, double> StatedSpace::settle(std::string_view op,
+                                                   KnownSpace& recorded) const {
+  std::pair out{manifold_for(recorded), curvature_for(recorded)};
+  warn_of_other_space(op, std::exchange(recorded, {}), out.first, out.second);
+  return out;
+}
+
+const KnownSpace& space_of(const Tensor& points) noexcept {
+  static constexpr KnownSpace kUnknown;
+  const TensorImpl& impl = *points.impl();
+  if (!impl.space || impl.storage->watched < 0) {
+    return impl.space;
+  }
+  const Storage& storage = *impl.storage;
+  const float now = host_values(points)[storage.watched];
+  return now == storage.watched_value ? impl.space : kUnknown;
+}
 
 Tensor in_space(Tensor points, const KnownSpace& space) {
   if (points.defined()) {
     points.impl()->space = space;
   }
   return points;
+}
+
+void watch_space(const Tensor& points) {
+  const TensorImpl& impl = *points.impl();
+  if (!impl.space || !points.device().is_cpu()) {
+    return;
+  }
+  Storage& storage = *impl.storage;
+  if (impl.sink != nullptr || storage.is_of_parameter || storage.watched >= 0) {
+    return;
+  }
+
+  const std::span values(host_values(points), static_cast<std::size_t>(points.size()));
+  const auto found = std::ranges::find_if(values, [](float value) { return value != 0.0F; });
+  if (found != values.end()) {
+    storage.watched_value = *found;
+    storage.watched = found - values.begin();
+  }
 }
 
 KnownSpace stored_space(const SafetensorsFile& file, const std::string& name) {

@@ -120,6 +120,34 @@ def test_copies_and_rows_keep_the_manifold_and_computed_tensors_do_not() -> None
     assert Index(table).curvature == -4.0
 
 
+@pytest.mark.parametrize(
+    "view",
+    [np.asarray, np.from_dlpack, st.Tensor.numpy, st.Tensor.detach, lambda x: x.detach().numpy()],
+)
+def test_a_copy_that_is_rescaled_through_shared_memory_loses_its_space(view: Any) -> None:
+    points = table_at(-4.0).detach().clone()
+    shared = view(points)
+    assert first_distance(Index(points)) == distance_at(-4.0)
+
+    # Twice the coordinates at a quarter of the curvature are twice as far apart.
+    if isinstance(shared, st.Tensor):
+        shared.copy_(2 * shared)
+    else:
+        shared *= 2
+    for changed in (points, points.clone(), points[[0, 1]]):
+        assert first_distance(Index(changed)) / 2 == distance_at(-4.0)
+
+
+def test_views_of_a_parameter_keep_its_space_while_it_trains() -> None:
+    table = table_at(-4.0)
+    points = table.detach()
+    shared = points.numpy()
+    with st.no_grad():
+        table.copy_(0.5 * table)
+    assert shared[0, 0] == pytest.approx(0.225)
+    assert Index(points).curvature == -4.0
+
+
 @pytest.mark.parametrize("stated", [-1.0, -1, -2.0])
 def test_a_stated_curvature_is_used_with_one_warning(stated: float, tmp_path: Path) -> None:
     table = table_at(-4.0)

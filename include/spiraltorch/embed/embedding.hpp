@@ -200,6 +200,15 @@ struct PointSpace {
   double curvature = -1.0;
 };
 
+class HierarchyEmbedding;
+
+namespace detail {
+/// `HierarchyEmbedding::read_points` for callers who can tell a stated default from none.
+[[nodiscard]] SPIRALTORCH_API HierarchyEmbedding read_points(const std::string& path,
+                                                             std::vector<std::string> names,
+                                                             const StatedSpace& stated);
+}  // namespace detail
+
 /// The nearest nodes of several, nearest first, on the embedding's device. k is less than was asked
 /// for where there are fewer other nodes.
 struct EmbeddingNeighbours {
@@ -476,6 +485,9 @@ class SPIRALTORCH_API HierarchyEmbedding {
 
  private:
   friend SPIRALTORCH_API dataset::NamedPoints named_points(const HierarchyEmbedding& embedding);
+  friend HierarchyEmbedding detail::read_points(const std::string& path,
+                                                std::vector<std::string> names,
+                                                const detail::StatedSpace& stated);
   friend class search::Index;
   friend struct EmbeddingState;
   template <class F>
@@ -541,12 +553,5 @@ class SPIRALTORCH_API HierarchyEmbedding {
   EmbeddingOptions options_;
   Current current_;
 };
-
-namespace detail {
-/// `HierarchyEmbedding::read_points` for callers who can tell a stated default from none.
-[[nodiscard]] SPIRALTORCH_API HierarchyEmbedding read_points(const std::string& path,
-                                                             std::vector<std::string> names,
-                                                             const StatedSpace& stated);
-}  // namespace detail
 
 }  // namespace spiraltorch

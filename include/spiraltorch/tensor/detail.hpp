@@ -30,6 +30,11 @@ struct Storage {
       result;                     ///< the recorded operation's result that lies here, if one does
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
 
+  // Changes through shared memory: see `watch_space`.
+  std::atomic<bool> is_of_parameter{false};
+  std::atomic<std::int64_t> watched{-1};  ///< the position of an element, or −1
+  std::atomic<float> watched_value{0.0F};
+
   // Copy on write: see `reshaped`.
   std::mutex lending;               ///< guards changes of these members
   std::atomic<bool> lent{false};    ///< another storage may have the same buffer

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/base/limits.hpp"
@@ -41,12 +42,19 @@ struct StatedSpace {
   /// The stated value, else the recorded one, else that of the ball of curvature −1.
   [[nodiscard]] SPIRALTORCH_API std::string manifold_for(const KnownSpace& recorded) const;
   [[nodiscard]] SPIRALTORCH_API double curvature_for(const KnownSpace& recorded) const;
+  /// Returns both, and warns if they differ from the record. It clears the record, so that a stated
+  /// default is then taken as it is.
+  [[nodiscard]] SPIRALTORCH_API std::pair<std::string, double> settle(std::string_view op,
+                                                                      KnownSpace& recorded) const;
 };
 
 [[nodiscard]] SPIRALTORCH_API const KnownSpace& space_of(const Tensor& points) noexcept;
 /// Records the space of a new tensor, and returns it. A change in place removes the record, except
 /// from a parameter.
 SPIRALTORCH_API Tensor in_space(Tensor points, const KnownSpace& space);
+/// Precedes changes through shared host memory, such as a NumPy view's. The record ends if the
+/// first coordinate that is not 0 changes, as it does when the points are rescaled or converted.
+void watch_space(const Tensor& points);
 
 /// Returns the space that a file records for one of its matrices.
 [[nodiscard]] KnownSpace stored_space(const SafetensorsFile& file, const std::string& name);

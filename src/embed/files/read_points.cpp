@@ -324,9 +324,8 @@ HierarchyEmbedding with_labels(const HierarchyEmbedding& points, std::vector<std
 }
 
 // An embedding's own file keeps its space, whatever is stated.
-HierarchyEmbedding read_embedding(const std::string& path, std::vector<std::string> names,
-                                  const detail::StatedSpace& stated) {
-  HierarchyEmbedding own = HierarchyEmbedding::load(path);
+HierarchyEmbedding with_names(HierarchyEmbedding own, std::vector<std::string> names,
+                              const detail::StatedSpace& stated) {
   const PointSpace space{own.options().manifold, own.options().curvature};
   if (stated.manifold.value_or(space.manifold) != space.manifold ||
       stated.curvature.value_or(space.curvature) != space.curvature) {
@@ -355,8 +354,9 @@ HierarchyEmbedding detail::read_points(const std::string& path, std::vector<std:
   if (holds_tensors(head)) {
     SafetensorsFile file = read_safetensors(kRead, path);
     if (file.metadata["format"].starts_with("spiraltorch.embedding/")) {
+      HierarchyEmbedding own = HierarchyEmbedding::read(file, path);
       file = {};
-      return read_embedding(path, std::move(names), stated);
+      return with_names(std::move(own), std::move(names), stated);
     }
     read = read_tensors(file, path, stated.curvature.has_value());
   } else {
@@ -372,11 +372,9 @@ HierarchyEmbedding detail::read_points(const std::string& path, std::vector<std:
     for (std::int64_t row = 0; row < read.points.rows; ++row) read.names.push_back(text(row));
   }
 
-  const KnownSpace recorded = std::exchange(read.points.space, {});
-  const PointSpace space{stated.manifold_for(recorded), stated.curvature_for(recorded)};
-  warn_of_other_space(kRead, recorded, space.manifold, space.curvature);
+  const auto [manifold, curvature] = stated.settle(kRead, read.points.space);
   HierarchyEmbedding out =
-      HierarchyEmbedding::from_points(std::move(read.names), read.points, space);
+      HierarchyEmbedding::from_points(std::move(read.names), read.points, {manifold, curvature});
   return read.labels.empty() ? out : with_labels(out, std::move(read.labels));
 }
 
