@@ -3,6 +3,7 @@
 import copy
 import inspect
 import os
+import pickle
 
 import pytest
 
@@ -252,16 +253,16 @@ def test_an_averaged_model_follows_an_old_checkpoint(use_buffers, then):
     assert list(average.module.state_dict()) == list(block.state_dict())
 
 
-def test_it_does_so_without_reading_a_gpus_memory():
-    class OnGpu(torch.Tensor):
-        __torch_function__ = torch._C._disabled_torch_function_impl
-        is_cpu = False
+@pytest.mark.parametrize("copied", [copy.deepcopy, lambda m: pickle.loads(pickle.dumps(m))])
+def test_a_copy_of_an_averaged_model_follows_by_itself(copied):
+    block = nn.LorentzTransformerEncoderLayer(8, 2, 16)
+    first = torch.optim.swa_utils.AveragedModel(block)
+    second = copied(first)
+    second.update_parameters(block_and_average()[0])
+    assert (first.module.residual1.mode, second.module.residual1.mode) == ("sum", "centroid")
+    assert (first.n_averaged, second.n_averaged) == (0, 1)
 
-        def item(self):
-            raise AssertionError("the host waits")
 
-    block, average = block_and_average()
-    for residual in (average.module.residual1, average.module.residual2):
-        residual._buffers["is_centroid"].__class__ = OnGpu
-    x = nn.add_time(torch.randn(2, 5, 8))
-    assert_close(average(x), block(x))
+def test_every_buffer_of_a_block_is_in_its_state():
+    block = nn.LorentzTransformerEncoderLayer(8, 2, 16)
+    assert dict(block.named_buffers()).keys() <= block.state_dict().keys()

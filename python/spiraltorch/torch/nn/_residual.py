@@ -4,22 +4,23 @@
 
 from __future__ import annotations
 
+import functools
 import warnings
 from typing import Any
 
 import torch
 from torch import Tensor
+from torch.nn.modules.module import register_module_module_registration_hook
+from torch.optim.swa_utils import AveragedModel
 
 from ..._core import InvalidArgument
 from .._formulas import LEAST_NORM
-from .._loading import real_device, version_of
 from .._manifolds import Lorentz
 from ._layer import Layer, check_broadcast, checked_positive, kappa_of
 from ._points import dot, lift, norm, times
 from ._precision import refuse_second_derivative
 
 _WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
-_FLAG = "is_centroid"
 
 
 class _Midpoint(torch.autograd.Function):
@@ -132,11 +133,7 @@ class BlockResidual(LorentzResidual):
     """A sum, unless it has loaded the weight of a centroid, as earlier blocks stored it.
 
     The name of the parameter tells the two apart, because every format of a state keeps names.
-    A flag among the buffers repeats the mode for copies that follow a model's parameters and
-    buffers, such as an `AveragedModel`. It is read only after something else has written to it.
     """
-
-    _constant_buffers = (_FLAG,)
 
     def __init__(self, initial_weight: float, **options: Any) -> None:
         super().__init__(**options)
@@ -150,62 +147,14 @@ class BlockResidual(LorentzResidual):
     def _set_mode(self, mode: str) -> None:
         self.mode = mode
         self._parameters[_WEIGHT_NAMES[mode]] = self._parameters.popitem()[1]
-        self._write_flag(self._buffers.get(_FLAG))
-
-    def _write_flag(self, beside: Tensor | None) -> None:
-        device = real_device() if beside is None or beside.is_meta else beside.device
-        with torch.inference_mode(False):
-            flag = torch.full((), float(self.mode == "centroid"), device=device)
-        self._buffers[_FLAG], self._flag_version = flag, flag._version
-        self._non_persistent_buffers_set.add(_FLAG)
-
-    def _knows_mode(self, *, may_wait: bool = False) -> bool:
-        """Follows a changed flag, unless the host would have to wait for a GPU."""
-        flag = self._buffers[_FLAG]
-        if torch.compiler.is_compiling() or version_of(flag) == self._flag_version:
-            return True
-        if flag.is_cpu or (may_wait and not flag.is_meta):
-            self._set_mode("centroid" if flag.item() > 0.5 else "sum")
-            return True
-        return False
-
-    def _is_sum(self) -> bool:
-        return self._knows_mode() and self.mode == "sum"
-
-    def _space(self, x: Tensor, y: Tensor, kappa: float | Tensor) -> Tensor:
-        if self._knows_mode():
-            return super()._space(x, y, kappa)
-        return torch.where(self._buffers[_FLAG] > 0.5, self._centroid(x, y, kappa), self._sum(x, y))
-
-    def _apply(self, *arguments: Any, **options: Any) -> Any:
-        self._knows_mode(may_wait=True)
-        super()._apply(*arguments, **options)
-        self._write_flag(self._buffers[_FLAG])
-        return self
-
-    def __getstate__(self) -> Any:
-        self._knows_mode(may_wait=True)
-        return super().__getstate__()
-
-    def __setstate__(self, state: dict[str, Any]) -> None:
-        super().__setstate__(state)
-        self._write_flag(self.weight)
 
     def __getattr__(self, name: str) -> Any:
         return super().__getattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name)
 
     def __setattr__(self, name: str, value: Any) -> None:
-        if name == _FLAG:  # transformers assigns uninitialised memory
-            self._write_flag(value)
-        else:
-            super().__setattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name, value)
-
-    def _save_to_state_dict(self, *arguments: Any) -> None:
-        self._knows_mode(may_wait=True)
-        super()._save_to_state_dict(*arguments)
+        super().__setattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name, value)
 
     def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
-        self._knows_mode(may_wait=True)
         if prefix + "weight" in state:  # also if it was merged into this block's own state
             state.pop(prefix + "sum_weight", None)
         for mode, name in _WEIGHT_NAMES.items():
@@ -213,8 +162,32 @@ class BlockResidual(LorentzResidual):
                 self._set_mode(mode)
                 warnings.warn(
                     f"this state changes a transformer block's residual connections to a {mode}. "
-                    "Load it also into existing copies of the model that are compiled, belong to "
-                    "other processes, or follow only its parameters and not its buffers",
+                    "Load it also into existing copies of the model, such as those of other "
+                    "processes: only an AveragedModel follows by itself",
                     stacklevel=2,
                 )
         super()._load_from_state_dict(state, prefix, *rest)
+
+
+def _residuals(model: torch.nn.Module) -> list[BlockResidual]:
+    return [module for module in model.modules() if isinstance(module, BlockResidual)]
+
+
+def _update_average(
+    average: AveragedModel, model: torch.nn.Module, *rest: Any, **named: Any
+) -> Any:
+    """`update_parameters`, which also copies the modes. Pickles of an average name it."""
+    for own, source in zip(_residuals(average), _residuals(model), strict=False):
+        if own.mode != source.mode:
+            own._set_mode(source.mode)
+    return type(average).update_parameters(average, model, *rest, **named)
+
+
+def _follow_modes(parent: torch.nn.Module, name: str, child: torch.nn.Module | None) -> None:
+    """An `AveragedModel` copies only tensors, and a buffer for the mode would have no place among
+    the released keys of the state."""
+    if isinstance(parent, AveragedModel) and child is not None and _residuals(child):
+        vars(parent)["update_parameters"] = functools.partial(_update_average, parent)
+
+
+register_module_module_registration_hook(_follow_modes)

@@ -156,7 +156,7 @@ class LorentzTransformerEncoderLayer(Layer):
             part = parts[name]
             if not is_plain(part, kind) or part._modules["manifold"] is not parts["manifold"]:
                 return False
-        return bool(parts["residual1"]._is_sum() and parts["residual2"]._is_sum())
+        return bool(parts["residual1"].mode == parts["residual2"].mode == "sum")
 
     def _in_spatial_coordinates(self, x: Tensor, **masks: Any) -> Tensor:
         """`forward` without the checks between parts, and with only the times that are read."""
