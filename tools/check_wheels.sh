@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
 # Whether the wheels of tools/build_wheels.py do the main job where nothing of ours is installed: with every Python that
 # they promise, in fresh roots of Debian 12 and 13, on 64-bit ARM under QEMU and on Windows under Wine, where a
-# program in C++ does the job too. macOS can't be run anywhere but on a Mac: its module is inspected.
-# Needs root, micromamba, and Debian for its packages.
+# program in C++ does the job too. The oldest and the newest Python also run the tests. macOS can't be run anywhere but on a Mac: its module is inspected.
+# Needs root, micromamba, Debian for its packages, and the configured build/dev of ./test.sh.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# shellcheck source=tools/setup.sh
-. tools/setup.sh
+# shellcheck source=tools/dev_build.sh
+. tools/dev_build.sh
 ensure_packages debootstrap qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross wine64 wine unzip llvm
 out=$PWD/build/wheels/check
 dist=$PWD/build/dist
+pythons=(3.10 3.11 3.12 3.13 3.14 3.15)
 rm -rf "$out/scratch"
 mkdir -p "$out/scratch"
 
@@ -44,7 +45,7 @@ PROGRAM
 JOB
 
 say "Each Python that conda-forge has, from the wheel alone"
-for version in 3.10 3.11 3.12 3.13 3.14; do
+for version in "${pythons[@]}"; do
   environment=$out/python-$version
   [ -d "$environment" ] || micromamba create -y -q -p "$environment" -c conda-forge "python=$version" pip
   "$environment/bin/python" -m pip install -q --no-index --force-reinstall --find-links "$dist" spiraltorch-cpp
@@ -53,6 +54,17 @@ import spiraltorch._core as core, sys
 wanted = '.abi3.so' if sys.version_info >= (3, 12) else f'.cpython-3{sys.version_info[1]}-x86_64-linux-gnu.so'
 assert core.__file__.endswith(wanted), core.__file__"
   bash "$out/job.sh" "$environment/bin/python"
+done
+
+for version in "${pythons[0]}" "${pythons[-1]}"; do
+  say "The tests of ./test.sh on Python $version"
+  environment=$out/tests-$version
+  [ -d "$environment" ] || micromamba create -y -q -p "$environment" -c conda-forge "python=$version" pip
+  # The pinned versions do not exist for all Pythons.
+  # shellcheck disable=SC2046 # these are several words
+  "$environment/bin/python" -m pip install -q --prefer-binary $(sed -E 's/==[^ ]+//g' <<<"$test_requirements")
+  "$environment/bin/python" -m pip install -q --no-index --force-reinstall --find-links "$dist" spiraltorch-cpp
+  SPIRALTORCH_TEST_RELEASE_WHEEL=1 python=$environment/bin/python python_tests --tier test tests/python
 done
 
 for release in bookworm trixie; do
