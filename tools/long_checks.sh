@@ -21,6 +21,7 @@ compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|
 alone      ^cmake/|precompiled\.hpp$|^(src|python)/.*CMakeLists
 stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cpp/|^tests/consumer/
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels
+released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures)
 bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(array|dlpack|tensor_exchange|torch_kernels)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
 browser    ^src/(view|serve)/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
@@ -97,6 +98,14 @@ check_wheels() {
   prepare
   tools/build_wheels.py
   tools/check_wheels.sh
+}
+
+check_released() {
+  say "The last release's own tests and examples, against this build"
+  prepare
+  build all
+  install_wheel
+  tools/check_last_release.sh
 }
 
 check_bridges() {

@@ -1,0 +1,53 @@
+#!/usr/bin/env bash
+# Runs the last release's own Python tests and examples against this build. Its tests run its manual's programs and
+# its Python examples. tools/last_release_failures.py lists the expected failures; any other is a break.
+# Needs the history, and the build and wheel of ./test.sh. Arguments go to pytest.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+# shellcheck source=tools/dev_build.sh
+. tools/dev_build.sh
+
+release=b34ea5f6 # 0.4.0
+here=$PWD
+old=$here/build/last_release
+failed=0
+
+say "The release $release, with this build's headers and library"
+tools/check_libraries.sh --install
+build/torchenv/bin/python -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
+rm -rf "$old"
+git clone -q --shared --no-checkout . "$old"
+cd "$old"
+git checkout -q --detach $release
+rm -r include && ln -s "$here/include" include
+mkdir build && ln -s "$here/build/dev" build/dev
+
+say "Its C++ examples, as a project upon the installed library"
+cmake --install build/dev --prefix build/prefix >build/log
+cmake -S examples/cpp -B build/examples -G Ninja -DCMAKE_PREFIX_PATH="$old/build/prefix" >build/log
+cmake --build build/examples
+for source in $(grep -l '^// Expected output' examples/cpp/*.cpp); do
+  program=$old/build/examples/$(basename "$source" .cpp)
+  [[ $program != *plugin_host ]] || program+=";$old/build/examples/plugin.so"
+  cmake "-DPROGRAM=$program" "-DSOURCE=$source" -P tests/programs/compare.cmake || failed=1
+done
+build/examples/table examples/pets.csv kind >build/log || failed=1
+
+# old_tests PYTHON ARGUMENT...
+old_tests() {
+  "$1" -m pytest -q -rfEx -n "$(nproc)" --dist loadgroup -p last_release_failures "${@:2}" || failed=1
+}
+mkdir build/plugin && cp "$here/tools/last_release_failures.py" build/plugin
+export PYTHONPATH=$old/build/plugin
+
+say "Its tests of ./test.sh"
+SPIRALTORCH_TEST_FAKES=$here/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \
+  old_tests "$python" --tier test tests/python "$@"
+
+say "Its tests of the bridges to PyTorch and JAX"
+export OMP_NUM_THREADS=1
+old_tests "$here/build/torchenv/bin/python" \
+  tests/python/test_{torch*,jax,docstrings,exchange,everyday_gradients,foreign_arrays}.py "$@"
+old_tests "$here/build/torchenv/bin/python" tests/python/test_snippets.py \
+  -k "a_page and (gpu.md or integrations.md or pytorch.md)"
+exit $failed

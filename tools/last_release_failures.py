@@ -1,0 +1,45 @@
+"""A pytest plug-in that marks the tests of the last release which this build is expected to fail.
+
+The only reasons are an inventory of names, a corrected result, a new warning and a lifted refusal.
+Any other failure is a break. `tools/check_last_release.sh` uses it.
+"""
+
+from collections.abc import Sequence
+from fnmatch import fnmatchcase
+
+import pytest
+
+# A test that gets a new warning runs on without it. The patterns match the beginning of a message.
+NEW_WARNINGS = {
+    "test_custom_functions.py::test_backward_gets_the_gradients_of_all_*": r".*make a new tensor",
+    "test_embed_construction*::*": r"\[fit\] the construction is not exact",
+    "test_embed_construction_uses.py::test_text_exports_*": r".*cannot record the curvature",
+    "test_hierarchy_concepts.py::test_write_skos_gives_valid_iris*": r"write. the placeholder",
+}
+
+# Each of these must fail in an assertion.
+FAILURES = {
+    "test_help.py::test_arguments_and_results_have_types": (
+        "inventory of names: it does not know that += and its like take any operand"
+    ),
+    "test_package.py::test_stubs_are_current": "inventory of names: the stubs have new ones",
+    "test_package.py::test_examples_in_docstrings": (
+        "inventory of names: it counts the example of set_grad_enabled without running it"
+    ),
+    "test_package.py::test_the_wheel_declares_no_dependency_and_its_version": (
+        "inventory of names: the version is new"
+    ),
+}
+
+
+def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
+    for item in items:
+        name = f"{item.path.name}::{item.name}"
+        for tests, message in NEW_WARNINGS.items():
+            if fnmatchcase(name, tests):
+                item.add_marker(pytest.mark.filterwarnings(f"ignore:{message}"))
+        for tests, reason in FAILURES.items():
+            if fnmatchcase(name, tests):
+                item.add_marker(
+                    pytest.mark.xfail(reason=reason, raises=AssertionError, strict=True)
+                )
