@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/checks.hpp"
-#include "nn/steep_parameters.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -21,9 +20,6 @@ namespace {
 
 constexpr const char* kName = "SpiralSession";
 constexpr std::int64_t kDefaultSteps = 64;  // of a trace's spiral, whose radius grows exponentially
-// Of the learning rate, for offsets of hyperplanes. Near the origin a logit of `PoincareMLR` is
-// four times as steep in its offset as in a bias, so the loss has 16 times the curvature.
-constexpr double kOffsetRate = 1.0 / 16.0;
 
 void check_options(const SessionOptions& o) {
   check_curvature(kName, o.curvature);
@@ -157,7 +153,6 @@ nn::ModulePtr SpiralSession::prepare_module(const nn::ModulePtr& module) const {
   require(module != nullptr, Errc::invalid_value, "prepare_module", "module is required");
   const NoGrad guard;
   std::vector<std::pair<nn::Parameter, std::shared_ptr<Hypergrad>>> tapes;
-  const std::vector<nn::Parameter> offsets = nn::hyperplane_offsets(*module);
   for (const auto& [name, parameter] : module->named_parameters()) {
     const Shape shape = parameter.shape();
     const double own = curvature_of(parameter.manifold());
@@ -167,8 +162,7 @@ nn::ModulePtr SpiralSession::prepare_module(const nn::ModulePtr& module) const {
                 options_.curvature));
     }
     if (parameter.device() != device_) check_inplace("prepare_module", parameter);
-    const bool is_offset = std::ranges::count(offsets, parameter.identity(), &Tensor::identity) > 0;
-    const double rate = options_.hyper_learning_rate * (is_offset ? kOffsetRate : 1.0);
+    const double rate = options_.hyper_learning_rate;
     tapes.emplace_back(
         parameter,
         std::make_shared<Hypergrad>(

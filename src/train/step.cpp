@@ -54,9 +54,13 @@ Step::Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* s
   const bool classifies = find_type<const nn::CrossEntropy>(&loss) != nullptr ||
                           find_type<const nn::BinaryCrossEntropy>(&loss) != nullptr;
   if (classifies && options.optimizer == nullptr && !options.clip_norm) {
+    const auto lacks_tape = [](const nn::Parameter& p) {
+      return !p.requires_grad() || p.tape() == nullptr;
+    };
     steep_ = nn::steep_parameters(module);
-    std::erase_if(steep_,
-                  [](const nn::Parameter& p) { return !p.requires_grad() || p.tape() == nullptr; });
+    offsets_ = nn::hyperplane_offsets(module);
+    std::erase_if(steep_, lacks_tape);
+    std::erase_if(offsets_, lacks_tape);
   }
 }
 
@@ -121,6 +125,15 @@ void Step::clip(double norm) {
   const double most = std::max(1.0, TrainerOptions{}.hyper_learning_rate / rate);
   if (norm > most) {
     (void)optim::clip_grad_norm_(steep_, most);
+  }
+
+  // Near the origin a logit of `PoincareMLR` is four times as steep in its offset as in a bias, so
+  // the loss has 16 times the curvature.
+  const NoGrad guard;
+  for (nn::Parameter& offset : offsets_) {
+    if (const auto gradient = offset.grad()) {
+      offset.set_grad(gradient->scale(1.0 / 16.0));
+    }
   }
 }
 

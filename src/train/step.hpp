@@ -80,9 +80,10 @@ class Step {
   nn::NamedParameters named_;
   std::vector<nn::Parameter> parameters_;
   std::vector<nn::Parameter> on_tape_;
-  std::vector<nn::Parameter> steep_;  ///< clipped by default
-  bool foreign_ = false;              ///< whether the optimizer has parameters beside the module's
-  bool reaches_ = true;  ///< whether it has any of the module's, or a batch gave it a gradient
+  std::vector<nn::Parameter> steep_;    ///< clipped by default
+  std::vector<nn::Parameter> offsets_;  ///< those of them that take shorter steps
+  bool foreign_ = false;  ///< whether the optimizer has parameters beside the module's
+  bool reaches_ = true;   ///< whether it has any of the module's, or a batch gave it a gradient
   std::unique_ptr<optim::SGD> fallback_;  ///< of the parameters without tape
   std::vector<StepResult> results_;       ///< of the last `run`
   bool was_declined_ = false;             ///< whether the last `run` went by single operations

@@ -222,9 +222,18 @@ def test_a_schedule_shortens_bounded_steps():
 
 
 @pytest.mark.parametrize("kind", [nn.PoincareMLR, nn.PoincareFC, nn.LorentzMLR])
-def test_offsets_get_a_sixteenth_of_the_rate(kind):
-    layer = st.SpiralSession(device="cpu", hyper_learning_rate=0.32).prepare_module(kind(3, 2))
-    assert [p.tape.learning_rate() for p in layer.parameters()] == [0.32, 0.02]
+@pytest.mark.parametrize(("loss", "share"), [(nn.CrossEntropy, 1 / 16), (nn.MeanSquaredError, 1)])
+def test_offsets_take_a_sixteenth_of_a_step_only_in_a_classifier(kind, loss, share):
+    session = st.SpiralSession(device="cpu", hyper_learning_rate=0.001, seed=0)
+    layer, x = session.prepare_module(kind(3, 2)), st.Tensor([[0.1, 0.2, -0.1]])
+    x = st.Lorentz().expmap0(st.Lorentz().lift(x)) if kind is nn.LorentzMLR else x
+    y, offset = st.Tensor([[0.9, 0.1]]), layer.parameters()[1]
+    loss()(layer(x), y).backward()
+    step = 0.001 * share * offset.grad.numpy()
+    layer.zero_grad()
+    session.trainer().train_epoch(layer, loss(), [(x, y)])
+    assert offset.tolist()[0] == pytest.approx(-step[0], rel=1e-4)
+    assert [p.tape.learning_rate() for p in layer.parameters()] == [0.001, 0.001]
 
 
 @pytest.mark.parametrize(("kind", "columns"), [(nn.PoincareMLR, 3), (nn.LorentzMLR, 4)])

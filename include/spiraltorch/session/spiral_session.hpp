@@ -117,10 +117,9 @@ class SPIRALTORCH_API SpiralSession {
   [[nodiscard]] RoundtableSchedule roundtable(std::int64_t rows, std::int64_t cols,
                                               RoundtableOptions options = {}) const;
   /// Moves the parameters to the session's device and gives each a fresh tape on its own manifold,
-  /// with the session's rate and configured guard; returns the module. Offsets of hyperplanes get a
-  /// sixteenth of that rate. `curvature_mismatch` for a ball of another curvature,
-  /// `volume_exceeded` for a parameter beyond the guard, `graph` where a live graph keeps one:
-  /// nothing has changed then.
+  /// with the session's rate and configured guard; returns the module. `curvature_mismatch` for a
+  /// ball of another curvature, `volume_exceeded` for a parameter beyond the guard, `graph` where a
+  /// live graph keeps one: nothing has changed then.
   nn::ModulePtr prepare_module(const nn::ModulePtr& module) const;
   /// The trainer's.
   EpochStats train_epoch(ModuleTrainer& trainer, const nn::ModulePtr& module,

@@ -174,8 +174,7 @@ TEST_CASE("tapes follow the scheduler, from their own rates") {
   (void)trainer.fit(model, nn::CrossEntropy(), samples(), 1, {}, silent());
   (void)trainer.fit(model, nn::CrossEntropy(), samples(), 1, {}, silent());
   for (const auto& [name, parameter] : model->named_parameters()) {
-    const double share = name.ends_with("::offset") ? 1.0 / 16 : 1.0;
-    CHECK(parameter.tape()->learning_rate() / share == doctest::Approx(0.005));
+    CHECK(parameter.tape()->learning_rate() == doctest::Approx(0.005));
   }
 }
 
