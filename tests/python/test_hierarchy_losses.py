@@ -218,7 +218,7 @@ def test_a_new_label_is_a_rename_even_if_another_language_keeps_the_old_one():
 def test_no_iri_ends_in_a_separator(cell):
     first, second = V + "a,b", V + "find?in=http://x.example/,http://y.example/"
     cell = cell.format(first, second)
-    table = f'id,parent,prefLabel,exactMatch\n{V}1,,Tools,\n{V}2,{V}1,Saws,"{cell}"\n'
+    table = f'URI,broader,prefLabel,exactMatch\n{V}1,,Tools,\n{V}2,{V}1,Saws,"{cell}"\n'
     assert read(table, "t.csv").to_columns("concepts")["exactMatch"][1] == f"{first}|{second}"
 
 
@@ -227,18 +227,21 @@ def test_no_iri_ends_in_a_separator(cell):
     ("name", "layout"),
     [("t.csv", "concepts"), ("t.csv", "edges"), ("t.json", "edges"), ("t.graphml", "edges")],
 )
-def test_written_iris_that_end_in_a_separator_are_read_whole(name, layout):
-    iris = ["http://x.example/Robotics;", "http://x.example/Yes,"]
+def test_written_iris_with_separators_are_read_whole(name, layout):
+    iris = ["http://x.example/Robotics;", "http://x.example/pair/urn:a:1,urn:a:2,"]
     tools = read(TOOLS + f":saws skos:exactMatch <{iris[0]}>, <{iris[1]}> .")
     tools.write(name, layout=layout)
     assert "|".join(iris) in Hierarchy.read(name).to_columns("concepts")["exactMatch"]
 
 
 @pytest.mark.parametrize("title", ["ID", "identifier", "Concept ID", "URI"])
-def test_a_column_of_iris_names_the_concepts(title):
+def test_a_column_of_iris_identifies_the_concepts(title):
     rows = f"{V}1,soil,\n{V}2,clay,soil\n{V}3,sand,soil\n{V}4,loam,soil\n{V}5,kaolin,clay\n"
     soils = read(f"{title},prefLabel,broader\n{rows}", "t.csv")
-    assert soils.parents(V + "5") == [V + "2"]
+    assert soils.parents(V + "5") == [V + "2" if title == "URI" else "clay"]
+    written = skos(soils)
+    assert "example.org" not in written and "notation" not in written
+    assert read(written).parents("kaolin") == [V + "2"]
 
 
 @pytest.mark.parametrize("last_id", ["", V + "1"])

@@ -63,13 +63,13 @@ void take_title_tag(std::string_view& title, ConceptColumn& out) {
 }
 
 // Whether a comma or a semicolon follows an IRI, and ends its line or precedes another IRI.
-bool ends_iri(std::string_view item, std::string_view rest, bool keeps_end) {
+bool ends_iri(std::string_view item, std::string_view rest) {
   if ((rest[0] != ',' && rest[0] != ';') || !is_absolute_iri(stripped(item))) {
     return false;
   }
   const std::string_view next = stripped(rest.substr(1, rest.find_first_of("\n|") - 1));
   const bool is_in_query = item.find('?') != item.npos && next.data() == rest.data() + 1;
-  return (next.empty() && !keeps_end) ||
+  return next.empty() ||
          (!is_in_query && is_absolute_iri(next.substr(0, next.find_first_of(",; "))));
 }
 
@@ -109,15 +109,16 @@ bool is_concept_key(std::string_view key) {
 std::vector<std::string> split_items(std::string_view cell, const ConceptColumn& column) {
   const bool by_lines = column.separator != 0 &&
                         (column.property->role < TextRole::definition || column.property->is_link);
-  // `write` puts no white space into a cell of links, whose IRIs may end in a comma or semicolon.
-  const bool keeps_end = column.is_as_written && cell.find_first_of(" \r\n") == cell.npos;
+  // `write` puts no white space into a cell of links, whose IRIs may have commas and semicolons.
+  const bool by_marks = column.property->is_link &&
+                        (!column.is_as_written || cell.find_first_of(" \r\n") != cell.npos);
   std::vector<std::string> out(1);
   for (std::size_t i = 0; i < cell.size(); ++i) {
     if (column.separator != 0 && cell[i] == '\\' &&
         cell.substr(i + 1).starts_with(column.separator)) {
       out.back() += cell[++i];
     } else if (cell[i] == column.separator || (by_lines && cell[i] == '\n') ||
-               (column.property->is_link && ends_iri(out.back(), cell.substr(i), keeps_end))) {
+               (by_marks && ends_iri(out.back(), cell.substr(i)))) {
       out.emplace_back();
     } else {
       out.back() += cell[i];

@@ -187,16 +187,22 @@ bool holds_own_iris(const Evidence& e, std::size_t column) {
 
 // The concepts of a thesaurus keep their IRIs, even if their relatives are given by label.
 void keep_iris(const Evidence& e, TableLayout& layout) {
-  Columns iris = e.select_columns([&](std::size_t c) {
+  const Columns iris = e.select_columns([&](std::size_t c) {
     return io::is_listed("uri iri concepturi conceptiri", e.words[c].word) && e.is_filled(c);
   });
-  if (iris.empty()) {
-    iris = e.select_columns([&](std::size_t c) { return holds_own_iris(e, c); });
-  }
   const auto title = parse_concept_title(e.title(layout.child));
   if (iris.empty() || !title || title->property->role != TextRole::preferred) return;
   layout.label = std::exchange(layout.child, iris[0]);
   layout.parent_label.reset();
+}
+
+// Under a title such as "ID" they are other names, because stored embeddings know the labels.
+void add_iris_as_aliases(const Evidence& e, TableLayout& layout) {
+  const auto title = parse_concept_title(e.title(layout.child));
+  const Columns iris = e.select_columns([&](std::size_t c) { return holds_own_iris(e, c); });
+  if (!iris.empty() && !layout.alias && title && title->property->role == TextRole::preferred) {
+    layout.alias = iris[0];
+  }
 }
 
 // Whether all of a column's values are relations such as "is_a", whatever its title.
@@ -240,6 +246,7 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
   }
   keep_iris(e, out);
   separate_namesakes(e, out);
+  add_iris_as_aliases(e, out);
 
   // Decide which edges are read, and check a direction that the titles leave open.
   const ColumnTitle &child = e.words[out.child], &parent = e.words[best.parent];

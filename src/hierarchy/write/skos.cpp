@@ -105,6 +105,9 @@ class SkosWriter {
                        .uses_paths = options.iris ? options.iris == "paths" : !options.base_iri})),
         left_out_(left_out),
         has_default_base_(!options.base_iri) {
+    if (has_default_base_ && !options.iris && statements_.traits.aliases_are_ids) {
+      use_iris_among_ids();
+    }
     // Concepts that get their IRIs here get a scheme too, unless the source names one.
     const auto is_new = [this](const std::string& iri) { return iri.starts_with(base_); };
     has_own_scheme_ = !is_verbatim_ && (options.base_iri || std::ranges::any_of(iris_, is_new)) &&
@@ -146,6 +149,17 @@ class SkosWriter {
   }
 
  private:
+  // A record's own IRI is better than a placeholder.
+  void use_iris_among_ids() {
+    for (const auto& [alias, node] : names_.synonyms()) {
+      const std::string& id = names_.others()[alias];
+      if (is_absolute_iri(id) && names_.meant(alias) == node &&
+          iris_[at(node)].starts_with(base_)) {
+        iris_[at(node)] = valid_iri(id);
+      }
+    }
+  }
+
   static std::string bracketed(std::string_view iri) { return text('<', iri, '>'); }
   [[nodiscard]] std::string iri_of(std::int32_t node) const { return bracketed(iris_[at(node)]); }
 
@@ -245,6 +259,9 @@ class SkosWriter {
     std::vector<Fact> facts = facts_of(h_, node);
     if (const auto count = is_verbatim_ ? 0 : enforce_label_conditions(facts, language_); count > 0)
       left_out_["labels that repeat another of their concept"] += count;
+    std::erase_if(facts, [&](const Fact& f) {
+      return !is_verbatim_ && f.role == TextRole::notation && f.value == iris_[at(node)];
+    });
     begin(iri_of(node));
     if (std::ranges::count(facts, vocabulary::kType, &Fact::property) == 0)
       put(vocabulary::kType, name_of(vocabulary::kConcept));
