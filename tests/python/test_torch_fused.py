@@ -287,3 +287,14 @@ def test_self_attention_compiles_whole():
 
     x = nn.add_time(torch.randn(2, 1, 3, 4)).requires_grad_()
     assert_close(torch.compile(attend, backend="aot_eager", fullgraph=True)(x), attend(x))
+
+
+@pytest.mark.filterwarnings("ignore::DeprecationWarning")
+@pytest.mark.parametrize("dtype", [torch.float32, torch.float64])
+def test_relu_has_a_forward_mode_derivative(dtype):
+    forward_ad = torch.autograd.forward_ad
+    x = nn.add_time(torch.tensor([[3.0, -1.0, 4.0]], dtype=dtype))
+    with forward_ad.dual_level():
+        y = nn.LorentzActivation("relu")(forward_ad.make_dual(x, torch.ones_like(x)))
+        tangent = forward_ad.unpack_dual(y).tangent
+    assert_close(tangent, torch.tensor([[7 / 26**0.5, 1, 0, 1]], dtype=dtype))

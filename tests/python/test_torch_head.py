@@ -162,3 +162,14 @@ def test_the_example_fine_tunes_saves_and_loads(root, tmp_path):
     losses = dict(re.findall(r"(\w+): accuracy .*, loss ([\d.]+)", done.stdout))
     assert list(losses) == ["hyperbolic", "linear"], done.stderr
     assert max(map(float, losses.values())) < 3.95  # uniform predictions of 55 classes have 4.007
+
+
+@pytest.mark.parametrize("kind", [nn.LorentzMLR, nn.PoincareMLR])
+@pytest.mark.parametrize("own", [10.0, torch.nn.Parameter(torch.tensor(2.0))])
+def test_an_attribute_logit_scale_belongs_to_the_user(kind, own):
+    layer = kind(4, 3)
+    x = nn.ClippedExpmap0(manifold=layer.manifold)(torch.randn(5, 4))
+    before = layer(x)
+    layer.logit_scale = own
+    assert layer.logit_scale is own
+    assert_close(layer(x), before)

@@ -266,3 +266,15 @@ def test_a_copy_of_an_averaged_model_follows_by_itself(copied):
 def test_every_buffer_of_a_block_is_in_its_state():
     block = nn.LorentzTransformerEncoderLayer(8, 2, 16)
     assert dict(block.named_buffers()).keys() <= block.state_dict().keys()
+
+
+def test_a_subclass_of_averaged_model_keeps_its_own_arguments():
+    class Delayed(torch.optim.swa_utils.AveragedModel):
+        def update_parameters(self, step, model):
+            if step > 0:
+                super().update_parameters(model)
+
+    average, block = Delayed(nn.LorentzTransformerEncoderLayer(8, 2, 16)), block_and_average()[0]
+    for step, mode in enumerate(("sum", "centroid")):
+        average.update_parameters(step, block)
+        assert average.module.residual1.mode == mode

@@ -97,7 +97,8 @@ class _Hyperplanes(Layer):
     _kinds: tuple[type[Manifold], ...]
     _initial_gain = 1.0
     _gives_logits = True
-    logit_scale = 1.0  # also of pickles that have none
+    # Also of pickles that have none. It is private, because subclasses use CLIP's `logit_scale`.
+    _logit_scale = 1.0
 
     def __init__(
         self, in_features: int, outputs: int, manifold: Any, gain: float, **options: Any
@@ -106,7 +107,7 @@ class _Hyperplanes(Layer):
         self.in_features = checked_size(self._name, "in_features", in_features)
         self.gain = checked_positive(self._name, "gain", gain)
         scale = options.pop("logit_scale", 1.0)
-        self.logit_scale = checked_positive(self._name, "logit_scale", scale)
+        self._logit_scale = checked_positive(self._name, "logit_scale", scale)
         self.compute_dtype = checked_compute_dtype(self._name, options.pop("compute_dtype"))
         self.weight = torch.nn.Parameter(torch.empty(outputs, in_features, **options))
         self.offset = torch.nn.Parameter(torch.empty(outputs, **options))
@@ -120,7 +121,7 @@ class _Hyperplanes(Layer):
             torch.nn.init.zeros_(self.offset)
 
     def _initial_bound(self) -> float:
-        return float(self._initial_gain * self.gain * self.in_features**-0.5 / self.logit_scale)
+        return float(self._initial_gain * self.gain * self.in_features**-0.5 / self._logit_scale)
 
     def _metric_at_origin(self) -> int:
         return 2 if isinstance(self.manifold, PoincareBall) else 1
@@ -158,7 +159,7 @@ class _Hyperplanes(Layer):
         if offset.shape != self.weight.shape[:1]:
             offset = offset.expand(len(self.weight))  # one for all classes, or an error
         offset = offset.to(widest_type(x)) * (self._offset_unit() * kappa_of(self.manifold) ** 0.5)
-        gain = offset.new_ones(()) * (self._metric_at_origin() * self.logit_scale * self._unit())
+        gain = offset.new_ones(()) * (self._metric_at_origin() * self._logit_scale * self._unit())
 
         def operands(dtype: torch.dtype) -> list[Any]:
             rows, factor, time, gains = self._rows(points, dtype)
@@ -208,7 +209,7 @@ class _MLR(_Hyperplanes):
         self.num_classes = outputs
 
     def extra_repr(self) -> str:
-        scale = f", logit_scale={self.logit_scale:g}" if self.logit_scale != 1 else ""
+        scale = f", logit_scale={self._logit_scale:g}" if self._logit_scale != 1 else ""
         return super().extra_repr() + scale
 
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 import torch
 from torch import Tensor
+from torch.autograd import forward_ad
 
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
@@ -102,7 +103,7 @@ def _lift(space: Tensor, kappa: float | Tensor, is_private: bool = False) -> Ten
 def _lift_formula(x: Tensor, kappa: Any, column: Any, row: Any, is_relu: bool) -> Tensor:
     """With `is_relu`, x are points whose spatial coordinates are rectified. Otherwise x are spatial
     coordinates, to which the products of a `column` (…, 1) and a `row` may be added."""
-    if is_relu and is_eager():
+    if is_relu and is_eager() and forward_ad._current_level < 0:
         rectified: Tensor = _Rectify.apply(x, kappa)
         return rectified
     space = x[..., 1:].relu() if is_relu else x

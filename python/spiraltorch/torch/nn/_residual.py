@@ -10,7 +10,6 @@ from typing import Any
 
 import torch
 from torch import Tensor
-from torch.nn.modules.module import register_module_module_registration_hook
 from torch.optim.swa_utils import AveragedModel
 
 from ..._core import InvalidArgument
@@ -160,6 +159,7 @@ class BlockResidual(LorentzResidual):
         for mode, name in _WEIGHT_NAMES.items():
             if prefix + name in state and mode != self.mode:
                 self._set_mode(mode)
+                _let_averages_follow()
                 warnings.warn(
                     f"this state changes a transformer block's residual connections to a {mode}. "
                     "Load it also into existing copies of the model, such as those of other "
@@ -173,21 +173,19 @@ def _residuals(model: torch.nn.Module) -> list[BlockResidual]:
     return [module for module in model.modules() if isinstance(module, BlockResidual)]
 
 
-def _update_average(
-    average: AveragedModel, model: torch.nn.Module, *rest: Any, **named: Any
-) -> Any:
-    """`update_parameters`, which also copies the modes. Pickles of an average name it."""
-    for own, source in zip(_residuals(average), _residuals(model), strict=False):
-        if own.mode != source.mode:
-            own._set_mode(source.mode)
-    return type(average).update_parameters(average, model, *rest, **named)
+@functools.cache
+def _let_averages_follow() -> None:
+    """Makes `AveragedModel.update_parameters` copy the modes too, from the first changed one on.
 
+    It copies only tensors, and a buffer for the mode would have no key in stored states.
+    """
+    update = AveragedModel.update_parameters
 
-def _follow_modes(parent: torch.nn.Module, name: str, child: torch.nn.Module | None) -> None:
-    """An `AveragedModel` copies only tensors, and a buffer for the mode would have no place among
-    the released keys of the state."""
-    if isinstance(parent, AveragedModel) and child is not None and _residuals(child):
-        vars(parent)["update_parameters"] = functools.partial(_update_average, parent)
+    @functools.wraps(update)
+    def update_parameters(self: AveragedModel, model: torch.nn.Module) -> None:
+        for own, source in zip(_residuals(self), _residuals(model), strict=False):
+            if own.mode != source.mode:
+                own._set_mode(source.mode)
+        update(self, model)
 
-
-register_module_module_registration_hook(_follow_modes)
+    AveragedModel.update_parameters = update_parameters  # type: ignore[method-assign, unused-ignore]
