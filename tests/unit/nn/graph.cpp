@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/ops/custom.hpp"
 #include "spiraltorch/ops/edge_split.hpp"
 #include "spiraltorch/ops/gather.hpp"
