@@ -11,6 +11,7 @@ release=b34ea5f6 # 0.4.0
 here=$PWD
 old=$here/build/last_release
 failed=0
+export PIP_ROOT_USER_ACTION=ignore # the environments are ours alone
 
 say "The release $release, with this build's headers and library"
 tools/check_libraries.sh --install
@@ -40,9 +41,9 @@ old_tests() {
 mkdir build/plugin && cp "$here/tools/last_release_failures.py" build/plugin
 export PYTHONPATH=$old/build/plugin
 
-say "Its tests of ./test.sh"
+say "Its tests of ./test.sh, but for those that build its own sources"
 SPIRALTORCH_TEST_FAKES=$here/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \
-  old_tests "$python" --tier test tests/python "$@"
+  old_tests "$python" --tier test tests/python --ignore tests/python/test_headers.py "$@"
 
 say "Its tests of the bridges to PyTorch and JAX"
 export OMP_NUM_THREADS=1

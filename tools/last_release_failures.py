@@ -19,6 +19,10 @@ NEW_WARNINGS = {
 
 # Each of these must fail in an assertion.
 FAILURES = {
+    "test_compat.py::test_released_api_still_works?0.4.0-api?": (
+        "inventory of names: its scanner of headers stops at the template before from_edge_index. "
+        "./test.sh checks the same list"
+    ),
     "test_help.py::test_arguments_and_results_have_types": (
         "inventory of names: it does not know that += and its like take any operand"
     ),

@@ -3140,7 +3140,7 @@ class PoincareEmbedding(Module):
     @staticmethod
     def from_pretrained(points: spiraltorch.typing.TensorLike, curvature: float = -1.0, name: str = 'poincare_embedding', rim: float = 0.99999) -> PoincareEmbedding:
         """
-        A table with a copy of these points; `rim` as of PoincareBall.
+        A table `name` with a copy of these points; `rim` as of PoincareBall.
 
         The ball of a Parameter replaces the defaults of `curvature` and `rim`. A stated
         curvature that differs from it gets a warning.

@@ -244,7 +244,7 @@ void bind_embeddings(nb::module_& m) {
       .def_static(
           "from_pretrained", pretrained_table, "points"_a, "curvature"_a = unstated(-1.0),
           "name"_a = "poincare_embedding", "rim"_a = unstated(st::kBallMax),
-          "A table with a copy of these points; `rim` as of PoincareBall.\n\n"
+          "A table `name` with a copy of these points; `rim` as of PoincareBall.\n\n"
           "The ball of a Parameter replaces the defaults of `curvature` and `rim`. A stated\n"
           "curvature that differs from it gets a warning.")
       .def("forward", look_up<PoincareEmbedding>, "input"_a, kForward)
