@@ -85,8 +85,9 @@ inline constexpr Property kSchemeColumn{"conceptScheme", kInScheme, TextRole::ot
 
 /// The IRI of a fact's property in SKOS terms: rdfs:label is skos:prefLabel or skos:altLabel.
 [[nodiscard]] inline std::string_view skos_property(const Fact& fact) {
-  const bool is_own = fact.role == TextRole::other || fact.kind == ValueKind::resource;
-  return is_own ? fact.property : property_of(fact.role).iri;
+  const bool has_no_term = fact.role == TextRole::other || fact.role == TextRole::title;
+  return has_no_term || fact.kind == ValueKind::resource ? fact.property
+                                                         : property_of(fact.role).iri;
 }
 
 /// "skos:note" for an IRI with a known prefix and a plain local name; else the IRI.

@@ -192,6 +192,14 @@ def test_a_link_to_a_deleted_row_gets_a_warning():
         skos(read(HEADER + saws, "t.csv"))
 
 
+def test_a_schemes_title_is_compared_by_its_own_property():
+    old, new = (
+        read(TOOLS + SCHEME + f':scheme <http://purl.org/dc/{space}/title> "Werkzeuge" .')
+        for space in ("elements/1.1", "terms")
+    )
+    assert old.diff(new).edited_schemes == {V + "scheme": ["dc:title", "dct:title"]}
+
+
 def test_the_datatype_of_strings_is_no_change_and_no_column():
     """RDF 1.1 Concepts, section 3.3."""
     plain = TOOLS.replace("@de", "") + SCHEME + ':saws skos:note "a" . :scheme dct:title "b" .'
@@ -240,7 +248,7 @@ def test_a_column_of_iris_identifies_the_concepts(title):
     soils = read(f"{title},prefLabel,broader\n{rows}", "t.csv")
     assert soils.parents(V + "5") == [V + "2" if title == "URI" else "clay"]
     written = skos(soils)
-    assert "example.org" not in written and "notation" not in written
+    assert "example.org" not in written and "hasAlternativeId" not in written
     assert read(written).parents("kaolin") == [V + "2"]
 
 

@@ -260,7 +260,7 @@ class SkosWriter {
     if (const auto count = is_verbatim_ ? 0 : enforce_label_conditions(facts, language_); count > 0)
       left_out_["labels that repeat another of their concept"] += count;
     std::erase_if(facts, [&](const Fact& f) {
-      return !is_verbatim_ && f.role == TextRole::notation && f.value == iris_[at(node)];
+      return !is_verbatim_ && f.role == TextRole::identifier && f.value == iris_[at(node)];
     });
     begin(iri_of(node));
     if (std::ranges::count(facts, vocabulary::kType, &Fact::property) == 0)
