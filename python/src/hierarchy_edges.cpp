@@ -238,9 +238,11 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
   if (is_graph(edges)) return of_graph(edges, reverse);
   nb::object source = nb::borrow(edges);
   if (is_edge_view(edges)) {
-    const nb::object graph =
-        nb::getattr(nb::getattr(edges, "_viewer", edges), "_graph", nb::none());
-    check_directed(is_graph(graph) ? graph : source);
+    // A view raises if its graph is gone, and from Python 3.13 on `nb::getattr` would print that.
+    const nb::object view = nb::getattr(edges, "_viewer", edges);
+    const nb::object graph = nb::steal(PyObject_GetAttrString(view.ptr(), "_graph"));
+    PyErr_Clear();
+    check_directed(graph.is_valid() && is_graph(graph) ? graph : source);
     // The edges of a multigraph are triples with a key, which is no weight.
     if (PyCallable_Check(edges.ptr()) != 0) source = edges(nb::arg("data") = "weight");
   }
