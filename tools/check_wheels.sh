@@ -8,6 +8,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=tools/dev_build.sh
 . tools/dev_build.sh
 ensure_packages debootstrap qemu-user-static libc6-arm64-cross libstdc++6-arm64-cross wine64 wine unzip llvm
+export PIP_ROOT_USER_ACTION=ignore # the environments are ours alone
 out=$PWD/build/wheels/check
 dist=$PWD/build/dist
 pythons=(3.10 3.11 3.12 3.13 3.14 3.15)
@@ -60,11 +61,14 @@ for version in "${pythons[0]}" "${pythons[-1]}"; do
   say "The tests of ./test.sh on Python $version"
   environment=$out/tests-$version
   [ -d "$environment" ] || micromamba create -y -q -p "$environment" -c conda-forge "python=$version" pip
-  # The pinned versions do not exist for all Pythons.
-  # shellcheck disable=SC2046 # these are several words
-  "$environment/bin/python" -m pip install -q --prefer-binary $(sed -E 's/==[^ ]+//g' <<<"$test_requirements")
+  # Where a pinned version has no wheel for this Python, another serves, and may deprecate what tests use.
+  for pinned in $test_requirements; do
+    "$environment/bin/python" -m pip install -q --only-binary=:all: "$pinned" 2>/dev/null ||
+      "$environment/bin/python" -m pip install -q --prefer-binary "${pinned%==*}"
+  done
   "$environment/bin/python" -m pip install -q --no-index --force-reinstall --find-links "$dist" spiraltorch-cpp
-  SPIRALTORCH_TEST_RELEASE_WHEEL=1 python=$environment/bin/python python_tests --tier test tests/python
+  SPIRALTORCH_TEST_RELEASE_WHEEL=1 python=$environment/bin/python python_tests --tier test tests/python \
+    --max-worker-restart 0 -W default::DeprecationWarning -W default::FutureWarning
 done
 
 for release in bookworm trixie; do

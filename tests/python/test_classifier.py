@@ -282,6 +282,7 @@ def test_a_refused_training_changes_nothing(model: PathClassifier, wrong: dict[s
     assert pickle.dumps(model) == before
 
 
+@pytest.mark.skipif(sys.version_info < (3, 11), reason="the csv module of 3.10 refuses NUL")
 def test_a_long_table_keeps_its_cells(model: PathClassifier, tmp_path: Path) -> None:
     texts = ['aaa, "xxx"\nmore', "#2 bbb", "=1+1", "", "nul\0", *shop(17000)[0]]
     with open(tmp_path / "in.csv", "w", newline="") as file:

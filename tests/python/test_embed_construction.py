@@ -223,7 +223,8 @@ def test_the_smallest_exact_dimension():
     tree = Hierarchy.from_edges(random_edges(2000))
     dim = smallest_exact_dim(tree)
     assert tree.embed(dim).exact_nodes == 2000
-    with warnings.catch_warnings(action="ignore"):
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
         assert tree.embed(dim - 1).exact_nodes != 2000
     assert smallest_exact_dim(Hierarchy.from_edges(random_edges(1000, chain=999))) is None
 
@@ -260,7 +261,8 @@ def test_a_node_is_added_above_existing_ones(refine):
     e = Hierarchy.from_edges([("a", "root"), ("b", "root"), *leaves]).embed()
     regrouped = [(leaf, "even" if int(leaf) % 2 == 0 else "a") for leaf, _ in leaves]
     whole = Hierarchy.from_edges([("a", "root"), ("b", "root"), ("even", "a"), *regrouped])
-    with warnings.catch_warnings(record=True, action="always") as caught:
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
         growth = e.extend(whole, refine=refine)
     assert len(caught) == (refine is None)
     assert e.exact_nodes == exact_rows(e).sum()

@@ -21,6 +21,7 @@ from classifier_cases import (  # noqa: E402
     heard,
 )
 from sklearn.base import TransformerMixin  # noqa: E402
+from sklearn.preprocessing import FunctionTransformer  # noqa: E402
 
 import spiraltorch.sklearn  # noqa: E402
 
@@ -81,7 +82,10 @@ def test_long_ids_stay_exact_beside_floats(estimator, form):
 @ESTIMATORS
 @pytest.mark.parametrize("form", FRAMES)
 def test_exchanged_columns_are_refused(estimator, form):
-    encoder = estimator(embedding=embedded(EDGES)).fit(FRAMES[form]({"a": ["dog"], "b": ["eel"]}))
+    frame = FRAMES[form]({"a": ["dog"], "b": ["eel"]})
+    if not hasattr(FunctionTransformer().fit(frame), "feature_names_in_"):
+        pytest.skip("this version of scikit-learn reads no names from such a frame")
+    encoder = estimator(embedding=embedded(EDGES)).fit(frame)
     with pytest.raises(ValueError, match="feature names should match"):
         encoder.transform(FRAMES[form]({"b": ["eel"], "a": ["dog"]}))
 

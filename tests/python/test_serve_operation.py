@@ -225,8 +225,9 @@ def test_python_exits_while_a_reload_warns(tmp_path):
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
 def test_a_forked_child_leaves_the_server_to_its_parent():
     source = f"""if True:
-        import os, signal, sys, urllib.request
+        import os, signal, sys, urllib.request, warnings
         from spiraltorch.serve import Server
+        warnings.filterwarnings("ignore", "This process .* is multi-threaded")
         with Server({str(SHOP)!r}, port=0) as server:
             if os.fork() == 0:
                 signal.alarm(30)

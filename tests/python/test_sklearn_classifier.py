@@ -1,5 +1,6 @@
 """HierarchicalClassifier and the hierarchical metrics."""
 
+import importlib.metadata
 import pickle
 import random
 
@@ -83,6 +84,8 @@ def test_mistakes_are_named():
 @pytest.mark.parametrize("average", ["micro", "macro"])
 @pytest.mark.parametrize("metric", ["precision", "recall", "f1"])
 def test_metrics_equal_those_of_hiclass(metric, average):
+    if int(importlib.metadata.version("hiclass").partition(".")[0]) < 5:
+        pytest.skip("hiclass 5 is not available for this Python")
     r = random.Random(0)
     true, predicted = (
         np.array([[*r.choices("abcd", k=r.randint(1, 3)), "", ""][:3] for _ in range(200)])

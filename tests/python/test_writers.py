@@ -60,6 +60,7 @@ NAMES = [
 
 
 @pytest.mark.parametrize("name", NAMES)
+@pytest.mark.filterwarnings("ignore:This process .* is multi-threaded")
 def test_a_killed_run_leaves_a_whole_file(writers, name, tmp_path):
     path = tmp_path / "file"
     whole = []
