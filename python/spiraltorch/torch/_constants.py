@@ -11,14 +11,16 @@ from __future__ import annotations
 import torch
 from torch.nn.modules.module import register_module_module_registration_hook
 
+from ._manifolds import FIXED_CURVATURE, Manifold
+
 
 def _exclude_constants(parent: torch.nn.Module, name: str, child: torch.nn.Module | None) -> None:
-    """Classes list such buffers in `_constant_buffers`."""
+    """A manifold's fixed curvature is such a buffer."""
     if child is not None and isinstance(parent, torch.nn.parallel.DistributedDataParallel):
         ignored: set[str] = getattr(parent, "parameters_to_ignore", set())
         for path, module in child.named_modules(remove_duplicate=False):
-            for buffer in getattr(type(module), "_constant_buffers", ()):
-                ignored.add(f"{path}.{buffer}".lstrip("."))
+            if isinstance(module, Manifold):
+                ignored.add(f"{path}.{FIXED_CURVATURE}".lstrip("."))
 
 
 register_module_module_registration_hook(_exclude_constants)

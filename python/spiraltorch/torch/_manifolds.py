@@ -37,7 +37,6 @@ class Manifold(Loadable):
     ndim: ClassVar[int] = 1
     reversible: ClassVar[bool] = False
     _rim: Rim = None
-    _constant_buffers = (FIXED_CURVATURE,)
 
     def __init__(self, curvature: float | torch.Tensor = -1.0, *, learnable: bool = False) -> None:
         super().__init__()
