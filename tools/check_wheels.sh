@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Whether the wheels of tools/build_wheels.py do the main job where nothing of ours is installed: with every Python that
 # they promise, in fresh roots of Debian 12 and 13, on 64-bit ARM under QEMU and on Windows under Wine, where a
-# program in C++ does the job too. The oldest and the newest Python also run the tests. macOS can't be run anywhere but on a Mac: its module is inspected.
+# program in C++ does the job too. The oldest and the newest Python also run the tests.
+# macOS can't be run anywhere but on a Mac: its module is inspected.
 # Needs root, micromamba, Debian for its packages, and the configured build/dev of ./test.sh.
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -48,14 +48,13 @@ def gpus(root, tmp_path_factory):
 
 def run(launcher, count, program, settings=None):
     plugins = pathlib.Path(st.__file__).parent.glob(f"libspiraltorch_{launcher}.*")
-    if launcher != "plain" and not shutil.which(f"mpirun.{launcher}"):
-        pytest.skip(f"no mpirun.{launcher}")
-    if launcher != "plain" and f"SPIRALTORCH_LIB_SPIRALTORCH_{launcher.upper()}" not in (
-        settings or {}
-    ):
-        if os.environ.get("SPIRALTORCH_TEST_RELEASE_WHEEL") == "1":
+    if launcher != "plain":
+        if not shutil.which(f"mpirun.{launcher}"):
+            pytest.skip(f"no mpirun.{launcher}")
+        if os.environ.get("SPIRALTORCH_TEST_RELEASE_WHEEL") != "1":
+            assert list(plugins), "the package was built without this MPI's headers"
+        elif f"SPIRALTORCH_LIB_SPIRALTORCH_{launcher.upper()}" not in (settings or {}):
             pytest.skip("the release wheels have no plug-in for MPI, only its source")
-        assert list(plugins), "the package was built without this MPI's headers"
     return RANKS["run"](launcher, count, program, settings, timeout=400)
 
 
