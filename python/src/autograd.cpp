@@ -77,6 +77,8 @@ int traverse_tensor(PyObject* self, visitproc visit, void* arg) {
 }
 
 void bind_autograd(nb::module_& m) {
+  nb::module_::import_("gc");  // now, since an import during a computation can lose a Ctrl-C
+
   // Methods of the classes in _autograd.py. Python raises KeyboardInterrupt on entering a function
   // of its own, so an `__exit__` written in Python could be skipped.
   m.attr("_enter_no_grad") = nb::cpp_function(

@@ -31,7 +31,11 @@ bool handles_signals() {
   static std::atomic<pid_t> of_process{0};  // a fork makes its thread the main one
   if (of_process.load() != ::getpid()) {
     const Lock lock;
-    const nb::object main = nb::module_::import_("threading").attr("main_thread")();
+    // Not imported here, since Python loses a Ctrl-C that arrives as an import ends. Until a
+    // program imports it, no other thread holds the lock.
+    const nb::handle threading = PyDict_GetItemString(PyImport_GetModuleDict(), "threading");
+    if (!threading.is_valid() || !nb::hasattr(threading, "main_thread")) return true;
+    const nb::object main = threading.attr("main_thread")();
     main_thread.store(nb::cast<unsigned long>(main.attr("ident")));
     of_process.store(::getpid());
   }

@@ -31,6 +31,7 @@ def block():
 @st.no_grad()
 def decorated(): return x @ x
 signal.signal(signal.SIGALRM, signal.default_int_handler)
+modules = set(sys.modules)
 for work in (function, block, decorated):
     left_on = 0
     for attempt in range(50):
@@ -40,6 +41,7 @@ for work in (function, block, decorated):
         except KeyboardInterrupt: left_on += st.is_grad_enabled()
         st.set_grad_enabled(True)
     print(left_on)
+print(*set(sys.modules) - modules)  # none: Python loses a Ctrl-C that arrives as an import ends
 """
 
 
