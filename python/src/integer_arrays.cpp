@@ -32,12 +32,7 @@ st::IndexTensor integers_in_sequence(const char* op, const char* what, nb::handl
                st::text(what, ", row ", std::ssize(values) / std::max<std::int64_t>(cols, 1),
                         ": expected ", cols, " integers, as in the first row"));
     }
-    for (const nb::handle item : row) {
-      if (PyLong_Check(item.ptr()) == 0 && has_other_type(item)) {
-        fail_type(op, item, "an integer", what);  // before NumPy 2.3, its Booleans are indices
-      }
-      values.push_back(integer(op, what, item));
-    }
+    for (const nb::handle item : row) values.push_back(integer(op, what, item));
   }
   st::require(std::ssize(values) == (nested ? rows * cols : cols), st::Errc::length_mismatch, op,
               "the sequence changed while it was read");

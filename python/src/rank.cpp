@@ -118,7 +118,10 @@ std::optional<char> character(const char* op, const char* what,
 }
 
 std::int64_t integer(const char* op, const char* what, nb::handle object) {
-  if (PyIndex_Check(object.ptr()) == 0) fail_type(op, object, "an integer", what);
+  // Before NumPy 2.3, its Booleans have `__index__`.
+  const bool is_numpy_bool =
+      PyLong_Check(object.ptr()) == 0 && class_name(object).starts_with("bool");
+  if (PyIndex_Check(object.ptr()) == 0 || is_numpy_bool) fail_type(op, object, "an integer", what);
   const nb::object number = owned(PyNumber_Index(object.ptr()));
   int overflow = 0;
   const long long value = PyLong_AsLongLongAndOverflow(number.ptr(), &overflow);
