@@ -112,6 +112,7 @@ void find_concept_columns(const ReadOptions& options, TableLayout& layout) {
   layout.has_record_languages = std::ranges::any_of(layout.titles, is_language_title);
   if (layout.is_verbatim || layout.kind == TableLayout::Kind::children) return;
 
+  const bool is_as_written = std::ranges::count(layout.titles, "parent") > 0;
   std::vector<ConceptColumn> found;
   bool is_thesaurus = false;
   for (std::size_t c = 0; c < layout.titles.size(); ++c) {
@@ -120,7 +121,7 @@ void find_concept_columns(const ReadOptions& options, TableLayout& layout) {
     auto column = parse_concept_title(layout.titles[c]);
     if (!column) continue;
     column->column = c;
-    column->is_as_written = std::ranges::count(layout.titles, "parent") > 0;
+    column->is_as_written = is_as_written;
     is_thesaurus = is_thesaurus || (!column->is_common_word && !column->has_label_language);
     const bool is_label = is_preferred(*column) && (c == layout.label || c == layout.child) &&
                           layout.more_labels.empty();

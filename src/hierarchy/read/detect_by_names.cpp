@@ -185,24 +185,27 @@ bool holds_own_iris(const Evidence& e, std::size_t column) {
   return 2 * iris > e.rows();
 }
 
+bool names_children_by_label(const Evidence& e, const TableLayout& layout) {
+  const auto title = parse_concept_title(e.title(layout.child));
+  return title && title->property->role == TextRole::preferred;
+}
+
 // The concepts of a thesaurus keep their IRIs, even if their relatives are given by label.
 void keep_iris(const Evidence& e, TableLayout& layout) {
+  if (!names_children_by_label(e, layout)) return;
   const Columns iris = e.select_columns([&](std::size_t c) {
     return io::is_listed("uri iri concepturi conceptiri", e.words[c].word) && e.is_filled(c);
   });
-  const auto title = parse_concept_title(e.title(layout.child));
-  if (iris.empty() || !title || title->property->role != TextRole::preferred) return;
+  if (iris.empty()) return;
   layout.label = std::exchange(layout.child, iris[0]);
   layout.parent_label.reset();
 }
 
 // Under a title such as "ID" they are other names, because stored embeddings know the labels.
 void add_iris_as_aliases(const Evidence& e, TableLayout& layout) {
-  const auto title = parse_concept_title(e.title(layout.child));
+  if (layout.alias || !names_children_by_label(e, layout)) return;
   const Columns iris = e.select_columns([&](std::size_t c) { return holds_own_iris(e, c); });
-  if (!iris.empty() && !layout.alias && title && title->property->role == TextRole::preferred) {
-    layout.alias = iris[0];
-  }
+  if (!iris.empty()) layout.alias = iris[0];
 }
 
 // Whether all of a column's values are relations such as "is_a", whatever its title.
