@@ -41,6 +41,8 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: git config --global --add safe.directory "$PWD"
+      - if: github.ref_type == 'tag'
+        run: apt-get install -y --no-install-recommends python3 && python3 tools/check_tree.py --release
       - run: .ci/run
 
   parts:

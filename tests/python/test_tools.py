@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -85,6 +86,19 @@ def test_the_line_budget_counts_the_library_without_its_stubs(check):
     assert list(check.over_budget(texts)) == []
     (finding,) = check.over_budget(texts | {pathlib.Path("src/e.wgsl"): "x\n"})
     assert f"{budget + 1:,} lines" in finding
+
+
+def test_the_line_budgets_hold_only_a_release(check, tmp_path, monkeypatch, capsys):
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    (tmp_path / "python").mkdir()
+    (tmp_path / "python" / "a.py").write_text("x\n" * 3)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(check, "LINE_BUDGET", 2)
+    monkeypatch.setattr(sys, "argv", ["check_tree.py"])
+    assert not check.main()
+    monkeypatch.setattr(sys, "argv", ["check_tree.py", "--release"])
+    assert check.main()
+    assert "3 lines of code together, budget 2" in capsys.readouterr().out
 
 
 def test_the_toolkit_has_its_own_budget(check, root):
