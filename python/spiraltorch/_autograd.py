@@ -53,7 +53,7 @@ class no_grad:  # noqa: N801  (the name users know)
 
 
 class set_grad_enabled:  # noqa: N801  (the name users know)
-    """Sets whether this thread records gradients; as a context manager, for one block.
+    """Sets whether this thread records gradients; for one block or function, if used on one.
 
     Parameters
     ----------
@@ -69,7 +69,7 @@ class set_grad_enabled:  # noqa: N801  (the name users know)
     """
 
     def __init__(self, mode: bool) -> None:
-        self._before = is_grad_enabled()
+        self._mode, self._before = mode, is_grad_enabled()
         _set_grad_enabled(mode)
 
     def __enter__(self) -> Self:
@@ -81,3 +81,15 @@ class set_grad_enabled:  # noqa: N801  (the name users know)
 
     else:
         __exit__ = _restore_grad_mode
+
+    def __call__(self, function: Callable[P, R]) -> Callable[P, R]:
+        from functools import wraps
+
+        _set_grad_enabled(self._before)  # decorating changes no mode
+
+        @wraps(function)
+        def wrapped(*args: P.args, **kwargs: P.kwargs) -> R:
+            with set_grad_enabled(self._mode):
+                return function(*args, **kwargs)
+
+        return wrapped

@@ -51,7 +51,8 @@ dict
     entropy_weight * entropy + coupling_energy. 'effective_weight' is sum(W) + entropy_weight.
     'intermediates' are five stages that end at the barycenter. With `reweight`, 'weights' are
     those that were used. For transport, the stages, 'kl_energy' and 'objective' are computed when
-    first read, which can take much longer than the density.
+    first read, which can take much longer than the density. Pass `dict(result)` to Polars or
+    pyarrow, which would bypass that.
 
 Raises
 ------
@@ -157,8 +158,7 @@ void bind_result(nb::module_& m) {
           "path"_a, "colors"_a = nb::none(),
           "Draws the stages into the SVG file at `path`, as curves or heat maps. With `colors`, an "
           "RGB row for each cell, they are bars of these.")
-      .def("__repr__",
-           [](LazyBarycenter& b) { return b.with({.stages = false, .energies = true}).repr(); });
+      .def("__repr__", [](const LazyBarycenter& b) { return b.known.repr(); });
 }
 
 }  // namespace
@@ -220,10 +220,9 @@ LazyBarycenter solve_barycenter(GivenTensors densities, GivenNumbers weights,
   return out;
 }
 
-st::ZSpaceBarycenter barycenter_of(const char* op, nb::handle given, bool energies) {
-  const LazyBarycenter::Needs needs{.stages = true, .energies = energies};
+LazyBarycenter& barycenter_of(const char* op, nb::handle given) {
   if (nb::isinstance<LazyBarycenter>(given)) {
-    return nb::cast<LazyBarycenter&>(given).with(needs);
+    return nb::cast<LazyBarycenter&>(given);
   }
   std::vector<LazyStage> stages;
   if (!nb::isinstance<nb::dict>(given) ||
@@ -231,7 +230,7 @@ st::ZSpaceBarycenter barycenter_of(const char* op, nb::handle given, bool energi
     raise_type_error("[", op, "] barycenter: expected a ZSpaceBarycenter, or the dict that ",
                      "z_space_barycenter returns");
   }
-  return nb::cast<LazyBarycenter&>(stages[0].of).with(needs);
+  return nb::cast<LazyBarycenter&>(stages[0].of);
 }
 
 std::vector<st::BarycenterIntermediate> stages_of(nb::handle list) {

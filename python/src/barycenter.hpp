@@ -39,7 +39,7 @@ using GivenBarycenter = Given<"ZSpaceBarycenter | dict[str, typing.Any]">;
 [[nodiscard]] LazyBarycenter solve_barycenter(GivenTensors densities, GivenNumbers weights,
                                               st::BarycenterOptions options, bool progress);
 /// Reads a `ZSpaceBarycenter`, or the dict of one.
-[[nodiscard]] st::ZSpaceBarycenter barycenter_of(const char* op, nb::handle given, bool energies);
+[[nodiscard]] LazyBarycenter& barycenter_of(const char* op, nb::handle given);
 /// Reads a sequence of `BarycenterIntermediate`, for their densities.
 [[nodiscard]] std::vector<st::BarycenterIntermediate> stages_of(nb::handle list);
 

@@ -16,19 +16,46 @@ extern "C" void _pthread_cleanup_push(_pthread_cleanup_buffer*, void (*)(void*),
 
 namespace {
 
+#if defined(__GLIBC__)
+// Whether this thread may be running Python code. A host that embeds Python may end the others.
+thread_local bool is_in_python = false;
+
+// A thread leaves Python by clearing its own state. Those that Python ends have theirs cleared by
+// the thread that finalises.
+void leave_python(PyObject* capsule) {
+  if (PyCapsule_GetPointer(capsule, nullptr) == &is_in_python) {
+    is_in_python = false;
+  }
+}
+
+void enter_python() {
+  PyObject *type = nullptr, *value = nullptr, *traceback = nullptr;
+  PyErr_Fetch(&type, &value, &traceback);
+  PyObject* state = PyThreadState_GetDict();
+  PyObject* capsule = PyCapsule_New(&is_in_python, nullptr, leave_python);
+  is_in_python = state != nullptr && capsule != nullptr &&
+                 PyDict_SetItemString(state, "spiraltorch.thread", capsule) == 0;
+  Py_XDECREF(capsule);
+  PyErr_Restore(type, value, traceback);
+}
+#endif
+
 // Python also ends a thread inside a callback, with the library's frames below it. A handler whose
 // buffer lies outside the stack runs before glibc unwinds any frame, so one per thread covers all
-// callbacks.
+// callbacks. The caller holds the interpreter's lock.
 void guard_callbacks() {
 #if defined(__GLIBC__)
   thread_local _pthread_cleanup_buffer buffer{};
   const auto sleep_during_finalisation = [](void*) {
-    while (Py_IsInitialized() == 0) {
+    while (is_in_python && Py_IsInitialized() == 0) {
       pause();
     }
   };
   if (buffer.__routine == nullptr) {
     _pthread_cleanup_push(&buffer, sleep_during_finalisation, nullptr);
+  }
+  if (!is_in_python && Py_IsInitialized() != 0) {
+    enter_python();
   }
 #endif
 }
@@ -36,7 +63,6 @@ void guard_callbacks() {
 // Elsewhere, a thread ends without unwinding.
 template <class F>
 void sleep_on_thread_exit(const F& take_lock) {
-  guard_callbacks();
 #if defined(__linux__)
   const auto sleep_forever = [](void*) {
     while (true) pause();
@@ -47,6 +73,7 @@ void sleep_on_thread_exit(const F& take_lock) {
 #else
   take_lock();
 #endif
+  guard_callbacks();
 }
 
 }  // namespace

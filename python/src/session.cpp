@@ -231,7 +231,9 @@ void bind_session(nb::module_& m) {
   c.def(
       "align_hypergrad",
       [](const SpiralSession& s, st::Hypergrad& tape, GivenBarycenter barycenter) {
-        s.align_hypergrad(tape, barycenter_of("align_hypergrad", barycenter, false));
+        s.align_hypergrad(
+            tape,
+            barycenter_of("align_hypergrad", barycenter).with({.stages = true, .energies = false}));
       },
       "hypergrad"_a, "barycenter"_a,
       "Makes the tape's apply move towards a barycenter, by way of its stages. It takes the result "

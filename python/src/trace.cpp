@@ -42,11 +42,21 @@ Trace& via_module(Trace& trace, Given<"Module | collections.abc.Callable[[Tensor
   return trace.via([kept](const Tensor& x) { return call(*kept, x); }, output);
 }
 
+Trace& with_barycenter(Trace& trace, GivenBarycenter given) {
+  LazyBarycenter& barycenter = barycenter_of("with_barycenter", given);
+  const auto owner = keep_alive(nb::find(barycenter));
+  return trace.with_deferred_barycenter(barycenter.known.density, [owner] {
+    const Lock lock;
+    return nb::cast<LazyBarycenter&>(*owner).with({.stages = true, .energies = true});
+  });
+}
+
 constexpr const char* kObjectiveGradientDoc =
     R"(Returns the gradient, by the seed, of a weighted sum at the end of the flow.
 
 Pass it to a tape's `accumulate_wave`, and `apply` lowers the sum. By default each part that the
 trace has counts once. Distances are hyperbolic if there are deformations, and else Euclidean.
+One distance covers all rows, while outputs are summed by row, so a row among many is pulled less.
 
 Parameters
 ----------
@@ -157,14 +167,9 @@ void bind_trace(nb::module_& m) {
       .def("compared_with", &Trace::compared_with, "reference"_a, kSelf, Unlocked(),
            "Where the path starts: a typical input, of the seed's shape or one row for all.")
       .def("across", &Trace::across, "topos"_a, kSelf, "The guard of this trace.")
-      .def(
-          "with_barycenter",
-          [](Trace& t, GivenBarycenter barycenter) -> Trace& {
-            return t.with_barycenter(barycenter_of("with_barycenter", barycenter, true));
-          },
-          "barycenter"_a, kSelf,
-          "Sets a barycenter as a reference: the result has its objectives and the path's "
-          "distances from it.")
+      .def("with_barycenter", with_barycenter, "barycenter"_a, kSelf,
+           "Sets a barycenter as a reference: the result has its objectives and the path's "
+           "distances from it.")
       .def(
           "with_barycenter_from",
           [](Trace& t, GivenNumbers weights, GivenTensors densities) -> Trace& {

@@ -2,6 +2,7 @@
 // curvature costs one change of units on the way in and one on the way out.
 #include <utility>
 
+#include "nn/hyperbolic_use.hpp"
 #include "nn/init.hpp"
 #include "ops/sparse_composed.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -85,6 +86,7 @@ Tensor HyperbolicGraphLayer::propagate_sparse(const SparseMatrix& input,
 
 Tensor HyperbolicGraphLayer::transform(const Tensor& input, const Tensor* matrix,
                                        const SparseMatrix& adjacency) const {
+  ++hyperbolic_passes();
   const BallUnits from(ball_);
   const PoincareBall unit = from.unit();
 

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "nn/hyperbolic_use.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -65,6 +66,7 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
 }
 
 Tensor PoincareLinear::forward(const Tensor& input) {
+  ++hyperbolic_passes();
   check_columns("PoincareLinear", input, weight_.rows());
   check_same_device("PoincareLinear", {&input, &weight_});
   return geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr);
@@ -93,6 +95,7 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
 }
 
 Tensor PoincareMLR::forward(const Tensor& input) {
+  ++hyperbolic_passes();
   check_columns("PoincareMLR", input, weight_.rows());
   check_same_device("PoincareMLR", {&input, &weight_});
   const Tensor logits = geometry::hyperplane_logits(ball_, input, weight_, offset_);
@@ -119,6 +122,7 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
 }
 
 Tensor PoincareFC::forward(const Tensor& input) {
+  ++hyperbolic_passes();
   check_columns("PoincareFC", input, weight_.rows());
   check_same_device("PoincareFC", {&input, &weight_});
   const double radius = ball_.radius();
@@ -169,6 +173,7 @@ void PoincareBatchNorm::follow(const Tensor& mean, const Tensor& variance) const
 }
 
 Tensor PoincareBatchNorm::forward(const Tensor& input) {
+  ++hyperbolic_passes();
   check_columns(kBatchNorm, input, bias_.cols());
   check_same_device(kBatchNorm, {&input, &bias_});
   if (training() && input.rows() < 2) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nn/hyperbolic_use.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -43,6 +44,7 @@ LorentzLinear::LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, do
 }
 
 Tensor LorentzLinear::forward(const Tensor& input) {
+  ++hyperbolic_passes();
   check_points("LorentzLinear", input, weight_, weight_.rows() - 1);
   const Tensor space =
       ops::linear(hyperboloid_.project(input), weight_, bias_ ? &*bias_ : nullptr, false);
@@ -72,6 +74,7 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
 }
 
 Tensor LorentzMLR::forward(const Tensor& input) {
+  ++hyperbolic_passes();
   check_points("LorentzMLR", input, weight_, weight_.rows());
   const double radius = hyperboloid_.radius();
   return hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *

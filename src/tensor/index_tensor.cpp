@@ -34,6 +34,15 @@ std::pair<std::int64_t, std::int64_t> bounds_of(std::span<const T> values) {
   return {low, high};
 }
 
+std::vector<std::int64_t> listed_values(std::initializer_list<detail::ListedInteger> list) {
+  std::vector<std::int64_t> out;
+  out.reserve(list.size());
+  for (const detail::ListedInteger number : list) {
+    out.push_back(number.value);
+  }
+  return out;
+}
+
 // Of a long list only the ends.
 template <class T>
 std::string list_text(const std::vector<T>& list) {
@@ -90,8 +99,8 @@ IndexTensor::IndexTensor(std::shared_ptr<Buffer> buffer, Shape shape, ElementTyp
 }
 
 IndexTensor::IndexTensor(std::int64_t rows, std::int64_t cols,
-                         std::initializer_list<std::int64_t> values)
-    : IndexTensor(narrowest({rows, cols}, values, true)) {}
+                         std::initializer_list<detail::ListedInteger> values)
+    : IndexTensor(narrowest({rows, cols}, listed_values(values), true)) {}
 
 IndexTensor IndexTensor::narrowest(Shape shape, const std::vector<std::int64_t>& values,
                                    bool were_signed) {

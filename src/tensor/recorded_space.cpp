@@ -67,7 +67,7 @@ std::pair<std::string, double> StatedSpace::settle(std::string_view op,
 const KnownSpace& space_of(const Tensor& points) noexcept {
   static constexpr KnownSpace kUnknown;
   const TensorImpl& impl = *points.impl();
-  if (!impl.space || impl.storage->watched < 0) {
+  if (!impl.space || impl.sink != nullptr || impl.storage->watched < 0) {
     return impl.space;
   }
   const Storage& storage = *impl.storage;

@@ -26,6 +26,9 @@ struct StepResult {
   std::int64_t batches = 1;    ///< one per rank
   /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
+  /// Whether the default step is bounded: the forward pass went through a hyperbolic layer.
+  bool is_bounded = false;
+  double loss_slope = 0.0;  ///< if so, the L1 norm of the loss's gradient by the output
 };
 
 /// Moves a tensor to a device, detached from the graph.

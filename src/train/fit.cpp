@@ -304,6 +304,7 @@ class Fit {
       if (value.is_kept_by_graph()) {
         // A callback kept a prediction: its graph has the old numbers, the parameter new memory.
         value.impl()->storage = found->second.clone().impl()->storage;
+        value.impl()->storage->is_of_parameter = nn::Parameter::of(value).has_value();
       } else {
         value.copy_(found->second);
       }

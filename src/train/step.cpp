@@ -6,7 +6,7 @@
 #include <set>
 
 #include "base/type.hpp"
-#include "nn/steep_parameters.hpp"
+#include "nn/hyperbolic_use.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -49,19 +49,9 @@ Step::Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* s
     fallback_ = std::make_unique<optim::SGD>(std::move(plain), optim::SgdOptions{});
   }
 
-  // Only a loss whose own gradient is bounded gives a meaning to a fixed bound: the gradients of a
-  // regression grow with its targets.
-  const bool classifies = find_type<const nn::CrossEntropy>(&loss) != nullptr ||
-                          find_type<const nn::BinaryCrossEntropy>(&loss) != nullptr;
-  if (classifies && options.optimizer == nullptr && !options.clip_norm) {
-    const auto lacks_tape = [](const nn::Parameter& p) {
-      return !p.requires_grad() || p.tape() == nullptr;
-    };
-    steep_ = nn::steep_parameters(module);
-    offsets_ = nn::hyperplane_offsets(module);
-    std::erase_if(steep_, lacks_tape);
-    std::erase_if(offsets_, lacks_tape);
-  }
+  offsets_ = nn::hyperplane_offsets(module);
+  std::erase_if(offsets_,
+                [](const nn::Parameter& p) { return !p.requires_grad() || p.tape() == nullptr; });
 }
 
 void Step::clear() {
@@ -107,24 +97,30 @@ void Step::backward(const Work& work, const Tensor& gradient) {
   }
 }
 
-void Step::clip(double norm) {
-  if (options_.clip_norm && norm > *options_.clip_norm) {
+void Step::clip(const StepResult& result) {
+  if (options_.clip_norm && result.norm > *options_.clip_norm) {
     (void)optim::clip_grad_norm_(parameters_, *options_.clip_norm);
   }
-  if (steep_.empty()) {
-    return;
+  if (result.is_bounded) {
+    bound_tapes(result);
+  }
+}
+
+void Step::bound_tapes(const StepResult& result) {
+  double rate = 0.0;
+  for (const nn::Parameter& parameter : on_tape_) {
+    if (parameter.tape() != nullptr) {  // a callback may have detached it
+      rate = std::max(rate, parameter.tape()->base_rate());
+    }
   }
 
-  // One long step takes points to where gradients are larger still. Rates below the tapes' default
+  // One long step takes points to where gradients are larger still. The slope of a cross entropy is
+  // at most 2, so only large errors of a regression raise the bound. Rates below the tapes' default
   // may take steps of the same length, which a schedule then shortens.
-  const auto& tape = steep_.front().tape();
-  if (tape == nullptr) {
-    return;  // a callback has detached it
-  }
-  const double rate = tape->base_rate();
-  const double most = std::max(1.0, TrainerOptions{}.hyper_learning_rate / rate);
-  if (norm > most) {
-    (void)optim::clip_grad_norm_(steep_, most);
+  const double most = std::max(1.0, result.loss_slope - 1.0) *
+                      std::max(1.0, TrainerOptions{}.hyper_learning_rate / rate);
+  if (result.norm > most) {
+    (void)optim::clip_grad_norm_(on_tape_, most);
   }
 
   // Near the origin a logit of `PoincareMLR` is four times as steep in its offset as in a bias, so
@@ -179,6 +175,11 @@ Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
     const auto weighted = schedule_->weighted(gradient);
     gradient = weighted.gradient;
     result.energy = weighted.energy;
+  }
+  result.is_bounded = work.is_hyperbolic && !on_tape_.empty() && options_.optimizer == nullptr &&
+                      !options_.clip_norm;
+  if (result.is_bounded) {
+    result.loss_slope = work.at.gradient.abs().sum().item();
   }
   return gradient;
 }
@@ -237,17 +238,18 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
   const Tensor input = brought_to(batch.input, device_);
+  const std::uint64_t passes = nn::hyperbolic_passes();
   Tensor output = module_.forward(input);
   Batch here = beside(output, input, batch);
   select_tokens(loss_, output, here);
-  const Work work{here, index, output, loss_at(output, here)};
+  const Work work{here, index, output, loss_at(output, here), nn::hyperbolic_passes() != passes};
   StepResult result;
   result.rows = batch.input.rows();
   result.mass = divisor_of(loss_, here);
   // Tapes look at gradients in the backward pass, and schedules before it.
   const bool on_host = output.device() == DeviceId{} || schedule_ != nullptr || !on_tape_.empty();
   on_host ? checked_first(work, result) : checked_last(work, result);
-  clip(result.norm);
+  clip(result);
   if (metrics != nullptr) metrics->add(output.detach(), here);
   update();
   clear();
@@ -258,10 +260,12 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
   const auto forward = [&] {
     if (!batch.input.defined()) return Forward{};
     const Tensor input = brought_to(batch.input, device_);
+    const std::uint64_t passes = nn::hyperbolic_passes();
     Forward out{.output = module_.forward(input), .result = {.rows = input.rows()}};
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);
-    Work work{out.batch, index, out.output, loss_at(out.output, out.batch)};
+    Work work{out.batch, index, out.output, loss_at(out.output, out.batch),
+              nn::hyperbolic_passes() != passes};
     out.result.mass = divisor_of(loss_, out.batch);
     // A table's gradient is a mean over the rows, whatever they weigh.
     const bool by_rows = find_type<const TableLoss>(&loss_) != nullptr;
@@ -280,7 +284,7 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
            text("batch ", index, ", gradient norm of all ranks: got ", result.norm,
                 ", expected a finite number; not finite: ", bad_gradient()));
     }
-    clip(result.norm);
+    clip(result);
     update();
     clear();
   });

@@ -50,6 +50,7 @@ class Step {
     std::int64_t index;
     Tensor output;
     nn::LossResult at;
+    bool is_hyperbolic;  ///< whether the output or the loss went through a hyperbolic layer
   };
   [[nodiscard]] nn::LossResult loss_at(const Tensor& output, const Batch& batch) const;
   /// Checks the loss, and returns its gradient as the schedule weights it.
@@ -59,7 +60,9 @@ class Step {
   /// The same on a card, where the loss is checked last, so that the host waits once.
   void checked_last(const Work& work, StepResult& result);
   void backward(const Work& work, const Tensor& gradient);
-  void clip(double norm);
+  void clip(const StepResult& result);
+  /// Shortens the default step of a model with a hyperbolic layer.
+  void bound_tapes(const StepResult& result);
   void update();
   /// `invalid_value` where the optimizer has nothing that the batch gave a gradient.
   void check_reached() const;
@@ -80,8 +83,7 @@ class Step {
   nn::NamedParameters named_;
   std::vector<nn::Parameter> parameters_;
   std::vector<nn::Parameter> on_tape_;
-  std::vector<nn::Parameter> steep_;    ///< clipped by default
-  std::vector<nn::Parameter> offsets_;  ///< those of them that take shorter steps
+  std::vector<nn::Parameter> offsets_;  ///< of hyperplanes, with tapes
   bool foreign_ = false;  ///< whether the optimizer has parameters beside the module's
   bool reaches_ = true;   ///< whether it has any of the module's, or a batch gave it a gradient
   std::unique_ptr<optim::SGD> fallback_;  ///< of the parameters without tape

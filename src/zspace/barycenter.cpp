@@ -267,8 +267,8 @@ BarycenterIntermediate::Values BarycenterIntermediate::as_tuple() const {
 }
 
 std::string ZSpaceBarycenter::repr() const {
-  return text("ZSpaceBarycenter(objective=", objective, ", effective_weight=", effective_weight,
-              ")");
+  const std::string known = std::isnan(objective) ? "" : text("objective=", objective, ", ");
+  return text("ZSpaceBarycenter(", known, "effective_weight=", effective_weight, ")");
 }
 
 BarycenterMode parse_barycenter_mode(std::string_view name) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "base/lazy.hpp"
 #include "base/non_copyable.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
@@ -132,14 +133,25 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::with_barycenter(
   for (BarycenterIntermediate& stage : copy.intermediates) {
     stage.density = stage.density.detach().clone();
   }
-  barycenter_ = std::move(copy);
+  return with_deferred_barycenter(copy.density, [copy] { return copy; });
+}
+
+SpiralDifferentialTrace& SpiralDifferentialTrace::with_deferred_barycenter(
+    const Tensor& density, std::function<ZSpaceBarycenter()> complete) {
+  require(complete != nullptr, Errc::invalid_value, "with_deferred_barycenter",
+          "complete is required");
+  using Stages = std::vector<BarycenterIntermediate>;
+  barycenter_ = density.detach().clone();
+  stages_ = [complete = std::move(complete),
+             cache = std::make_shared<Lazy<Stages>>()]() -> const Stages& {
+    return cache->get([&] { return complete().intermediates; });
+  };
   return *this;
 }
 
 SpiralDifferentialTrace& SpiralDifferentialTrace::with_barycenter_from(
     const std::vector<double>& weights, List<Tensor> densities) {
-  barycenter_ = z_space_barycenter(densities, weights, settings_.barycenter);
-  return *this;
+  return with_barycenter_with(weights, densities, settings_.barycenter.coupling);
 }
 
 SpiralDifferentialTrace& SpiralDifferentialTrace::with_barycenter_with(
@@ -147,8 +159,26 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::with_barycenter_with(
     const std::optional<Tensor>& coupling) {
   BarycenterOptions options = settings_.barycenter;
   options.coupling = coupling;
-  barycenter_ = z_space_barycenter(densities, weights, options);
-  return *this;
+  if (options.mode == BarycenterMode::geometric) {
+    return with_barycenter(z_space_barycenter(densities, weights, options));
+  }
+
+  BarycenterOptions density_alone = options;
+  density_alone.intermediates = density_alone.energies = false;
+  const Tensor density = z_space_barycenter(densities, weights, density_alone).density;
+
+  // The caller may change the arguments before the stages are computed.
+  std::vector<Tensor> copies;
+  for (const Tensor& given : densities) {
+    copies.push_back(given.detach().clone());
+  }
+  for (auto* given : {&options.coupling, &options.positions}) {
+    if (*given) {
+      *given = (*given)->detach().clone();
+    }
+  }
+  return with_deferred_barycenter(
+      density, [copies, weights, options] { return z_space_barycenter(copies, weights, options); });
 }
 
 SpiralDifferentialTrace& SpiralDifferentialTrace::with_infinity(
@@ -189,7 +219,7 @@ std::pair<Tensor, Tensor> SpiralDifferentialTrace::tower() const {
   std::vector<Tensor> levels = levels_;
   std::vector<double> curvatures = level_curvatures_;
   if (levels.empty()) {
-    levels.push_back(barycenter_->density);
+    levels.push_back(*barycenter_);
     curvatures.push_back(settings_.curvature);
   }
   std::vector<Tensor> flat;
@@ -272,7 +302,7 @@ DifferentialResonance SpiralDifferentialTrace::evaluate() const {
   if (!model_.empty() && !deformations_.empty()) put("functor_linearisation", linearisation());
   if (barycenter_) {
     std::vector<double> objectives;
-    for (const auto& stage : barycenter_->intermediates) objectives.push_back(stage.objective);
+    for (const auto& stage : stages_()) objectives.push_back(stage.objective);
     put("recursive_objective", Tensor(1, static_cast<std::int64_t>(objectives.size()),
                                       std::span<const double>(objectives)));
   }
@@ -289,7 +319,7 @@ DifferentialResonance SpiralDifferentialTrace::resonate_with_hypergrad(Hypergrad
   DifferentialResonance out = resonate();
   require(barycenter_.has_value(), Errc::empty_input, "resonate_with_hypergrad",
           "barycenter is required");
-  tape.accumulate_barycenter_path(barycenter_->intermediates);
+  tape.accumulate_barycenter_path(stages_());
   return out;
 }
 

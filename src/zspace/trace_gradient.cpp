@@ -67,8 +67,8 @@ Tensor SpiralDifferentialTrace::objective_gradient(const TraceWeights& weights) 
   // The tensors whose distances count, each with its weight.
   std::vector<std::pair<Tensor, double>> anchors;
   if (barycenter_ && of_barycenter != 0.0) {
-    check_same_shape(kObjectiveGradient, "barycenter", barycenter_->density.shape(), seed_.shape());
-    anchors.emplace_back(barycenter_->density.to(seed_.device()), of_barycenter);
+    check_same_shape(kObjectiveGradient, "barycenter", barycenter_->shape(), seed_.shape());
+    anchors.emplace_back(barycenter_->to(seed_.device()), of_barycenter);
   }
   for (const Tensor& level : levels_) {
     anchors.emplace_back(level, of_tower);

@@ -121,10 +121,10 @@ void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
   };
   put("path_points", Tensor::cat_rows(way.points));
   put("path_positions", matrix(way.positions, count, seed_.device()));
-  const bool has_density = barycenter_ && barycenter_->density.shape() == seed_.shape();
+  const bool has_density = barycenter_ && barycenter_->shape() == seed_.shape();
   std::optional<Tensor> tower;
   if (has_density) {  // which is the tower where there are no levels
-    tower = distances(way, {&barycenter_->density, 1});
+    tower = distances(way, {&*barycenter_, 1});
     put("path_barycenter_distances", *tower);
   }
   if (!levels_.empty()) tower = distances(way, levels_);

@@ -137,3 +137,25 @@ void pretrained(const Tensor& x) {
   (void)Table::from_pretrained(x);
   (void)Table::from_pretrained(x, -2);
 }
+
+// 8. Lists of floating-point numbers select a caller's other overloads, and integers an
+// IndexTensor.
+
+void tensor_or_rows(const Tensor&);
+void tensor_or_rows(const st::IndexTensor&);
+void floats_or_rows(const std::vector<float>&);
+void floats_or_rows(const st::IndexTensor&);
+void only_rows(const st::IndexTensor&);
+
+void lists(float x, std::int64_t n, int k, std::initializer_list<std::int64_t> braces) {
+  tensor_or_rows({1, 2, {0.5F, 1.5F}});
+  tensor_or_rows({1, 2, {x, x}});
+  floats_or_rows({0.5F, 1.5F});
+  only_rows({0, n, k});
+  only_rows({n, n});
+  only_rows({1, 2, {0, 1}});
+  only_rows(braces);
+  only_rows(st::IndexTensor({7, 8, 30}));
+  only_rows(st::IndexTensor(1, 2, braces));
+  only_rows(st::IndexTensor(0, 2, {}));
+}

@@ -3,8 +3,11 @@
 import os
 import subprocess
 import sys
+import sysconfig
 
 import pytest
+
+import spiraltorch as st
 
 HEAD = """
 import os, resource, signal, tempfile, threading, time
@@ -192,3 +195,57 @@ def test_program_exits_cleanly_in_a_fresh_process(name):
     assert done.returncode == 0, done.stderr
     assert done.stdout.split()[0] == ("(1," if "pickled" in name else "True"), done.stdout
     assert "leaked" not in done.stderr
+
+
+# Each thread ends by pthread_exit after the finalisation: one that left Python before it, and the
+# one that ran it.
+HOST = r"""
+#include <Python.h>
+#include <pthread.h>
+
+static pthread_barrier_t barrier;
+
+static void* work(void* program) {
+  PyGILState_STATE state = PyGILState_Ensure();
+  PyRun_SimpleString((const char*)program);
+  PyGILState_Release(state);
+  pthread_barrier_wait(&barrier);
+  pthread_barrier_wait(&barrier);
+  pthread_exit(NULL);
+}
+
+static void* run(void* program) {
+  Py_Initialize();
+  PyRun_SimpleString((const char*)program);
+  pthread_t worker;
+  pthread_barrier_init(&barrier, NULL, 2);
+  Py_BEGIN_ALLOW_THREADS
+  pthread_create(&worker, NULL, work, program);
+  pthread_barrier_wait(&barrier);
+  Py_END_ALLOW_THREADS
+  Py_FinalizeEx();
+  pthread_barrier_wait(&barrier);
+  pthread_join(worker, NULL);
+  pthread_exit(NULL);
+}
+
+int main(int count, char** arguments) {
+  pthread_t thread;
+  pthread_create(&thread, NULL, run, arguments[count - 1]);
+  pthread_join(thread, NULL);
+  puts("joined");
+}
+"""
+
+
+def test_a_host_that_embeds_python_can_end_its_threads(tmp_path):
+    folder, name = sysconfig.get_config_vars("LIBDIR", "LDLIBRARY")
+    if sys.platform != "linux" or not (".so" in name and os.path.exists(f"{folder}/{name}")):
+        pytest.skip("this Python has no shared library to embed")
+    (tmp_path / "host.c").write_text(HOST)
+    command = ["cc", "host.c", f"-I{sysconfig.get_config_var('INCLUDEPY')}", f"{folder}/{name}"]
+    subprocess.run([*command, f"-Wl,-rpath,{folder}", "-pthread"], cwd=tmp_path, check=True)
+    program = "import spiraltorch as st; x = st.Tensor.ones(300, 300); print((x @ x)[0, 0])"
+    variables = {"PYTHONHOME": sys.base_prefix, "PYTHONPATH": os.path.dirname(st.__path__[0])}
+    output = subprocess.check_output([tmp_path / "a.out", program], env=variables, timeout=60)
+    assert output.split() == [b"300.0", b"300.0", b"joined"]

@@ -225,3 +225,30 @@ def test_a_table_beside_a_learnable_curvature_needs_a_stated_one(tmp_path: Path)
     with pytest.warns(RuntimeWarning, match=r"holds the curvature -4.*state `curvature`"):
         read_points(tmp_path / "model")
     assert first_distance(read_points(tmp_path / "model", curvature=-4)) == distance_at(-4)
+
+
+def test_a_parameter_keeps_its_space_after_early_stopping() -> None:
+    ball, predictions = st.PoincareBall(-4.0), []
+    x, y = st.Tensor([[0.1, 0.1], [-0.2, 0.1]]), st.Tensor(2, 1, [1, 0])
+
+    class Prototypes(nn.Module):
+        def __init__(self) -> None:
+            super().__init__()
+            self.table = nn.Parameter(st.Tensor([[0.1, 0.2], [0.2, -0.1]]), ball)
+
+        def forward(self, x: st.Tensor) -> st.Tensor:
+            return -ball.dist_matrix(x, self.table)
+
+    class HoldsLastPrediction:
+        def on_epoch_end(self, state: Any) -> None:
+            with st.set_grad_enabled(True):
+                predictions.extend([model(x)] if state.epoch == 2 else [])
+
+    model, loss = Prototypes(), nn.CrossEntropy()
+    trainer = st.ModuleTrainer(optimizer=optim.RiemannianAdam(model.parameters(), lr=0.01))
+    options: Any = {"callbacks": [HoldsLastPrediction()], "early_stopping": st.EarlyStopping(2)}
+    assert len(trainer.fit(model, loss, [(x, y)], 5, [(x, 1 - y)], progress=False, **options)) == 3
+    predictions.pop()
+    model.table.detach().numpy()
+    trainer.train_epoch(model, loss, [(x, y)])
+    assert Index(model.table).curvature == -4

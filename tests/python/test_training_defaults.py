@@ -2,7 +2,6 @@
 
 import pickle
 import warnings
-from functools import partial
 
 import numpy as np
 import pytest
@@ -148,92 +147,6 @@ def test_tapes_find_a_rare_class_as_well_as_adam(seed):
         return 2 * (found * y[1500:]).sum() / (found.sum() + y[1500:].sum())
 
     assert f1(with_adam=False) > max(0.9, f1(with_adam=True) - 0.03)
-
-
-def steep_model():
-    model = nn.Sequential(
-        nn.Linear(2, 2), projector(), nn.PoincareLinear(2, 2, bias=False), nn.Linear(2, 2)
-    )
-    state = model.state_dict()
-    name = list(state)[3]
-    model.load_state_dict({**state, name: st.Tensor(2, 2, [900, -900, -700, 700])})
-    return model
-
-
-def check_step(model, loss, y, rate, length, train):
-    """`train` takes a step of SGD, which up to the last hyperbolic layer is cut to `length`."""
-    x = st.Tensor(1, 2, [0.3, 0.4])
-    loss(model(x), y).backward()
-    before = [np.array(p.tolist()) for p in model.parameters()]
-    steps = [rate * np.array(p.grad.tolist()) for p in model.parameters()]
-    whole = np.sqrt(sum((step**2).sum() for step in steps[:3]))
-    assert whole > (length or 0.05)
-    if length is not None:
-        steps[:3] = [step * length / whole for step in steps[:3]]
-    model.zero_grad()
-    train([(x, y)])
-    for p, start, step in zip(model.parameters(), before, steps, strict=True):
-        assert np.array(p.tolist()) == pytest.approx(start - step, rel=1e-4, abs=1e-6)
-
-
-EVEN = st.Tensor(1, 2, [0.5, 0.5])
-
-
-@pytest.mark.parametrize(("rate", "length"), [(0.05, 0.05), (0.005, 0.05), (0.5, 0.5)])
-@pytest.mark.parametrize("kind", [nn.CrossEntropy, nn.BinaryCrossEntropy])
-def test_a_classifiers_steps_are_bounded_up_to_the_last_hyperbolic_layer(rate, length, kind):
-    session, loss = st.SpiralSession(device="cpu", hyper_learning_rate=rate, seed=0), kind()
-    model = session.prepare_module(steep_model())
-    check_step(model, loss, EVEN, rate, length, partial(session.trainer().train_epoch, model, loss))
-
-
-@pytest.mark.parametrize(
-    ("kind", "has_tapes", "clip_norm"),
-    [
-        (nn.MeanSquaredError, True, None),
-        (nn.CrossEntropy, False, None),
-        (nn.CrossEntropy, True, 1e30),
-    ],
-)
-def test_other_steps_are_those_of_sgd(kind, has_tapes, clip_norm):
-    st.manual_seed(0)
-    model, loss = steep_model(), kind()
-    rate = 1e-4 if kind is nn.MeanSquaredError else 0.05
-    trainer = st.ModuleTrainer(
-        hyper_learning_rate=rate, fallback_learning_rate=rate, clip_norm=clip_norm
-    )
-    if has_tapes:
-        st.SpiralSession(device="cpu", hyper_learning_rate=rate).prepare_module(model)
-    check_step(model, loss, EVEN, rate, None, partial(trainer.train_epoch, model, loss))
-
-
-def test_a_schedule_shortens_bounded_steps():
-    model, loss = (
-        st.SpiralSession(device="cpu", seed=0).prepare_module(steep_model()),
-        nn.CrossEntropy(),
-    )
-    scheduler = st.optim.StepLR(1, 0.25)
-    trainer = st.ModuleTrainer(scheduler=scheduler)
-    start = {name: value.clone() for name, value in model.state_dict().items()}
-    trainer.train_epoch(model, loss, [(st.Tensor(1, 2, [0.3, 0.4]), EVEN)])
-    model.load_state_dict(start)
-    scheduler.step()
-    check_step(model, loss, EVEN, 0.0125, 0.0125, partial(trainer.train_epoch, model, loss))
-
-
-@pytest.mark.parametrize("kind", [nn.PoincareMLR, nn.PoincareFC, nn.LorentzMLR])
-@pytest.mark.parametrize(("loss", "share"), [(nn.CrossEntropy, 1 / 16), (nn.MeanSquaredError, 1)])
-def test_offsets_take_a_sixteenth_of_a_step_only_in_a_classifier(kind, loss, share):
-    session = st.SpiralSession(device="cpu", hyper_learning_rate=0.001, seed=0)
-    layer, x = session.prepare_module(kind(3, 2)), st.Tensor([[0.1, 0.2, -0.1]])
-    x = st.Lorentz().expmap0(st.Lorentz().lift(x)) if kind is nn.LorentzMLR else x
-    y, offset = st.Tensor([[0.9, 0.1]]), layer.parameters()[1]
-    loss()(layer(x), y).backward()
-    step = 0.001 * share * offset.grad.numpy()
-    layer.zero_grad()
-    session.trainer().train_epoch(layer, loss(), [(x, y)])
-    assert offset.tolist()[0] == pytest.approx(-step[0], rel=1e-4)
-    assert [p.tape.learning_rate() for p in layer.parameters()] == [0.001, 0.001]
 
 
 @pytest.mark.parametrize(("kind", "columns"), [(nn.PoincareMLR, 3), (nn.LorentzMLR, 4)])

@@ -153,3 +153,13 @@ def test_batches_of_edges_are_numpys_slices(offset: int, device: str) -> None:
         assert edges[key].tolist() == array[key].tolist()
         assert edges[key].device == edges.device
     assert edges[4:4].shape == (0, 3)
+
+
+@pytest.mark.parametrize("outside", [False, True])
+@pytest.mark.parametrize("inside", [False, True])
+def test_set_grad_enabled_decorates_a_function(outside, inside):
+    with st.set_grad_enabled(outside):
+        mode = st.set_grad_enabled(inside)(st.is_grad_enabled)
+        assert st.is_grad_enabled() == outside
+        assert mode() == inside
+        assert st.is_grad_enabled() == outside

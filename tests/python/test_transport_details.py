@@ -192,6 +192,20 @@ def test_the_energy_is_computed_when_it_is_first_read(tmp_path):
         assert found.objective == stages[4].objective == result.kl_energy
 
 
+@pytest.mark.parametrize("form", [lambda b: b, lambda b: b.as_dict()])
+def test_only_resonate_computes_the_energies_of_a_trace(form):
+    session, ends = st.SpiralSession(device="cpu"), [st.Tensor.from_array(x.copy()) for x in NEAR]
+    result, trace = session.barycenter(ends, mode="transport"), session.trace(ends[0])
+    assert not solves_during(lambda: trace.with_barycenter(form(result)).objective_gradient())
+    assert not solves_during(lambda: repr(result)) and "objective" not in repr(result)
+
+    apart = NEAR[0] - result.density.numpy()
+    assert trace.objective_gradient().numpy() == pytest.approx(apart / np.linalg.norm(apart))
+    objectives = trace.compared_with(ends[1]).resonate().recursive_objective().data()
+    assert objectives == pytest.approx([stage.objective for stage in result.intermediates()])
+    assert "objective" in repr(result)
+
+
 @pytest.mark.parametrize(
     "read",
     [

@@ -114,6 +114,22 @@ def test_a_training_is_that_of_the_summed_batch(comm, make):
     assert is_everywhere(found[0]) and is_everywhere(found[1])
 
 
+@pytest.mark.parametrize("scale", [1, 100])
+@pytest.mark.parametrize("rows", [3, 4, 8])  # the first leave ranks without a batch
+def test_the_default_step_is_that_of_one_rank(comm, scale, rows):
+    def run(group, batch):
+        session = st.SpiralSession(device="cpu", seed=0)
+        net = nn.Sequential(nn.Linear(4, 4, gain=3), nn.LearnableBall(), nn.PoincareMLR(4, 4))
+        trainer, start = session.trainer(), weights(session.prepare_module(net))
+        trainer.distribute(group)
+        data = st.dataset.from_tensors(X[:rows], X[-rows:] * scale).batched(batch)
+        trainer.train_epoch(net, nn.MeanSquaredError(), data)
+        return weights(net) - start
+
+    found, expected = run(comm, 4), run(dist.Communicator(), 4 * comm.world_size)
+    np.testing.assert_allclose(found, expected, rtol=1e-3, atol=1e-6)
+
+
 def test_lists_files_and_shards_give_the_same_steps(comm, folder):
     def run(batches, **options):
         net, trainer = plain()

@@ -22,6 +22,16 @@ namespace detail {
 /// Truth values are no row numbers.
 template <class T>
 concept Integer = std::integral<T> && !std::same_as<T, bool>;
+
+/// An integer of a list in braces. Floating-point numbers do not convert to it, so that their
+/// lists select a caller's other overloads.
+struct ListedInteger {
+  template <class T>
+  requires std::integral<T> || requires(const T& number) { std::int64_t{number}; }
+  constexpr ListedInteger(const T& number) noexcept  // NOLINT(google-explicit-constructor)
+      : value(static_cast<std::int64_t>(number)) {}
+  std::int64_t value;
+};
 }  // namespace detail
 
 /// A two-dimensional, row-major matrix of integers: rows to select, edges, or the columns that
@@ -38,14 +48,21 @@ class SPIRALTORCH_API IndexTensor {
   /// Without rows and columns, until it is assigned to; so is one that was moved from.
   IndexTensor() noexcept;
   /// Copies rows·cols integers in row-major order to the default device. Throws `InvalidArgument`
-  /// if their number differs or one exceeds int64.
-  IndexTensor(std::int64_t rows, std::int64_t cols, std::initializer_list<std::int64_t> values);
+  /// if their number differs or one exceeds int64. Call it with parentheses: `IndexTensor{1, 1,
+  /// {7}}` is the row 1, 1, 7.
+  IndexTensor(std::int64_t rows, std::int64_t cols,
+              std::initializer_list<detail::ListedInteger> values);
+  template <std::same_as<std::int64_t> T>
+  IndexTensor(std::int64_t rows, std::int64_t cols, std::initializer_list<T> values)
+      : IndexTensor(narrowest({rows, cols}, values, true)) {}
   template <detail::Integer T>
   IndexTensor(std::int64_t rows, std::int64_t cols, const std::vector<T>& values)
       : IndexTensor(narrowest({rows, cols}, {values.begin(), values.end()}, std::is_signed_v<T>)) {}
   /// Makes one row of a list, as in `index_select(x, {7, 8, 30})`.
-  IndexTensor(std::initializer_list<std::int64_t> values)
+  IndexTensor(std::initializer_list<detail::ListedInteger> values)
       : IndexTensor(1, std::ssize(values), values) {}
+  template <std::same_as<std::int64_t> T>
+  IndexTensor(std::initializer_list<T> values) : IndexTensor(1, std::ssize(values), values) {}
   template <detail::Integer T>
   IndexTensor(const std::vector<T>& values)  // NOLINT(google-explicit-constructor)
       : IndexTensor(1, std::ssize(values), values) {}

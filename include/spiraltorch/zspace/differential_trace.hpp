@@ -109,7 +109,12 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   /// The guard of this trace in place of the session's; `curvature_mismatch`.
   SpiralDifferentialTrace& across(const OpenTopos& topos);
   SpiralDifferentialTrace& with_barycenter(const ZSpaceBarycenter& barycenter);
-  /// Solves with the session's entropy weight, β and coupling.
+  /// Sets a barycenter of which only the density is known yet, which is all that
+  /// `objective_gradient` reads. The first `resonate` calls `complete` for its stages and energies.
+  SpiralDifferentialTrace& with_deferred_barycenter(const Tensor& density,
+                                                    std::function<ZSpaceBarycenter()> complete);
+  /// Solves with the session's entropy weight, β and coupling. Transport's stages and energies are
+  /// deferred.
   SpiralDifferentialTrace& with_barycenter_from(const std::vector<double>& weights,
                                                 List<Tensor> densities);
   /// The same with this coupling, or none.
@@ -183,7 +188,8 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   std::optional<std::int64_t> output_;
   std::optional<Tensor> source_;
   std::optional<Tensor> reference_;
-  std::optional<ZSpaceBarycenter> barycenter_;
+  std::optional<Tensor> barycenter_;                                    // its density
+  std::function<const std::vector<BarycenterIntermediate>&()> stages_;  // computes them once
   std::vector<Tensor> levels_;
   std::vector<double> level_curvatures_;
   std::shared_ptr<const SoT3DPlan> sot_plan_;

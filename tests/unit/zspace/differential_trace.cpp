@@ -226,3 +226,21 @@ TEST_CASE("the objective's gradient agrees with finite differences of the resona
   check_error(Errc::empty_input,
               [&] { (void)trace_of(kSeed).via(kernel).objective_gradient({.tower = 1.0}); });
 }
+
+TEST_CASE("a deferred barycenter is completed once, and only by resonate") {
+  const ZSpaceBarycenter whole = z_space_barycenter(kDensities);
+  int calls = 0;
+  auto deferred = trace_of(kSeed), eager = trace_of(kSeed);
+  eager.compared_with(kSeed * 0.0).with_barycenter(whole);
+  deferred.compared_with(kSeed * 0.0).with_deferred_barycenter(whole.density, [&] {
+    ++calls;
+    return whole;
+  });
+  CHECK(deferred.objective_gradient().data() == eager.objective_gradient().data());
+  CHECK(calls == 0);
+  for (int i = 0; i < 2; ++i) {
+    CHECK(deferred.resonate().recursive_objective().at(0, 4) == doctest::Approx(whole.objective));
+  }
+  CHECK(calls == 1);
+  check_error(Errc::invalid_value, [&] { deferred.with_deferred_barycenter(kSeed, {}); });
+}

@@ -1,12 +1,10 @@
-#include "nn/steep_parameters.hpp"
+#include "nn/hyperbolic_use.hpp"
 
 #include <set>
 
 #include "base/type.hpp"
-#include "spiraltorch/nn/graph.hpp"
 #include "spiraltorch/nn/hyperbolic.hpp"
 #include "spiraltorch/nn/lorentz.hpp"
-#include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/nn/poincare_fc.hpp"
 
 namespace spiraltorch::nn {
@@ -27,26 +25,19 @@ void for_layers(const Module& module, const Visit& visit) {
 
 }  // namespace
 
-std::vector<Parameter> steep_parameters(const Module& module) {
-  std::set<std::uintptr_t> hyperbolic;
-  for_layers<PoincareLinear, PoincareFC, PoincareMLR, PoincareBatchNorm, LorentzLinear, LorentzMLR,
-             HyperbolicGraphLayer>(module, [&](const Module& layer) {
-    for (const Parameter& parameter : layer.parameters()) {
-      hyperbolic.insert(parameter.identity());
-    }
-  });
-
-  std::vector<Parameter> out = module.parameters();
-  while (!out.empty() && !hyperbolic.contains(out.back().identity())) {
-    out.pop_back();
-  }
-  return out;
+std::uint64_t& hyperbolic_passes() noexcept {
+  thread_local std::uint64_t passes = 0;
+  return passes;
 }
 
 std::vector<Parameter> hyperplane_offsets(const Module& module) {
   std::vector<Parameter> out;
-  for_layers<PoincareFC, PoincareMLR, LorentzMLR>(
-      module, [&](const auto& layer) { out.push_back(layer.offset()); });
+  std::set<std::uintptr_t> seen;  // layers may share an offset
+  for_layers<PoincareFC, PoincareMLR, LorentzMLR>(module, [&](const auto& layer) {
+    if (seen.insert(layer.offset().identity()).second) {
+      out.push_back(layer.offset());
+    }
+  });
   return out;
 }
 
