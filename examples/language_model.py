@@ -56,11 +56,12 @@ def train(model: nn.Module, epochs: int) -> list[float]:
     return [held_out.mean_loss for _, held_out in history.epochs if held_out is not None]
 
 
-def sample(model: nn.Module, rng: random.Random, temperature: float = 0.6) -> str:
-    ids = [1]
+def sample(model: nn.Module, temperature: float = 0.6) -> str:
+    """With the cache, each step computes only the newest character."""
+    ids, cache = [1], nn.KVCache()
     while len(ids) < LENGTH:
-        logits = st.predict(model, st.Tensor(1, len(ids), ids)).outputs[-1:, 1:]
-        ids += rng.choices(range(1, len(LETTERS)), (logits / temperature).softmax().data())
+        logits = model(st.Tensor(1, 1, ids[-1:]), cache=cache)[:, 1:]  # padding is never drawn
+        ids.append(1 + st.sample_logits(logits, temperature=temperature).item())
         if ids[-1] == 1:
             break
     return "".join(LETTERS[i] for i in ids).strip()
@@ -90,11 +91,11 @@ def plot(curves: dict[str, list[float]]) -> str:
 
 
 def main(path: str | None = None, epochs: str = "15") -> None:
-    curves, rng = {}, random.Random(1)
+    curves = {}
     for with_projector, name in enumerate(COLOURS):
         model = language_model(bool(with_projector))
         curves[name] = train(model, int(epochs))
-        print(f"{name}: loss {curves[name][-1]:.2f};", *(sample(model, rng) for _ in range(5)))
+        print(f"{name}: loss {curves[name][-1]:.2f};", *(sample(model.eval()) for _ in range(5)))
     if path:
         pathlib.Path(path).write_text(plot(curves), encoding="utf-8")
 

@@ -35,6 +35,7 @@ BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTor
     "graph network": ("bench_graph.py speed --device cuda", ("scipy", "cuda")),
     "matmul": ("bench_torch_cuda.py matmul", ("wgpu",)),
     "transformer": ("bench_torch_cuda.py transformer", ("cuda",)),
+    "generation": ("bench_generation.py speed --device cuda --random", ("transformers", "cuda")),
     "geoopt": ("bench_torch_cuda.py geoopt", ("geoopt",)),
     "encoder": ("bench_torch_cuda.py encoder", ("sentence_transformers", "cuda")),
 }
@@ -51,7 +52,7 @@ import importlib.metadata as metadata, importlib.util, json, pathlib, spiraltorc
 found = {one["backend"]: one["name"] for one in st.devices()[::-1] if one["backend"] != "cpu"}
 versions = {"spiraltorch": st.__version__}
 distributions = metadata.packages_distributions()
-for name in ("pytest", "torch", "geoopt", "sentence_transformers", "scipy", "cupy", "jax"):
+for name in "pytest torch geoopt transformers sentence_transformers scipy cupy jax".split():
     if importlib.util.find_spec(name):
         versions[name] = metadata.version(distributions[name][0])
 has_torch_gpu = "torch" in versions and __import__("torch").cuda.is_available()

@@ -26,7 +26,7 @@ _ARGUMENTS = {
 }
 _PLAN = ("total_steps", "base_radius", "radial_growth", "base_height", "meso_gain", "micro_gain")
 # Layers that are made from other modules, and layers that make their own.
-_CONTAINERS = (_core.Sequential, _core.ModuleList, _core.Residual, _core.Packed)
+_CONTAINERS = (_core.Sequential, _core.ModuleList, _core.Residual, _core.Packed, _core.TiedLinear)
 _COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock)
 # Layers whose balls may be modules, which they share with others.
 _WITH_BALLS = (_core.HyperbolicGraphConv, _core.HyperbolicGraphAttention)
@@ -36,6 +36,7 @@ _REASONS = {
     "Communicator": "it belongs to this process: each rank gets its own from dist.init()",
     "DataIterator": "an epoch that is under way can't leave its process: iterate the loader there",
     "Hypergrad": "a tape belongs to a parameter: attach a new one to the copy",
+    "KVCache": "a cache belongs to one module: fill a new one from the text",
     "ModuleTrainer": "trainer.checkpoint(path) saves a training run, and resume(path) continues it",
     "PathReport": "keep its text, report.json()",
     "ShardedEmbedding": "embedding.save(folder) stores it, and gather() gives one to pickle",
@@ -122,6 +123,8 @@ def _reduce_layer(self: Module) -> tuple[Any, ...]:
     elif isinstance(self, _core.Residual | _core.Packed):
         keys = ("token_dim", "seq_len", "padding") if name == "Packed" else ()
         made = _make, (name, [self.module], {key: getattr(self, key) for key in keys})
+    elif isinstance(self, _core.TiedLinear):
+        made = _make, (name, [self.embedding], {})
     elif isinstance(self, _COMPOSITES):
         made = _reduce_by_text(self)
     elif name in _ARGUMENTS:

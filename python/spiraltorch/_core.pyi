@@ -348,12 +348,6 @@ class Tensor:
     def clamp(self, min: float | None = None, max: float | None = None) -> Tensor:
         """Elements cut to [min, max]."""
 
-    def softmax(self) -> Tensor:
-        """Softmax over each row."""
-
-    def log_softmax(self) -> Tensor:
-        """Logarithm of the softmax of each row."""
-
     def sinh(self) -> Tensor:
         """Elementwise hyperbolic sine."""
 
@@ -406,6 +400,8 @@ class Tensor:
     def __rtruediv__(self, other: Tensor | float, /) -> Tensor: ...
 
     def __neg__(self) -> Tensor: ...
+
+    def __abs__(self) -> Tensor: ...
 
     def __matmul__(self, other: Tensor, /) -> Tensor: ...
 
@@ -463,7 +459,7 @@ class Tensor:
         """
 
     @overload
-    def sum(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
+    def sum(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
         """
         The sum of the elements.
 
@@ -472,6 +468,8 @@ class Tensor:
         axis, dim : {None, 0, 1}
             Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
             cols), and 1 each row to (rows, 1).
+        keepdim : True
+            Results always have two axes.
         """
 
     @overload
@@ -482,7 +480,7 @@ class Tensor:
         """
 
     @overload
-    def mean(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
+    def mean(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
         """
         The mean of the elements.
 
@@ -491,6 +489,8 @@ class Tensor:
         axis, dim : {None, 0, 1}
             Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
             cols), and 1 each row to (rows, 1).
+        keepdim : True
+            Results always have two axes.
         """
 
     @overload
@@ -501,7 +501,7 @@ class Tensor:
         """
 
     @overload
-    def max(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
+    def max(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
         """
         The largest element, or NaN if there is one.
 
@@ -510,6 +510,8 @@ class Tensor:
         axis, dim : {None, 0, 1}
             Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
             cols), and 1 each row to (rows, 1).
+        keepdim : True
+            Results always have two axes.
         """
 
     @overload
@@ -520,7 +522,7 @@ class Tensor:
         """
 
     @overload
-    def min(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
+    def min(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
         """
         The smallest element, or NaN if there is one.
 
@@ -529,6 +531,8 @@ class Tensor:
         axis, dim : {None, 0, 1}
             Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
             cols), and 1 each row to (rows, 1).
+        keepdim : True
+            Results always have two axes.
         """
 
     @overload
@@ -538,7 +542,7 @@ class Tensor:
         other `options` are NumPy's.
         """
 
-    def norm(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
+    def norm(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
         """
         The Euclidean norm.
 
@@ -547,10 +551,12 @@ class Tensor:
         axis, dim : {None, 0, 1}
             Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
             cols), and 1 each row to (rows, 1).
+        keepdim : True
+            Results always have two axes.
         """
 
     @overload
-    def var(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None) -> Tensor:
+    def var(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None, keepdim: bool = True) -> Tensor:
         """
         The variance of the elements.
 
@@ -561,6 +567,8 @@ class Tensor:
             cols), and 1 each row to (rows, 1).
         ddof : float, default 0
             The sum of n squares is divided by n - ddof. PyTorch's default is 1.
+        keepdim : True
+            Results always have two axes.
         """
 
     @overload
@@ -571,7 +579,7 @@ class Tensor:
         """
 
     @overload
-    def std(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None) -> Tensor:
+    def std(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None, keepdim: bool = True) -> Tensor:
         """
         The standard deviation of the elements.
 
@@ -582,6 +590,8 @@ class Tensor:
             cols), and 1 each row to (rows, 1).
         ddof : float, default 0
             The sum of n squares is divided by n - ddof. PyTorch's default is 1.
+        keepdim : True
+            Results always have two axes.
         """
 
     @overload
@@ -592,7 +602,7 @@ class Tensor:
         """
 
     @overload
-    def argmax(self, axis: int | None = None, *, dim: int | None = None) -> IndexTensor:
+    def argmax(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> IndexTensor:
         """
         The position of the largest element, or of the first of equal ones.
 
@@ -601,6 +611,8 @@ class Tensor:
         axis, dim : {None, 0, 1}
             Give one of the two. None gives the flattened index, 0 the row in each column,
             and 1 the column in each row.
+        keepdim : True
+            Results always have two axes.
 
         Returns
         -------
@@ -616,9 +628,9 @@ class Tensor:
         """
 
     @overload
-    def argmin(self, axis: int | None = None, *, dim: int | None = None) -> IndexTensor:
+    def argmin(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> IndexTensor:
         """
-        The position of the smallest element. `axis` and `dim` are as in `argmax`.
+        The position of the smallest element. `axis`, `dim` and `keepdim` are as in `argmax`.
         """
 
     @overload
@@ -626,6 +638,65 @@ class Tensor:
         """
         The overload that NumPy's function of the same name calls. `axis`, `out` and the
         other `options` are NumPy's.
+        """
+
+    def softmax(self, dim: int | None = None, *, axis: int | None = None) -> Tensor:
+        """Softmax over each row, or over each column if `dim` or `axis` is 0."""
+
+    def log_softmax(self, dim: int | None = None, *, axis: int | None = None) -> Tensor:
+        """
+        Logarithm of the softmax of each row, or of each column if `dim` or `axis` is 0.
+        """
+
+    @overload
+    def cumsum(self, dim: int | None = None, *, axis: int | None = None) -> Tensor:
+        """
+        Returns the running sums along an axis.
+
+        Parameters
+        ----------
+        dim, axis : {0, 1}
+            Give one of the two. 0 sums down each column, and 1 or -1 along each row.
+        """
+
+    @overload
+    def cumsum(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
+        """
+        The overload that NumPy's function of the same name calls. `axis`, `out` and the
+        other `options` are NumPy's.
+        """
+
+    def gather(self, dim: int, index: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
+        """
+        Returns elements along an axis, as PyTorch's `gather` does.
+
+        Parameters
+        ----------
+        dim : {0, 1}
+            With 1 or -1 the result is x[i, index[i, j]], and with 0 it is x[index[i, j], j].
+        index : IndexTensor, or rows of integers
+            It has the shape of the result.
+        """
+
+    def multinomial(self, num_samples: int = 1, replacement: bool = False, *, seed: int | None = None) -> IndexTensor:
+        """
+        Draws columns of each row in proportion to its weights.
+
+        The weights must be finite and not negative. They need not add up to 1.
+
+        Parameters
+        ----------
+        num_samples : int, default 1
+            The number of draws from each row.
+        replacement : bool, default False
+            Whether a column may be drawn again.
+        seed : int, optional
+            By default the generator of `manual_seed` is used.
+
+        Returns
+        -------
+        IndexTensor of shape (rows, num_samples)
+            The columns, in the order in which they were drawn.
         """
 
     def eq(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
@@ -1929,7 +2000,8 @@ def z_space_barycenter(densities: Sequence[spiraltorch.typing.TensorLike], weigh
         entropy_weight * entropy + coupling_energy. 'effective_weight' is sum(W) + entropy_weight.
         'intermediates' are five stages that end at the barycenter. With `reweight`, 'weights' are
         those that were used. For transport, the stages, 'kl_energy' and 'objective' are computed when
-        first read, which can take much longer than the density.
+        first read, which can take much longer than the density. Pass `dict(result)` to Polars or
+        pyarrow, which would bypass that.
 
     Raises
     ------
@@ -2144,6 +2216,7 @@ class SpiralDifferentialTrace:
 
         Pass it to a tape's `accumulate_wave`, and `apply` lowers the sum. By default each part that the
         trace has counts once. Distances are hyperbolic if there are deformations, and else Euclidean.
+        One distance covers all rows, while outputs are summed by row, so a row among many is pulled less.
 
         Parameters
         ----------
@@ -2502,7 +2575,7 @@ class RankResult(tuple[Tensor, IndexTensor]):
 
     def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
-def topk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None) -> RankResult:
+def topk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None, dim: int = -1) -> RankResult:
     """
     The k largest elements of each row, largest first, equal ones lowest column first.
 
@@ -2511,12 +2584,12 @@ def topk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = 
     [[1, 2]]
     """
 
-def midk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None) -> RankResult:
+def midk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None, dim: int = -1) -> RankResult:
     """
     The k central elements of each row in ascending order: of m elements, ranks (m - k)//2 and on. k = 1 is the (lower) median.
     """
 
-def bottomk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None) -> RankResult:
+def bottomk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None, dim: int = -1) -> RankResult:
     """The k smallest elements of each row, smallest first."""
 
 def rank(plan: RankPlan, tensor: spiraltorch.typing.TensorLike, *, sorted: bool = True, nan: str = 'last') -> RankResult:
@@ -2530,6 +2603,113 @@ def compact_range(tensor: spiraltorch.typing.TensorLike, low: float, high: float
 def band_split(gradient: spiraltorch.typing.TensorLike, above: int, beneath: int, tolerance: float = 0.0) -> tuple[str, tuple[float, float, float]]:
     """
     Splits a gradient by |g|: a string of A (the first `above`), B (the last `beneath`) and H (the rest, and every |g| <= tolerance), one letter an element, and the sums of |g| of A, H and B.
+    """
+
+def cumsum(input: spiraltorch.typing.TensorLike, dim: int | None = None, *, axis: int | None = None) -> Tensor:
+    """
+    Returns the running sums along an axis.
+
+    Parameters
+    ----------
+    dim, axis : {0, 1}
+        Give one of the two. 0 sums down each column, and 1 or -1 along each row.
+    """
+
+def gather(input: spiraltorch.typing.TensorLike, dim: int, index: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
+    """
+    Returns elements along an axis, as PyTorch's `gather` does.
+
+    Parameters
+    ----------
+    dim : {0, 1}
+        With 1 or -1 the result is x[i, index[i, j]], and with 0 it is x[index[i, j], j].
+    index : IndexTensor, or rows of integers
+        It has the shape of the result.
+    """
+
+def multinomial(input: spiraltorch.typing.TensorLike, num_samples: int = 1, replacement: bool = False, *, seed: int | None = None) -> IndexTensor:
+    """
+    Draws columns of each row in proportion to its weights.
+
+    The weights must be finite and not negative. They need not add up to 1.
+
+    Parameters
+    ----------
+    num_samples : int, default 1
+        The number of draws from each row.
+    replacement : bool, default False
+        Whether a column may be drawn again.
+    seed : int, optional
+        By default the generator of `manual_seed` is used.
+
+    Returns
+    -------
+    IndexTensor of shape (rows, num_samples)
+        The columns, in the order in which they were drawn.
+    """
+
+def sample_logits(logits: spiraltorch.typing.TensorLike, *, temperature: float = 1.0, top_k: int | None = None, top_p: float = 1.0, seed: int | None = None) -> IndexTensor:
+    """
+    Draws the next token of each row from the softmax of its logits.
+
+    The options apply in the order below. On a GPU, the logits stay there.
+
+    Parameters
+    ----------
+    logits : Tensor of shape (rows, tokens)
+        A logit of -inf is never drawn. NaN, +inf and a row without a finite logit are errors.
+    temperature : float, default 1.0
+        Divides the logits. 0 takes the largest.
+    top_k : int, optional
+        Keeps this many of the largest logits.
+    top_p : float, default 1.0
+        Keeps the fewest tokens whose probabilities add up to this.
+    seed : int, optional
+        By default the generator of `manual_seed` is used.
+
+    Returns
+    -------
+    IndexTensor of shape (rows, 1)
+        The tokens.
+
+    Examples
+    --------
+    >>> sample_logits(Tensor([[0.0, 3.0, 1.0]]), top_p=0.5).tolist()
+    [[1]]
+    """
+
+def load_safetensors(path: spiraltorch.typing.AnyPath, *, prefix: str = '') -> dict[str, Tensor]:
+    """
+    Reads a safetensors file as a dictionary of tensors.
+
+    Numbers of any real type, such as float16 and bfloat16, become float32. The last axis gives
+    the columns, and all others together the rows.
+
+    Parameters
+    ----------
+    path : str or path
+        The file.
+    prefix : str, default ''
+        Only the tensors whose names begin with it are read. Their keys are the rest of the names.
+
+    Returns
+    -------
+    dict of str to Tensor
+        The tensors, sorted by name.
+    """
+
+def save_safetensors(tensors: Mapping[str, spiraltorch.typing.TensorLike], path: spiraltorch.typing.AnyPath, metadata: Mapping[str, str] | None = None) -> None:
+    """
+    Writes tensors as a safetensors file, atomically.
+
+    Parameters
+    ----------
+    tensors : dict of str to Tensor
+        Each is stored as a float32 matrix.
+    path : str or path
+        The file.
+    metadata : dict of str to str, optional
+        Texts for the file's header.
     """
 
 class SparseMatrix:
@@ -2866,6 +3046,26 @@ class Euclidean:
 
     def __init__(self) -> None: ...
 
+    @staticmethod
+    def dist(x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
+        """
+        The distances of corresponding rows of `x` and `y`, or if `squared` their squares.
+        """
+
+    @staticmethod
+    def dist_matrix(x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
+        """
+        The distances of all pairs of a row of `x` and one of `y`, which is `x` by default.
+        """
+
+    @staticmethod
+    def expmap0(v: spiraltorch.typing.TensorLike) -> Tensor:
+        """A copy of `v`."""
+
+    @staticmethod
+    def logmap0(y: spiraltorch.typing.TensorLike) -> Tensor:
+        """A copy of `y`."""
+
     def __repr__(self) -> str: ...
 
     def __eq__(self, other: object, /) -> bool: ...
@@ -3011,16 +3211,18 @@ class Linear(Module):
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class Sequential(Module):
-    """Layers one after the other."""
+    """
+    Layers one after the other. A layer is a module, or a function of a tensor.
+    """
 
-    def __init__(self, layers: Iterable[Module] | Module = (), *more: Module) -> None: ...
+    def __init__(self, layers: Iterable[spiraltorch.typing.Layer] | spiraltorch.typing.Layer = (), *more: spiraltorch.typing.Layer) -> None: ...
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
         The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
         """
 
-    def append(self, layer: Module) -> None:
+    def append(self, layer: spiraltorch.typing.Layer) -> None:
         """Adds a layer at the end."""
 
     def __len__(self) -> int: ...
@@ -3033,7 +3235,7 @@ class Sequential(Module):
     @overload
     def __getitem__(self, key: slice) -> Sequential: ...
 
-    def __setitem__(self, key: int, layer: Module) -> None: ...
+    def __setitem__(self, key: int, layer: spiraltorch.typing.Layer) -> None: ...
 
     def __iter__(self) -> Iterator[Module]: ...
 
@@ -3083,9 +3285,9 @@ class Sigmoid(Module):
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class Softmax(Module):
-    """Softmax over each row."""
+    """Softmax over each row, so `dim` is 1 or -1."""
 
-    def __init__(self) -> None: ...
+    def __init__(self, dim: int = -1) -> None: ...
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -3131,6 +3333,18 @@ class Embedding(Module):
 
     @property
     def weight(self) -> Parameter: ...
+
+class TiedLinear(Module):
+    """
+    An output layer whose weights are those of an `embedding`: x @ table.T.
+
+    It gives a logit for each row of the table, which is neither copied nor stored twice.
+    """
+
+    def __init__(self, embedding: Embedding) -> None: ...
+
+    @property
+    def embedding(self) -> Embedding: ...
 
 class PoincareEmbedding(Module):
     """Points of the ball by number."""
@@ -3640,32 +3854,76 @@ class PoincareBatchNorm(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
-def attention(q: spiraltorch.typing.TensorLike, k: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike, *, heads: int = 1, lengths: Iterable[int] | int | None = None, causal: bool = False) -> Tensor:
+def attention(q: spiraltorch.typing.TensorLike, k: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike, *, heads: int = 1, lengths: Iterable[int] | int | None = None, causal: bool = False, key_lengths: Iterable[int] | int | None = None) -> Tensor:
     """
     Scaled dot-product attention, softmax(q·kᵀ/√d)·v, within each sequence and head.
 
     Parameters
     ----------
     q, k, v : Tensor of shape (tokens, D)
-        The queries, keys and values of all sequences, below each other.
+        The queries, keys and values of all sequences, below each other. There may be
+        more or fewer queries than keys.
     heads : int, default 1
         The number of heads, each with d = D/heads columns.
     lengths : int or list of int, optional
         The rows of each sequence. By default they are those of a surrounding
         `nn.Packed`, or else all rows are one sequence.
     causal : bool, default False
-        Whether a token attends only to itself and to earlier ones.
+        Whether a token attends only to itself and to earlier ones. The last query sees
+        the last key, as with PyTorch's `causal_lower_right`.
+    key_lengths : int or list of int, optional
+        The rows of k and v of each sequence, if these are other tokens than the queries.
 
     Returns
     -------
-    Tensor of shape (tokens, D)
+    Tensor of shape (queries, D)
         The weighted values.
     """
 
+class KVCache:
+    """
+    The keys and values of the tokens that a model has seen, so that it needs only the new ones.
+
+    Pass it to any module as `model(tokens, cache=cache)`. Every causal self-attention in the
+    model then appends to it and attends to all of it, and position layers continue behind it.
+    No gradients are recorded. After an exception the cache is as it was before the call.
+
+    A cache serves one module and one number of sequences, until `reset`. The `forward` of your
+    own class gets the cache only if it has such a parameter, and need not pass it on.
+
+    Parameters
+    ----------
+    capacity : int, default 0
+        Reserves room for this many tokens of each sequence. A full cache moves once, to twice
+        the room that it needs.
+
+    Examples
+    --------
+    >>> block, cache = TransformerBlock(16, 4, causal=True), KVCache()
+    >>> _ = block(Tensor.randn(8, 16), lengths=[5, 3], cache=cache)
+    >>> _ = block(Tensor.randn(2, 16), lengths=1, cache=cache)
+    >>> cache.lengths
+    [6, 4]
+    """
+
+    def __init__(self, capacity: int = 0) -> None: ...
+
+    @property
+    def lengths(self) -> list[int]:
+        """
+        The number of tokens of each sequence, without those of a call under way.
+        """
+
+    def reset(self) -> None:
+        """Forgets all tokens, and the module."""
+
+    def __repr__(self) -> str: ...
+
 class MultiheadAttention(Module):
     """
-    Self-attention between an input and an output projection, on (tokens, dim)
-    tensors.
+    Attention between an input and an output projection, on (tokens, dim) tensors.
+
+    `layer(x)` is self-attention, and `layer(query, key, value)` attends to other sequences.
 
     Parameters
     ----------
@@ -3679,9 +3937,16 @@ class MultiheadAttention(Module):
 
     def __init__(self, dim: int, heads: int, *, causal: bool = False) -> None: ...
 
+    @overload
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
         The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+    @overload
+    def forward(self, query: spiraltorch.typing.TensorLike, key: spiraltorch.typing.TensorLike, value: spiraltorch.typing.TensorLike, *, lengths: Iterable[int] | int | None = None, key_lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        Attends from `query` to `key` and `value`, such as an encoder's output. For several sequences, `lengths` divides the rows of the first, and `key_lengths` those of the others.
         """
 
 class TransformerBlock(Module):
@@ -3702,8 +3967,8 @@ class TransformerBlock(Module):
         The hidden units; 4·dim by default.
     dropout : float, default 0.0
         Applies to both branches and the hidden layer, but not to attention weights.
-    activation : {'relu', 'gelu'}, default 'relu'
-        The activation of the hidden layer.
+    activation : {'relu', 'gelu', 'gelu_tanh'}, default 'relu'
+        The activation of the hidden layer. The last is GELU's tanh form, as in GPT-2.
     layer_norm_eps : float, default 1e-5
         Added to the variance in each LayerNorm.
     norm_first : bool, default False
@@ -3727,7 +3992,7 @@ class TransformerBlock(Module):
 class Residual(Module):
     """Computes x + module(x), for a `module` that keeps the shape."""
 
-    def __init__(self, module: Module) -> None: ...
+    def __init__(self, module: spiraltorch.typing.Layer) -> None: ...
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
@@ -3826,6 +4091,16 @@ class MeanPooling(Module):
 
 class FirstTokenPooling(Module):
     """Each sequence's first token."""
+
+    def __init__(self) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+class LastTokenPooling(Module):
+    """Each sequence's last token."""
 
     def __init__(self) -> None: ...
 
@@ -5249,6 +5524,23 @@ def from_jsonl(path: spiraltorch.typing.AnyPath, input: str = 'input', target: s
 
 def from_npy(inputs: spiraltorch.typing.AnyPath, targets: spiraltorch.typing.AnyPath) -> DataLoader:
     """Two memory-mapped .npy files; axes after the first are flattened."""
+
+def from_tokens(tokens: spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPath, seq_len: int, stride: int | None = None) -> DataLoader:
+    """
+    Windows over a long sequence of tokens, for language models.
+
+    Each sample is a row of tokens, and its target has the tokens one position later. An
+    incomplete last window is left out.
+
+    Parameters
+    ----------
+    tokens : Tensor, array, list, or the path of a .npy file
+        One row or column. Of a file, only the windows are read.
+    seq_len : int
+        The tokens of a window.
+    stride : int, optional
+        The distance between the starts of windows; `seq_len` by default.
+    """
 
 def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEncoder, targets: Iterable[Tensor | float] | None = None, width: int | None = None) -> DataLoader:
     """

@@ -15,6 +15,7 @@ from ._core import (
     from_table,
     from_tensors,
     from_text,
+    from_tokens,
     from_vec,
 )
 
@@ -33,5 +34,6 @@ __all__ = [
     "from_table",
     "from_tensors",
     "from_text",
+    "from_tokens",
     "from_vec",
 ]

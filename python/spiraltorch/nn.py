@@ -16,7 +16,9 @@ from ._core import (
     HyperbolicCrossEntropy,
     HyperbolicGraphAttention,
     HyperbolicGraphConv,
+    KVCache,
     LanguageWaveEncoder,
+    LastTokenPooling,
     LayerNorm,
     LearnableBall,
     LearnableLorentz,
@@ -48,12 +50,14 @@ from ._core import (
     SinusoidalPositions,
     Softmax,
     Tanh,
+    TiedLinear,
     TransformerBlock,
     ZSpaceProjector,
     doubtful,
     entailment_energy,
     fermi_dirac,
 )
+from ._functions_as_layers import Lambda
 
 ReLU = Relu
 GELU = Gelu
@@ -75,7 +79,10 @@ __all__ = [
     "HyperbolicCrossEntropy",
     "HyperbolicGraphAttention",
     "HyperbolicGraphConv",
+    "KVCache",
+    "Lambda",
     "LanguageWaveEncoder",
+    "LastTokenPooling",
     "LayerNorm",
     "LearnableBall",
     "LearnableLorentz",
@@ -108,6 +115,7 @@ __all__ = [
     "SinusoidalPositions",
     "Softmax",
     "Tanh",
+    "TiedLinear",
     "TransformerBlock",
     "ZSpaceProjector",
     "doubtful",

@@ -185,6 +185,9 @@ LossFunction: TypeAlias = (
 )
 """Of (prediction, target), and of the weights of batches that have some."""
 
+Layer: TypeAlias = "Module | Callable[[Tensor], Tensor]"
+"""A module, or a function of a tensor."""
+
 AnyLoss: TypeAlias = "Loss | LossFunction"
 """A loss as an object, or as a function."""
 

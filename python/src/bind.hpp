@@ -40,6 +40,8 @@ void bind_progress(nb::module_& m);
 void bind_device(nb::module_& m);
 void bind_tensor(nb::module_& m);
 void bind_autograd(nb::module_& m);
+void bind_sampling(nb::module_& m);
+void bind_tensor_files(nb::module_& m);
 void bind_sparse(nb::module_& m);
 void bind_torch_kernels(nb::module_& m);
 void bind_complex_tensor(nb::module_& m);

@@ -1,6 +1,7 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/data/sources.hpp>
+#include <spiraltorch/data/tokens.hpp>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -112,6 +113,35 @@ PyDataLoader from_arrow(GivenArrowStream source, GivenColumns inputs, GivenColum
   return {unlocked([&] { return st::dataset::from_arrow(std::move(open), x, y); }), {called}};
 }
 
+constexpr const char* kFromTokensDoc =
+    R"(Windows over a long sequence of tokens, for language models.
+
+Each sample is a row of tokens, and its target has the tokens one position later. An
+incomplete last window is left out.
+
+Parameters
+----------
+tokens : Tensor, array, list, or the path of a .npy file
+    One row or column. Of a file, only the windows are read.
+seq_len : int
+    The tokens of a window.
+stride : int, optional
+    The distance between the starts of windows; `seq_len` by default.)";
+
+PyDataLoader from_tokens(Given<"spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPath"> tokens,
+                         std::int64_t seq_len, std::optional<std::int64_t> stride) {
+  const bool is_path = nb::isinstance<nb::str>(tokens) || nb::isinstance<nb::bytes>(tokens) ||
+                       nb::hasattr(tokens, "__fspath__");
+  if (is_path) {
+    return {st::dataset::from_tokens(path_of(tokens), seq_len, stride)};
+  }
+  const auto tensor = try_tensor_like(tokens);
+  if (!tensor) {
+    raise_type_error("[from_tokens] tokens: expected a Tensor, an array, a list or a path");
+  }
+  return {st::dataset::from_tokens(*tensor, seq_len, stride)};
+}
+
 }  // namespace
 
 std::vector<Column> columns_of(const char* op, const char* what, nb::handle object) {
@@ -152,6 +182,8 @@ void bind_dataset_files(nb::module_& m) {
         return PyDataLoader{st::dataset::from_npy(x, y)};
       },
       "inputs"_a, "targets"_a, "Two memory-mapped .npy files; axes after the first are flattened.");
+  m.def("from_tokens", from_tokens, "tokens"_a, "seq_len"_a, "stride"_a = nb::none(),
+        kFromTokensDoc);
   m.def("from_text", from_text, "texts"_a, "encoder"_a, "targets"_a = nb::none(),
         "width"_a = nb::none(),
         "Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless "

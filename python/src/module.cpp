@@ -23,6 +23,8 @@ NB_MODULE(_core, m) {
   bind_zspace(m);
   bind_trace(m);
   bind_rank(m);
+  bind_sampling(m);
+  bind_tensor_files(m);
   bind_sparse(m);
   bind_nn(m);
   bind_nn_layers(m);

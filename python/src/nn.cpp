@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/ops/kv_cache.hpp>
 #include <string>
 
 #include "arrays.hpp"
@@ -214,6 +215,14 @@ void delete_attribute(nb::handle self, GivenText name) {
 void bind_parameter(nb::module_& m) {
   nb::class_<st::Euclidean>(m, "Euclidean", "Euclidean space, as a parameter's manifold.")
       .def(nb::init<>())
+      .def_static(
+          "dist", &st::Euclidean::dist, "x"_a, "y"_a, "squared"_a = false, Unlocked(),
+          "The distances of corresponding rows of `x` and `y`, or if `squared` their squares.")
+      .def_static(
+          "dist_matrix", &st::Euclidean::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
+          "The distances of all pairs of a row of `x` and one of `y`, which is `x` by default.")
+      .def_static("expmap0", &st::Euclidean::expmap0, "v"_a, Unlocked(), "A copy of `v`.")
+      .def_static("logmap0", &st::Euclidean::logmap0, "y"_a, Unlocked(), "A copy of `y`.")
       .def("__repr__", [](const st::Euclidean& e) { return st::to_text(st::Manifold(e)); })
       .def(
           "__eq__", [](const st::Euclidean&, const st::Euclidean&) { return true; },
@@ -285,6 +294,13 @@ Tensor forward(Module& module, const Tensor& input) {
   return module.forward(input);
 }
 
+// Whether the `forward` of a Python class takes the keyword `cache`.
+bool takes_cache(nb::handle self) {
+  if (dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) == nullptr) return false;
+  const nb::module_ helpers = nb::module_::import_("spiraltorch._functions_as_layers");
+  return nb::cast<bool>(helpers.attr("takes_keyword")(self.attr("forward"), "cache"));
+}
+
 void bind_parts(nb::class_<Module, PyModule>& c) {
   c.def("parameters", &Module::parameters, "Every parameter once, in definition order.");
   c.def("named_parameters", &Module::named_parameters, "(name, parameter) pairs.");
@@ -327,12 +343,8 @@ void bind_module_class(nb::module_& m) {
       "first and defines forward; attributes that are parameters or modules register themselves.");
   c.def(nb::init<>());
   c.def("forward", forward, "input"_a, "The map.");
-  c.def(
-      "__call__",
-      [](nb::handle self, const nb::args& args, const nb::kwargs& kwargs) {
-        return self.attr("forward")(*args, **kwargs);
-      },
-      nb::sig("def __call__(self, *args: typing.Any, **kwargs: typing.Any) -> Tensor"));
+  c.def("__call__", call_module,
+        nb::sig("def __call__(self, *args: typing.Any, **kwargs: typing.Any) -> Tensor"));
   c.def(
       "train",
       [](nb::handle self, bool mode) -> SelfResult {
@@ -377,6 +389,25 @@ st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
   const st::SequenceScope scope(sequences_of(lengths, input.rows()));
   const Unlock unlock;
   return module.forward(input);
+}
+
+nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs) {
+  std::optional<st::KVCache::Step> step;
+  const nb::object cache = nb::borrow(PyDict_GetItemString(kwargs.ptr(), "cache"));
+  if (cache.is_valid() && nb::inst_check(self) && nb::inst_ready(self)) {
+    const bool is_cache = nb::isinstance<st::KVCache>(cache);
+    if ((is_cache || cache.is_none()) && !takes_cache(self)) nb::del(kwargs["cache"]);
+    if (is_cache) step.emplace(nb::cast<st::KVCache&>(cache), nb::inst_ptr<Module>(self));
+  }
+  nb::object out = self.attr("forward")(*args, **kwargs);
+  if (step) step->commit();
+  return out;
+}
+
+st::nn::ModulePtr layer_of(nb::handle layer) {
+  if (nb::isinstance<Module>(layer)) return nb::cast<st::nn::ModulePtr>(layer);
+  if (PyCallable_Check(layer.ptr()) == 0 || PyType_Check(layer.ptr()) != 0) return nullptr;
+  return nb::cast<st::nn::ModulePtr>(nb::module_::import_("spiraltorch.nn").attr("Lambda")(layer));
 }
 
 void bind_nn(nb::module_& m) {

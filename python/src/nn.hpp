@@ -7,11 +7,18 @@
 
 #include "bind.hpp"
 
+using GivenModuleOrFunction = Given<"spiraltorch.typing.Layer">;
 using GivenLengths = Given<"collections.abc.Iterable[int] | int">;
 /// Nothing for None. One number is the length of every sequence.
 [[nodiscard]] std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows);
 st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
                                 GivenLengths lengths);
+
+/// Calls a module's `forward`, during a step of the `KVCache` that the keyword `cache` may give.
+[[nodiscard]] nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs);
+
+/// Returns a module as it is, and a function as an `nn.Lambda`. Other objects give null.
+[[nodiscard]] st::nn::ModulePtr layer_of(nb::handle layer);
 
 template <class Class>
 void def_forward_with_lengths(Class& c) {

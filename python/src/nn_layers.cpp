@@ -8,6 +8,7 @@
 #include <spiraltorch/nn/regularise.hpp>
 #include <spiraltorch/nn/sequential.hpp>
 
+#include "axes.hpp"
 #include "integer_arrays.hpp"
 #include "nn.hpp"
 #include "numpy_calls.hpp"
@@ -80,14 +81,31 @@ nb::object item(const List& list, nb::handle key) {
   return nb::cast(part);
 }
 
+// A `Sequential` also takes functions, which it can call.
+template <class List>
+using GivenLayer = std::conditional_t<std::is_same_v<List, st::nn::Sequential>,
+                                      GivenModuleOrFunction, Given<"Module">>;
+template <class List>
+using GivenLayers = std::conditional_t<
+    std::is_same_v<List, st::nn::Sequential>,
+    Given<"collections.abc.Iterable[spiraltorch.typing.Layer] | spiraltorch.typing.Layer">,
+    Given<"collections.abc.Iterable[Module] | Module">>;
+
+template <class List>
+ModulePtr checked_layer(const char* op, nb::handle given) {
+  constexpr bool kCalls = std::is_same_v<List, st::nn::Sequential>;
+  ModulePtr layer = kCalls || nb::isinstance<Module>(given) ? layer_of(given) : nullptr;
+  if (layer == nullptr) {
+    raise_type_error("[", op, "] layers: expected a sequence of modules",
+                     kCalls ? " or functions" : "");
+  }
+  return layer;
+}
+
+template <class List>
 std::vector<ModulePtr> layers_of(const char* op, nb::handle layers) {
   std::vector<ModulePtr> out;
-  for (nb::handle layer : layers) {
-    if (!nb::isinstance<Module>(layer)) {
-      raise_type_error("[", op, "] layers: expected a sequence of modules");
-    }
-    out.push_back(nb::cast<ModulePtr>(layer));
-  }
+  for (nb::handle layer : layers) out.push_back(checked_layer<List>(op, layer));
   return out;
 }
 
@@ -98,26 +116,32 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
   if constexpr (std::is_same_v<List, st::nn::Sequential>) def_forward_with_lengths(c);
   c.def(
        "__init__",
-       [name](List* self, Given<"collections.abc.Iterable[Module] | Module"> layers,
-              const nb::args& more) {
+       [name](List* self, GivenLayers<List> layers, const nb::args& more) {
          // A list of modules that is given alone is unpacked, like any other iterable.
-         const bool is_first = more.size() > 0 || (nb::isinstance<Module>(layers) &&
+         const bool is_first = more.size() > 0 || (PyCallable_Check(layers.ptr()) != 0 &&
                                                    !nb::isinstance<nb::iterable>(layers));
-         new (self)
-             List(layers_of(name, is_first ? nb::make_tuple(layers) + more : nb::borrow(layers)));
+         new (self) List(
+             layers_of<List>(name, is_first ? nb::make_tuple(layers) + more : nb::borrow(layers)));
        },
-       nb::arg(parameter) = nb::make_tuple(), "more: Module"_a)
-      .def("append", &List::append,
-           nb::arg(parameter == std::string("layers") ? "layer" : "module"),
-           "Adds a layer at the end.")
+       nb::arg(parameter) = nb::make_tuple(),
+       nb::arg(std::is_same_v<List, st::nn::Sequential> ? "more: spiraltorch.typing.Layer"
+                                                        : "more: Module"))
+      .def(
+          "append",
+          [name](List& list, GivenLayer<List> layer) {
+            list.append(checked_layer<List>(name, layer));
+          },
+          nb::arg(parameter == std::string("layers") ? "layer" : "module"),
+          "Adds a layer at the end.")
       .def("__len__", &List::size)
       .def("__bool__", [](const List&) { return true; })
       .def("__getitem__", item<List>, "key"_a, nb::sig("def __getitem__(self, key: int) -> Module"))
       .def("__getitem__", item<List>, "key"_a, nb::sig(slice.c_str()))
       .def(
           "__setitem__",
-          [](List& list, GivenInteger key, const ModulePtr& layer) {
-            list.register_module(std::to_string(place_of(list, key)), layer);
+          [name](List& list, GivenInteger key, GivenLayer<List> layer) {
+            list.register_module(std::to_string(place_of(list, key)),
+                                 checked_layer<List>(name, layer));
           },
           "key"_a, "layer"_a)
       .def("__iter__", [](const List& list) -> nb::typed<nb::iterator, Module> {
@@ -131,8 +155,15 @@ void bind_activations(nb::module_& m) {
       .def(nb::init<>());
   nb::class_<st::nn::Sigmoid, Module>(m, "Sigmoid", nb::is_final(), "1/(1 + exp(-x)).")
       .def(nb::init<>());
-  nb::class_<st::nn::Softmax, Module>(m, "Softmax", nb::is_final(), "Softmax over each row.")
-      .def(nb::init<>());
+  nb::class_<st::nn::Softmax, Module>(m, "Softmax", nb::is_final(),
+                                      "Softmax over each row, so `dim` is 1 or -1.")
+      .def(
+          "__init__",
+          [](st::nn::Softmax* self, std::int64_t dim) {
+            check_last_dim("Softmax", dim);
+            new (self) st::nn::Softmax();
+          },
+          "dim"_a = -1);
   nb::class_<st::nn::Gelu, Module>(m, "Gelu", nb::is_final(),
                                    "x·Φ(x); approximate='tanh' for its usual approximation.")
       .def(
@@ -236,6 +267,12 @@ void bind_embeddings(nb::module_& m) {
            "name"_a = "embedding", Unlocked())
       .def("forward", look_up<Embedding>, "input"_a, kForward)
       .def_prop_ro("weight", &Embedding::weight);
+  nb::class_<st::nn::TiedLinear, Module>(
+      m, "TiedLinear", nb::is_final(),
+      "An output layer whose weights are those of an `embedding`: x @ table.T.\n\n"
+      "It gives a logit for each row of the table, which is neither copied nor stored twice.")
+      .def(nb::init<std::shared_ptr<Embedding>>(), "embedding"_a)
+      .def_prop_ro("embedding", &st::nn::TiedLinear::embedding);
   nb::class_<PoincareEmbedding, Module>(m, "PoincareEmbedding", nb::is_final(),
                                         "Points of the ball by number.")
       .def(nb::init<std::int64_t, std::int64_t, double, double, std::string, double>(), "count"_a,
@@ -294,7 +331,9 @@ void bind_hyperbolic(nb::module_& m) {
 
 void bind_nn_layers(nb::module_& m) {
   bind_linear(m);
-  bind_list<st::nn::Sequential>(m, "Sequential", "layers", "Layers one after the other.");
+  bind_list<st::nn::Sequential>(
+      m, "Sequential", "layers",
+      "Layers one after the other. A layer is a module, or a function of a tensor.");
   bind_list<st::nn::ModuleList>(
       m, "ModuleList", "modules",
       "Modules in a list, so that the module that owns it trains and saves them.");

@@ -1,4 +1,5 @@
 #include <spiraltorch/nn/transformer.hpp>
+#include <spiraltorch/ops/kv_cache.hpp>
 
 #include "nn.hpp"
 #include "rank.hpp"
@@ -45,6 +46,48 @@ void bind_packed(nb::module_& m) {
       .def_prop_ro("padding", [](const Packed& p) { return p.options().padding; });
 }
 
+Tensor cross_attention(const st::nn::MultiheadAttention& layer, const Tensor& query,
+                       const Tensor& key, const Tensor& value, GivenLengths lengths,
+                       GivenLengths key_lengths) {
+  const st::SequenceScope scope(sequences_of(lengths, query.rows()));
+  const auto keys = sequences_of(key_lengths, key.rows());
+  const Unlock unlock;
+  return layer.cross_attention(query, key, value, keys);
+}
+
+constexpr const char* kCacheDoc =
+    R"(The keys and values of the tokens that a model has seen, so that it needs only the new ones.
+
+Pass it to any module as `model(tokens, cache=cache)`. Every causal self-attention in the
+model then appends to it and attends to all of it, and position layers continue behind it.
+No gradients are recorded. After an exception the cache is as it was before the call.
+
+A cache serves one module and one number of sequences, until `reset`. The `forward` of your
+own class gets the cache only if it has such a parameter, and need not pass it on.
+
+Parameters
+----------
+capacity : int, default 0
+    Reserves room for this many tokens of each sequence. A full cache moves once, to twice
+    the room that it needs.
+
+Examples
+--------
+>>> block, cache = TransformerBlock(16, 4, causal=True), KVCache()
+>>> _ = block(Tensor.randn(8, 16), lengths=[5, 3], cache=cache)
+>>> _ = block(Tensor.randn(2, 16), lengths=1, cache=cache)
+>>> cache.lengths
+[6, 4])";
+
+void bind_cache(nb::module_& m) {
+  nb::class_<st::KVCache>(m, "KVCache", nb::is_final(), kCacheDoc)
+      .def(nb::init<std::int64_t>(), "capacity"_a = 0)
+      .def_prop_ro("lengths", &st::KVCache::lengths,
+                   "The number of tokens of each sequence, without those of a call under way.")
+      .def("reset", &st::KVCache::reset, "Forgets all tokens, and the module.")
+      .def("__repr__", &st::KVCache::repr);
+}
+
 }  // namespace
 
 constexpr const char* kTransformerBlockDoc =
@@ -61,8 +104,8 @@ constexpr const char* kTransformerBlockDoc =
     "    The hidden units; 4·dim by default.\n"
     "dropout : float, default 0.0\n"
     "    Applies to both branches and the hidden layer, but not to attention weights.\n"
-    "activation : {'relu', 'gelu'}, default 'relu'\n"
-    "    The activation of the hidden layer.\n"
+    "activation : {'relu', 'gelu', 'gelu_tanh'}, default 'relu'\n"
+    "    The activation of the hidden layer. The last is GELU's tanh form, as in GPT-2.\n"
     "layer_norm_eps : float, default 1e-5\n"
     "    Added to the variance in each LayerNorm.\n"
     "norm_first : bool, default False\n"
@@ -77,21 +120,25 @@ constexpr const char* kAttentionDoc =
     "Scaled dot-product attention, softmax(q·kᵀ/√d)·v, within each sequence and head.\n\n"
     "Parameters\n----------\n"
     "q, k, v : Tensor of shape (tokens, D)\n"
-    "    The queries, keys and values of all sequences, below each other.\n"
+    "    The queries, keys and values of all sequences, below each other. There may be\n"
+    "    more or fewer queries than keys.\n"
     "heads : int, default 1\n"
     "    The number of heads, each with d = D/heads columns.\n"
     "lengths : int or list of int, optional\n"
     "    The rows of each sequence. By default they are those of a surrounding\n"
     "    `nn.Packed`, or else all rows are one sequence.\n"
     "causal : bool, default False\n"
-    "    Whether a token attends only to itself and to earlier ones.\n\n"
+    "    Whether a token attends only to itself and to earlier ones. The last query sees\n"
+    "    the last key, as with PyTorch's `causal_lower_right`.\n"
+    "key_lengths : int or list of int, optional\n"
+    "    The rows of k and v of each sequence, if these are other tokens than the queries.\n\n"
     "Returns\n-------\n"
-    "Tensor of shape (tokens, D)\n"
+    "Tensor of shape (queries, D)\n"
     "    The weighted values.";
 
 constexpr const char* kMultiheadDoc =
-    "Self-attention between an input and an output projection, on (tokens, dim)\n"
-    "tensors.\n\n"
+    "Attention between an input and an output projection, on (tokens, dim) tensors.\n\n"
+    "`layer(x)` is self-attention, and `layer(query, key, value)` attends to other sequences.\n\n"
     "Parameters\n----------\n"
     "dim : int\n"
     "    The columns of a token.\n"
@@ -104,17 +151,24 @@ void bind_nn_sequences(nb::module_& m) {
   m.def(
       "attention",
       [](const Tensor& q, const Tensor& k, const Tensor& v, std::int64_t heads,
-         GivenLengths lengths, bool causal) {
-        const st::ops::AttentionOptions options{heads, sequences_of(lengths, q.rows()), causal};
+         GivenLengths lengths, bool causal, GivenLengths key_lengths) {
+        const st::ops::AttentionOptions options{heads, sequences_of(lengths, q.rows()), causal,
+                                                sequences_of(key_lengths, k.rows())};
         const Unlock unlock;
         return st::ops::attention(q, k, v, options);
       },
       "q"_a, "k"_a, "v"_a, nb::kw_only(), "heads"_a = 1, "lengths"_a.none() = nb::none(),
-      "causal"_a = false, kAttentionDoc);
+      "causal"_a = false, "key_lengths"_a.none() = nb::none(), kAttentionDoc);
+  bind_cache(m);
   using st::nn::TransformerBlock;
   sequence_layer<st::nn::MultiheadAttention>(m, "MultiheadAttention", kMultiheadDoc)
       .def(nb::init<std::int64_t, std::int64_t, bool>(), "dim"_a, "heads"_a, nb::kw_only(),
-           "causal"_a = false);
+           "causal"_a = false)
+      .def("forward", cross_attention, "query"_a, "key"_a, "value"_a, nb::kw_only(),
+           "lengths"_a.none() = nb::none(), "key_lengths"_a.none() = nb::none(),
+           "Attends from `query` to `key` and `value`, such as an encoder's output. For several "
+           "sequences, `lengths` divides the rows of the first, and `key_lengths` those of the "
+           "others.");
   sequence_layer<TransformerBlock>(m, "TransformerBlock", kTransformerBlockDoc)
       .def(
           "__init__",
@@ -130,7 +184,16 @@ void bind_nn_sequences(nb::module_& m) {
           "causal"_a = false);
   sequence_layer<st::nn::Residual>(m, "Residual",
                                    "Computes x + module(x), for a `module` that keeps the shape.")
-      .def(nb::init<const ModulePtr&>(), "module"_a)
+      .def(
+          "__init__",
+          [](st::nn::Residual* self, GivenModuleOrFunction module) {
+            const ModulePtr layer = layer_of(module);
+            if (layer == nullptr) {
+              throw nb::type_error("[Residual] module: expected a Module or a function");
+            }
+            new (self) st::nn::Residual(layer);
+          },
+          "module"_a)
       .def_prop_ro("module", &st::nn::Residual::module);
   bind_packed(m);
   sequence_layer<st::nn::LearnedPositions>(
@@ -158,5 +221,7 @@ void bind_nn_sequences(nb::module_& m) {
   sequence_layer<st::nn::MeanPooling>(m, "MeanPooling", "The mean of each sequence's tokens.")
       .def(nb::init<>());
   sequence_layer<st::nn::FirstTokenPooling>(m, "FirstTokenPooling", "Each sequence's first token.")
+      .def(nb::init<>());
+  sequence_layer<st::nn::LastTokenPooling>(m, "LastTokenPooling", "Each sequence's last token.")
       .def(nb::init<>());
 }

@@ -229,8 +229,6 @@ void bind_functions(nb::class_<Tensor>& c) {
   c.def("abs", &Tensor::abs, Unlocked(), "Elementwise absolute value.");
   c.def("clamp", &Tensor::clamp, "min"_a = nb::none(), "max"_a = nb::none(), Unlocked(),
         "Elements cut to [min, max].");
-  c.def("softmax", &Tensor::softmax, Unlocked(), "Softmax over each row.");
-  c.def("log_softmax", &Tensor::log_softmax, Unlocked(), "Logarithm of the softmax of each row.");
 }
 
 void bind_special_functions(nb::class_<Tensor>& c) {
@@ -352,6 +350,7 @@ void bind_operators(nb::class_<Tensor>& c) {
   def_operator(c, "__truediv__", "__rtruediv__", st::operator/);
   def_precedence_over_frames(c);
   c.def("__neg__", &Tensor::neg, Unlocked());
+  c.def("__abs__", &Tensor::abs, Unlocked());
   const auto product = [&c](const char* name, Tensor (*f)(const Tensor&, const Tensor&),
                             const char* reflected = nullptr) {
     const std::string signature = st::text("def ", name, "(self, other: Tensor, /) -> Tensor");

@@ -9,6 +9,7 @@
 void bind_tensor_index(nb::class_<st::Tensor>& c);
 void bind_tensor_exchange(nb::class_<st::Tensor>& c);
 void bind_tensor_reductions(nb::class_<st::Tensor>& c);
+void bind_tensor_sampling(nb::class_<st::Tensor>& c);
 /// Mask, and the functions that make one or take one.
 void bind_masks(nb::module_& m, nb::class_<st::Tensor>& c);
 /// Shows the garbage collector the custom functions in a tensor's graph.

@@ -3,6 +3,7 @@
 #include <spiraltorch/ops/reduce.hpp>
 #include <spiraltorch/ops/statistics.hpp>
 
+#include "axes.hpp"
 #include "numpy_calls.hpp"
 #include "tensor_parts.hpp"
 
@@ -20,11 +21,9 @@ st::Axis axis_of(nb::handle axis) {
   return value == 0 || value == -2 ? st::Axis::rows : st::Axis::cols;
 }
 
-// `dim` is PyTorch's word.
-st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim) {
-  if (dim.is_none()) return axis_of(axis);
-  if (axis.is_none()) return axis_of(dim);
-  raise_type_error("[", op, "] axis: got dim as well, expected one of them");
+void check_keepdim(const char* op, bool keepdim) {
+  st::require(keepdim, st::Errc::invalid_value, op,
+              "keepdim: got False, expected True, because every tensor has two axes");
 }
 
 template <class Result>
@@ -32,22 +31,53 @@ void def_reduction(nb::class_<Tensor>& c, const char* name, Result (*f)(const Te
                    const char* doc) {
   c.def(
       name,
-      [name, f](const Tensor& t, GivenInteger axis, GivenInteger dim) {
+      [name, f](const Tensor& t, GivenInteger axis, GivenInteger dim, bool keepdim) {
+        check_keepdim(name, keepdim);
         const st::Axis over = axis_in(name, axis, dim);
         const Unlock unlock;
         return f(t, over);
       },
-      "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(), doc);
+      "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(), "keepdim"_a = true, doc);
+}
+
+// The softmax along the rows, or down the columns.
+void def_softmax(nb::class_<Tensor>& c, const char* name, Tensor (Tensor::*f)() const,
+                 const char* doc) {
+  c.def(
+      name,
+      [name, f](const Tensor& t, GivenInteger dim, GivenInteger axis) {
+        const bool is_down = axis_in(name, axis, dim) == st::Axis::rows;
+        const Unlock unlock;
+        return is_down ? (t.transpose().*f)().transpose() : (t.*f)();
+      },
+      "dim"_a = nb::none(), nb::kw_only(), "axis"_a = nb::none(), doc);
 }
 
 }  // namespace
+
+// `dim` is PyTorch's word.
+st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim) {
+  if (dim.is_none()) return axis_of(axis);
+  if (axis.is_none()) return axis_of(dim);
+  raise_type_error("[", op, "] axis: got dim as well, expected one of them");
+}
+
+void check_last_dim(const char* op, std::int64_t dim) {
+  if (dim != 1 && dim != -1) {
+    st::fail(
+        st::Errc::invalid_value, op,
+        st::text("dim: got ", dim, ", expected 1 or -1: transpose the tensor for its columns"));
+  }
+}
 
 constexpr const char* kArgmaxDoc =
     "The position of the largest element, or of the first of equal ones.\n\n"
     "Parameters\n----------\n"
     "axis, dim : {None, 0, 1}\n"
     "    Give one of the two. None gives the flattened index, 0 the row in each column,\n"
-    "    and 1 the column in each row.\n\n"
+    "    and 1 the column in each row.\n"
+    "keepdim : True\n"
+    "    Results always have two axes.\n\n"
     "Returns\n-------\n"
     "IndexTensor\n"
     "    The positions.";
@@ -59,7 +89,9 @@ constexpr const char* kVarianceDoc =
     "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
     "    cols), and 1 each row to (rows, 1).\n"
     "ddof : float, default 0\n"
-    "    The sum of n squares is divided by n - ddof. PyTorch's default is 1.";
+    "    The sum of n squares is divided by n - ddof. PyTorch's default is 1.\n"
+    "keepdim : True\n"
+    "    Results always have two axes.";
 
 constexpr const char* kDeviationDoc =
     "The standard deviation of the elements.\n\n"
@@ -68,7 +100,9 @@ constexpr const char* kDeviationDoc =
     "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
     "    cols), and 1 each row to (rows, 1).\n"
     "ddof : float, default 0\n"
-    "    The sum of n squares is divided by n - ddof. PyTorch's default is 1.";
+    "    The sum of n squares is divided by n - ddof. PyTorch's default is 1.\n"
+    "keepdim : True\n"
+    "    Results always have two axes.";
 
 void bind_tensor_reductions(nb::class_<Tensor>& c) {
   def_reduction(
@@ -77,52 +111,70 @@ void bind_tensor_reductions(nb::class_<Tensor>& c) {
       "Parameters\n----------\n"
       "axis, dim : {None, 0, 1}\n"
       "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).");
+      "    cols), and 1 each row to (rows, 1).\n"
+      "keepdim : True\n"
+      "    Results always have two axes.");
   def_reduction(
       c, "mean", st::ops::mean,
       "The mean of the elements.\n\n"
       "Parameters\n----------\n"
       "axis, dim : {None, 0, 1}\n"
       "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).");
+      "    cols), and 1 each row to (rows, 1).\n"
+      "keepdim : True\n"
+      "    Results always have two axes.");
   def_reduction(
       c, "max", st::ops::max,
       "The largest element, or NaN if there is one.\n\n"
       "Parameters\n----------\n"
       "axis, dim : {None, 0, 1}\n"
       "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).");
+      "    cols), and 1 each row to (rows, 1).\n"
+      "keepdim : True\n"
+      "    Results always have two axes.");
   def_reduction(
       c, "min", st::ops::min,
       "The smallest element, or NaN if there is one.\n\n"
       "Parameters\n----------\n"
       "axis, dim : {None, 0, 1}\n"
       "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).");
+      "    cols), and 1 each row to (rows, 1).\n"
+      "keepdim : True\n"
+      "    Results always have two axes.");
   def_reduction(
       c, "norm", st::ops::norm,
       "The Euclidean norm.\n\n"
       "Parameters\n----------\n"
       "axis, dim : {None, 0, 1}\n"
       "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).");
+      "    cols), and 1 each row to (rows, 1).\n"
+      "keepdim : True\n"
+      "    Results always have two axes.");
   for (const char* name : {"sum", "mean", "max", "min"}) def_numpy_call(c, name, true);
   const auto def = [&c](const char* name, Tensor (*f)(const Tensor&, st::Axis, double),
                         const char* doc) {
     c.def(
         name,
-        [name, f](const Tensor& t, GivenInteger axis, double ddof, GivenInteger dim) {
+        [name, f](const Tensor& t, GivenInteger axis, double ddof, GivenInteger dim, bool keepdim) {
+          check_keepdim(name, keepdim);
           const st::Axis over = axis_in(name, axis, dim);
           const Unlock unlock;
           return f(t, over, ddof);
         },
-        "axis"_a = nb::none(), nb::kw_only(), "ddof"_a = 0.0, "dim"_a = nb::none(), doc);
+        "axis"_a = nb::none(), nb::kw_only(), "ddof"_a = 0.0, "dim"_a = nb::none(),
+        "keepdim"_a = true, doc);
     def_numpy_call(c, name, true);
   };
   def("var", st::ops::var, kVarianceDoc);
   def("std", st::ops::stddev, kDeviationDoc);
   def_reduction(c, "argmax", st::ops::argmax, kArgmaxDoc);
-  def_reduction(c, "argmin", st::ops::argmin,
-                "The position of the smallest element. `axis` and `dim` are as in `argmax`.");
+  def_reduction(
+      c, "argmin", st::ops::argmin,
+      "The position of the smallest element. `axis`, `dim` and `keepdim` are as in `argmax`.");
+  def_softmax(c, "softmax", &Tensor::softmax,
+              "Softmax over each row, or over each column if `dim` or `axis` is 0.");
+  def_softmax(c, "log_softmax", &Tensor::log_softmax,
+              "Logarithm of the softmax of each row, or of each column if `dim` or `axis` is 0.");
+  bind_tensor_sampling(c);
   for (const char* name : {"argmax", "argmin"}) def_numpy_call(c, name);
 }

@@ -71,6 +71,9 @@ void sort_entries(std::string_view op, std::vector<SafetensorsEntry>& entries) {
     fail(Errc::invalid_value, op,
          text("names: got '", twice->name, "' twice, expected each name once"));
   }
+  require(!std::ranges::binary_search(entries, std::string("__metadata__"), {},
+                                      &SafetensorsEntry::name),
+          Errc::invalid_value, op, "names: got '__metadata__', which the format reserves");
   std::stable_sort(entries.begin(), entries.end(), [](const auto& a, const auto& b) {
     return bits_of_type(a.dtype).value_or(0) > bits_of_type(b.dtype).value_or(0);
   });

@@ -1,8 +1,11 @@
+#include "data/npy.hpp"
+
 #include <algorithm>
 #include <atomic>
 #include <bit>
 #include <charconv>
 #include <cstring>
+#include <utility>
 
 #include "data/rounding.hpp"
 #include "io/bytes.hpp"
@@ -75,6 +78,12 @@ class Array {
                         [&] { return text("[from_npy] ", file_.path(), ", column ", i % width); });
     }
     return {std::ssize(numbers), cols, std::span<const float>(out), kOnHost};
+  }
+
+  /// Makes a row of each element, in the order of the file.
+  void flatten() {
+    rows *= std::exchange(cols, 1);
+    axes_.clear();
   }
 
   std::int64_t rows = 0;
@@ -246,6 +255,13 @@ class NpySource final : public SampleSource {
 };
 
 }  // namespace
+
+data::ElementSource data::npy_elements(const std::string& path) {
+  const auto array = std::make_shared<Array>(path);
+  const Shape shape{array->rows, array->cols};
+  array->flatten();
+  return {shape, [array](auto positions) { return array->gather(positions); }};
+}
 
 DataLoader dataset::from_npy(const std::string& inputs, const std::string& targets) {
   return DataLoader(std::make_shared<NpySource>(inputs, targets));

@@ -1,6 +1,6 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/geometry)
 target_sources(spiraltorch
-  PRIVATE detail.cpp functions.cpp gradient.cpp group_means.cpp layers.cpp lorentz.cpp
+  PRIVATE detail.cpp euclidean.cpp functions.cpp gradient.cpp group_means.cpp layers.cpp lorentz.cpp
           operands.cpp poincare_ball.cpp sampled_dist.cpp view.cpp wrapped_normal.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/group_means.hpp ${inc}/layers.hpp ${inc}/lorentz.hpp ${inc}/manifold.hpp

@@ -60,6 +60,17 @@ std::string Embedding::repr() const {
   return text("Embedding(", weight_.rows(), ", ", weight_.cols(), ", name='", name_, "')");
 }
 
+TiedLinear::TiedLinear(std::shared_ptr<Embedding> embedding) : embedding_(std::move(embedding)) {
+  register_module("embedding", ModulePtr(embedding_));
+}
+
+Tensor TiedLinear::forward(const Tensor& input) {
+  check_columns("TiedLinear", input, embedding_->weight().cols());
+  return ops::matmul(input, embedding_->weight(), false, true);
+}
+
+std::string TiedLinear::repr() const { return text("TiedLinear(", embedding_->repr(), ")"); }
+
 PoincareEmbedding::PoincareEmbedding(std::int64_t count, std::int64_t dim, double curvature,
                                      double init_radius, std::string name, double rim)
     : ball_(curvature, rim),

@@ -12,6 +12,10 @@
 
 namespace spiraltorch::nn {
 
+Lambda::Lambda(std::function<Tensor(const Tensor&)> function) : function_(std::move(function)) {
+  require(function_ != nullptr, Errc::invalid_value, "Lambda", "function is required");
+}
+
 std::vector<ModulePtr> modules_of(std::initializer_list<AnyModule> modules) {
   std::vector<ModulePtr> out;
   for (const AnyModule& module : modules) out.push_back(module.get());

@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "nn/init.hpp"
+#include "ops/kv_cache_state.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/gather.hpp"
@@ -34,19 +35,28 @@ Tensor initial_positions(Shape shape) { return Tensor::randn(shape.rows, shape.c
 Tensor add_positions(std::string_view op, const Tensor& x, const Tensor& table) {
   check_tokens(op, x, table.cols());
   const Sequences sequences = Sequences::current(op, x.rows());
-  if (sequences.longest() > table.rows()) {
-    fail(Errc::out_of_range, op,
-         text("a sequence has ", sequences.longest(), " tokens, but max_len is ", table.rows()));
-  }
+  detail::KVCacheState* cache = detail::KVCacheState::current();
+  const auto* cached = cache != nullptr ? &cache->first_positions(op, sequences) : nullptr;
   const auto& offsets = sequences.offsets();
   std::vector<std::int64_t> positions(static_cast<std::size_t>(x.rows()));
   for (std::size_t s = 1; s < offsets.size(); ++s) {
-    std::iota(positions.begin() + offsets[s - 1], positions.begin() + offsets[s], 0);
+    const std::int64_t first = cached != nullptr ? (*cached)[s - 1] : 0;
+    std::iota(positions.begin() + offsets[s - 1], positions.begin() + offsets[s], first);
+  }
+  if (const std::int64_t longest = std::ranges::max(positions) + 1; longest > table.rows()) {
+    fail(Errc::out_of_range, op,
+         text("a sequence has ", longest, " tokens", cached != nullptr ? " with the cache's" : "",
+              ", but max_len is ", table.rows()));
   }
   return x + ops::index_select(table, row_numbers(positions, table.device()));
 }
 
 thread_local std::uint64_t poolings = 0;  // forward passes of pooling layers
+
+void refuse_cache(std::string_view op) {
+  require(detail::KVCacheState::current() == nullptr, Errc::invalid_value, op,
+          "it needs the earlier tokens, which a cache does not hold: use LastTokenPooling");
+}
 
 }  // namespace
 
@@ -89,6 +99,7 @@ std::string SinusoidalPositions::repr() const {
 }
 
 Tensor MeanPooling::forward(const Tensor& input) {
+  refuse_cache("MeanPooling");
   ++poolings;
   const Sequences sequences = Sequences::current("MeanPooling", input.rows());
   const auto& offsets = sequences.offsets();
@@ -103,10 +114,21 @@ Tensor MeanPooling::forward(const Tensor& input) {
 }
 
 Tensor FirstTokenPooling::forward(const Tensor& input) {
+  refuse_cache("FirstTokenPooling");
   ++poolings;
   auto starts = Sequences::current("FirstTokenPooling", input.rows()).offsets();
   starts.pop_back();
   return ops::index_select(input, row_numbers(starts, input.device()));
+}
+
+Tensor LastTokenPooling::forward(const Tensor& input) {
+  ++poolings;
+  auto ends = Sequences::current("LastTokenPooling", input.rows()).offsets();
+  ends.erase(ends.begin());
+  for (std::int64_t& end : ends) {
+    --end;
+  }
+  return ops::index_select(input, row_numbers(ends, input.device()));
 }
 
 Packed::Packed(const ModulePtr& module, PackedOptions options) : options_(options) {

@@ -7,6 +7,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
+#include "spiraltorch/ops/linear.hpp"
 
 namespace spiraltorch::nn {
 
@@ -39,6 +40,27 @@ Tensor MultiheadAttention::forward(const Tensor& input) {
   return out_->forward(ops::attention(in_->forward(input), {.heads = heads_, .causal = causal_}));
 }
 
+Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& key,
+                                           const Tensor& value,
+                                           const std::optional<Sequences>& key_lengths) const {
+  const std::int64_t dim = in_->weight().rows();
+  const auto project = [&](const Tensor& x, std::int64_t part) {
+    check_tokens("MultiheadAttention", x, dim);
+    const Slice columns{part * dim, (part + 1) * dim};
+    const Tensor bias = in_->bias()->slice({}, columns);
+    return ops::linear(x, in_->weight().slice({}, columns), &bias);
+  };
+  const Tensor q = project(query, 0), k = project(key, 1), v = project(value, 2);
+
+  // Without their lengths, as many keys as queries would pass for self-attention.
+  const bool is_one = Sequences::current("MultiheadAttention", q.rows()).count() == 1;
+  require(is_one || key_lengths, Errc::shape_mismatch, "MultiheadAttention",
+          "the queries are several sequences: give key_lengths, the rows of key for each of them");
+  const Sequences keys = key_lengths ? *key_lengths : Sequences::uniform(k.rows(), k.rows());
+  return out_->forward(
+      ops::attention(q, k, v, {.heads = heads_, .causal = causal_, .key_lengths = keys}));
+}
+
 std::string MultiheadAttention::repr() const {
   return text("MultiheadAttention(", in_->weight().rows(), ", ", heads_,
               causal_ ? ", causal=True)" : ")");
@@ -46,9 +68,10 @@ std::string MultiheadAttention::repr() const {
 
 TransformerBlock::TransformerBlock(std::int64_t dim, std::int64_t heads, TransformerOptions options)
     : heads_(heads), options_(std::move(options)) {
-  if (options_.activation != "relu" && options_.activation != "gelu") {
+  if (options_.activation != "relu" && options_.activation != "gelu" &&
+      options_.activation != "gelu_tanh") {
     fail(Errc::invalid_value, "TransformerBlock",
-         text("activation must be 'relu' or 'gelu', not '", options_.activation, "'"));
+         text("activation must be 'relu', 'gelu' or 'gelu_tanh', not '", options_.activation, "'"));
   }
   check_size("TransformerBlock", "dim_feedforward", options_.dim_feedforward.value_or(1));
   attention_ = register_module("self_attn", MultiheadAttention(dim, heads, options_.causal));
@@ -61,8 +84,10 @@ TransformerBlock::TransformerBlock(std::int64_t dim, std::int64_t heads, Transfo
 }
 
 Tensor TransformerBlock::feed_forward(const Tensor& x) const {
-  const Tensor hidden =
-      options_.activation == "relu" ? linear1_->forward(x, true) : ops::gelu(linear1_->forward(x));
+  Tensor hidden = linear1_->forward(x, options_.activation == "relu");
+  if (options_.activation != "relu") {
+    hidden = options_.activation == "gelu" ? ops::gelu(hidden) : ops::gelu_tanh(hidden);
+  }
   return linear2_->forward(dropout_->forward(hidden));
 }
 

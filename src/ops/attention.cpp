@@ -5,6 +5,7 @@
 #include <limits>
 #include <mutex>
 
+#include "ops/kv_cache_state.hpp"
 #include "ops/launch.hpp"
 #include "runtime/calls/attention.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -15,6 +16,55 @@ namespace spiraltorch {
 namespace {
 
 thread_local const Sequences* scoped_sequences = nullptr;
+
+void check_heads(std::int64_t dim, std::int64_t heads) {
+  if (dim == 0 || heads < 1 || dim % heads != 0) {
+    fail(Errc::invalid_value, "attention",
+         text("cannot divide ", dim, " columns among ", heads, " heads"));
+  }
+}
+
+// Returns the result and the log sums of queries whose keys and values are in `kv`.
+std::array<Tensor, 2> attend_to(const Tensor& q, const Tensor& kv, const IndexTensor& offsets,
+                                const AttentionCall& call) {
+  using ops::operand_of;
+  const Tensor out = Tensor::empty(q.rows(), kv.cols() / 2, q.device());
+  const Tensor log_sums = Tensor::empty(call.heads, q.rows(), q.device());
+  launch(OpId::attention, std::array{operand_of(q), offsets.operand(), operand_of(kv)},
+         std::array{operand_of(out), operand_of(log_sums)}, call);
+  return {out, log_sums};
+}
+
+// The offsets of the queries, of the keys, and of the keys' ends, as the kernel takes them.
+IndexTensor offsets_with_keys(const Sequences& queries, const Tensor& k,
+                              const ops::AttentionOptions& options) {
+  if (!options.key_lengths && queries.count() > 1) {
+    fail(Errc::shape_mismatch, "attention",
+         text("k: got ", k.rows(), " rows for ", queries.offsets().back(), " queries of ",
+              queries.count(), " sequences, expected as many, or key_lengths"));
+  }
+  require(k.rows() > 0, Errc::empty_input, "attention", "k has no rows");
+  const Sequences keys = options.key_lengths.value_or(Sequences{k.rows()});
+  const auto &of_queries = queries.offsets(), &of_keys = keys.offsets();
+  if (keys.count() != queries.count() || of_keys.back() != k.rows()) {
+    fail(Errc::shape_mismatch, "attention",
+         text("key_lengths: got ", keys.count(), " that add up to ", of_keys.back(), ", expected ",
+              queries.count(), " that add up to the ", k.rows(), " rows of k"));
+  }
+  for (std::size_t s = 1; options.causal && s < of_keys.size(); ++s) {
+    if (of_keys[s] - of_keys[s - 1] < of_queries[s] - of_queries[s - 1]) {
+      fail(Errc::shape_mismatch, "attention",
+           text("sequence ", s - 1, " has more queries than keys, so that the first would see ",
+                "none: causal attention aligns the last query with the last key"));
+    }
+  }
+
+  std::vector<std::int64_t> all = of_queries;
+  all.insert(all.end(), of_keys.begin(), of_keys.end());
+  all.insert(all.end(), of_keys.begin() + 1, of_keys.end());
+  all.push_back(0);
+  return IndexTensor::from_values(3, queries.count() + 1, all, ElementType::i32, k.device());
+}
 
 }  // namespace
 
@@ -81,9 +131,29 @@ SequenceScope::~SequenceScope() { scoped_sequences = before_; }
 Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
                       const AttentionOptions& options) {
   check_same_device("attention", {&q, &k, &v});
-  check_same_shape("attention", "k", k.shape(), q.shape());
-  check_same_shape("attention", "v", v.shape(), q.shape());
-  return attention(Tensor::cat_cols(std::array{q, k, v}), options);
+  check_same_shape("attention", "k", k.shape(), {k.rows(), q.cols()});
+  check_same_shape("attention", "v", v.shape(), k.shape());
+  if (k.rows() == q.rows() && !options.key_lengths) {
+    return attention(Tensor::cat_cols(std::array{q, k, v}), options);
+  }
+
+  check_heads(q.cols(), options.heads);
+  const SequenceScope scope(options.lengths);
+  const Sequences sequences = Sequences::current("attention", q.rows());
+  const IndexTensor offsets = offsets_with_keys(sequences, k, options);
+  const AttentionCall call{options.heads, options.causal, sequences.longest()};
+  const Tensor kv = Tensor::cat_cols(std::array{k, v});
+  const auto [out, log_sums] = attend_to(q, kv, offsets, call);
+  const auto backward = [offsets, call](const BackwardContext& c) {
+    const auto like = [](const Tensor& x) { return Tensor::empty(x.rows(), x.cols(), x.device()); };
+    const Tensor by_q = like(c.saved[0]), by_kv = like(c.saved[1]);
+    launch(OpId::attention_grad,
+           std::array{operand_of(c.saved[0]), offsets.operand(), operand_of(c.saved[2]),
+                      operand_of(c.saved[3]), operand_of(c.gradient), operand_of(c.saved[1])},
+           std::array{operand_of(by_q), operand_of(by_kv)}, call);
+    return Gradients{by_q, by_kv};
+  };
+  return record(out, "attention", {q, kv}, {q, kv, out, log_sums}, backward);
 }
 
 Tensor ops::attention(const Tensor& qkv, const AttentionOptions& options) {
@@ -92,14 +162,23 @@ Tensor ops::attention(const Tensor& qkv, const AttentionOptions& options) {
     fail(Errc::shape_mismatch, "attention",
          text("cannot divide ", qkv.cols(), " columns among q, k and v"));
   }
-  if (options.heads < 1 || dim % options.heads != 0) {
-    fail(Errc::invalid_value, "attention",
-         text("cannot divide ", dim, " columns among ", options.heads, " heads"));
-  }
+  check_heads(dim, options.heads);
+  require(!options.key_lengths, Errc::invalid_value, "attention",
+          "key_lengths needs q, k and v as three tensors");
   const SequenceScope scope(options.lengths);
   const Sequences sequences = Sequences::current("attention", qkv.rows());
-  const IndexTensor offsets = sequences.offsets(qkv.device());
   const AttentionCall call{options.heads, options.causal, sequences.longest()};
+  if (detail::KVCacheState* cache = detail::KVCacheState::current()) {
+    require(options.causal, Errc::invalid_value, "attention",
+            "a cache needs causal self-attention, or else new tokens would change the earlier "
+            "ones. Run an encoder without the cache, and give cross-attention its key_lengths");
+    require(!is_recorded({&qkv}), Errc::graph, "attention",
+            "a cache has no gradients: call the model without it");
+    const auto [kv, cached_offsets] = cache->append(qkv, sequences);
+    return attend_to(qkv, kv, cached_offsets, call)[0];
+  }
+
+  const IndexTensor offsets = sequences.offsets(qkv.device());
   const Tensor out = Tensor::empty(qkv.rows(), dim, qkv.device());
   const Tensor log_sums = Tensor::empty(options.heads, qkv.rows(), qkv.device());
   launch(OpId::attention, std::array{operand_of(qkv), offsets.operand()},

@@ -40,7 +40,7 @@ void check_rows(std::string_view op, const Tensor& x, const IndexTensor& rows) {
   }
 }
 
-Tensor gather(const Tensor& x, const IndexTensor& rows) {
+Tensor gathered(const Tensor& x, const IndexTensor& rows) {
   const KernelOperand numbers = checked("index_select", rows, x.rows());
   return run_new(OpId::gather_rows, {rows.size(), x.cols()}, x.device(), {operand_of(x), numbers});
 }
@@ -59,7 +59,7 @@ Tensor spread(const Tensor& gradient, const IndexTensor& rows, Shape shape) {
 Tensor index_select(const Tensor& x, const IndexTensor& rows) {
   check_rows("index_select", x, rows);
   const Shape shape = x.shape();
-  Tensor out = detail::in_space(gather(x, rows), detail::space_of(x));
+  Tensor out = detail::in_space(gathered(x, rows), detail::space_of(x));
   return record(std::move(out), "index_select", {x}, {}, [rows, shape](const BackwardContext& c) {
     const bool few = rows.size() * detail::kRowGradientShare <= shape.rows &&
                      shape.rows <= std::numeric_limits<std::int32_t>::max();
@@ -83,7 +83,7 @@ Tensor index_add(const Tensor& x, const IndexTensor& rows, const Tensor& source)
   return record(std::move(out), "index_add", {x, source}, {}, [rows](const BackwardContext& c) {
     Gradients gradients(2);
     if (c.needed[0]) gradients[0] = c.gradient;
-    if (c.needed[1]) gradients[1] = gather(c.gradient, rows);
+    if (c.needed[1]) gradients[1] = gathered(c.gradient, rows);
     return gradients;
   });
 }

@@ -3,6 +3,6 @@ target_sources(spiraltorch
   PRIVATE arrays.cpp autograd.cpp complex_tensor.cpp copy_on_write.cpp exchange.cpp files.cpp index_tensor.cpp
           leaf_gradients.cpp mask.cpp recorded_space.cpp repr.cpp row_gradient.cpp saved_foreign_memory.cpp tensor.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/autograd.hpp ${inc}/complex_tensor.hpp ${inc}/detail.hpp ${inc}/exchange.hpp
+         FILES ${inc}/autograd.hpp ${inc}/complex_tensor.hpp ${inc}/detail.hpp ${inc}/exchange.hpp ${inc}/files.hpp
                ${inc}/index_tensor.hpp ${inc}/mask.hpp ${inc}/joint_backward.hpp ${inc}/recorded_space.hpp
                ${inc}/recording.hpp ${inc}/row_gradient.hpp ${inc}/tensor.hpp)

@@ -84,6 +84,16 @@ add("Tensor.project_to_poincare", lambda x: x.project_to_poincare(-1.0), "x")
 add("slices and operators", lambda x, t: x[::2, 1:] ** 2 / t[::2], "xt")
 add("where", lambda x: st.where(x > 0, x, -x), "x")
 add("attention", st.attention, "xxx")
+add(
+    "cross-attention",
+    lambda x, m: st.attention(m, x, x, lengths=2, key_lengths=[1, x.rows - 1]),
+    "xm",
+)
+add("Tensor.cumsum", lambda x: x.cumsum(0) + x.cumsum(1), "x")
+add("Tensor.gather", lambda x, i: x.gather(0, [[row] for row in i.data()]), "xi")
+add("Tensor.multinomial", lambda x: (x.multinomial(), x.multinomial(2)), "x")
+add("sample_logits", lambda x: st.sample_logits(x, top_k=3, top_p=0.9), "x")
+add("Euclidean.dist_matrix", nn.Euclidean.dist_matrix, "xm")
 for name in ("topk", "bottomk", "midk"):
     add(name, lambda x, k, name=name: getattr(st, name)(x, k).values, "x2")
 
@@ -147,7 +157,7 @@ for name in ("Embedding", "PoincareEmbedding"):
     add_layer(name, "i", 3, DIM)
 for name in ("LearnedPositions", "SinusoidalPositions"):
     add_layer(name, "x", 512, DIM)
-for name in ("MeanPooling", "FirstTokenPooling"):
+for name in ("MeanPooling", "FirstTokenPooling", "LastTokenPooling"):
     add_layer(name, "x")
 add_layer("ZSpaceProjector", "x", st.OpenTopos(-1.0), st.LanguageWaveEncoder(-1.0, 0.5))
 for name in (
@@ -162,6 +172,18 @@ for name in ("CrossEntropy", "EntailmentConeLoss"):
     add_layer(name, "xc")
 add_layer("PoincareDistanceLoss", "xx")
 add_layer("HyperbolicCrossEntropy", "tc")
+
+
+def decoding(rows):
+    """Each row is a sequence, and the second call moves the cache."""
+    model, cache = nn.TransformerBlock(DIM, 2, causal=True), nn.KVCache(1)
+    return functools.partial(model, tensor(rows), 1, cache=cache)
+
+
+CASES["nn.KVCache"] = decoding
+CASES["nn.TiedLinear"] = lambda rows: functools.partial(
+    nn.TiedLinear(nn.Embedding(3, DIM)), tensor(rows)
+)
 
 
 def step_of(rule, space):

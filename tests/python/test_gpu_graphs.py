@@ -225,3 +225,23 @@ def test_each_query_against_its_own_rows_of_a_table(gpu):
         return [*results, queries.grad, table.grad]
 
     assert_equal_on_both(program, gpu)
+
+
+@slow
+def test_generation_and_cross_attention(gpu):
+    def program():
+        tokens, cache = nn.Embedding(300, 8), nn.KVCache(4)
+        layers = nn.LearnedPositions(9, 8), nn.TransformerBlock(8, 2, causal=True)
+        model = nn.Sequential(tokens, *layers, nn.LastTokenPooling(), nn.TiedLinear(tokens))
+        logits = [model([[1], [2], [3], [4]], [3, 1], cache=cache)]
+        for options in ({}, {"top_k": 20, "top_p": 0.9}, {"temperature": 0}):
+            drawn = st.sample_logits(logits[-1] / 9, **options)
+            logits.append(model([[token] for token in drawn.data()], 1, cache=cache))
+
+        x, memory = uniform(3, 8, requires_grad=True), uniform(40, 8, seed=1, requires_grad=True)
+        mixed = nn.MultiheadAttention(8, 2)(x, memory, memory, lengths=[1, 2], key_lengths=[35, 5])
+        picked = mixed.cumsum(1).gather(1, st.multinomial(x.detach().abs(), 3))
+        weighted_sum(nn.Euclidean.dist_matrix(picked)).backward()
+        return *logits, picked, x.grad, memory.grad
+
+    assert_equal_on_both(program, gpu)

@@ -20,7 +20,7 @@ OTHERS = {
     st.PoincareBall: "curvature frechet_mean group_means radius rim view",
     st.Lorentz: "curvature frechet_mean radius",
 }
-CONTAINERS = {"Loss", "Module", "ModuleList", "Packed", "Residual", "Sequential"}
+CONTAINERS = {"Lambda", "Loss", "Module", "ModuleList", "Packed", "Residual", "Sequential"}
 
 
 def evaluate(gpu, expression, dry=True):  # noqa: F811

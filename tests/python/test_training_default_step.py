@@ -7,7 +7,7 @@ import spiraltorch as st
 from spiraltorch import nn
 
 DIM, ROWS = 3, 6
-X = st.Tensor.randn(ROWS, DIM, seed=1) * 3
+X = st.Tensor.randn(ROWS, DIM, seed=1)
 CLASSES = st.Tensor(ROWS, 1, [0, 1, 2, 2, 0, 0])
 NUMBERS = st.Tensor.randn(ROWS, DIM, seed=2)
 
@@ -44,7 +44,7 @@ LAYERS = {
 def parts_of(make):
     """The large last layer makes the gradient exceed every bound."""
     st.manual_seed(0)
-    return {"body": nn.Linear(DIM, DIM), "middle": make(), "head": nn.Linear(DIM, DIM, gain=300)}
+    return {"body": nn.Linear(DIM, DIM), "middle": make(), "head": nn.Linear(DIM, DIM, gain=30)}
 
 
 class Attributes(nn.Module):
@@ -72,7 +72,7 @@ WAYS = {
 
 
 def as_subclass(loss):
-    class Own(nn.Loss):
+    class Own(nn.Module):
         def forward(self, prediction, target):
             return loss(prediction, target)
 
@@ -87,7 +87,7 @@ LOOPS = [
 TASKS = {
     "classes": (nn.CrossEntropy(), CLASSES),
     "numbers": (nn.MeanSquaredError(), NUMBERS),
-    "large numbers": (nn.MeanSquaredError(), NUMBERS * 1000),
+    "large numbers": (nn.MeanSquaredError(), NUMBERS * 20),
 }
 
 
@@ -108,6 +108,7 @@ def expected_values(make, loss, y, rate, bound=None):
     if bound is None:
         bound = max(1, np.abs(leaf.grad.numpy()).sum() - 1) * max(1, 0.05 / rate)
     assert norm > bound or bound == np.inf
+    assert norm < st.SpiralSession().topos().saturation()  # where a tape's guard would act
 
     step = rate * min(1, bound / norm)
     groups = [
@@ -192,7 +193,7 @@ def test_other_steps_are_those_of_sgd(make, has_tapes, clip_norm):
 
 def test_ignored_rows_do_not_change_the_step():
     """The built-in loss drops them before the step, and a function gives them the gradient 0."""
-    make, loss = LAYERS["PoincareMLR"], nn.CrossEntropy()
+    make, loss = LAYERS["PoincareMLR"], nn.CrossEntropy(ignore_index=-100)
     x = st.Tensor.cat_rows([X] * 10)
     y = st.Tensor.cat_rows([CLASSES, st.Tensor.ones(9 * ROWS, 1) * -100])
     for form in LOSS_FORMS:

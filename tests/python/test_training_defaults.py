@@ -71,6 +71,9 @@ MODELS = {
     "TransformerBlock": lambda: of_tokens(
         nn.LearnedPositions(2, DIM), nn.TransformerBlock(DIM, 2), nn.MeanPooling()
     ),
+    "TiedLinear": lambda: of_tokens(
+        nn.LastTokenPooling(), nn.TiedLinear(nn.Embedding(DIM, DIM)), lambda x: x / DIM**0.5
+    ),
     "Embedding": lambda: flat(nn.Embedding(3 * CLASSES, DIM)),
     "PoincareEmbedding": lambda: in_ball(nn.PoincareEmbedding(3 * CLASSES, DIM))[1:],
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -11,8 +12,20 @@
 
 namespace spiraltorch {
 
-/// Flat space.
+/// Flat space. It has the ball's most common operations, so that a Euclidean twin is the same
+/// program.
 struct Euclidean {
+  /// Returns ‖x − y‖ of corresponding rows as (r, 1), or its square. A single row is repeated.
+  [[nodiscard]] SPIRALTORCH_API static Tensor dist(const Tensor& x, const Tensor& y,
+                                                   bool squared = false);
+  /// Returns the (r, s) distances of all pairs of rows; y is x by default. Throws `InvalidArgument`
+  /// if a coordinate is not finite.
+  [[nodiscard]] SPIRALTORCH_API static Tensor dist_matrix(const Tensor& x,
+                                                          const std::optional<Tensor>& y = {});
+  /// The exponential and the logarithmic map return a copy.
+  [[nodiscard]] static Tensor expmap0(const Tensor& v) { return v.clone(); }
+  [[nodiscard]] static Tensor logmap0(const Tensor& y) { return y.clone(); }
+
   friend bool operator==(const Euclidean&, const Euclidean&) = default;
 };
 

@@ -53,7 +53,28 @@ class SPIRALTORCH_API Embedding final : public Module {
   Parameter weight_;
 };
 
-/// The same lookup in a table of points (Nickel & Kiela 2017), at first symmetric within
+/// The output layer of a language model whose weights are tied to its `Embedding` (Press & Wolf
+/// 2017): x·tableᵀ, a logit for each row of the table. The table is neither copied nor stored
+/// twice.
+///
+/// @code
+///   const auto tokens = std::make_shared<Embedding>(100, 32);
+///   const auto model = sequential({tokens, TransformerBlock(32, 4), TiedLinear(tokens)});
+/// @endcode
+class SPIRALTORCH_API TiedLinear final : public Module {
+ public:
+  explicit TiedLinear(std::shared_ptr<Embedding> embedding);
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] const std::shared_ptr<Embedding>& embedding() const noexcept SPIRALTORCH_BOUND {
+    return embedding_;
+  }
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  std::shared_ptr<Embedding> embedding_;
+};
+
+/// The lookup of `Embedding` in a table of points (Nickel & Kiela 2017), at first symmetric within
 /// init_radius/√κ. `rim` as of `PoincareBall`.
 class SPIRALTORCH_API PoincareEmbedding final : public Module {
  public:

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <concepts>
+#include <functional>
 #include <initializer_list>
 #include <iosfwd>
 #include <map>
@@ -174,9 +175,20 @@ std::ostream& operator<<(std::ostream& out, const Module& x) {
 template <class T>
 concept ModuleValue = std::derived_from<T, Module> && std::move_constructible<T>;
 
-/// What containers take: a module as a value, or a shared one. They take a list in braces, whose
-/// items are made one after the other: in round brackets each compiler has an order of its own, and
-/// with it other first weights.
+/// A function of a tensor as a layer. Parameters that it uses are not registered.
+class SPIRALTORCH_API Lambda final : public Module {
+ public:
+  explicit Lambda(std::function<Tensor(const Tensor&)> function);
+  Tensor forward(const Tensor& input) override { return function_(input); }
+  [[nodiscard]] std::string repr() const override { return "Lambda()"; }
+
+ private:
+  std::function<Tensor(const Tensor&)> function_;
+};
+
+/// What containers take: a module as a value, a shared one, or a function. They take a list in
+/// braces, whose items are made one after the other: in round brackets each compiler has an order
+/// of its own, and with it other first weights.
 class AnyModule {
  public:
   template <class T>
@@ -186,6 +198,10 @@ class AnyModule {
   requires std::convertible_to<const Pointer&, ModulePtr> AnyModule(
       const Pointer& module)  // NOLINT(google-explicit-constructor)
       : module_(module) {}
+  template <class F>
+  requires(!std::derived_from<F, Module> && std::is_invocable_r_v<Tensor, F&, const Tensor&>)
+      AnyModule(F function)  // NOLINT(google-explicit-constructor)
+      : module_(std::make_shared<Lambda>(std::move(function))) {}
   [[nodiscard]] const ModulePtr& get() const noexcept { return module_; }
 
  private:

@@ -25,7 +25,7 @@ class SPIRALTORCH_API SequenceModule : public Module {
 };
 
 /// Adds a trained vector for each position in a sequence; they start as N(0, 1). `forward`
-/// throws `OutOfRange` if a sequence is longer than `max_len`.
+/// throws `OutOfRange` if a sequence is longer than `max_len`, with its tokens in a `KVCache`.
 class SPIRALTORCH_API LearnedPositions final : public SequenceModule {
  public:
   LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name = "positions");
@@ -60,6 +60,14 @@ class SPIRALTORCH_API FirstTokenPooling final : public SequenceModule {
  public:
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] std::string repr() const override { return "FirstTokenPooling()"; }
+};
+
+/// Returns one row per sequence: its last token. Before a language model's output layer, it saves
+/// the logits of all other tokens of a prompt.
+class SPIRALTORCH_API LastTokenPooling final : public SequenceModule {
+ public:
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] std::string repr() const override { return "LastTokenPooling()"; }
 };
 
 /// How the batches of a `Packed` hold their sequences.

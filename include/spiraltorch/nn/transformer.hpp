@@ -26,12 +26,17 @@ class SPIRALTORCH_API Residual final : public Module {
   [[nodiscard]] std::string repr() const override;
 };
 
-/// Self-attention between two `Linear` layers: "in_proj", whose 3·dim outputs are q, k and v, and
+/// Attention between two `Linear` layers: "in_proj", whose 3·dim outputs are q, k and v, and
 /// "out_proj". The constructor throws `InvalidArgument` if `heads` does not divide `dim`.
 class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
  public:
   MultiheadAttention(std::int64_t dim, std::int64_t heads, bool causal = false);
   Tensor forward(const Tensor& input) override;
+  /// Attends from the tokens of `query` to those of other sequences, such as an encoder's output.
+  /// `key_lengths` divides the rows of `key` and `value`; one sequence needs none. A `KVCache` does
+  /// not store them.
+  [[nodiscard]] Tensor cross_attention(const Tensor& query, const Tensor& key, const Tensor& value,
+                                       const std::optional<Sequences>& key_lengths = {}) const;
   [[nodiscard]] std::string repr() const override;
 
  private:
@@ -44,7 +49,7 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
 struct TransformerOptions {
   std::optional<std::int64_t> dim_feedforward{};  ///< 4·dim by default
   double dropout = 0.0;  ///< of both branches and the hidden layer, not of attention weights
-  std::string activation = "relu";  ///< or "gelu", which is the exact one
+  std::string activation = "relu";  ///< or the exact "gelu", or "gelu_tanh" as in GPT-2
   double layer_norm_eps = 1e-5;
   bool norm_first = false;  ///< x + f(norm(x)) instead of norm(x + f(x))
   bool causal = false;

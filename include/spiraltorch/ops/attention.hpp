@@ -64,12 +64,16 @@ struct AttentionOptions {
   std::int64_t heads = 1;              ///< each has D/heads consecutive columns
   std::optional<Sequences> lengths{};  ///< by default `Sequences::current`
   bool causal = false;                 ///< whether a token attends only to itself and earlier ones
+  /// Of the keys and values, if these are other tokens than the queries. It is needed for several
+  /// sequences whose k has other rows than q. With `causal`, the last query sees the last key.
+  std::optional<Sequences> key_lengths{};
 };
 
-/// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q, k, v
-/// and the result are (tokens, D) and d = D/heads. Scores are never stored, so memory is linear in
-/// the length (Dao et al. 2022). Throws `InvalidArgument` if the shapes or options do not fit, and
-/// `DeviceError` if the tensors are on different devices.
+/// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q and
+/// the result are (queries, D), k and v are (keys, D), and d = D/heads. Scores are never stored, so
+/// memory is linear in the length (Dao et al. 2022). Throws `InvalidArgument` if the shapes or
+/// options do not fit, and `DeviceError` if the tensors are on different devices. Self-attention
+/// uses a `KVCache` that is taking a step.
 ///
 /// @code
 ///   Tensor y = ops::attention(q, k, v, {.heads = 4, .lengths = Sequences{5, 3}, .causal = true});

@@ -151,6 +151,10 @@ enum class OpId : std::uint16_t {
   range_emit,
   band_split,
   band_scale,
+  // generation
+  attention_append,
+  cumsum,
+  inverse_cdf,
   count_
 };
 
@@ -293,6 +297,9 @@ inline constexpr std::array kOps{
     OpInfo{OpId::range_emit, "range_emit", 2, false},
     OpInfo{OpId::band_split, "band_split", 1, false},
     OpInfo{OpId::band_scale, "band_scale", 2, false},
+    OpInfo{OpId::attention_append, "attention_append", 2, false},
+    OpInfo{OpId::cumsum, "cumsum", 1, true},
+    OpInfo{OpId::inverse_cdf, "inverse_cdf", 2, false},
 };
 
 /// The number of operations.

@@ -28,6 +28,7 @@ target_sources(spiraltorch PRIVATE
   rank_radix.cpp
   rank_range.cpp
   reduce.cpp
+  sampling.cpp
   softmax.cpp
   sparse.cpp
   simd/level.cpp
@@ -39,6 +40,7 @@ spiraltorch_apart(data.cpp elementwise.cpp gather.cpp)  # their loops are vector
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)
 spiraltorch_kernels(attention simd/attention.cpp)
+spiraltorch_kernels(few_rows simd/few_rows.cpp)
 spiraltorch_kernels(ranks simd/embed_ranks.cpp)
 spiraltorch_kernels(rows simd/mlr.cpp simd/loss.cpp)
 spiraltorch_kernels(row_groups simd/rows.cpp simd/wide_functions.cpp)

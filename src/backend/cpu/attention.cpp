@@ -13,45 +13,112 @@ namespace {
 
 constexpr std::int64_t kAttentionRows = 64;  // query rows per task
 
+// The operands of either form of the kernels.
+class AttentionOperands {
+ public:
+  AttentionOperands(const KernelArgs& args, bool backward)
+      : call(read_call<AttentionCall>(args)),
+        out(backward ? args.in[2] : args.out[0]),
+        offsets(data<const std::int32_t>(args.in[1])),
+        sequences(args.in[1].cols - 1),
+        args_(args),
+        backward_(backward),
+        has_own_keys_(args.in[1].rows == 1) {}
+
+  [[nodiscard]] AttentionHead head(std::int64_t sequence, std::int64_t number) const {
+    const KernelOperand& q = args_.in[0];
+    const KernelOperand& kv = has_own_keys_ ? q : args_.in.back();
+    const std::int32_t* at = offsets + sequence;
+    const std::int64_t first_key = has_own_keys_ ? at[0] : at[sequences + 1];
+    const std::int64_t dim = out.cols, width = dim / call.heads, column = number * width;
+    const std::int64_t in_q = at[0] * q.cols + column, in_out = at[0] * dim + column;
+    const std::int64_t in_kv = (first_key + 1) * kv.cols - 2 * dim + column;
+    return {
+        .dim = dim,
+        .width = width,
+        .length = at[1] - at[0],
+        .keys = (has_own_keys_ ? at[1] : at[2 * (sequences + 1)]) - first_key,
+        .causal = call.causal,
+        .q = data<const float>(q) + in_q,
+        .k = data<const float>(kv) + in_kv,
+        .q_stride = q.cols,
+        .k_stride = kv.cols,
+        .out = data<float>(out) + in_out,
+        .log_sums = data<float>(backward_ ? args_.in[3] : args_.out[1]) + number * out.rows + at[0],
+        .g = backward_ ? data<const float>(args_.in[4]) + in_out : nullptr,
+        .by_q = backward_ ? data<float>(args_.out.front()) + in_q : nullptr,
+        .by_k = backward_ ? data<float>(args_.out.back()) + in_kv : nullptr,
+        .scratch = nullptr};
+  }
+
+  const AttentionCall call;
+  const KernelOperand& out;
+  const std::int32_t* const offsets;
+  const std::int64_t sequences;
+
+ private:
+  const KernelArgs& args_;
+  bool backward_, has_own_keys_;
+};
+
+// One query for each sequence, as in decoding. Heads are divided only to occupy the threads.
+void attend_single_queries(const AttentionOperands& x) {
+  const std::int64_t heads = x.call.heads, work = x.head(0, 0).keys * x.out.cols;
+  const std::int64_t groups = std::clamp<std::int64_t>(
+      std::min(thread_count() / x.sequences, work / kParallelGrain), 1, heads);
+  const std::int64_t grain = std::max<std::int64_t>(1, kParallelGrain / work);
+  parallel_for(x.sequences * groups, grain, [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t task = begin; task < end; ++task) {
+      const std::int64_t first = heads * (task % groups) / groups;
+      const std::int64_t count = heads * (task % groups + 1) / groups - first;
+      AttentionHead head = x.head(task / groups, first);
+      const Temporary scratch(count * one_query_scratch(head.keys));
+      head.scratch = scratch.get();
+      attention_table().one_query(head, count, x.out.rows);
+    }
+  });
+}
+
 // A task takes the blocks of queries that begin in its rows; in the backward pass, where all
 // queries add to the gradients of the keys, the sequences that begin there.
 template <bool backward>
 void attend(const KernelArgs& args) {
-  const auto call = read_call<AttentionCall>(args);
-  const KernelOperand& out = backward ? args.in[2] : args.out[0];
-  auto* log_sums = data<float>(backward ? args.in[3] : args.out[1]);
-  const auto* offsets = data<const std::int32_t>(args.in[1]);
-  const std::int64_t rows = out.rows, dim = out.cols, width = dim / call.heads;
+  const AttentionOperands x(args, backward);
+  const bool has_other_keys = args.in[1].rows > 1;
+  if (!backward && has_other_keys && x.call.longest == 1) return attend_single_queries(x);
+
   // The heads of short sequences stay in one task, which then reads whole rows.
-  const std::int64_t groups = call.longest <= kAttentionRows ? 1 : call.heads;
-  const std::int64_t blocks = (rows + kAttentionRows - 1) / kAttentionRows;
+  const std::int64_t groups =
+      x.call.longest <= kAttentionRows && !has_other_keys ? 1 : x.call.heads;
+  const std::int64_t blocks = (x.out.rows + kAttentionRows - 1) / kAttentionRows;
   const AttentionTable& table = attention_table();
   parallel_blocks(blocks * groups, 1, [&](std::int64_t task, std::int64_t, std::int64_t) {
     const std::int64_t low = task / groups * kAttentionRows;
-    const std::int64_t high = std::min(rows, low + kAttentionRows);
-    const Temporary scratch(attention_scratch(width));
-    for (const auto* at = std::upper_bound(offsets, offsets + args.in[1].cols, low) - 1; *at < high;
-         ++at) {
-      const std::int64_t start = at[0], length = at[1] - start;
-      const std::int64_t begin =
-          (low - start + kAttentionRows - 1) / kAttentionRows * kAttentionRows;
-      for (std::int64_t h = task % groups; h < call.heads; h += groups) {
-        const std::int64_t wide = 3 * start * dim + h * width, narrow = start * dim + h * width;
-        const AttentionHead head{.dim = dim,
-                                 .width = width,
-                                 .length = length,
-                                 .causal = call.causal,
-                                 .qkv = data<const float>(args.in[0]) + wide,
-                                 .out = data<float>(out) + narrow,
-                                 .log_sums = log_sums + h * rows + start,
-                                 .g = backward ? data<const float>(args.in[4]) + narrow : nullptr,
-                                 .by_qkv = backward ? data<float>(args.out[0]) + wide : nullptr,
-                                 .scratch = scratch.get()};
-        if (!backward) table.forward(head, begin, std::min(length, begin + kAttentionRows));
+    const std::int64_t high = std::min(x.out.rows, low + kAttentionRows);
+    const Temporary scratch(attention_scratch(x.out.cols / x.call.heads));
+    for (const auto* at = std::upper_bound(x.offsets, x.offsets + x.sequences + 1, low) - 1;
+         *at < high; ++at) {
+      const std::int64_t begin = (low - *at + kAttentionRows - 1) / kAttentionRows * kAttentionRows;
+      for (std::int64_t h = task % groups; h < x.call.heads; h += groups) {
+        AttentionHead head = x.head(at - x.offsets, h);
+        head.scratch = scratch.get();
+        if (!backward) table.forward(head, begin, std::min(head.length, begin + kAttentionRows));
         if (backward && begin == 0) table.backward(head);
       }
     }
   });
+}
+
+void attention_append(const KernelArgs& args) {
+  const auto* offsets = data<const std::int32_t>(args.in[1]);
+  const std::int64_t sequences = args.in[1].cols - 1, cols = args.out[0].cols;
+  for (std::int64_t s = 0; s < sequences; ++s) {
+    const std::int64_t shift = offsets[2 * (sequences + 1) + s] - offsets[s + 1];
+    for (std::int64_t row = offsets[s]; row < offsets[s + 1]; ++row) {
+      std::copy_n(data<const float>(args.in[0]) + (row + 1) * args.in[0].cols - cols, cols,
+                  data<float>(args.out[0]) + (row + shift) * cols);
+    }
+  }
 }
 
 }  // namespace
@@ -59,6 +126,7 @@ void attend(const KernelArgs& args) {
 void register_attention(KernelTable& table) {
   set_kernel(table, OpId::attention, attend<false>);
   set_kernel(table, OpId::attention_grad, attend<true>);
+  set_kernel(table, OpId::attention_append, attention_append);
 }
 
 }  // namespace spiraltorch::cpu

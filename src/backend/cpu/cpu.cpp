@@ -37,6 +37,7 @@ KernelTable make_table() {
   cpu::register_rank(table);
   cpu::register_rank_range(table);
   cpu::register_bands(table);
+  cpu::register_sampling(table);
   return table;
 }
 

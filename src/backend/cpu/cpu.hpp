@@ -31,6 +31,7 @@ void register_optim(KernelTable& table);
 void register_rank(KernelTable& table);
 void register_rank_range(KernelTable& table);
 void register_bands(KernelTable& table);
+void register_sampling(KernelTable& table);
 
 inline void set_kernel(KernelTable& table, OpId op, Kernel kernel) {
   table[static_cast<std::size_t>(op)] = kernel;

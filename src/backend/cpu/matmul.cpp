@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <numeric>
 #include <string>
 
 #include "backend/cpu/allocator.hpp"
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/simd/few_rows.hpp"
 #include "backend/cpu/simd/reduce.hpp"
 #include "base/per_thread.hpp"
 #include "runtime/calls/matmul.hpp"
@@ -66,6 +68,10 @@ constexpr std::int64_t kThreadWork = 1 << 21;   // multiplications worth waking 
 constexpr std::int64_t kStripWork = 1 << 20;    // the same where no thread waits for another
 constexpr std::int64_t kStripFloats = 3 << 14;  // of b: 192 KB
 constexpr std::int64_t kStripRows = 2048;       // of a task
+
+constexpr std::int64_t kFewRows = 16;              // that multiply faster than b can be packed
+constexpr std::int64_t kStreamedFloats = 1 << 18;  // of b: 1 MB, beyond the second-level cache
+constexpr std::int64_t kFewRowsSums = 6144;        // of a task: 24 KB, in the first-level cache
 
 // Packing space.
 class Scratch {
@@ -366,7 +372,59 @@ void multiply_narrow(const Product& p) {
   });
 }
 
+// The bias and the cut where the product itself did neither.
+void finish(const Product& p) {
+  if (p.bias == nullptr && !p.relu) return;
+  for (std::int64_t i = 0; i < p.m; ++i) {
+    float* row = p.c + i * p.n;
+    for (std::int64_t j = 0; j < p.n; ++j) {
+      const float v = p.bias == nullptr ? row[j] : row[j] + p.bias[j];
+      row[j] = p.relu && v < 0.0F ? 0.0F : v;
+    }
+  }
+}
+
+// Columns [j0, j1) of a product of a few rows. The passes are those of the other products, so b as
+// it lies gives their bits.
+void multiply_few_rows_strip(const Product& p, std::int64_t j0, std::int64_t j1) {
+  const bool is_transposed = p.b.col_stride != 1;
+  const std::int64_t cols = j1 - j0, most = is_transposed ? p.k : depth_of(p.k);
+  const std::int64_t stride = round_up(cols, 32) + 16;  // so that rows use other sets of the cache
+  float* sums = own_scratch().get(p.m * stride);
+  for (std::int64_t k0 = 0; k0 < p.k; k0 += most) {
+    (is_transposed ? few_rows_table().by_columns : few_rows_table().by_rows)(
+        {p.a.data + k0, p.a.row_stride, p.b.data + k0 * p.b.row_stride + j0 * p.b.col_stride,
+         is_transposed ? p.b.col_stride : p.b.row_stride, p.m, cols, std::min(most, p.k - k0), sums,
+         stride});
+    for (std::int64_t i = 0; i < p.m; ++i) {
+      const float* from = sums + i * stride;
+      float* to = p.c + i * p.n + j0;
+      if (p.accumulate || k0 > 0) {
+        std::transform(from, from + cols, to, to, std::plus());
+      } else {
+        std::copy_n(from, cols, to);
+      }
+    }
+  }
+}
+
+// Threads take equally many strips of columns, each as wide as its sums allow.
+void multiply_few_rows(const Product& p) {
+  const std::int64_t widest = std::clamp<std::int64_t>(kFewRowsSums / p.m, 512, kBlockCols);
+  const auto threads =
+      std::clamp<std::int64_t>(p.n * p.k / (kStreamedFloats / 2), 1, thread_count());
+  const std::int64_t strips = round_up((p.n + widest - 1) / widest, threads);
+  parallel_blocks(
+      p.n, round_up((p.n + strips - 1) / strips, 32),
+      [&](std::int64_t, std::int64_t j0, std::int64_t j1) { multiply_few_rows_strip(p, j0, j1); });
+  finish(p);
+}
+
 void multiply_any(const Product& p) {
+  const std::int64_t along_b = p.b.col_stride == 1 ? p.n : p.k;
+  if (p.m <= kFewRows && p.a.col_stride == 1 && along_b >= 128 && p.n * p.k >= kStreamedFloats) {
+    return multiply_few_rows(p);
+  }
   const std::int64_t work = p.m * p.n * p.k;
   const bool plain_b = p.b.col_stride == 1;
   const bool is_long_sum = p.k > kBlockK && p.n < gemm_table().tile_cols;  // b is packed in parts
@@ -378,18 +436,6 @@ void multiply_any(const Product& p) {
   if (p.n <= gemm_table().tile_cols && !crowds) return multiply_narrow(p);
   if (p.a.col_stride == 1 && gemm_table().tile_rows < 8) return multiply_strips(p);
   multiply_packed(p);
-}
-
-// The bias and the cut where the product itself did neither.
-void finish(const Product& p) {
-  if (p.bias == nullptr && !p.relu) return;
-  for (std::int64_t i = 0; i < p.m; ++i) {
-    float* row = p.c + i * p.n;
-    for (std::int64_t j = 0; j < p.n; ++j) {
-      const float v = p.bias == nullptr ? row[j] : row[j] + p.bias[j];
-      row[j] = p.relu && v < 0.0F ? 0.0F : v;
-    }
-  }
 }
 
 void multiply_external(Sgemm sgemm, const Product& p) {

@@ -25,6 +25,7 @@ target_sources(spiraltorch PRIVATE
   rank_radix.cpp
   rank_range.cpp
   reduce.cpp
+  sampling.cpp
   search.cpp
   shader_text.cpp
   softmax.cpp

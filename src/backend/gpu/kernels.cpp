@@ -27,6 +27,7 @@ const KernelTable& kernels() {
     register_rank(all);
     register_rank_range(all);
     register_bands(all);
+    register_sampling(all);
     return all;
   }();
   return table;

@@ -27,6 +27,7 @@ void register_mlr(KernelTable& table);
 void register_rank(KernelTable& table);
 void register_rank_range(KernelTable& table);
 void register_bands(KernelTable& table);
+void register_sampling(KernelTable& table);
 
 /// Every kernel that a card has.
 [[nodiscard]] const KernelTable& kernels();

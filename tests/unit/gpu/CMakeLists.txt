@@ -6,7 +6,7 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
     "ball_grad.cpp embed.cpp linear.cpp reduce.cpp" "embed_distances.cpp embed_pools.cpp"
     "data.cpp detour.cpp lorentz.cpp search.cpp table.cpp"
     "ball_mean.cpp rank_golden.cpp rank_range.cpp row_gradient.cpp softmax.cpp" "loss.cpp optim.cpp" attention.cpp matmul.cpp norm.cpp
-    "parts.cpp survive.cpp" rank.cpp)
+    "parts.cpp sampling.cpp survive.cpp" rank.cpp)
   spiraltorch_needs_toolkit(embed.cpp embed_distances.cpp embed_pools.cpp)
   target_include_directories(unit_gpu SYSTEM PRIVATE ${SPIRALTORCH_WEBGPU_INCLUDE})
   set(patience 1500)  # seconds: a slow core needs nine minutes to compile all kernels
@@ -40,7 +40,7 @@ SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache")
     # One case for each family of kernels that CUDA has of its own, and some translated ones.
     spiraltorch_case(unit_gpu.cuda unit unit_gpu "-tc=*native* a warp a row,*native* split rows,\
 ball: tiles of rows,embed_pools: short steps*,embed: distances*,embed_ranks: coincident*,\
-embed_nearest*,attention*,softmax: rows sum*,ball: gyromidpoint,the op table*")
+embed_nearest*,attention*,sampling*,softmax: rows sum*,ball: gyromidpoint,the op table*")
     set_tests_properties(unit_gpu.cuda PROPERTIES COST 90 TIMEOUT ${patience} ENVIRONMENT "${emulated}")
   endif()
 else()

@@ -37,11 +37,19 @@ class BodyAndHead final : public nn::Module {
   std::shared_ptr<nn::PoincareMLR> head_;
 };
 
+struct OwnSquares final : nn::Loss {
+  [[nodiscard]] Tensor forward(const Tensor& p, const Tensor& t) const override {
+    return ((p - t) * (p - t)).mean();
+  }
+  [[nodiscard]] std::string repr() const override { return "OwnSquares()"; }
+};
+
 }  // namespace
 
 TEST_CASE("the default step follows one rule for every order of attributes and kind of loss") {
   const Tensor x = Tensor::from_fn(4, 3, [](auto i, auto j) { return 3 * std::sin(i + 2 * j); });
   const nn::MeanSquaredError squares;
+  const OwnSquares own;
   const nn::FunctionLoss function([&](const Tensor& p, const Tensor& t) { return squares(p, t); });
   for (const double scale : {0.0, 100.0}) {
     // The rule, from the plain gradients. The slope of a mean squared error is twice the mean
@@ -59,7 +67,7 @@ TEST_CASE("the default step follows one rule for every order of attributes and k
     const double rate = 0.05 * bound / std::sqrt(squared_norm);
 
     for (const bool is_head_first : {false, true}) {
-      for (const nn::Loss* loss : std::vector<const nn::Loss*>{&squares, &function}) {
+      for (const nn::Loss* loss : std::vector<const nn::Loss*>{&squares, &function, &own}) {
         SpiralSession session({.device = "cpu"});
         const auto model = std::make_shared<BodyAndHead>(is_head_first);
         session.prepare_module(model);

@@ -37,7 +37,7 @@ struct Queries {
       : first(begin),
         count(std::min(kLine, end - begin)),
         lanes(count > kLanes ? kLine : kLanes),
-        keys(h.causal ? begin + count : h.length) {}
+        keys(h.causal ? begin + count + h.keys - h.length : h.keys) {}
   std::int64_t first, count;
   std::int64_t lanes;  // count, rounded up to whole vectors
   std::int64_t keys;   // number of keys that any of them attends to
@@ -98,12 +98,13 @@ float scale_of(const AttentionHead& h) { return 1.0F / std::sqrt(static_cast<flo
 // Scores of the keys from `key` on, −∞ where they are masked. Returns the number of keys.
 std::int64_t score(const AttentionHead& h, const Queries& q, std::int64_t key, const float* queries,
                    float* scores) {
-  const std::int64_t keys = std::min(kAttentionKeys, q.keys - key), stride = 3 * h.dim;
+  const std::int64_t keys = std::min(kAttentionKeys, q.keys - key);
   multiply(gemm_table(),
-           {{h.qkv + key * stride + h.dim, stride, 1}, keys, h.width, queries, scores, q.lanes});
+           {{h.k + key * h.k_stride, h.k_stride, 1}, keys, h.width, queries, scores, q.lanes});
   if (!h.causal) return keys;
-  for (std::int64_t j = std::max(key, q.first); j < key + keys; ++j) {
-    std::fill_n(scores + (j - key) * kLine, j - q.first, kNever);
+  const std::int64_t own = q.first + h.keys - h.length;  // the first query's last key
+  for (std::int64_t j = std::max(key, own); j < key + keys; ++j) {
+    std::fill_n(scores + (j - key) * kLine, j - own, kNever);
   }
   return keys;
 }
@@ -128,21 +129,21 @@ HWY_INLINE V softmax_step(float* scores, std::int64_t keys, float* tops, float* 
 
 void forward_panel(const AttentionHead& h, const Queries& q) {
   const D d;
-  const std::int64_t stride = 3 * h.dim;
+  const std::int64_t stride = h.k_stride;
   float* scores = h.scratch;
   float* queries = scores + kAttentionKeys * kLine;
   float* result = queries + h.width * kLine;
   HWY_ALIGN float tops[kLine];
   HWY_ALIGN float sums[kLine] = {};
   std::fill_n(tops, kLine, kNever);
-  to_panel(h.qkv, stride, q, h.width, scale_of(h), queries);
+  to_panel(h.q, h.q_stride, q, h.width, scale_of(h), queries);
   for (std::int64_t key = 0; key < q.keys; key += kAttentionKeys) {
     const std::int64_t keys = score(h, q, key, queries, scores);
     for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
       const V factor = softmax_step(scores + i, keys, tops + i, sums + i);
       if (key > 0) scale_lines(result + i, h.width, factor);
     }
-    const MatrixView values{h.qkv + key * stride + 2 * h.dim, 1, stride};
+    const MatrixView values{h.k + key * stride + h.dim, 1, stride};
     multiply(gemm_table(), {values, h.width, keys, scores, result, q.lanes, key > 0});
   }
   for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
@@ -173,15 +174,15 @@ HWY_INLINE void softmax_backward(float* scores, float* slopes, std::int64_t keys
 void backward_panel(const AttentionHead& h, const Queries& q) {
   const D d;
   const GemmTable& gemm = gemm_table();
-  const std::int64_t stride = 3 * h.dim, room = (h.width + kLine) * kLine;
+  const std::int64_t stride = h.k_stride, room = (h.width + kLine) * kLine;
   float* scores = h.scratch;
   float* slopes = scores + kAttentionKeys * kLine;
   float* queries = slopes + kAttentionKeys * kLine;
   float *g = queries + room, *by_q = g + room, *q_rows = by_q + room, *g_rows = q_rows + room;
-  to_panel(h.qkv, stride, q, h.width, scale_of(h), queries);
+  to_panel(h.q, h.q_stride, q, h.width, scale_of(h), queries);
   to_panel(h.g, h.dim, q, h.width, 1.0F, g);
   to_panel(h.out, h.dim, q, h.width, 1.0F, by_q);
-  gemm.pack_b({h.qkv + q.first * stride, stride, 1}, q.count, h.width, q_rows);
+  gemm.pack_b({h.q + q.first * h.q_stride, h.q_stride, 1}, q.count, h.width, q_rows);
   gemm.pack_b({h.g + q.first * h.dim, h.dim, 1}, q.count, h.width, g_rows);
   HWY_ALIGN float log_sums[kLine] = {};
   HWY_ALIGN float means[kLine];  // ⟨g, out⟩, the weighted mean of the gradients by the weights
@@ -195,7 +196,7 @@ void backward_panel(const AttentionHead& h, const Queries& q) {
   }
   for (std::int64_t key = 0; key < q.keys; key += kAttentionKeys) {
     const std::int64_t keys = score(h, q, key, queries, scores);
-    const float* k = h.qkv + key * stride + h.dim;
+    const float* k = h.k + key * stride;
     multiply(gemm, {{k + h.dim, stride, 1}, keys, h.width, g, slopes, q.lanes});
     for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
       softmax_backward(scores + i, slopes + i, keys, hn::Load(d, log_sums + i),
@@ -204,22 +205,22 @@ void backward_panel(const AttentionHead& h, const Queries& q) {
     multiply(gemm, {{k, 1, stride}, h.width, keys, slopes, by_q, q.lanes, key > 0});
     for (std::int64_t c = 0; c < h.width; c += kLine) {
       const auto add = [&](const float* weights, const float* rows, std::int64_t part) {
-        float* to = h.by_qkv + key * stride + part * h.dim + c;
+        float* to = h.by_k + key * stride + part * h.dim + c;
         const std::int64_t cols = std::min(kLine, h.width - c);
         const MatrixView by_key{weights, kLine, 1};
         multiply(gemm, {by_key, keys, q.count, rows + c * q.count, to, cols, true, stride});
       };
-      add(slopes, q_rows, 1);
-      add(scores, g_rows, 2);
+      add(slopes, q_rows, 0);
+      add(scores, g_rows, 1);
     }
   }
-  from_panel(by_q, q, h.width, h.by_qkv, stride);
+  from_panel(by_q, q, h.width, h.by_q, h.q_stride);
 }
 
 void backward(const AttentionHead& h) {
-  for (std::int64_t j = 0; j < h.length; ++j) {
-    std::fill_n(h.by_qkv + (3 * j + 1) * h.dim, h.width, 0.0F);
-    std::fill_n(h.by_qkv + (3 * j + 2) * h.dim, h.width, 0.0F);
+  for (std::int64_t j = 0; j < h.keys; ++j) {
+    std::fill_n(h.by_k + j * h.k_stride, h.width, 0.0F);
+    std::fill_n(h.by_k + j * h.k_stride + h.dim, h.width, 0.0F);
   }
   for (std::int64_t begin = 0; begin < h.length; begin += kLine) {
     if (begin % 256 == 128) check_interrupt();
@@ -227,8 +228,86 @@ void backward(const AttentionHead& h) {
   }
 }
 
+// Both of these prefetch the row that is `ahead` floats behind `row`.
+HWY_INLINE float inner_product(const float* x, const float* row, std::int64_t width,
+                               std::int64_t ahead) {
+  const D d;
+  V sums = hn::Zero(d);
+  std::int64_t c = 0;
+  for (; c + kLanes <= width; c += kLanes) {
+    __builtin_prefetch(row + c + ahead);
+    sums = hn::MulAdd(hn::LoadU(d, x + c), hn::LoadU(d, row + c), sums);
+  }
+  float sum = hn::GetLane(hn::SumOfLanes(d, sums));
+  for (; c < width; ++c) {
+    sum += x[c] * row[c];
+  }
+  return sum;
+}
+
+HWY_INLINE void add_multiple(float* sum, float weight, const float* row, std::int64_t width,
+                             std::int64_t ahead) {
+  const D d;
+  std::int64_t c = 0;
+  for (; c + kLanes <= width; c += kLanes) {
+    __builtin_prefetch(row + c + ahead);
+    hn::StoreU(hn::MulAdd(hn::Set(d, weight), hn::LoadU(d, row + c), hn::LoadU(d, sum + c)), d,
+               sum + c);
+  }
+  for (; c < width; ++c) {
+    sum[c] += weight * row[c];
+  }
+}
+
+// Turns whole vectors of scores into their softmax, and returns the log of their exponentials' sum.
+float normalise(float* scores, std::int64_t count) {
+  const D d;
+  V top = hn::Set(d, kNever), sum = hn::Zero(d);
+  for (std::int64_t j = 0; j < count; j += kLanes) {
+    top = hn::Max(top, hn::Load(d, scores + j));
+  }
+  top = hn::MaxOfLanes(d, top);
+  for (std::int64_t j = 0; j < count; j += kLanes) {
+    const V weight = weight_of(hn::Sub(hn::Load(d, scores + j), top));
+    hn::Store(weight, d, scores + j);
+    sum = hn::Add(sum, weight);
+  }
+  sum = hn::SumOfLanes(d, sum);
+  for (std::int64_t j = 0; j < count; j += kLanes) {
+    hn::Store(hn::Div(hn::Load(d, scores + j), sum), d, scores + j);
+  }
+  return hn::GetLane(hn::Add(top, safe_log(d, sum)));
+}
+
+void one_query(const AttentionHead& first, std::int64_t heads, std::int64_t sums_stride) {
+  const AttentionHead h = first;  // a copy: stores of vectors could be to anything else
+  const std::int64_t line = one_query_scratch(h.keys), ahead = 2 * h.k_stride;
+  const float scale = scale_of(h);
+
+  // The weights of each head.
+  std::fill_n(h.scratch, heads * line, kNever);
+  for (std::int64_t j = 0; j < h.keys; ++j) {
+    for (std::int64_t i = 0; i < heads; ++i) {
+      const float* key = h.k + j * h.k_stride + i * h.width;
+      h.scratch[i * line + j] = scale * inner_product(h.q + i * h.width, key, h.width, ahead);
+    }
+  }
+  for (std::int64_t i = 0; i < heads; ++i) {
+    h.log_sums[i * sums_stride] = normalise(h.scratch + i * line, line);
+  }
+
+  // The weighted values.
+  std::fill_n(h.out, heads * h.width, 0.0F);
+  for (std::int64_t j = 0; j < h.keys; ++j) {
+    for (std::int64_t i = 0; i < heads; ++i) {
+      const float* value = h.k + j * h.k_stride + h.dim + i * h.width;
+      add_multiple(h.out + i * h.width, h.scratch[i * line + j], value, h.width, ahead);
+    }
+  }
+}
+
 }  // namespace
-const AttentionTable kAttention{forward, backward};
+const AttentionTable kAttention{forward, backward, one_query};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

@@ -7,15 +7,19 @@ namespace spiraltorch::cpu {
 
 /// Each pointer is at the sequence's first token and the head's first column.
 struct AttentionHead {
-  std::int64_t dim;     ///< columns of all heads: the row stride of out and g, a third of qkv's
+  std::int64_t dim;     ///< columns of all heads: the row stride of out and g, and from k to v
   std::int64_t width;   ///< columns of this head
-  std::int64_t length;  ///< tokens
-  bool causal;
-  const float* qkv;
+  std::int64_t length;  ///< queries
+  std::int64_t keys;
+  bool causal;  ///< then the last query sees the last key
+  const float* q;
+  const float* k;
+  std::int64_t q_stride, k_stride;  ///< of the rows, and of their gradients
   float* out;
   float* log_sums;  ///< of each query's exponentials
   const float* g;   ///< backward only: the gradient by out
-  float* by_qkv;    ///< backward only
+  float* by_q;      ///< backward only
+  float* by_k;      ///< backward only
   float* scratch;   ///< `attention_scratch(width)` floats, aligned
 };
 
@@ -26,11 +30,19 @@ inline constexpr std::int64_t kAttentionQueries = 32;  ///< at most, per step: t
   return (2 * kAttentionKeys + 5 * (width + kAttentionQueries)) * kAttentionQueries;
 }
 
+/// The scratch of `one_query`, for each head.
+[[nodiscard]] constexpr std::int64_t one_query_scratch(std::int64_t keys) {
+  return (keys + kAttentionQueries - 1) / kAttentionQueries * kAttentionQueries;
+}
+
 struct AttentionTable {
   /// Writes out and log_sums of the queries from `begin` to `end`.
   void (*forward)(const AttentionHead& head, std::int64_t begin, std::int64_t end);
-  /// Writes by_qkv.
+  /// Writes the gradients by q, k and v.
   void (*backward)(const AttentionHead& head);
+  /// `forward` for a single query and `heads` heads from this one on, whose log sums are
+  /// `sums_stride` apart. It reads each key and value in one piece.
+  void (*one_query)(const AttentionHead& first, std::int64_t heads, std::int64_t sums_stride);
 };
 
 [[nodiscard]] const AttentionTable& attention_table();

@@ -1,8 +1,13 @@
 // Attention by tiles of TILE tokens of one sequence and head. A workgroup owns a tile of the result
 // and walks over the tiles of the other tokens. Thread (x, y) has the own tokens y + SIDE·i, which
 // are the components of its vectors. Needs math.
-// PASS 0: out and log_sums. 1: the means ⟨g, out⟩. 2: the gradients by q, k and v.
-struct Params { rows: u32, heads: u32, sequences: u32, tiles: u32, causal: u32, scale: f32 }
+// PASS 0: out and log_sums. 1: the means ⟨g, out⟩. 2: the gradients by `parts` of q, k and v, from
+// `first_part` on. The rows of qkv begin with q, and those of kv end with k and v. `key_starts` and
+// `key_ends` are positions in offsets.
+struct Params {
+  rows: u32, heads: u32, sequences: u32, tiles: u32, causal: u32, q_stride: u32, kv_stride: u32,
+  key_starts: u32, key_ends: u32, first_part: u32, parts: u32, scale: f32,
+}
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(1) var<storage, read_write> qkv: array<f32>;
 @group(0) @binding(2) var<storage, read_write> offsets: array<u32>;
@@ -11,6 +16,7 @@ struct Params { rows: u32, heads: u32, sequences: u32, tiles: u32, causal: u32, 
 @group(0) @binding(5) var<storage, read_write> g: array<f32>;
 @group(0) @binding(6) var<storage, read_write> means: array<f32>;
 @group(0) @binding(7) var<storage, read_write> by_qkv: array<f32>;
+@group(0) @binding(8) var<storage, read_write> kv: array<f32>;
 
 const SIDE: u32 = TILE / 4u;
 const LINE: u32 = SIDE + 1u;  // padded, so that lines lie in different banks
@@ -26,9 +32,10 @@ var<workgroup> left: array<vec4<f32>, TILE * LINE>;
 var<workgroup> right: array<vec4<f32>, TILE * LINE>;
 var<workgroup> exchange: array<vec4<f32>, SIDE * SIDE>;
 var<workgroup> found: vec4<u32>;
+var<workgroup> found_keys: vec4<u32>;
 
-// The sequence's first row and its length; `own` is the tile's first token.
-struct Place { start: u32, length: u32, own: u32, head: u32, x: u32, y: u32 }
+// The first row and the number of the sequence's queries and keys; `own` is the tile's first token.
+struct Place { start: u32, length: u32, key_start: u32, keys: u32, own: u32, head: u32, x: u32, y: u32 }
 // Four vectors: one for each of the other tokens x + SIDE·i, or of the columns 4x + i.
 struct Block { a: vec4<f32>, b: vec4<f32>, c: vec4<f32>, d: vec4<f32> }
 
@@ -37,14 +44,24 @@ fn times(s: Block, v: vec4<f32>) -> Block { return Block(s.a * v, s.b * v, s.c *
 fn spaced(first: u32) -> vec4<u32> { return first + SIDE * vec4<u32>(0u, 1u, 2u, 3u); }
 fn exps(v: vec4<f32>) -> vec4<f32> { return vec4<f32>(exp(v.x), exp(v.y), exp(v.z), exp(v.w)); }
 
-fn entry(at: Place, source: u32, token: u32, col: u32) -> f32 {
-  if (token >= at.length || col >= WIDTH) { return 0.0; }
+fn is_key(source: u32) -> bool { return source == K || source == V; }
+fn count_of(at: Place, source: u32) -> u32 { return select(at.length, at.keys, is_key(source)); }
+
+// Where the head's columns of a token begin, in the matrix of `source` and in its gradient.
+fn row_of(at: Place, source: u32, token: u32) -> u32 {
   let dim = p.heads * WIDTH;
-  let row = at.start + token;
-  let i = at.head * WIDTH + col;
-  if (PASS > 0u && source == G) { return g[row * dim + i]; }
-  if (PASS == 1u) { return out[row * dim + i]; }
-  return qkv[(3u * row + source) * dim + i];
+  let col = at.head * WIDTH;
+  if (is_key(source)) { return (at.key_start + token + 1u) * p.kv_stride - (3u - source) * dim + col; }
+  return (at.start + token) * select(dim, p.q_stride, source == Q) + col;
+}
+
+fn entry(at: Place, source: u32, token: u32, col: u32) -> f32 {
+  if (token >= count_of(at, source) || col >= WIDTH) { return 0.0; }
+  let i = row_of(at, source, token) + col;
+  if (PASS > 0u && source == G) { return g[i]; }
+  if (PASS == 1u) { return out[i]; }
+  if (source == Q) { return qkv[i]; }
+  return kv[i];
 }
 
 fn four(at: Place, source: u32, token: u32, col: u32) -> vec4<f32> {
@@ -98,7 +115,7 @@ fn products(at: Place, mine: u32, theirs: u32, other: u32) -> Block {
 fn weighted(at: Place, sum: Block, weights: Block, source: u32, other: u32, col: u32) -> Block {
   share(at, weights, at.x, at.y, fetch(at, source, other, col));
   var s = sum;
-  for (var j = 0u; j < min(TILE, at.length - other); j++) {
+  for (var j = 0u; j < min(TILE, count_of(at, source) - other); j++) {
     let w = left[j * LINE + at.y];
     let v = right[j * LINE + at.x];
     s = Block(fma(w, v.xxxx, s.a), fma(w, v.yyyy, s.b), fma(w, v.zzzz, s.c), fma(w, v.wwww, s.d));
@@ -121,20 +138,20 @@ fn across(at: Place, v: vec4<f32>, is_max: bool) -> vec4<f32> {
 
 // Scaled scores with one other token, LOWEST where the pair is masked.
 fn masked(at: Place, s: vec4<f32>, token: u32, own_queries: bool) -> vec4<f32> {
-  if (token >= at.length) { return vec4<f32>(LOWEST); }
+  if (token >= select(at.length, at.keys, own_queries)) { return vec4<f32>(LOWEST); }
   if (p.causal == 0u) { return s * p.scale; }
   let own = spaced(at.own + at.y);
-  let future = select(own > vec4<u32>(token), own < vec4<u32>(token), own_queries);
+  let past = at.keys - at.length;
+  let future = select(own > vec4<u32>(token + past), own + past < vec4<u32>(token), own_queries);
   return select(s * p.scale, vec4<f32>(LOWEST), future);
 }
 
 fn put(at: Place, part: u32, i: u32, col: u32, v: vec4<f32>) {
   let token = at.own + at.y + SIDE * i;
-  if (token >= at.length) { return; }
+  if (token >= count_of(at, part)) { return; }
   for (var c = 0u; c < 4u; c++) {
     if (col + c >= WIDTH) { break; }
-    let row = select(3u * (at.start + token) + part, at.start + token, PASS == 0u);
-    let to = (row * p.heads + at.head) * WIDTH + col + c;
+    let to = row_of(at, part, token) + col + c;
     if (PASS == 0u) { out[to] = v[c]; } else { by_qkv[to] = v[c]; }
   }
 }
@@ -176,11 +193,16 @@ fn weights_of(s: Block, top: Block) -> Block {
   return Block(exps(s.a - top.a), exps(s.b - top.b), exps(s.c - top.c), exps(s.d - top.d));
 }
 
+// The number of keys that any query of the own tile sees.
+fn seen_keys(at: Place) -> u32 {
+  return select(at.keys, min(at.keys, at.own + TILE + at.keys - at.length), p.causal == 1u);
+}
+
 fn forward(at: Place, col: u32) {
   var top = vec4<f32>(LOWEST);
   var sum = vec4<f32>();
   var result = filled(vec4<f32>());
-  let end = select(at.own + 1u, at.length, p.causal == 0u);
+  let end = seen_keys(at);
   for (var other = 0u; other < end; other += TILE) {
     let s = scores(at, other, true);
     let higher = across(at, max(top, max(max(s.a, s.b), max(s.c, s.d))), true);
@@ -191,15 +213,16 @@ fn forward(at: Place, col: u32) {
     top = higher;
   }
   sum = across(at, sum, false);
-  put_block(at, 0u, col, times(result, 1.0 / sum));
+  put_block(at, OUT, col, times(result, 1.0 / sum));
   if (col > 0u || at.x > 0u) { return; }
   put_per_query(at, top + vec4<f32>(st_log(sum.x), st_log(sum.y), st_log(sum.z), st_log(sum.w)));
 }
 
 fn backward(at: Place, part: u32, col: u32) {
   let own_queries = part == Q;
-  let begin = select(0u, at.own, p.causal == 1u && !own_queries);
-  let end = select(at.length, at.own + 1u, p.causal == 1u && own_queries);
+  let past = min(at.own, at.keys - at.length);
+  let begin = select(0u, at.own - past, p.causal == 1u && !own_queries);
+  let end = select(at.length, seen_keys(at), own_queries);
   var result = filled(vec4<f32>());
   for (var other = begin; other < end; other += TILE) {
     let s = scores(at, other, own_queries);
@@ -214,27 +237,32 @@ fn backward(at: Place, part: u32, col: u32) {
   put_block(at, part, col, times(result, vec4<f32>(select(p.scale, 1.0, part == V))));
 }
 
-// Sequence s has the tile numbers from offsets[s]/TILE + s on; the last of them may be empty.
-fn find(tile: u32) -> vec4<u32> {
+// Sequence s has the tile numbers from its first row/TILE + s on; the last of them may be empty.
+// Tiles are of keys if the parts begin with them.
+fn find(tile: u32) {
+  let starts = select(0u, p.key_starts, is_key(p.first_part));
   var low = 0u;
   var high = p.sequences;
   while (high - low > 1u) {
     let middle = (low + high) / 2u;
-    if (offsets[middle] / TILE + middle <= tile) { low = middle; } else { high = middle; }
+    if (offsets[starts + middle] / TILE + middle <= tile) { low = middle; } else { high = middle; }
   }
-  let start = offsets[low];
-  return vec4<u32>(start, offsets[low + 1u] - start, (tile - low - start / TILE) * TILE, 0u);
+  let own = (tile - low - offsets[starts + low] / TILE) * TILE;
+  let key_start = offsets[p.key_starts + low];
+  found = vec4<u32>(offsets[low], offsets[low + 1u] - offsets[low], own, 0u);
+  found_keys = vec4<u32>(key_start, offsets[p.key_ends + low] - key_start, 0u, 0u);
 }
 
 fn run(group: u32, lid: u32) {
   let job = group / (p.heads * p.tiles);  // a part of the gradient and a chunk of columns
-  if (job >= select(select(3u * CHUNKS, 1u, PASS == 1u), CHUNKS, PASS == 0u)) { return; }
-  if (lid == 0u) { found = find(group / p.heads % p.tiles); }
+  if (job >= select(p.parts * CHUNKS, 1u, PASS == 1u)) { return; }
+  if (lid == 0u) { find(group / p.heads % p.tiles); }
   let tile = workgroupUniformLoad(&found);
-  if (tile.z >= tile.y) { return; }
-  let at = Place(tile.x, tile.y, tile.z, group % p.heads, lid % SIDE, lid / SIDE);
+  let keys = workgroupUniformLoad(&found_keys);
+  let at = Place(tile.x, tile.y, keys.x, keys.y, tile.z, group % p.heads, lid % SIDE, lid / SIDE);
+  if (at.own >= count_of(at, p.first_part)) { return; }
   if (PASS == 0u) { forward(at, job * TILE); }
-  if (PASS == 2u) { backward(at, job / CHUNKS, job % CHUNKS * TILE); }
+  if (PASS == 2u) { backward(at, p.first_part + job / CHUNKS, job % CHUNKS * TILE); }
   if (PASS == 1u) {
     let s = products(at, G, OUT, at.own);
     if (at.x == at.y) { put_per_query(at, vec4<f32>(s.a.x, s.b.y, s.c.z, s.d.w)); }

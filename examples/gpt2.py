@@ -1,0 +1,80 @@
+"""Loads a published GPT-2 into native layers, and continues a prompt.
+
+It needs `pip install tokenizers`, and neither PyTorch nor NumPy. The model is a name on the Hugging
+Face Hub, or a folder with config.json, model.safetensors and tokenizer.json.
+
+    python examples/gpt2.py "The hyperbolic plane is" [distilbert/distilgpt2] [tokens]
+"""
+
+import json
+import pathlib
+import sys
+from collections.abc import Iterator
+
+import spiraltorch as st
+from spiraltorch import nn
+
+# GPT-2's names of a block's parts, in the order of `TransformerBlock.parameters()`.
+PARTS = ["attn.c_attn", "attn.c_proj", "mlp.c_fc", "mlp.c_proj", "ln_1", "ln_2"]
+GPT2 = {"model_type": "gpt2", "activation_function": "gelu_new", "layer_norm_epsilon": 1e-5}
+
+
+def model_file(model: str, name: str) -> pathlib.Path:
+    if pathlib.Path(model).is_dir():
+        return pathlib.Path(model, name)
+    from huggingface_hub import hf_hub_download
+
+    return pathlib.Path(hf_hub_download(model, name))
+
+
+def load_gpt2(model: str) -> nn.Sequential:
+    """Returns a model that gives the logits of each sequence's next token."""
+    config = json.loads(model_file(model, "config.json").read_text(encoding="utf-8"))
+    path, dim = model_file(model, "model.safetensors"), config["n_embd"]
+    if any(config.get(key, value) != value for key, value in GPT2.items()):
+        raise ValueError(f"{model} is no GPT-2: expected {GPT2}")
+
+    def filled(layer: nn.Module, prefix: str, names: list[str]) -> nn.Module:
+        """Reads one layer at a time, so that the weights are never in memory twice."""
+        try:
+            stored = st.load_safetensors(path, prefix=f"transformer.{prefix}.")
+        except st.InvalidArgument:  # the file of a model without its head
+            stored = st.load_safetensors(path, prefix=f"{prefix}.")
+        own = [name for name, _ in layer.named_parameters()]
+        layer.load_state_dict({a: stored.pop(b) for a, b in zip(own, names, strict=True)})
+        stored.clear()
+        st.free_unused_memory("cpu")
+        return layer
+
+    tokens = nn.Embedding(config["vocab_size"], dim)
+    net = nn.Sequential(filled(tokens, "wte", ["weight"]))
+    net.append(filled(nn.LearnedPositions(config["n_positions"], dim), "wpe", ["weight"]))
+    names = [f"{part}.{kind}" for part in PARTS for kind in ("weight", "bias")]
+    heads, hidden = config["n_head"], config.get("n_inner")
+    for i in range(config["n_layer"]):
+        block = nn.TransformerBlock(
+            dim, heads, hidden, activation="gelu_tanh", norm_first=True, causal=True
+        )
+        net.append(filled(block, f"h.{i}", names))
+    norm = filled(nn.LayerNorm(dim), "ln_f", ["weight", "bias"])
+    return nn.Sequential(*net, nn.LastTokenPooling(), norm, nn.TiedLinear(tokens))
+
+
+def generate(net: nn.Module, prompt: list[int], temperature: float = 0.8) -> Iterator[int]:
+    cache, tokens = nn.KVCache(), prompt
+    while True:
+        logits = net(st.Tensor(len(tokens), 1, tokens), cache=cache)
+        tokens = st.sample_logits(logits, temperature=temperature, top_k=50, top_p=0.95).data()
+        yield tokens[0]
+
+
+def main(prompt: str, model: str = "distilbert/distilgpt2", count: str = "40") -> None:
+    from tokenizers import Tokenizer
+
+    tokenizer = Tokenizer.from_file(str(model_file(model, "tokenizer.json")))
+    tokens = generate(load_gpt2(model), tokenizer.encode(prompt).ids)
+    print(prompt + tokenizer.decode([next(tokens) for _ in range(int(count))]))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:] or ["The hyperbolic plane is"])

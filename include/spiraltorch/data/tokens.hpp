@@ -1,0 +1,28 @@
+// Loaders of windows over a long sequence of tokens, for language models.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/data/data_loader.hpp"
+
+namespace spiraltorch::dataset {
+
+/// Returns a loader whose sample i is the row of `seq_len` tokens from i·stride on, with the tokens
+/// one position later as its target. `stride` is `seq_len` by default, and an incomplete last
+/// window is left out. `tokens` is one row or column, which is shared and not copied.
+///
+/// Throws `InvalidArgument` for another shape, and unless there are more than `seq_len` tokens.
+///
+/// @code
+///   const DataLoader batches = dataset::from_tokens(ids, 128).shuffle(0).batched(32);
+/// @endcode
+[[nodiscard]] SPIRALTORCH_API DataLoader from_tokens(const Tensor& tokens, std::int64_t seq_len,
+                                                     std::optional<std::int64_t> stride = {});
+/// The same over a .npy file of one row or column, of which only the windows are read.
+[[nodiscard]] SPIRALTORCH_API DataLoader from_tokens(const std::string& path, std::int64_t seq_len,
+                                                     std::optional<std::int64_t> stride = {});
+
+}  // namespace spiraltorch::dataset

@@ -1,0 +1,82 @@
+// The key and value cache for generating text.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/base/one_thread.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
+
+namespace spiraltorch {
+
+namespace detail {
+class KVCacheState;
+}  // namespace detail
+
+/// The keys and values of the tokens that a model has seen, so that it needs only the new ones.
+///
+/// During `forward`, every causal self-attention of this thread appends to the cache and attends to
+/// all of it, and position layers continue behind it, however deeply they are nested. No gradients
+/// are recorded. A cache serves one module and one number of sequences, until `reset`.
+///
+/// `forward` throws `InvalidArgument` for another module or number of sequences, and for layers
+/// whose results would differ from those of the whole text: self-attention that is not causal, and
+/// pooling other than `LastTokenPooling`. After any exception the cache is as it was before.
+///
+/// @code
+///   KVCache cache;
+///   Tensor logits = cache.forward(*model, prompt);
+///   logits = cache.forward(*model, ops::to_tensor(ops::sample_logits(logits.row(-1))));
+/// @endcode
+class SPIRALTORCH_API KVCache {
+ public:
+  /// Reserves room for this many tokens of each sequence. A full cache moves once, to twice the
+  /// room that it needs. Throws `InvalidArgument` if `capacity` is negative.
+  explicit KVCache(std::int64_t capacity = 0);
+  ~KVCache();
+  KVCache(const KVCache&) = delete;
+  KVCache& operator=(const KVCache&) = delete;
+
+  /// While it lives, the layers of this thread use the cache. The new tokens count only after
+  /// `commit`. A step inside another step of the same cache is a part of that.
+  class SPIRALTORCH_API Step {
+   public:
+    /// `module` identifies what is called.
+    [[nodiscard]] Step(KVCache& cache, const void* module);
+    ~Step();
+    Step(const Step&) = delete;
+    Step& operator=(const Step&) = delete;
+    void commit();
+
+   private:
+    OneThread::Use use_;
+    detail::KVCacheState* state_;  // null inside another step
+    detail::KVCacheState* before_;
+    NoGrad no_grad_;
+  };
+
+  /// Returns module(input, more...) for tokens that follow those in the cache, and appends them.
+  /// `module` is a layer or a function; `more` may be the `Sequences` of a layer's new tokens.
+  template <class Module, class... More>
+  Tensor forward(Module& module, const Tensor& input, const More&... more) {
+    Step step(*this, std::addressof(module));
+    Tensor out = module(input, more...);
+    step.commit();
+    return out;
+  }
+
+  /// Returns the number of tokens of each sequence, without those of a step that is under way.
+  [[nodiscard]] std::vector<std::int64_t> lengths() const;
+  /// Forgets all tokens, and the module. Throws `InvalidArgument` during a step.
+  void reset();
+  [[nodiscard]] std::string repr() const;
+
+ private:
+  std::unique_ptr<detail::KVCacheState> state_;
+};
+
+}  // namespace spiraltorch

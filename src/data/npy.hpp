@@ -1,0 +1,22 @@
+// Reads parts of a .npy file.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+
+#include "spiraltorch/tensor/tensor.hpp"
+
+namespace spiraltorch::data {
+
+/// A matrix whose elements are read when they are needed.
+struct ElementSource {
+  Shape shape;
+  /// Returns the elements at these positions, if the matrix is one row or column.
+  std::function<Tensor(std::span<const std::int64_t>)> read;
+};
+
+[[nodiscard]] ElementSource npy_elements(const std::string& path);
+
+}  // namespace spiraltorch::data

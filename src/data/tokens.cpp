@@ -1,0 +1,75 @@
+#include "spiraltorch/data/tokens.hpp"
+
+#include <memory>
+#include <numeric>
+#include <utility>
+#include <vector>
+
+#include "base/checks.hpp"
+#include "data/npy.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/sampling.hpp"
+
+namespace spiraltorch {
+namespace {
+
+constexpr const char* kFromTokens = "from_tokens";
+
+class TokenWindows final : public SampleSource {
+ public:
+  TokenWindows(data::ElementSource tokens, std::int64_t seq_len, std::optional<std::int64_t> stride)
+      : tokens_(std::move(tokens)), seq_len_(seq_len), stride_(stride.value_or(seq_len)) {
+    check_count(kFromTokens, "seq_len", seq_len_, 1);
+    check_count(kFromTokens, "stride", stride_, 1);
+    const Shape shape = tokens_.shape;
+    if ((shape.rows > 1 && shape.cols > 1) || shape.size() <= seq_len_) {
+      fail(Errc::shape_mismatch, kFromTokens,
+           text("tokens: got shape ", to_text(shape), ", expected one row or column of more than ",
+                seq_len_, " tokens"));
+    }
+  }
+
+  [[nodiscard]] std::int64_t size() const override {
+    return (tokens_.shape.size() - seq_len_ - 1) / stride_ + 1;
+  }
+  [[nodiscard]] Sample at(std::int64_t i) const override { return gather({&i, 1}); }
+  [[nodiscard]] Batch gather(std::span<const std::int64_t> numbers) const override {
+    const std::int64_t width = seq_len_ + 1;
+    std::vector<std::int64_t> positions(numbers.size() * static_cast<std::size_t>(width));
+    auto next = positions.begin();
+    for (const std::int64_t number : numbers) {
+      std::iota(next, next + width, number * stride_);
+      next += width;
+    }
+    const Tensor windows = tokens_.read(positions).reshape(std::ssize(numbers), width);
+    return {windows.slice({}, {0, seq_len_}), windows.slice({}, {1, width})};
+  }
+
+ private:
+  data::ElementSource tokens_;
+  std::int64_t seq_len_, stride_;
+};
+
+}  // namespace
+
+DataLoader dataset::from_tokens(const Tensor& tokens, std::int64_t seq_len,
+                                std::optional<std::int64_t> stride) {
+  const auto read = [x = tokens.detach()](std::span<const std::int64_t> positions) {
+    const bool is_row = x.rows() == 1;
+    const std::int64_t count = std::ssize(positions);
+    const IndexTensor index = IndexTensor::from_values(is_row ? 1 : count, is_row ? count : 1,
+                                                       {positions.begin(), positions.end()},
+                                                       ElementType::i64, DeviceId());
+    return ops::gather(x, is_row ? Axis::cols : Axis::rows, index);
+  };
+  return DataLoader(
+      std::make_shared<TokenWindows>(data::ElementSource{tokens.shape(), read}, seq_len, stride));
+}
+
+DataLoader dataset::from_tokens(const std::string& path, std::int64_t seq_len,
+                                std::optional<std::int64_t> stride) {
+  return DataLoader(std::make_shared<TokenWindows>(data::npy_elements(path), seq_len, stride));
+}
+
+}  // namespace spiraltorch

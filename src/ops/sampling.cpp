@@ -1,0 +1,175 @@
+#include "spiraltorch/ops/sampling.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+#include <vector>
+
+#include "base/checks.hpp"
+#include "ops/launch.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/ops/rank.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+
+namespace spiraltorch::ops {
+namespace {
+
+void check_one_axis(std::string_view op, Axis axis) {
+  require(axis != Axis::all, Errc::invalid_value, op, "dim: got none, expected 0 or 1");
+}
+
+// The position in x, row by row, of each element that `gather` takes.
+IndexTensor flat_positions(const Tensor& x, Axis axis, const IndexTensor& index) {
+  const bool is_down = axis == Axis::rows;
+  if (is_down ? index.cols() > x.cols() : index.rows() > x.rows()) {
+    fail(Errc::shape_mismatch, "gather",
+         text("index: got shape ", to_text(index.shape()), ", expected at most ",
+              is_down ? text(x.cols(), " columns") : text(x.rows(), " rows")));
+  }
+  const std::int64_t length = is_down ? x.rows() : x.cols();
+  std::vector<std::int64_t> positions = index.data();
+  auto next = positions.begin();
+  for (std::int64_t i = 0; i < index.rows(); ++i) {
+    for (std::int64_t j = 0; j < index.cols(); ++j, ++next) {
+      if (*next < 0 || *next >= length) {
+        fail(Errc::out_of_range, "gather",
+             text("index (", i, ", ", j, "): got ", *next, ", expected a value in [0, ", length,
+                  ")"));
+      }
+      *next = is_down ? *next * x.cols() + j : i * x.cols() + *next;
+    }
+  }
+  return IndexTensor::from_values(1, index.size(), positions, ElementType::i64, x.device());
+}
+
+KernelOperand as_column(const Tensor& x) { return operand(*x.buffer(), {x.size(), 1}); }
+
+Tensor running_sums(const Tensor& x, bool reversed) {
+  return run_new(OpId::cumsum, x.shape(), x.device(), {operand_of(x)}, {}, {reversed ? 1 : 0});
+}
+
+void check_choices(std::string_view op, const Tensor& x) {
+  if (x.size() == 0 || x.cols() > std::numeric_limits<std::int32_t>::max()) {
+    fail(
+        Errc::invalid_shape, op,
+        text("tensor: got shape ", to_text(x.shape()), ", expected rows of 1 to 2^31 - 1 columns"));
+  }
+}
+
+// A column of the weights for each uniform number, or its name among `names`. Only these come to
+// the host, to find a row whose weights have no positive and finite sum: `problem` describes it.
+IndexTensor draw_columns(std::string_view op, const Tensor& weights, const Tensor& uniforms,
+                         double top_p, const std::optional<IndexTensor>& names,
+                         std::string_view problem) {
+  const Tensor sums = running_sums(weights, false);
+  IndexTensor out =
+      IndexTensor::empty(uniforms.rows(), uniforms.cols(), ElementType::i32, weights.device());
+  if (names) {
+    run(OpId::inverse_cdf, {operand_of(sums), operand_of(uniforms), names->operand()},
+        out.operand(), {top_p});
+  } else {
+    run(OpId::inverse_cdf, {operand_of(sums), operand_of(uniforms)}, out.operand(), {top_p});
+  }
+  if (out.bounds().first < 0) {
+    const std::vector<std::int64_t> drawn = out.data();
+    const std::int64_t row = (std::ranges::find(drawn, -1) - drawn.begin()) / out.cols();
+    fail(Errc::non_finite, op, text("row ", row, ' ', problem));
+  }
+  return out;
+}
+
+}  // namespace
+
+Tensor cumsum(const Tensor& x, Axis axis) {
+  check_one_axis("cumsum", axis);
+  if (axis == Axis::rows) {
+    return transpose(cumsum(transpose(x), Axis::cols));
+  }
+  return record(running_sums(x, false), "cumsum", {x}, {},
+                [](const BackwardContext& c) { return Gradients{running_sums(c.gradient, true)}; });
+}
+
+Tensor gather(const Tensor& x, Axis axis, const IndexTensor& index) {
+  check_one_axis("gather", axis);
+  const IndexTensor positions = flat_positions(x, axis, index);
+  Tensor out = Tensor::empty(index.rows(), index.cols(), x.device());
+  run(OpId::gather_rows, {as_column(x), positions.operand()}, as_column(out));
+  const auto backward = [positions, shape = x.shape()](const BackwardContext& c) {
+    const Tensor sums = zeros(shape, c.gradient.device());
+    run(OpId::scatter_add_rows, {as_column(sums), as_column(c.gradient), positions.operand()},
+        as_column(sums));
+    return Gradients{sums};
+  };
+  return record(std::move(out), "gather", {x}, {}, backward);
+}
+
+IndexTensor multinomial(const Tensor& weights, std::int64_t num_samples, bool replacement,
+                        std::optional<std::uint64_t> seed) {
+  constexpr std::string_view kOp = "multinomial";
+  const NoGrad guard;
+  check_choices(kOp, weights);
+  check_count(kOp, "num_samples", num_samples, 1);
+  const Tensor largest = weights.max(Axis::cols);
+  const auto extremes = Tensor::cat_cols({weights.min(), largest.max()}).data();
+  if (!(extremes[0] >= 0 && std::isfinite(extremes[1]))) {
+    fail(Errc::invalid_value, kOp,
+         text("weights: got ", extremes[extremes[0] >= 0 ? 1 : 0],
+              ", expected finite numbers >= 0"));
+  }
+
+  const TensorOptions beside{.requires_grad = false, .device = weights.device()};
+  if (replacement || num_samples == 1) {
+    const Tensor uniforms = Tensor::rand(weights.rows(), num_samples, seed, beside);
+    return draw_columns(kOp, weights / largest, uniforms, 1.0, {}, "has no positive weight");
+  }
+
+  // The largest log-weights after Gumbel noise are a draw without replacement (Kool et al. 2019).
+  check_count(kOp, "num_samples", num_samples, 1, weights.cols());
+  const Tensor uniforms = Tensor::rand(weights.rows(), weights.cols(), seed, beside);
+  const Tensor noise = uniforms.clamp(0x1p-25, 1.0).log().neg().log();
+  const RankResult drawn = topk(weights.log() - noise, num_samples);
+  if (!std::isfinite(drawn.values.min().item())) {
+    fail(Errc::invalid_value, kOp,
+         text("a row has fewer than ", num_samples, " positive weights: draw with replacement"));
+  }
+  return drawn.indices;
+}
+
+IndexTensor sample_logits(const Tensor& logits, const SamplingOptions& options) {
+  constexpr std::string_view kOp = "sample_logits";
+  const NoGrad guard;
+  check_choices(kOp, logits);
+  check_count(kOp, "top_k", options.top_k.value_or(1), 1);
+  if (!(options.temperature >= 0 && std::isfinite(options.temperature))) {
+    fail(Errc::invalid_value, kOp,
+         text("temperature: got ", options.temperature, ", expected a finite number >= 0"));
+  }
+  if (!(options.top_p > 0 && options.top_p <= 1)) {
+    fail(Errc::invalid_value, kOp,
+         text("top_p: got ", options.top_p, ", expected a number in (0, 1]"));
+  }
+
+  // The candidates. Top-p needs them in descending order.
+  const std::int64_t k =
+      options.temperature == 0 ? 1 : std::min(options.top_k.value_or(logits.cols()), logits.cols());
+  Tensor candidates = logits;
+  std::optional<IndexTensor> tokens;
+  if (k < logits.cols() || options.top_p < 1) {
+    std::tie(candidates, tokens) = topk(logits, k).pair();
+  }
+
+  // Their weights. A row's maximum is NaN if any logit is, which top-k alone would skip.
+  constexpr double kLargest = std::numeric_limits<float>::max();
+  const double factor = std::clamp(1.0 / std::abs(options.temperature), 1e-37, kLargest);
+  const Tensor weights = ((candidates - logits.max(Axis::cols)) * factor).exp();
+  const Tensor uniforms = k == 1
+                              ? zeros({logits.rows(), 1}, logits.device())
+                              : Tensor::rand(logits.rows(), 1, options.seed,
+                                             {.requires_grad = false, .device = logits.device()});
+  return draw_columns(kOp, weights, uniforms, options.top_p, tokens,
+                      "of the logits has NaN, +inf, or no finite number");
+}
+
+}  // namespace spiraltorch::ops

@@ -1,0 +1,71 @@
+// Generating text in C++: the cache, sampling, tied weights, and functions as layers.
+#include <doctest/doctest.h>
+
+#include <cmath>
+#include <filesystem>
+#include <memory>
+#include <random>
+
+#include "check_error.hpp"
+#include "spiraltorch/base/philox.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/embedding.hpp"
+#include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/nn/transformer.hpp"
+#include "spiraltorch/ops/indices.hpp"
+#include "spiraltorch/ops/kv_cache.hpp"
+#include "spiraltorch/ops/sampling.hpp"
+#include "spiraltorch/tensor/files.hpp"
+
+using namespace spiraltorch;
+
+TEST_CASE("a cache gives the logits of the whole text, also after it has grown or failed") {
+  manual_seed(0);
+  const auto tokens = std::make_shared<nn::Embedding>(9, 20);
+  const auto model = nn::sequential(
+      {tokens, nn::LearnedPositions(70, 20),
+       nn::TransformerBlock(20, 2, {.activation = "gelu_tanh", .causal = true}),
+       nn::LastTokenPooling(), [](const Tensor& x) { return x * 0.1; }, nn::TiedLinear(tokens)});
+  KVCache cache;
+  Tensor all(3, 1, {1, 2, 3}), next = all;
+  while (all.rows() <= 70) {
+    const Tensor logits = cache.forward(*model, next);
+    CHECK((logits - (*model)(all)).abs().max().item() < 1e-5);
+    check_error(Errc::out_of_range, [&] { (void)cache.forward(*model, Tensor(70, 1)); });
+    next = ops::to_tensor(ops::sample_logits(logits, {.top_k = 5, .top_p = 0.9}));
+    all = Tensor::cat_rows({all, next});
+  }
+  CHECK(cache.lengths() == std::vector<std::int64_t>{70});
+}
+
+TEST_CASE("a cache takes the lengths of several sequences") {
+  nn::MultiheadAttention layer(6, 2, true);
+  const Tensor x = Tensor::randn(6, 6, 1), whole = layer(x, {4, 2});
+  KVCache cache(4);
+  (void)cache.forward(layer, x[{0, 1, 2, 4}], Sequences{3, 1});
+  const Tensor last = cache.forward(layer, x[{3, 5}], Sequences{1, 1});
+  CHECK((last - whole[{3, 5}]).abs().max().item() < 1e-6);
+
+  // With the last query at the last key, cross-attention to the text gives the same.
+  const SequenceScope queries(Sequences{1, 1});
+  CHECK((layer.cross_attention(x[{3, 5}], x, x, Sequences{4, 2}) - last).abs().max().item() < 1e-6);
+}
+
+TEST_CASE("running sums, gathered elements and certain draws") {
+  const Tensor x(2, 3, {0, 2, 0, 0, 0, 5});
+  CHECK(ops::cumsum(x, Axis::cols).data() == std::vector<float>{0, 2, 2, 0, 0, 5});
+  const IndexTensor drawn = ops::multinomial(x, 2, true);
+  CHECK(drawn.data() == std::vector<std::int64_t>{1, 1, 2, 2});
+  CHECK(ops::gather(x, Axis::cols, drawn).data() == std::vector<float>{2, 2, 5, 5});
+  check_error(Errc::non_finite, [&] { (void)ops::sample_logits(x * std::nan("")); });
+}
+
+TEST_CASE("a dictionary of tensors is read back") {
+  const auto path =
+      std::filesystem::temp_directory_path() / text("tensors", std::random_device()());
+  save_safetensors({{"a.b", Tensor(1, 2, {1, 2})}, {"c", Tensor(1, 1)}}, path.string());
+  const auto part = load_safetensors(path.string(), "a.");
+  std::filesystem::remove(path);
+  REQUIRE(part.size() == 1);
+  CHECK(part.at("b").data() == std::vector<float>{1, 2});
+}
