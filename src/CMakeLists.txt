@@ -18,3 +18,8 @@ if(cuda IN_LIST SPIRALTORCH_BACKENDS OR hip IN_LIST SPIRALTORCH_BACKENDS)
   add_subdirectory(backend/rtc)  # both
 endif()
 spiraltorch_units()
+
+# These layers include no tensors or operations, so they need not compile again when those change.
+get_target_property(independent spiraltorch SOURCES)
+list(FILTER independent INCLUDE REGEX "/src/(units/)?(system|base|io|hierarchy)[/_.]")
+set_source_files_properties(${independent} TARGET_DIRECTORY spiraltorch PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
