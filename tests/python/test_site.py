@@ -1,7 +1,7 @@
 """The site that MkDocs builds from docs/, with the reference of both languages."""
 
+import ast
 import html
-import importlib
 import json
 import re
 import shutil
@@ -17,7 +17,11 @@ pytestmark = [
     pytest.mark.xdist_group("site"),
     pytest.mark.tier("lint"),
 ]
-MODULES = ["", ".classify", ".dataset", ".embed", ".geometry", ".hierarchy", ".nn", ".optim"]
+PACKAGE = ROOT / "python" / "spiraltorch"
+MODULES = {
+    ".".join(path.relative_to(PACKAGE.parent).with_suffix("").parts).removesuffix(".__init__"): path
+    for path in sorted(PACKAGE.rglob("*.py"))
+}
 
 
 @pytest.fixture(scope="module")
@@ -34,13 +38,26 @@ def text_of(page):
     return "".join(html.unescape(re.sub(r"<[^>]*>", "", page.read_text("utf-8"))).split())
 
 
-@pytest.mark.parametrize("module", [f"spiraltorch{name}" for name in MODULES])
+def public_names(path):
+    """Read from the source, because some modules need libraries that are not installed."""
+    body = ast.parse(path.read_text("utf-8")).body
+    for node in body:
+        if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "__all__":
+            return ast.literal_eval(node.value)
+    return [node.name for node in body if isinstance(node, (ast.ClassDef, ast.FunctionDef))]
+
+
+@pytest.mark.parametrize("module", [name for name in MODULES if "._" not in name])
 def test_every_exported_name_has_an_entry(site, module):
     page = (site / "api" / f"{module}.html").read_text("utf-8")
-    package = importlib.import_module(module)
-    for name in package.__all__:
-        if not isinstance(getattr(package, name), type(sys)) and not name.startswith("__"):
-            assert f'id="{module}.{name}"' in page, name
+    names = [f"{module}.{name}" for name in public_names(MODULES[module]) if name[0] != "_"]
+    assert [name for name in names if name not in MODULES and f'id="{name}"' not in page] == []
+
+
+def test_examples_are_code(site):
+    pages = "".join(page.read_text("utf-8") for page in (site / "api").glob("*.html"))
+    assert not re.search(r"(<blockquote>\s*){3}", pages)
+    assert "x**3" in text_of(site / "api" / "spiraltorch.autograd.html")
 
 
 def test_the_cpp_reference_has_signatures_and_descriptions(site):

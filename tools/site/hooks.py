@@ -3,6 +3,7 @@
 - A Python block and the C++ block right after it become tabs.
 - Files of the repository that a page links to become pages of the site.
 - Each public Python module gets a reference page, listed by task.
+- The examples of docstrings become blocks of code.
 - Doxygen writes the C++ reference.
 """
 
@@ -14,6 +15,8 @@ import subprocess
 import textwrap
 from typing import Any
 
+from markdown import Extension, Markdown
+from markdown.preprocessors import Preprocessor
 from mkdocs.structure.files import File, Files, InclusionLevel
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -22,11 +25,12 @@ LINK = re.compile(r"(?<=\]\()(?!\w+:|#)([^)#\s]+)")
 CODE = re.compile(r"(^```.*?^```|`[^`\n]*`)", re.DOTALL | re.MULTILINE)
 BLOCK = r"^```{}\n(?:(?!```).*\n)*```\n"
 TWINS = re.compile(f"({BLOCK.format('python')})\n({BLOCK.format('cpp')})", re.MULTILINE)
+DOCTEST = re.compile(r"^>>> .*(?:\n.+)*", re.MULTILINE)
 LANGUAGES = {".py": "python", ".cpp": "cpp", ".hpp": "cpp", ".sh": "bash"}
 PICTURES = (".png", ".svg")
 TASKS = {  # the modules of the reference's sections
     "Sessions and training": "nn optim dataset geometry sot dist",
-    "Taxonomies": "hierarchy embed search semantic classify serve",
+    "Taxonomies": "hierarchy embed search semantic classify filing serve",
     "Other libraries": "sklearn torch jax typing",
 }
 # The headings of the top-level page. A name belongs to the first pattern that it matches.
@@ -34,22 +38,40 @@ TOPICS = {
     "Errors": r".*Error|FileNotFound|InvalidArgument|OutOf.*|Unsupported|.*Mismatch",
     "Sessions and Z-space": r"Spiral.*|.*Barycenter.*|.*barycenter|Hypergrad|OpenTopos|TensorBiome"
     r"|.*Encoder|DifferentialResonance|Canvas",
-    "Tensors and geometry": r".*Tensor|Mask|PoincareBall|Lorentz|where|attention|.*grad.*",
+    "Tensors and geometry": r".*Tensor|Mask|PoincareBall|Lorentz|where|attention|.*grad.*"
+    r"|cumsum|gather|.*safetensors",
+    "Graphs": r"SparseMatrix|EdgeSplit|split_edges",
     "Embedding tables": r"sampled_products|filtered_ranks",
     "Top-k selection": r"Rank.*|Launch|(top|mid|bottom)k|plan.*|rank|band_split|compact_range",
     "Taxonomies": r"Hierarchy.*|PathClassifier|SemanticIndex",
     "Tabular models": r"Table.*|fit_table",
     "Devices and threads": r".*(device|tf32|strict|threads|memory).*|backends|hip_.*|host_.*",
-    "Random numbers": r".*(seed|rng_state)",
+    "Random numbers": r".*(seed|rng_state)|multinomial|sample_logits",
     "Training and evaluation": r".*",
 }
 log = logging.getLogger("mkdocs.hooks")
 
 
+class FencedExamples(Preprocessor):
+    """Without fences, Markdown would read `>>>` as nested quotations."""
+
+    def run(self, lines: list[str]) -> list[str]:
+        parts = re.split(r"(^```.*?^```)", "\n".join(lines), flags=re.DOTALL | re.MULTILINE)
+        parts[::2] = [DOCTEST.sub("```pycon\n\\g<0>\n```", prose) for prose in parts[::2]]
+        return "".join(parts).split("\n")
+
+
+class ExamplesAsCode(Extension):
+    def extendMarkdown(self, md: Markdown) -> None:  # noqa: N802
+        md.preprocessors.register(FencedExamples(md), "fenced_examples", 29)  # before the fences
+
+
 def python_modules() -> list[str]:
-    names = (path.stem for path in (ROOT / "python" / "spiraltorch").iterdir())
-    public = sorted(name for name in names if name[0] != "_" and name not in ("py", "filing"))
-    return ["spiraltorch", *(f"spiraltorch.{name}" for name in public)]
+    """All modules of the package whose names, and whose packages' names, are public."""
+    package = ROOT / "python" / "spiraltorch"
+    paths = (p.parent if p.stem == "__init__" else p.with_suffix("") for p in package.rglob("*.py"))
+    names = (".".join(path.relative_to(package.parent).parts) for path in paths)
+    return sorted(name for name in names if "._" not in name)
 
 
 def reference_page(module: str) -> str:
@@ -58,7 +80,7 @@ def reference_page(module: str) -> str:
     source = (ROOT / "python" / "spiraltorch" / "__init__.py").read_text("utf-8")
     topics: dict[str, list[str]] = {topic: [] for topic in TOPICS}
     for name in re.findall(r'"([A-Za-z]\w*)"', source.partition("__all__")[2]):
-        if name != "filing" and f"spiraltorch.{name}" not in python_modules():
+        if f"spiraltorch.{name}" not in python_modules():
             topics[next(t for t in TOPICS if re.fullmatch(TOPICS[t], name))].append(name)
     topics["Errors"] = topics.pop("Errors")  # last
     options = "    options: {heading_level: 3, show_root_heading: true, show_root_full_path: false}"
@@ -97,7 +119,12 @@ def on_config(config: Any) -> None:
     def page(module: str) -> dict[str, Any]:
         return {module: f"api/{module}.md"}
 
-    tasks = {task: [f"spiraltorch.{n}" for n in names.split()] for task, names in TASKS.items()}
+    def modules_of(names: str) -> list[str]:
+        modules = python_modules()
+        return [m for name in names.split() for m in modules if m.split(".")[1:2] == [name]]
+
+    config.markdown_extensions.append(ExamplesAsCode())
+    tasks = {task: modules_of(names) for task, names in TASKS.items()}
     ungrouped = [name for name in python_modules() if not any(name in t for t in tasks.values())]
     pages = [*map(page, ungrouped), *({task: [*map(page, tasks[task])]} for task in tasks)]
     config.nav.append({"API": [*pages, {"C++": "cpp/index.html"}]})
