@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Holds files that are new since the first release to ruff, mypy and clang-tidy.
 
-    build/venv/bin/python tools/check_new_files.py [--build build/dev] [--all] [--record]
+    build/venv/bin/python tools/check_new_files.py [--build build/dev] [--all]
 
 Run from the repository root, with the Python that has ruff and mypy. Files that stood at that
 commit are left alone, moved ones too. clang-tidy reads the compile commands of the build folder.
-It skips files that are unchanged since the commit in tools/clang-tidy-passed.txt, unless --all is
-given. --record writes the present commit there if everything passes.
+Unless --all is given, it reads only the files that the branch changes: those that differ from its
+merge base with the environment's SPIRALTORCH_BASE, or else with main. Without any difference it
+reads the last commit's.
 """
 
 import argparse
@@ -51,7 +52,6 @@ MOVED = {
     "src/view/view.cpp",
 }
 DATABASE = "compile_commands.json"
-PASSED = pathlib.Path("tools/clang-tidy-passed.txt")
 
 
 def git(*arguments: str) -> list[str]:
@@ -80,21 +80,16 @@ def new_files(released: str = RELEASED) -> list[str]:
     return sorted({*added, *untracked_files()} - MOVED)
 
 
-def changed_since_passed(names: list[str]) -> list[str]:
-    """All of them, if the recorded commit is unknown or clang-tidy's checks have changed since."""
-    commit = PASSED.read_text(encoding="utf-8").strip() if PASSED.exists() else ""
-    if not commit or not is_known(commit):
-        return names
-    changed = {*git("diff", "-z", "--name-only", "--no-renames", commit), *untracked_files()}
-    return names if ".clang-tidy" in changed else [name for name in names if name in changed]
-
-
-def record() -> None:
-    """What passed must be what the commit holds."""
-    changed = [*git("diff", "-z", "--name-only", "HEAD"), *untracked_files()]
-    if cpp_files(changed) or ".clang-tidy" in changed:
-        sys.exit("--record: got uncommitted changes that clang-tidy reads: commit them first")
-    PASSED.write_text(run("git", "rev-parse", "HEAD")[1], encoding="utf-8")
+def changed_files(names: list[str]) -> list[str]:
+    """All of them, if there is nothing to compare with or clang-tidy's checks have changed."""
+    bases = filter(is_known, (os.environ.get("SPIRALTORCH_BASE", ""), "origin/main", "main"))
+    for base in (next(bases, "HEAD"), "HEAD~"):
+        if not is_known(base):
+            return names
+        differences = git("diff", "-z", "--name-only", "--no-renames", "--merge-base", base)
+        if changed := {*differences, *untracked_files()}:
+            return names if ".clang-tidy" in changed else [n for n in names if n in changed]
+    return []
 
 
 def python_files(names: Iterable[str]) -> list[str]:
@@ -228,7 +223,6 @@ def main() -> int:
     p = argparse.ArgumentParser(description="Checks files that are new since the first release.")
     p.add_argument("--build", type=pathlib.Path, default=pathlib.Path("build/dev"))
     p.add_argument("--all", action="store_true", help="clang-tidy reads unchanged files too")
-    p.add_argument("--record", action="store_true", help="record this commit if all passes")
     arguments = p.parse_args()
     build = arguments.build
     names = new_files()
@@ -236,14 +230,12 @@ def main() -> int:
     for tool, select in ((ruff, python_files), (mypy, typed_files), (clang_tidy, cpp_files)):
         chosen = select(names)
         if tool is clang_tidy and not arguments.all:
-            chosen = changed_since_passed(chosen)
+            chosen = changed_files(chosen)
         findings = [text for content, text in tool(chosen, build) if not content] if chosen else []
         print(*findings, sep="", end="")
         verdict = "see above" if findings else "nothing found"
         print(f"{tool.__name__.replace('_', '-')}: {len(chosen)} files, {verdict}", flush=True)
         failed = failed or bool(findings)
-    if arguments.record and not failed:
-        record()
     return int(failed)
 
 

@@ -289,26 +289,27 @@ def test_clang_tidy_reads_each_header_of_a_layer_in_one_unit(root, tmp_path, mon
     assert "BadFirst" in said and "BadSecond" in said
 
 
-def test_clang_tidy_reads_what_changed_since_the_recorded_commit(root, clone):
+def test_clang_tidy_reads_what_the_branch_changes(root, clone, monkeypatch):
+    monkeypatch.delenv("SPIRALTORCH_BASE", raising=False)
     new = tool(root, "check_new_files")
     names = ["src/same.cpp", "src/committed.cpp", "src/edited.hpp", "src/untracked.cpp"]
     write(*names[:3], ".clang-tidy", "tools/other.py")
-    clone("add", "."), clone("commit", "-qm", "passed")
-    assert new.changed_since_passed(names) == names  # without a record
-    new.record()
-    assert new.changed_since_passed(names) == []
+    clone("add", "."), clone("commit", "-qm", "first"), clone("branch", "-M", "main")
+    assert new.changed_files(names) == names  # there is no earlier commit
+
+    clone("switch", "-qc", "topic")
     pathlib.Path(names[1]).write_text("changed")
-    clone("commit", "-qam", "later")
+    clone("commit", "-qam", "second")
     pathlib.Path(names[2]).write_text("changed")
     write(names[3])
-    assert new.changed_since_passed(names) == names[1:]
-    with pytest.raises(SystemExit, match="commit them first"):
-        new.record()
+    assert new.changed_files(names) == names[1:]
+
+    clone("add", "."), clone("commit", "-qm", "third"), clone("branch", "-M", "main")
+    assert new.changed_files(names) == names[2:]  # on main, the last commit
+    monkeypatch.setenv("SPIRALTORCH_BASE", "HEAD~2")
+    assert new.changed_files(names) == names[1:]
     pathlib.Path(".clang-tidy").write_text("other checks")
-    assert new.changed_since_passed(names) == names
-    write(".clang-tidy")
-    new.PASSED.write_text("0" * 40)  # lost in a rebase
-    assert new.changed_since_passed(names) == names
+    assert new.changed_files(names) == names
 
 
 def test_every_test_belongs_to_one_area(root):
