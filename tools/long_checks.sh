@@ -20,7 +20,7 @@ arm        ^src/(system|backend/cpu)/|/kernels?[./]|-inl\.hpp$|^tools/check_arm
 compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|^tools/check_compilers
 alone      ^cmake/|precompiled\.hpp$|^(src|python)/.*CMakeLists
 stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cpp/|^tests/consumer/
-wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels
+wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels|^tools/check_sdist
 released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures)
 bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(array|dlpack|tensor_exchange|torch_kernels)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
 browser    ^src/(view|serve)/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view)
@@ -98,6 +98,7 @@ check_wheels() {
   prepare
   tools/build_wheels.py
   tools/check_wheels.sh
+  tools/check_sdist.sh
 }
 
 check_released() {
