@@ -6,3 +6,5 @@ target_sources(spiraltorch
          FILES ${inc}/autograd.hpp ${inc}/complex_tensor.hpp ${inc}/detail.hpp ${inc}/exchange.hpp
                ${inc}/index_tensor.hpp ${inc}/mask.hpp ${inc}/joint_backward.hpp ${inc}/recorded_space.hpp
                ${inc}/recording.hpp ${inc}/row_gradient.hpp ${inc}/tensor.hpp)
+# Its conversions between types need the vectoriser, which this folder's unit lacks.
+spiraltorch_apart(arrays.cpp)

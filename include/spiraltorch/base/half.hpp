@@ -8,15 +8,19 @@ namespace spiraltorch {
 
 /// The number that the bits of an IEEE 754 half stand for.
 [[nodiscard]] inline double half_value(std::uint16_t half) noexcept {
-  // Without a branch, so that compilers convert several at once.
-  const std::uint32_t exponent = half & 0x7C00U;
-  const std::uint32_t mantissa = half & 0x3FFU;
-  const float small = static_cast<float>(mantissa) * 0x1p-24F;
-  const float normal = std::bit_cast<float>(((half & 0x7FFFU) << 13) + (112U << 23));
-  const float beyond = mantissa == 0 ? std::numeric_limits<float>::infinity()
-                                     : std::numeric_limits<float>::quiet_NaN();
-  const float value = exponent == 0 ? small : exponent == 0x7C00U ? beyond : normal;
-  return (half & 0x8000U) != 0 ? -value : value;
+  // Masks select the case. With conditions on floats, compilers do not convert several at once.
+  const auto mask = [](bool condition) { return 0U - static_cast<std::uint32_t>(condition); };
+  constexpr std::uint32_t kExponent = 0x1FU << 23, kBias = (127U - 15U) << 23, kStep = 1U << 23;
+  const std::uint32_t magnitude = (half & 0x7FFFU) << 13;
+  const std::uint32_t is_subnormal = mask((magnitude & kExponent) == 0);
+  const std::uint32_t is_special = mask((magnitude & kExponent) == kExponent);
+
+  // A second bias fills the exponent of infinity and NaN. A subnormal number is read with the
+  // leading 1 of the least normal exponent, which is then subtracted.
+  const std::uint32_t bits = magnitude + kBias + (is_special & kBias) + (is_subnormal & kStep);
+  const float value =
+      std::bit_cast<float>(bits) - std::bit_cast<float>(is_subnormal & (kBias + kStep));
+  return std::bit_cast<float>(std::bit_cast<std::uint32_t>(value) | (half & 0x8000U) << 16);
 }
 
 }  // namespace spiraltorch
