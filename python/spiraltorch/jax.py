@@ -1,10 +1,11 @@
-"""Hyperbolic geometry inside JAX: operations that `jax.grad` and `jax.jit` go through."""
+"""Hyperbolic geometry inside JAX: operations that work under `grad`, `jit` and `vmap`."""
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
 
 from __future__ import annotations
 
 import functools
+from collections.abc import Callable
 from typing import Any, ClassVar
 
 from . import _bridge, _core
@@ -16,6 +17,8 @@ try:
 except ImportError as _error:
     raise ImportError("[spiraltorch.jax] JAX: not found, install it: pip install jax") from _error
 
+_ACROSS_ROWS = ("dist_matrix", "gyromidpoint")  # all other operations treat each row by itself
+
 
 def _tensor(array: Any) -> _core.Tensor:
     return _core.Tensor.from_array(np.ascontiguousarray(array, dtype=np.float32))
@@ -26,40 +29,72 @@ def _space(kind: str, curvature: Any) -> _bridge.Space:
     return space
 
 
-def _described(shape: tuple[int, ...]) -> Any:
-    return jax.ShapeDtypeStruct(shape, np.float32)
+def _call(
+    name: str, compute: Callable[..., list[Any]], shapes: list[Any], curvature: Any, *matrices: Any
+) -> Any:
+    """Has JAX call `compute(curvature, tensors)`, whose results have these shapes.
+
+    Under `jax.vmap` the arguments arrive with a leading axis for each mapping, of length 1 where
+    they are not mapped. With one curvature, a row-wise operation folds those axes into its rows.
+    """
+
+    def callback(curvature: Any, *matrices: Any) -> Any:
+        curvature, *arrays = map(np.asarray, (curvature, *matrices))
+        mapped = np.broadcast_shapes(curvature.shape, *(x.shape[:-2] for x in arrays))
+        arrays = [np.broadcast_to(x, mapped + x.shape[-2:]) for x in arrays]
+        if curvature.size == 1 and name not in _ACROSS_ROWS:
+            rows = [_tensor(x.reshape(-1, x.shape[-1])) for x in arrays]
+            found = zip(compute(curvature.item(), rows), shapes, strict=True)
+            return [np.asarray(result).reshape(mapped + shape) for result, shape in found]
+
+        results = [np.empty(mapped + shape, np.float32) for shape in shapes]
+        for index, own in np.ndenumerate(np.broadcast_to(curvature, mapped)):
+            parts = compute(own, [_tensor(x[index]) for x in arrays])
+            for result, part in zip(results, parts, strict=True):
+                result[index] = np.asarray(part)
+        return results
+
+    described = [jax.ShapeDtypeStruct(shape, np.float32) for shape in shapes]
+    return jax.pure_callback(callback, described, curvature, *matrices, vmap_method="expand_dims")
 
 
 @functools.partial(jax.custom_vjp, nondiff_argnums=(0, 1))
 def _apply(kind: str, name: str, curvature: Any, *operands: Any) -> Any:
-    def value(curvature: Any, *operands: Any) -> Any:
-        return np.asarray(_bridge.run(_space(kind, curvature), name, list(map(_tensor, operands))))
+    def value(curvature: float, tensors: list[_core.Tensor]) -> list[Any]:
+        return [_bridge.run(_space(kind, curvature), name, tensors)]
 
-    shape = _described(_bridge.result_shape(name, operands))
-    return jax.pure_callback(value, shape, curvature, *operands, vmap_method="sequential")
+    return _call(name, value, [_bridge.result_shape(name, operands)], curvature, *operands)[0]
 
 
 def _forward(kind: str, name: str, curvature: Any, *operands: Any) -> tuple[Any, Any]:
-    return _apply(kind, name, curvature, *operands), (curvature, operands)
+    result = _apply(kind, name, curvature, *operands)
+    return result, (curvature, operands, result)
 
 
 def _backward(kind: str, name: str, saved: Any, arriving: Any) -> Any:
-    return _gradients(kind, name, arriving, saved[0], *saved[1])
+    curvature, operands, result = saved
+    gradients = _gradients(kind, name, arriving, curvature, *operands)
+
+    # The curvature's gradient follows from the operation's scaling. JAX sums it, so that each
+    # mapped example has its own, and `jit` drops it where it is not wanted.
+    operation = _bridge.OPERATIONS[name]
+    terms = [-operation.result * (arriving * result).sum(-1)]
+    for power, operand, gradient in zip(operation.operands, operands, gradients, strict=True):
+        if power:
+            terms.append(power * (gradient * operand).sum(-1))
+    if name in _ACROSS_ROWS:
+        terms = [term.sum() for term in terms]
+    return jnp.sum(sum(terms)) / (2 * curvature), *gradients
 
 
 @functools.partial(jax.custom_vjp, nondiff_argnums=(0, 1))
 def _gradients(kind: str, name: str, arriving: Any, curvature: Any, *operands: Any) -> Any:
-    def value(arriving: Any, curvature: Any, *operands: Any) -> Any:
-        *arrays, by_result = map(_tensor, (*operands, arriving))
-        found, slope = _bridge.gradients(
-            _space(kind, curvature), name, arrays, by_result, [True] * len(arrays), True
-        )
-        return np.float32(slope), *(np.asarray(gradient) for gradient in found)
+    def value(curvature: float, tensors: list[_core.Tensor]) -> list[Any]:
+        *own, by_result = tensors
+        space = _space(kind, curvature)
+        return _bridge.gradients(space, name, own, by_result, [True] * len(own), False)[0]
 
-    shapes = tuple(_described(x.shape) for x in (curvature, *operands))
-    return jax.pure_callback(
-        value, shapes, arriving, curvature, *operands, vmap_method="sequential"
-    )
+    return _call(name, value, [x.shape for x in operands], curvature, *operands, arriving)
 
 
 def _refuse(kind: str, name: str, *inputs: Any) -> Any:
@@ -198,8 +233,12 @@ class Manifold:
             raise _core.InvalidArgument(
                 f"[mobius_matvec] m: got shape {m.shape}, expected (outputs, {inputs})"
             )
-        result = self._run("mobius_matvec", m.T, x.reshape(-1, x.shape[-1]))
-        return result.reshape(*x.shape[:-1], result.shape[-1])
+
+        # Composed as in the core, but with JAX's product, so that the rest is row-wise.
+        ball, on_sheet = PoincareBall(self.curvature), self._time_columns > 0
+        tangent = ball.logmap0(self._rows("to_poincare", x) if on_sheet else x)
+        image = ball.expmap0(jnp.matmul(tangent, m.T, precision="highest"))
+        return self._rows("from_poincare", image) if on_sheet else image
 
     def gyromidpoint(self, x: Any, weights: Any = None) -> Any:
         """The centroid of the rows of x. `weights` has a non-negative number for each."""

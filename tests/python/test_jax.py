@@ -4,6 +4,7 @@ import numpy as np
 import pytest
 
 import spiraltorch as st
+from spiraltorch import _bridge
 from spiraltorch._bridge import OPERATIONS
 
 jax = pytest.importorskip("jax", reason="JAX is not installed")
@@ -161,3 +162,50 @@ def test_factors_that_do_not_fit():
         ball.mobius_matvec(X.T, X)
     with pytest.raises(ValueError, match="weights: got 3, expected 6"):
         ball.gyromidpoint(X, X[0])
+
+
+ROW_WISE = {
+    "dist": lambda space, x, y: space.dist(x, y),
+    "logmap": lambda space, x, y: space.logmap(x, y),
+    "geodesic": lambda space, x, y: space.geodesic(x, y, 0.3),
+    "mobius_scalar": lambda space, x, y: space.mobius_scalar(y[0], x),
+    "mobius_matvec": lambda space, x, y: space.mobius_matvec(Y[:2] * y[0], x),
+}
+ACROSS_ROWS = {
+    "dist_matrix": lambda space, x, y: space.dist_matrix(jnp.stack([x, y]), y[None] / 2),
+    "gyromidpoint": lambda space, x, y: space.gyromidpoint(jnp.stack([x, y])),
+}
+
+
+@pytest.mark.parametrize("name", [*ROW_WISE, *ACROSS_ROWS])
+def test_vmap_equals_a_loop_and_calls_the_core_once(name, monkeypatch):
+    def loss(x, y, curvature):
+        return jnp.sin({**ROW_WISE, **ACROSS_ROWS}[name](PoincareBall(curvature), x, y)).sum()
+
+    one = jax.value_and_grad(loss, (0, 1, 2))
+    xs, ys, curvatures = X[:3], Y[:2], jnp.float32([-0.7, -1.2])
+    calls, run = [], _bridge.run
+    monkeypatch.setattr(_bridge, "run", lambda *given: calls.append(1) or run(*given))
+    for curvature_axis in (None, 0):
+        calls.clear()
+        nested = jax.vmap(jax.vmap(one, (None, 0, curvature_axis)), (0, None, None))
+        given = curvatures[0] if curvature_axis is None else curvatures
+        found = jax.block_until_ready(jax.jit(nested)(xs, ys, given))
+        mapped_calls = len(calls)
+        for i, j in np.ndindex(3, 2):
+            calls.clear()
+            expected = jax.block_until_ready(one(xs[i], ys[j], given[j] if given.ndim else given))
+            for own, right in zip(*map(jax.tree.leaves, (found, expected)), strict=True):
+                assert np.allclose(own[i, j], right, rtol=1e-4, atol=1e-5)
+        if curvature_axis is None and name in ROW_WISE:
+            assert mapped_calls == len(calls)
+
+
+def test_grad_of_vmap_equals_that_of_a_batch():
+    def mapped(x, y, curvature):
+        return jax.vmap(PoincareBall(curvature).dist, (0, None))(x, y).sum()
+
+    arguments = (X, Y[0], jnp.float32(-0.7))
+    exact = jax.grad(lambda *given: exact_dist(*given).sum(), (0, 1, 2))(*arguments)
+    for own, right in zip(jax.grad(mapped, (0, 1, 2))(*arguments), exact, strict=True):
+        assert np.allclose(own, right, rtol=1e-4, atol=1e-5)
