@@ -19,6 +19,7 @@ NEW_WARNINGS = {
 
 # Each of these must fail in an assertion.
 FAILURES = {
+    "test_dataset_arrow.py::test_errors": "lifted refusal: a column of lists is read as vectors",
     "test_compat.py::test_released_api_still_works?0.4.0-api?": (
         "inventory of names: its scanner of headers stops at the template before from_edge_index. "
         "./test.sh checks the same list"
@@ -44,6 +45,5 @@ def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
                 item.add_marker(pytest.mark.filterwarnings(f"ignore:{message}"))
         for tests, reason in FAILURES.items():
             if fnmatchcase(name, tests):
-                item.add_marker(
-                    pytest.mark.xfail(reason=reason, raises=AssertionError, strict=True)
-                )
+                failures = (AssertionError, pytest.fail.Exception)  # the second is pytest.raises'
+                item.add_marker(pytest.mark.xfail(reason=reason, raises=failures, strict=True))

@@ -13,9 +13,12 @@
 #include <nanobind/stl/vector.h>
 
 #include <cstdint>
+#include <exception>
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <string>
+#include <vector>
 
 #include "interpreter_lock.hpp"
 #include "signatures.hpp"
@@ -139,6 +142,23 @@ struct nanobind::detail::type_caster<double> {
   }
   static handle from_cpp(double x, rv_policy, cleanup_list*) noexcept {
     return PyFloat_FromDouble(x);
+  }
+};
+
+/// A column of pyarrow as a list, and one of its elements as a Python value; anything else as it
+/// is.
+[[nodiscard]] nb::object without_arrow(nb::handle object);
+
+/// Lets a column of pyarrow stand for any list of strings.
+template <>
+struct nanobind::detail::type_caster<std::vector<std::string>>
+    : list_caster<std::vector<std::string>, std::string> {
+  bool from_python(handle src, std::uint32_t flags, cleanup_list* cleanup) noexcept {
+    try {
+      return list_caster::from_python(without_arrow(src), flags, cleanup);
+    } catch (const std::exception&) {
+      return false;
+    }
   }
 };
 

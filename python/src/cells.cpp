@@ -29,6 +29,18 @@ bool is_missing_object(nb::handle value, std::string_view type) {
 
 }  // namespace
 
+nb::object without_arrow(nb::handle object) {
+  PyObject* o = object.ptr();
+  if (PyUnicode_Check(o) || PyLong_Check(o) || PyFloat_Check(o) || PyList_Check(o) ||
+      PyTuple_Check(o) || !nb::hasattr(object, "type")) {  // a table has a schema instead
+    return nb::borrow(object);
+  }
+  for (const char* method : {"to_pylist", "as_py"}) {
+    if (nb::hasattr(object.type(), method)) return object.attr(method)();
+  }
+  return nb::borrow(object);
+}
+
 PyCell::PyCell(nb::handle value) : value_(value) {
   if (PyUnicode_Check(value.ptr())) {
     kind_ = Kind::text;

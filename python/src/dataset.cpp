@@ -4,6 +4,7 @@
 #include <set>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/data/sources.hpp>
 #include <stdexcept>
 #include <string>
@@ -34,7 +35,15 @@ class PyDataIterator : NonCopyable {
   }
 
   nb::typed<nb::tuple, Tensor, nb::ellipsis> next() {
-    auto batch = unlocked([this] { return batches_->next(); });
+    std::optional<st::Batch> batch;
+    try {
+      batch = unlocked([this] { return batches_->next(); });
+    } catch (const nb::python_error& error) {
+      if (!error.matches(PyExc_StopIteration)) throw;
+      st::warn(
+          "[DataLoader] the epoch ends early, because a function of map or from_arrow raised "
+          "StopIteration: check its calls of next(), or shorten the epoch with take()");
+    }
     if (!batch) throw nb::stop_iteration();
     if (!batch->weight) return nb::make_tuple(std::move(batch->input), std::move(batch->target));
     return nb::make_tuple(std::move(batch->input), std::move(batch->target),

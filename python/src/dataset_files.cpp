@@ -49,7 +49,7 @@ PyDataLoader from_csv(GivenPath path, GivenColumns inputs, GivenColumns targets,
 std::optional<std::vector<Tensor>> targets_of(nb::handle targets) {
   if (targets.is_none()) return {};
   std::vector<Tensor> out;
-  for (nb::handle item : nb::cast<nb::iterable>(targets)) {
+  for (nb::handle item : nb::cast<nb::iterable>(without_arrow(targets))) {
     const bool is_tensor = nb::isinstance<Tensor>(item);
     out.push_back(is_tensor ? nb::cast<Tensor>(item)
                             : Tensor::full(1, 1, number("from_text", item)));
@@ -75,7 +75,8 @@ PyDataLoader from_text(GivenTextsOrFile texts, const st::TextEncoder& encoder, G
     return {st::dataset::from_text_file(path, encoder, size, std::move(given))};
   }
   std::vector<std::string> list;
-  for (nb::handle text : nb::cast<nb::iterable>(texts)) list.push_back(text_of(text));
+  for (nb::handle text : nb::cast<nb::iterable>(without_arrow(texts)))
+    list.push_back(text_of(text));
   const Unlock unlock;
   return {st::dataset::from_text(std::move(list), encoder, std::move(given), size)};
 }
@@ -93,19 +94,28 @@ PyDataLoader from_iterator(nb::handle source, const std::vector<st::dataset::Col
   }
 }
 
-PyDataLoader from_arrow(GivenArrowStream source, GivenColumns inputs, GivenColumns targets) {
-  if (!nb::hasattr(source, "__arrow_c_stream__")) {
-    throw nb::type_error("[from_arrow] source: expected an object with __arrow_c_stream__");
-  }
+using GivenArrowSource = Given<
+    "spiraltorch.typing.SupportsArrowStream | spiraltorch.typing.AnyPath | "
+    "collections.abc.Callable[[], typing.Any] | typing.Any">;
+
+PyDataLoader from_arrow(GivenArrowSource source, GivenColumns inputs, GivenColumns targets) {
   const auto x = columns_of("from_arrow", "inputs", inputs);
   const auto y = columns_of("from_arrow", "targets", targets);
-  if (nb::hasattr(source, "__next__")) return from_iterator(source, x, y);
+  if (nb::hasattr(source, "__arrow_c_stream__") && nb::hasattr(source, "__next__")) {
+    return from_iterator(source, x, y);
+  }
+  std::vector<Column> wanted = x;
+  wanted.insert(wanted.end(), y.begin(), y.end());
   const CalledObject called(nb::borrow(source));
-  auto open = [slot = called.slot()](ArrowArrayStream* out) {
+  auto open = [slot = called.slot(), wanted](ArrowArrayStream* out) {
     const Lock lock;
-    const nb::object object = nb::borrow(slot->object);
+    nb::object object = nb::borrow(slot->object);
     if (!object.is_valid()) {
       throw std::runtime_error("[from_arrow] the loaders of this source no longer exist");
+    }
+    if (!nb::hasattr(object, "__arrow_c_stream__")) {
+      object =
+          nb::module_::import_("spiraltorch._arrow_sources").attr("open_stream")(object, wanted);
     }
     *out = export_arrow_stream("from_arrow", object);
   };
@@ -151,12 +161,15 @@ void bind_dataset_files(nb::module_& m) {
         const Unlock unlock;
         return PyDataLoader{st::dataset::from_npy(x, y)};
       },
-      "inputs"_a, "targets"_a, "Two memory-mapped .npy files; axes after the first are flattened.");
+      "inputs"_a, "targets"_a,
+      "Two .npy files, read on demand; axes after the first are flattened.");
   m.def("from_text", from_text, "texts"_a, "encoder"_a, "targets"_a = nb::none(),
         "width"_a = nb::none(),
         "Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless "
         "given. The width is the encoder's own, else twice the longest text's.");
   m.def("from_arrow", from_arrow, "source"_a, "inputs"_a, "targets"_a,
-        "Columns of any object with __arrow_c_stream__, by name or index: numbers, bool, "
-        "fixed-size lists. A new stream each epoch, of unknown length.");
+        "Columns by name or index: numbers, bool, or lists of equal length. The source is any "
+        "object with __arrow_c_stream__, the path of a Parquet file or folder, a ParquetFile, "
+        "Dataset or Scanner of pyarrow, a LazyFrame, or a function that returns one of these or "
+        "record batches. Each epoch opens a new stream, of unknown length.");
 }

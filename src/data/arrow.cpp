@@ -1,9 +1,11 @@
 #include "io/arrow.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <charconv>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -29,28 +31,59 @@ using dataset::ArrowOpen;
 using dataset::Column;
 using Stream = data::ArrowStreamOwned;
 
-/// One column of record batches: numbers, truth values, or fixed-size lists of such, of any depth.
+struct ListType {
+  std::int64_t size = 0;     // of each list; 0 until the first is read, unless the type has it
+  std::int64_t buffers = 1;  // validity; then offsets, unless the size is fixed; then views' sizes
+  bool is_large = false;     // offsets and sizes have 64 bits rather than 32
+};
+
+// Nothing for a field that is no list.
+std::optional<ListType> list_type(const ArrowSchema& field) {
+  const std::string_view format = field.format == nullptr ? "" : field.format;
+  if (field.n_children != 1) return {};
+  if (format == "+l" || format == "+L") return ListType{0, 2, format == "+L"};
+  if (format == "+vl" || format == "+vL") return ListType{0, 3, format == "+vL"};
+  if (!format.starts_with("+w:")) return {};
+  std::int64_t size = 0;
+  const auto [end, code] = std::from_chars(format.data() + 3, format.data() + format.size(), size);
+  if (code != std::errc() || end != format.data() + format.size() || size <= 0) return {};
+  return ListType{size};
+}
+
+/// One column of record batches: numbers, truth values, or equally long lists of such, of any
+/// depth.
 class ArrowColumn {
  public:
   /// FormatError for other types and for dictionaries.
   ArrowColumn(const ArrowSchema& field, std::int64_t index);
 
-  /// Numbers of a row.
+  /// Numbers of a row, counting a list whose type has no size as one element.
   [[nodiscard]] std::int64_t width() const noexcept { return width_; }
   /// Prepares reading rows [0, rows) of a batch, which must outlive it. FormatError where the
   /// arrays do not fit the schema.
   void bind(const ArrowArray& batch, std::int64_t rows);
-  /// Appends the numbers of a row; FormatError for a null, which `place` names.
+  /// Appends the numbers of a row. FormatError, which names `place`, for a null and for a list
+  /// whose length differs from the first one's.
   void read(std::int64_t row, std::int64_t place, const Rounding& rounded,
-            std::vector<float>& out) const;
+            std::vector<float>& out) {
+    read(0, {first_ + row, 1}, place, rounded, out);
+  }
 
  private:
+  struct Elements {
+    std::int64_t begin, count;
+  };
   struct List {
-    std::int64_t size;
+    ListType type;
     std::int64_t offset = 0;
     const unsigned char* valid = nullptr;  // null: all are
+    const void** buffers = nullptr;
+    std::int64_t elements = 0;  // of the child array
   };
   void bind(List& list, const ArrowArray& array, std::int64_t needed);
+  [[nodiscard]] Elements elements_of(List& list, std::int64_t index, std::int64_t place) const;
+  void read(std::size_t depth, Elements range, std::int64_t place, const Rounding& rounded,
+            std::vector<float>& out);
 
   std::int64_t index_;
   std::vector<List> lists_;  // outermost first
@@ -61,19 +94,10 @@ class ArrowColumn {
 
 using Type = io::ArrowValues::Type;
 
-// N of "+w:N"; 0 for anything else.
-std::int64_t list_size(const ArrowSchema& field) {
-  const std::string_view format = field.format == nullptr ? "" : field.format;
-  std::int64_t size = 0;
-  if (format.substr(0, 3) != "+w:") return 0;
-  const auto [end, code] = std::from_chars(format.data() + 3, format.data() + format.size(), size);
-  return code == std::errc() && end == format.data() + format.size() && size > 0 ? size : 0;
-}
-
 // What the lists inside each other hold.
 const ArrowSchema& innermost(const ArrowSchema& field) {
   const ArrowSchema* at = &field;
-  while (list_size(*at) > 0 && at->n_children == 1) at = at->children[0];
+  while (list_type(*at)) at = at->children[0];
   return *at;
 }
 
@@ -82,31 +106,36 @@ ArrowColumn::ArrowColumn(const ArrowSchema& field, std::int64_t index)
   const ArrowSchema* at = &field;
   for (;; at = at->children[0]) {
     if (at->dictionary != nullptr) values_.refuse("got a dictionary, expected plain values");
-    const std::int64_t size = list_size(*at);
-    if (size == 0) break;
-    if (width_ > kMaxElements / size || at->n_children != 1) {
-      values_.refuse("got a malformed list type");
-    }
-    lists_.push_back({.size = size});
+    const std::optional<ListType> type = list_type(*at);
+    if (!type) break;
+    const std::int64_t size = std::max<std::int64_t>(type->size, 1);
+    if (width_ > kMaxElements / size) values_.refuse("got a malformed list type");
+    lists_.push_back({.type = *type});
     width_ *= size;
   }
   const Type type = values_.type();
   if (type == Type::truth || type == Type::whole || type == Type::real) return;
   values_.refuse(text("got type '", values_.format(),
-                      "', expected numbers, bool or fixed-size lists of them"));
+                      "', expected numbers, bool or equally long lists of them"));
 }
 
 void ArrowColumn::bind(List& list, const ArrowArray& array, std::int64_t needed) {
-  if (array.n_buffers != 1 || array.offset < 0 || array.length < needed ||
+  if (array.n_buffers != list.type.buffers || array.offset < 0 || array.length < needed ||
       array.buffers == nullptr) {
     values_.refuse(text("got an array of ", array.length, " elements, ", array.n_buffers,
-                        " buffers, expected ", needed, " or more, 1 buffers"));
+                        " buffers, expected ", needed, " or more, ", list.type.buffers,
+                        " buffers"));
   }
   if (array.n_children != 1) values_.refuse("got a list without its elements");
   const auto* valid = static_cast<const unsigned char*>(array.buffers[0]);
   if (valid == nullptr && array.null_count > 0) values_.refuse("got nulls without a validity map");
   list.valid = array.null_count == 0 ? nullptr : valid;
   list.offset = array.offset;
+  list.buffers = array.buffers;
+  list.elements = array.children[0]->length;
+  if (needed > 0 && std::count(array.buffers + 1, array.buffers + array.n_buffers, nullptr) > 0) {
+    values_.refuse("got a list without its offsets");
+  }
 }
 
 void ArrowColumn::bind(const ArrowArray& batch, std::int64_t rows) {
@@ -118,8 +147,10 @@ void ArrowColumn::bind(const ArrowArray& batch, std::int64_t rows) {
   std::int64_t needed = first_ + rows;
   for (List& list : lists_) {
     bind(list, *at, needed);
-    if (__builtin_add_overflow(needed, at->offset, &needed) ||
-        __builtin_mul_overflow(needed, list.size, &needed)) {
+    if (list.type.buffers > 1) {
+      needed = list.elements;
+    } else if (__builtin_add_overflow(needed, at->offset, &needed) ||
+               __builtin_mul_overflow(needed, list.type.size, &needed)) {
       values_.refuse("got an array beyond 2**63 elements");
     }
     at = at->children[0];
@@ -128,25 +159,48 @@ void ArrowColumn::bind(const ArrowArray& batch, std::int64_t rows) {
   values_.bind(*at, needed);
 }
 
-void ArrowColumn::read(std::int64_t row, std::int64_t place, const Rounding& rounded,
-                       std::vector<float>& out) const {
-  std::int64_t begin = first_ + row;
-  std::int64_t count = 1;
+ArrowColumn::Elements ArrowColumn::elements_of(List& list, std::int64_t index,
+                                               std::int64_t place) const {
+  ListType& type = list.type;
+  if (type.buffers == 1) return {index * type.size, type.size};
+
+  const auto entry = [&](int buffer, std::int64_t i) -> std::int64_t {
+    return type.is_large ? static_cast<const std::int64_t*>(list.buffers[buffer])[i]
+                         : static_cast<const std::int32_t*>(list.buffers[buffer])[i];
+  };
+  const std::int64_t begin = entry(1, index);
+  const auto length = [&] {
+    return type.buffers == 3 ? entry(2, index) : std::max(entry(1, index + 1), begin) - begin;
+  };
+  const std::int64_t count = begin < 0 ? -1 : length();
+  if (count < 0 || count > list.elements - begin) {
+    values_.refuse(text("row ", place, ": got a list beyond the end of its elements"));
+  }
+
+  if (type.size == 0) type.size = count;
+  if (count == 0) values_.refuse(text("row ", place, ": got an empty list, expected numbers"));
+  if (count != type.size) {
+    values_.refuse(text("row ", place, ": got a list of ", count, " elements, expected ", type.size,
+                        " as in the first row"));
+  }
+  return {begin, count};
+}
+
+void ArrowColumn::read(std::size_t depth, Elements range, std::int64_t place,
+                       const Rounding& rounded, std::vector<float>& out) {
   const auto check = [&](bool there) {
     if (!there) values_.refuse(text("row ", place, ": got null, expected a number"));
   };
-  for (const List& list : lists_) {
-    begin += list.offset;
-    for (std::int64_t i = 0; list.valid != nullptr && i < count; ++i) {
-      check(data::arrow_bit(list.valid, begin + i));
+  for (std::int64_t i = range.begin; i < range.begin + range.count; ++i) {
+    if (depth < lists_.size()) {
+      List& list = lists_[depth];
+      check(list.valid == nullptr || data::arrow_bit(list.valid, list.offset + i));
+      read(depth + 1, elements_of(list, list.offset + i, place), place, rounded, out);
+    } else {
+      check(values_.has(i));
+      out.push_back(
+          rounded(values_.number(i), [&] { return text("[from_arrow] ", values_.label()); }));
     }
-    begin *= list.size;
-    count *= list.size;
-  }
-  for (std::int64_t i = begin; i < begin + count; ++i) {
-    check(values_.has(i));
-    out.push_back(
-        rounded(values_.number(i), [&] { return text("[from_arrow] ", values_.label()); }));
   }
 }
 
@@ -154,16 +208,16 @@ void ArrowColumn::read(std::int64_t row, std::int64_t place, const Rounding& rou
 struct Columns {
   std::vector<ArrowColumn> all;
   std::size_t inputs = 0;
-  std::int64_t widths[2] = {0, 0};
 };
 
 Columns columns_of(ArrowArrayStream* stream, std::span<const Column> inputs,
                    std::span<const Column> targets) {
   const ArrowOwned<ArrowSchema> schema = data::batch_schema(stream);
   Columns out;
-  const auto add = [&](std::span<const Column> wanted, const char* what, std::int64_t& width) {
+  const auto add = [&](std::span<const Column> wanted, const char* what) {
     require(!wanted.empty(), Errc::empty_input, kFromArrow,
             text(what, " must name at least one column"));
+    std::int64_t width = 0;
     for (const Column& column : wanted) {
       const std::int64_t index = place_of(*schema, column, what);
       out.all.emplace_back(*schema->children[index], index);
@@ -171,9 +225,9 @@ Columns columns_of(ArrowArrayStream* stream, std::span<const Column> inputs,
     }
     check_shape(kFromArrow, 1, width);
   };
-  add(inputs, "inputs", out.widths[0]);
+  add(inputs, "inputs");
   out.inputs = out.all.size();
-  add(targets, "targets", out.widths[1]);
+  add(targets, "targets");
   return out;
 }
 
@@ -199,14 +253,14 @@ class ArrowStream final : public SampleStream {
     if (rows_.is_null()) {
       throw FormatError(kFromArrow, text("row ", rows_.number(), ": got null, expected numbers"));
     }
-    const auto side = [&](std::size_t begin, std::size_t end, std::int64_t width) {
+    const auto side = [&](std::size_t begin, std::size_t end) {
       values_.clear();
       for (std::size_t i = begin; i < end; ++i)
         columns_.all[i].read(rows_.in_batch(), rows_.number(), rounded_[i], values_);
-      return Tensor(1, width, std::span<const float>(values_), kOnHost);
+      return Tensor(1, std::ssize(values_), std::span<const float>(values_), kOnHost);
     };
-    Tensor input = side(0, columns_.inputs, columns_.widths[0]);
-    Tensor target = side(columns_.inputs, columns_.all.size(), columns_.widths[1]);
+    Tensor input = side(0, columns_.inputs);
+    Tensor target = side(columns_.inputs, columns_.all.size());
     return Sample{std::move(input), std::move(target)};
   }
 

@@ -79,7 +79,7 @@ std::string describe_order(const DataLoader& loader) {
 }
 
 std::optional<Sample> peek_sample(DataLoader& loader) {
-  const auto source = DataLoader::Plan::of(loader).source;
+  const SourcePtr source = current_version(DataLoader::Plan::of(loader).source);
   auto stream = source->stream();
   if (!stream)
     return source->sized() && source->size() > 0 ? source->at(0) : std::optional<Sample>();

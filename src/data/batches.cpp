@@ -131,14 +131,21 @@ BatchMaker::BatchMaker(std::shared_ptr<const DataLoader::Plan> plan, std::uint32
 
 void BatchMaker::start() {
   started_ = true;
-  const SampleSource& source = *plan_->source;
+  source_ = current_version(plan_->source);
+  const SampleSource& source = *source_;
   if (!source.sized() || streams(plan_->order)) {
     if (auto stream = source.stream()) {
+      // A part of a file that has lost rows raises here, rather than ending early.
+      if (source.sized() && is_part(plan_->order)) (void)plan_->ordered_rows(source.size());
       stream_ = streamed(plan_->order, std::move(stream), epoch_);
       return;
     }
   }
-  positions_ = positions(plan_->order, source.size(), epoch_);
+  positions_ = positions(plan_->order, plan_->ordered_rows(source.size()), epoch_);
+  const auto* blocks = dynamic_cast<const BlockSource*>(&source);
+  if (blocks != nullptr && positions_.table && plan_->batch_stride == 1) {
+    block_rows_ = blocks->block_rows() / plan_->batch * plan_->batch;
+  }
 }
 
 Sample BatchMaker::mapped(Sample sample) const {
@@ -158,7 +165,7 @@ std::optional<Sample> BatchMaker::next_sample() {
   if (stream_) {
     sample = stream_->next();
   } else if (drawn_ < positions_.count) {
-    sample = plan_->source->at(positions_.at(drawn_++));
+    sample = block_rows_ > 0 ? draw_from_block(1) : source_->at(positions_.at(drawn_++));
   }
   if (sample && !maps_.empty()) sample = mapped(std::move(*sample));
   return sample;
@@ -196,9 +203,34 @@ std::optional<Batch> BatchMaker::next() {
 std::optional<Batch> BatchMaker::gathered() {
   if (stopped_) return {};
   const std::int64_t count = std::min(plan_->batch, positions_.count - drawn_);
+  if (block_rows_ > 0) return draw_from_block(count);
+  Batch out = gather_next(count);
+  drawn_ += count;
+  return out;
+}
+
+Batch BatchMaker::gather_next(std::int64_t count) const {
   std::vector<std::int64_t> numbers(static_cast<std::size_t>(count));
-  for (std::int64_t& number : numbers) number = positions_.at(drawn_++);
-  return plan_->source->gather(numbers);
+  for (std::int64_t i = drawn_; std::int64_t & number : numbers) number = positions_.at(i++);
+  return source_->gather(numbers);
+}
+
+Batch BatchMaker::draw_from_block(std::int64_t count) {
+  if (!block_ || drawn_ == block_begin_ + block_->input.rows()) {
+    // The first block is one batch, so that a look at the data stays cheap.
+    const std::int64_t rows = block_ ? block_rows_ : plan_->batch;
+    block_.reset();
+    block_ = gather_next(std::min(rows, positions_.count - drawn_));
+    block_begin_ = drawn_;
+  }
+  const std::int64_t first = std::exchange(drawn_, drawn_ + count) - block_begin_;
+  const auto rows_of = [&](const Tensor& x) {
+    const auto values = x.host();
+    const std::span part(values.get() + first * x.cols(),
+                         static_cast<std::size_t>(count * x.cols()));
+    return Tensor(count, x.cols(), part, kOnHost);
+  };
+  return {rows_of(block_->input), rows_of(block_->target)};
 }
 
 }  // namespace data

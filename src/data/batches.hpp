@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "data/file_source.hpp"
 #include "data/order.hpp"
 #include "spiraltorch/data/data_loader.hpp"
 #include "spiraltorch/data/sample.hpp"
@@ -43,6 +44,11 @@ struct DataLoader::Plan {
         encoding(o.encoding) {}
   Plan& operator=(const Plan&) = delete;
   ~Plan() = default;
+
+  /// The number of rows that the order draws from, of a source that has `rows`.
+  [[nodiscard]] std::int64_t ordered_rows(std::int64_t rows) const {
+    return data::is_part(order) ? data::rows_to_divide(*source, rows) : rows;
+  }
 
   [[nodiscard]] static const Plan& of(const DataLoader& loader) { return *loader.plan_; }
   [[nodiscard]] static DataLoader loader(std::shared_ptr<const Plan> plan) {
@@ -81,6 +87,14 @@ class SampleJoin {
   bool is_joining_ = true;
 };
 
+/// A source of one row a sample, without weights, that reads many scattered rows together much
+/// faster than batch by batch.
+class BlockSource : public SampleSource {
+ public:
+  /// How many rows to read together.
+  [[nodiscard]] virtual std::int64_t block_rows() const = 0;
+};
+
 /// Makes one epoch's batches, one after the other, on the calling thread. The order is computed
 /// with the first.
 class BatchMaker {
@@ -98,14 +112,20 @@ class BatchMaker {
   /// False at the end.
   [[nodiscard]] bool pass_over(std::int64_t batches);
   [[nodiscard]] std::optional<Batch> gathered();
+  [[nodiscard]] Batch gather_next(std::int64_t count) const;
+  [[nodiscard]] Batch draw_from_block(std::int64_t count);
   [[nodiscard]] Sample mapped(Sample sample) const;
 
   std::shared_ptr<const DataLoader::Plan> plan_;
   std::uint32_t epoch_;
   std::vector<const SampleMap*> maps_;
+  SourcePtr source_;  // this epoch's version of the plan's source, which `stream_` refers to
   std::unique_ptr<SampleStream> stream_;
   Positions positions_;
   std::int64_t drawn_ = 0;
+  std::int64_t block_rows_ = 0;  // 0: no rows are read ahead
+  std::optional<Batch> block_;   // the samples at the positions from `block_begin_` on
+  std::int64_t block_begin_ = 0;
   bool started_ = false;
   std::atomic<bool> stopped_{false};
 };

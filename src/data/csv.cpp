@@ -7,6 +7,7 @@
 
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "data/file_source.hpp"
 #include "data/records.hpp"
 #include "data/rounding.hpp"
 #include "io/decimal.hpp"
@@ -199,8 +200,11 @@ DataLoader dataset::from_csv(const std::string& path, const Columns& inputs, con
   const char decimal = options.decimal.value_or('.');
   require(decimal == '.' || decimal == ',', Errc::invalid_value, kName,
           "decimal must be '.' or ','");
-  return DataLoader(std::make_shared<CsvSource>(
-      std::make_shared<io::StoredText>(kName, path, options.encoding), inputs, targets, options));
+  return DataLoader(data::follow_files(kName, {path}, [=](const auto& paths) {
+    return std::make_shared<CsvSource>(
+        std::make_shared<io::StoredText>(kName, paths[0], options.encoding), inputs, targets,
+        options);
+  }));
 }
 
 }  // namespace spiraltorch

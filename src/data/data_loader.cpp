@@ -161,7 +161,7 @@ DataLoader DataLoader::prefetch(std::int64_t depth) const {
 
 std::optional<std::int64_t> DataLoader::len() const {
   if (!plan_->source->sized()) return {};
-  return length(plan_->order, plan_->source->size());
+  return length(plan_->order, plan_->ordered_rows(plan_->source->size()));
 }
 
 std::optional<std::int64_t> DataLoader::num_batches() const { return batches_of(*plan_, len()); }
@@ -169,7 +169,7 @@ std::optional<std::int64_t> DataLoader::num_batches() const { return batches_of(
 std::optional<std::int64_t> DataLoader::known_num_batches() const {
   const auto size = plan_->source->known_size();
   if (!size) return {};
-  return batches_of(*plan_, length(plan_->order, *size));
+  return batches_of(*plan_, length(plan_->order, plan_->ordered_rows(*size)));
 }
 
 std::int64_t DataLoader::size() const {

@@ -95,7 +95,8 @@ std::optional<Classes> classes_of(const std::shared_ptr<const Plan>& plan, const
 }  // namespace
 
 Numbers sorted_places(const Plan& plan) {
-  const Positions places = positions(plan.order, plan.source->size(), 0);
+  const Positions places =
+      positions(plan.order, rows_to_divide(*plan.source, plan.source->size()), 0);
   Numbers out;
   out.reserve(static_cast<std::size_t>(places.count));
   for (std::int64_t i = 0; i < places.count; ++i) out.push_back(places.at(i));
@@ -153,7 +154,8 @@ Numbers held_of_classes(const Numbers& sizes, std::int64_t held) {
 
 std::pair<Numbers, Numbers> holdout_positions(const std::shared_ptr<const Plan>& plan, double share,
                                               std::uint64_t seed, std::optional<bool> stratify) {
-  const Positions places = positions(plan->order, plan->source->size(), 0);
+  const Positions places =
+      positions(plan->order, rows_to_divide(*plan->source, plan->source->size()), 0);
   const std::int64_t count = places.count;
   if (count < 2) {
     fail(Errc::invalid_value, "holdout",

@@ -3,6 +3,7 @@
 
 #include "base/json.hpp"
 #include "base/stream_path.hpp"
+#include "data/file_source.hpp"
 #include "data/records.hpp"
 #include "data/rounding.hpp"
 #include "io/json_tokenizer.hpp"
@@ -127,7 +128,9 @@ DataLoader dataset::from_jsonl(std::istream& in, const std::string& input,
 
 DataLoader dataset::from_jsonl(const std::string& path, const std::string& input,
                                const std::string& target, BadRows bad_rows) {
-  return DataLoader(std::make_shared<JsonSource>(path, input, target, bad_rows));
+  return DataLoader(data::follow_files(kName, {path}, [=](const auto& paths) {
+    return std::make_shared<JsonSource>(paths[0], input, target, bad_rows);
+  }));
 }
 
 }  // namespace spiraltorch

@@ -1,25 +1,42 @@
 #include <algorithm>
-#include <atomic>
 #include <bit>
 #include <charconv>
 #include <cstring>
 
+#include "data/batches.hpp"
+#include "data/file_source.hpp"
 #include "data/rounding.hpp"
 #include "io/bytes.hpp"
 #include "io/elements.hpp"
 #include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/sources.hpp"
-#include "system/mapped_file.hpp"
 
 namespace spiraltorch {
 namespace {
 
 using io::File;
 constexpr const char* kName = "from_npy";
-constexpr std::uint64_t kMapped = std::uint64_t{1} << 26;  // bytes
-constexpr std::uint64_t kNeighbourhood = 65536;            // Linux's fault_around_bytes
+// Reading over a gap of so many bytes costs about as much as another system call.
+constexpr std::uint64_t kLongestGap = 8192;
+constexpr std::int64_t kBlockBytes = std::int64_t{1} << 25;  // of the rows that are read together
+
+/// A row of the file, and its position in the result.
+struct WantedRow {
+  std::uint64_t number;
+  std::size_t position;
+};
+
+std::vector<WantedRow> in_file_order(std::span<const std::int64_t> numbers) {
+  std::vector<WantedRow> out(numbers.size());
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    out[i] = {static_cast<std::uint64_t>(numbers[i]), i};
+  }
+  std::ranges::sort(out, {}, &WantedRow::number);
+  return out;
+}
 
 [[noreturn]] void bad(const File& file, std::string_view message) {
   throw FormatError(kName, text(file.path(), ": ", message));
@@ -35,7 +52,8 @@ std::string_view value_of(const File& file, std::string_view header, const char*
   return header.substr(begin);
 }
 
-/// One memory-mapped array as rows.
+/// One array as rows. It is not memory-mapped: the pages would count as the process's memory, and a
+/// truncated file would end the process.
 class Array {
  public:
   explicit Array(const std::string& path) : file_(kName, path) {
@@ -44,88 +62,66 @@ class Array {
     const bool fortran = value_of(file_, header, "fortran_order").substr(0, 4) == "True";
     read_shape(value_of(file_, header, "shape"), fortran);
     const std::uint64_t bytes = static_cast<std::uint64_t>(rows * cols) * size_;
-    length_ = start_ + bytes;
-    if (file_.size() < length_) {
-      bad(file_, text("got ", file_.size(), " bytes, expected ", length_));
-    }
-    map_ = system::MappedFile(file_.descriptor(), length_);
-    if (map_.data() == nullptr) {
-      fail(Errc::io, kName, text("cannot memory-map '", path, "'"));
+    const std::uint64_t length = start_ + bytes;
+    if (file_.size() < length) {
+      bad(file_, text("got ", file_.size(), " bytes, expected ", length));
     }
   }
 
-  [[nodiscard]] Tensor gather(std::span<const std::int64_t> numbers) const {
+  [[nodiscard]] Tensor gather(std::span<const WantedRow> wanted) const {
+    Tensor out = Tensor::empty(std::ssize(wanted), cols);
+    auto* to = static_cast<float*>(host_view(*out.buffer()));
     const auto width = static_cast<std::size_t>(cols);
-    std::vector<char> bytes(numbers.size() * width * size_);
-    std::vector<Range> ranges;
-    for (const std::int64_t number : numbers) {
-      if (axes_.empty()) {
-        add(ranges, static_cast<std::uint64_t>(number) * width, width);
-        continue;
-      }
-      for (std::size_t j = 0; j < width; ++j) {
-        add(ranges, static_cast<std::uint64_t>(number) + column(j), 1);
+    const std::size_t run = axes_.empty() ? width : 1;  // adjacent elements of a row
+    const std::uint64_t stride = run * size_;
+    std::vector<char> bytes;
+    for (std::size_t j = 0; j < width; j += run) {
+      for (auto rest = wanted; !rest.empty();) {
+        // Read the next rows that are close together, with the gaps between them.
+        const auto near = rest.first(count_near(rest, stride));
+        const std::uint64_t first = near.front().number;
+        const std::size_t length = (near.back().number - first + 1) * stride;
+        bytes.resize(std::max(bytes.size(), length));
+        if (file_.read(start_ + column(j) * size_ + first * stride, bytes.data(), length) <
+            length) {
+          bad(file_, "the file became shorter after it was opened");
+        }
+
+        for (const auto& [number, position] : near) {
+          convert(bytes.data() + (number - first) * stride, {to + position * width + j, run}, j);
+        }
+        rest = rest.subspan(near.size());
+        check_interrupt();
       }
     }
-    copy(ranges, bytes);
-    forget(numbers);
-    std::vector<float> out(numbers.size() * width);
-    for (std::size_t i = 0; i < out.size(); ++i) {
-      out[i] = rounded_(read_(reinterpret_cast<unsigned char*>(bytes.data()) + i * size_, swapped_),
-                        [&] { return text("[from_npy] ", file_.path(), ", column ", i % width); });
-    }
-    return {std::ssize(numbers), cols, std::span<const float>(out), kOnHost};
+    return out;
   }
 
   std::int64_t rows = 0;
   std::int64_t cols = 1;
 
  private:
-  using Range = system::MappedFile::Range;
-
-  // Elements from `first` on, joined to the last range where they follow it.
-  void add(std::vector<Range>& ranges, std::uint64_t first, std::size_t count) const {
-    const std::size_t begin = start_ + first * size_;
-    if (!ranges.empty() && ranges.back().begin + ranges.back().bytes == begin) {
-      ranges.back().bytes += count * size_;
-    } else {
-      ranges.push_back({begin, count * size_});
+  [[nodiscard]] static std::size_t count_near(std::span<const WantedRow> wanted,
+                                              std::uint64_t stride) {
+    std::size_t count = 1;
+    while (count < wanted.size() &&
+           (wanted[count].number - wanted[count - 1].number) * stride <= stride + kLongestGap &&
+           (wanted[count].number - wanted[0].number) * stride < io::kPiece) {
+      ++count;
     }
+    return count;
   }
 
-  // Bytes of the map, copied by the system: where the file has been cut meanwhile that is an error
-  // here, while a look at the map would end the process. Where the system forbids such copies, the
-  // file is read.
-  void copy(std::span<const Range> ranges, std::span<char> to) const {
-    using Copied = system::MappedFile::Copied;
-    const Copied copied = map_.copy(ranges, to.data());
-    if (copied == Copied::cut || (copied == Copied::not_offered && !read(ranges, to.data()))) {
-      bad(file_, "the file became shorter after it was opened");
+  void convert(const char* from, std::span<float> to, std::size_t first_column) const {
+    if (is_native_float_) {
+      std::memcpy(to.data(), from, to.size_bytes());
+      return;
     }
-  }
-
-  [[nodiscard]] bool read(std::span<const Range> ranges, char* to) const {
-    return std::all_of(ranges.begin(), ranges.end(), [&](const Range& range) {
-      const std::size_t got = file_.read(range.begin, to, range.bytes);
-      to += range.bytes;
-      return got == range.bytes;
-    });
-  }
-
-  // Unmaps what was read, from time to time, so that a pass over a large file stays small; the
-  // pages remain in the system's cache. A jump maps a neighbourhood.
-  void forget(std::span<const std::int64_t> numbers) const {
-    if (length_ <= kMapped) return;
-    const std::uint64_t places = axes_.empty() ? 1 : static_cast<std::uint64_t>(cols);
-    std::uint64_t jumps = 1;
-    for (std::size_t i = 1; i < numbers.size(); ++i) {
-      if (numbers[i] != numbers[i - 1] + 1) ++jumps;
+    for (std::size_t j = 0; j < to.size(); ++j) {
+      to[j] = rounded_(
+          read_(reinterpret_cast<const unsigned char*>(from) + j * size_, swapped_),
+          [&] { return text("[from_npy] ", file_.path(), ", column ", first_column + j); });
     }
-    const std::uint64_t bytes =
-        jumps * places * kNeighbourhood + numbers.size() * static_cast<std::uint64_t>(cols) * size_;
-    if ((mapped_ += bytes) < kMapped) return;
-    mapped_ = 0;
-    map_.forget();
   }
 
   // Where the j-th number of a row stands behind the row's first, in elements.
@@ -170,6 +166,7 @@ class Array {
     }
     (void)std::from_chars(type.data() + 1, type.data() + type.size(), size_);
     swapped_ = value[1] == (std::endian::native == std::endian::little ? '>' : '<');
+    is_native_float_ = type == "f4" && !swapped_;
   }
 
   void read_shape(std::string_view value, bool fortran) {
@@ -210,17 +207,15 @@ class Array {
 
   File file_;
   std::vector<Axis> axes_;  // none: a row is contiguous
-  system::MappedFile map_;
-  std::size_t length_ = 0;
-  mutable std::atomic<std::uint64_t> mapped_{0};
   std::uint64_t start_ = 0;
   io::ReadElement read_ = nullptr;
   std::size_t size_ = 0;
   bool swapped_ = false;
+  bool is_native_float_ = false;
   data::Rounding rounded_;  // of all columns: there may be millions
 };
 
-class NpySource final : public SampleSource {
+class NpySource final : public data::BlockSource {
  public:
   NpySource(const std::string& inputs, const std::string& targets)
       : inputs_(inputs), targets_(targets) {
@@ -233,11 +228,17 @@ class NpySource final : public SampleSource {
   [[nodiscard]] std::int64_t size() const override { return inputs_.rows; }
   [[nodiscard]] Sample at(std::int64_t i) const override { return gather({&i, 1}); }
   [[nodiscard]] Batch gather(std::span<const std::int64_t> numbers) const override {
-    return {inputs_.gather(numbers), targets_.gather(numbers)};
+    const std::vector<WantedRow> wanted = in_file_order(numbers);
+    return {inputs_.gather(wanted), targets_.gather(wanted)};
   }
   [[nodiscard]] std::optional<Tensor> targets(
       std::span<const std::int64_t> numbers) const override {
-    return targets_.gather(numbers);
+    return targets_.gather(in_file_order(numbers));
+  }
+  [[nodiscard]] std::int64_t block_rows() const override {
+    constexpr std::int64_t kBookkeeping = sizeof(WantedRow) + sizeof(std::int64_t);
+    return kBlockBytes /
+           (kBookkeeping + (inputs_.cols + targets_.cols) * std::int64_t{sizeof(float)});
   }
 
  private:
@@ -248,7 +249,9 @@ class NpySource final : public SampleSource {
 }  // namespace
 
 DataLoader dataset::from_npy(const std::string& inputs, const std::string& targets) {
-  return DataLoader(std::make_shared<NpySource>(inputs, targets));
+  return DataLoader(data::follow_files(kName, {inputs, targets}, [](const auto& paths) {
+    return std::make_shared<NpySource>(paths[0], paths[1]);
+  }));
 }
 
 }  // namespace spiraltorch

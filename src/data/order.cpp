@@ -165,6 +165,14 @@ const Order* last_shuffle(const OrderList& order) noexcept {
   return one;
 }
 
+bool is_part(const OrderList& order) noexcept {
+  for (const Order* one = order.get(); one != nullptr; one = one->before.get()) {
+    const bool is_cut = one->kind == Kind::take || one->kind == Kind::skip;
+    if (is_shuffle(*one) ? one->epochs != Order::Epochs::all : !is_cut) return true;
+  }
+  return false;
+}
+
 OrderList with_cut(const OrderList& order, Order cut) {
   const auto behind = [](const OrderList& before, Order one) {
     one.before = before;

@@ -57,6 +57,8 @@ struct Positions {
 
 /// The last adapter whose order depends on the epoch; null: there is none.
 [[nodiscard]] const Order* last_shuffle(const OrderList& order) noexcept;
+/// Whether the order selects one of several parts, whose rows depend on the source's size.
+[[nodiscard]] bool is_part(const OrderList& order) noexcept;
 /// `order` and a cut, `take` or `skip`, behind it. What stands behind a shuffle keeps the samples
 /// of the first epoch, in an order of its own in the later ones: parts stay disjoint.
 [[nodiscard]] OrderList with_cut(const OrderList& order, Order cut);

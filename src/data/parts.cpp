@@ -63,11 +63,12 @@ Order order_of(const Json& settings) {
 }  // namespace
 
 DataLoader::Parts DataLoader::parts() const {
-  const SampleSource& source = *plan_->source;
+  const data::SourcePtr version = data::current_version(plan_->source);
+  const SampleSource& source = *version;
   require(source.sized(), Errc::unsupported, "parts",
           "the source has no length, and this needs samples that fit into memory");
   Parts out;
-  std::vector<std::int64_t> numbers(static_cast<std::size_t>(source.size()));
+  std::vector<std::int64_t> numbers(static_cast<std::size_t>(plan_->ordered_rows(source.size())));
   std::iota(numbers.begin(), numbers.end(), 0);
   if (!numbers.empty()) {
     Batch all = source.gather(numbers);

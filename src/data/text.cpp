@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "data/file_source.hpp"
 #include "data/records.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/unicode.hpp"
@@ -146,8 +147,10 @@ DataLoader dataset::from_text_file(const std::string& path, const TextEncoder& e
     fail(Errc::invalid_value, kName, text("width is required for a file with ", encoder.repr()));
   }
   check_width(*width);
-  return DataLoader(std::make_shared<TextFileSource>(
-      path, LineForm{encoder.clone(), std::move(targets), *width}));
+  LineForm form{encoder.clone(), std::move(targets), *width};
+  return DataLoader(data::follow_files(kName, {path}, [form = std::move(form)](const auto& paths) {
+    return std::make_shared<TextFileSource>(paths[0], form);
+  }));
 }
 
 }  // namespace spiraltorch

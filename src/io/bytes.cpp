@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 #include <istream>
+#include <optional>
 #include <vector>
 
 #include "base/interruptions.hpp"
@@ -41,7 +42,8 @@ int open_to_read(const std::string& path) {
   }
 }
 
-// Reads sequentially, which works for pipes and devices too.
+// Reads sequentially, which works for pipes and devices too. A regular file is read by offset,
+// because a forked process shares the descriptor's position.
 class Stream final : public ByteSource {
  public:
   Stream(const char* op, std::string path)
@@ -50,6 +52,7 @@ class Stream final : public ByteSource {
         descriptor_(path_ == kStandardInput ? system::kInput : open_to_read(path_)) {
     if (descriptor_ < 0) cannot_open(op_, path_);
     buffer_.resize(kPiece);
+    if (is_regular(path_) && system::own_file(path_) < 0) offset_ = 0;
   }
   ~Stream() override {
     if (descriptor_ != system::kInput) system::close(descriptor_);
@@ -61,8 +64,11 @@ class Stream final : public ByteSource {
       if (is_interruptible() && !system::is_ready(descriptor_, system::Ready::to_read)) {
         continue;
       }
-      const std::int64_t got = system::read(descriptor_, buffer_.data(), buffer_.size());
+      const std::int64_t got =
+          offset_ ? system::read_at(descriptor_, *offset_, buffer_.data(), buffer_.size())
+                  : system::read(descriptor_, buffer_.data(), buffer_.size());
       if (got >= 0) {
+        if (offset_) *offset_ += static_cast<std::uint64_t>(got);
         LongCall::read(static_cast<std::size_t>(got));
         return {buffer_.data(), static_cast<std::size_t>(got)};
       }
@@ -74,6 +80,7 @@ class Stream final : public ByteSource {
   const char* op_;
   std::string path_;
   int descriptor_;
+  std::optional<std::uint64_t> offset_;
   std::vector<char> buffer_;
 };
 

@@ -9,6 +9,7 @@ import spiraltorch as st
 from spiraltorch import dataset
 
 pa = pytest.importorskip("pyarrow", reason="Arrow streams need a producer: pip install pyarrow")
+ds, pq = pytest.importorskip("pyarrow.dataset"), pytest.importorskip("pyarrow.parquet")
 
 NUMERIC = [pa.int8(), pa.int16(), pa.int32(), pa.int64(), pa.uint8(), pa.uint16(), pa.uint32()]
 NUMERIC += [pa.uint64(), pa.float16(), pa.float32(), pa.float64()]
@@ -128,7 +129,7 @@ def test_errors():
         whole(load([[1, 2], None], pa.list_(pa.int8(), 2)))
     with pytest.raises(ValueError, match="dictionary"):
         dataset.from_arrow(pa.table({"v": pa.array([1, 2]).dictionary_encode()}), "v", "v")
-    for values in (["a"], [[1]], [None], [b"a"]):
+    for values in (["a"], [["a"]], [None], [b"a"]):
         with pytest.raises(st.FormatError, match="got type"):
             load(values)
     with pytest.raises(st.FormatError, match="record batches"):
@@ -184,3 +185,91 @@ def test_memory_is_given_back():
     del table, batches, loader
     gc.collect()
     assert pa.total_allocated_bytes() == before
+
+
+LISTS = [pa.list_, pa.large_list, pa.list_view, pa.large_list_view]
+
+
+@pytest.mark.parametrize("list_of", LISTS)
+def test_lists_of_equal_length_are_vectors(list_of):
+    rows = [[i, i + 0.5, -i] for i in range(9)]
+    grids = [[row[:2], row[1:]] for row in rows]
+    table = pa.table(
+        {
+            "v": pa.array([[7.0], *rows], list_of(pa.float32())),
+            "inside": pa.array([None, *grids], pa.list_(list_of(pa.float64()), 2)),
+            "outside": pa.array([[], *grids], list_of(pa.list_(pa.float64(), 2))),
+        }
+    ).slice(1)
+    for source in (table, pa.Table.from_batches(table.to_batches(max_chunksize=2))):
+        x, y = whole(dataset.from_arrow(source, "v", ["inside", "outside"]))
+        assert x == rows and y == [2 * (row[:2] + row[1:]) for row in rows]
+
+
+@pytest.mark.parametrize("list_of", LISTS)
+@pytest.mark.parametrize(
+    ("odd", "message"),
+    [([1], "a list of 1 elements, expected 2"), ([], "an empty list"), (None, "null")],
+)
+def test_a_list_of_another_length_is_named(list_of, odd, message):
+    column = pa.chunked_array([[[1, 2], [3, 4]], [[5, 6], odd]], list_of(pa.int8()))
+    with pytest.raises(st.FormatError, match=f"column 0 'v': row 3: got {message}"):
+        whole(dataset.from_arrow(pa.table({"v": column}), "v", "v"))
+
+
+def lazy_frame(path):
+    polars = pytest.importorskip("polars")
+    if not hasattr(polars.LazyFrame, "collect_batches"):
+        pytest.skip("this Polars cannot stream a LazyFrame")
+    return polars.scan_parquet(path)
+
+
+PARQUET_SOURCES = {
+    "path": lambda path: path,
+    "str": str,
+    "folder": lambda path: path.parent,
+    "ParquetFile": lambda path: pq.ParquetFile(path),
+    "dataset": lambda path: ds.dataset(path),
+    "filtered dataset": lambda path: ds.dataset(path).filter(ds.field("y") < 1),
+    "dataset in memory": lambda path: ds.dataset(pq.read_table(path)),
+    "scanner": lambda path: ds.dataset(path).scanner(),
+    "LazyFrame": lazy_frame,
+    "function of a table": lambda path: lambda: pq.read_table(path),
+    "function of a reader": lambda path: lambda: ds.dataset(path).scanner().to_reader(),
+    "function of batches": lambda path: lambda: pq.ParquetFile(path).iter_batches(3),
+}
+
+
+@pytest.mark.parametrize("columns", [("x", "y"), (0, 2)])
+@pytest.mark.parametrize("source", PARQUET_SOURCES)
+def test_parquet_streams_for_several_epochs(tmp_path, source, columns):
+    x, y = [[i, i / 2] for i in range(10)], [-i for i in range(10)]
+    path = tmp_path / "vectors.parquet"
+    pq.write_table(pa.table({"x": x, "other": ["text"] * 10, "y": y}), path, row_group_size=4)
+    loader = dataset.from_arrow(PARQUET_SOURCES[source](path), *columns)
+    for depth in (0, 2, 0):
+        assert whole(loader.prefetch(depth)) == (x, [[value] for value in y])
+
+
+def test_a_partitioned_folder_has_its_keys_as_columns(tmp_path):
+    table = pa.table({"x": [[1, 2], [3, 4], [5, 6]], "y": [0, 1, 1]})
+    pq.write_to_dataset(table, tmp_path, partition_cols=["y"])
+    assert whole(dataset.from_arrow(tmp_path, "x", "y")) == (
+        [[1, 2], [3, 4], [5, 6]],
+        [[0], [1], [1]],
+    )
+    assert whole(dataset.from_arrow(tmp_path, "y", "y"))[0] == [[0], [1], [1]]
+    with pytest.raises(IndexError, match="'z'"):
+        dataset.from_arrow(tmp_path, "z", "y")
+
+
+def test_a_batch_of_other_types_is_never_read_by_the_old_ones(tmp_path):
+    path = tmp_path / "rows.parquet"
+    pq.write_table(pa.table({"x": [1, 2]}), path)
+    loader = dataset.from_arrow(path, "x", "x")
+    pq.write_table(pa.table({"x": [0.5]}), path)
+    with pytest.raises(OSError, match="the columns changed"):
+        whole(loader)
+    assert whole(loader) == ([[0.5]], [[0.5]])
+    with pytest.raises(TypeError, match="a function that returns"):
+        dataset.from_arrow(lambda: [1, 2], 0, 0)

@@ -263,4 +263,23 @@ print(sum(x.shape()[0] for x, _ in {order}), peak() - before)
     assert done.returncode == 0, done.stderr
     rows, growth = map(int, done.stdout.split())
     assert rows == 100000
-    assert growth < 160000  # KiB: two maps of 64 MiB and batches
+    assert growth < 70000  # KiB: a block of 32 MiB, and the shorter last one
+
+
+@pytest.mark.parametrize("layout", ["C", "F"])
+@pytest.mark.parametrize("dtype", ["<f4", ">f4", "<i2"])
+@pytest.mark.parametrize("shape", [(3000, 3), (40, 5, 700)])
+def test_a_shuffled_array_has_the_batches_of_tensors(tmp_path, shape, dtype, layout):
+    np = pytest.importorskip("numpy")
+    x = np.random.default_rng(0).integers(0, 1000, shape).astype(dtype, order=layout)
+    y = np.arange(len(x))
+    np.save(tmp_path / "x.npy", x)
+    np.save(tmp_path / "y.npy", y)
+    files = dataset.from_npy(tmp_path / "x.npy", tmp_path / "y.npy")
+    tensors = dataset.from_tensors(x.reshape(len(x), -1).astype("f4"), y[:, None].astype("f4"))
+    for adapt in (
+        lambda loader: loader.shuffle(1).batched(7),
+        lambda loader: loader.shuffle(1).take(9).map(lambda x, y: (x, y)).batched(2, True),
+    ):
+        for found, expected in zip(adapt(files), adapt(tensors), strict=True):
+            assert all(map(np.array_equal, found, expected))

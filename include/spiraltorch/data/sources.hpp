@@ -23,7 +23,7 @@
 
 /// Sources of samples. Files are never read whole: a pass in order streams; an order that needs
 /// the length builds, once, an index of one 64-bit offset a record. Malformed content is a
-/// FormatError that names path, line and column.
+/// FormatError that names path, line and column. An epoch opens a file again if it has changed.
 namespace spiraltorch::dataset {
 
 /// Samples in memory; there may be none.
@@ -124,16 +124,16 @@ struct TableOptions {
                                                     const std::string& target = "target",
                                                     BadRows bad_rows = BadRows::raise);
 
-/// Two .npy files (1.0 to 3.0), memory-mapped: either order, any real or bool type and byte order;
+/// Two .npy files (1.0 to 3.0), read on demand: either order, any real or bool type and byte order;
 /// axes after the first are flattened. `shape_mismatch` unless they have equally many rows.
 [[nodiscard]] SPIRALTORCH_API DataLoader from_npy(const std::string& inputs,
                                                   const std::string& targets);
 
 /// Columns of record batches by the Arrow C stream interface: integers, floating-point numbers,
-/// bool and fixed-size lists of those, laid side by side and rounded to float32. The source has no
-/// length: `shuffle` needs a window. FormatError for other types, dictionaries and nulls (when
-/// their row is drawn), `out_of_range` for a column that does not exist, `io` for what the stream
-/// reports.
+/// bool and equally long lists of those, laid side by side and rounded to float32. The source has
+/// no length: `shuffle` needs a window. FormatError for other types, dictionaries, and nulls and
+/// lists of another length (when their row is drawn), `out_of_range` for a column that does not
+/// exist, `io` for what the stream reports.
 ///
 /// The stream is moved from and released here; after an error it is still the caller's. It gives
 /// one epoch: a second one throws `invalid_value`.

@@ -1,0 +1,116 @@
+"""Opens Parquet files, datasets, lazy frames and functions as Arrow streams for `from_arrow`."""
+
+from __future__ import annotations
+
+import importlib
+import itertools
+import os
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any
+
+from ._core import FormatError
+
+_BATCH_ROWS = 2048  # 6 MB of vectors of 768 numbers
+_BUFFER_BYTES = 1 << 20  # without a buffer, pyarrow reads a whole column of a row group at once
+
+
+def _pyarrow(part: str = "") -> Any:
+    try:
+        return importlib.import_module(f"pyarrow{part}")
+    except ImportError as error:
+        raise ImportError(
+            "[from_arrow] source: this needs pyarrow, as the extra spiraltorch-cpp[parquet] has it"
+        ) from error
+
+
+def _reader(schema: Any, batches: Iterable[Any]) -> Any:
+    """A stream that checks each batch, whose memory would otherwise be read as the schema says."""
+
+    def checked(batch: Any) -> Any:
+        if batch.schema.names != schema.names or batch.schema.types != schema.types:
+            old, new = ({f.name: str(f.type) for f in one} for one in (schema, batch.schema))
+            raise FormatError(f"[from_arrow] the columns changed from {old} to {new}")
+        return batch
+
+    return _pyarrow().RecordBatchReader.from_batches(schema, map(checked, batches))
+
+
+def _projected(schema: Any, wanted: list[str | int], read: Callable[[Any], Iterable[Any]]) -> Any:
+    """A stream of the wanted columns. It calls `read(schema)` when its first batch is drawn."""
+    if all(schema.names.count(column) == 1 for column in wanted):
+        schema = _pyarrow().schema([schema.field(column) for column in dict.fromkeys(wanted)])
+    return _reader(schema, itertools.chain.from_iterable(map(read, [schema])))
+
+
+def _open_parquet(file: Any) -> Any:
+    return _pyarrow(".parquet").ParquetFile(file, buffer_size=_BUFFER_BYTES, pre_buffer=False)
+
+
+def _parquet_batches(file: Any, names: list[str], groups: list[int] | None = None) -> Iterator[Any]:
+    for batch in file.iter_batches(_BATCH_ROWS, groups, names, use_threads=False):
+        yield batch if batch.schema.names == names else batch.select(names)
+
+
+def _dataset_batches(dataset: Any, schema: Any) -> Iterator[Any]:
+    """Parquet files are read one by one, because a dataset's scanner reads 1 GiB ahead."""
+    pa, datasets = _pyarrow(), _pyarrow(".dataset")
+    is_parquet = isinstance(getattr(dataset, "format", None), datasets.ParquetFileFormat)
+    try:
+        fragments = dataset.get_fragments() if is_parquet else None
+    except ValueError:  # the dataset has a filter
+        fragments = None
+    if fragments is None:
+        yield from dataset.to_batches(columns=schema.names, batch_size=_BATCH_ROWS)
+        return
+
+    for fragment in fragments:
+        keys = datasets.get_partition_keys(fragment.partition_expression)
+        groups = [group.id for group in fragment.row_groups]
+        with fragment.open() as opened:
+            file = _open_parquet(opened)
+            stored = [name for name in schema.names if name in file.schema_arrow.names]
+            for batch in _parquet_batches(file, stored, groups):
+                columns = [
+                    batch[name] if name in stored else pa.repeat(keys.get(name), len(batch))
+                    for name in schema.names
+                ]
+                yield pa.record_batch(columns, names=schema.names).cast(schema)
+
+
+def open_stream(source: Any, wanted: list[str | int]) -> Any:
+    """An object with `__arrow_c_stream__` for one epoch, with at least the wanted columns."""
+    is_function = callable(source)
+    if is_function:
+        source = source()
+    kind = type(source)
+    if hasattr(source, "__arrow_c_stream__"):
+        return source
+
+    if isinstance(source, str | bytes | os.PathLike):
+        path = os.fsdecode(source)
+        if not os.path.isdir(path):
+            return _projected(
+                _open_parquet(path).schema_arrow,
+                wanted,
+                lambda schema: _parquet_batches(_open_parquet(path), schema.names),
+            )
+        return open_stream(_pyarrow(".dataset").dataset(path, partitioning="hive"), wanted)
+    if hasattr(kind, "schema_arrow"):  # ParquetFile
+        return _projected(source.schema_arrow, wanted, lambda s: _parquet_batches(source, s.names))
+    if hasattr(kind, "get_fragments"):  # Dataset
+        return _projected(source.schema, wanted, lambda schema: _dataset_batches(source, schema))
+    if hasattr(kind, "to_reader"):  # Scanner
+        return source.to_reader()
+    if hasattr(kind, "collect_batches"):  # Polars' LazyFrame
+        return source.collect_batches(chunk_size=_BATCH_ROWS)
+
+    if is_function and isinstance(source, Iterable):
+        batches = iter(source)
+        first = next(batches, None)
+        if isinstance(first, _pyarrow().RecordBatch):
+            return _reader(first.schema, itertools.chain([first], batches))
+    raise TypeError(
+        f"[from_arrow] source: got {kind.__name__}, expected an object with __arrow_c_stream__, "
+        "the path of Parquet data, a ParquetFile, Dataset or Scanner of pyarrow, a LazyFrame, or a "
+        "function that returns one of these or at least one record batch"
+    )
