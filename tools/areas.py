@@ -33,7 +33,7 @@ AREAS = {
     "geometry": Area("geometry", "ball_view geometry* group_means lorentz* wrapped_normal"),
     "zspace": Area("zspace sot session", "paths sot text_encoders trace* transport* zspace*"),
     "nn": Area("nn optim", "copies graph_* learnable_ball losses nn* optim schedules state_files"),
-    "data": Area("data", "cells dataset* table_cells tables"),
+    "data": Area("data", "arrow_columns cells dataset* table_cells tables"),
     "train": Area("train", "fit* metrics prediction roundtable table_rules table_training train*"),
     "io": Area("io formats", "formats* reader_values"),
     "hierarchy": Area("hierarchy", "hierarchy*"),

@@ -5248,16 +5248,16 @@ def from_jsonl(path: spiraltorch.typing.AnyPath, input: str = 'input', target: s
     """
 
 def from_npy(inputs: spiraltorch.typing.AnyPath, targets: spiraltorch.typing.AnyPath) -> DataLoader:
-    """Two memory-mapped .npy files; axes after the first are flattened."""
+    """Two .npy files, read on demand; axes after the first are flattened."""
 
 def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEncoder, targets: Iterable[Tensor | float] | None = None, width: int | None = None) -> DataLoader:
     """
     Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless given. The width is the encoder's own, else twice the longest text's.
     """
 
-def from_arrow(source: spiraltorch.typing.SupportsArrowStream, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns) -> DataLoader:
+def from_arrow(source: spiraltorch.typing.SupportsArrowStream | spiraltorch.typing.AnyPath | Callable[[], Any] | Any, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns) -> DataLoader:
     """
-    Columns of any object with __arrow_c_stream__, by name or index: numbers, bool, fixed-size lists. A new stream each epoch, of unknown length.
+    Columns by name or index: numbers, bool, or lists of equal length. The source is any object with __arrow_c_stream__, the path of a Parquet file or folder, a ParquetFile, Dataset or Scanner of pyarrow, a LazyFrame, or a function that returns one of these or record batches. Each epoch opens a new stream, of unknown length.
     """
 
 class EncodedColumn:
@@ -5818,6 +5818,18 @@ class History:
 
     def curve(self) -> LearningCurve:
         """The learning curve: str() for a terminal, view() a file."""
+
+    def to_pandas(self) -> Any:
+        """
+        A data frame with a row for each epoch: the loss and each metric, those of the
+        validation with the prefix val_, and learning_rate, grad_norm and seconds.
+        """
+
+    def to_columns(self) -> dict[str, list[Any]]:
+        """
+        The table of `to_pandas` as a dict of lists, with None for missing values. It
+        needs no pandas. A hierarchy's takes the same `layout`.
+        """
 
 class FitState:
     """What callbacks see of a running fit."""

@@ -15,7 +15,7 @@ from sklearn.utils import check_random_state
 from sklearn.utils.validation import check_is_fitted
 
 from ._core import Hierarchy, PathClassifier
-from ._sklearn_metrics import Path, level_name, paths_of
+from ._sklearn_metrics import Path, labels_of, level_name, paths_of
 
 _ID = r"0|[1-9][0-9]{0,17}"  # of a node that is also a number
 
@@ -105,7 +105,7 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
             hierarchy = Hierarchy.read(hierarchy)
         if not isinstance(seed, int):
             seed = int(check_random_state(seed).randint(2**31))
-        labels = y.to_numpy() if hasattr(y, "to_numpy") else y
+        labels = labels_of(y)
         paths = paths_of(labels, self.separator, hierarchy)
         classifier = PathClassifier(**options, seed=seed)
         given = paths if hierarchy is None else [path[-1:] for path in paths]

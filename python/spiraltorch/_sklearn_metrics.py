@@ -22,10 +22,19 @@ def level_name(value: Any) -> str:
     return "" if name is None else (name if isinstance(value, float) else str(value)).strip()
 
 
+def labels_of(y: Any) -> Any:
+    """A column or a data frame as an array or a list, with a label or a row of levels each."""
+    if hasattr(y, "itercolumns"):  # a table of pyarrow
+        return list(zip(*(column.to_pylist() for column in y.itercolumns()), strict=True))
+    if hasattr(y, "to_pylist"):
+        return y.to_pylist()
+    return y.to_numpy() if hasattr(y, "to_numpy") else y
+
+
 def paths_of(y: Any, separator: str, hierarchy: Hierarchy | None = None) -> list[Path]:
     """Labels as paths: of strings with separators, of rows of levels, or of a hierarchy's nodes."""
     out = []
-    for label in y.to_numpy() if hasattr(y, "to_numpy") else y:
+    for label in labels_of(y):
         is_row = hasattr(label, "__len__") and not isinstance(label, str)
         levels = label if is_row else level_name(label).split(separator)
         path = tuple(name for name in map(level_name, levels) if name)

@@ -23,8 +23,9 @@ bool is_listing(nb::handle object) {
 }
 
 // A missing value is the empty text, and True and False are "1" and "0".
-std::string cell_of(const char* op, const char* what, nb::handle value) {
+std::string cell_of(const char* op, const char* what, nb::handle given) {
   using Kind = PyCell::Kind;
+  const nb::object value = without_arrow(given);
   const PyCell cell(value);
   if (cell.kind() == Kind::boolean) return nb::cast<bool>(value) ? "1" : "0";
   if (cell.kind() == Kind::other_float || cell.kind() == Kind::other ||
@@ -65,7 +66,7 @@ std::vector<std::string> InputReader::row(nb::handle given) {
 }
 
 st::TextRows InputReader::rows(nb::handle given) {
-  const nb::object all = arranged("rows", given);
+  const nb::object all = arranged("rows", without_arrow(given));
   if (!is_listing(all)) refuse_type(op_, what_, given, "a list with an item for each text");
   st::TextRows out;
   for (nb::handle one : all) {
@@ -107,7 +108,7 @@ st::TextRows Inputs::label_rows(nb::handle given, bool has_hierarchy) {
   const nb::object module = nb::module_::import_("spiraltorch._columns");
   const std::vector<std::string> trained = classifier_.column_names().label;
   if (!nb::hasattr(given, "tocsr"))
-    return labels.rows(module.attr("label_lists")(op_, given, trained));
+    return labels.rows(module.attr("label_lists")(op_, without_arrow(given), trained));
   const nb::object names =
       module.attr("sparse_columns")(op_, given, trained, classifier_.classes(), has_hierarchy);
   classes = nb::cast<std::vector<std::string>>(names);

@@ -30,8 +30,9 @@ bool is_text(nb::handle object) {
 }
 
 // A string or a whole number; nothing for None, NaN and pandas' NA.
-std::optional<std::string> name_of(const char* op, const std::string& where, nb::handle object) {
+std::optional<std::string> name_of(const char* op, const std::string& where, nb::handle given) {
   using Kind = PyCell::Kind;
+  const nb::object object = without_arrow(given);
   const PyCell cell(object);
   if (cell.kind() == Kind::missing) return {};
   if (cell.kind() == Kind::text || cell.kind() == Kind::integer ||
@@ -253,7 +254,7 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
   }
   Edges out(reverse);
   if (!is_edge_view(edges) && is_mapping(edges)) {
-    for (nb::handle item : edges.attr("items")()) out.add_parents(item[0], item[1]);
+    for (nb::handle item : edges.attr("items")()) out.add_parents(item[0], without_arrow(item[1]));
     return out.finish();
   }
   for (nb::handle item : source) out.add(item);

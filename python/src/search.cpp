@@ -102,8 +102,8 @@ Index::Found nearest_to(const Index& index, const Name& requested, std::int64_t 
 
 using GivenQueries = Given<"spiraltorch.typing.Points | collections.abc.Sequence[str]">;
 
-Pair nearest(const Index& index, GivenQueries requested, std::int64_t k, bool ancestors,
-             Rows rows) {
+Pair nearest(const Index& index, GivenQueries given, std::int64_t k, bool ancestors, Rows rows) {
+  const nb::object requested = without_arrow(given);
   constexpr const char* kOp = "nearest";
   const Among among = among_of(index, ancestors, std::move(rows));
   const bool is_list = PyList_Check(requested.ptr()) != 0 || PyTuple_Check(requested.ptr()) != 0;

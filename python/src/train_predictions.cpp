@@ -1,3 +1,5 @@
+#include <algorithm>
+#include <cmath>
 #include <span>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
@@ -13,6 +15,7 @@
 #include "dataset.hpp"
 #include "drawing.hpp"
 #include "lists.hpp"
+#include "tables.hpp"
 #include "train.hpp"
 #include "train_rows.hpp"
 
@@ -154,9 +157,9 @@ ConfusionMatrix confusion(const Prediction& prediction, GivenTruth targets,
     const Unlock unlock;
     return st::confusion_matrix(prediction, loader, ignore_index);
   }
-  if (has_names(targets)) {
+  if (const nb::object listed = without_arrow(targets); has_names(listed)) {
     std::vector<std::string> names;
-    for (const nb::handle name : nb::iter(targets)) {
+    for (const nb::handle name : nb::iter(listed)) {
       names.push_back(nb::cast<std::string>(nb::str(name)));
     }
     return st::confusion_matrix(prediction, names);
@@ -215,6 +218,42 @@ void bind_confusion(nb::module_& m) {
         "    The counts, with accuracy, precision and recall.");
 }
 
+// The columns have the names that Keras gives them.
+st::ResultTable table_of(const st::History& history) {
+  using Type = st::ResultTable::Type;
+  st::ResultTable table{{{"epoch", Type::integer}}};
+  std::vector<std::vector<double>> columns;
+  const auto add = [&](const std::string& name, const std::vector<double>& values) {
+    table.columns.push_back({name, Type::number});
+    columns.push_back(values);
+  };
+  const auto& epochs = history.epochs;
+  const bool is_validated = std::any_of(epochs.begin(), epochs.end(),
+                                        [](const auto& e) { return e.validation.has_value(); });
+  for (const auto& series : st::learning_curve(history).series()) {
+    add(series.name, series.training);
+    if (is_validated) add("val_" + series.name, series.validation);
+  }
+  for (const auto& [name, field] : {std::pair("learning_rate", &st::EpochStats::learning_rate),
+                                    std::pair("grad_norm", &st::EpochStats::grad_norm),
+                                    std::pair("seconds", &st::EpochStats::seconds)}) {
+    add(name, {});
+    for (const st::HistoryEntry& entry : epochs) columns.back().push_back(entry.train.*field);
+  }
+
+  table.for_each_row = [columns](const st::ResultTable::Visitor& visit) {
+    for (std::size_t epoch = 0; epoch < columns.back().size(); ++epoch) {
+      st::ResultTable::Row row{static_cast<std::int64_t>(epoch)};
+      for (const auto& column : columns) {
+        row.emplace_back(std::string_view());
+        if (!std::isnan(column[epoch])) row.back() = column[epoch];
+      }
+      visit(row);
+    }
+  };
+  return table;
+}
+
 void bind_curve(nb::module_& m) {
   nb::class_<LearningCurve> c(
       m, "LearningCurve",
@@ -238,6 +277,12 @@ void bind_curve(nb::module_& m) {
         "Returns the learning curve of the `history` that `fit` returned.");
   class_of<st::History>()
       .def("curve", st::learning_curve, "The learning curve: str() for a terminal, view() a file.")
+      .def(
+          "to_pandas", [](const st::History& h) { return frame_of(table_of(h)); },
+          "A data frame with a row for each epoch: the loss and each metric, those of the\n"
+          "validation with the prefix val_, and learning_rate, grad_norm and seconds.")
+      .def(
+          "to_columns", [](const st::History& h) { return columns_of(table_of(h)); }, kColumnsDoc)
       .def("_repr_svg_", [](const st::History& h) { return st::learning_curve(h).svg(); });
 }
 

@@ -124,3 +124,24 @@ def test_stored_pickles_load():
     for result, columns in (stored["predictions"], stored["mapping"]):
         assert result.to_columns() == columns
     assert stored["index"].search("office chair", 1)[0][0] == "13"
+
+
+@pytest.mark.parametrize("is_validated", [False, True])
+def test_a_history_has_a_row_for_each_epoch(is_validated):
+    data = st.dataset.from_tensors(st.Tensor.eye(4), st.Tensor.eye(4)).batched(2)
+    history = st.ModuleTrainer().fit(
+        st.nn.Linear(4, 4),
+        st.nn.MeanSquaredError(),
+        data,
+        3,
+        data if is_validated else None,
+        metrics="r2",
+        progress=False,
+    )
+    columns = history.to_columns()
+    assert history.to_pandas().to_dict("list") == columns
+    assert columns["epoch"] == [0, 1, 2]
+    assert columns["loss"] == [train.mean_loss for train, _ in history]
+    assert columns["learning_rate"] == [train.learning_rate for train, _ in history]
+    expected = [valid.metrics["r2"] for _, valid in history] if is_validated else None
+    assert columns.get("val_r2") == expected
