@@ -48,7 +48,7 @@ def test_predictions_have_the_form_of_the_labels(form):
 @pytest.mark.parametrize("form", ["paths", "levels"])
 def test_the_tools_of_scikit_learn(form):
     y = FORMS[form]
-    pipeline = make_pipeline(FunctionTransformer(np.char.lower), HierarchicalClassifier())
+    pipeline = make_pipeline(FunctionTransformer(np.copy), HierarchicalClassifier())
     search = GridSearchCV(
         pipeline,
         {"hierarchicalclassifier__dim": [32, 64]},
