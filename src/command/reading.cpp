@@ -113,7 +113,9 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   add("--encoding", "NAME",
       "the text encoding, such as windows-1252 (UTF-8 and UTF-16 are detected)",
       into.options.encoding, word);
-  command.add_flag("--reverse", into.options.reverse, "the first column is the parent")
+  command
+      .add_flag("--reverse", into.options.reverse,
+                "turn the edges round: the first column is the parent")
       ->group(kReading);
   command.add_flag("--lengths", into.lengths, "read Newick branch lengths as edge weights")
       ->group(kReading);

@@ -253,7 +253,7 @@ void check_options(const char* op, const Format& format, const TableOptions& opt
   };
   const TableOptions::Keys& keys = options.keys;
   check(!keys.children.empty(), "children", "jsontree yaml");
-  check(format.graph && !keys.id.empty(), "id", "jsontree");
+  check(format.graph && !keys.id.empty(), "id", "jsontree xmltree");
   check(format.graph && !keys.label.empty(), "label", "jsontree");
   check(format.graph && !options.language.empty(), "language", "turtle rdfxml jsonld");
   check(options.quote.value_or('"') != '"', "quotechar", "csv");

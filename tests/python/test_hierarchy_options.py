@@ -372,7 +372,7 @@ def test_a_region_called_na_stays_where_another_marker_is_in_use(write):
     [
         ("id,path / 1,A / 2,A > B / 2,A > C", "t.csv"),
         ("id,path / 1,A / 1,A > B / 2,A > C", "t.csv"),
-        ('{"name":"R","children":[{"name":"A","id":"1"},{"name":"B","id":"2"}]}', "t.json"),
+        ('{"name":"R","children":[{"name":"A","id":"1"},{"name":"B"}]}', "t.json"),
     ],
 )
 def test_ids_that_do_not_identify_the_nodes_are_refused(write, table, name):

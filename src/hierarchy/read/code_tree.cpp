@@ -204,6 +204,9 @@ class CodeTreeFinder {
     for (string_view& key : keys_) key = without_padding(key);
     index_keys();
     const std::vector<std::size_t> levels = find_padded_levels();
+    for (std::size_t length = 1; length < levels.size(); ++length) {
+      if (levels[length] == length) out_.level_lengths.push_back(length);
+    }
     for (std::size_t i = 0; i < keys_.size(); ++i) {
       check_interrupt();
       const string_view key = keys_[i];

@@ -15,8 +15,9 @@ struct CodeTree {
   std::size_t direct = 0;               ///< codes whose parent is on the level just above
   /// Codes that skip a level, or have neither a parent nor children.
   std::vector<std::int32_t> doubtful{};
-  bool is_serial = false;  ///< they count up as row numbers do: 9, 10, 11
-  bool is_padded = false;  ///< they have one width, and end in zeros
+  bool is_serial = false;                    ///< they count up as row numbers do: 9, 10, 11
+  bool is_padded = false;                    ///< they have one width, and end in zeros
+  std::vector<std::size_t> level_lengths{};  ///< inferred for padded codes, without the padding
 };
 
 /// `codes` are distinct, and in the order of their file.

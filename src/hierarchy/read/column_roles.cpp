@@ -159,7 +159,7 @@ Role extract_role(Words& words) {
 }
 
 // "reports to", "belongs to unit", "upper unit": a phrase that names a parent, and perhaps what
-// that is.
+// that is. Whatever follows "reports to" is a superior: "reports to senior post".
 bool names_parent(const Words& words) {
   if (words.size() > 1 && is_listed(kAbove, words[0]) && is_entity(words.back())) return true;
   // the shortest phrase that a noun may follow, which excludes "is a"
@@ -170,7 +170,9 @@ bool names_parent(const Words& words) {
     if (!is_listed(kParentNames, phrase)) continue;
     const std::string rest =
         join({words.begin() + static_cast<std::ptrdiff_t>(i) + 1, words.end()}, "");
-    if (rest.empty() || (i > 0 && phrase.size() >= kPhrase && is_entity(rest))) return true;
+    const bool is_kind =
+        is_entity(rest) || (phrase.starts_with("report") && !is_listed(kAbout, words.back()));
+    if (rest.empty() || (i > 0 && phrase.size() >= kPhrase && is_kind)) return true;
   }
   return false;
 }

@@ -93,6 +93,19 @@ double ColumnStats::found(std::size_t column, std::size_t among) const {
   return seen.empty() ? 0.0 : static_cast<double>(there) / static_cast<double>(seen.size());
 }
 
+bool ColumnStats::is_found_but_for_mark(std::size_t column, std::size_t among) const {
+  std::string_view mark;
+  for (const std::string_view v : sets_[column]) {
+    if (sets_[among].contains(v) || means_no_parent(v)) continue;
+    if (!mark.empty() || has_digit(v)) return false;
+    mark = v;
+  }
+  const std::size_t found = count_rows([&](std::size_t r) {
+    return value(r, column) != value(r, among) && sets_[among].contains(value(r, column));
+  });
+  return !mark.empty() && found >= count(column, mark);
+}
+
 bool ColumnStats::determines(std::size_t column, std::size_t of) const {
   std::unordered_map<std::string_view, std::string_view> with;
   std::unordered_set<std::string_view> several;

@@ -60,6 +60,10 @@ class ColumnStats {
   [[nodiscard]] bool is_key(std::size_t column) const {
     return columns_[column].distinct == rows();
   }
+  /// Whether it is a key but for a few repeated records, such as those of a job share.
+  [[nodiscard]] bool is_nearly_key(std::size_t column) const {
+    return columns_[column].filled == rows() && 5 * columns_[column].distinct >= 4 * rows();
+  }
   /// Whether at least 90% of the records have a value.
   [[nodiscard]] bool is_filled(std::size_t column) const {
     return 10 * columns_[column].filled >= 9 * rows();
@@ -71,6 +75,9 @@ class ColumnStats {
   /// The fraction of the column's distinct values, without those that mark a root, that appear in
   /// `among` as well.
   [[nodiscard]] double found(std::size_t column, std::size_t among) const;
+  /// Whether all of the column's values appear in `among`, but for one word in a few records, which
+  /// may mark the roots: "XX", "Board".
+  [[nodiscard]] bool is_found_but_for_mark(std::size_t column, std::size_t among) const;
   [[nodiscard]] bool overlap(std::size_t one, std::size_t other) const {
     return found(one, other) > 0 || found(other, one) > 0;
   }

@@ -18,7 +18,9 @@ bool is_row_index(const Evidence& e, std::size_t c) {
     return false;
   }
   for (std::size_t other = 0; other < e.sample.columns(); ++other) {
-    if (other != c && e[other].whole && e.found(other, c) > 0) return false;
+    const bool refers =
+        e[other].whole ? e.found(other, c) > 0 : !untitled && e.is_found_but_for_mark(other, c);
+    if (other != c && refers) return false;
   }
   return true;
 }
@@ -85,7 +87,11 @@ std::optional<Link> find_leader_link(const Evidence& e, std::size_t p) {
   const std::size_t c = links[0].child;
   const bool holding =
       e.words[p].has("owner") && (e.words[c].has("company") || e.words[c].has("organi"));
-  if (holding || (!e[p].numbers && e.found(p, c) >= 0.5)) return {};
+  // Numbered leaders may equal the records' numbers by chance, but then do not form a tree.
+  const bool names_records =
+      e[p].numbers ? e.marks_roots(p) && e[p].distinct < e[p].filled && is_certain_link(e, links[0])
+                   : e.found(p, c) >= 0.5;
+  if (holding || names_records) return {};
   return links[0];
 }
 
@@ -94,6 +100,7 @@ struct LinkScore {
   bool is_linked;        // most parents are among the children
   bool may_name_nodes;   // the children are neither attributes nor amounts
   bool holds_all_names;  // they are unique names, and nearly all parents are among them
+  bool may_be_ids;  // unlike a row index or a measurement, among which small numbers are found too
   bool has_child_title;
   bool has_same_stem;  // taxid, parent_taxid
   bool is_key;
@@ -105,8 +112,28 @@ struct LinkScore {
   auto operator<=>(const LinkScore&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
-// `children` have the title of children, and `ids` says whether a key has that of an id.
-LinkScore score_link(const Evidence& e, const Link& l, const Columns& children, bool ids) {
+// Whether the children may identify the records: they hardly repeat, or only with the same parent.
+bool identifies_records(const Evidence& e, const Link& l) {
+  return e.is_nearly_key(l.child) ||
+         (e[l.child].filled == e.rows() && e[l.child].distinct > e[l.parent].distinct &&
+          !e.find_conflict(l.child, l.parent));
+}
+
+// Whether a key with the title of an id is a likelier target of the parents than these children,
+// which have no such title. It is not if it holds none of the parents, and they hold nearly all.
+bool has_likelier_ids(const Evidence& e, const Link& l) {
+  constexpr double kNearly = 0.9;
+  const bool holds_all =
+      (e.found(l.parent, l.child) >= kNearly || e.is_found_but_for_mark(l.parent, l.child)) &&
+      identifies_records(e, l);
+  return e.any_column([&](std::size_t c) {
+    return e.words[c].is_id() && e.words[c].role != Role::parent && e.is_key(c) &&
+           (!holds_all || e[c].whole || e.found(l.parent, c) > 0);
+  });
+}
+
+// `children` have the title of children.
+LinkScore score_link(const Evidence& e, const Link& l, const Columns& children) {
   constexpr double kNearly = 0.9;
   const ColumnTitle &child = e.words[l.child], &parent = e.words[l.parent];
   const double found = e.found(l.parent, l.child);
@@ -120,11 +147,13 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children, 
   const bool other =
       e[l.child].whole &&
       ((child.role != Role::child && named && e.words[children[0]].kind == parent.kind) ||
-       (ids && unnamed));
+       (unnamed && has_likelier_ids(e, l)));
 
   // Histories and translations have several records per id.
   const bool is_titled = child.is_id() && parent.role == Role::parent;
-  const bool linked = found >= 0.5 && !other && (key || !e[l.child].whole || is_titled);
+  const bool is_amount = e[l.child].whole || e.is_measurement(l.child);
+  const bool linked =
+      found >= 0.5 && !other && (!is_amount || is_titled || identifies_records(e, l));
 
   // A parent column of no stated kind usually holds ids, while small numbers occur among prices
   // too.
@@ -133,6 +162,7 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children, 
   return {.is_linked = linked,
           .may_name_nodes = !child.is_attribute && !amount,
           .holds_all_names = found >= kNearly && key && !e[l.child].whole && !refers_to_ids(e, l),
+          .may_be_ids = !linked || (!e.title(l.child).empty() && !e.is_measurement(l.child)),
           .has_child_title = child.role == Role::child && child.is_edge_end == parent.is_edge_end,
           .has_same_stem = same,
           .is_key = key,
@@ -146,10 +176,7 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children, 
 
 std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   const Columns children = e.with_role(Role::child);
-  const bool ids = e.any_column([&](std::size_t c) {
-    return e.words[c].is_id() && e.words[c].role != Role::parent && e.is_key(c);
-  });
-  const auto score = [&](const Link& link) { return score_link(e, link, children, ids); };
+  const auto score = [&](const Link& link) { return score_link(e, link, children); };
 
   std::vector<Link> out;
   for (const std::size_t p : parents) {
@@ -161,7 +188,12 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
     if (best) out.push_back(*best);
   }
   const auto order = [&](const Link& l) {
-    return std::tuple(links_records(e, l), e.words[l.parent].kind != NameKind::label, score(l));
+    // Beside a column of the parents' ids, their labels need an exact key to come first.
+    const bool is_second =
+        std::ranges::any_of(parents, [&](std::size_t p) { return e.find_label(p) == l.parent; });
+    const LinkScore own = score(l);
+    return std::tuple(links_records(e, l) && (own.is_key || !is_second),
+                      own.is_linked && !is_second, e.words[l.parent].kind != NameKind::label, own);
   };
   std::ranges::stable_sort(out, std::greater(), order);
   return out;

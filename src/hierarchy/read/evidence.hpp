@@ -80,11 +80,15 @@ struct Evidence : Header, ColumnStats {
   [[nodiscard]] std::string describe_columns() const;
 };
 
-/// Whether a link connects the records themselves: its children are a key, and most parents are
-/// among them. A staff table may also contain the departments' tree, which is not such a link.
+/// Whether a link connects the records themselves: its children are nearly a key, and most
+/// parents are among them. A staff table may also contain the departments' tree, which is not such
+/// a link.
 [[nodiscard]] inline bool links_records(const Evidence& e, const Link& link) {
-  return e.found(link.parent, link.child) >= 0.5 && e.is_key(link.child);
+  return e.found(link.parent, link.child) >= 0.5 && e.is_nearly_key(link.child);
 }
+
+/// Whether numbers under a title that says nothing are parents beyond doubt.
+[[nodiscard]] bool is_certain_link(const Evidence& e, const Link& link);
 
 /// Pairs each column of parents with its likeliest column of children; the best link comes first.
 [[nodiscard]] std::vector<Link> rank_links(const Evidence& e, const Columns& parents);

@@ -126,20 +126,21 @@ Columns find_referring_columns(const Evidence& e) {
   constexpr double kNearly = 0.9;
   Columns keys = e.compared(), out, levels;
   std::erase_if(keys, [&](std::size_t c) {
-    return !e.is_key(c) || e.is_measurement(c) || e.words[c].role == Role::parent;
+    return !e.is_nearly_key(c) || e.is_measurement(c) || e.words[c].role == Role::parent;
   });
   for (const std::size_t p : e.compared()) {
     const Role role = e.words[p].role;
     const bool level = role == Role::level;
-    if (role == Role::child || role == Role::relation || role == Role::weight ||
+    const bool is_constant = e[p].distinct == 1 && e[p].filled == e.rows();
+    if (role == Role::child || role == Role::relation || role == Role::weight || is_constant ||
         (e.is_key(p) && !e.any_value(p, is_missing_value))) {
       continue;
     }
     const bool refers = std::ranges::any_of(keys, [&](std::size_t c) {
       const Link link{c, p};
-      return c != p && e.found(p, c) >= kNearly && is_acyclic(e, link) &&
-             !refers_to_itself(e, link) && !(level && e.has_equal_cells(c, p)) &&
-             !are_levels_of_a_path(e, link) &&
+      return c != p && (e.found(p, c) >= kNearly || e.is_found_but_for_mark(p, c)) &&
+             is_acyclic(e, link) && !refers_to_itself(e, link) &&
+             !(level && e.has_equal_cells(c, p)) && !are_levels_of_a_path(e, link) &&
              (!e[c].numbers || has_same_stem(e, link) ||
               (may_refer(e, p) && is_certain_link(e, link)));
     });
@@ -155,7 +156,10 @@ Columns find_referring_columns(const Evidence& e) {
 // 1, 2, 3 …, but do not always point to an earlier record and end at a root.
 bool is_certain_link(const Evidence& e, const Link& link) {
   constexpr std::size_t kFewestParents = 3, kSparse = 5;
-  if (e.found(link.parent, link.child) < 1 || !is_acyclic(e, link)) return false;
+  if (e.found(link.parent, link.child) < 1) {  // amounts have no word in their place
+    return e.is_found_but_for_mark(link.parent, link.child) && is_acyclic(e, link);
+  }
+  if (!is_acyclic(e, link)) return false;
   std::size_t largest = 0;
   bool rises = true, nested = true;  // 11 and 12 below 1
   for (std::size_t r = 0; r < e.rows(); ++r) {

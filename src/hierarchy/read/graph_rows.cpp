@@ -217,12 +217,8 @@ class GraphRows {
   // Edges of a drawn graph may point up or down. A relation such as "is a" decides; otherwise the
   // side with more distinct nodes is the children.
   void orient_edges(const GraphTable& table, bool reverse) {
-    // Some formats say which end is the parent.
-    if (table.ends() == GraphTable::Ends::known) {
-      if (!reverse) return;
-      refuse_graph(table, "reverse=True",
-                   "reverse=False: its edges specify which end is the parent");
-    }
+    // Some formats say which end is the parent. They are turned once the nodes have their names.
+    if (table.ends() == GraphTable::Ends::known) return;
 
     // Count the nodes at each end of the edges whose direction is open.
     const bool undirected = table.ends() == GraphTable::Ends::undirected && !reverse;

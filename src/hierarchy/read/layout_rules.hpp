@@ -23,6 +23,14 @@ using Rule = Match(const Evidence&);
 /// Applies `reverse` to the result of a rule, and completes its levels.
 void complete_layout(const Evidence& e, TableLayout& layout);
 
+// reverse.cpp
+/// `detect_layout` for the option `reverse`, whose result may have `is_turned` set.
+[[nodiscard]] TableLayout detect_reversed_layout(const Evidence& e);
+/// Whether a detected layout has the parents before their children, as `reverse` says.
+[[nodiscard]] bool has_parents_first(const TableLayout& layout);
+/// The options that turn the edges of such a layout round.
+[[nodiscard]] std::string options_to_turn(const TableLayout& layout);
+
 // given_layout.cpp
 /// The layout that `options.layout` or `options.columns` states, with the other given roles.
 [[nodiscard]] TableLayout given_layout(const Evidence& e, const ReadOptions& options);
@@ -130,8 +138,6 @@ Rule match_foreign_key;
 /// A column of numbers, other than `except`, that could hold parents or could hold prices.
 [[nodiscard]] std::optional<Link> find_doubtful_link(const Evidence& e,
                                                      std::optional<std::size_t> except = {});
-/// Whether numbers under a title that says nothing are parents beyond doubt.
-[[nodiscard]] bool is_certain_link(const Evidence& e, const Link& link);
 /// "make_id" beside "car_id": whether the parents are ids of another kind of thing.
 [[nodiscard]] bool refers_elsewhere(const Evidence& e, const Link& link);
 

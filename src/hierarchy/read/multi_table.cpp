@@ -142,7 +142,8 @@ class JoinedTrees {
     }
     const std::vector<std::string>& shape = alone.report().warnings;
     for (const std::string& warning : parts.report.warnings) {
-      if (std::find(shape.begin(), shape.end(), warning) == shape.end()) {
+      const std::string finding = warning.substr(0, warning.find('?'));  // without the advice
+      if (std::ranges::none_of(shape, [&](auto& one) { return one.starts_with(finding); })) {
         report.warnings.push_back(warning);
       }
     }

@@ -69,9 +69,22 @@ HierarchyBuilder CodeRows::finish() {
     parent == CodeTree::kRoot ? builder_.root(code) : builder_.distinct_edge(code, parent);
   }
   if (!tree.doubtful.empty()) {
+    std::string inferred;
+    for (const std::size_t length : tree.level_lengths) {
+      inferred += text(
+          inferred.empty()
+              ? ". The codes seem padded with zeros, and their levels were inferred to end after "
+              : ", ",
+          length);
+    }
+    if (!inferred.empty()) {
+      inferred +=
+          " digits. If that is wrong, add a column with each level's prefix of the code, and pass "
+          "these as columns with layout='levels'";
+    }
     builder_.add_warning(tree.doubtful.size(), " of ", tree.parents.size(), " codes, such as '",
                          shown(builder_.names()[tree.doubtful[0]]),
-                         "', skip a level or have neither a parent nor children");
+                         "', skip a level or have neither a parent nor children", inferred);
   }
   finish_statements();
   return std::move(builder_);

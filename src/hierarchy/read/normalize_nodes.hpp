@@ -65,7 +65,8 @@ void keep_direct_edges(HierarchyBuilder& builder);
 [[nodiscard]] bool is_transitive_closure(const HierarchyBuilder& builder, std::int64_t fewest);
 
 /// Adds the warnings of a report: names that differ only in case, spacing or Unicode form, a
-/// hierarchy that looks upside down or torn apart.
-void add_warnings(HierarchyBuilder& builder);
+/// hierarchy that looks upside down or torn apart. `remedy` is the advice for the former.
+void add_warnings(HierarchyBuilder& builder,
+                  std::string_view remedy = "reverse=True takes the first name for the parent");
 
 }  // namespace spiraltorch::read

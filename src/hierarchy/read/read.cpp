@@ -54,11 +54,13 @@ void report_on(HierarchyReport& report, std::size_t skip, const io::Skipped& ski
                                  "edges have weight 1"));
 }
 
-[[noreturn]] void fail_empty(const TableOrigin& origin) {
+[[noreturn]] void fail_empty(const TableOrigin& origin, const std::string& advice = {}) {
   fail(Errc::empty_input, origin.op,
        text(origin.path, origin.path.empty() ? "" : ": ",
-            "no edges: a hierarchy needs at least one edge between two nodes"));
+            "no edges: a hierarchy needs at least one edge between two nodes", advice));
 }
+
+constexpr const char* kUndoReverse = "Leave out reverse (--reverse) to turn it back";
 
 std::string edge_columns(const TableLayout& layout) {
   const read::Header header{.titles = layout.titles};
@@ -114,18 +116,24 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
     sample.refuse_file(text("relation '", shown(layout.given_relations[0]), "'"),
                        "one of those in the table");
   }
-  if (builder.edges().empty()) fail_empty({sample.op(), sample.path()});
+  if (builder.edges().empty()) {
+    fail_empty({sample.op(), sample.path()},
+               text(". The table was read as: ", layout.text(),
+                    ". To read other columns, pass columns=(child, parent) (--columns)"));
+  }
 
   // Keep the direct edges from child to parent, and the texts of the table.
   if (layout.kind == TableLayout::Kind::pairs && !layout.is_closure)
     read::warn_of_missing_rows(builder, layout);
   if (layout.has_children) reverse_edges(builder);
   if (layout.is_closure) read::keep_direct_edges(builder);
+  if (layout.is_turned) reverse_edges(builder);
   read::complete_schemes(layout, builder);
   read::show_table_texts(sample, layout, builder.names());
 
   // Check the result where the layout was uncertain.
-  if (layout.among_records && !layout.given) refuse_unknown_parents(sample, layout, builder);
+  if (layout.among_records && !layout.given && !layout.is_turned)
+    refuse_unknown_parents(sample, layout, builder);
   if (layout.by_position) {
     refuse_inverted(sample, layout, builder);
     read::warn_of_unrelated_columns(builder);
@@ -141,7 +149,19 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
   if (!layout.own_records)
     builder.report().records_without_node += builder.report().duplicate_edges;
   read::record_ids(builder);
-  read::add_warnings(builder);
+  if (layout.ignores_reverse) {
+    builder.add_warning(
+        "reverse has no effect, because the parents come first already. To turn the edges round, "
+        "pass ",
+        read::options_to_turn(layout));
+  }
+  if (layout.is_turned) {
+    read::add_warnings(builder, kUndoReverse);
+  } else if (read::has_parents_first(layout)) {
+    read::add_warnings(builder, "To turn it round, pass " + read::options_to_turn(layout));
+  } else {
+    read::add_warnings(builder);
+  }
   return builder;
 }
 
@@ -159,8 +179,15 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
         "to confirm that, or format='paths' if the lines lead down from roots");
   }
   if (table.is_mapping()) read::warn_of_keys_among_items(builder);
+  if (const std::string warning = table.warning(); !warning.empty()) builder.add_warning(warning);
   read::record_ids(builder);
-  read::add_warnings(builder);
+  if (options.reverse && table.ends() == io::GraphTable::Ends::known) {
+    reverse_edges(builder);
+    builder.report().read_as += ", turned round";
+    read::add_warnings(builder, kUndoReverse);
+  } else {
+    read::add_warnings(builder);
+  }
   return builder;
 }
 
@@ -174,7 +201,9 @@ HierarchyBuilder read_paths(const TableOrigin& origin, io::TableHead& sample, io
                           io::stripped(record->text(layout.child)), record->place().line};
   };
   sample.rewind(layout.skip);
-  const std::string title = layout.text();
+  TableLayout unturned = layout;  // `read_graph` turns the edges, and says so
+  unturned.is_turned = false;
+  const std::string title = unturned.text();
   const auto paths =
       io::open_path_cells({origin.op, origin.path, nullptr, {.code = origin.code}, title},
                           {layout.dialect, layout.alias.has_value(), next});
@@ -208,7 +237,8 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
                         const ReadOptions& options) {
   if (sample.rows() == 0) fail_empty(origin);
   const read::Evidence evidence(sample, options);
-  TableLayout layout = read::detect_layout(evidence);
+  TableLayout layout =
+      options.reverse ? read::detect_reversed_layout(evidence) : read::detect_layout(evidence);
   const bool is_paths = layout.kind == TableLayout::Kind::paths && layout.levels.empty();
   const bool has_roles = layout.label || layout.id || layout.definition() ||
                          layout.has_statements() || !layout.prefix.empty();

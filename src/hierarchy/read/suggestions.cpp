@@ -292,6 +292,8 @@ std::string suggest_options(const Evidence& e) {
 }
 
 ReadOptions repeating_options(const Evidence& e, const TableLayout& layout) {
+  if (layout.is_turned) return e.options;
+
   // Given columns are read strictly, so odd weights and records without a child need a trial.
   const bool is_lenient =
       layout.kind == Kind::pairs && (layout.weight || e[layout.child].filled < e.rows());

@@ -80,6 +80,7 @@ std::string TableLayout::text() const {
   }
   for (std::size_t i = 1; i < parents.size(); ++i) out += " and " + name(parents[i]);
   if (is_closure) out += ", a closure" + (depth ? " with distance " + name(*depth) : "");
+  if (is_turned) out += ", turned round";
 
   // The columns with other roles.
   if (label) out += ", label " + name(*label);

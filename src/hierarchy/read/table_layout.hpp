@@ -59,6 +59,8 @@ struct TableLayout {
   bool is_closure = false;     ///< the parents are all ancestors, and `depth` is their distance
 
   bool has_children = false;      ///< `parents` holds the children of each record instead
+  bool is_turned = false;         ///< the edges are turned round after they have been read
+  bool ignores_reverse = false;   ///< `reverse` was given, but the parents come first anyway
   bool direction_stated = false;  ///< titles say which name is the parent, whatever relations say
   int relations = 0;              ///< rank of the relations that are read; 0: all
   std::vector<std::string> given_relations{};  ///< relations to read instead, by name

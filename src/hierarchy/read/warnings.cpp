@@ -122,11 +122,10 @@ void warn_of_spellings(HierarchyBuilder& builder) {
   }
 }
 
-void warn_of_shape(const Shape& shape, HierarchyReport& report) {
+void warn_of_shape(const Shape& shape, std::string_view remedy, HierarchyReport& report) {
   if (shape.is_inverted()) {
-    report.warnings.push_back(
-        text(shape.roots, " of ", shape.nodes, " nodes are roots and ", shape.leaves,
-             " are leaves: is it upside down? reverse=True takes the first name for the parent"));
+    report.warnings.push_back(text(shape.roots, " of ", shape.nodes, " nodes are roots and ",
+                                   shape.leaves, " are leaves: is it upside down? ", remedy));
   } else if (shape.is_scattered()) {
     report.warnings.push_back(
         text(shape.roots, " of ", shape.nodes,
@@ -302,11 +301,11 @@ void warn_of_childless_roots(HierarchyBuilder& builder) {
                       " roots have no children: their column may hold two levels");
 }
 
-void add_warnings(HierarchyBuilder& builder) {
+void add_warnings(HierarchyBuilder& builder, std::string_view remedy) {
   const std::size_t before = builder.report().warnings.size();
   warn_of_look_alikes(builder.names(), builder.report());
   if (builder.report().warnings.size() == before) warn_of_spellings(builder);
-  warn_of_shape(shape_of(builder), builder.report());
+  warn_of_shape(shape_of(builder), remedy, builder.report());
   warn_of_mojibake(builder);
 }
 

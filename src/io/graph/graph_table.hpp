@@ -69,6 +69,8 @@ class GraphTable : public Table {
   [[nodiscard]] virtual bool is_mapping() const noexcept { return false; }
   /// Whether the lines, taken for edges that lead up, may also be paths that lead down.
   [[nodiscard]] virtual bool may_be_paths() const noexcept { return false; }
+  /// A doubt about the reading, or an empty text; valid once `next` has returned false.
+  [[nodiscard]] virtual std::string warning() const { return {}; }
   /// Whether the names are IRIs.
   [[nodiscard]] virtual bool is_rdf() const noexcept { return false; }
   /// Whether the nodes are SKOS concepts; valid once `next` has returned false.

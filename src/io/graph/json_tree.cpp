@@ -149,7 +149,10 @@ class JsonTreeTable final : public NestedTable {
     const std::string key = json_key(json_.name());
     const std::size_t further = holds == Open::Holds::names ? kFurther : 0;
     const auto offer_id = [&, node = node](std::size_t rank) {
-      if (given_.id.empty()) set_id(node, json_.text(), rank);
+      if (!given_.id.empty()) return;
+      set_id(node, json_.text(), rank);
+      if (rank < id_rank_) id_key_ = json_.name();
+      id_rank_ = std::min(rank, id_rank_);
     };
     const auto offer_name = [&, node = node](std::size_t rank) {
       if (given_.label.empty()) set_name(node, json_.text(), rank);
@@ -210,6 +213,7 @@ class JsonTreeTable final : public NestedTable {
   std::unordered_map<std::int32_t, std::vector<std::string>> label_parts_;  // of the open nodes
   std::vector<Open> open_;
   std::string place_;
+  std::size_t id_rank_ = std::string::npos;  // of `id_key_`
 };
 
 }  // namespace

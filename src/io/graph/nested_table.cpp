@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/shown.hpp"
 #include "base/strings.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -56,6 +57,42 @@ bool NestedTable::ids_name_nodes() const {
     }
   }
   return true;
+}
+
+// Every node needs the id that the user has named, except a root, whose name can stand for it.
+void NestedTable::check_given_ids() {
+  Texts ids;
+  for (const Node& node : nodes_) ids.insert(text(node.id));
+  for (Node& node : nodes_) {
+    if (node.id.size > 0 || is_nameless(node)) continue;
+    if (node.parent != kNoNode || !node.has_children || !ids.insert(text(node.name)).second) {
+      set_line(node.line);
+      refuse("a node without an id", "an id for each, or no option id");
+    }
+    node.id = node.name;
+  }
+}
+
+// An id that recurs with the same name is probably one node with several parents. Ids that only
+// number siblings recur with other names.
+void NestedTable::warn_of_recurring_ids() {
+  std::unordered_map<std::string_view, std::string_view> names;
+  std::vector<std::string_view> same, other;
+  for (const Node& node : nodes_) {
+    if (node.id.size == 0 || node.name.size == 0 || same_as_parent(node)) continue;
+    const auto [first, is_new] = names.emplace(text(node.id), text(node.name));
+    if (!is_new) (first->second == text(node.name) ? same : other).push_back(first->first);
+  }
+  if (needs_ids_ && !other.empty()) {
+    warning_ = spiraltorch::text(
+        "ids with several names, such as '", shown(other[0]),
+        "', are read as one node each: leave out id if they only number siblings");
+  } else if (!needs_ids_ && !id_key_.empty() && !same.empty() && same.size() >= other.size()) {
+    warning_ = spiraltorch::text(
+        "ids recur with the same name, such as '", shown(same[0]),
+        "', and each occurrence is read as a node of its own. If they are one node, pass id='",
+        shown(id_key_), "' (--id-column)");
+  }
 }
 
 // An unnamed element is a node only if it has children. The children of an unnamed root become
@@ -129,13 +166,14 @@ bool NestedTable::read() {
     read_nodes();
     check_names();
     resolve_references();
-    if (ids_name_nodes()) {
+    if (needs_ids_) check_given_ids();
+    const bool are_unique = ids_name_nodes();
+    if (!are_unique) warn_of_recurring_ids();
+    if (are_unique || needs_ids_) {
       names_ = Names::keys;
-    } else if (needs_ids_) {
-      refuse("a node without an id, or two with the same", "an id for each, or no option id");
     } else if (has_references_) {
       refuse("lists that name children of which some have no id, or the same one",
-             "an id or a name of its own for each object");
+             "an id or a name of its own for each object, or id= if equal ids are one node");
     }
     is_parsed_ = true;
   }

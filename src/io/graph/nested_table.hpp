@@ -19,6 +19,7 @@ namespace spiraltorch::io {
 class NestedTable : public GraphTable {
  public:
   [[nodiscard]] Names node_names() const noexcept final { return names_; }
+  [[nodiscard]] std::string warning() const final { return warning_; }
 
  protected:
   static constexpr std::int32_t kNoNode = -1;
@@ -52,6 +53,7 @@ class NestedTable : public GraphTable {
   /// Whether the children of an unnamed node move up to its parent. Otherwise it is an error.
   bool skips_unnamed_ = false;
   bool needs_ids_ = false;  ///< whether the user has named their key
+  std::string id_key_;      ///< the key that the ids came from, for advice
 
  private:
   struct Text {
@@ -78,12 +80,14 @@ class NestedTable : public GraphTable {
   }
   [[nodiscard]] bool same_as_parent(const Node& node) const;
   [[nodiscard]] bool ids_name_nodes() const;
+  void check_given_ids();
+  void warn_of_recurring_ids();
   void check_names();
   [[nodiscard]] bool names_root(const Node& node, const Texts& ids, const Texts& names) const;
   void resolve_references();
   void add_record(std::size_t i);
 
-  std::string texts_;
+  std::string texts_, warning_;
   std::unordered_map<std::size_t, std::vector<std::pair<std::string, std::string>>> further_texts_;
   std::vector<Node> nodes_;  // a parent before its children
   std::size_t next_ = 0;     // the next node to yield

@@ -115,7 +115,9 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   XmlTreeTable(const Opening& o, std::unique_ptr<ByteSource> bytes, XmlTreeDialect dialect)
       : NestedTable(o),
         dialect_(std::move(dialect)),
-        reader_(o.op, o.path, std::move(bytes), o.options, *this) {
+        reader_(o.op, o.path, std::move(bytes), o.options, *this),
+        given_id_(json_key(o.options.keys.id)) {
+    needs_ids_ = !o.options.keys.id.empty();
     // A mind map's node may be an image alone.
     skips_unnamed_ = dialect_.naming == "text" && !dialect_.is_node("outline");
   }
@@ -124,6 +126,7 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   struct Name {
     std::string text;
     std::size_t rank = std::string::npos;
+    std::string key{};
   };
   struct Open {
     std::int32_t node = kNoNode;   // the node that this element is
@@ -182,7 +185,8 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
     by_ = json_key(name.local);
     // Mind maps store formatted names as richcontent of type NODE; other types are notes.
     if (by_ == "richcontent" && attributes.value("TYPE") == "NODE") by_ = "text";
-    return is_listed(kXmlNames, by_) || is_listed(kXmlIds, by_) || is_listed(kXmlNotes, by_);
+    return is_listed(kXmlNames, by_) || is_listed(kXmlIds, by_) || is_listed(kXmlNotes, by_) ||
+           (needs_ids_ && by_ == given_id_);
   }
 
   void take_name(const std::string& by, std::string_view text, bool attribute) {
@@ -198,9 +202,9 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
     }
     const auto keep = [&](Name& as, std::string_view words) {
       const std::size_t rank = find_word(words, by);
-      if (rank < as.rank) as = {std::string(text), rank};
+      if (rank < as.rank) as = {std::string(text), rank, by};
     };
-    keep(element.id, kXmlIds);
+    keep(element.id, needs_ids_ ? given_id_ : kXmlIds);
     keep(element.name, kXmlNames);
     keep(element.note, kXmlNotes);
   }
@@ -210,20 +214,23 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   void tell_names(const Open& element) {
     const std::string& name = element.name.text;
     const bool is_roman = !name.empty() && name.find_first_not_of("IVX") == std::string::npos;
-    const bool code = element.id.text.empty() && !element.note.text.empty() &&
+    const bool code = (needs_ids_ ? element.id.text == name : element.id.text.empty()) &&
+                      !element.note.text.empty() &&
                       (name.find_first_of("0123456789") != std::string::npos || is_roman) &&
                       name.find(' ') == std::string::npos;
+    if (id_key_.empty()) id_key_ = code ? element.name.key : element.id.key;
     if (code) {
       set_id(element.node, name, 0);
       set_name(element.node, element.note.text, 0);
       return;
     }
-    if (dialect_.naming != "text") set_id(element.node, element.id.text, 0);
+    if (dialect_.naming != "text" || needs_ids_) set_id(element.node, element.id.text, 0);
     set_name(element.node, name.empty() ? element.note.text : name, 0);
   }
 
   XmlTreeDialect dialect_;
   XmlReader reader_;
+  std::string given_id_;  // the attribute or child element that the option `id` names
   std::vector<Open> open_;
   int naming_ = 0;  // the depth inside the element whose text is a name
   std::string by_;  // that element's name

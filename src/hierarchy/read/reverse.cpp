@@ -1,0 +1,108 @@
+// The option `reverse`, which turns a table's edges round. Where the parents already stand before
+// their children, it keeps its first meaning, "the parent comes first", and changes nothing.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/layout_rules.hpp"
+#include "io/word_list.hpp"
+#include "spiraltorch/base/format_error.hpp"
+
+namespace spiraltorch::read {
+namespace {
+
+// Whether a column has cells that only the reader of parents understands: lists and root marks.
+bool has_lists_or_marks(const Evidence& e, std::size_t column) {
+  return e.any_row([&](std::size_t r) {
+    const std::string_view value = e.value(r, column);
+    return value.empty() || value == "-1" || is_missing_value(value) ||
+           !has_letter_or_digit(value) || value.find_first_of("|;") != std::string_view::npos ||
+           e.sample.cell(e.skip + r, column).kind == io::Cell::Kind::nested;
+  });
+}
+
+// Whether the order of the columns can say which end is the parent.
+bool has_column_order(const ReadOptions& options) {
+  return !options.layout || io::is_listed("edges levels triples", *options.layout);
+}
+
+// Whether each level subdivides the one before, so that they cannot be meant the other way round.
+bool branch_downwards(const Evidence& e, const std::vector<TableLayout::Level>& levels) {
+  if (levels.size() < 2 || e.determines(levels[0].id, levels[1].id)) return false;
+  return std::ranges::adjacent_find(levels, [&](const auto& upper, const auto& lower) {
+           return !e.determines(lower.id, upper.id);
+         }) == levels.end();
+}
+
+// Whether the table must be read as it is and turned afterwards. Otherwise its columns are swapped,
+// which numbers the nodes as `columns=` does.
+bool needs_turning(const Evidence& e, const TableLayout& layout) {
+  if (!has_column_order(e.options)) return true;
+  if (layout.kind == TableLayout::Kind::levels && layout.fill_down && match_stairs(e)) return true;
+  if (has_parents_first(layout)) return false;
+  if (layout.kind == TableLayout::Kind::levels) return branch_downwards(e, layout.levels);
+
+  if (layout.kind == TableLayout::Kind::pairs) {
+    if (layout.has_children || layout.is_closure || means_children(e.title(layout.child)))
+      return true;
+    if (e.options.id) return layout.child != layout.parents[0];
+    if (has_lists_or_marks(e, layout.child)) return false;  // it is meant to hold the parents
+    return has_lists_or_marks(e, layout.parents[0]) || e.is_key(layout.child) ||
+           layout.own_records || layout.parents.size() > 1 || layout.by_label ||
+           layout.among_records;
+  }
+
+  // Codes or paths that mostly repeat in the first column are the parents of the second.
+  const bool are_groups =
+      layout.kind == TableLayout::Kind::codes || layout.kind == TableLayout::Kind::paths;
+  return !are_groups || e.usable.size() < 2 || layout.child != e.usable[0] ||
+         e.is_nearly_key(layout.child);
+}
+
+}  // namespace
+
+bool has_parents_first(const TableLayout& layout) {
+  if (layout.given) return false;
+  if (layout.kind == TableLayout::Kind::levels) {
+    return layout.levels.size() > 1 && layout.levels[0].id < layout.levels[1].id;
+  }
+  if (layout.kind != TableLayout::Kind::pairs) return layout.kind == TableLayout::Kind::children;
+  return (layout.parents[0] < layout.child) != layout.has_children;
+}
+
+TableLayout detect_reversed_layout(const Evidence& e) {
+  ReadOptions options = e.options;
+  options.reverse = false;
+  const Evidence plain(e.sample, options);
+  TableLayout layout;
+  try {
+    layout = detect_layout(plain);
+  } catch (const FormatError&) {
+    if (!has_column_order(options)) throw;
+    return detect_layout(e);  // `reverse` may decide an ambiguous table
+  }
+
+  if (needs_turning(plain, layout)) {
+    layout.is_turned = true;
+    layout.by_position = false;
+    return layout;
+  }
+  TableLayout out = layout.has_children || layout.is_closure ? layout : detect_layout(e);
+  out.ignores_reverse = has_parents_first(layout) && has_parents_first(out) &&
+                        std::ranges::any_of(e.words, &ColumnTitle::known);
+  return out;
+}
+
+std::string options_to_turn(const TableLayout& layout) {
+  if (layout.kind == TableLayout::Kind::children) return "layout='children', reverse=True";
+  const Header header{.skip = layout.skip, .titles = layout.titles};
+  Columns columns;
+  for (const TableLayout::Level& level : layout.levels) columns.push_back(level.id);
+  if (columns.empty()) columns = {layout.child, layout.parents[0]};
+  if (layout.has_children) std::swap(columns[0], columns[1]);
+  return (layout.is_closure ? "layout='closure', " : "") + header.columns_option(columns) +
+         ", reverse=True";
+}
+
+}  // namespace spiraltorch::read
