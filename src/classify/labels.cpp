@@ -10,6 +10,7 @@
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
+#include "io/graph/paths_dialect.hpp"
 #include "io/number.hpp"
 #include "io/spellings.hpp"
 #include "io/table_head.hpp"
@@ -102,6 +103,32 @@ LabelList listed_labels(std::string_view cell, std::string_view between) {
 NodeIds nodes_of_label(const Hierarchy& hierarchy, std::string_view label,
                        std::string_view separator) {
   return nodes_meant(hierarchy, label, {separator == " > " ? ">" : separator, ">", "/"});
+}
+
+// Warns of top-level names that share their beginning up to a separator, unless they are fewer than
+// the `deeper` nodes of labels that were split.
+void warn_of_unsplit_paths(const char* op, const std::vector<std::string>& names,
+                           std::size_t deeper) {
+  std::string_view separator, example;
+  std::size_t most = deeper;
+  for (const std::string_view candidate : io::path_separators()) {
+    std::unordered_set<std::string_view> tops;
+    std::vector<std::string_view> sharing;
+    for (const std::string_view name : names) {
+      const std::size_t end = name.find(candidate, 1);
+      if (end != name.npos && !tops.insert(name.substr(0, end)).second) sharing.push_back(name);
+    }
+    if (sharing.size() <= most) continue;
+    most = sharing.size();
+    separator = candidate;
+    example = sharing[0];
+  }
+  if (separator.empty()) return;
+  const bool may_list = separator == "|" || separator == ";";
+  warn(text(op, ": labels such as '", shown(example),
+            "' are read as single names; if they are paths, pass separator='",
+            separator == "\\" ? "\\\\" : separator, "' (--separator)",
+            may_list ? ", and if they are lists, multilabel=True (--multilabel)" : ""));
 }
 
 // For a file of an earlier release, which has the tree alone. It lacks the labels of derived names
@@ -231,6 +258,7 @@ Hierarchy LabelReader::with_former_nodes(const Hierarchy& given) {
     const std::string &name = former.nodes()[at(i)], key = key_of(kTop, name);
     const auto known = nodes_.find(key);
     if (ids.contains(key) || known == nodes_.end()) continue;
+    if (tree_.is_class[known->second] != 0) retired_.push_back(shown(name));
     const std::int32_t node = added[at(i)] = ids[key] = builder.node(name);
     if (former.label(i) != name) builder.names().set_label(node, former.label(i));
     const auto parent = ids.find(key_of(kTop, tree_.names[tree_.parents[known->second]]));
@@ -334,30 +362,34 @@ void LabelReader::warn_of_labels() const {
               "' is read as an id, although it is also the label of another node and '",
               shown(label_alone_), "' is read as a label; use only ids, or paths"));
   }
+  if (!retired_.empty()) {
+    warn(text(op_, ": the hierarchy lacks ", retired_.size(),
+              " of the classifier's classes, such as '",
+              join({retired_.begin(),
+                    retired_.begin() + std::min<std::ptrdiff_t>(3, std::ssize(retired_))},
+                   "', '"),
+              "', which are kept and can still be predicted. To retire them, relabel their texts "
+              "with match and train again without update"));
+  }
   if (tree_.by_name) return;
   std::vector<std::vector<std::string>> siblings(tree_.size());
   for (Node node = 1; node < tree_.size(); ++node) {
     siblings[tree_.parents[node]].push_back(tree_.names[node]);
   }
   for (const std::vector<std::string>& names : siblings) {
-    if (const auto warning = io::find_spellings(names, "classes"))
-      return warn(text(op_, ": ", *warning));
+    if (const auto warning = io::find_spellings(names, "classes")) {
+      warn(text(op_, ": ", *warning));
+      break;
+    }
   }
   if (const auto list = std::ranges::find_if(siblings[kTop], is_list);
       list != siblings[kTop].end()) {
-    return warn(text(op_, ": '", shown(*list),
-                     "' is read as one label; for lists, pass multilabel=True (--multilabel) and "
-                     "write them as JSON"));
+    warn(text(op_, ": '", shown(*list),
+              "' is read as one label; for lists, pass multilabel=True (--multilabel) and write "
+              "them as JSON. If a list is a path, join its levels by '",
+              shown(separator_), "'"));
   }
-  if (siblings[kTop].size() + 1 < tree_.size()) return;
-  std::unordered_set<std::string_view> tops;
-  for (const std::string& name : siblings[kTop]) {
-    const std::size_t slash = name.find_first_of("/>", 1);
-    if (slash == std::string::npos || tops.insert({name.data(), slash}).second) continue;
-    return warn(text(op_, ": labels such as '", shown(name),
-                     "' are read as single names; if they are paths, pass separator='", name[slash],
-                     "' (--separator)"));
-  }
+  warn_of_unsplit_paths(op_, siblings[kTop], tree_.size() - 1 - siblings[kTop].size());
 }
 
 Node LabelReader::node_of(std::span<const std::string_view> cells, std::int64_t row) {

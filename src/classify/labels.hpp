@@ -63,8 +63,8 @@ class LabelReader {
   /// ancestors of another. `between` separates the labels of a cell; empty: ';' or '|'.
   [[nodiscard]] std::vector<Node> nodes_of(std::span<const std::string_view> cells,
                                            std::string_view between, std::int64_t row);
-  /// Warns of labels that are spelled in two ways, of paths that were not split, and of ids that
-  /// may have been meant as labels.
+  /// Warns of labels that are spelled in two ways, of paths that were not split, of ids that may
+  /// have been meant as labels, and of classes that the hierarchy of an update lacks.
   void warn_of_labels() const;
 
  private:
@@ -83,6 +83,7 @@ class LabelReader {
   std::unordered_map<std::string, Node> nodes_;
   std::unordered_map<std::string, Node> resolved_;  // by the label as it is written
   std::string id_and_label_, label_alone_;  // examples of labels that were read in these ways
+  std::vector<std::string> retired_;  // classes that an update's hierarchy lacks, for messages
 };
 
 /// Maps the rows of the output layer to classes. The flat head has a row for each class, ordered so

@@ -1,8 +1,10 @@
 """Labels as people write them: ids, labels and paths."""
 
+import ast
 import csv
 import json
 import pickle
+import re
 
 import pytest
 
@@ -78,3 +80,42 @@ def test_suspicious_labels_warn():
         fitted(["Food > Figs", "FOOD > Nuts"])
     with pytest.warns(RuntimeWarning, match="column 'y'.*'Food' and 'FOOD'"):
         st.dataset.from_table({"x": [0.5, 1.5] * 4, "y": ["Food", "FOOD"] * 4}, "y")
+
+
+DEEP = [("Tools", "Saws", "Bow saws"), ("Tools", "Saws", "Jigsaws"), ("Garden", "Hoses")]
+
+
+@pytest.mark.parametrize(
+    "separator", ["|", ";", "::", " » ", "»", " › ", "›", "\\", "/", " / ", " -> ", " => ", " → "]
+)
+def test_labels_that_look_like_paths_warn_and_the_advice_splits_them(separator):
+    texts, labels = [path[-1] for path in DEEP], [separator.join(path) for path in DEEP]
+    flat = st.PathClassifier()
+    with pytest.warns(RuntimeWarning, match="read as single names") as caught:
+        flat.fit(texts, labels)
+    assert flat.predict("Jigsaws").path == (labels[1],)
+    message = str(caught[0].message)
+    assert ("multilabel=True" in message) == (separator in ("|", ";"))
+    split = st.PathClassifier(separator=ast.literal_eval(re.search("='.*?'", message)[0][1:]))
+    split.fit(texts, labels)
+    assert split.predict("Jigsaws").path == DEEP[1]
+
+
+def test_one_warning_about_labels_hides_no_other():
+    labels = ['["Home >> Rugs"]', '["Home >> rugs"]', '["Home >> Lamps"]']
+    with pytest.warns(RuntimeWarning) as caught:
+        st.PathClassifier().fit(["rug", "mat", "lamp"], labels)
+    spellings, lists, paths = (str(one.message) for one in caught)
+    assert "Rugs" in spellings and "join its levels by ' > '" in lists and "separator=" in paths
+
+
+def test_an_update_warns_of_the_classes_that_its_hierarchy_lacks():
+    def shop(*leaves):
+        return st.Hierarchy.from_edges([(leaf, "shop") for leaf in leaves])
+
+    model = st.PathClassifier()
+    model.fit(["aa", "bb", "cc", "dd", "ee"], list("abcde"), hierarchy=shop(*"abcde"))
+    model.fit(["ff"], ["f"], hierarchy=shop(*"abcdef"), update=True)
+    with pytest.warns(RuntimeWarning, match="lacks 4 of .* such as 'b', 'c', 'd', which are kept"):
+        model.fit(["gg"], ["g"], hierarchy=shop(*"afg"), update=True)
+    assert len(model.classes) == 7

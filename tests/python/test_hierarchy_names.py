@@ -121,7 +121,8 @@ def test_a_model_accepts_the_labels_that_it_was_trained_with(read):
 def test_an_update_keeps_the_names_of_classes_that_its_hierarchy_lacks(read):
     classifier = fitted(["cor", "lung"], read(ORGANS, "organs.obo"))
     more = read("id,parent_id,name\nX:1,,organ\nX:4,X:1,liver\n")
-    classifier.fit(["bile"], ["liver"], hierarchy=more, update=True)
+    with pytest.warns(RuntimeWarning, match="hierarchy lacks 2"):
+        classifier.fit(["bile"], ["liver"], hierarchy=more, update=True)
     texts = [*texts_for("ab"), "bile"]
     by_id = classifier.evaluate(texts, ["X:2", "X:3", "X:4"])
     assert classifier.evaluate(texts, ["cor", "organ > lung", "liver"]).json() == by_id.json()

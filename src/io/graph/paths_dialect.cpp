@@ -272,6 +272,13 @@ bool have_cells(const TextLines& lines, std::string_view joint) {
   });
 }
 
+std::vector<string_view> path_separators() {
+  std::vector<string_view> out;
+  out.reserve(kPathSeparators.size());
+  for (const PathSeparator& separator : kPathSeparators) out.push_back(separator.text);
+  return out;
+}
+
 bool joins_paths_alone(string_view separator) noexcept {
   return std::ranges::any_of(kPathSeparators, [&](const auto& s) {
     return s.text == separator && s.proof == PathProof::itself;

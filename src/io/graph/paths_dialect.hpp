@@ -36,6 +36,8 @@ struct PathDialect {
 /// The dialect of a text that the user declares to be paths: its most common separator.
 [[nodiscard]] std::optional<PathDialect> declared_path_dialect(std::string_view head);
 
+/// All separators that paths are split at, the most specific first.
+[[nodiscard]] std::vector<std::string_view> path_separators();
 /// Whether a separator, such as " > ", is rarely used for anything but paths.
 [[nodiscard]] bool joins_paths_alone(std::string_view separator) noexcept;
 /// Whether a column's title says that it holds paths: "Category Path", "Taxon".
