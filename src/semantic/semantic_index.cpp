@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <utility>
 
 #include "base/checks.hpp"
 #include "hierarchy/node_lookup.hpp"
@@ -18,6 +19,38 @@ namespace {
 using semantic::RankedIds;
 
 constexpr float kDuplicateNames = 0.8F;  // the least similarity of the names of duplicates
+
+// Code lists repeat a label down to the level at which records are coded. So a leaf's score for the
+// top of such a chain goes to the leaf at its end. Equivalences stay one to one.
+void follow_namesakes(const semantic::MatchSide& source, const semantic::MatchSide& target,
+                      const semantic::MatchConstraints& given, bool one_to_one,
+                      std::vector<RankedIds>& rankings) {
+  const semantic::Tree &ours = source.space.tree, &theirs = target.space.tree;
+  const auto label = [&](std::int32_t y) -> const std::string& {
+    return target.texts.texts[at(theirs[y].id)];
+  };
+  std::set<std::int32_t> taken;
+  for (const RankedIds& ranked : rankings) {
+    if (one_to_one && !ranked.empty()) taken.insert(ranked[0].first);
+  }
+
+  for (std::size_t id = 0; id < rankings.size(); ++id) {
+    const std::int32_t v = ours.position[id];
+    if (ours[v].children > 0) continue;
+    RankedIds& ranked = rankings[id];
+    for (std::size_t i = 0; i < ranked.size(); ++i) {
+      const std::int32_t top = theirs.position[at(ranked[i].first)];
+      std::int32_t y = top;
+      while (theirs[y].children == 1 && label(y + 1) == label(y)) ++y;
+      if (y == top || theirs[y].children > 0 || !given.allows(v, y)) continue;
+      if (one_to_one && !taken.insert(theirs[y].id).second) continue;
+      auto leaf = std::ranges::find(ranked, theirs[y].id, &RankedIds::value_type::first);
+      if (leaf == ranked.end()) leaf = ranked.emplace(leaf, theirs[y].id, 0);
+      leaf->second = std::min(1.0, leaf->second + std::exchange(ranked[i].second, 0));
+    }
+    std::ranges::stable_sort(ranked, std::greater{}, &RankedIds::value_type::second);
+  }
+}
 
 // The first k of each ranking. The id -1, the top level, gets the empty name.
 std::vector<RankedNodes> named(const Hierarchy& hierarchy,
@@ -233,6 +266,7 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
     const auto found = semantic::equivalences(source, target, ranked, given);
     ranked = graded_equivalences(found, threshold.value_or(semantic::kEquivalence), out);
   }
+  follow_namesakes(source, target, given, equivalent, ranked);
   for (std::size_t id = 0; id < ranked.size(); ++id) {
     std::erase_if(ranked[id], [&](const auto& one) {
       return !given.allows(ours.position[id], theirs.position[at(one.first)]);

@@ -112,3 +112,19 @@ def test_several_candidates_with_equal_scores_read_back(tmp_path, name):
     again = OURS.match(theirs, confirmed=tmp_path / name)
     for node in OURS.hierarchy.nodes:
         assert again[node][0] == (mapping[node][0][0], 1)
+
+
+def test_a_leaf_matches_the_leaf_below_a_chain_of_namesakes(tmp_path):
+    def index(*rows):
+        (tmp_path / "tree.csv").write_text("\n".join(["id,parent,label", *rows]))
+        return SemanticIndex(Hierarchy.read(tmp_path / "tree.csv"))
+
+    old = index("a,,Shops", "a1,a,Street traders", "a11,a1,Coal sellers", "a12,a1,Stalls")
+    chain = ["b1,b,Coal sellers", "b11,b1,Coal sellers", "b111,b11,Coal sellers"]
+    new = index("b,,Shops", *chain, "b2,b,Stalls")
+    ranked = old.match(new, k=9)["a11"]
+    assert ranked[0][0] == "b111" and sum(score for _, score in ranked) == pytest.approx(1)
+    assert old.match(new, confirmed={"a11": "b1"})["a11"][0][0] == "b1"
+    assert old.match(new, rejected=[("a11", "b111")])["a11"][0][0] in ("b1", "b11")
+    assert old.match(new, equivalent=True)["a11"][0][0] == "b111"
+    assert new.match(new)["b1"][0][0] == "b1"
