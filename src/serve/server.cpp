@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <cstdio>
 #include <mutex>
@@ -17,6 +18,8 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/backend.hpp"
+#include "system/machine.hpp"
 #include "system/process.hpp"
 
 namespace spiraltorch::serve {
@@ -41,6 +44,17 @@ ServerOptions checked(ServerOptions o) {
     o.host = o.host.substr(1, o.host.size() - 2);
   check_access_options(o);
   return o;
+}
+
+// Drops a former model, once the requests in flight have ended or a second has passed, and returns
+// its memory to the system.
+void release(std::shared_ptr<const Model> former) {
+  for (int i = 0; i < 100 && former.use_count() > 1; ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+  former.reset();
+  free_unused_memory({});
+  system::trim_heap();
 }
 
 // A client does not know the library's functions: "[index] unknown node" loses its beginning.
@@ -90,9 +104,12 @@ struct Server::State {
       auto loaded = files.load(options, reuse ? current().get() : nullptr);
       require(files.stamp() == before, Errc::io, "Server", "a file changed while it was read");
       ++metrics.reloads;
-      const std::lock_guard lock(mutex);
-      model.swap(loaded);
-      stamp = before;
+      {
+        const std::lock_guard lock(mutex);
+        model.swap(loaded);
+        stamp = before;
+      }
+      serve::release(std::move(loaded));
     } catch (const std::exception&) {
       ++metrics.failed_reloads;
       throw;

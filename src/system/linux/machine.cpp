@@ -1,5 +1,6 @@
 #include "system/machine.hpp"
 
+#include <malloc.h>
 #include <sched.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -33,6 +34,12 @@ std::string processor_name() {
 std::int64_t cache_bytes(int level) noexcept {
   return std::max<std::int64_t>(
       0, ::sysconf(level == 3 ? _SC_LEVEL3_CACHE_SIZE : _SC_LEVEL2_CACHE_SIZE));
+}
+
+void trim_heap() noexcept {
+#ifdef __GLIBC__
+  (void)::malloc_trim(0);
+#endif
 }
 
 void prefer_large_pages(void* memory, std::size_t bytes) noexcept {

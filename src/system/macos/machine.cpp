@@ -22,6 +22,8 @@ std::int64_t cache_bytes(int level) noexcept {
   return ::sysctlbyname(name, &bytes, &length, nullptr, 0) == 0 ? bytes : 0;
 }
 
+void trim_heap() noexcept {}
+
 void prefer_large_pages(void*, std::size_t) noexcept {}
 
 }  // namespace spiraltorch::system

@@ -47,6 +47,8 @@ void* allocate(std::size_t align, std::size_t bytes) noexcept {
   return ::_aligned_malloc(bytes, align);
 }
 void release(void* memory) noexcept { ::_aligned_free(memory); }
+void trim_heap() noexcept {}
+
 void prefer_large_pages(void*, std::size_t) noexcept {}
 
 }  // namespace spiraltorch::system
