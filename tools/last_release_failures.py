@@ -11,6 +11,8 @@ import pytest
 
 # A test that gets a new warning runs on without it. The patterns match the beginning of a message.
 NEW_WARNINGS = {
+    "*": r".*the embedding is unfinished",
+    "test_hierarchy_names.py::test_an_update_keeps_the_names_*": r"fit. the hierarchy lacks",
     "test_custom_functions.py::test_backward_gets_the_gradients_of_all_*": r".*make a new tensor",
     "test_embed_construction*::*": r"\[fit\] the construction is not exact",
     "test_embed_construction_uses.py::test_text_exports_*": r".*cannot record the curvature",
@@ -24,9 +26,13 @@ FAILURES = {
         "inventory of names: its scanner of headers stops at the template before from_edge_index. "
         "./test.sh checks the same list"
     ),
+    "test_hierarchy_options.py::test_ids_that_do_not_identify_the_nodes_*t.json?": (
+        "lifted refusal: the root of nested JSON needs no id"
+    ),
     "test_help.py::test_arguments_and_results_have_types": (
         "inventory of names: it does not know that += and its like take any operand"
     ),
+    "test_snippets.py::test_a_program_of_a_page?embeddings.md:9?": "new warning: it loads a checkpoint",
     "test_package.py::test_stubs_are_current": "inventory of names: the stubs have new ones",
     "test_package.py::test_examples_in_docstrings": (
         "inventory of names: it counts the example of set_grad_enabled without running it"

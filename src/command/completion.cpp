@@ -48,7 +48,7 @@ std::vector<Candidate> nodes(std::string embedding, const std::string& word) {
   std::vector<Candidate> out;
   const char* home = std::getenv("HOME");  // shells complete words as they were typed
   if (embedding.starts_with("~/") && home != nullptr) embedding.replace(0, 1, home);
-  const HierarchyEmbedding known = load(embedding);
+  const HierarchyEmbedding known = load_silently(embedding);
   std::int64_t row = 0;
   for (const std::string& name : known.names()) {
     const std::string& label = known.label(row++);

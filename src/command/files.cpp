@@ -5,6 +5,7 @@
 
 #include "command/interrupt.hpp"
 #include "command/outcome.hpp"
+#include "embed/state.hpp"
 #include "search/tree_file.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -45,14 +46,25 @@ std::string default_out(const std::string& input, std::string_view extension,
   throw Failure(text("'", out, "' exists and was not written by this command: give --out"));
 }
 
-HierarchyEmbedding load(const std::string& path) {
+namespace {
+
+HierarchyEmbedding load_by(HierarchyEmbedding (*read)(const std::string&),
+                           const std::string& path) {
   if (is_file(path) && !is_embedding(path)) {
     throw Failure(text("'", path, "' is not an embedding; if it is a hierarchy, embed it first: ",
                        "spiraltorch embed ", path_word(path), " -o FILE"));
   }
-  HierarchyEmbedding out = HierarchyEmbedding::load(path);
+  HierarchyEmbedding out = read(path);
   check_interrupt();
   return out;
+}
+
+}  // namespace
+
+HierarchyEmbedding load(const std::string& path) { return load_by(HierarchyEmbedding::load, path); }
+
+HierarchyEmbedding load_silently(const std::string& path) {
+  return load_by(EmbeddingState::load_silently, path);
 }
 
 EmbeddingSaveOptions updated_parts(const std::string& path, const HierarchyEmbedding& loaded,
@@ -77,22 +89,6 @@ bool is_same_file(const std::string& a, const std::string& b) {
 
 std::string absolute(const std::string& path) {
   return system::text_of(std::filesystem::absolute(system::path_of(path)).lexically_normal());
-}
-
-std::string shell_word(const std::string& word) {
-  const bool is_plain = std::all_of(word.begin(), word.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           std::string_view("-_./,:=@%+").find(c) != std::string_view::npos ||
-           static_cast<unsigned char>(c) >= 0x80;
-  });
-  if (is_plain && !word.empty()) return word;
-  std::string out = "'";
-  for (const char c : word) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
-
-std::string path_word(const std::string& path) {
-  return shell_word(path.size() > 1 && path[0] == '-' ? "./" + path : path);
 }
 
 }  // namespace spiraltorch::command

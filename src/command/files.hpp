@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/shell_word.hpp"
 #include "io/bytes.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 
@@ -17,6 +18,8 @@ using io::first_bytes;
 /// Whether the file's first bytes are those of safetensors.
 [[nodiscard]] bool is_embedding(const std::string& path);
 [[nodiscard]] HierarchyEmbedding load(const std::string& path);
+/// The same without the warning that it is unfinished.
+[[nodiscard]] HierarchyEmbedding load_silently(const std::string& path);
 /// The save options for updating the file that `loaded` came from: the search index and the
 /// hierarchy are stored if the file has them. `hierarchy` overrides the latter.
 [[nodiscard]] EmbeddingSaveOptions updated_parts(const std::string& path,
@@ -29,9 +32,5 @@ void check_out(const std::string& path);
 [[nodiscard]] bool is_same_file(const std::string& a, const std::string& b);
 /// The absolute path, without resolving links.
 [[nodiscard]] std::string absolute(const std::string& path);
-/// A word, quoted for a shell if necessary.
-[[nodiscard]] std::string shell_word(const std::string& word);
-/// The same for a path, which the program must not take for an option.
-[[nodiscard]] std::string path_word(const std::string& path);
 
 }  // namespace spiraltorch::command

@@ -3,6 +3,7 @@
 #include <sstream>
 
 #include "base/shown.hpp"
+#include "base/unfinished.hpp"
 #include "command/commands.hpp"
 #include "command/files.hpp"
 #include "command/output.hpp"
@@ -32,7 +33,7 @@ void put_hierarchy_facts(Json& out, const Hierarchy& hierarchy) {
   out.set("problems", std::move(problems));
 }
 
-Json embedding_facts(const HierarchyEmbedding& e) {
+Json embedding_facts(const HierarchyEmbedding& e, std::optional<std::int64_t> epochs_planned) {
   const EmbeddingOptions& o = e.options();
   Json out{{"kind", "embedding"},
            {"nodes", e.size()},
@@ -42,6 +43,8 @@ Json embedding_facts(const HierarchyEmbedding& e) {
            {"dtype", o.dtype},
            {"goal", o.goal},
            {"epochs", e.epochs_done()},
+           {"epochs_planned", or_null(epochs_planned)},
+           {"finished", !epochs_planned},
            {"exact_nodes", or_null(e.exact_nodes())},
            {"has_hierarchy", e.hierarchy() != nullptr}};
   if (e.hierarchy()) put_hierarchy_facts(out, *e.hierarchy());
@@ -57,7 +60,9 @@ Json safetensors_facts(const std::string& path) {
       {"spiraltorch.index/", "search index"}};
   SafetensorsFile file = map_safetensors("info", path);
   const std::string format = file.metadata["format"];
-  if (format.starts_with("spiraltorch.embedding/")) return embedding_facts(load(path));
+  if (format.starts_with("spiraltorch.embedding/")) {
+    return embedding_facts(load(path), epochs_if_unfinished(file.metadata));
+  }
   Json out{{"kind", "tensors"}};
   for (const auto& [start, kind] : kKinds) {
     if (format.starts_with(start)) out.set("kind", kind);
@@ -130,7 +135,8 @@ Json file_facts(const std::string& path, const ReadOptions& options, Read read) 
     if (kind.empty()) return put_hierarchy_facts(out, read()), out;
     out = table_facts(path, options);
     out.set("kind", kind);
-  } catch (const FormatError& e) {
+  } catch (const Error& e) {
+    if (e.code() != Errc::empty_input && dynamic_cast<const FormatError*>(&e) == nullptr) throw;
     if (start.empty() || !kind.empty()) throw;  // a pipe cannot be read again
     out = table_facts(path, options);
     out.set("not_a_hierarchy", e.what());

@@ -142,7 +142,7 @@ HierarchyEmbedding stopped(EmbedArguments& a) {
   }
   if (a.out.empty()) a.out = a.resume;
   if (a.edges.empty()) refuse_reading(*a.command, "its file after embed");
-  HierarchyEmbedding out = load(a.resume);
+  HierarchyEmbedding out = load_silently(a.resume);
   a.saved = updated_parts(a.resume, out, a.hierarchy);
   if (a.options.threads) set_thread_count(*a.options.threads);
   return out;
@@ -318,8 +318,8 @@ void add_training(Parser& parser) {
       kSafetensors);
   files.updated(
       option(c, "--resume", "PATH", "resume the training of this unfinished embedding", a->resume));
-  option(c, "--checkpoint-every", "N", "save a checkpoint every N epochs (20) or seconds (30s)",
-         a->every, interval);
+  option(c, "--checkpoint-every", "N",
+         "write the output file every N epochs, or seconds as in 30s (never)", a->every, interval);
   add_hierarchy_flag(c, "store the hierarchy in the file (yes; with --resume: if it had one)",
                      a->hierarchy);
   c.add_flag("--eval", a->evaluate, "print the reconstruction scores");

@@ -207,6 +207,7 @@ bool HierarchyEmbedding::run_epochs(std::string_view op, const Hierarchy& hierar
     // Resuming a finished training runs no epoch.
     next.by_tiles = state && state->epochs_done >= training->epochs() ? state->by_tiles : by_tiles;
     next.hierarchy = trained_on;
+    next.epochs_planned = training->epochs();
     state = std::make_shared<const EmbeddingState>(std::move(next));
     current_.set(state);
   };

@@ -95,6 +95,7 @@ struct EmbeddingState {
   /// Trained in tiles under another mode than "tiles". GPUs and earlier releases leave other
   /// geometry, for which parents are predicted by another rule.
   bool by_tiles = false;
+  std::int64_t epochs_planned = 0;  ///< of its training; 0 if unknown
 
   /// The row of a node as `Hierarchy::index` names it; `find` gives -1 where `index` throws.
   [[nodiscard]] std::int64_t find(std::string_view name) const;
@@ -106,6 +107,8 @@ struct EmbeddingState {
                                                                 std::string_view op) {
     return embedding.finite(op);
   }
+  /// `HierarchyEmbedding::load` without the warning that the embedding is unfinished.
+  [[nodiscard]] static HierarchyEmbedding load_silently(const std::string& path);
   [[nodiscard]] static HierarchyEmbedding embedding(const EmbeddingOptions& options,
                                                     EmbeddingState state);
 };

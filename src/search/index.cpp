@@ -10,6 +10,7 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/stored_arrays.hpp"
+#include "base/unfinished.hpp"
 #include "search/index_state.hpp"
 #include "search/segmented_tree.hpp"
 #include "search/tree_file.hpp"
@@ -282,7 +283,12 @@ std::vector<std::byte> Index::to_bytes() const {
   return pack_safetensors("to_bytes", std::move(all.entries), all.metadata);
 }
 
-Index Index::load(const std::string& path) { return read(map_safetensors("load", path), path); }
+Index Index::load(const std::string& path) {
+  const SafetensorsFile file = map_safetensors("load", path);
+  Index out = read(file, path);
+  warn_if_unfinished("load", file, path);
+  return out;
+}
 
 Index Index::from_bytes(std::span<const std::byte> bytes) {
   const std::string path = "(bytes)";

@@ -200,7 +200,7 @@ class ShardTraining {
     const Skeleton& skeleton = tree_.skeleton;
     tiles::DistributedEngine<T> engine(group_, own_tiles(), forest_, rows_, options_.dim);
     auto* table = reinterpret_cast<T*>(state_.points->row(0));
-    const std::int64_t epochs = schedule_.total();
+    const std::int64_t epochs = state_.epochs_planned = schedule_.total();
     const EpochClock clock(state_.epochs_done, epochs, skeleton.pairs);
     LongCall training("fit", state_.epochs_done, epochs);
     while (state_.epochs_done < epochs) {
@@ -262,7 +262,7 @@ void State::restart(ShardPoints start, std::optional<std::int64_t> inexact) {
   points = std::move(start);
   inexact_nodes = inexact;
   index.reset();
-  epochs_done = 0;
+  epochs_done = epochs_planned = 0;
 }
 
 void State::together(std::string_view op, const std::string& facts,
@@ -291,6 +291,7 @@ HierarchyEmbedding State::embedding_of(const std::vector<NodeText>& names,
   nodes.root(0);
   EmbeddingState out{std::make_shared<const EmbeddedNodes>(nodes.finish()), std::move(table),
                      epochs_done};
+  out.epochs_planned = epochs_planned;
   if (inexact_nodes) out.inexact_nodes = std::min(*inexact_nodes, some.rows());
   return EmbeddingState::embedding(options, std::move(out));
 }

@@ -174,7 +174,7 @@ class ShardLoader {
   }
 
   void send(const ShardFile& file) {
-    const auto part = HierarchyEmbedding::load(from_.path_of(file));
+    const auto part = EmbeddingState::load_silently(from_.path_of(file));
     if (std::exchange(writer_, file.rank) != file.rank)
       nodes_ = tree_.skeleton.nodes_of({file.rank, from_.ranks});
     if (part.size() != file.rows ||
@@ -280,19 +280,26 @@ ShardedEmbedding ShardedEmbedding::load(const std::string& folder,
                                         const ShardedHierarchy& hierarchy) {
   Group& group = *hierarchy.parts_->group;
   ShardedEmbedding out(hierarchy);
+  std::int64_t planned = 0;
   group.together("load", text("the folder '", folder, '\''), [&] {
     Manifest from{folder};
     group.alike([&] {
       from.read("load");
       if (from.hierarchy != hierarchy.parts_->checksum)
         check_unnormalized_save(from, hierarchy.size());
-      out = ShardedEmbedding(hierarchy,
-                             HierarchyEmbedding::load(from.path_of(from.files.front())).options());
+      const auto first = EmbeddingState::load_silently(from.path_of(from.files.front()));
+      out = ShardedEmbedding(hierarchy, first.options());
+      planned = EmbeddingState::of(first, "load")->epochs_planned;
     });
     group.agree(text("save ", from.save, " of ", from.files.size(), " files"));
     out.state_->restart(ShardLoader(*out.state_, from).run(), from.inexact_nodes);
     out.state_->epochs_done = from.epochs_done;
+    out.state_->epochs_planned = planned;
   });
+  if (out.epochs_done() < planned) {
+    warn(text("[load] the embedding is unfinished, at ", out.epochs_done(), " of ", planned,
+              " epochs, so its results may be poor until resume has run"));
+  }
   return out;
 }
 

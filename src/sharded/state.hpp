@@ -110,6 +110,7 @@ struct ShardedEmbedding::State {
   EmbeddingOptions options;
   std::optional<ShardPoints> points{};
   std::atomic<std::int64_t> epochs_done{0};
+  std::int64_t epochs_planned = 0;  ///< 0 if unknown
   std::atomic<bool> in_training{false};
   std::optional<search::SegmentedTree> index{};  ///< built at the first search
   std::optional<std::int64_t> inexact_nodes{};   ///< of constructed points

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/stream_path.hpp"
+#include "base/unfinished.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -67,6 +68,7 @@ Tensor Tensor::load(const std::string& path) {
   SafetensorsFile file = read_safetensors("load", path);
   // The matrix of a saved embedding is its vectors, whether or not it contains its hierarchy.
   if (file.metadata["format"].starts_with("spiraltorch.embedding/")) {
+    warn_if_unfinished("load", file, path);
     std::erase_if(file.entries, [](const auto& e) { return e.name.starts_with("hierarchy."); });
   }
   if (file.entries.size() != 1 || file.entries[0].shape.size() > 2) {

@@ -293,6 +293,15 @@ def test_a_folder_holds_the_shards_of_one_save(comm, folder, shards):
     assert names == listed | {"mine.safetensors"}
 
 
+def test_unfinished_shards_warn_when_they_are_loaded(folder, shards):
+    embedding = dist.ShardedEmbedding(shards, epochs=4, burn_in=0)
+    embedding.fit(lambda progress: progress.epoch < 2)
+    embedding.save(folder / "unfinished")
+    with pytest.warns(RuntimeWarning, match="unfinished, at 2 of 4 epochs") as caught:
+        dist.ShardedEmbedding.load(folder / "unfinished", shards)
+    assert len(caught) == 1
+
+
 def test_an_option_without_effect_warns(shards):
     with pytest.warns(RuntimeWarning, match="batch"):
         dist.ShardedEmbedding(shards, batch=7, **OPTIONS).fit(lambda p: False)

@@ -8,6 +8,7 @@
 #include "base/json.hpp"
 #include "base/stored_arrays.hpp"
 #include "base/stream_path.hpp"
+#include "base/unfinished.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/state.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
@@ -121,6 +122,9 @@ HierarchyEmbedding::Contents HierarchyEmbedding::contents(const State& state) co
                   {"epochs_done", text(state->epochs_done)},
                   {kSafetensorsChecksum, ""}};
   state->nodes->put_labels(out.metadata);
+  if (state->epochs_done < state->epochs_planned) {
+    out.metadata[kEpochsPlanned] = text(state->epochs_planned);
+  }
   if (state->by_tiles) out.metadata[kByTiles] = "true";
   if (state->inexact_nodes) out.metadata[kInexactNodes] = text(*state->inexact_nodes);
   if (std::string edges = state->edges_checksum(options_); !edges.empty()) {
@@ -157,7 +161,14 @@ void HierarchyEmbedding::save(std::ostream& out) const { save(StreamPath(out)); 
 HierarchyEmbedding HierarchyEmbedding::load(std::istream& in) { return load(StreamPath(in)); }
 
 HierarchyEmbedding HierarchyEmbedding::load(const std::string& path) {
-  return read(read_safetensors("load", path), path);
+  const SafetensorsFile file = read_safetensors("load", path);
+  HierarchyEmbedding out = read(file, path);
+  warn_if_unfinished("load", file, path);
+  return out;
+}
+
+HierarchyEmbedding EmbeddingState::load_silently(const std::string& path) {
+  return HierarchyEmbedding::read(read_safetensors("load", path), path);
 }
 
 // Unlike a file, the bytes include the device options and the hierarchy's report.
@@ -233,6 +244,7 @@ HierarchyEmbedding HierarchyEmbedding::read(const SafetensorsFile& file, const s
     }
     state->table = {Tensor(rows, cols, std::span<const float>(values), kOnHost), std::move(wide)};
     state->epochs_done = epochs;
+    state->epochs_planned = epochs_if_unfinished(metadata).value_or(0);
     state->by_tiles = metadata.contains(kByTiles);
     if (metadata.contains(kEdgesChecksum)) {
       state->stored_checksum = metadata.at(kEdgesChecksum);

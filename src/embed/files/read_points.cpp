@@ -13,6 +13,7 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/unfinished.hpp"
 #include "embed/state.hpp"
 #include "io/csv.hpp"
 #include "io/encoding.hpp"
@@ -355,6 +356,7 @@ HierarchyEmbedding detail::read_points(const std::string& path, std::vector<std:
     SafetensorsFile file = read_safetensors(kRead, path);
     if (file.metadata["format"].starts_with("spiraltorch.embedding/")) {
       HierarchyEmbedding own = HierarchyEmbedding::read(file, path);
+      warn_if_unfinished(kRead, file, path);
       file = {};
       return with_names(std::move(own), std::move(names), stated);
     }

@@ -352,6 +352,7 @@ struct NewNode {
     const auto node = static_cast<std::int32_t>(std::exchange(before.back(), -1));
     EmbeddingState out{nullptr, {}, now.epochs_done};
     out.by_tiles = now.by_tiles;
+    out.epochs_planned = now.epochs_planned;
     out.hierarchy = hierarchy;
     if (now.inexact_nodes) {
       construct::grow_constructed(now, before, {links, hierarchy == nullptr, {&node, 1}}, options,
@@ -471,6 +472,7 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
   }
   EmbeddingState next{std::make_shared<const EmbeddedNodes>(whole), {}, former->epochs_done};
   next.by_tiles = former->by_tiles;
+  next.epochs_planned = former->epochs_planned;
   former->inexact_nodes ? extension.place_in_caps(std::move(retained), next)
                         : extension.place_by_ranks(retained, next);
   if (*next.nodes == *former->nodes) next.nodes = former->nodes;
