@@ -32,7 +32,7 @@ FAILURES = {
     "test_help.py::test_arguments_and_results_have_types": (
         "inventory of names: it does not know that += and its like take any operand"
     ),
-    "test_snippets.py::test_a_program_of_a_page?embeddings.md:9?": "new warning: it loads a checkpoint",
+    "test_snippets.py::test_a_program_of_a_page?embeddings.md:9?": "new warning for a checkpoint",
     "test_package.py::test_stubs_are_current": "inventory of names: the stubs have new ones",
     "test_package.py::test_examples_in_docstrings": (
         "inventory of names: it counts the example of set_grad_enabled without running it"

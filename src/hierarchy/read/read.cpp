@@ -98,6 +98,23 @@ void reverse_edges(HierarchyBuilder& builder) {
   builder.replace_edges(std::move(edges));
 }
 
+// The usual warnings, with the advice about direction that suits this layout.
+void add_layout_warnings(HierarchyBuilder& builder, const TableLayout& layout) {
+  if (layout.ignores_reverse) {
+    builder.add_warning(
+        "reverse has no effect, because the parents come first already. To turn the edges round, "
+        "pass ",
+        read::options_to_turn(layout));
+  }
+  if (layout.is_turned) {
+    read::add_warnings(builder, kUndoReverse);
+  } else if (read::has_parents_first(layout)) {
+    read::add_warnings(builder, "To turn it round, pass " + read::options_to_turn(layout));
+  } else {
+    read::add_warnings(builder);
+  }
+}
+
 template <class Rows>
 HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout) {
   // Read the records, and normalize the names.
@@ -149,19 +166,7 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
   if (!layout.own_records)
     builder.report().records_without_node += builder.report().duplicate_edges;
   read::record_ids(builder);
-  if (layout.ignores_reverse) {
-    builder.add_warning(
-        "reverse has no effect, because the parents come first already. To turn the edges round, "
-        "pass ",
-        read::options_to_turn(layout));
-  }
-  if (layout.is_turned) {
-    read::add_warnings(builder, kUndoReverse);
-  } else if (read::has_parents_first(layout)) {
-    read::add_warnings(builder, "To turn it round, pass " + read::options_to_turn(layout));
-  } else {
-    read::add_warnings(builder);
-  }
+  add_layout_warnings(builder, layout);
   return builder;
 }
 
