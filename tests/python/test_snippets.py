@@ -117,7 +117,7 @@ def test_a_program_of_a_page(program, folder, capsys):
         for piece in one:
             _, caught = run("\n" * piece.line + piece.text, scope)
             # The machine may have no GPU, and a page loads a checkpoint.
-        assert all("gpu" in str(w.message) or "unfinished" in str(w.message) for w in caught)
+            assert all("gpu" in str(w.message) or "unfinished" in str(w.message) for w in caught)
             piece.check(capsys.readouterr().out)
     for picture in folder.glob("*.svg"):
         assert picture.read_text(encoding="utf-8").startswith("<svg")
