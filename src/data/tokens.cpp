@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/checks.hpp"
+#include "data/file_source.hpp"
 #include "data/npy.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -69,7 +70,9 @@ DataLoader dataset::from_tokens(const Tensor& tokens, std::int64_t seq_len,
 
 DataLoader dataset::from_tokens(const std::string& path, std::int64_t seq_len,
                                 std::optional<std::int64_t> stride) {
-  return DataLoader(std::make_shared<TokenWindows>(data::npy_elements(path), seq_len, stride));
+  return DataLoader(data::follow_files(kFromTokens, {path}, [=](const auto& paths) {
+    return std::make_shared<TokenWindows>(data::npy_elements(paths[0]), seq_len, stride);
+  }));
 }
 
 }  // namespace spiraltorch

@@ -11,6 +11,7 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "base/unfinished.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/safetensors.hpp"
@@ -150,6 +151,7 @@ Tensor Tensor::load(const std::string& path) {
   SafetensorsFile file = read_safetensors("load", path);
   // The matrix of a saved embedding is its vectors, whether or not it contains its hierarchy.
   if (file.metadata["format"].starts_with("spiraltorch.embedding/")) {
+    warn_if_unfinished("load", file, path);
     std::erase_if(file.entries, [](const auto& e) { return e.name.starts_with("hierarchy."); });
   }
   if (file.entries.size() != 1 || file.entries[0].shape.size() > 2) {

@@ -72,3 +72,10 @@ def test_bad_arguments_are_refused(tmp_path, tokens, seq_len, stride, message):
     for source in (tokens, saved(tokens, tmp_path)):
         with pytest.raises(st.InvalidArgument, match=message):
             from_tokens(source, seq_len, stride)
+
+
+def test_a_rewritten_file_is_read_with_its_new_header(tmp_path):
+    loader = from_tokens(saved(np.arange(3, dtype="u2"), tmp_path), 2)
+    assert [y.tolist() for _, y in loader] == [[[1, 2]]]
+    saved(np.arange(5, 10), tmp_path)
+    assert [y.tolist() for _, y in loader] == [[[6, 7]], [[8, 9]]]

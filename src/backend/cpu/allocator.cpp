@@ -170,6 +170,7 @@ std::size_t trim() {
   for (const auto& [size, memory] : c.blocks) system::release(memory);
   c.blocks.clear();
   c.bytes = 0;
+  system::trim_heap();  // else the blocks stay resident, as holes between those in use
   return freed;
 }
 
