@@ -66,6 +66,19 @@ def test_an_undirected_graph():
     assert dict(nx.all_pairs_dijkstra_path_length(graph))["h"]["d"] == 5.0
 
 
+@pytest.mark.parametrize(("radius", "dim"), [(1, 2), (6, 2), (9, 2), (6, 3)])
+def test_exact_distances_of_points_of_the_disk_are_recovered(radius, dim):
+    draw = np.random.default_rng(radius)
+    radii = np.arccosh(1 + (np.cosh(radius) - 1) * draw.random(70))
+    angles = 2 * np.pi * draw.random(70)
+    # The hyperbolic law of cosines.
+    products = np.outer(np.cosh(radii), np.cosh(radii))
+    products -= np.outer(np.sinh(radii), np.sinh(radii)) * np.cos(angles[:, None] - angles)
+    edges = [(str(i), str(j), np.arccosh(products[i, j])) for i in range(70) for j in range(i)]
+    embedding = Hierarchy.from_edges(edges).embed(dim, goal="distances")
+    assert embedding.evaluate_distances().average_distortion < 0.02
+
+
 def test_branch_lengths_are_weights_where_asked(tmp_path):
     path = tmp_path / "tree.nwk"
     path.write_text("((dog:1.5,cat:0)mammal:2e-1,bird)animal;")

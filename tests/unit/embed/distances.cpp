@@ -1,4 +1,5 @@
 // Distances that follow the lengths of paths: the construction, its refinement and its figures.
+#include <algorithm>
 #include <cmath>
 #include <numeric>
 #include <span>
@@ -7,6 +8,7 @@
 #include "embed/ball.hpp"
 #include "embed/train/distances/construction.hpp"
 #include "embed/train/distances/paths.hpp"
+#include "embed/train/distances/spectral.hpp"
 #include "small_fits.hpp"
 #include "temporary.hpp"
 
@@ -58,6 +60,12 @@ TEST_CASE("shortest paths go along edges in either direction") {
   const std::vector<double> from_x = lengths_from(round, kRound.index("x"));
   // The part of a, b and d has no root, so b, its first node, stands for one.
   CHECK(from_x[static_cast<std::size_t>(kRound.index("b"))] == doctest::Approx(2 * 2.0));
+}
+
+TEST_CASE("equally long edges give the shorter way round a ring") {
+  const Hierarchy ring = Hierarchy::from_edges(
+      {{"a", "b", 3.0}, {"b", "c", 3.0}, {"c", "d", 3.0}, {"d", "e", 3.0}, {"e", "a", 3.0}});
+  CHECK(lengths_from(PathLengths(ring), 0) == std::vector<double>{0.0, 3.0, 6.0, 6.0, 3.0});
 }
 
 TEST_CASE("the nearest nodes, by length") {
@@ -139,6 +147,61 @@ TEST_CASE("the refinement takes a third and more off what the construction leave
   o.epochs = 1;
   o.lr = 1e-9;
   CHECK(refined < 0.67 * fitted(h, o).evaluate_distances(h).average_distortion);
+}
+
+TEST_CASE("eigenvectors recover points of the ball from their distances to some of them") {
+  constexpr std::size_t kCount = 60, kMarks = 20;
+  for (const std::size_t dim : {2U, 3U}) {
+    std::vector<double> truth(kCount * dim);
+    const auto row = [&](std::vector<double>& all, std::size_t i) {
+      return std::span(all).subspan(i * dim, dim);
+    };
+    const auto distance = [&](std::vector<double>& all, std::size_t i, std::size_t j) {
+      const double gaps = (1 - ball::square(row(all, i))) * (1 - ball::square(row(all, j)));
+      return 2 * std::asinh(std::sqrt(ball::squared_distance(row(all, i), row(all, j)) / gaps));
+    };
+    for (std::size_t i = 0; i < kCount; ++i) {
+      random_direction(1, i, row(truth, i));
+      for (double& x : row(truth, i)) x *= 0.3 + 0.1 * static_cast<double>(i % 7);
+    }
+    std::vector<std::int32_t> landmarks(kMarks);
+    std::iota(landmarks.begin(), landmarks.end(), 0);
+    std::vector<float> lengths;
+    for (std::size_t i = 0; i < kMarks * kCount; ++i) {
+      lengths.push_back(static_cast<float>(distance(truth, i / kCount, i % kCount)));
+    }
+
+    // Each point is moved by 0.01, so a distance may be off by 0.02.
+    const double radius = *std::ranges::max_element(lengths) / 2;
+    std::vector<double> found = spectral_points(landmarks, lengths, dim, radius, 0);
+    double worst = 0.0;
+    for (std::size_t i = 0; i < kCount; ++i) {
+      for (std::size_t j = 0; j < i; ++j) {
+        worst = std::max(worst, std::abs(distance(found, i, j) - distance(truth, i, j)));
+      }
+    }
+    CHECK(worst < 0.025);
+  }
+}
+
+TEST_CASE("small graphs with cycles train in any dimension, with any number of threads") {
+  std::vector<NamedEdge> wheel;
+  for (int i = 0; i < 300; ++i) {
+    wheel.push_back({std::to_string(i), std::to_string((i + 1) % 300)});
+    wheel.push_back({std::to_string(i), "hub" + std::to_string(i / 30)});
+  }
+  const Hierarchy triangle = Hierarchy::from_edges({{"a", "b"}, {"b", "c"}, {"c", "a"}});
+  const Hierarchy collapsed =
+      Hierarchy::from_edges({{"a", "b", 1e-305}, {"b", "c", 1e-305}, {"c", "a", 1.0}});
+  for (const Hierarchy& h : {triangle, collapsed, kRound}) {
+    for (const std::int64_t dim : {1, 2, 7}) CHECK(all_finite(fitted(h, for_distances(dim))));
+  }
+  EmbeddingOptions o = for_distances(2, "float32");
+  o.epochs = 2;
+  o.threads = 1;
+  const std::vector<double> alone = fitted(Hierarchy::from_edges(wheel), o).coordinates();
+  o.threads = 3;
+  CHECK(fitted(Hierarchy::from_edges(wheel), o).coordinates() == alone);
 }
 
 TEST_CASE("distance training is deterministic for any number of threads, and resumes") {

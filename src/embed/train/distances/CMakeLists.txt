@@ -1,2 +1,2 @@
 target_sources(spiraltorch
-  PRIVATE construction.cpp paths.cpp training.cpp)
+  PRIVATE construction.cpp paths.cpp spectral.cpp training.cpp)

@@ -64,7 +64,16 @@ void push_apart(std::size_t count, std::size_t dim, std::vector<double>& all) {
   }
 }
 
-// A random unit vector that is determined by the seed and `number`.
+// Applies the Householder reflection with the normal `mirror` to v.
+void reflect(std::span<double> v, std::span<const double> mirror) {
+  const double norm = ball::square(mirror);
+  if (norm == 0) return;
+  const double dot = std::inner_product(v.begin(), v.end(), mirror.begin(), 0.0);
+  for (std::size_t k = 0; k < v.size(); ++k) v[k] -= 2 * dot / norm * mirror[k];
+}
+
+}  // namespace
+
 void random_direction(std::uint64_t seed, std::uint64_t number, std::span<double> out) {
   for (std::size_t k = 0; k < out.size(); k += 2) {
     const auto words = philox_block(seed, kDirectionBlocks + number, static_cast<std::uint32_t>(k),
@@ -75,16 +84,6 @@ void random_direction(std::uint64_t seed, std::uint64_t number, std::span<double
   }
   ball::normalise(out);
 }
-
-// Applies the Householder reflection with the normal `mirror` to v.
-void reflect(std::span<double> v, std::span<const double> mirror) {
-  const double norm = ball::square(mirror);
-  if (norm == 0) return;
-  const double dot = std::inner_product(v.begin(), v.end(), mirror.begin(), 0.0);
-  for (std::size_t k = 0; k < v.size(); ++k) v[k] -= 2 * dot / norm * mirror[k];
-}
-
-}  // namespace
 
 std::vector<double> spread_directions(std::size_t count, std::size_t dim, std::uint64_t seed) {
   std::vector<double> out(count * dim, 0.0);

@@ -12,6 +12,9 @@
 
 namespace spiraltorch {
 
+/// Writes a random unit vector that is determined by the seed and `number`.
+void random_direction(std::uint64_t seed, std::uint64_t number, std::span<double> out);
+
 /// `count` unit vectors of `dim` dimensions, row-major, spread as far apart as possible. Up to dim
 /// + 1 are the corners of a regular simplex, which is optimal. More start at random and repel each
 /// other, for more iterations the fewer they are.

@@ -106,6 +106,8 @@ void PathLengths::join(const Hierarchy& hierarchy) {
   }
   sort_edges(next);
   is_tree_ = std::ssize(edges_) == 2 * (vertices() - 1);
+  has_equal_lengths_ =
+      std::ranges::adjacent_find(edges_, std::not_equal_to<>(), &Neighbour::length) == edges_.end();
 }
 
 // Sorts the edges, and retains the shortest of parallel ones. `ends` has the end of each vertex's
@@ -156,6 +158,23 @@ void PathLengths::run_dijkstra(std::int32_t vertex, std::span<double> lengths,
   }
 }
 
+// Gives Dijkstra's lengths without a heap, if all edges are equally long.
+void PathLengths::run_breadth_first(std::int32_t vertex, std::span<double> lengths) const {
+  std::ranges::fill(lengths, kFar);
+  lengths[at(vertex)] = 0.0;
+  std::vector<std::int32_t> queue{vertex};
+  queue.reserve(lengths.size());
+  for (std::size_t next = 0; next < queue.size(); ++next) {
+    check_interrupt();
+    const std::int32_t from = queue[next];
+    for (const Neighbour& to : edges_of(from)) {
+      if (lengths[at(to.vertex)] < kFar) continue;
+      lengths[at(to.vertex)] = lengths[at(from)] + to.length;
+      queue.push_back(to.vertex);
+    }
+  }
+}
+
 // Builds a shortest-path tree from the centre, which is found by two farthest-vertex searches. That
 // is exact for a tree.
 void PathLengths::build_tree() {
@@ -186,6 +205,10 @@ void PathLengths::build_tree() {
 }
 
 void PathLengths::lengths_from(std::int32_t vertex, std::span<double> lengths) const {
+  if (!is_tree_ && has_equal_lengths_) {
+    run_breadth_first(vertex, lengths);
+    return;
+  }
   if (!is_tree_) {
     run_dijkstra(vertex, lengths, nullptr, nullptr);
     return;

@@ -60,6 +60,7 @@ class PathLengths {
   void sort_edges(const std::vector<std::int64_t>& ends);
   void run_dijkstra(std::int32_t vertex, std::span<double> lengths,
                     std::vector<std::int32_t>* order, std::vector<std::int32_t>* parent) const;
+  void run_breadth_first(std::int32_t vertex, std::span<double> lengths) const;
   void build_tree();
 
   std::int64_t nodes_;
@@ -69,6 +70,7 @@ class PathLengths {
   std::vector<Neighbour> edges_;      // the shortest first
   Tree tree_;
   bool is_tree_ = false;
+  bool has_equal_lengths_ = false;
 };
 
 }  // namespace spiraltorch

@@ -16,6 +16,7 @@
 #include "embed/query/point_table.hpp"
 #include "embed/train/distances/construction.hpp"
 #include "embed/train/distances/paths.hpp"
+#include "embed/train/distances/spectral.hpp"
 #include "runtime/distance_epoch.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/limits.hpp"
@@ -166,7 +167,7 @@ class DistanceRefinement {
   /// Runs one epoch in place; `step` is the fraction of the Gauss-Newton step to take. Returns the
   /// average distortion before it.
   [[nodiscard]] double epoch(std::vector<double>& points, std::int64_t epoch, double step) const {
-    const Pivots drawn = draw(epoch);
+    const Pivots drawn = draw(epoch, kPivots);
     const double scale = scale_of(points, drawn);
     const std::int64_t count = paths_.nodes();
     const auto weight = [&](double length) {
@@ -231,7 +232,7 @@ class DistanceRefinement {
   [[nodiscard]] double epoch_on_gpu(EmbeddingTable& table, std::int64_t epoch, double step) const {
     check_interrupt();
     const DeviceId gpu = table.narrow.device();
-    const std::vector<std::int32_t> vertices = draw_pivots(epoch);
+    const std::vector<std::int32_t> vertices = draw_pivots(epoch, kPivots);
     const auto drawn = to_buffer(gpu, vertices);
     const bool is_wide = !table.wide.empty();
     const auto points = is_wide ? table.wide.on(gpu) : table.narrow.clone().buffer();
@@ -263,28 +264,10 @@ class DistanceRefinement {
     return std::ssize(near_) + paths_.nodes() * std::min(kPivots, paths_.nodes());
   }
 
- private:
-  // Samples distinct vertices by a sparse partial Fisher-Yates shuffle.
-  [[nodiscard]] std::vector<std::int32_t> draw_pivots(std::int64_t epoch) const {
+  /// Up to `wanted` random nodes, which depend on the epoch, and their path lengths.
+  [[nodiscard]] Pivots draw(std::int64_t epoch, std::int64_t wanted) const {
     const std::int64_t count = paths_.nodes();
-    std::vector<std::int32_t> vertices;
-    if (count <= kPivots) {
-      vertices.resize(at(count));
-      std::iota(vertices.begin(), vertices.end(), 0);
-    }
-    for (std::uint64_t block = kBlocks; std::ssize(vertices) < std::min(kPivots, count); ++block) {
-      const auto words =
-          philox_block(seed_, block, static_cast<std::uint32_t>(epoch), PhiloxDomain::embedding);
-      const auto vertex = static_cast<std::int32_t>(
-          std::uint64_t{words[0]} * static_cast<std::uint64_t>(count) >> 32);
-      if (std::ranges::find(vertices, vertex) == vertices.end()) vertices.push_back(vertex);
-    }
-    return vertices;
-  }
-
-  [[nodiscard]] Pivots draw(std::int64_t epoch) const {
-    const std::int64_t count = paths_.nodes();
-    Pivots out{.vertices = draw_pivots(epoch), .lengths = {}, .row = at(count)};
+    Pivots out{.vertices = draw_pivots(epoch, wanted), .lengths = {}, .row = at(count)};
     out.lengths.resize(out.vertices.size() * out.row);
     parallel_for(std::ssize(out.vertices), 1, [&](std::int64_t begin, std::int64_t end) {
       std::vector<double> lengths(at(paths_.vertices()));
@@ -295,6 +278,26 @@ class DistanceRefinement {
       }
     });
     return out;
+  }
+
+ private:
+  // Samples distinct vertices by a sparse partial Fisher-Yates shuffle.
+  [[nodiscard]] std::vector<std::int32_t> draw_pivots(std::int64_t epoch,
+                                                      std::int64_t wanted) const {
+    const std::int64_t count = paths_.nodes();
+    std::vector<std::int32_t> vertices;
+    if (count <= wanted) {
+      vertices.resize(at(count));
+      std::iota(vertices.begin(), vertices.end(), 0);
+    }
+    for (std::uint64_t block = kBlocks; std::ssize(vertices) < std::min(wanted, count); ++block) {
+      const auto words =
+          philox_block(seed_, block, static_cast<std::uint32_t>(epoch), PhiloxDomain::embedding);
+      const auto vertex = static_cast<std::int32_t>(
+          std::uint64_t{words[0]} * static_cast<std::uint64_t>(count) >> 32);
+      if (std::ranges::find(vertices, vertex) == vertices.end()) vertices.push_back(vertex);
+    }
+    return vertices;
   }
 
   // The scale that minimises the relative stress, on a sample of pairs.
@@ -336,6 +339,12 @@ constexpr double kWideRadius = 29.0;
 constexpr double kMinRadius = 0.4;    // the smallest initial radius, where space is flat within 1%
 constexpr std::int64_t kTrials = 20;  // trial epochs for each start
 
+// The start from eigenvectors. With a larger radius, the farthest pair dominates them.
+constexpr std::array kSpectralRadii{8.0, 4.0, 2.0, 1.0, 0.5};
+constexpr std::int64_t kSpectralTrials = 4;  // trial epochs for each of these radii
+constexpr double kClearLead = 0.8;           // the ratio of the losses after the trial epochs
+constexpr std::int64_t kLandmarks = 128;     // more did not lower the distortion after training
+
 // The requested GPU if it can run this training, else the CPU.
 DeviceId device_for(const EmbeddingOptions& o, std::int64_t nodes) {
   const DeviceId wanted = requested_device("HierarchyEmbedding", o.device);
@@ -375,18 +384,20 @@ class DistanceTraining final : public EpochTraining {
       return points;
     };
     if (paths_.is_tree()) return table_of(constructed(radius_), is_wide_);
-    // Tries several initial radii: trees need the largest, while a ring fits best where space is
+
+    // Try several initial radii: trees need the largest, while a ring fits best where space is
     // nearly flat.
-    WidePoints best;
-    double least = std::numeric_limits<double>::infinity();
+    Start best;
     for (double radius = radius_; radius > kMinRadius; radius /= 2) {
-      EmbeddingTable trial = table_of(constructed(radius), true);
-      double loss = 0.0;
-      for (std::int64_t i = 0; i < kTrials; ++i) loss = refine(trial, i, step_);
-      if (best.empty() || loss < least) best = trial.wide;
-      least = std::min(loss, least);
+      keep_better(best, constructed(radius), 0, kTrials);
     }
-    return table_of(best.values(), is_wide_);
+
+    // In up to three dimensions branches cannot pass each other, so the order of one spanning tree
+    // may stay wrong. Eigenvectors take all paths into account. In more dimensions the tree's start
+    // catches up with a small lead of theirs.
+    if (dim_ > 3) best.loss *= kClearLead;
+    keep_better(best, spectral_start().values(), kSpectralTrials, kTrials);
+    return table_of(best.points.values(), is_wide_);
   }
 
   // The step size decays to 0 in the second half.
@@ -396,6 +407,31 @@ class DistanceTraining final : public EpochTraining {
   }
 
  private:
+  struct Start {
+    WidePoints points;
+    double loss = std::numeric_limits<double>::infinity();
+  };
+
+  // Trains the points for a range of epochs, and makes them the best start if their loss is lower.
+  void keep_better(Start& best, std::vector<double> points, std::int64_t begin,
+                   std::int64_t end) const {
+    EmbeddingTable trial = table_of(std::move(points), true);
+    double loss = 0.0;
+    for (std::int64_t i = begin; i < end; ++i) loss = refine(trial, i, step_);
+    if (best.points.empty() || loss < best.loss) best = {trial.wide, loss};
+  }
+
+  // The points from eigenvectors, at the radius that fits best.
+  [[nodiscard]] WidePoints spectral_start() const {
+    const Pivots marks = refinement_.draw(kTrials, kLandmarks);
+    Start best;
+    for (const double radius : kSpectralRadii) {
+      keep_better(best, spectral_points(marks.vertices, marks.lengths, at(dim_), radius, seed_), 0,
+                  kSpectralTrials);
+    }
+    return best.points;
+  }
+
   [[nodiscard]] double refine(EmbeddingTable& table, std::int64_t epoch, double step) const {
     if (!device_.is_cpu()) return refinement_.epoch_on_gpu(table, epoch, step);
     std::vector<double> points = table.wide.values();

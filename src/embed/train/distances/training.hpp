@@ -1,7 +1,7 @@
 #pragma once
 
-// The trainer for the goal "distances": `TreeConstruction` gives the initial points, and
-// `DistanceRefinement` runs the epochs.
+// The trainer for the goal "distances": `TreeConstruction` or `spectral_points` gives the initial
+// points, and `DistanceRefinement` runs the epochs.
 
 #include <memory>
 
