@@ -6874,7 +6874,7 @@ class Hierarchy:
         """The page of `view` as a text."""
 
 class EmbeddingLevel:
-    """The scores of the nodes at one depth."""
+    """The scores of a part of the pairs."""
 
     @property
     def mean_rank(self) -> float: ...
@@ -6917,10 +6917,26 @@ class EmbeddingEvaluation:
     def per_depth(self) -> dict[int, EmbeddingLevel]:
         """The same by depth."""
 
+    @property
+    def implied_fraction(self) -> float | None:
+        """
+        After `evaluate_links`: the fraction of the test edges that follow from the training edges by transitivity. The transitive closure predicts these without any model.
+        """
+
+    @property
+    def not_implied(self) -> EmbeddingLevel | None:
+        """
+        The scores of the other test edges, or None if there are none. They are ranked among the nodes that are neither ancestors in the training edges nor linked in the test.
+        """
+
     def __repr__(self) -> str: ...
 
-    def __getstate__(self) -> tuple[float, float, int, int, bool, dict[int, EmbeddingLevel]]: ...
+    def __getstate__(self) -> tuple[float, float, int, int, bool, dict[int, EmbeddingLevel], float | None, EmbeddingLevel | None]: ...
 
+    @overload
+    def __setstate__(self, arg: tuple[float, float, int, int, bool, Mapping[int, EmbeddingLevel], float | None, EmbeddingLevel | None], /) -> None: ...
+
+    @overload
     def __setstate__(self, arg: tuple[float, float, int, int, bool, Mapping[int, EmbeddingLevel]], /) -> None: ...
 
 class DistanceEvaluation:
@@ -7106,7 +7122,7 @@ class HierarchyEmbedding:
     @overload
     def evaluate_links(self, train: Hierarchy, test: Hierarchy) -> EmbeddingEvaluation:
         """
-        Link prediction: each edge of test ranked among all nodes linked to u in neither.
+        Link prediction: each edge of test ranked among all nodes linked to u in neither. The result also scores the edges that train does not imply by transitivity (`not_implied`).
         """
 
     @overload

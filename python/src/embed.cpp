@@ -93,7 +93,7 @@ AnyDict options_of(const HierarchyEmbedding& e) {
 void bind_results(nb::module_& m) {
   using Evaluation = st::EmbeddingEvaluation;
   using Level = Evaluation::Level;
-  auto level = nb::class_<Level>(m, "EmbeddingLevel", "The scores of the nodes at one depth.")
+  auto level = nb::class_<Level>(m, "EmbeddingLevel", "The scores of a part of the pairs.")
                    .def_ro("mean_rank", &Level::mean_rank)
                    .def_ro("map", &Level::map)
                    .def_ro("nodes", &Level::nodes)
@@ -108,9 +108,24 @@ void bind_results(nb::module_& m) {
           .def_ro("pairs", &Evaluation::pairs)
           .def_ro("sampled", &Evaluation::sampled, "Whether the nodes were drawn from more.")
           .def_ro("per_depth", &Evaluation::per_depth, "The same by depth.")
+          .def_ro("implied_fraction", &Evaluation::implied_fraction,
+                  "After `evaluate_links`: the fraction of the test edges that follow from the "
+                  "training edges by transitivity. The transitive closure predicts these without "
+                  "any model.")
+          .def_ro("not_implied", &Evaluation::not_implied,
+                  "The scores of the other test edges, or None if there are none. They are ranked "
+                  "among the nodes that are neither ancestors in the training edges nor linked in "
+                  "the test.")
           .def("__repr__", [](const Evaluation& e) { return st::to_text(e); });
   bind_state(evaluation, &Evaluation::mean_rank, &Evaluation::map, &Evaluation::nodes,
-             &Evaluation::pairs, &Evaluation::sampled, &Evaluation::per_depth);
+             &Evaluation::pairs, &Evaluation::sampled, &Evaluation::per_depth,
+             &Evaluation::implied_fraction, &Evaluation::not_implied);
+  // The pickles of versions up to 0.5.0 lack the last two parts.
+  using ShortState =
+      std::tuple<double, double, std::int64_t, std::int64_t, bool, std::map<std::int64_t, Level>>;
+  evaluation.def("__setstate__", [](Evaluation& e, const ShortState& state) {
+    std::apply([&e](const auto&... parts) { new (&e) Evaluation{parts...}; }, state);
+  });
   using Distances = st::DistanceEvaluation;
   auto distances =
       nb::class_<Distances>(m, "DistanceEvaluation",

@@ -28,7 +28,8 @@ void bind_evaluation(nb::class_<HierarchyEmbedding>& c) {
         nb::overload_cast<const st::Hierarchy&, const st::Hierarchy&>(
             &HierarchyEmbedding::evaluate_links, nb::const_),
         "train"_a, "test"_a, Unlocked(),
-        "Link prediction: each edge of test ranked among all nodes linked to u in neither.");
+        "Link prediction: each edge of test ranked among all nodes linked to u in neither. The "
+        "result also scores the edges that train does not imply by transitivity (`not_implied`).");
   c.def("evaluate_links",
         nb::overload_cast<const st::Hierarchy&>(&HierarchyEmbedding::evaluate_links, nb::const_),
         "test"_a, Unlocked(), "The same with the embedding's own hierarchy as train.");

@@ -120,6 +120,14 @@ void print_figures(const EmbeddingEvaluation& result) {
   print(text("MAP        ", fixed(result.map, 4), "\nmean rank  ", fixed(result.mean_rank, 4),
              "\nnodes      ", result.nodes, "   pairs ", result.pairs,
              result.sampled ? "   (a sample)\n" : "\n"));
+  if (result.implied_fraction) {
+    print(text("implied    ", fixed(100 * *result.implied_fraction, 1),
+               "% of the pairs follow from the training edges by transitivity\n"));
+  }
+  if (const auto& rest = result.not_implied) {
+    print(text("the others MAP ", fixed(rest->map, 4), "   mean rank ", fixed(rest->mean_rank, 4),
+               "   pairs ", rest->pairs, '\n'));
+  }
 }
 
 Json figures(const DistanceEvaluation& result) {

@@ -329,8 +329,13 @@ std::string to_text(const EmbeddingProgress& p) {
 }
 
 std::string to_text(const EmbeddingEvaluation& e) {
-  return text("EmbeddingEvaluation(mean_rank=", e.mean_rank, ", map=", e.map, ", pairs=", e.pairs,
-              ")");
+  std::string out =
+      text("EmbeddingEvaluation(mean_rank=", e.mean_rank, ", map=", e.map, ", pairs=", e.pairs);
+  if (e.implied_fraction) out += text(", implied_fraction=", *e.implied_fraction);
+  if (const auto& rest = e.not_implied) {
+    out += text(", not_implied.mean_rank=", rest->mean_rank, ", not_implied.map=", rest->map);
+  }
+  return out + ")";
 }
 
 }  // namespace spiraltorch

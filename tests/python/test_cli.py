@@ -114,6 +114,24 @@ def test_eval(trained, tmp_path, mammals):
     assert len(shown.splitlines()) == 4 + len(result["per_depth"])
 
 
+def test_eval_scores_the_held_out_edges_that_are_not_implied(tmp_path):
+    """On a line, c's new parent x is farther than y, and than the top, which does not compete."""
+    places = {"top": 0.0, "a": 0.1, "c": 0.2, "y": 0.5, "x": 0.6}
+    points = spiraltorch.Tensor([[place, 0.0] for place in places.values()])
+    HierarchyEmbedding.from_points(list(places), points).save(tmp_path / "line.safetensors")
+    (tmp_path / "train.tsv").write_text("child\tparent\nc\ta\na\ttop\ny\ttop\n")
+    (tmp_path / "test.tsv").write_text("child\tparent\nc\ttop\nc\tx\n")
+    files = [tmp_path / name for name in ("line.safetensors", "train.tsv", "test.tsv")]
+    words = ["eval", *files[:2], "--links", files[2]]
+    found = json.loads(command(*words, "--json").stdout)
+    assert found["implied_fraction"] == 0.5
+    assert found["not_implied"] == {"map": 0.5, "mean_rank": 2, "nodes": 1, "pairs": 1}
+    assert command(*words).stdout.splitlines()[-2:] == [
+        "implied    50.0% of the pairs follow from the training edges by transitivity",
+        "the others MAP 0.5000   mean rank 2.0000   pairs 1",
+    ]
+
+
 def test_eval_of_held_out_edges_and_of_a_sample(trained, tmp_path, mammals):
     out, _ = trained
     whole = Hierarchy.from_csv(mammals)

@@ -1,4 +1,5 @@
 import math
+import pickle
 
 import numpy as np
 import pytest
@@ -61,6 +62,39 @@ def test_reconstruction(tree, trained):
     assert trained.evaluate(tree, sample=59).map == result.map
     with pytest.raises(ValueError, match="sample: got 0"):
         trained.evaluate(tree, sample=0)
+
+
+@pytest.mark.parametrize("manifold", ["poincare", "lorentz"])
+@pytest.mark.parametrize("pairs", ["any", "inner"])
+def test_links_that_are_not_implied_are_scored_alone(manifold, pairs):
+    nx = pytest.importorskip("networkx")
+    second_parents = [(str(i), str(i // 3)) for i in range(20, 60, 3)]
+    train, test = Hierarchy.from_edges(TREE + second_parents).split(0.3, seed=0, pairs=pairs)
+    e = train.embed(3, manifold=manifold, epochs=4, burn_in=1, closure=False)
+    graph = nx.DiGraph([(u, v) for u, above in links(e, train).items() for v in above])
+    known = {u: nx.descendants(graph, u) for u in graph}
+    new = {u: set(above) - known[u] for u, above in links(e, test).items()}
+    new = {u: above for u, above in new.items() if above}
+    count = sum(map(len, new.values()))
+    assert 0 < count < len(test.edges)
+
+    result = e.evaluate_links(test)
+    for found in (result, pickle.loads(pickle.dumps(result))):
+        rest = found.not_implied
+        assert found.implied_fraction == pytest.approx(1 - count / len(test.edges))
+        assert (rest.mean_rank, rest.map) == pytest.approx(figures(e, new, known))
+        assert (rest.nodes, rest.pairs) == (len(new), count)
+    assert "implied_fraction=" in repr(result) and "not_implied.map=" in repr(result)
+
+
+def test_without_new_links_there_is_no_score_of_them(tree):
+    train, test = tree.split(0.2, seed=0, pairs="inferred")
+    e = train.embed(3, epochs=1, burn_in=0)
+    assert (e.evaluate_links(test).implied_fraction, e.evaluate_links(test).not_implied) == (
+        1,
+        None,
+    )
+    assert (e.evaluate().implied_fraction, e.evaluate().not_implied) == (None, None)
 
 
 def test_link_prediction(tree, trained):

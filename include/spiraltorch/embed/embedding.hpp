@@ -171,7 +171,7 @@ concept EmbeddingObserver = requires(F& f, const EmbeddingProgress& progress) {
 
 /// Figures of reconstruction or link prediction (Nickel & Kiela 2017).
 struct EmbeddingEvaluation {
-  /// Figures of the nodes of one depth.
+  /// The scores of a part of the pairs, such as those of one depth.
   struct Level {
     double mean_rank = 0.0;
     double map = 0.0;
@@ -184,6 +184,12 @@ struct EmbeddingEvaluation {
   std::int64_t pairs = 0;
   bool sampled = false;  ///< `nodes` were drawn from those that could have been ranked
   std::map<std::int64_t, Level> per_depth;
+  /// After `evaluate_links`: the fraction of the test edges that follow from the training edges by
+  /// transitivity. The transitive closure predicts these without any model.
+  std::optional<double> implied_fraction{};
+  /// The scores of the other test edges, if there are any. They are ranked among the nodes that are
+  /// neither ancestors in the training edges nor linked in the test.
+  std::optional<Level> not_implied{};
 };
 
 /// What printing shows.
@@ -428,7 +434,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
                                              const std::string& relation = "ancestors") const;
   /// Link prediction: each held-out edge (u, v) of `test` ranked among all nodes not linked to u in
   /// train or test. Edges are taken as given, not closed; depths are those of train and test
-  /// together. `invalid_value` for an edge in both and for a cycle.
+  /// together. The result also scores the edges that train does not imply by transitivity.
+  /// `invalid_value` for an edge in both and for a cycle.
   [[nodiscard]] EmbeddingEvaluation evaluate_links(const Hierarchy& train,
                                                    const Hierarchy& test) const;
   /// How well distances follow the lengths of the hierarchy's shortest paths, along edges in either

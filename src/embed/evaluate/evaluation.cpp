@@ -159,6 +159,45 @@ void warn_of_leakage(const EmbeddedNodes& nodes, const Hierarchy& fitted, const 
             " edges of test, so its scores are too good: fit it to train alone"));
 }
 
+// Appends all ancestors of a node. `reached_from` has the last node whose search found each one.
+void append_ancestors(const NodeRows& parents, std::int32_t node,
+                      std::vector<std::int32_t>& reached_from, std::vector<std::int32_t>& out) {
+  std::size_t next = out.size();
+  for (std::int32_t below = node;; below = out[next++]) {
+    check_interrupt();
+    for (const std::int32_t above : parents.row(below)) {
+      if (std::exchange(reached_from[at(above)], node) != node) out.push_back(above);
+    }
+    if (next == out.size()) return;
+  }
+}
+
+// Held-out edges that do not follow from the known ones by transitivity.
+struct NewLinks {
+  NodeRows links;
+  NodeRows known_ancestors;  // only of the nodes that have such an edge
+};
+
+NewLinks find_new_links(const NodeRows& known, const NodeRows& held_out) {
+  NewLinks out{{{0}, {}}, {{0}, {}}};
+  auto& [links, ancestors] = out;
+  std::vector<std::int32_t> reached_from(known.offsets.size() - 1, -1);
+  for (std::int32_t node = 0; node < std::ssize(reached_from); ++node) {
+    if (held_out.size(node) > 0) append_ancestors(known, node, reached_from, ancestors.ids);
+    for (const std::int32_t parent : held_out.row(node)) {
+      if (reached_from[at(parent)] != node) links.ids.push_back(parent);
+    }
+
+    if (std::ssize(links.ids) == links.offsets.back()) {
+      ancestors.ids.resize(at(ancestors.offsets.back()));
+    }
+    std::sort(ancestors.ids.begin() + ancestors.offsets.back(), ancestors.ids.end());
+    links.offsets.push_back(std::ssize(links.ids));
+    ancestors.offsets.push_back(std::ssize(ancestors.ids));
+  }
+  return out;
+}
+
 EmbeddingEvaluation links_evaluated(const PointTable& places, const EmbeddedNodes& nodes,
                                     const Hierarchy& train, const Hierarchy& test) {
   const std::vector<std::string>& names = nodes.names;
@@ -185,7 +224,19 @@ EmbeddingEvaluation links_evaluated(const PointTable& places, const EmbeddedNode
     fail(Errc::invalid_value, "evaluate_links",
          text("edges of train and test: got a cycle in or above '", names[u], "', expected none"));
   }
-  return rank(places.table(), std::move(held_out), &known, std::move(depths)).figures();
+
+  // Score all held-out edges, and then those that the transitive closure would miss.
+  NewLinks fresh = find_new_links(known, held_out);
+  EmbeddingEvaluation out = rank(places.table(), std::move(held_out), &known, depths).figures();
+  if (out.pairs == 0) return out;
+  out.implied_fraction =
+      static_cast<double>(out.pairs - std::ssize(fresh.links.ids)) / static_cast<double>(out.pairs);
+  if (fresh.links.ids.empty()) return out;
+  const EmbeddingEvaluation rest =
+      rank(places.table(), std::move(fresh.links), &fresh.known_ancestors, std::move(depths))
+          .figures();
+  out.not_implied = {rest.mean_rank, rest.map, rest.nodes, rest.pairs};
+  return out;
 }
 
 }  // namespace
@@ -304,8 +355,8 @@ EmbeddingEvaluation HierarchyEmbedding::evaluate_links(const Hierarchy& train,
   const State now = finite("evaluate_links");
   if (now->inexact_nodes) {
     warn(
-        "[evaluate_links] constructed points reconstruct the given edges and predict missing ones "
-        "poorly: train with the goal 'links'");
+        "[evaluate_links] constructed points store the given edges and what these imply, so judge "
+        "them by the other pairs. Training with the goal 'links' gives those a better mean rank");
   }
   EmbeddingEvaluation result = links_evaluated(places(now, false), *now->nodes, train, test);
   // Edges that `test` shares with `train` itself have been refused.

@@ -110,8 +110,16 @@ Json evaluation_json(const EmbeddingEvaluation& e) {
     per_depth.set(text(depth),
                   {{"map", level.map}, {"mean_rank", level.mean_rank}, {"nodes", level.nodes}});
   }
-  return {{"map", e.map},     {"mean_rank", e.mean_rank}, {"nodes", e.nodes},
-          {"pairs", e.pairs}, {"sampled", e.sampled},     {"per_depth", per_depth}};
+  Json out = {{"map", e.map},     {"mean_rank", e.mean_rank}, {"nodes", e.nodes},
+              {"pairs", e.pairs}, {"sampled", e.sampled},     {"per_depth", per_depth}};
+  if (e.implied_fraction) out.set("implied_fraction", *e.implied_fraction);
+  if (const auto& rest = e.not_implied) {
+    out.set("not_implied", {{"map", rest->map},
+                            {"mean_rank", rest->mean_rank},
+                            {"nodes", rest->nodes},
+                            {"pairs", rest->pairs}});
+  }
+  return out;
 }
 
 std::string SettingsComparison::advice() const {

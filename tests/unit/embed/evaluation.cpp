@@ -114,6 +114,24 @@ TEST_CASE("held-out edges are ranked among the nodes linked in neither part") {
   }
 }
 
+TEST_CASE("held-out edges that the training edges do not imply are also scored alone") {
+  const HierarchyEmbedding e = trained();
+  const Hierarchy train = Hierarchy::from_edges({{"7", "3"}, {"3", "1"}, {"8", "0"}});
+  const auto result =
+      e.evaluate_links(train, Hierarchy::from_edges({{"7", "1"}, {"7", "0"}, {"8", "3"}}));
+  CHECK(result.implied_fraction == doctest::Approx(1.0 / 3));
+  const Expected first = by_hand(e, 7, {0}, {1, 3}), second = by_hand(e, 8, {3}, {0});
+  REQUIRE(result.not_implied);
+  CHECK(result.not_implied->pairs == 2);
+  CHECK(result.not_implied->mean_rank == doctest::Approx((first.ranks + second.ranks) / 2));
+  CHECK(result.not_implied->map == doctest::Approx((first.precisions + second.precisions) / 2));
+
+  const auto implied = e.evaluate_links(train, Hierarchy::from_edges({{"7", "1"}}));
+  CHECK(implied.implied_fraction == 1.0);
+  CHECK(!implied.not_implied);
+  CHECK(!e.evaluate(train).implied_fraction);
+}
+
 TEST_CASE("a split's parts in one are the reconstruction") {
   const HierarchyEmbedding e = trained();
   const auto whole = e.evaluate(binary_tree(kNodes));
