@@ -21,6 +21,7 @@ tree.
 """
 
 import random
+import statistics
 import sys
 from collections.abc import Sequence
 from typing import Any
@@ -72,6 +73,20 @@ def accuracy(
     return float(fit.report.metrics["accuracy"])
 
 
+def by_relatives(tree: Hierarchy, table: Table, target: str, test_rows: Sequence[int]) -> float:
+    """A baseline without a model: the most frequent answer below the lowest ancestor that has
+    training rows."""
+    answers: dict[str, list[str]] = {}
+    for row in sorted(set(range(len(table[target]))) - set(test_rows)):
+        for ancestor in tree.ancestors(table["animal"][row]):
+            answers.setdefault(ancestor, []).append(table[target][row])
+
+    def predict(name: str) -> str:
+        return statistics.mode(next(answers[a] for a in tree.ancestors(name) if a in answers))
+
+    return statistics.fmean(predict(table["animal"][i]) == table[target][i] for i in test_rows)
+
+
 def main() -> None:
     tree = Hierarchy.wordnet_mammals()
     embedding = HierarchyEmbedding(dim=10, objective="focused")
@@ -86,12 +101,14 @@ def main() -> None:
             found += [accuracy(table, target, embedding), accuracy(table, target, None)]
         print(f"{rows_each:2} rows each    " + "".join(f"{x:11.3f}" for x in found))
     new = set(random.Random(2).sample(list(species), len(species) // 5))
-    found = []
+    found, baselines = [], []
     for target in TARGETS:
         table = table_of(species, 5, target)
         test = [i for i, name in enumerate(table["animal"]) if name in new]
         found += [accuracy(table, target, embedding, test), accuracy(table, target, None, test)]
+        baselines.append(by_relatives(tree, table, target, test))
     print("new species     " + "".join(f"{x:11.3f}" for x in found))
+    print("by their relatives, without a model:", *(f"{x:.3f}" for x in baselines))
 
 
 if __name__ == "__main__":

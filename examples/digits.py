@@ -8,6 +8,8 @@ fifth held out, drawn anew by each seed. Correct answers, mean and range over th
     5       97.88 % (96.94 to 98.61)            97.60 % (96.38 to 98.05)
     20      98.01 % (96.94 to 99.16)            98.23 % (96.38 to 99.44)
 
+The class of the nearest training image, which needs no training, is right for 98.87 %.
+
     pip install scikit-learn
     python examples/digits.py       # 5 seeds; a number behind it sets others
 """
@@ -61,12 +63,23 @@ def accuracy(model, x, classes):
     return sum(g == c for g, c in zip(guesses, classes, strict=True)) / len(rows)
 
 
-def run(seed, hyperbolic, data, classes, epochs=EPOCHS):
-    st.manual_seed(seed)
+def split(seed, data, classes):
     samples = st.dataset.from_tensors(
         st.Tensor.from_rows(data.tolist()), st.Tensor(len(classes), 1, [float(c) for c in classes])
     )
-    train, test = samples.split(0.8, seed=seed)
+    return samples.split(0.8, seed=seed)
+
+
+def nearest_neighbour(seed, data, classes):
+    """The accuracy of a baseline without training: the class of the nearest training image."""
+    (known, labels), (x, t) = (next(iter(p.batched(len(p)))) for p in split(seed, data, classes))
+    nearest = (2 * x @ known.T - (known * known).sum(axis=1).T).argmax(axis=1)
+    return sum(a == b for a, b in zip(labels[nearest].data(), t.data(), strict=True)) / len(t)
+
+
+def run(seed, hyperbolic, data, classes, epochs=EPOCHS):
+    st.manual_seed(seed)
+    train, test = split(seed, data, classes)
     ((x, t),) = test.batched(len(test))
     model = make_model(hyperbolic)
     trainer = st.ModuleTrainer(
@@ -87,6 +100,8 @@ def main(seeds=5):
         scores = [run(seed, hyperbolic, data, classes) for seed in range(seeds)]
         dim = NARROW if hyperbolic else DIM
         print(f"{name}, {dim} dimensions: {summary(scores)} of the test images, {seeds} seeds")
+    scores = [nearest_neighbour(seed, data, classes) for seed in range(seeds)]
+    print(f"the nearest training image: {summary(scores)}")
 
 
 if __name__ == "__main__":

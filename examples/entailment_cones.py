@@ -7,6 +7,9 @@ HIERARCHY is any file that `Hierarchy.read` takes, by default WordNet's mammals.
 training sees the direct edges and half of the other ancestor pairs. A twentieth of those is for
 validation and another for the test, with ten corrupted pairs for each true one. The table with the
 best validation F1 is kept, which may be the start. A query lists a node's predicted ancestors.
+
+The direct edges imply every test pair, so the transitive closure of the training pairs is a perfect
+baseline. What the cones offer is a test of ancestry from two vectors, without the graph.
 """
 
 import argparse
@@ -16,7 +19,15 @@ from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
-from training_runs import BestState, load, number_of, run_program, save
+from training_runs import (
+    BestState,
+    add_reading_flags,
+    file_options,
+    load,
+    number_of,
+    run_program,
+    save,
+)
 
 import spiraltorch as st
 from spiraltorch import Tensor, nn, optim
@@ -74,12 +85,22 @@ def batches(train: Pairs, nodes: int, draw: np.random.Generator) -> Iterator[tup
         yield Tensor(pairs.astype(np.float32)), Tensor(is_true.astype(np.float32)[:, None])
 
 
+def hierarchy_of(pairs: Pairs) -> st.Hierarchy:
+    return st.Hierarchy.from_edges([(str(below), str(above)) for above, below in pairs.tolist()])
+
+
+def closure_f1(train: Pairs, test: Labelled) -> float:
+    """The F1 of predicting exactly the pairs that follow from the training pairs."""
+    closure, (pairs, is_true) = hierarchy_of(train).closure(), test
+    implied = np.array([(int(edge[1]), int(edge[0])) for edge in closure.edges_by_name()])
+    is_predicted = np.isin(keys(pairs), keys(implied))
+    return float(2 * (is_predicted & is_true).sum() / (is_predicted.sum() + is_true.sum()))
+
+
 def trained_start(train: Pairs, nodes: int, seed: int) -> nn.PoincareEmbedding:
     """A Poincaré embedding of the training pairs, shrunk. Cones do not train from random points."""
     first = st.HierarchyEmbedding(dim=DIM, closure=False, epochs=30, seed=seed)
-    first.fit(
-        st.Hierarchy.from_edges([(str(below), str(above)) for above, below in train.tolist()])
-    )
+    first.fit(hierarchy_of(train))
     points = np.full((nodes, DIM), 0.05, np.float32)
     points[[int(name) for name in first.names]] = SHRINK * first.numpy()
     return nn.PoincareEmbedding.from_pretrained(points)
@@ -110,6 +131,7 @@ def run(tree: st.Hierarchy, epochs: int, seed: int = 0) -> tuple[Tensor, float]:
     draw, nodes = np.random.default_rng(seed), len(tree)
     train, *held_out, known = split(tree, draw)
     validation, test = (with_negatives(true, known, nodes, draw) for true in held_out)
+    print(f"without a model: the transitive closure has the test F1 {closure_f1(train, test):.3f}")
     table = trained_start(train, nodes, seed)
     report("start", table, validation, test)
 
@@ -146,7 +168,10 @@ def query_threshold(tree: st.Hierarchy, points: Tensor) -> float:
 
 
 def main(options: argparse.Namespace) -> None:
-    tree = st.Hierarchy.read(options.hierarchy)
+    names = options.columns.split(",") if options.columns else []
+    columns = [int(name) if name.isdigit() else name for name in names] or None
+    given = {"reverse": options.reverse, "layout": options.layout, **file_options(options)}
+    tree = st.Hierarchy.read(options.hierarchy, columns=columns, **given)
     points, _ = run(tree, options.epochs, options.seed)
     if options.save:
         threshold = query_threshold(tree, points)
@@ -168,6 +193,9 @@ def answer(options: argparse.Namespace) -> None:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("hierarchy", nargs="?", default=MAMMALS)
+    add_reading_flags(parser)
+    parser.add_argument("--layout", help="how the table holds the hierarchy, such as levels")
+    parser.add_argument("--reverse", action="store_true", help="the first column is the parent")
     parser.add_argument("--epochs", type=int, default=40)
     parser.add_argument("--query", metavar="NODE", help="whose ancestors to predict")
     run_program(parser, main, answer)

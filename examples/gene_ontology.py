@@ -7,6 +7,9 @@ ancestor is ranked among all terms that are linked to the descendant in neither 
 ball stand a flat control, the same with squared Euclidean distances, and gensim's PoincareModel,
 whose vectors are put through the same ranking.
 
+Most held-out pairs follow from the others by transitivity, so the rest is also scored alone. The
+first result is that of a baseline without any model: the closure, and then common neighbours.
+
 Both geometries take the step that --tune finds best for them by MAP, from one grid, on the terms
 below "metabolic process" (a fifth of the terms, so not independent of what is scored): 0.05 in the
 ball, 0.02 in flat space (0.05 is within .0001 there). Starts and negatives are the same, and epochs
@@ -25,6 +28,8 @@ import sqlite3
 import struct
 import tempfile
 import time
+
+from graph_baselines import closure_baseline
 
 from spiraltorch.embed import HierarchyEmbedding
 from spiraltorch.hierarchy import Hierarchy
@@ -76,12 +81,17 @@ def measure(train, test, chosen):
     return embedding.evaluate_links(train, test), seconds
 
 
+def scores(result, not_implied):
+    line = f"held-out ancestors have mean rank {result.mean_rank:.1f}, MAP {result.map:.3f}"
+    if not_implied is None:
+        return line
+    rest = f"{not_implied.mean_rank:.1f} and {not_implied.map:.3f}"
+    return f"{line} (the {not_implied.pairs} that are not implied: {rest})"
+
+
 def show(name, dim, result, seconds, more=""):
-    print(
-        f"{name}, {dim} dimensions: held-out ancestors have mean rank {result.mean_rank:.1f},"
-        f" MAP {result.map:.3f} ({seconds:.0f} s{more})",
-        flush=True,
-    )
+    line = scores(result, result.not_implied)
+    print(f"{name}, {dim} dimensions: {line}, {seconds:.0f} s{more}", flush=True)
 
 
 def with_points(hierarchy, points):
@@ -152,6 +162,7 @@ def main():
         f"{len(hierarchy)} terms, {len(hierarchy.edges)} is-a edges, depth {hierarchy.depth()};"
         f" {len(train.edges)} pairs shown, {len(test.edges)} held out"
     )
+    print("without a model:", scores(*closure_baseline(train, test)), flush=True)
     for name, row in ROWS.items():
         manifold, lr, *objective = row
         chosen = options(args.dim, manifold, lr, args.epochs, *objective)

@@ -4,12 +4,16 @@
 
 import argparse
 import collections
+import contextlib
 import csv
 import gzip
+import itertools
 import pathlib
 import pickle
+import statistics
 import sys
 import warnings
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 import spiraltorch as st
@@ -26,21 +30,58 @@ class Graph(NamedTuple):
     sources: int = 0  # in a bipartite graph, the nodes of the first kind, which come first
 
 
+def text_lines(path: pathlib.Path) -> list[str]:
+    """Without comments and empty lines."""
+    content = path.read_bytes()
+    content = gzip.decompress(content) if content.startswith(b"\x1f\x8b") else content
+    encoding = "utf-16" if content.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig"
+    lines = [line.strip() for line in content.decode(encoding, "replace").splitlines()]
+    return [line for line in lines if line and line[0] not in "#%"]
+
+
+def splittings(lines: list[str], delimiter: str | None = None) -> Iterator[list[list[str]]]:
+    """The cells of the lines, once for each usual delimiter unless one is given."""
+    for between in delimiter or "\t;,| ":
+        rows = csv.reader(lines, delimiter=between, skipinitialspace=True)
+        yield [[cell.strip() for cell in row] for row in rows]
+
+
+def pairs_of_one_name(
+    path: pathlib.Path, table: st.Hierarchy, delimiter: str | None
+) -> list[tuple[str, str]]:
+    """Pairs such as user 7 and item 7, which the reader of hierarchies drops. They are looked up in
+    the two columns that have all other pairs, which needs a text file."""
+    edges, names = {edge[:2] for edge in table.edges_by_name()}, set(table.nodes)
+    with contextlib.suppress(csv.Error):
+        for rows in splittings(text_lines(path), delimiter):
+            width = statistics.mode(map(len, rows))
+            for i, j in itertools.permutations(range(width), 2):
+                pairs = {(row[i], row[j]) for row in rows if len(row) > max(i, j)}
+                if edges <= pairs:
+                    return sorted((a, b) for a, b in pairs if a == b and a in names)
+    print("Pairs with the same name twice are left out. A CSV file or prefixes would keep them.")
+    return []
+
+
 def read_edges(
-    path: pathlib.Path, columns: str | None, header: bool | None, bipartite: bool = False
+    path: pathlib.Path,
+    columns: str | None,
+    header: bool | None,
+    bipartite: bool = False,
+    **given: Any,
 ) -> list[tuple[str, str]]:
     """The library's reader detects separators, titles, headers, encodings and compression."""
     first, _, second = (columns or "0,1").partition(",")
     chosen = [int(name) if name.isdigit() else name for name in (first, second)]
     with warnings.catch_warnings():
         warnings.filterwarnings("ignore", ".*(nodes are roots|cycle)")  # usual in a graph
-        table = st.Hierarchy.read(path, columns=chosen, header=header)
+        table = st.Hierarchy.read(path, columns=chosen, header=header, **given)
     edges = [(str(a), str(b)) for a, b in table.edges_by_name()]
-    print(f"{path.name}: {len(edges)} pairs, such as {edges[0]}")
-    if bipartite and (twice := table.report()["self_edges"]):
-        print(
-            f"{twice} pairs have the same name twice, and are left out. Prefixes would keep them."
-        )
+    loops = table.report()["self_edges"]
+    kept = pairs_of_one_name(path, table, given.get("delimiter")) if bipartite and loops else []
+    print(f"{path.name}: {len(edges) + len(kept)} pairs, such as {edges[0]}")
+    if loops and not bipartite:
+        print(f"{loops} self-loops are left out. For two kinds of node, pass --bipartite.")
 
     # Refuse what may be a header, or columns that are no edges.
     others = {name for edge in edges[1:] for name in edge}
@@ -56,23 +97,16 @@ def read_edges(
         )
     if not columns and table.report()["unused_columns"] and len(sources) == len(edges):
         sys.exit(f"{path}: its first column may number the rows. Choose two, as in --columns 1,2")
-    return edges
+    return edges + kept
 
 
 def read_rows(path: pathlib.Path, number: dict[str, int], what: str) -> dict[int, list[str]]:
     """The cells after a node's name. Titles and headers name no node, and are left out."""
-    content = path.read_bytes()
-    content = gzip.decompress(content) if content.startswith(b"\x1f\x8b") else content
-    encoding = "utf-16" if content.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig"
-    lines = [line.strip() for line in content.decode(encoding, "replace").splitlines()]
-    lines = [line for line in lines if line and line[0] not in "#%"]
-
-    def matches(delimiter: str) -> list[list[str]]:
-        rows = csv.reader(lines, delimiter=delimiter, skipinitialspace=True)
-        stripped = ([cell.strip() for cell in row] for row in rows)
-        return [row for row in stripped if row[0] in number and any(row[1:])]
-
-    rows = max(map(matches, "\t;,| "), key=len)
+    lines = text_lines(path)
+    named = (
+        [row for row in rows if row[0] in number and any(row[1:])] for rows in splittings(lines)
+    )
+    rows = max(named, key=len)
     seconds = {row[1] for row in rows if len(row) > 2}
     if len(seconds) == len(rows) > 1 and seconds <= number.keys():
         sys.exit(f"{path}: its first two columns both name nodes. Remove the numbers of the rows")

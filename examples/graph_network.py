@@ -6,10 +6,10 @@
 EDGES is a table with two nodes in each row, or Planetoid's ind.NAME.graph. The other files have a
 node and then its features or its class, or are arrays (.npy, or SciPy's .npz). Without EDGES, the
 graph is the transitive closure of WordNet's mammals, and the classes are groups such as rodents.
+Each score is printed beside baselines that learn nothing, on the same split.
 """
 
 import argparse
-import bisect
 import pathlib
 import random
 import statistics
@@ -17,8 +17,18 @@ import sys
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
+from graph_baselines import area_under_curve, feature_baseline, link_baselines, node_baselines
 from graph_files import Features, Graph, Pair, numbered, read_edges, read_planetoid, with_files
-from training_runs import BestState, load, number_of, run_program, save
+from training_runs import (
+    BestState,
+    add_reading_flags,
+    file_options,
+    load,
+    note,
+    number_of,
+    run_program,
+    save,
+)
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -26,6 +36,7 @@ from spiraltorch import nn, optim
 MAMMALS = pathlib.Path(__file__).resolve().parents[1] / "data" / "wordnet_mammals.tsv"
 GROUPS = ["carnivore.n.01", "ungulate.n.01", "primate.n.02", "rodent.n.01", "aquatic_mammal.n.01"]
 FEWEST = 20  # edges or labels, so that every part of a split has some
+NEAR_TREE = 1.5  # edges per node, below which many held-out edges leave a node isolated
 DROPOUT = 0.5  # of words, and of the classifier's hidden layer
 FEWEST_EPOCHS, MOST_EPOCHS, PATIENCE = 200, 1000, 100  # without --epochs
 
@@ -45,6 +56,13 @@ class Task(NamedTuple):
     batch: Callable[[], Batch]
     metric: str
     validate: Callable[[], float]
+
+
+class LinkResult(NamedTuple):
+    model: "LinkPredictor"
+    validation: float  # ROC AUC
+    test: float
+    baselines: dict[str, float]  # their ROC AUC on the test edges
 
 
 class Encoder(nn.Module):
@@ -124,9 +142,7 @@ def roc_auc(model: LinkPredictor, edges: st.Tensor, negatives: st.Tensor) -> flo
     """The probability that a true edge is shorter than a negative one."""
     with st.no_grad():
         distances = model.eval()(st.Tensor.cat_rows([edges, negatives])).data()
-    near, far = distances[: edges.rows], sorted(distances[edges.rows :])
-    ranks = sum(bisect.bisect_left(far, d) + bisect.bisect_right(far, d) for d in near)
-    return 1 - ranks / (2 * len(near) * len(far))
+    return area_under_curve(distances[edges.rows :], distances[: edges.rows])
 
 
 def accuracy(model: nn.Module, rows: st.Tensor) -> float:
@@ -150,8 +166,7 @@ def fit(model: nn.Module, optimizer: optim.Adam, task: Task, epochs: int | None)
     return best.score
 
 
-def predict_links(graph: Graph, settings: Settings) -> tuple[LinkPredictor, float, float]:
-    """Returns the model, and its ROC AUC on the validation edges and on the test edges."""
+def predict_links(graph: Graph, settings: Settings) -> LinkResult:
     # The split of a bipartite graph numbers each kind of node from 0.
     nodes, offset = len(graph.names), graph.sources
     edges = [(a, b - offset) for a, b in graph.edges]
@@ -178,7 +193,17 @@ def predict_links(graph: Graph, settings: Settings) -> tuple[LinkPredictor, floa
     optimizer = optim.Adam(model.parameters(), lr=settings.lr)
     task = Task(nn.FermiDiracLoss(), batch, "ROC AUC", lambda: roc_auc(model, *validation))
     score = fit(model, optimizer, task, settings.epochs)
-    return model, score, roc_auc(model, joined(split.test), joined(split.test_negatives))
+
+    # Nodes of two kinds have no common neighbours.
+    test = joined(split.test), joined(split.test_negatives)
+    baselines = link_baselines(*(pairs.tolist() for pairs in (positive, *test)))
+    if offset:
+        del baselines["common neighbours"]
+    if graph.features is not None:
+        true, false = map(st.IndexTensor, test)
+        adjacency = model.encoder.adjacency
+        baselines["averaged features"] = feature_baseline(adjacency, graph.features, true, false)
+    return LinkResult(model, score, roc_auc(model, *test), baselines)
 
 
 def split_labels(graph: Graph, seed: int) -> tuple[st.Tensor, st.Tensor, st.Tensor]:
@@ -195,15 +220,18 @@ def node_task(model: nn.Module, train: st.Tensor, validation: st.Tensor) -> Task
     return Task(nn.CrossEntropy(), lambda: batch, "accuracy", lambda: accuracy(model, validation))
 
 
-def classify_nodes(graph: Graph, settings: Settings) -> tuple[NodeClassifier, float]:
-    """Returns the model and its test accuracy."""
+def classify_nodes(
+    graph: Graph, settings: Settings
+) -> tuple[NodeClassifier, float, dict[str, float]]:
+    """Returns the model, its test accuracy, and those of the baselines."""
     train, validation, test = split_labels(graph, settings.seed)
     encoder = Encoder(graph, graph.edges, settings)
     model = NodeClassifier(encoder, settings.dim, len(set(graph.labels.values())))
 
     optimizer = optim.Adam(model.parameters(), lr=settings.lr, weight_decay=2e-3)
     fit(model, optimizer, node_task(model, train, validation), settings.epochs)
-    return model, accuracy(model, test)
+    baselines = node_baselines(encoder.adjacency, train.tolist(), test.tolist())
+    return model, accuracy(model, test), baselines
 
 
 def closure_of_mammals() -> list[tuple[str, str]]:
@@ -221,7 +249,9 @@ def read_graph(options: argparse.Namespace) -> Graph:
     elif path.match("ind.*.graph"):
         graph = read_planetoid(path)
     else:
-        pairs = read_edges(path, options.columns, options.header, bool(options.bipartite))
+        pairs = read_edges(
+            path, options.columns, bipartite=bool(options.bipartite), **file_options(options)
+        )
         graph = numbered(pairs, options.bipartite)
     graph = with_files(graph, options)
 
@@ -229,8 +259,8 @@ def read_graph(options: argparse.Namespace) -> Graph:
         sys.exit(f"expected at least {FEWEST} edges")
     if options.labels and (len(graph.labels) < FEWEST or len(set(graph.labels.values())) < 2):
         sys.exit(f"{options.labels}: expected labels of {FEWEST} nodes, in two classes or more")
-    if graph.features is None and len(graph.edges) < len(graph.names):
-        print("The graph is a tree or nearly one, so only --features can predict its links.")
+    if graph.features is None and len(graph.edges) < NEAR_TREE * len(graph.names):
+        print("The graph is a tree or nearly one, so many of its links need --features.")
     return graph
 
 
@@ -253,16 +283,25 @@ def save_models(path: pathlib.Path, graph: Graph, models: dict[str, Any]) -> Non
     save(path, "graph_network.py", tensors, facts)
 
 
+def listed(baselines: dict[str, float]) -> str:
+    return ", ".join(f"{name} {score:.3f}" for name, score in baselines.items())
+
+
 def main(options: argparse.Namespace) -> None:
     settings = Settings(*(getattr(options, name) for name in Settings._fields))
     with st.SpiralSession(device="auto", seed=settings.seed):
         graph = read_graph(options)
         models: dict[str, Any] = {}
-        models["links"], _, score = predict_links(graph, settings)
-        print(f"links: ROC AUC {score:.3f}", flush=True)
+        models["links"], _, score, baselines = predict_links(graph, settings)
+        print(f"links: ROC AUC {score:.3f} (without a model: {listed(baselines)})", flush=True)
+        if graph.sources:
+            note("This AUC does not measure the ten items of a query: see recommender.py.")
         if graph.labels:
-            models["nodes"], score = classify_nodes(graph, settings)
-            print(f"nodes: accuracy {score:.3f} in {len(set(graph.labels.values()))} classes")
+            models["nodes"], score, baselines = classify_nodes(graph, settings)
+            classes = f"{len(set(graph.labels.values()))} classes"
+            print(
+                f"nodes: accuracy {score:.3f} in {classes} (without a model: {listed(baselines)})"
+            )
         if options.save:
             save_models(options.save, graph, models)
 
@@ -286,8 +325,7 @@ def answer(options: argparse.Namespace) -> None:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("edges", type=pathlib.Path, nargs="?")
-    parser.add_argument("--columns", help="the two of the nodes, by name or from 0, as in 0,2")
-    parser.add_argument("--header", action=argparse.BooleanOptionalAction, help="of the edges")
+    add_reading_flags(parser)
     parser.add_argument(
         "--bipartite", action=argparse.BooleanOptionalAction, help="two kinds of node"
     )

@@ -13,6 +13,7 @@ the true one (0: right, 2: another of the same chapter, more: elsewhere). Measur
     flat prototypes, soft                    1.234  52.1 %
     hyperbolic prototypes, soft              1.333  47.8 %
     LanguageWaveEncoder, softmax             2.824   6.7 %
+    always the same section                  2.743  10.1 %
 
 What helps is telling the loss that neighbours in the tree are nearly right; it is worth more than
 any head. Fixed prototypes of 32 dimensions tie the answer to the tree, and cost accuracy: flat ones
@@ -237,6 +238,12 @@ def main(epochs=5):
         st.manual_seed(0)
         tree, accuracy, seconds = fit_and_measure(make(), shown, held, loss, distances, epochs)
         print(f"{name:38s} tree distance {tree:.3f}, right {100 * accuracy:.1f} %, {seconds:.0f} s")
+
+    # The baseline is the one section that is nearest to those of the training texts.
+    best = min(range(classes), key=lambda i: sum(distances[i][c] for _, c in train_pairs))
+    found = [distances[best][c] for _, c in test_pairs]
+    tree, right = sum(found) / len(found), 100 * found.count(0) / len(found)
+    print(f"{'always the same section':38s} tree distance {tree:.3f}, right {right:.1f} %")
 
 
 if __name__ == "__main__":

@@ -261,7 +261,8 @@ def main(options: argparse.Namespace) -> None:
 
 
 def answer(options: argparse.Namespace) -> None:
-    """Prints the ten best entities for the question mark, and their scores."""
+    """Prints the ten best entities for the question mark with their scores, and then more until
+    ten of them are new."""
     head, relation, tail = options.query
     if (head == "?") == (tail == "?"):
         sys.exit("--query: expected '?' for either the head or the tail")
@@ -277,8 +278,11 @@ def answer(options: argparse.Namespace) -> None:
     found = model.score_all(IndexTensor([[given, kind + is_inverse]])).detach().numpy()[0]
     known = known[:, ::-1] if is_inverse else known
     true = known[(known[:, :2] == (given, kind)).all(axis=1), 2]
-    for i in np.argsort(-found)[:10]:
-        print(entities[i], f"{found[i]:.2f}", "known" if i in true else "new", sep="\t")
+    order = np.argsort(-found)
+    is_new = ~np.isin(order, true)
+    is_shown = (np.arange(len(order)) < 10) | (is_new & (is_new.cumsum() <= 10))
+    for i, new in zip(order[is_shown], is_new[is_shown], strict=True):
+        print(entities[i], f"{found[i]:.2f}", "new" if new else "known", sep="\t")
 
 
 if __name__ == "__main__":

@@ -9,6 +9,9 @@ space stands beside it. Measured, 60 epochs, seed 0, chance 590:
     Poincaré ball, 5 dimensions: mean rank 28.7, mean reciprocal rank 0.547
     flat space, 5 dimensions: mean rank 142.7, mean reciprocal rank 0.050
 
+A last line scores the transitive closure and then common neighbours, which need no training and
+are better than both.
+
     python examples/mammals_links.py
 """
 
@@ -16,6 +19,8 @@ import pathlib
 import random
 import sys
 import time
+
+from graph_baselines import closure_baseline
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -133,6 +138,12 @@ def main(epochs=60):
             f"{name}, {DIM} dimensions: held-out ancestors have mean rank {rank:.1f},"
             f" mean reciprocal rank {reciprocal:.3f} ({epochs} epochs, {seconds:.0f} s)"
         )
+    parts = ([(str(u), str(v)) for u, v in pairs] for pairs in load(0)[1:])
+    baseline, _ = closure_baseline(*map(st.Hierarchy.from_edges, parts))
+    print(
+        f"without a model: mean rank {baseline.mean_rank:.1f},"
+        f" mean reciprocal rank {baseline.reciprocal_rank:.3f}"
+    )
 
 
 if __name__ == "__main__":

@@ -76,6 +76,19 @@ def number_of(name: str, names: Sequence[str], what: str) -> int:
     return names.index(name)
 
 
+def add_reading_flags(parser: argparse.ArgumentParser) -> None:
+    """The options that the errors of `Hierarchy.read` advise for a table of pairs."""
+    parser.add_argument("--columns", help="the two of the nodes, by name or from 0, as in 0,2")
+    parser.add_argument("--header", action=argparse.BooleanOptionalAction, help="of the edges")
+    parser.add_argument("--delimiter", help="between the cells")
+    parser.add_argument("--format", help="such as csv or json")
+    parser.add_argument("--part", help="a sheet, or a file of an archive")
+
+
+def file_options(options: argparse.Namespace) -> dict[str, Any]:
+    return {name: getattr(options, name) for name in ("header", "delimiter", "format", "part")}
+
+
 def run_program(
     parser: argparse.ArgumentParser,
     train: Callable[[argparse.Namespace], None],

@@ -155,12 +155,22 @@ def outcome(
     return float(np.mean(answers.argmax(1) == right))
 
 
+def baseline(seed: int, load: Callable[[int, float], Data], wrong: float) -> float:
+    """Without a model: the median for numbers, and the vote of ten neighbours for classes."""
+    from sklearn.neighbors import KNeighborsClassifier  # type: ignore[import-untyped]
+
+    x, given, test, right = load(seed, wrong)
+    if load is diabetes:
+        return float(np.sqrt(np.mean((np.median(given) - right) ** 2)))
+    return float(KNeighborsClassifier(10).fit(x, given).score(test, right))
+
+
 def main(seeds: int = 5) -> None:
     for load, plain, peer, cases in (
         (diabetes, nn.MeanSquaredError(), huber, ((0, 5), (0, 20), (10, 5), (10, 20), (10, 40))),
         (digits, nn.CrossEntropy(), smoothed, ((0, 10), (20, 20), (40, 40))),
     ):
-        print(f"{load.__name__:25} plain  schedule {peer.__name__:>9}   trimmed")
+        print(f"{load.__name__:25} plain  schedule {peer.__name__:>9}   trimmed  no model")
         for wrong, out in cases:
             ways = (
                 (plain, plain, 0),
@@ -172,6 +182,7 @@ def main(seeds: int = 5) -> None:
                 np.mean([outcome(seed, load, wrong / 100, *way) for seed in range(seeds)])
                 for way in ways
             ]
+            means.append(np.mean([baseline(seed, load, wrong / 100) for seed in range(seeds)]))
             figures = "     ".join(f"{mean:5.3f}" for mean in means)
             print(f"{wrong:2} % wrong, {out:2} % left out {figures}")
 

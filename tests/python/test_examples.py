@@ -30,12 +30,13 @@ def percent(line):
 
 def test_digits_are_read_by_both_heads(root):
     pytest.importorskip("sklearn", reason="scikit-learn is not installed")
-    first, second = run(root, "digits.py", "1").splitlines()
-    assert percent(first) >= 96.5 and percent(second) >= 96.5
+    first, second, baseline = run(root, "digits.py", "1").splitlines()
+    assert min(map(percent, (first, second, baseline))) >= 96.5
 
 
 def test_links_of_mammals_are_found_in_the_ball(root):
-    ball, flat = run(root, "mammals_links.py", "6").splitlines()
+    ball, flat, baseline = run(root, "mammals_links.py", "6").splitlines()
+    assert baseline.startswith("without a model") and float(baseline.split()[-1]) > 0.7
     rank = [float(line.split("mean rank ")[1].split(",")[0]) for line in (ball, flat)]
     assert rank[0] < 0.6 * rank[1] and rank[0] < 150
 
@@ -63,7 +64,9 @@ def test_a_graph_network_reads_edges_features_and_labels(root, tmp_path, head, r
     (tmp_path / "features").write_text("".join(f"{a}\t{a // 20 - 0.5}\t0.1\n" for a in range(40)))
     files = ["--labels", tmp_path / "labels", "--features", tmp_path / "features"]
     out = run(root, "graph_network.py", tmp_path / "edges.gz", *files, *flags, "--epochs", "40")
-    assert out.splitlines()[1:] == [
+    assert "common neighbours 1.000" in out and "label propagation 1.000)" in out
+    assert [line.partition(" (without")[0] for line in out.splitlines()[1:]] == [
+        "40 self-loops are left out. For two kinds of node, pass --bipartite.",
         "40 nodes, 380 edges",
         "features: features for 40 of 40 nodes, in 40 lines",
         "labels: labels for 40 of 40 nodes, in 42 lines",
@@ -143,7 +146,8 @@ def test_a_tree_has_room_in_the_hyperbolic_plane_alone(root):
 
 
 def test_points_help_where_answers_follow_the_tree(root):
-    few, new = run(root, "breeds.py", "5").splitlines()[-2:]
+    few, new, baseline = run(root, "breeds.py", "5").splitlines()[-3:]
+    assert float(baseline.split()[-2]) > 0.9
     eats, eats_blind, name, name_blind = map(float, few.split()[-4:])
     assert eats > eats_blind + 0.05 and name < name_blind - 0.2
     eats, eats_blind, *_ = map(float, new.split()[-4:])
@@ -175,11 +179,12 @@ def ontology(tmp_path):
 
 def test_links_of_the_gene_ontology_are_found_in_the_ball(root, ontology):
     lines = run(root, "gene_ontology.py", ontology, "--dim", "9").splitlines()
-    counts, ball, focused, flat = lines
+    counts, baseline, ball, focused, flat = lines
+    assert baseline.startswith("without a model") and all("not implied" in x for x in lines[1:])
     assert all(", 9 dimensions: " in line for line in (ball, focused, flat))
     # 156 terms: 2 + 10 + 2·143 edges; pairs 2 + 2·10 + 4·143 = 594, of which 59 are held out.
     assert counts == "156 terms, 298 is-a edges, depth 3; 535 pairs shown, 59 held out"
-    precision = [float(line.split("MAP ")[1].split(" ")[0]) for line in (ball, focused, flat)]
+    precision = [float(line.split("MAP ")[1][:5]) for line in (ball, focused, flat)]
     assert precision[0] > 0.5 > precision[2] and precision[1] > 0.5
 
 
@@ -189,7 +194,8 @@ def test_steps_for_the_gene_ontology_are_tried_below_a_term(root, ontology):
     assert first == "below metabolic process: 78 terms, 221 pairs" and len(rows) == 14
 
 
-def test_points_of_others_are_ranked_as_they_are(root):
+def test_points_of_others_are_ranked_as_they_are(root, monkeypatch):
+    monkeypatch.syspath_prepend(root / "examples")
     spec = importlib.util.spec_from_file_location("go", root / "examples" / "gene_ontology.py")
     example = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(example)
@@ -221,5 +227,7 @@ def test_roth_reads_a_file_of_triples(root, tmp_path):
 
 
 def test_entailment_cones_improve_on_their_start(root):
-    start, cones = (float(x.split()[-1]) for x in run(root, "entailment_cones.py").splitlines())
+    lines = run(root, "entailment_cones.py").splitlines()
+    closure, start, cones = (float(x.split()[-1]) for x in lines)
+    assert closure == 1
     assert cones > max(start + 0.02, 0.9)

@@ -61,8 +61,9 @@ def test_random_ratings_score_chance_and_only_items_are_recommended(tmp_path, pr
     path = written(tmp_path / "ratings.tsv", [(a, f"{prefix}{b}") for a, b in pairs])
     model = tmp_path / "model.safetensors"
     done = run("graph_network.py", path, "--no-header", *flags, "--epochs", 30, "--save", model)
-    assert float(done.stdout.split()[-1]) == pytest.approx(0.5, abs=0.03)
-    assert ("the same name twice" in done.stdout) == (not prefix)
+    scores = re.search(r"AUC (\S+) \(without a model: degrees (\S+)\)", done.stdout).groups()
+    assert list(map(float, scores)) == pytest.approx([0.5, 0.5], abs=0.03)
+    assert f" {len(np.unique(pairs, axis=0))} edges" in done.stdout
 
     unrated = set(range(100)) - set(pairs[pairs[:, 0] == 500, 1])
     found = {name for name, _ in ask("graph_network.py", model, 500)}
@@ -174,6 +175,16 @@ def test_roth_takes_a_published_split_and_answers_from_its_file(tmp_path, flags)
     assert all(re.fullmatch(r"p5\d", name) for name in members)
 
 
+def test_a_query_lists_ten_new_answers_after_the_known_ones(tmp_path):
+    triples = written(tmp_path / "kg", [(f"p{i}", "in", f"town{i % 4}") for i in range(120)])
+    model = tmp_path / "model.safetensors"
+    run("knowledge_graph.py", triples, "--save", model)
+    found = ask("knowledge_graph.py", model, "?", "in", "town0")
+    new = [name for name, _, kind in found if kind == "new"]
+    assert len(new) == 10 and not {f"p{i}" for i in range(0, 120, 4)} & set(new)
+    assert found[0][2] == "known" and len(found) <= 20
+
+
 def test_only_large_and_dense_graphs_get_the_shorter_training(imported):
     example = imported("knowledge_graph")
 
@@ -207,7 +218,8 @@ def test_cones_do_not_end_below_their_start_with_several_parents(tmp_path):
     edges = {(f"n{i}", f"n{draw.integers(i // 6, i // 3 + 1)}") for i in children}
     path = written(tmp_path / "terms.tsv", [("child", "parent"), *sorted(edges)])
     out = run("entailment_cones.py", path, "--epochs", 10).stdout
-    start, cones = np.array(re.findall(r"F1 ([\d.]+)", out), float).reshape(2, 2)
+    start, cones = np.array(re.findall(r"F1 ([\d.]+)", out)[1:], float).reshape(2, 2)
+    assert "the transitive closure has the test F1 1.000" in out
     assert cones[0] >= start[0] and cones[1] >= start[1] - 0.01
 
 
@@ -217,3 +229,89 @@ def test_saved_cones_name_ancestors(tmp_path):
         name for name, _ in ask("entailment_cones.py", tmp_path / "cones.safetensors", "dog.n.01")
     ]
     assert {"canine.n.02", "carnivore.n.01", "placental.n.01"} <= set(found) and len(found) < 10
+
+
+@pytest.mark.parametrize("flags", [["--reverse"], ["--columns", "1,0"]])
+def test_cones_take_the_options_that_the_reader_advises(tmp_path, flags):
+    path = written(tmp_path / "tree.txt", [((child - 1) // 2, child) for child in range(1, 127)])
+    assert flags[0] in run("entailment_cones.py", path, fails=True).stderr
+    assert "cones: " in run("entailment_cones.py", path, "--epochs", 1, *flags).stdout
+
+
+@pytest.mark.parametrize(
+    ("head", "row", "columns", "delimiter"),
+    [
+        ("", "{0}\t{1}\t3\n", None, None),
+        ("", "{0}::{1}::3\n", "0,2", ":"),
+        ("stars,item,user\n", "3,n{1},n{0}\n", "user,item", None),
+    ],
+)
+def test_a_user_and_an_item_may_have_one_name(imported, tmp_path, head, row, columns, delimiter):
+    pairs = [(user, 1 + (user + step) % 9) for user in range(1, 10) for step in (0, 1, 8)]
+    (tmp_path / "ratings").write_text(head + "".join(row.format(*pair) for pair in pairs))
+    found = imported("graph_files").read_edges(
+        tmp_path / "ratings", columns, bool(head), True, delimiter=delimiter
+    )
+    assert sorted((int(a[-1]), int(b[-1])) for a, b in found) == sorted(pairs)
+
+
+def test_the_baselines_of_links_and_classes_equal_independent_ones(imported):
+    nx, metrics = pytest.importorskip("networkx"), pytest.importorskip("sklearn.metrics")
+    baselines, club = imported("graph_baselines"), nx.karate_club_graph()
+    edges, negatives = list(club.edges)[::4], list(nx.non_edges(club))[::9]
+    train = nx.restricted_view(club, [], edges)
+    products = np.array([x for *_, x in nx.preferential_attachment(train, edges + negatives)])
+    common = np.array([len(list(nx.common_neighbors(train, *pair))) for pair in edges + negatives])
+    is_edge = np.arange(len(products)) < len(edges)
+    wanted = [metrics.roc_auc_score(is_edge, x) for x in (products, 1000 * common + products)]
+    found = baselines.link_baselines(train.edges, edges, negatives)
+    assert list(found.values()) == pytest.approx(wanted)
+
+    # On a path, the nearer end wins. No label reaches node 6, so it gets the most frequent class.
+    path = [(i, i + 1) for i in range(5)]
+    adjacency = st.SparseMatrix.from_edges(path, 8, self_loops=True, normalize="row")
+    test = [(1, 0), (2, 0), (3, 1), (4, 1), (6, 1)]
+    found = baselines.node_baselines(adjacency, [(0, 0), (5, 1), (7, 1)], test)
+    assert found == {"majority class": 0.6, "label propagation": 1.0}
+
+
+@pytest.mark.parametrize("is_sparse", [False, True])
+def test_the_baseline_of_features_equals_a_dense_formula(imported, is_sparse):
+    metrics, draw = pytest.importorskip("sklearn.metrics"), np.random.default_rng(0)
+    x = draw.random((40, 300)) * (draw.random((40, 300)) < 0.1)
+    ring = [(i, (i + 1) % 40) for i in range(40)]
+    adjacency = st.SparseMatrix.from_edges(ring, 40, self_loops=True, normalize="row")
+    pairs = np.array([(i, (i + step) % 40) for step in (4, 9) for i in range(40)])
+    averaged = np.linalg.matrix_power(adjacency.to_dense().numpy(), 2) @ (x - x.mean(axis=0))
+    cosines = metrics.pairwise.cosine_similarity(averaged)[tuple(pairs.T)]
+
+    given = st.SparseMatrix.from_scipy(scipy.sparse.csr_array(x)) if is_sparse else st.Tensor(x)
+    halves = map(st.IndexTensor, np.split(pairs, 2))
+    found = imported("graph_baselines").feature_baseline(adjacency, given, *halves)
+    assert found == pytest.approx(metrics.roc_auc_score(np.arange(80) < 40, cosines))
+
+
+def test_the_closure_ranks_implied_ancestors_first_and_others_by_common_neighbours(imported):
+    """All nodes share the top with x. Of these, a has a higher degree than b, and three tie."""
+    edges = [("a", "top"), ("b", "top"), ("a1", "a"), ("a2", "a"), ("b1", "b"), ("x", "top")]
+    train, test = map(st.Hierarchy.from_edges, (edges, [("a1", "top"), ("x", "b")]))
+    whole, rest = imported("graph_baselines").closure_baseline(train, test)
+    assert (whole.mean_rank, whole.map, whole.pairs) == (2.25, pytest.approx((1 + 1 / 3.5) / 2), 2)
+    assert (rest.mean_rank, rest.pairs) == (3.5, 1)
+
+
+def test_the_recommender_finds_the_items_of_a_user_s_group(tmp_path):
+    """Each group of users has 20 of 200 items, so popularity recalls about a twentieth."""
+    draw = np.random.default_rng(0)
+    pairs = [(u, u % 10 * 20 + i) for u in range(200) for i in draw.permutation(20)[:14]]
+    out = run("recommender.py", written(tmp_path / "ratings", pairs), "--no-header").stdout
+    found = {name: float(x) for name, x in re.findall(r"(.+): recall@10 (\S+)", out)}
+    assert found.pop("popularity") < 0.15 and len(found) == 3 and min(found.values()) > 0.8
+
+
+def test_recall_counts_the_held_out_items_among_the_ten_best_unseen_ones(imported):
+    """Item i has the place i + 1, less one for the known item 0."""
+    held_out = np.array([(0, i) for i in range(6, 14)] + [(1, 10)])
+    recall = imported("recommender").recall
+    found = recall(lambda users: -np.tile(np.arange(20.0), (users.rows, 1)), held_out, [[0, 0]])
+    assert found == pytest.approx((5 / 8 + 0) / 2)
