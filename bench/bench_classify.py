@@ -130,6 +130,24 @@ def sklearn(data: Split, _: pathlib.Path) -> Outcome:
     return Outcome(paths, learnt - began, time.process_time() - learnt)
 
 
+def majority(data: Split, _: pathlib.Path) -> Outcome:
+    path = collections.Counter(row.path for row in data.train).most_common(1)[0][0]
+    return Outcome([path] * len(data.test), 0.0, 0.0)
+
+
+def nearest(data: Split, _: pathlib.Path) -> Outcome:
+    """The class of the most similar training text, by TF-IDF of 3 to 5 characters."""
+    grams = importlib.import_module("sklearn.feature_extraction.text").TfidfVectorizer
+    vectorizer = grams(analyzer="char_wb", ngram_range=(3, 5), sublinear_tf=True, dtype=np.float32)
+    began = time.process_time()
+    known = vectorizer.fit_transform(texts_of(data.train)).T.tocsr()
+    learnt = time.process_time()
+    asked = vectorizer.transform(texts_of(data.test))
+    blocks = ((asked[i : i + 256] @ known).toarray() for i in range(0, len(data.test), 256))
+    paths = [data.train[i].path for block in blocks for i in block.argmax(axis=1)]
+    return Outcome(paths, learnt - began, time.process_time() - learnt)
+
+
 def calibration_error(confidences: np.ndarray, right: np.ndarray) -> float:
     bins = np.minimum(confidences * 10, 9).astype(int)
     return float(np.abs(np.bincount(bins, confidences - right)).sum() / len(right))
@@ -141,7 +159,8 @@ def figures(data: Split, out: Outcome) -> str:
     right = np.array([a == b for a, b in pairs])
     edges = [len(a) + len(b) - 2 * len(os.path.commonprefix([a, b])) for a, b in pairs]
     line = f"right {right.mean():.3f}  distance {np.mean(edges):.2f}  learn {out.learning:.2f} s"
-    line += f"  {len(truths) / out.labelling:,.0f} texts/s"
+    if out.labelling > 0:
+        line += f"  {len(truths) / out.labelling:,.0f} texts/s"
     if out.confidences:
         confidences = np.array(out.confidences)
         sizes = collections.Counter(row.path for row in data.train)
@@ -184,14 +203,17 @@ def large(rows: list[Row], program: str, folder: pathlib.Path) -> None:
 
 
 def main() -> None:
-    runners: dict[str, Any] = {f.__name__: f for f in (ours, embeddings, fasttext, sklearn)}
+    contenders = ours, embeddings, fasttext, sklearn, majority, nearest
+    runners: dict[str, Any] = {f.__name__: f for f in contenders}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--onet", type=pathlib.Path, required=True)
     parser.add_argument("--wordnet", type=pathlib.Path, default="/usr/share/wordnet")
     parser.add_argument(
         "--sets", nargs="*", choices=classify_sets.NAMES, default=classify_sets.NAMES
     )
-    parser.add_argument("--who", nargs="+", choices=runners, default=["ours", "fasttext"])
+    parser.add_argument(
+        "--who", nargs="+", choices=runners, default=["ours", "fasttext", "nearest"]
+    )
     parser.add_argument("--most", type=int, help="learn and test so many texts only")
     parser.add_argument("--large", metavar="PROGRAM", help="times its commands on a million texts")
     given = parser.parse_args()

@@ -91,20 +91,19 @@ def search(source: str, dim: int) -> None:
 
 
 def links(source: str, dim: int) -> None:
+    # SciPy would count in the peak memory of the other parts.
+    from plain_baselines import closure_scores, link_scores
+
     warnings.filterwarnings("ignore", ".*goal 'links'")
     train, test = load(source).split(0.1, seed=0)
-    implied = set(train.closure().edges_by_name())
-    missing = Hierarchy.from_edges([edge for edge in test.edges_by_name() if edge not in implied])
+    print(f"{source}, without a model: {closure_scores(train, test)}", flush=True)
     for name, embedding in (
         ("constructed", train.embed(dim, method="construct")),
         ("trained for links", train.embed(dim, goal="links")),
+        ("Euclidean", train.embed(dim, manifold="euclidean", lr=0.02, epochs=100, closure=False)),
     ):
-        scores = {
-            "held out": embedding.evaluate_links(train, test),
-            "not implied": embedding.evaluate_links(train.closure(), missing),
-        }
-        for kind, s in scores.items():
-            print(f"{source}, {name}: {s.pairs} {kind}, MAP {s.map:.3f}, rank {s.mean_rank:.1f}")
+        found = embedding.evaluate_links(train, test)
+        print(f"{source}, {name}: {link_scores(found, found.not_implied)}", flush=True)
 
 
 def main() -> None:

@@ -6,7 +6,7 @@ roth     RotH and its Euclidean twin on WN18RR (Dettmers et al. 2018), which is 
          --data unless that folder has train.txt, valid.txt and test.txt, as that of FB15k-237
 cones    entailment cones on WordNet's nouns
 
-All times are CPU time on one thread.
+All times are CPU time on one thread. Needs SciPy.
 """
 
 # mypy: disable-error-code="import-not-found"
@@ -20,6 +20,7 @@ from collections.abc import Callable
 from typing import Any
 
 import numpy as np
+from plain_baselines import counted_rules
 
 import spiraltorch as st
 from spiraltorch import Tensor, nn, optim
@@ -144,6 +145,7 @@ def roth(options: argparse.Namespace) -> None:
                 path.write_bytes(response.read())
 
     graph = example.read_graph(options.data)
+    print(f"without a model: MRR {counted_rules(graph.train, graph.test, graph.known()):.3f}")
     for name in ("RotH", "RotE"):
         start = time.process_time()
         model = example.fit(graph, example.Settings(options.epochs, euclidean=name == "RotE"))

@@ -19,7 +19,7 @@ import re
 import sys
 import tempfile
 import time
-from collections import defaultdict
+from collections import Counter, defaultdict
 from pathlib import Path
 
 import numpy as np
@@ -51,6 +51,30 @@ def product_names() -> tuple[Examples, Examples]:
         rows: Examples = [(row[0], tuple(row[1:])) for row in list(csv.reader(file))[1:]]
     random.Random(0).shuffle(rows)
     return rows[len(rows) // 4 :], rows[: len(rows) // 4]
+
+
+def nearest_paths(train: Examples, test: Examples) -> list[tuple[str, ...]]:
+    """The baseline: the path of the most similar training text, by TF-IDF of characters."""
+    vectorizer = TfidfVectorizer(sublinear_tf=True, analyzer="char_wb", ngram_range=(3, 5))
+    known = vectorizer.fit_transform([text for text, _ in train])
+    similarities = (vectorizer.transform([text for text, _ in test]) @ known.T).toarray()
+    return [train[i][1] for i in similarities.argmax(axis=1)]
+
+
+def nearest_accuracy(examples: Examples, paths: list[tuple[str, ...]], test: Examples) -> float:
+    """The names of the classes count as further examples."""
+    names = [(path[-1].replace("_", " "), path) for path in paths]
+    found = nearest_paths(examples + names, test)
+    return float(np.mean([a == b for a, (_, b) in zip(found, test, strict=True)]))
+
+
+def frequent_labels(train: Examples, test: Examples) -> str:
+    """The baseline for several labels: the most frequent ones."""
+    counts = Counter(label for _, labels in train for label in labels)
+    best = [label for label, _ in counts.most_common(5)]
+    precision = np.mean([best[0] in labels for _, labels in test])
+    found = sum(label in best for _, labels in test for label in labels)
+    return f"P@1 {precision:.3f}, R@5 {found / sum(len(labels) for _, labels in test):.3f}"
 
 
 def few_shot(train: Examples, test: Examples, foreign: list[str]) -> None:
@@ -89,6 +113,8 @@ def few_shot(train: Examples, test: Examples, foreign: list[str]) -> None:
             classifier.fit(texts, labels, hierarchy=hierarchy, unlabelled=unlabelled)
             report = classifier.evaluate([t for t, _ in test], [p for _, p in test], suspects=0)
             scores["encoder" if model else "n-grams"].append(report.accuracy or 0.0)
+        if not unlabelled:
+            scores["nearest text"] = [nearest_accuracy(one, paths, test) for one in samples]
         cells = (f"{key} {np.mean(values):.3f}" for key, values in scores.items())
         print(f"{name}: {', '.join(cells)}", flush=True)
 
@@ -141,6 +167,7 @@ def multilabel(folder: str) -> None:
                 )
                 Path(file).write_text("\n".join(lines) + "\n", encoding="utf-8")
             print(f"{name}: {len(sides[0])} training and {len(sides[1])} test texts")
+            print(f"  the most frequent labels: {frequent_labels(*sides)}")
             for epochs, rate in ((25, 0.5), (5, 0.5), (10, 0.1)):
                 start = time.process_time()
                 model = fasttext.train_supervised(
@@ -164,6 +191,8 @@ def hiclass(path: str) -> None:
 
     for name, sides in {"CLINC150": clinc(path), "products": product_names()}.items():
         (x, y), (test, truth) = (([t for t, _ in s], np.array([p for _, p in s])) for s in sides)
+        baseline = hierarchical_f1(truth, np.array(nearest_paths(*sides)))
+        print(f"{name}, nearest text: hierarchical F1 {baseline:.3f}")
         vectorizers = {
             "words": TfidfVectorizer(sublinear_tf=True, ngram_range=(1, 2)),
             "characters": TfidfVectorizer(

@@ -5,7 +5,7 @@ python bench/bench_goals.py [--dims 5,10] [--goals ancestors,parent,links] [--sh
 Each cell has four figures by a goal's defaults: MAP of the direct parents, MAP of all ancestors,
 the ancestors' mean rank, and MAP of a tenth of the links, held out in another training. `--short`
 leaves the last two out. The goal "distances" has one figure, the average distortion. Without
-files: the trees of bench_trees.py and WordNet's mammals. A file is any hierarchy.
+files: the trees of bench_trees.py and WordNet's mammals. A file is any hierarchy. Needs SciPy.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ import pathlib
 import time
 
 from bench_trees import MADE, MAMMALS
+from plain_baselines import closure_scores
 
 import spiraltorch as st
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
@@ -59,6 +60,10 @@ def main() -> None:
             cells = " | ".join(figures(hierarchy, dim, goal, arguments.short) for dim in dims)
             spent = time.process_time() - began
             print(f"| {name} | {goal} | {cells} | {spent:.0f} |", flush=True)
+        if not arguments.short:
+            with contextlib.suppress(st.Error):
+                baseline = closure_scores(*hierarchy.split(0.1, seed=0, pairs="inner"))
+                print(f"| {name} | without a model | {baseline} |", flush=True)
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 
     speed     an epoch of HGCN's link prediction, against graph_in_pytorch.py
     scaling   its time and memory for ten times the edges
-    accuracy  ROC AUC of links by HGCN and the Euclidean GCN, for five splits
+    accuracy  ROC AUC of links by HGCN and the Euclidean GCN beside baselines, for five splits
     layers    PoincareFC against Linear
 
 Needs SciPy, and PyTorch for `speed`. Times are medians of runs that take turns, in CPU time on one
@@ -28,6 +28,7 @@ import graph_sets
 import numpy as np
 import scipy.sparse
 from graph_sets import Graph
+from plain_baselines import link_baselines, mean_scores
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -221,7 +222,7 @@ def accuracy(options: argparse.Namespace) -> None:
         "Cora": sparse(graph_sets.cora(options.data)),
         "Disease": graph_sets.disease(options.data),
     }
-    print("| graph | HGCN | Euclidean GCN |\n|---|--:|--:|")
+    print("| graph | HGCN | Euclidean GCN | without a model |\n|---|--:|--:|---|")
     for name, graph in (graphs | {"Airport": airport, "Airport with degrees": airport}).items():
         scores: dict[bool, list[float]] = {True: [], False: []}
         for seed, is_hyperbolic in itertools.product(range(5), scores):
@@ -235,7 +236,9 @@ def accuracy(options: argparse.Namespace) -> None:
             columns = known.features.shape[1]
             model = HGCN(columns, True, dropout) if is_hyperbolic else GCN(columns, dropout)
             scores[is_hyperbolic].append(best_test_score(Training(known, model, decay), split))
-        print(f"| {name} | {' | '.join(map(mean_and_deviation, scores.values()))} |", flush=True)
+        plain = [link_baselines(graph.features, split_of(graph, seed)[1]) for seed in range(5)]
+        cells = [*map(mean_and_deviation, scores.values()), mean_scores(plain)]
+        print(f"| {name} | {' | '.join(cells)} |", flush=True)
 
 
 def layers(options: argparse.Namespace) -> None:

@@ -2,6 +2,7 @@
 
 A GRAPH is Planetoid's ind.NAME.graph, with the other files beside it, as in the repository
 tkipf/gcn. The baseline for nodes is the GCN of Kipf & Welling (2017), on the same splits.
+The last column has the baselines that learn nothing, which need SciPy.
 """
 
 # mypy: disable-error-code="import-not-found"
@@ -13,6 +14,8 @@ import pathlib
 import statistics
 import sys
 import warnings
+
+from plain_baselines import link_baselines, mean_scores, node_baselines
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -56,6 +59,17 @@ def scores(graph: Graph, seed: int) -> tuple[float, float, float]:
         return links, example.classify_nodes(graph, settings)[1], accuracy_of_gcn(graph, seed)
 
 
+def baselines(graph: Graph, seed: int) -> dict[str, float]:
+    """On the splits of `scores`."""
+    assert isinstance(graph.features, st.SparseMatrix)
+    nodes = len(graph.names)
+    with st.SpiralSession(device="cpu", seed=seed):
+        links = link_baselines(graph.features.to_scipy(), st.split_edges(graph.edges, nodes))
+    train, _, test = example.split_labels(graph, seed)
+    adjacency = st.SparseMatrix.from_edges(graph.edges, nodes, self_loops=True, normalize="row")
+    return links | node_baselines(adjacency, train.tolist(), test.tolist())
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("graphs", nargs="+", type=pathlib.Path)
@@ -63,7 +77,8 @@ def main() -> None:
     options = parser.parse_args()
 
     warnings.filterwarnings("ignore", ".*isolated node")
-    print("| graph | links, ROC AUC | nodes, accuracy | GCN's accuracy |\n|---|--:|--:|--:|")
+    print("| graph | links, ROC AUC | nodes, accuracy | GCN's accuracy | without a model |")
+    print("|---|--:|--:|--:|---|")
     for path in options.graphs:
         with contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()):
             graph = read_planetoid(path)
@@ -71,7 +86,8 @@ def main() -> None:
             graph = graph._replace(features=prepared(graph.features))
             found = zip(*(scores(graph, seed) for seed in range(options.seeds)), strict=True)
         cells = (f"{statistics.mean(x):.3f} ± {statistics.stdev(x):.3f}" for x in found)
-        print(f"| {path.name} | {' | '.join(cells)} |", flush=True)
+        plain = mean_scores([baselines(graph, seed) for seed in range(options.seeds)])
+        print(f"| {path.name} | {' | '.join(cells)} | {plain} |", flush=True)
 
 
 if __name__ == "__main__":

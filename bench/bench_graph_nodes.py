@@ -21,6 +21,7 @@ import graph_sets
 import numpy as np
 from bench_graph import mean_and_deviation, milliseconds
 from graph_sets import Graph
+from plain_baselines import mean_scores, node_baselines
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -67,10 +68,24 @@ class Training:
         return logits.numpy().argmax(1) == self.labels
 
 
+def split_nodes(graph: Graph, rng: np.random.Generator) -> list[Any]:
+    """30, 10 and 60% of the nodes, for training, validation and the test."""
+    count = len(graph.features)
+    return np.split(rng.permutation(count), [3 * count // 10, 4 * count // 10])
+
+
+def baselines(graph: Graph, seed: int) -> dict[str, float]:
+    train, _, test = split_nodes(graph, np.random.default_rng(seed))
+    nodes = len(graph.features)
+    rows = np.c_[np.arange(nodes), np.asarray(graph.labels)]
+    adjacency = st.SparseMatrix.from_edges(graph.edges, nodes, self_loops=True, normalize="row")
+    return node_baselines(adjacency, rows[train], rows[test])
+
+
 def test_accuracy(graph: Graph, is_hyperbolic: bool, is_sampled: bool, seed: int) -> float:
-    """That of the best of 300 steps on validation nodes, with 30, 10 and 60% of the nodes."""
-    rng, count = np.random.default_rng(seed), len(graph.features)
-    train, validation, test = np.split(rng.permutation(count), [3 * count // 10, 4 * count // 10])
+    """That of the best of 300 steps on validation nodes."""
+    rng = np.random.default_rng(seed)
+    train, validation, test = split_nodes(graph, rng)
     st.manual_seed(seed)
     training, best = Training(graph, graph.labels, is_hyperbolic), (0.0, 0.0)
     for step in range(1, 301):
@@ -84,7 +99,8 @@ def test_accuracy(graph: Graph, is_hyperbolic: bool, is_sampled: bool, seed: int
 
 
 def accuracy(options: argparse.Namespace) -> None:
-    print("| graph | HGCN | sampled | Euclidean GCN | sampled |\n|---|--:|--:|--:|--:|")
+    print("| graph | HGCN | sampled | Euclidean GCN | sampled | without a model |")
+    print("|---|--:|--:|--:|--:|---|")
     for name, read in {"Cora": graph_sets.cora, "Disease": graph_sets.disease}.items():
         graph = read(options.data)
         cells = [
@@ -92,6 +108,7 @@ def accuracy(options: argparse.Namespace) -> None:
             for kind in (True, False)
             for sampled in (False, True)
         ]
+        cells.append(mean_scores([baselines(graph, seed) for seed in range(5)]))
         print(f"| {name} | {' | '.join(cells)} |", flush=True)
 
 

@@ -18,14 +18,15 @@ import argparse
 import itertools
 import json
 import random
+import re
 import tempfile
 import time
 import warnings
-from collections import defaultdict
+from collections import Counter, defaultdict
 from pathlib import Path
 
 import numpy as np
-from bench_semantic import Rows, report, table
+from bench_semantic import Rows, baselines, report, table
 from sklearn.feature_extraction.text import TfidfVectorizer
 from sklearn.pipeline import make_pipeline
 from sklearn.svm import LinearSVC
@@ -35,6 +36,7 @@ from spiraltorch.classify import PathClassifier
 from spiraltorch.semantic import HierarchyMapping, SemanticIndex, SentenceEncoder
 
 LANGUAGES = ("de", "fr", "es", "ja", "zh")
+Pairs = set[tuple[str, str]]
 Examples = tuple[list[str], list[str]]  # texts and labels
 
 
@@ -53,14 +55,29 @@ def first_pairs(mapping: HierarchyMapping, tier: str | None = None) -> set[tuple
     }
 
 
-def f1(cases: list[tuple[HierarchyMapping, set[tuple[str, str]]]], tier: str | None = None) -> str:
-    """Micro-averaged precision / recall / F1."""
-    right = sum(len(first_pairs(mapping, tier) & truth) for mapping, truth in cases)
-    found = sum(len(first_pairs(mapping, tier)) for mapping, _ in cases)
-    wanted = sum(len(truth) for _, truth in cases)
+def pair_scores(cases: list[tuple[Pairs, Pairs]]) -> str:
+    """Micro-averaged precision / recall / F1 of the found pairs against the true ones."""
+    right = sum(len(pairs & truth) for pairs, truth in cases)
+    found, wanted = (sum(len(case[side]) for case in cases) for side in (0, 1))
     return (
         f"{right / max(found, 1):.3f} / {right / wanted:.3f} / {2 * right / (found + wanted):.3f}"
     )
+
+
+def f1(cases: list[tuple[HierarchyMapping, Pairs]], tier: str | None = None) -> str:
+    return pair_scores([(first_pairs(mapping, tier), truth) for mapping, truth in cases])
+
+
+def equal_names(first: st.Hierarchy, second: st.Hierarchy) -> Pairs:
+    """The baseline: labels, or the ends of IRIs, that are equal but for case and punctuation."""
+
+    def key(label: str) -> str:
+        return re.sub(r"^\w+://.*[#/]|[\W_]", "", label).casefold()
+
+    ours, theirs = (
+        {key(side.label(node)): node for node in side.nodes} for side in (first, second)
+    )
+    return {(ours[name], theirs[name]) for name in ours.keys() & theirs.keys()}
 
 
 def ontologies(folder: Path) -> None:
@@ -82,7 +99,9 @@ def ontologies(folder: Path) -> None:
                 ]
                 cells[f"{name} {mode}"] = f1(cases)
             cells[f"{name} exact"] = f1(cases, "exact")
-        report(track, cells)
+        trees = {side: one.hierarchy for side, one in index.items()}
+        equal = [(equal_names(trees[a], trees[b]), pairs) for (a, b), pairs in truth.items()]
+        report(track, cells | {"equal names": pair_scores(equal)})
 
 
 def translation(rows: Rows, language: str) -> st.Hierarchy:
@@ -99,7 +118,10 @@ def languages(folder: Path) -> None:
         index = SemanticIndex(translation(rows, language), encoder)
         accuracy = len(first_pairs(index.match(english)) & truth) / len(truth)
         equivalent = f1([(index.match(english, equivalent=True), truth)])
-        report(language, {"closest": f"{accuracy:.3f}", "equivalent": equivalent})
+        cosine = baselines(encoder, *([row[key] for row in rows] for key in (language, "en")))
+        plain = np.mean(cosine["cosine"].argmax(axis=1) == np.arange(len(rows)))
+        cells = {"closest": f"{accuracy:.3f}", "equivalent": equivalent, "cosine": f"{plain:.3f}"}
+        report(language, cells)
 
 
 def reworded(name: str, parent: str, draw: random.Random) -> str:
@@ -182,6 +204,10 @@ def expansion(folder: Path) -> None:
         }.items():
             right = [f[0][0] == row["parent"] for f, row in zip(found, test, strict=True)]
             cells[key] = f"{np.mean(right):.3f}"
+        inner = sorted({row["parent"] for row in train})
+        for key, similar in baselines(encoder, names, inner).items():
+            closest = zip(similar.argmax(axis=1), test, strict=True)
+            cells[key] = f"{np.mean([inner[i] == row['parent'] for i, row in closest]):.3f}"
         whole = SemanticIndex(taxonomy(rows), encoder)
         for key, defined in (("redrawn, names", False), ("redrawn, definitions", True)):
             scores = [
@@ -193,7 +219,8 @@ def expansion(folder: Path) -> None:
 
 def compare(title: str, train: Examples, test: Examples) -> None:
     ours, svm = PathClassifier(), make_pipeline(TfidfVectorizer(sublinear_tf=True), LinearSVC())
-    cells = {}
+    majority = Counter(train[1]).most_common(1)[0][0]
+    cells = {"majority class": f"{test[1].count(majority) / len(test[1]):.3f}"}
     for name, model in (("n-grams", ours), ("linear SVM", svm)):
         start = time.process_time()
         model.fit(*train)

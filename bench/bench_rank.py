@@ -5,6 +5,10 @@ and sort, torch.topk (torch.median and torch.sort for the central elements), and
 of the same bytes on the same threads (the program bench_rank of the release preset, where it is
 built). The contenders take turns, so that drift of the machine hits all alike; before its turn each
 waits until the peers' threads have stopped spinning. "x" is the peer's time divided by ours.
+
+For topk, faiss, ONNX Runtime (with onnx) and JAX join where they are installed. The last lines give
+the median speedup over PyTorch and over the fastest peer of each shape. NumPy's partition is faster
+on some processors with NPY_DISABLE_CPU_FEATURES=X86_V4.
 """
 
 import argparse
@@ -28,6 +32,7 @@ GRID = [
     (1, 100_000, 1),
     (100_000, 128, 8),
 ]
+PEERS = ("torch", "numpy", "faiss", "onnxruntime", "jax")
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 
 
@@ -75,6 +80,40 @@ def floor_of(program, rows, cols, threads):
     return float(done.stdout)
 
 
+def onnx_topk(onnx, runtime, np, k, threads):
+    helper, kinds = onnx.helper, onnx.TensorProto
+    graph = helper.make_graph(
+        [helper.make_node("TopK", ["x", "k"], ["values", "indices"])],
+        "topk",
+        [helper.make_tensor_value_info("x", kinds.FLOAT, [None, None])],
+        [
+            helper.make_tensor_value_info("values", kinds.FLOAT, [None, k]),
+            helper.make_tensor_value_info("indices", kinds.INT64, [None, k]),
+        ],
+        [onnx.numpy_helper.from_array(np.array([k], np.int64), "k")],
+    )
+    model = helper.make_model(graph, opset_imports=[helper.make_opsetid("", 17)], ir_version=8)
+    options = runtime.SessionOptions()
+    options.intra_op_num_threads = threads
+    return runtime.InferenceSession(model.SerializeToString(), options)
+
+
+def topk_peers(np, x, k, threads):
+    """Calls of the further libraries that are installed. JAX uses all cores that it may."""
+    calls = {}
+    faiss, onnx, runtime, jax = map(optional, ("faiss", "onnx", "onnxruntime", "jax"))
+    if faiss:
+        faiss.omp_set_num_threads(threads)
+        calls["faiss"] = lambda: faiss.kmax(x, k)
+    if onnx and runtime:
+        session = onnx_topk(onnx, runtime, np, k, threads)
+        calls["onnxruntime"] = lambda: session.run(None, {"x": x})
+    if jax:
+        there, top_k = jax.device_put(x), jax.jit(jax.lax.top_k, static_argnums=1)
+        calls["jax"] = lambda: jax.block_until_ready(top_k(there, k))
+    return calls
+
+
 def peers(np, torch, kind, x, k):
     """Calls that give values and indices of the same elements."""
     rows, cols = x.shape
@@ -106,9 +145,9 @@ def peers(np, torch, kind, x, k):
 
 
 def report(title, times, floor, worst):
-    best = min(v for name, v in times.items() if name not in ("numpy", "torch", "ascending"))
+    best = min(v for name, v in times.items() if name not in (*PEERS, "ascending"))
     line = f"{title} auto {times['auto']:9.3f} ms"
-    for peer in ("torch", "numpy"):
+    for peer in PEERS:
         if peer in times:
             line += f"  {peer} {times[peer]:10.3f} ({times[peer] / times['auto']:6.1f}x)"
     if floor is not None:
@@ -119,7 +158,19 @@ def report(title, times, floor, worst):
     print(line, flush=True)
 
 
+def summarise(runs):
+    """The speedups of topk, from the times of each shape."""
+    for title, names in (("PyTorch", ["torch"]), ("the fastest peer", PEERS)):
+        others = [[times[name] for name in names if name in times] for times in runs]
+        ratios = [min(own) / times["auto"] for own, times in zip(others, runs, strict=True) if own]
+        if ratios:
+            span = f"from {min(ratios):.1f} to {max(ratios):.1f}"
+            print(f"topk against {title}: median {statistics.median(ratios):.1f}x, {span}")
+
+
 def run_row(st, np, torch, args, rows, cols, k):
+    """Returns the times of topk, if it is among the kinds."""
+    topk_times = None
     x = np.random.default_rng(1).standard_normal((rows, cols), dtype=np.float32)
     ours = st.Tensor.from_array(x)
     ascending = st.Tensor.from_array(
@@ -140,10 +191,14 @@ def run_row(st, np, torch, args, rows, cols, k):
             calls[name] = lambda other=other: st.rank(other, ours)
         if kind == "topk":
             calls["ascending"] = lambda select=select, wanted=wanted: select(ascending, wanted)
+            calls.update(topk_peers(np, x, wanted, args.threads))
         calls.update(peers(np, torch, kind, x, wanted))
         times, wide = median_times(calls)
         title = f"{rows:>7}x{cols:<9} k={wanted:<5} {kind:<8} {plan.algorithm:<11} ±{wide:<4.0%}"
         report(title, times, floor, times.get("ascending"))
+        if kind == "topk":
+            topk_times = times
+    return topk_times
 
 
 def main():
@@ -159,9 +214,9 @@ def main():
         f"PyTorch {torch.__version__ if torch else 'absent'}",
         flush=True,
     )
-    for i, (rows, cols, k) in enumerate(GRID):
-        if args.rows is None or i in args.rows:
-            run_row(st, np, torch, args, rows, cols, k)
+    shapes = [shape for i, shape in enumerate(GRID) if args.rows is None or i in args.rows]
+    runs = [run_row(st, np, torch, args, *shape) for shape in shapes]
+    summarise([times for times in runs if times])
 
 
 if __name__ == "__main__":

@@ -24,6 +24,7 @@ from typing import Any
 
 import numpy as np
 from sklearn.feature_extraction.text import TfidfVectorizer
+from sklearn.preprocessing import normalize
 
 import spiraltorch as st
 from spiraltorch.semantic import SemanticIndex, SentenceEncoder
@@ -55,9 +56,10 @@ def hierarchy(rows: Rows) -> st.Hierarchy:
 def baselines(encoder: SentenceEncoder, queries: list[str], names: list[str]) -> dict[str, Any]:
     """The similarity of each query to each name."""
     tfidf = TfidfVectorizer(analyzer="char_wb", ngram_range=(3, 5), sublinear_tf=True).fit(names)
+    asked, known = (normalize(encoder.encode(texts).numpy()) for texts in (queries, names))
     return {
         "n-grams": (tfidf.transform(queries) @ tfidf.transform(names).T).astype("f").toarray(),
-        "cosine": encoder.encode(queries).numpy() @ encoder.encode(names).numpy().T,
+        "cosine": asked @ known.T,
     }
 
 

@@ -5,7 +5,8 @@ python bench/bench_trees.py [--dims 2,3,5,10,20] [--objectives papers,focused] [
 
 Without files: trees and graphs made by rule, and WordNet's mammals. A file is any hierarchy.
 With a method other than "train", that method is compared with the default training, and each cell
-has the CPU seconds of its fit. A star marks constructed points.
+has the CPU seconds of its fit. A star marks constructed points. The baseline is a truncated SVD of
+the transitive closure, which needs SciPy.
 """
 
 import argparse
@@ -14,6 +15,8 @@ import random
 import time
 import warnings
 from collections.abc import Callable
+
+from plain_baselines import svd_reconstruction
 
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 
@@ -99,6 +102,9 @@ def main() -> None:
             warnings.filterwarnings("ignore", ".*using training")
             compare_methods(name, hierarchy, dims, args.method)
             continue
+        found = (svd_reconstruction(hierarchy, dim) for dim in dims)
+        baseline = " | ".join(f"{score.map:.3f} / {score.mean_rank:.2f}" for score in found)
+        print(f"| {name} | truncated SVD | {baseline} | |", flush=True)
         for objective in args.objectives.split(","):
             cells, began = [], time.process_time()
             for dim in dims:
