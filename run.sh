@@ -25,8 +25,11 @@ mkdir -p build
 .venv/bin/spiraltorch embed data/wordnet_mammals.tsv --dim 5 --seed 0 \
   --out build/mammals.safetensors --eval
 
-say "Nearest neighbours of dog.n.01"
-.venv/bin/spiraltorch nearest build/mammals.safetensors dog.n.01 -k 10
+say "The four ancestors of dog.n.01, from the hierarchy"
+.venv/bin/spiraltorch ancestors data/wordnet_mammals.tsv dog.n.01 --quiet
+
+say "They are also its four nearest neighbours in the embedding"
+.venv/bin/spiraltorch nearest build/mammals.safetensors dog.n.01 -k 4
 
 say "The disk, to open in a browser"
 .venv/bin/spiraltorch view build/mammals.safetensors --title "WordNet's mammals" --out build/mammals.html
