@@ -261,7 +261,7 @@ data::ElementSource data::npy_elements(const std::string& path) {
   const auto array = std::make_shared<Array>(path);
   const Shape shape{array->rows, array->cols};
   array->flatten();
-  return {shape, [array](auto positions) { return array->gather(positions); }};
+  return {shape, [array](auto positions) { return array->gather(in_file_order(positions)); }};
 }
 
 DataLoader dataset::from_npy(const std::string& inputs, const std::string& targets) {
