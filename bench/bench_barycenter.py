@@ -100,15 +100,20 @@ def digits() -> Array:
 
 
 def compare_centred() -> None:
-    print("| centred images | seconds | POT's seconds | × | seconds to read the energy |")
+    print("| centred images | seconds | POT's seconds | × | to read the energy | for a gradient |")
     cases = {"ten digits": digits(), "shapes, 64²": shapes(64), "shapes, 128²": shapes(128)}
     for name, images in cases.items():
         images /= images.sum((1, 2), keepdims=True)
         _, seconds = timed(ours, images)
         _, peer = timed(ot.bregman.convolutional_barycenter2d_debiased, images, 0.004)
         result = st.z_space_barycenter(list(images), mode="transport", progress=False)
+        trace = st.SpiralSession(device="cpu").trace(images[0])
+        _, gradient = timed(lambda t, b: t.with_barycenter(b).objective_gradient(), trace, result)
         _, energy = timed(result.get, "kl_energy")
-        print(f"| {name} | {seconds:.3f} | {peer:.2f} | {peer / seconds:.1f} | {energy:.2f} |")
+        print(
+            f"| {name} | {seconds:.3f} | {peer:.2f} | {peer / seconds:.1f} | {energy:.2f} "
+            f"| {gradient:.4f} |"
+        )
 
 
 def time_hard_cases() -> None:
