@@ -11,10 +11,35 @@ if TYPE_CHECKING:
     from .typing import TensorLike
 
 
+class _Stored:
+    """Holds a function so that it can be copied and pickled, which compiled ones cannot."""
+
+    def __init__(self, function: Callable[[Tensor], Tensor]) -> None:
+        self.function = function
+
+    def __reduce__(self) -> tuple[Callable[..., _Stored], tuple[object, ...]]:
+        function = self.function
+        if type(function).__module__ != "nanobind":
+            return _Stored, (function,)
+        if hasattr(function, "__self__"):
+            return _find_function, (function.__self__, function.__name__)
+        return _find_function, (function.__module__, function.__qualname__)
+
+
+def _find_function(owner: object, name: str) -> _Stored:
+    """`owner` is an object, or the name of a Python module."""
+    import importlib
+    import operator
+
+    found = importlib.import_module(owner) if isinstance(owner, str) else owner
+    return _Stored(operator.attrgetter(name)(found))
+
+
 class Lambda(Module):
     """A function of a tensor as a layer. `Sequential` and `Residual` wrap functions in it.
 
     Parameters that the function uses are not registered, unless it is a method of a module.
+    Wrap a method of the enclosing module in a `lambda`, since no module may contain itself.
 
     Parameters
     ----------
@@ -32,10 +57,15 @@ class Lambda(Module):
         super().__init__()
         if not callable(function) or isinstance(function, type):
             raise TypeError(f"[Lambda] function: got {function!r}, expected a function of a Tensor")
-        self.function = function
+        self._stored = _Stored(function)
         owner = getattr(function, "__self__", None)
         if isinstance(owner, Module):
             self.module = owner
+
+    @property
+    def function(self) -> Callable[[Tensor], Tensor]:
+        """The function that the layer calls."""
+        return self._stored.function
 
     def forward(self, input: TensorLike) -> Tensor:
         """Returns the function's result for `input`."""

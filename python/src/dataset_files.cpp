@@ -136,7 +136,8 @@ tokens : Tensor, array, list, or the path of a .npy file
 seq_len : int
     The tokens of a window.
 stride : int, optional
-    The distance between the starts of windows; `seq_len` by default.)";
+    The distance between the starts of windows; `seq_len` by default. Windows that overlap
+    share targets, so validate on other tokens, and not on a `holdout` of the windows.)";
 
 PyDataLoader from_tokens(Given<"spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPath"> tokens,
                          std::int64_t seq_len, std::optional<std::int64_t> stride) {

@@ -393,11 +393,17 @@ st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
 
 nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs) {
   std::optional<st::KVCache::Step> step;
-  const nb::object cache = nb::borrow(PyDict_GetItemString(kwargs.ptr(), "cache"));
-  if (cache.is_valid() && nb::inst_check(self) && nb::inst_ready(self)) {
-    const bool is_cache = nb::isinstance<st::KVCache>(cache);
-    if ((is_cache || cache.is_none()) && !takes_cache(self)) nb::del(kwargs["cache"]);
-    if (is_cache) step.emplace(nb::cast<st::KVCache&>(cache), nb::inst_ptr<Module>(self));
+  const auto is_cache = [](nb::handle value) { return nb::isinstance<st::KVCache>(value); };
+  nb::object cache = nb::borrow(PyDict_GetItemString(kwargs.ptr(), "cache"));
+  const bool is_ready = nb::inst_check(self) && nb::inst_ready(self);
+  if (is_ready && cache.is_valid() && (is_cache(cache) || cache.is_none()) && !takes_cache(self)) {
+    nb::del(kwargs["cache"]);
+  }
+  for (std::size_t i = 1; i < args.size(); ++i) {
+    if (is_cache(args[i])) cache = nb::borrow(args[i]);
+  }
+  if (is_ready && cache.is_valid() && is_cache(cache)) {
+    step.emplace(nb::cast<st::KVCache&>(cache), nb::inst_ptr<Module>(self));
   }
   nb::object out = self.attr("forward")(*args, **kwargs);
   if (step) step->commit();

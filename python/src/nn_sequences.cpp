@@ -63,7 +63,8 @@ model then appends to it and attends to all of it, and position layers continue 
 No gradients are recorded. After an exception the cache is as it was before the call.
 
 A cache serves one module and one number of sequences, until `reset`. The `forward` of your
-own class gets the cache only if it has such a parameter, and need not pass it on.
+own class gets the cache only if it has such a parameter, and need not pass it on. Call the
+module itself: a direct call of its `forward` does not use the cache.
 
 Parameters
 ----------

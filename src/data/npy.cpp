@@ -42,7 +42,7 @@ std::vector<WantedRow> in_file_order(std::span<const std::int64_t> numbers) {
 }
 
 [[noreturn]] void bad(const File& file, std::string_view message) {
-  throw FormatError(kName, text(file.path(), ": ", message));
+  throw FormatError(file.op(), text(file.path(), ": ", message));
 }
 
 // The rest of the header behind `'key':`, spaces skipped.
@@ -59,7 +59,7 @@ std::string_view value_of(const File& file, std::string_view header, const char*
 /// truncated file would end the process.
 class Array {
  public:
-  explicit Array(const std::string& path) : file_(kName, path) {
+  explicit Array(const std::string& path, const char* op = kName) : file_(op, path) {
     const std::string header = read_header();
     read_type(value_of(file_, header, "descr"));
     const bool fortran = value_of(file_, header, "fortran_order").substr(0, 4) == "True";
@@ -257,8 +257,8 @@ class NpySource final : public data::BlockSource {
 
 }  // namespace
 
-data::ElementSource data::npy_elements(const std::string& path) {
-  const auto array = std::make_shared<Array>(path);
+data::ElementSource data::npy_elements(const char* op, const std::string& path) {
+  const auto array = std::make_shared<Array>(path, op);
   const Shape shape{array->rows, array->cols};
   array->flatten();
   return {shape, [array](auto positions) { return array->gather(in_file_order(positions)); }};

@@ -17,6 +17,6 @@ struct ElementSource {
   std::function<Tensor(std::span<const std::int64_t>)> read;
 };
 
-[[nodiscard]] ElementSource npy_elements(const std::string& path);
+[[nodiscard]] ElementSource npy_elements(const char* op, const std::string& path);
 
 }  // namespace spiraltorch::data

@@ -71,7 +71,8 @@ DataLoader dataset::from_tokens(const Tensor& tokens, std::int64_t seq_len,
 DataLoader dataset::from_tokens(const std::string& path, std::int64_t seq_len,
                                 std::optional<std::int64_t> stride) {
   return DataLoader(data::follow_files(kFromTokens, {path}, [=](const auto& paths) {
-    return std::make_shared<TokenWindows>(data::npy_elements(paths[0]), seq_len, stride);
+    return std::make_shared<TokenWindows>(data::npy_elements(kFromTokens, paths[0]), seq_len,
+                                          stride);
   }));
 }
 

@@ -35,7 +35,9 @@ MultiheadAttention::MultiheadAttention(std::int64_t dim, std::int64_t heads, boo
   out_ = register_module("out_proj", Linear(dim, dim, "linear", small));
 }
 
-Tensor MultiheadAttention::forward(const Tensor& input) {
+Tensor MultiheadAttention::forward(const Tensor& input) { return self_attention(input); }
+
+Tensor MultiheadAttention::self_attention(const Tensor& input) const {
   check_tokens("MultiheadAttention", input, in_->weight().rows());
   return out_->forward(ops::attention(in_->forward(input), {.heads = heads_, .causal = causal_}));
 }
@@ -44,6 +46,10 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
                                            const Tensor& value,
                                            const std::optional<Sequences>& key_lengths) const {
   const std::int64_t dim = in_->weight().rows();
+  if (key.identity() == query.identity() && value.identity() == query.identity() && !key_lengths) {
+    return self_attention(query);
+  }
+
   const auto project = [&](const Tensor& x, std::int64_t part) {
     check_tokens("MultiheadAttention", x, dim);
     const Slice columns{part * dim, (part + 1) * dim};

@@ -137,6 +137,13 @@ Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
     return attention(Tensor::cat_cols(std::array{q, k, v}), options);
   }
 
+  // These keys are not stored, which is right only if they do not depend on the earlier tokens.
+  const bool is_cross_attention = options.key_lengths && !options.causal;
+  require(is_cross_attention || detail::KVCacheState::current() == nullptr, Errc::invalid_value,
+          "attention",
+          "with a cache, attention is either causal self-attention without key_lengths, or "
+          "cross-attention with key_lengths that is not causal");
+
   check_heads(q.cols(), options.heads);
   const SequenceScope scope(options.lengths);
   const Sequences sequences = Sequences::current("attention", q.rows());

@@ -28,7 +28,6 @@ struct StepResult {
   std::int64_t dealt_to_others = 0;
   /// Whether the default step is bounded: the forward pass went through a hyperbolic layer.
   bool is_bounded = false;
-  double loss_slope = 0.0;  ///< if so, the L1 norm of the loss's gradient by the output
 };
 
 /// Moves a tensor to a device, detached from the graph.

@@ -114,10 +114,10 @@ void Step::bound_tapes(const StepResult& result) {
     }
   }
 
-  // One long step takes points to where gradients are larger still. The slope of a cross entropy is
-  // at most 2, so only large errors of a regression raise the bound. Rates below the tapes' default
-  // may take steps of the same length, which a schedule then shortens.
-  const double most = std::max(1.0, result.loss_slope - 1.0) *
+  // One long step takes points to where gradients are larger still. The bound grows with the loss,
+  // so that a regression reaches large targets. Rates below the tapes' default may take steps of
+  // the same length, which a schedule then shortens.
+  const double most = std::sqrt(std::max(1.0, result.loss)) *
                       std::max(1.0, TrainerOptions{}.hyper_learning_rate / rate);
   if (result.norm > most) {
     (void)optim::clip_grad_norm_(on_tape_, most);
@@ -178,9 +178,6 @@ Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
   }
   result.is_bounded = work.is_hyperbolic && !on_tape_.empty() && options_.optimizer == nullptr &&
                       !options_.clip_norm;
-  if (result.is_bounded) {
-    result.loss_slope = work.at.gradient.abs().sum().item();
-  }
   return gradient;
 }
 

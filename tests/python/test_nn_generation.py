@@ -121,6 +121,17 @@ class PassesCacheOn(nn.Module):
         return x
 
 
+class ThreeTimes(nn.Module):
+    """Self-attention as PyTorch's programs write it."""
+
+    def __init__(self):
+        super().__init__()
+        self.attention = nn.MultiheadAttention(DIM, 2, causal=True)
+
+    def forward(self, x):
+        return x + self.attention(x, x, x)
+
+
 class WithMemory(nn.Module):
     """A decoder's layer, whose sequences all attend to one text."""
 
@@ -155,6 +166,7 @@ MODELS = {
     "a shared block and a tied head": tied,
     "a projector and a hyperbolic head": with_hyperbolic_head,
     "own attention": lambda _: nn.Sequential(*start(), OwnAttention(), OwnAttention()),
+    "one tensor three times": lambda _: nn.Sequential(*start(), ThreeTimes(), ThreeTimes()),
     "a forward that takes the cache": lambda _: PassesCacheOn(),
     "cross-attention": lambda count: nn.Sequential(*start(), block(), WithMemory(count), block()),
 }
@@ -198,7 +210,8 @@ def test_a_forward_that_names_the_cache_gets_it():
     seen, inner, model, cache = [], block(), Reads(), nn.KVCache()
     for given in (cache, cache, "a string"):
         assert model(st.Tensor(2, DIM), cache=given).requires_grad == (given is not cache)
-    assert seen == [[], [2], "a string"]
+    model(st.Tensor(1, DIM), cache)
+    assert seen == [[], [2], "a string", [4]] and cache.lengths == [5]
 
 
 def test_a_failed_call_leaves_the_cache_usable():
@@ -232,6 +245,9 @@ def test_a_failed_call_leaves_the_cache_usable():
     ("layer", "message"),
     [
         (nn.TransformerBlock(DIM, 2), "needs causal self-attention"),
+        (nn.Lambda(lambda x: st.attention(x, x, x, causal=True, key_lengths=2)), "either causal"),
+        (nn.Lambda(lambda x: st.attention(x[1:], x, x, causal=True)), "either causal"),
+        (nn.Lambda(lambda x: st.attention(x[1:], x, x)), "cross-attention with key_lengths"),
         (nn.MeanPooling(), "use LastTokenPooling"),
         (nn.FirstTokenPooling(), "use LastTokenPooling"),
     ],
@@ -311,6 +327,16 @@ def test_functions_are_layers():
             make(nn.ReLU)  # the class, without its call
     with pytest.raises(TypeError, match="modules"):
         nn.ModuleList([abs])
+
+
+@pytest.mark.parametrize("again", [copy.deepcopy, lambda m: pickle.loads(pickle.dumps(m))])
+def test_compiled_functions_as_layers_are_copied(again):
+    learnable, x = nn.LearnableBall(-0.5), st.Tensor([[-0.4, 0.9]])
+    functions = st.Tensor.tanh, st.PoincareBall(-2).expmap0, nn.Euclidean.expmap0, learnable.logmap0
+    model = nn.Sequential(*functions)
+    other = again(model)
+    assert other(x).tolist() == model(x).tolist()
+    assert other[3].function.__self__ is other[3].module is not learnable
 
 
 @pytest.mark.parametrize("rows", [1, 2, 5, 8, 16, 17])

@@ -24,7 +24,7 @@ def check_frequencies(drawn, probabilities):
     assert statistic < freedom * (1 - 2 / (9 * freedom) + 4 * (2 / (9 * freedom)) ** 0.5) ** 3
 
 
-@pytest.mark.parametrize("shape", [(1, 1), (3, 700), (300, 5)])
+@pytest.mark.parametrize("shape", [(1, 1), (3, 700), (300, 5), (2, 0), (0, 2)])
 @pytest.mark.parametrize("dim", [0, 1, -1])
 def test_cumsum_and_its_gradient(shape, dim):
     values, weights = normal(*shape), normal(*shape, seed=1)

@@ -98,15 +98,13 @@ def parameters_of(parts):
 def expected_values(make, loss, y, rate, bound=None):
     """The values after one step of Riemannian SGD, by the manual's rule unless `bound` is given."""
     parts = parts_of(make)
-    output = nn.Sequential(*parts.values())(X)
-    leaf = output.detach().clone().requires_grad_()
-    loss(leaf, y).backward()
-    loss(output, y).backward()
+    value = loss(nn.Sequential(*parts.values())(X), y)
+    value.backward()
     named = parameters_of(parts)
     norm = st.optim.clip_grad_norm_([p for _, p in named], 1e30)
     share_of_offsets = 1 / 16 if bound is None else 1
     if bound is None:
-        bound = max(1, np.abs(leaf.grad.numpy()).sum() - 1) * max(1, 0.05 / rate)
+        bound = max(1, value.item()) ** 0.5 * max(1, 0.05 / rate)
     assert norm > bound or bound == np.inf
     assert norm < st.SpiralSession().topos().saturation()  # where a tape's guard would act
 
@@ -141,6 +139,18 @@ def test_every_way_of_writing_takes_the_step_of_the_rule(layer, task):
                 model, before = session.prepare_module(way(parts)), values_of(parts)
                 loop(session.trainer(), model, form(loss), [(X, y)])
                 check_step(parts, before, expected)
+
+
+@pytest.mark.parametrize("last", [lambda x: x * 3, st.Tensor.softmax])
+def test_the_last_function_may_belong_to_the_model_or_to_the_loss(last):
+    make, loss = LAYERS["PoincareMLR"], nn.MeanAbsoluteError()
+    session, found = st.SpiralSession(device="cpu"), []
+    for tail, form in ([last], loss), ([], lambda p, t: loss(last(p), t)):
+        parts = parts_of(make)
+        model = session.prepare_module(nn.Sequential(*parts.values(), *tail))
+        session.trainer().train_epoch(model, form, [(X, NUMBERS * 5)])
+        found.append(values_of(parts))
+    check_step(parts, values_of(parts_of(make)), found[0])
 
 
 def test_every_hyperbolic_layer_has_a_row():
@@ -204,8 +214,16 @@ def test_ignored_rows_do_not_change_the_step():
 
 
 @pytest.mark.parametrize("seed", range(3))
-@pytest.mark.parametrize(("scale", "has_linear_head"), [(1, False), (1000, True)])
-def test_tapes_fit_a_regression_on_skewed_features(scale, has_linear_head, seed):
+@pytest.mark.parametrize(
+    ("scale", "has_linear_head", "loss"),
+    [
+        (1, False, nn.MeanSquaredError()),
+        (1000, True, nn.MeanSquaredError()),
+        (10, True, nn.MeanAbsoluteError()),
+        (10, True, nn.Huber()),
+    ],
+)
+def test_tapes_fit_a_regression_on_skewed_features(scale, has_linear_head, loss, seed):
     x = np.exp(0.7 * np.random.default_rng(seed).normal(size=(1000, 16))).astype("f4")
     x = (x - x.mean(0)) / x.std(0) / 4
     y, session = scale * x.sum(1), st.SpiralSession(device="cpu", seed=seed)
@@ -215,6 +233,6 @@ def test_tapes_fit_a_regression_on_skewed_features(scale, has_linear_head, seed)
     )
     batches = st.dataset.from_tensors(x[:750], y[:750]).shuffle(seed).batched(32)
     session.prepare_module(model)
-    session.trainer().fit(model, nn.MeanSquaredError(), batches, 20, progress=False)
+    session.trainer().fit(model, loss, batches, 20, progress=False)
     errors = np.asarray(st.predict(model, x[750:]).outputs)[:, 0] - y[750:]
     assert np.mean(errors**2) < 0.5 * y[750:].var()

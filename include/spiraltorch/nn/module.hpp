@@ -198,8 +198,10 @@ class AnyModule {
   requires std::convertible_to<const Pointer&, ModulePtr> AnyModule(
       const Pointer& module)  // NOLINT(google-explicit-constructor)
       : module_(module) {}
+  /// A `std::ref` of a module is no function here: its parameters would not be registered.
   template <class F>
-  requires(!std::derived_from<F, Module> && std::is_invocable_r_v<Tensor, F&, const Tensor&>)
+  requires(!std::derived_from<std::remove_cvref_t<std::unwrap_reference_t<F>>, Module> &&
+           std::is_invocable_r_v<Tensor, F&, const Tensor&>)
       AnyModule(F function)  // NOLINT(google-explicit-constructor)
       : module_(std::make_shared<Lambda>(std::move(function))) {}
   [[nodiscard]] const ModulePtr& get() const noexcept { return module_; }

@@ -34,12 +34,14 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
   Tensor forward(const Tensor& input) override;
   /// Attends from the tokens of `query` to those of other sequences, such as an encoder's output.
   /// `key_lengths` divides the rows of `key` and `value`; one sequence needs none. A `KVCache` does
-  /// not store them.
+  /// not store them. With the same tensor three times and no `key_lengths`, this is `forward`.
   [[nodiscard]] Tensor cross_attention(const Tensor& query, const Tensor& key, const Tensor& value,
                                        const std::optional<Sequences>& key_lengths = {}) const;
   [[nodiscard]] std::string repr() const override;
 
  private:
+  [[nodiscard]] Tensor self_attention(const Tensor& input) const;
+
   std::int64_t heads_;
   bool causal_;
   std::shared_ptr<Linear> in_, out_;

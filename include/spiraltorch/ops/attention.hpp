@@ -72,8 +72,9 @@ struct AttentionOptions {
 /// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q and
 /// the result are (queries, D), k and v are (keys, D), and d = D/heads. Scores are never stored, so
 /// memory is linear in the length (Dao et al. 2022). Throws `InvalidArgument` if the shapes or
-/// options do not fit, and `DeviceError` if the tensors are on different devices. Self-attention
-/// uses a `KVCache` that is taking a step.
+/// options do not fit, and `DeviceError` if the tensors are on different devices. Causal
+/// self-attention uses a `KVCache` that is taking a step. Beside it, only cross-attention with
+/// `key_lengths` that is not causal is allowed.
 ///
 /// @code
 ///   Tensor y = ops::attention(q, k, v, {.heads = 4, .lengths = Sequences{5, 3}, .causal = true});

@@ -39,8 +39,8 @@ struct TrainerOptions {
 /// update: the optimizer's if there is one; else each parameter's tape applies, and parameters
 /// without tape take an SGD step of the fallback rate on their manifold. With neither optimizer
 /// nor clip_norm, the tapes' gradients of a model that calls a hyperbolic layer are clipped to the
-/// norm 1, and those of hyperplanes' offsets are divided by 16. The bound grows by as much as the
-/// L1 norm of the loss's gradient exceeds 2, and in proportion as the rate is below 0.05.
+/// norm √max(1, loss), and those of hyperplanes' offsets are divided by 16. The bound grows in
+/// proportion as the rate is below 0.05.
 ///
 /// A loss, gradient or norm that is not finite is `non_finite` with the batch's number and the
 /// first bad parameter; any exception leaves parameters, optimizer and rates as before its batch

@@ -10,6 +10,9 @@ namespace {
 
 void running_sums(const KernelArgs& args) {
   const std::int64_t cols = args.in[0].cols;
+  if (cols == 0) {
+    return;
+  }
   const std::int64_t step = args.ints[0] != 0 ? -1 : 1;
   const auto* x = data<const float>(args.in[0]);
   auto* out = data<float>(args.out[0]);

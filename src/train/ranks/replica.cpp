@@ -119,7 +119,6 @@ void check_encodings(distributed::Group& group, const nn::Module& module) {
 void add_rank(StepResult& sum, const StepResult& one, double share) {
   sum.rows += one.rows;
   sum.is_bounded |= one.is_bounded;
-  sum.loss_slope += share * one.loss_slope;
   if (!one.energy) return;
   const BandEnergy before = sum.energy.value_or(BandEnergy{});
   sum.energy = {before.above + share * one.energy->above, before.here + share * one.energy->here,

@@ -3,8 +3,10 @@
 
 #include <cmath>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <random>
+#include <type_traits>
 
 #include "check_error.hpp"
 #include "spiraltorch/base/philox.hpp"
@@ -12,12 +14,16 @@
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/transformer.hpp"
+#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/kv_cache.hpp"
 #include "spiraltorch/ops/sampling.hpp"
 #include "spiraltorch/tensor/files.hpp"
 
 using namespace spiraltorch;
+
+// As a function, the layer would lose its parameters.
+static_assert(!std::is_constructible_v<nn::AnyModule, std::reference_wrapper<nn::Embedding>>);
 
 TEST_CASE("a cache gives the logits of the whole text, also after it has grown or failed") {
   manual_seed(0);
@@ -42,13 +48,16 @@ TEST_CASE("a cache takes the lengths of several sequences") {
   nn::MultiheadAttention layer(6, 2, true);
   const Tensor x = Tensor::randn(6, 6, 1), whole = layer(x, {4, 2});
   KVCache cache(4);
-  (void)cache.forward(layer, x[{0, 1, 2, 4}], Sequences{3, 1});
-  const Tensor last = cache.forward(layer, x[{3, 5}], Sequences{1, 1});
-  CHECK((last - whole[{3, 5}]).abs().max().item() < 1e-6);
+  (void)cache.forward(layer, ops::index_select(x, {0, 1, 2, 4}), Sequences{3, 1});
+  const Tensor last = cache.forward(layer, ops::index_select(x, {3, 5}), Sequences{1, 1});
+  CHECK((last - ops::index_select(whole, {3, 5})).abs().max().item() < 1e-6);
 
   // With the last query at the last key, cross-attention to the text gives the same.
   const SequenceScope queries(Sequences{1, 1});
-  CHECK((layer.cross_attention(x[{3, 5}], x, x, Sequences{4, 2}) - last).abs().max().item() < 1e-6);
+  CHECK((layer.cross_attention(ops::index_select(x, {3, 5}), x, x, Sequences{4, 2}) - last)
+            .abs()
+            .max()
+            .item() < 1e-6);
 }
 
 TEST_CASE("running sums, gathered elements and certain draws") {

@@ -52,13 +52,12 @@ TEST_CASE("the default step follows one rule for every order of attributes and k
   const OwnSquares own;
   const nn::FunctionLoss function([&](const Tensor& p, const Tensor& t) { return squares(p, t); });
   for (const double scale : {0.0, 100.0}) {
-    // The rule, from the plain gradients. The slope of a mean squared error is twice the mean
-    // error.
+    // The rule, from the plain gradients.
     const Tensor y = x * scale;
     BodyAndHead plain(false);
     const Tensor output = plain(x);
     squares(output, y).backward();
-    const double bound = std::max(1.0, 2.0 * (output.detach() - y).abs().mean().item() - 1.0);
+    const double bound = std::sqrt(std::max<double>(1.0, squares(output.detach(), y).item()));
     double squared_norm = 0.0;
     for (const nn::Parameter& parameter : plain.parameters()) {
       squared_norm += parameter.grad()->squared_l2_norm();
