@@ -145,6 +145,16 @@ def test_compile_makes_one_graph_that_is_accurate_near_and_far(name: str) -> Non
         assert gradient_error(moved, outcome(moved, compiled), outcome(moved.double())) < 0.01
 
 
+@pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+def test_compiled_attention_takes_a_second_shape() -> None:
+    """The second call makes the sizes symbolic. Its points are far enough for the float64 branch."""
+    torch._dynamo.reset()
+    layer = nn.LorentzMultiheadAttention(4, 2).eval()
+    compiled = torch.compile(layer, backend="eager", fullgraph=True)
+    for x in (points(4, 7, 4), nn.add_time(30 * torch.randn(3, 5, 4))):
+        assert_close(compiled(x)[0], layer(x)[0])
+
+
 def test_distributed_data_parallel_reduces_every_parameter() -> None:
     space = Lorentz(learnable=True)
     block = nn.LorentzTransformerEncoderLayer(4, 2, 8, 0.0, manifold=space)

@@ -137,13 +137,13 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
         # That pass repeats the branch, so the usual case stays outside. It gets no far points.
         is_far = amplification > _FLOAT32_LIMIT
         near = compute(torch.float32, *(x.masked_fill(is_far, 0) for x in (q, k, v)))
-        shape, operands = near.shape, [x.clone() for x in (q, k, v)]  # they must not share memory
-        far = torch.cond(
-            is_far,
-            lambda: compute(torch.float64, *operands),
-            lambda: operands[0].new_zeros(shape, dtype=result_type),
-            (),
-        )
+        own = [x.clone() for x in (q, k, v)]  # they must not share memory
+
+        def zeros() -> Tensor:
+            # A branch cannot capture symbolic sizes, so it reads them from its tensors.
+            return own[0].new_zeros(*own[0].shape[:-1], own[2].shape[-1] + 1, dtype=result_type)
+
+        far = torch.cond(is_far, lambda: compute(torch.float64, *own), zeros, ())
         return torch.where(is_far, far, near)
     return compute(torch.float64 if amplification > _FLOAT32_LIMIT else torch.float32)
 
