@@ -2,14 +2,18 @@
 
 import copy
 import inspect
+import math
 import os
 import pickle
+import subprocess
+import sys
 
 import pytest
 
 torch = pytest.importorskip("torch")
 
 from torch.testing import assert_close  # noqa: E402
+from torch_versions import needs_compiler  # noqa: E402
 
 import spiraltorch as st  # noqa: E402
 from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, geoopt, nn  # noqa: E402
@@ -120,6 +124,104 @@ def test_distributed_training_broadcasts_no_constant(tmp_path):
         assert set(norm.named_module_buffers) == {"running_mean", "running_var"}
     finally:
         distributed.destroy_process_group()
+
+
+# A fixed curvature that is omitted, replaced or traced
+
+
+class Distance(torch.nn.Module):
+    """Of the point (0.4, 0) from the origin."""
+
+    def __init__(self, curvature):
+        super().__init__()
+        self.origin, self.ball = torch.nn.Parameter(torch.zeros(2)), PoincareBall(curvature)
+
+    def forward(self, x):
+        return self.ball.dist(self.origin, x)
+
+
+POINT = torch.tensor([0.4, 0.0])
+
+
+def distance_at(curvature):
+    root = math.sqrt(-curvature)
+    return pytest.approx(2 * math.atanh(0.4 * root) / root, rel=1e-6)
+
+
+def test_a_strict_functional_call_takes_a_fixed_curvature_or_none():
+    model = Distance(-0.7)
+    parameters, buffers = dict(model.named_parameters()), dict(model.named_buffers())
+    for tensors in (parameters, parameters | buffers, model.state_dict()):
+        found = torch.func.functional_call(model, tensors, POINT, strict=True)
+        assert found.item() == distance_at(-0.7)
+    with pytest.raises(RuntimeError, match="Missing key.*'origin'"):
+        torch.func.functional_call(model, buffers, POINT, strict=True)
+
+
+def test_the_import_needs_no_private_accessor():
+    program = "from torch.nn.utils._named_member_accessor import NamedMemberAccessor as accessor\n"
+    program += "del accessor.check_keys\nimport spiraltorch.torch"
+    assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
+
+
+def test_a_functional_call_has_the_curvature_that_it_is_given():
+    model = Distance(-0.7)
+    found = torch.func.functional_call(model, Distance(-4.0).state_dict(), POINT)
+    assert found.item() == distance_at(-4.0)
+    assert model(POINT).item() == distance_at(-0.7)
+    with pytest.raises(st.InvalidArgument, match="curvature: got 1"):
+        torch.func.functional_call(model, {"ball.fixed_curvature": torch.ones(())}, POINT)
+
+
+@needs_compiler
+@pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+def test_a_compiled_model_has_the_curvature_that_it_is_given():
+    model = Distance(-0.7)
+    model.compile(backend="eager", fullgraph=True)
+    for curvature in (None, -4.0, None):
+        state = {} if curvature is None else Distance(curvature).state_dict()
+        found = torch.func.functional_call(model, state, POINT)
+        assert found.item() == distance_at(curvature or -0.7)
+
+
+@pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
+def test_each_model_of_an_ensemble_has_its_curvature(dtype):
+    models = [Distance(curvature).to(dtype) for curvature in (-0.7, -4.0)]
+    found = torch.func.vmap(lambda state: torch.func.functional_call(models[0], state, POINT))(
+        torch.func.stack_module_state(models)
+    )
+    assert found.tolist() == [distance_at(-0.7), distance_at(-4.0)]
+
+
+def test_casting_a_buffer_does_not_round_the_curvature():
+    ball = PoincareBall(-0.7)
+    for name, buffer in list(ball.named_buffers()):
+        setattr(ball, name, buffer.bfloat16())
+    assert ball.curvature == -0.7
+    assert ball.half().float().to_empty(device="cpu").curvature == -0.7
+    assert dict(ball.named_buffers())["fixed_curvature"].item() == pytest.approx(-0.7, rel=1e-7)
+
+
+def test_a_loader_that_replaces_the_buffer_sets_the_curvature():
+    accelerate = pytest.importorskip("accelerate")
+    model = Distance(-0.7)
+    accelerate.utils.set_module_tensor_to_device(
+        model, "ball.fixed_curvature", "cpu", torch.tensor(-4.0)
+    )
+    for copied in (model, pickle.loads(pickle.dumps(model)), copy.deepcopy(model).double()):
+        assert copied.state_dict()["ball.fixed_curvature"] == -4
+        assert copied(POINT).item() == distance_at(-4.0)
+
+
+@pytest.mark.filterwarnings("ignore:.*torch.jit")
+def test_a_trace_loads_states_with_its_curvature_or_none():
+    traced = torch.jit.trace(Distance(-0.7), POINT)
+    for state in ({"origin": -POINT}, traced.state_dict(), Distance(-0.7).state_dict()):
+        traced.load_state_dict(state)
+        assert torch.equal(traced.origin, state["origin"])
+    assert traced(POINT).item() == distance_at(-0.7)
+    with pytest.raises(RuntimeError, match="got -4, expected -0.7, which is a constant"):
+        traced.load_state_dict(Distance(-4.0).state_dict())
 
 
 # Hugging Face's transformers

@@ -19,7 +19,13 @@ def _call(name: str, rim: float | None, curvature: float, operands: list[torch.T
     return operation, laid_out(operation, operands)
 
 
-@torch.library.custom_op("spiraltorch::geometry", mutates_args=())
+# PyTorch before 2.7 cannot infer a schema from these annotations.
+_ARGUMENTS = "str name, float? rim, float curvature, Tensor[] operands"
+
+
+@torch.library.custom_op(
+    "spiraltorch::geometry", mutates_args=(), schema=f"({_ARGUMENTS}) -> Tensor"
+)
 def geometry(
     name: str, rim: float | None, curvature: float, operands: list[torch.Tensor]
 ) -> torch.Tensor:
@@ -27,7 +33,11 @@ def geometry(
     return evaluate(*_call(name, rim, curvature, operands))
 
 
-@torch.library.custom_op("spiraltorch::geometry_backward", mutates_args=())
+@torch.library.custom_op(
+    "spiraltorch::geometry_backward",
+    mutates_args=(),
+    schema=f"({_ARGUMENTS}, bool[] wanted, Tensor arriving) -> Tensor[]",
+)
 def _geometry_backward(
     name: str,
     rim: float | None,

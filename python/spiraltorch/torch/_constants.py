@@ -11,7 +11,8 @@ from __future__ import annotations
 import torch
 from torch.nn.modules.module import register_module_module_registration_hook
 
-from ._manifolds import FIXED_CURVATURE, Manifold
+from ._curvature import FIXED_CURVATURE
+from ._manifolds import Manifold
 
 
 def _exclude_constants(parent: torch.nn.Module, name: str, child: torch.nn.Module | None) -> None:

@@ -10,9 +10,12 @@ import torch
 from torch.autograd import forward_ad
 
 from .. import _bridge
+from ._modes import is_eager
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
+
+FIXED_CURVATURE = "fixed_curvature"  # the name of a manifold's buffer, and its key in a state
 
 
 class CurvatureParameter(torch.nn.Parameter):
@@ -41,9 +44,7 @@ def constant(x: float | torch.Tensor) -> float | None:
     """The value, unless PyTorch must follow the tensor or the host would wait for it."""
     if not isinstance(x, torch.Tensor):
         return x
-    if torch.compiler.is_compiling() or torch._C._is_tracing() or forward_ad._current_level >= 0:
-        return None
-    if x.is_meta:
+    if not is_eager() or forward_ad._current_level >= 0 or x.is_meta:
         return None
     if not x.is_cuda:
         return None if x.requires_grad and torch.is_grad_enabled() else float(x.item())
@@ -54,6 +55,19 @@ def constant(x: float | torch.Tensor) -> float | None:
     if cached_at != stamp and isinstance(x, CurvatureParameter):
         cached_at, value = x.__dict__["_cached"] = stamp, x.item()
     return value if cached_at == stamp else None
+
+
+def unrounded(stored: torch.Tensor, known: float) -> float:
+    """The value of a stored curvature, or `known` if it is only a rounding of that."""
+    value = float(stored)
+    dtype = getattr(stored, "dtype", torch.float64)
+    return known if value == torch.tensor(known, dtype=dtype, device="cpu").item() else value
+
+
+def unrounded_tensor(stored: torch.Tensor, known: float) -> torch.Tensor:
+    """The same for a tensor that cannot be read, such as a stack of them under `vmap`."""
+    wide = stored.to(torch.promote_types(stored.dtype, torch.float32))
+    return wide + (stored == torch.full_like(stored, known)) * (known - wide.detach())
 
 
 def rescaled(

@@ -1,4 +1,4 @@
-"""The core's geometry at curvature −1 in PyTorch's own operations, for float64 and for traces.
+"""The core's geometry at curvature −1 in PyTorch's own operations, for float64 and the portable path.
 
 Sources: Ungar (2005); Ganea, Bécigneul, Hofmann (2018); Nickel, Kiela (2018).
 """
@@ -15,6 +15,8 @@ from torch import Tensor
 
 from .._core import InvalidArgument, PoincareBall
 from ._curvature import rescaled
+from ._elementary import asinh, atanh, cosh, sinh
+from ._modes import is_eager, is_portable
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -23,6 +25,8 @@ _FARTHEST = math.sinh(40.0)  # the spatial norm at which the core's hyperboloid 
 _LONGEST_STEP = 100.0  # beyond the hyperboloid's end from any point, yet finite
 _DEFAULT_RIM = PoincareBall().rim()
 LEAST_NORM = 1e-15  # of a vector with a direction; below it tanh(n)/n and its like are 1
+_GRID = 2.0**24  # sums of products of multiples of its inverse are exact in float64
+_LEAST_SQUARED_CHORD = 1e-21  # above the rounding errors that `_chords` leaves
 
 
 def _dot(a: Tensor, b: Tensor) -> Tensor:
@@ -36,7 +40,7 @@ def _norm(x: Tensor) -> Tensor:
 
 def is_readable(x: Tensor) -> bool:
     """Whether a branch may depend on the values, without waiting for a GPU or being recorded."""
-    return not (x.is_cuda or x.is_meta or torch.compiler.is_compiling() or torch._C._is_tracing())
+    return not (x.is_cuda or x.is_meta) and is_eager()
 
 
 def _clipped(x: Tensor, most: float) -> Tensor:
@@ -45,7 +49,26 @@ def _clipped(x: Tensor, most: float) -> Tensor:
     is_inside = norm <= most * (1 + 1e-13)
     if is_readable(x) and is_inside.all():
         return x
-    return x * torch.where(is_inside, 1.0, most / norm.clamp_min(most))
+    # The ONNX exporter would drop a constant factor as close to 1 as the rim, so it is halved.
+    return x * torch.where(is_inside, 1.0, (most / 2) / (norm.clamp_min(most) / 2))
+
+
+def _chords(p: Tensor, q: Tensor) -> Tensor:
+    """The Euclidean distances of all rows of p from all rows of q, in the unit ball."""
+    if not is_portable():
+        return torch.cdist(p, q, compute_mode="donot_use_mm_for_euclid_dist")
+
+    def products(a: Tensor, b: Tensor, c: Tensor, d: Tensor) -> Tensor:
+        """⟨aᵢ − bⱼ, cᵢ − dⱼ⟩."""
+        return _dot(a, c) + _dot(b, d).mT - a @ d.mT - c @ b.mT
+
+    # ONNX lacks `cdist`, and a matrix product cancels for close points. But it is exact for
+    # coordinates on a coarse grid, and the rest is small (Ozaki et al. 2012).
+    on_grid_p, on_grid_q = ((x.detach() * _GRID).round() / _GRID for x in (p, q))
+    squares = products(on_grid_p, on_grid_q, on_grid_p, on_grid_q)
+    squares = squares + products(p - on_grid_p, q - on_grid_q, p + on_grid_p, q + on_grid_q)
+    is_zero = squares < _LEAST_SQUARED_CHORD
+    return squares.masked_fill(is_zero, 1).sqrt().masked_fill(is_zero, 0)
 
 
 def _gap(x: Tensor) -> Tensor:
@@ -82,15 +105,14 @@ class _Space:
         return _norm(p - q) / (of_p * of_q).sqrt()
 
     def dist(self, x: Tensor, y: Tensor) -> Tensor:
-        return 2 * self._sinh_of_half_dist(x, y).asinh()
+        return 2 * asinh(self._sinh_of_half_dist(x, y))
 
     def squared_dist(self, x: Tensor, y: Tensor) -> Tensor:
         return self.dist(x, y) ** 2
 
     def dist_matrix(self, x: Tensor, y: Tensor) -> Tensor:
         (p, of_p), (q, of_q) = self._in_ball(x), self._in_ball(y)
-        chords = torch.cdist(p, q, compute_mode="donot_use_mm_for_euclid_dist")
-        return 2 * (chords / (of_p * of_q.mT).sqrt()).asinh()
+        return 2 * asinh(_chords(p, q) / (of_p * of_q.mT).sqrt())
 
     def conformal_factor(self, x: Tensor) -> Tensor:
         return 2 / self._in_ball(x)[1]
@@ -117,16 +139,16 @@ class Ball(_Space):
     def logmap0(self, y: Tensor) -> Tensor:
         y = self.project(y)
         norm = _norm(y).clamp_min(LEAST_NORM)
-        return norm.atanh() / norm * y
+        return atanh(norm) / norm * y
 
     def expmap(self, x: Tensor, v: Tensor) -> Tensor:
         x, norm = self.project(x), _norm(v).clamp_min(LEAST_NORM)
         return self.project(_add(x, (norm / _gap(x)).tanh() / norm * v))
 
     def logmap(self, x: Tensor, y: Tensor) -> Tensor:
-        sinh = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
+        sine = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
         x, y = self.project(x), self.project(y)
-        return _gap(x) * sinh.asinh() * (1 + sinh**2).sqrt() / sinh * _add(-x, y)
+        return _gap(x) * asinh(sine) * (1 + sine**2).sqrt() / sine * _add(-x, y)
 
     def mobius_add(self, x: Tensor, y: Tensor) -> Tensor:
         return self.project(_add(self.project(x), self.project(y)))
@@ -211,7 +233,7 @@ class Hyperboloid(_Space):
 
     def expmap0(self, v: Tensor) -> Tensor:
         norm = _norm(v[..., 1:]).clamp_min(LEAST_NORM)
-        return _point(norm.clamp_max(_LONGEST_STEP).sinh() / norm * v[..., 1:])
+        return _point(sinh(norm.clamp_max(_LONGEST_STEP)) / norm * v[..., 1:])
 
     def logmap0(self, y: Tensor) -> Tensor:
         return self.logmap(y.new_zeros(y.shape[-1:]), y)
@@ -225,10 +247,10 @@ class Hyperboloid(_Space):
         square = _dot(sideways, sideways)
         norm = (square + up * up).clamp_min(LEAST_NORM**2).sqrt()
         reach = norm.clamp_max(_LONGEST_STEP)
-        cosh, ratio = reach.cosh(), reach.sinh() / norm
+        cosine, ratio = cosh(reach), sinh(reach) / norm
         upward = (-reach).exp() + ratio * square / (norm + up.clamp_min(0))  # without cancellation
-        total = total * torch.where(up > 1, upward, cosh - ratio * up)
-        across = cosh * across + ratio * drift
+        total = total * torch.where(up > 1, upward, cosine - ratio * up)
+        across = cosine * across + ratio * drift
         return _point(across + (total - (1 + _dot(across, across)) / total) / 2 * axis)
 
     def _sinh_of_half_dist(self, x: Tensor, y: Tensor) -> Tensor:
@@ -243,10 +265,10 @@ class Hyperboloid(_Space):
         return super().dist_matrix(x, y)
 
     def logmap(self, x: Tensor, y: Tensor) -> Tensor:
-        sinh = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
+        sine = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
         x, y = self.project(x), self.project(y)
-        toward = (y - x - 2 * sinh**2 * x)[..., 1:]
-        return _tangent(x, sinh.asinh() / (sinh * (1 + sinh**2).sqrt()) * toward)
+        toward = (y - x - 2 * sine**2 * x)[..., 1:]
+        return _tangent(x, asinh(sine) / (sine * (1 + sine**2).sqrt()) * toward)
 
     def parallel_transport(self, x: Tensor, y: Tensor, v: Tensor) -> Tensor:
         """In the half-space: two reflections, of the vertical and along y − (x mirrored)."""
@@ -265,7 +287,7 @@ class Hyperboloid(_Space):
     def geodesic(self, x: Tensor, y: Tensor, t: Tensor) -> Tensor:
         """A combination of both ends: a tangent vector at x would cancel against x."""
         d = self.dist(x, y).clamp_min(LEAST_NORM)
-        of_x, of_y = ((share * d).clamp(-300, 300).sinh() / d.sinh() for share in (1 - t, t))
+        of_x, of_y = (sinh((share * d).clamp(-300, 300)) / sinh(d) for share in (1 - t, t))
         return _point((of_x * self.project(x) + of_y * self.project(y))[..., 1:])
 
     def egrad2rgrad(self, x: Tensor, g: Tensor) -> Tensor:

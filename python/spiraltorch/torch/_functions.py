@@ -40,15 +40,6 @@ def is_compiling() -> bool:
     return bool(HAS_CUSTOM_OPS and torch.compiler.is_compiling())
 
 
-def is_transformed(x: torch.Tensor) -> bool:
-    """Whether `torch.func`, forward mode or tracing follows x, which the core would escape."""
-    return (
-        torch._C._functorch.peek_interpreter_stack() is not None
-        or forward_ad.unpack_dual(x).tangent is not None
-        or torch._C._is_tracing()
-    )
-
-
 def _refuse_tangents(name: str, what: str, *tensors: Any) -> None:
     """Forward mode needs no `requires_grad`, and the core sees values alone."""
     for x in tensors:
@@ -199,7 +190,7 @@ class _Apply(torch.autograd.Function):
         return None, *_Gradients.apply(make, arriving, curvature, *operands)
 
 
-# Without the wrapper for `torch.func`, which is refused before and costs as much as a small kernel.
+# Without the wrapper for `torch.func`, which never gets here. It costs as much as a small kernel.
 _record = super(torch.autograd.Function, _Apply).apply  # type: ignore[attr-defined,unused-ignore]
 
 

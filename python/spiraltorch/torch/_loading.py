@@ -1,21 +1,24 @@
-"""Models that are built on the meta device and filled key by key, as transformers loads them.
+"""Hooks for loaders that place one tensor at a time, in place of `load_state_dict`.
 
-Its `from_pretrained` replaces each parameter by a plain one: the stored values, or else
-uninitialised memory, which it then initialises only in the classes of modules that it knows. It
-marks the stored tensors, and afterwards each module, with the attribute `_is_hf_initialized`.
+transformers builds a model on the meta device, and its `from_pretrained` replaces each parameter by
+a plain one: the stored values, or else uninitialised memory, which it then initialises only in the
+classes of modules that it knows. It marks the stored tensors, and afterwards each module, with the
+attribute `_is_hf_initialized`.
 """
 
 # mypy: disable-error-code="import-not-found, misc"
 
 from __future__ import annotations
 
+import contextlib
+import functools
 from typing import Any
 
 import torch
 from torch import Tensor
 from torch.nn.modules.module import register_module_parameter_registration_hook
 
-from ._curvature import CurvatureParameter
+from ._curvature import FIXED_CURVATURE, CurvatureParameter
 from ._parameters import ManifoldParameter
 
 
@@ -92,4 +95,22 @@ def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) ->
     return None
 
 
+def _let_strict_calls_omit_fixed_curvatures() -> None:
+    """`functional_call(strict=True)` wants exactly a module's parameters and buffers. Programs pass
+    them with a fixed curvature, or without one as before it was a buffer, and PyTorch has no public
+    way to accept both."""
+    from torch.nn.utils._named_member_accessor import NamedMemberAccessor
+
+    check_keys = NamedMemberAccessor.check_keys
+
+    @functools.wraps(check_keys)
+    def check_other_keys(*arguments: Any, **options: Any) -> Any:
+        missing, unexpected = check_keys(*arguments, **options)
+        return [key for key in missing if key.rpartition(".")[2] != FIXED_CURVATURE], unexpected
+
+    NamedMemberAccessor.check_keys = check_other_keys  # type: ignore[method-assign, unused-ignore]
+
+
 register_module_parameter_registration_hook(_replacement)
+with contextlib.suppress(ImportError, AttributeError):  # the method is private to PyTorch
+    _let_strict_calls_omit_fixed_curvatures()

@@ -11,12 +11,12 @@ from typing import Any, ClassVar
 import torch
 
 from .. import _bridge, _core
+from ._curvature import FIXED_CURVATURE, unrounded, unrounded_tensor
 from ._formulas import LEAST_NORM
 from ._loading import Loadable, is_stored, real_device
-from ._operands import checked
+from ._modes import is_exporting
+from ._operands import can_wait_for, checked
 from ._operations import Rim, matvec, operate
-
-FIXED_CURVATURE = "fixed_curvature"  # its key in a `state_dict`
 
 # For each manifold: the list of missing keys of its latest load, which identifies that load, and
 # the keys that the load lacked under each of the manifold's names.
@@ -37,6 +37,7 @@ class Manifold(Loadable):
     ndim: ClassVar[int] = 1
     reversible: ClassVar[bool] = False
     _rim: Rim = None
+    _own_buffer: torch.Tensor | None = None  # the one that stands for `_value`
 
     def __init__(self, curvature: float | torch.Tensor = -1.0, *, learnable: bool = False) -> None:
         super().__init__()
@@ -62,10 +63,13 @@ class Manifold(Loadable):
         self._add_buffer()
 
     def _add_buffer(self) -> None:
-        """Loaders that place one tensor at a time need a buffer for each key. The curvature is not
-        read from it, because `half()` would round it and a GPU would have to be waited for."""
+        """Loaders that place one tensor at a time need a buffer for each key. The curvature is read
+        from it only once it has been replaced, because `half()` rounds it and a GPU would have to
+        be waited for."""
         if self._is_fixed() and FIXED_CURVATURE not in self._buffers:
             self._buffers[FIXED_CURVATURE] = torch.full((), self._value, device=real_device())
+        if self._own_buffer is None:
+            self._own_buffer = self._buffers.get(FIXED_CURVATURE)
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         super().__setstate__(state)
@@ -78,21 +82,55 @@ class Manifold(Loadable):
             self._set_fixed(value)
 
     def _set_fixed(self, stored: torch.Tensor) -> None:
-        value = float(stored)
+        value = unrounded(stored, self._value)
         _bridge.space_of(None, value)  # checks it
         self._value = value
         if self.given_curvature is not None:
             self.given_curvature.detach().fill_(value)
         buffer = self._buffers.get(FIXED_CURVATURE)
         if buffer is not None:
-            device = stored.device if buffer.is_meta else buffer.device
-            self._buffers[FIXED_CURVATURE] = torch.full_like(buffer, value, device=device)
+            self._renew_buffer(buffer, stored.device if buffer.is_meta else buffer.device)
+
+    def _renew_buffer(self, like: torch.Tensor, device: torch.device) -> None:
+        self._own_buffer = torch.full_like(like, self._value, device=device)
+        self._buffers[FIXED_CURVATURE] = self._own_buffer
+
+    def _apply(self, *arguments: Any, **options: Any) -> Any:
+        """`to`, `half` and `to_empty` replace the buffer, but do not change the curvature."""
+        before = self._buffers.get(FIXED_CURVATURE)
+        if before is not None and before is not self._own_buffer and not before.is_meta:
+            self._set_fixed(before)
+        super()._apply(*arguments, **options)
+        after = self._buffers.get(FIXED_CURVATURE)
+        if after is not None and after is not self._own_buffer:
+            self._renew_buffer(after, after.device)
+        return self
+
+    def _replaced_curvature(self, buffer: torch.Tensor) -> float | torch.Tensor | None:
+        """That of a buffer which `functional_call` or a loader has put in place; None if it is the
+        manifold's own. The exporter puts a tensor without values there."""
+        if buffer.is_meta or is_exporting():
+            return None
+        if buffer.requires_grad or not can_wait_for(buffer):
+            return unrounded_tensor(buffer, self._value)
+        value = unrounded(buffer, self._value)
+        if value != self._value:
+            _bridge.space_of(None, value)  # checks it
+            return value
+        if not buffer.is_cpu:  # wait for a GPU only once
+            self._own_buffer = buffer
+        return None
 
     @property
     def curvature(self) -> float | torch.Tensor:
         """A negative number; a tensor where it has a gradient."""
         if "log_curvature" in self._parameters:
             return -self.log_curvature.exp()
+        buffer = self._buffers.get(FIXED_CURVATURE)
+        if buffer is not None and buffer is not self._own_buffer:
+            replaced = self._replaced_curvature(buffer)
+            if replaced is not None:
+                return replaced
         return self._value if self.given_curvature is None else self.given_curvature
 
     @property
@@ -126,7 +164,24 @@ class Manifold(Loadable):
         for name in () if keep_vars else self._parameters:
             _unshare(destination, prefix, name)
 
+    # A traced copy of a module keeps the ignored methods if the module exports a method. Then
+    # TorchScript also compiles the properties, so subclasses, which may have any, export none.
+    __jit_unused_properties__ = ("curvature", "fixed_curvature", "_is_hf_initialized")
+
+    @torch.jit.export
+    def _exported(self) -> None:
+        pass
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        super().__init_subclass__(**options)
+        if cls.__module__ != __name__:
+            cls._exported = None  # type: ignore[assignment, unused-ignore]
+
+    @torch.jit.ignore
     def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
+        if isinstance(self, torch.jit.ScriptModule):
+            _load_into_trace(self, state, prefix, *rest)
+            return
         key = prefix + FIXED_CURVATURE
         if self._is_fixed() and key in state:
             self._set_fixed(state.pop(key))
@@ -294,6 +349,19 @@ class Manifold(Loadable):
         if isinstance(curvature, torch.Tensor):
             return "..." if curvature.is_meta else f"{curvature.item():g}"
         return f"{curvature:g}"
+
+
+def _load_into_trace(traced: Any, state: Any, prefix: str, *rest: Any) -> None:
+    """A fixed curvature is a constant of the trace, so a state may omit it, but not change it."""
+    key, buffer = prefix + FIXED_CURVATURE, getattr(traced, FIXED_CURVATURE, None)
+    if buffer is not None:
+        if key in state and unrounded(state[key], traced._value) != traced._value:
+            rest[4].append(
+                f"[load_state_dict] {key}: got {float(state[key]):g}, expected {traced._value:g}, "
+                "which is a constant of the trace: load the state first, and trace again"
+            )
+        state = {**state, key: buffer}
+    torch.nn.Module._load_from_state_dict(traced, state, prefix, *rest)
 
 
 def _unshare(state: Any, prefix: str, name: str) -> None:

@@ -13,6 +13,7 @@ import torch
 
 from .. import _bridge
 from .._core import DeviceError, DTypeError, InvalidArgument
+from ._modes import is_eager
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -44,7 +45,7 @@ def checked(name: str, x: Any) -> torch.Tensor:
 
 def can_wait_for(x: torch.Tensor) -> bool:
     """Whether a branch may depend on the values of x, if need be by waiting for a GPU."""
-    if torch.compiler.is_compiling() or torch._C._is_tracing() or x.is_meta:
+    if not is_eager() or x.is_meta:
         return False
     return not (torch.cuda.is_initialized() and torch.cuda.is_current_stream_capturing())
 
@@ -55,8 +56,8 @@ def misfit(name: str, shapes: Sequence[Sequence[int]]) -> InvalidArgument:
     return InvalidArgument(f"[{name}] operands: got shapes {found}, which do not fit")
 
 
-def leading_axes(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> Sequence[int]:
-    """The broadcast axes of a row-wise operation. Refuses the operands that the core refuses."""
+def check_widths(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> None:
+    """Refuses the operands that the core refuses, without comparing the axes that are broadcast."""
     first, last, number = shapes[0], shapes[-1], _NUMBER_OPERAND.get(name)
     fits = name not in OF_MATRICES or all(len(shape) == 2 for shape in shapes)
     if fits and name == "mobius_matvec":
@@ -67,6 +68,11 @@ def leading_axes(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> 
         fits = fits and width >= 1 + (has_time and name != "from_poincare")
     if not fits or (name == "gyromidpoint" and not 0 < first[0] == last[0]):
         raise misfit(name, shapes)
+
+
+def leading_axes(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> Sequence[int]:
+    """The broadcast axes of a row-wise operation, whose operands it checks."""
+    check_widths(name, has_time, shapes)
     axes = [shape[:-1] for shape in shapes if len(shape) > 1 and name not in OF_MATRICES] or [()]
     if all(other == axes[0] for other in axes):  # `broadcast_shapes` is slow, and imports SymPy
         return axes[0]

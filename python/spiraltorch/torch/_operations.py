@@ -10,11 +10,21 @@ from typing import Any
 import torch
 from torch.autograd import forward_ad
 
-from .._core import DeviceError, Unsupported
+from .._core import DeviceError
 from ._curvature import constant, rescaled
 from ._formulas import by_formula
 from ._functions import HAS_CUSTOM_OPS, apply, is_compiling
-from ._operands import OF_MATRICES, Layout, checked, layout_of, leading_axes, misfit, rows_of
+from ._modes import is_eager, is_portable
+from ._operands import (
+    OF_MATRICES,
+    Layout,
+    check_widths,
+    checked,
+    layout_of,
+    leading_axes,
+    misfit,
+    rows_of,
+)
 from ._pairs import distances_by_product
 
 if HAS_CUSTOM_OPS:
@@ -30,31 +40,25 @@ _WIDEST_FOR_KERNEL = 128  # columns; a matrix product wins beyond
 
 def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -> torch.Tensor:
     """An operation of `_bridge.OPERATIONS`. Numbers for each row keep a last axis."""
-    compiling = is_compiling()
-    if not compiling and torch._C._functorch.peek_interpreter_stack() is not None:
-        raise Unsupported(
-            f"[{name}] torch.func transformations are not supported: call this "
-            "with whole batches, and use backward() for gradients"
-        )
     if isinstance(curvature, torch.Tensor) and curvature.is_meta:  # the model awaits its weights
         given = tuple(checked(name, x).to("meta") for x in given)
-    if compiling or torch._C._is_tracing():
-        return _check_and_operate(name, rim, curvature, given, compiling)
+    if not is_eager():
+        return _check_and_operate(name, rim, curvature, given)
 
     # Operands like those of an earlier call that went straight to a kernel need no checks.
     try:
         key = name, rim, *[(x.shape, x.dtype, x.device, x.layout, type(x)) for x in given]
     except (AttributeError, RuntimeError):
-        return _check_and_operate(name, rim, curvature, given, compiling)
+        return _check_and_operate(name, rim, curvature, given)
     known = _kernel_calls.get(key)
     if known is None:
-        result = _check_and_operate(name, rim, curvature, given, compiling)
+        result = _check_and_operate(name, rim, curvature, given)
         _remember(key, given)
         return result
     if isinstance(curvature, torch.Tensor):
         curvature = constant(curvature) or curvature
         if isinstance(curvature, torch.Tensor) and given[0].is_cuda:
-            return _check_and_operate(name, rim, curvature, given, compiling)
+            return _check_and_operate(name, rim, curvature, given)
     return apply(name, known[0], curvature, known[1], given)
 
 
@@ -71,7 +75,7 @@ def _remember(key: tuple[Any, ...], given: tuple[Any, ...]) -> None:
 
 
 def _check_and_operate(
-    name: str, rim: Rim, curvature: float | torch.Tensor, given: tuple[Any, ...], compiling: bool
+    name: str, rim: Rim, curvature: float | torch.Tensor, given: tuple[Any, ...]
 ) -> torch.Tensor:
     operands, shapes, is_double = [], [], False
     for x in given:
@@ -86,8 +90,11 @@ def _check_and_operate(
             )
     rim, is_cuda = rim[is_double] if isinstance(rim, tuple) else rim, operands[0].is_cuda
     dtype = torch.float64 if is_double else torch.float32
-    if not compiling and torch._C._is_tracing():  # a trace with Python's functions cannot be saved
+    if is_portable():
+        if not torch.jit.is_tracing():  # there sizes are tensors
+            check_widths(name, rim is None, shapes)
         return by_formula(name, rim, curvature, operands).to(dtype)
+    compiling = is_compiling()
     layout = None if compiling else layout_of(name, rim is None, *shapes)
     leading = () if layout else leading_axes(name, rim is None, shapes)
     if isinstance(curvature, torch.Tensor):

@@ -12,7 +12,7 @@ import torch
 
 from .. import _core, nn
 from .._core import _parameter_identity  # type: ignore[attr-defined]
-from ._manifolds import FIXED_CURVATURE
+from ._curvature import FIXED_CURVATURE
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping

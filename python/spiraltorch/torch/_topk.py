@@ -7,10 +7,12 @@ from __future__ import annotations
 from typing import Any
 
 import torch
+from torch.autograd import forward_ad
 
 from .. import _core
 from .._core import _bridge_select  # type: ignore[attr-defined]
-from ._functions import HAS_CUSTOM_OPS, is_compiling, is_transformed
+from ._functions import HAS_CUSTOM_OPS, is_compiling
+from ._modes import is_portable
 from ._native import _allocator, call
 
 # The types that float32 holds exactly, with their numbers in the core's NumberType.
@@ -70,7 +72,12 @@ def _select(
 
 
 if HAS_CUSTOM_OPS:
-    _select_op = torch.library.custom_op("spiraltorch::topk", _select, mutates_args=())
+    _select_op = torch.library.custom_op(
+        "spiraltorch::topk",
+        _select,
+        mutates_args=(),
+        schema="(Tensor x, SymInt k, bool largest, bool ordered) -> (Tensor, Tensor)",
+    )
 
     @_select_op.register_fake
     def _empty_selection(x: Any, k: int, largest: bool, ordered: bool) -> Any:
@@ -128,7 +135,7 @@ def topk(
         return _copied_to(out, topk(x, k, dim, largest, sorted))
     is_served = isinstance(x, torch.Tensor) and x.dtype in _NUMBER_TYPES
     is_served = is_served and (x.is_cuda or x.is_cpu) and x.layout is torch.strided
-    if not is_served or x.ndim == 0 or x.numel() == 0 or (not is_compiling() and is_transformed(x)):
+    if not is_served or is_portable() or x.ndim == 0 or x.numel() == 0 or (not is_compiling() and forward_ad.unpack_dual(x).tangent is not None):
         return torch.topk(x, k, dim, largest, sorted)
     if x.is_cuda and x.shape[dim] > _MOST_AT_ONCE:
         return torch.topk(x, k, dim, largest, sorted)

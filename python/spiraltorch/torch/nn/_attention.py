@@ -17,9 +17,11 @@ from typing import Any, NamedTuple
 import torch
 from torch import Tensor
 from torch.nn import functional
+from torch.nn.attention import SDPBackend, sdpa_kernel
 
 from ..._core import DTypeError, InvalidArgument
 from .._manifolds import Lorentz
+from .._modes import is_exporting, is_portable, is_transforming
 from .._operands import can_wait_for
 from ._layer import (
     Layer,
@@ -80,8 +82,7 @@ def _query_and_key_rows(q: Tensor, k: Tensor, options: _Options) -> tuple[Tensor
     The first key is subtracted from all. The softmax ignores that, and what the keys have in common
     no longer magnifies its rounding errors.
     """
-    signs = q.new_ones(q.shape[-1] + 1)
-    signs[:1].neg_()
+    signs = functional.pad(q.new_ones(q.shape[-1]), (1, 0), value=-1.0)
     queries, keys = (lift(x, options.kappa, is_private=True) for x in (q, k))
     return queries * (signs * options.gain.to(q.dtype)), keys - keys[:, :1]
 
@@ -91,14 +92,24 @@ def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor
     width = v.shape[-1]
     if q.is_cuda:  # its fused kernels need rows of a multiple of 16 bytes
         q, k, v = (functional.pad(x, (0, -x.shape[-1] % 4)) for x in (q, k, v))
-    with without_autocast(q):
+
+    # ONNX's softmax gives NaN to a query that sees no key.
+    mask, is_blind = options.mask, None
+    if mask is not None and is_exporting():
+        is_blind = mask.amax(-1, keepdim=True) == -math.inf
+        mask = mask.masked_fill(is_blind, 0)
+
+    # The fused kernels have no rules for vmap and jvp.
+    kernels = sdpa_kernel(SDPBackend.MATH) if is_transforming() else contextlib.nullcontext()
+    with kernels, without_autocast(q):
         sums = functional.scaled_dot_product_attention(
             *(x.transpose(1, 2) for x in (q, k, v)),
-            attn_mask=None if options.mask is None else options.mask.to(q.dtype),
+            attn_mask=None if mask is None else mask.to(q.dtype),
             dropout_p=options.dropout,
             is_causal=options.is_causal,
             scale=1.0,
         )
+    sums = sums if is_blind is None else sums.masked_fill(is_blind, 0)
     return (sums if sums.shape[-1] == width else sums[..., :width]).transpose(1, 2)
 
 
@@ -106,7 +117,10 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
     """Points (batch, queries, heads, 1 + n) from spatial coordinates (batch, tokens, heads, n)."""
     result_type = torch.float64 if torch.float64 in (q.dtype, k.dtype, v.dtype) else torch.float32
 
-    amplification: Any = None if options.compute_dtype else _amplification(q, k, v, options)
+    fixed_type = options.compute_dtype
+    if fixed_type is None and is_portable():
+        fixed_type = torch.promote_types(result_type, widest_type(q))
+    amplification: Any = None if fixed_type else _amplification(q, k, v, options)
     is_finite = isinstance(amplification, float) and math.isfinite(amplification)
 
     def compute(dtype: torch.dtype, q: Tensor = q, k: Tensor = k, v: Tensor = v) -> Tensor:
@@ -119,8 +133,8 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
             sums = sums + 0 * (of_query + of_first_key).detach()
         return normalize(sums, typed.kappa).to(result_type).contiguous()
 
-    if options.compute_dtype is not None:
-        return compute(options.compute_dtype)
+    if fixed_type is not None:
+        return compute(fixed_type)
     if isinstance(amplification, float) and amplification > options.limit:
         warnings.warn(
             "[lorentz_attention] points are so far from the origin that gradients may be wrong: "
@@ -204,7 +218,7 @@ def _gain(name: str, temperature: Any, scale: float | None, query: Tensor) -> Te
     if scale is not None and temperature is not None:
         raise InvalidArgument(f"[{name}] got scale and temperature, expected only one of them")
     if temperature is None:
-        scale = (query.shape[-1] - 1) ** -0.5 if scale is None else scale
+        scale = int(query.shape[-1] - 1) ** -0.5 if scale is None else scale
         return query.new_full((), checked_positive(name, "scale", scale))
     if not isinstance(temperature, Tensor):
         return query.new_full((), 2 / checked_positive(name, "temperature", temperature))
@@ -456,7 +470,7 @@ class LorentzMultiheadAttention(Layer):
         if attn_mask is not None:
             mask = _additive(self._name, "attn_mask", attn_mask, query)
             if mask.ndim == 3:
-                if len(mask) != math.prod(batch) * self.num_heads:
+                if mask.shape[0] != math.prod(batch) * self.num_heads:
                     raise InvalidArgument(
                         f"[{self._name}] attn_mask: got shape {tuple(mask.shape)}, expected batch "
                         f"size × num_heads = {math.prod(batch) * self.num_heads} matrices"

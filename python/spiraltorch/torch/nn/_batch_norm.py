@@ -17,10 +17,12 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
+from .._elementary import cosh, sinh
 from .._formulas import LEAST_NORM
+from .._modes import is_eager, is_portable
 from ._fused import Fused, core, gradient_like, matrix, number, run
-from ._points import dot, norm, normalize, time_and_space, times
-from ._precision import is_eager, refuse_second_derivative, widest_type, without_autocast
+from ._points import dot, norm, normalize, plain_squared_norm, time_and_space, times
+from ._precision import refuse_second_derivative, widest_type, without_autocast
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -55,6 +57,20 @@ class _Batch:
         """Points from a multiple of each row, two columns of weights and their two vectors."""
         first, second, vectors = terms
         space = self.wide * factors + first * vectors[0] + second * vectors[1]
+        return torch.cat((time, space), -1).to(self.dtype)
+
+
+class _PortableBatch(_Batch):
+    """The same by matrix products, because nothing may fuse the operations on elements."""
+
+    def moments(self) -> Any:
+        return plain_squared_norm(self.wide), self.wide.sum(0)
+
+    def products(self, vectors: Tensor, squares: Tensor) -> Any:
+        return (self.wide @ vectors.T).split(1, -1)
+
+    def combination(self, time: Tensor, factors: Tensor, *terms: Tensor) -> Any:
+        space = torch.addmm(self.wide * factors, torch.cat(terms[:2], -1), terms[2])
         return torch.cat((time, space), -1).to(self.dtype)
 
 
@@ -145,7 +161,8 @@ def _formula(
     points: Tensor, kappa: float | Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
 ) -> Tensor:
     with without_autocast(points):
-        batch = (_EagerBatch if is_eager() else _Batch)(points.reshape(-1, points.shape[-1]))
+        kind = _EagerBatch if is_eager() else _PortableBatch if is_portable() else _Batch
+        batch = kind(points.reshape(-1, points.shape[-1]))
         x, (own_squares, total) = batch.wide, batch.moments()
         kappa = kappa.to(x.dtype) if isinstance(kappa, Tensor) else kappa
         root, squares = kappa**0.5, times(own_squares, kappa)
@@ -159,7 +176,7 @@ def _formula(
             mean = statistics.given[0].to(x.dtype) * root
         shift = times(bias.to(x.dtype), root)
         distance = norm(shift).clamp_min(LEAST_NORM)
-        target, target_time = shift * (distance.sinh() / distance), distance.cosh()
+        target, target_time = shift * (sinh(distance) / distance), cosh(distance)
         vectors = torch.stack((mean, target))
         with_mean, with_target = batch.products(times(vectors, root), own_squares)
 
@@ -168,10 +185,10 @@ def _formula(
         mean_time = (mean_square + 1).sqrt()
         excess = squares / (time + 1) * mean_time + mean_square / (mean_time + 1) - with_mean
         excess = excess.clamp_min(_LEAST_EXCESS)
-        sinh = (excess * (excess + 2)).sqrt()
-        radius = (excess + sinh).log1p()
+        sine = (excess * (excess + 2)).sqrt()
+        radius = (excess + sine).log1p()
         if statistics.given is None:
-            own = torch.cat((radius.square().sum(0), x.new_full((1,), len(x))))
+            own = torch.cat((radius.square().sum(0), torch.ones_like(radius).sum(0)))
             sums = statistics.over_processes(own)
             variance = sums[:1] / (sums[1:] * kappa)
             statistics.found.extend((mean.detach(), variance.detach()))
@@ -181,11 +198,11 @@ def _formula(
         # Scale them, and translate the points.
         stretch = weight.to(x.dtype) * (variance + statistics.eps).rsqrt()
         scaled = (radius * stretch).clamp(-_FARTHEST, _FARTHEST)
-        cosh, factor = scaled.cosh(), scaled.sinh() / sinh
+        cosine, factor = cosh(scaled), sinh(scaled) / sine
         alpha = torch.addcmul(time, with_mean, -1 / (mean_time + 1))
         along = factor * torch.addcmul(with_target, alpha, -dot(mean, target))
-        new_time = times(torch.addcmul(along, cosh, target_time), 1 / root)
-        beta = torch.addcmul(cosh, along, 1 / (target_time + 1))
+        new_time = times(torch.addcmul(along, cosine, target_time), 1 / root)
+        beta = torch.addcmul(cosine, along, 1 / (target_time + 1))
         vectors = times(torch.stack((-mean, target)), 1 / root)
         result: Tensor = batch.combination(new_time, factor, factor * alpha, beta, vectors)
         return result.reshape(points.shape)

@@ -12,11 +12,12 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
+from .._modes import is_eager, is_exporting, is_portable
 from ._fused import Fused, apply, matrix, run
 from ._layer import Layer, checked_size, kappa_of
 from ._linear import for_weight
-from ._points import LIFT, centroids, dot, lorentz_centroid, norm
-from ._precision import is_eager, refuse_second_derivative
+from ._points import LIFT, centroids, lorentz_centroid, norm, plain_squared_norm
+from ._precision import refuse_second_derivative
 
 Sizes = int | tuple[int, ...]
 
@@ -59,12 +60,26 @@ class _Windows(Layer):
         return f"kernel_size={self.kernel_size}, stride={self.stride}, padding={self.padding}"
 
 
+def _window_sums(grids: Tensor, *windows: tuple[int, ...]) -> Tensor:
+    """For the windows' size, stride, padding and dilation. A convolution would take much longer."""
+    sums = functional.pad(grids, (0, 0, *(p for p in reversed(windows[2]) for _ in "lr")))
+    for axis, (size, stride, _, dilation) in enumerate(zip(*windows, strict=True), 1):
+        span = dilation * (size - 1)
+        if is_portable():  # ONNX would gather each window, and vmap loop over the batch
+            starts, before = range(0, span + 1, dilation), (slice(None),) * axis
+            parts = [sums[(*before, slice(i, i - span or None, stride))] for i in starts]
+            sums = sum(parts[1:], parts[0])
+        else:
+            sums = sums.unfold(axis, span + 1, stride)[..., ::dilation].sum(-1)
+    return sums
+
+
 def _split_formula(points: Tensor) -> Any:
     """The spatial coordinates and their squared norms."""
     if is_eager():
         return _Split.apply(points)
     space = points[..., 1:]
-    return space, dot(space, space)
+    return space, plain_squared_norm(space)
 
 
 class _Split(torch.autograd.Function):
@@ -138,20 +153,12 @@ class _Convolution(_Windows):
         space, squares = apply(_SPLIT, points)
 
         # The time of a window's concatenation needs only the sum of its squared norms.
-        time = (self._window_sums(squares).clamp_min(0) + 1 / kappa).sqrt()
+        sums = _window_sums(squares, self.kernel_size, self.stride, self.padding, self.dilation)
+        time = (sums.clamp_min(0) + 1 / kappa).sqrt()
         result = self._convolved(for_weight(space, self.weight), self.weight, self.bias)
         result, time = self._batched_like(x, result), self._batched_like(x, time)
         lifted: Tensor = apply(LIFT, result, kappa, time, self.time_weight, False)
         return lifted
-
-    def _window_sums(self, grids: Tensor) -> Tensor:
-        """Of grids with one channel. A convolution of them would take much longer."""
-        sums = functional.pad(grids, (0, 0, *(p for p in reversed(self.padding) for _ in "lr")))
-        for axis, (size, stride, dilation) in enumerate(
-            zip(self.kernel_size, self.stride, self.dilation, strict=True), 1
-        ):
-            sums = sums.unfold(axis, dilation * (size - 1) + 1, stride)[..., ::dilation].sum(-1)
-        return sums
 
     def _convolved(self, grids: Tensor, weight: Tensor, bias: Tensor | None = None) -> Tensor:
         convolve = functional.conv1d if self._axes == 1 else functional.conv2d
@@ -220,6 +227,8 @@ class _PoolWindows(NamedTuple):
     padding: tuple[int, ...]
 
     def sums(self, points: Tensor) -> Tensor:
+        if is_exporting():  # ONNX Runtime pools only float32
+            return _window_sums(points, *self, (1,) * len(self.size))
         pool = functional.avg_pool1d if len(self.size) == 1 else functional.avg_pool2d
         return pool(points.movedim(-1, 1), self.size, self.stride, self.padding).movedim(1, -1)
 

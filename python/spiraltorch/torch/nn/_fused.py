@@ -11,7 +11,8 @@ from torch import Tensor
 from torch.autograd import forward_ad
 
 from ... import _core
-from ._precision import is_eager, refuse_second_derivative
+from .._modes import is_eager
+from ._precision import refuse_second_derivative
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -100,7 +101,7 @@ class _Apply(torch.autograd.Function):
         return None, *(next(found) if is_wanted else None for is_wanted in wanted)
 
 
-# Without the wrapper for `torch.func`, which is refused before and costs as much as a small kernel.
+# Without the wrapper for `torch.func`, which never gets here. It costs as much as a small kernel.
 _record = super(torch.autograd.Function, _Apply).apply  # type: ignore[attr-defined,unused-ignore]
 
 

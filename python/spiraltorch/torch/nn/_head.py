@@ -10,6 +10,7 @@ import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument
+from .._elementary import asinh, cosh, sinh
 from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._hyperplanes import FARTHEST, Rows, _Hyperplanes
@@ -20,21 +21,29 @@ from ._layer import (
     checked_tensor,
     kappa_of,
 )
-from ._points import norm
+from ._points import norm, squared_norm
 from ._precision import largest, widest_type
+
+_UNCLIPPED_WEIGHT = "unclipped_weight"
 
 
 class HyperbolicHead(_Hyperplanes):
     """A hyperbolic classifier in the place of `torch.nn.Linear`.
 
     Maps Euclidean features x (…, in_features) to logits (…, out_features). It maps x onto the
-    manifold as `ClippedExpmap0` does, and classifies the point as `LorentzMLR` or `PoincareMLR`
-    does, whose `weight` and accuracy it has. `offset` is theirs times √in_features.
+    manifold, and classifies the point as `LorentzMLR` or `PoincareMLR` does, whose accuracy it
+    has. It learns as fast as a `Linear` layer at the same learning rate.
 
-    The logits are multiplied by the root mean square of x, or by 1 if that is more, and divided by
-    the distance of a clipped point from a typical hyperplane. That restores the size which
-    clipping removes, so the head learns as fast as a `Linear` layer at the same learning rate.
-    The factor does not change which logit is largest.
+    By default x is clipped as in `ClippedExpmap0`, so the predicted class of longer features
+    depends only on their direction. That suits an encoder's features. The logits are multiplied by
+    the root mean square of x, or by 1 if that is more, and divided by the distance of a clipped
+    point from a typical hyperplane. That restores the size which clipping removes.
+
+    Choose `max_norm=None` for tables, for regression, and wherever the length of x matters. The
+    point then has the spatial coordinates x/√in_features on the hyperboloid, and the logits are
+    multiplied by √in_features. Near the origin that is a linear function; far from it the logits
+    grow as a logarithm, so standardise the features and the targets. Both manifolds give the same
+    logits.
 
     Parameters
     ----------
@@ -42,12 +51,22 @@ class HyperbolicHead(_Hyperplanes):
         The numbers of features and of logits.
     bias : bool, default=True
         Whether the hyperplanes have a trained `offset`; otherwise they contain the origin.
+        The head has no attribute `bias`, and one that is assigned has no effect.
     manifold : Lorentz or PoincareBall, default=None
         None means the hyperboloid of curvature −1.
-    max_norm : float, default=1.0
-        As in `ClippedExpmap0`.
+    max_norm : float or None, default=1.0
+        As in `ClippedExpmap0`. None does not clip.
     compute_dtype, device, dtype
         As in `LorentzMLR`.
+
+    Attributes
+    ----------
+    weight : Parameter of shape (out_features, in_features)
+        The normals of the hyperplanes. With `max_norm=None` its key in the `state_dict` is
+        `unclipped_weight`, and loading the weights of the other kind of head is an error.
+    offset : Parameter of shape (out_features,)
+        Their positions: the `offset` of the MLR layers times √in_features, and without clipping
+        that of `LorentzMLR` on either manifold. A larger offset lowers the logit.
     """
 
     _kinds = Lorentz, PoincareBall
@@ -59,7 +78,7 @@ class HyperbolicHead(_Hyperplanes):
         bias: bool = True,
         *,
         manifold: Manifold | None = None,
-        max_norm: float = 1.0,
+        max_norm: float | None = 1.0,
         compute_dtype: torch.dtype | None = None,
         device: Any = None,
         dtype: Any = None,
@@ -68,16 +87,48 @@ class HyperbolicHead(_Hyperplanes):
         options = {"compute_dtype": compute_dtype, "device": device, "dtype": dtype}
         super().__init__(in_features, outputs, manifold, 1.0, **options)
         self.out_features = outputs
-        self.max_norm = checked_positive(self._name, "max_norm", max_norm)
+        self.max_norm = max_norm
+        if max_norm is not None:
+            self.max_norm = checked_positive(self._name, "max_norm", max_norm)
+        else:  # every format of a state keeps names, so the name tells the two kinds apart
+            self._parameters[_UNCLIPPED_WEIGHT] = self._parameters.pop("weight")
+            self._parameters["offset"] = self._parameters.pop("offset")  # it stays the last
+            self.reset_parameters()
         if not bias:
             self.register_parameter("offset", None)
 
+    def _key(self, name: str) -> str:
+        """Under which an attribute is stored."""
+        is_renamed = name == "weight" and _UNCLIPPED_WEIGHT in self._parameters
+        return _UNCLIPPED_WEIGHT if is_renamed else name
+
+    def __getattr__(self, name: str) -> Any:
+        return super().__getattr__(self._key(name))
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        super().__setattr__(self._key(name), value)
+
+    def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
+        """The other kind's weights are an error also with `strict=False`, and none is copied."""
+        is_clipped = self.max_norm is not None
+        other_key = prefix + (_UNCLIPPED_WEIGHT if is_clipped else "weight")
+        if other_key not in state:
+            super()._load_from_state_dict(state, prefix, *rest)
+            return
+        stored = "max_norm=None" if is_clipped else "a number as max_norm"
+        rest[4].append(
+            f"[{self._name}] {other_key!r} is the weight of a head with {stored}, but this one has "
+            f"max_norm={self.max_norm}: make the head as it was saved, or drop its keys"
+        )
+
     def _initial_bound(self) -> float:
-        return float(self.in_features**-0.5 / 2)
+        is_clipped = _UNCLIPPED_WEIGHT not in self._parameters
+        return float(self.in_features**-0.5 / (2 if is_clipped else 1))
 
     def _offset_unit(self) -> float:
         # With the unit 1, a step of the offset would move a logit as far as steps of all weights.
-        return float(super()._offset_unit() * self.in_features**-0.5)
+        unit = 1 if self.max_norm is None else super()._offset_unit()
+        return float(unit * self.in_features**-0.5)
 
     def _checked_input(self, x: Tensor) -> Tensor:
         x = checked_tensor(self._name, "x", x)
@@ -89,28 +140,39 @@ class HyperbolicHead(_Hyperplanes):
         check_curvature_is_loaded(self._name, x, self.manifold)
         return x
 
-    def _radii(self, lengths: Tensor) -> Tensor:
+    def _radii(self, lengths: Tensor, max_norm: float) -> Tensor:
         """At curvature −1, of the points of features with these norms."""
         unit = self._metric_at_origin() * kappa_of(self.manifold) ** 0.5
-        radii: Tensor = (lengths.clamp_max(self.max_norm) * unit).clamp_max(FARTHEST)
+        radii: Tensor = (lengths.clamp_max(max_norm) * unit).clamp_max(FARTHEST)
         return radii
 
     def _largest_time(self, x: Tensor) -> Tensor:
-        return self._radii(largest(norm(x))).cosh().detach()
+        length = largest(norm(x))
+        if self.max_norm is None:
+            return (length.square() * kappa_of(self.manifold) / self.in_features + 1).sqrt().detach()
+        return self._radii(length, self.max_norm).cosh().detach()
+
+    def _unclipped_rows(self, x: Tensor) -> Rows:
+        scale = kappa_of(self.manifold) / self.in_features
+        time = (squared_norm(x) * scale + 1).sqrt()
+        gain = self.in_features**0.5 / self._metric_at_origin()
+        return Rows(x, scale**0.5, time, torch.full_like(time, gain))
 
     def _rows(self, x: Tensor, dtype: torch.dtype) -> Rows:
-        x = x.to(dtype)
+        x, max_norm = x.to(dtype), self.max_norm
+        if max_norm is None:
+            return self._unclipped_rows(x)
         lengths = norm(x).to(widest_type(x)).clamp_min(LEAST_NORM)
-        radii = self._radii(lengths)
+        radii = self._radii(lengths, max_norm)
 
         # A random direction has about this cosine with x.
         cosine = self.in_features**-0.5
-        typical_distance = (
-            self._radii(lengths.new_full((), self.max_norm)).sinh() * cosine
-        ).asinh()
+        largest_radius = self._radii(lengths.new_full((), max_norm), max_norm)
+        typical_distance = asinh(sinh(largest_radius) * cosine)
         typical_logit = typical_distance * (self._metric_at_origin() * self._unit())
         gains = (lengths * cosine).clamp_min(1) / typical_logit
-        return Rows(x, radii.sinh() / lengths, radii.cosh(), gains)
+        return Rows(x, sinh(radii) / lengths, cosh(radii), gains)
 
     def extra_repr(self) -> str:
-        return f"{super().extra_repr()}, bias={self.offset is not None}, max_norm={self.max_norm:g}"
+        max_norm = "None" if self.max_norm is None else f"{self.max_norm:g}"
+        return f"{super().extra_repr()}, bias={self.offset is not None}, max_norm={max_norm}"

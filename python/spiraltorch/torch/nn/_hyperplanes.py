@@ -12,7 +12,10 @@ from typing import Any, NamedTuple
 import torch
 from torch import Tensor
 
+from .._elementary import sinh
+from .._formulas import Ball
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._modes import is_portable
 from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size, kappa_of
 from ._logits import LOGITS, logits_of, sines
@@ -58,6 +61,16 @@ class _BallPoint(torch.autograd.Function):
         along = dot(arriving, point) * bend
         scaled_cosh = torch.addcmul(factor * factor, point, point).sqrt_()
         return torch.addcmul(arriving, point, -along).mul_(scaled_cosh), None
+
+
+def _ball_point(distances: Tensor, rim: float) -> Tensor:
+    """What `_BallPoint` computes."""
+    if not is_portable():
+        point: Tensor = _BallPoint.apply(distances, rim)
+        return point
+    excess = (distances.detach().abs().amax(-1, keepdim=True) - FARTHEST).relu()
+    space = sinh(distances - distances.clamp(-excess, excess))
+    return Ball(rim).project(space / (1 + (dot(space, space) + 1).sqrt()))
 
 
 def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
@@ -173,6 +186,8 @@ class _Hyperplanes(Layer):
 
         if self.compute_dtype is not None or result_type is torch.float64:
             result = compute(self.compute_dtype or result_type)
+        elif is_portable():
+            result = compute(widest_type(x))
         else:
             size = self._largest_time(points.detach()) * largest(offset.abs()).cosh()
             if torch.compiler.is_compiling() and self._gives_logits:
@@ -305,5 +320,5 @@ class PoincareFC(_Hyperplanes):
         return 1.0
 
     def _from_logits(self, logits: Tensor, dtype: torch.dtype) -> Tensor:
-        point = _BallPoint.apply(logits, rim_of(self.manifold, dtype))
+        point = _ball_point(logits, rim_of(self.manifold, dtype))
         return times(point, kappa_of(self.manifold) ** -0.5)

@@ -10,10 +10,11 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from ..._core import DTypeError, InvalidArgument, Unsupported
+from ..._core import DTypeError, InvalidArgument
 from .._curvature import CurvatureParameter, constant
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._modes import is_eager
 from .._operands import can_wait_for
 from ._fused import has_kernel, matrix, run
 
@@ -47,7 +48,7 @@ def checked_fraction(name: str, argument: str, value: Any) -> float:
 def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifold:
     """A manifold of one of these kinds; for None the first kind at curvature −1."""
     if manifold is None:
-        return _DEFAULT if kinds[0] is Lorentz and torch.compiler.is_compiling() else kinds[0]()
+        return _DEFAULT if kinds[0] is Lorentz and not is_eager() else kinds[0]()
     if not isinstance(manifold, kinds):
         found = f"{type(manifold).__module__}.{type(manifold).__name__}"
         expected = " or ".join(f"spiraltorch.torch.{kind.__name__}" for kind in kinds)
@@ -59,11 +60,6 @@ def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
     """x in float32 or float64, with at least this many axes."""
     if not isinstance(x, Tensor):
         raise TypeError(f"[{name}] {argument}: got {type(x).__name__}, expected a torch.Tensor")
-    if not torch.compiler.is_compiling() and torch._C._are_functorch_transforms_active():
-        raise Unsupported(
-            f"[{name}] torch.func transformations are not supported: call this with whole "
-            "batches, and use backward() for gradients"
-        )
     if x.dtype not in (torch.float32, torch.float64, *HALF_TYPES):
         raise DTypeError(
             f"[{name}] {argument}: got {x.dtype}, expected a floating-point tensor (x.float())"
@@ -82,7 +78,7 @@ def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
 def check_broadcast(name: str, x: Tensor, y: Tensor) -> None:
     """Raises an error unless the shapes can be broadcast."""
     sizes = zip(reversed(x.shape), reversed(y.shape), strict=False)
-    if not all(m == n or m == 1 or n == 1 for m, n in sizes):
+    if not all(m == 1 or n == 1 or m == n for m, n in sizes):
         raise InvalidArgument(
             f"[{name}] points: got shapes {tuple(x.shape)} and {tuple(y.shape)}, expected shapes "
             "that can be broadcast"

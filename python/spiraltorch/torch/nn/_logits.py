@@ -14,9 +14,11 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from .._elementary import asinh, cosh, sinh
+from .._modes import is_eager, is_portable
 from ._fused import Fused, matrix, run
 from ._points import dot, norm
-from ._precision import is_eager, refuse_second_derivative, without_autocast
+from ._precision import refuse_second_derivative, without_autocast
 
 
 def _lengths(z: Tensor) -> tuple[Tensor, Tensor]:
@@ -111,7 +113,7 @@ def _backward(arriving: Tensor, *operands: Any) -> Any:
     return by_s, by_t, *by_planes, None if gains is None else by_gains, None
 
 
-# For a compiler, which fuses the operations on elements and differentiates them itself.
+# For the portable path, and for a compiler, which fuses the operations on elements.
 
 
 class _Asinh(torch.autograd.Function):
@@ -134,8 +136,8 @@ def _lengths_or_1(z: Tensor) -> Tensor:
 
 def sines(s: Tensor, t: Tensor, z: Tensor, a: Tensor) -> Tensor:
     """The sinh of the distances. Only this part can lose digits."""
-    shifts = (-a.sinh()).masked_fill(dot(z, z)[:, 0] == 0, 0)
-    planes = torch.cat((z * (a.cosh() / _lengths_or_1(z))[:, None], shifts[:, None]), -1)
+    shifts = (-sinh(a)).masked_fill(dot(z, z)[:, 0] == 0, 0)
+    planes = torch.cat((z * (cosh(a) / _lengths_or_1(z))[:, None], shifts[:, None]), -1)
     with without_autocast(s):
         return torch.cat((s, t), -1) @ planes.T
 
@@ -143,7 +145,8 @@ def sines(s: Tensor, t: Tensor, z: Tensor, a: Tensor) -> Tensor:
 def logits_of(u: Tensor, z: Tensor, gain: Tensor, gains: Tensor | None) -> Tensor:
     """From the result of `sines`."""
     most = torch.finfo(u.dtype).max ** 0.5 / 4  # its square stays finite
-    logits: Tensor = _Asinh.apply(u.clamp(-most, most)) * (_lengths_or_1(z) * gain)
+    distances = asinh(u) if is_portable() else _Asinh.apply(u.clamp(-most, most))
+    logits: Tensor = distances * (_lengths_or_1(z) * gain)
     return logits if gains is None else logits * gains
 
 

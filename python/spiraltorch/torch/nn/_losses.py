@@ -12,14 +12,27 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
-from .._formulas import LEAST_NORM
+from .._formulas import LEAST_NORM, by_formula
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._modes import is_exporting, is_portable
 from ._hyperplanes import on_unit_hyperboloid
 from ._layer import Layer, check_broadcast, checked_positive
 from ._points import dot, norm, times
 from ._precision import widest_type
 
 _LOWEST_TEMPERATURE = 0.01  # of one that is trained, as in CLIP (Radford et al. 2021)
+
+
+def _atan(x: Tensor) -> Tensor:
+    """ONNX Runtime has it only in float32, which suffices for the loss of float32 points."""
+    return x.float().atan().to(x.dtype) if is_exporting() else x.atan()
+
+
+def _angle(y: Tensor, x: Tensor) -> Tensor:
+    """atan2 for y ≥ 0. The ONNX exporter's gives −π for y = 0, and 0 for NaN."""
+    if is_exporting():
+        return math.pi / 2 - _atan(x / y.clamp_min(LEAST_NORM))
+    return torch.atan2(y, x)
 
 
 class _Loss(Layer):
@@ -33,7 +46,7 @@ class _Loss(Layer):
 
     def _pair(self, names: tuple[str, str], x: Any, y: Any, axes: int) -> tuple[Tensor, Tensor]:
         first = self._points(names[0], x, axes=axes)
-        dim = first.shape[-1] - isinstance(self.manifold, Lorentz)
+        dim = first.shape[-1] - int(isinstance(self.manifold, Lorentz))
         return first, self._points(names[1], y, dim, axes)
 
     def _reduced(self, losses: Tensor) -> Tensor:
@@ -109,11 +122,7 @@ class HyperbolicContrastiveLoss(_Loss):
                 "with its row of y or with an index in target"
             )
 
-        scale: float | Tensor = 1 / self.temperature
-        if self.logit_scale is not None:
-            with torch.no_grad():  # beyond a clamp of its value it would get no gradient
-                self.logit_scale.clamp_(max=-math.log(_LOWEST_TEMPERATURE))
-            scale = self.logit_scale.to(x.dtype).exp()
+        scale = self._scale(x.dtype)
         logits = self._distances(x, y) * -scale
         if target is not None:
             options: dict[str, Any] = {
@@ -125,7 +134,22 @@ class HyperbolicContrastiveLoss(_Loss):
         of_x, of_y = (logits.log_softmax(axis).diagonal(0, -2, -1) for axis in (-1, -2))
         return self._reduced((of_x + of_y) * -0.5)
 
+    def _scale(self, dtype: torch.dtype) -> float | Tensor:
+        """1/temperature. A trained one is clamped so that it keeps its gradient."""
+        logarithm, most = self.logit_scale, -math.log(_LOWEST_TEMPERATURE)
+        if logarithm is None:
+            return 1 / self.temperature
+        if is_portable():  # it must not change the parameter
+            return (logarithm - (logarithm.detach() - most).relu()).to(dtype).exp()
+        with torch.no_grad():
+            logarithm.clamp_(max=most)
+        return logarithm.to(dtype).exp()
+
     def _distances(self, x: Tensor, y: Tensor) -> Tensor:
+        if x.ndim > 2 and is_portable():  # a loop would fix the batch size
+            dtype, rim = torch.promote_types(x.dtype, y.dtype), self.manifold._rim
+            rim = rim[dtype is torch.float64] if isinstance(rim, tuple) else rim
+            return by_formula("dist_matrix", rim, self.manifold._curvature(), (x, y)).to(dtype)
         if x.ndim > 2:
             return torch.stack([self._distances(a, b) for a, b in zip(x, y, strict=True)])
         if x.is_cpu or x.is_cuda:
@@ -183,11 +207,11 @@ class EntailmentConeLoss(_Loss):
         across = norm(torch.addcmul(step, x, -rise / length))
         later = (rise * (2 * length + rise) + across * across) / (x_time + y_time)
         outward = x_time * rise - length * later
-        angle = torch.atan2(across, outward.masked_fill((across == 0) & (outward == 0), 1))
+        angle = _angle(across, outward.masked_fill((across == 0) & (outward == 0), 1))
 
         sine = 2 * self.aperture  # times 1/length
         cosine = (length * length - sine**2).clamp_min(LEAST_NORM**2).sqrt()
-        energy = (angle - (sine / cosine).atan()).relu()
+        energy = (angle - _atan(sine / cosine)).relu()
         energy = energy.masked_fill(length <= LEAST_NORM, 0).squeeze(-1)  # the origin entails all
         return energy.to(torch.promote_types(parent.dtype, child.dtype))
 

@@ -9,8 +9,9 @@ from typing import Any
 import torch
 from torch import Tensor, distributed
 
-from ..._core import InvalidArgument
+from ..._core import InvalidArgument, Unsupported
 from .._manifolds import Lorentz
+from .._modes import is_transforming
 from ._batch_norm import BATCH_NORM, Statistics
 from ._fused import apply, private
 from ._layer import Layer, checked_fraction, checked_positive, checked_size, kappa_of
@@ -176,6 +177,11 @@ class LorentzBatchNorm(Layer):
     def forward(self, x: Tensor) -> Tensor:
         x, kappa = self._points("x", x, self.num_features), kappa_of(self.manifold)
         is_training = self.training and self.settings.training
+        if is_training and is_transforming():
+            raise Unsupported(
+                f"[{self._name}] torch.func cannot update the running statistics: call eval() on "
+                "this layer, or use LorentzLayerNorm"
+            )
         if is_training and x.numel() < 2 * x.shape[-1]:
             raise InvalidArgument(
                 f"[{self._name}] x: got shape {tuple(x.shape)}, expected at least 2 points in "
@@ -208,7 +214,7 @@ class LorentzBatchNorm(Layer):
             self.settings.momentum = (self.settings.momentum or 0) - 1
             momentum = -1 / self.settings.momentum
         with torch.no_grad():
-            root = kappa.to(mean.dtype).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
+            root = kappa.detach().to(mean.dtype).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
             both = lift(torch.stack((times(self.running_mean.to(mean.dtype), root), mean)), 1.0)
             total = both[0].lerp(both[1], momentum)
             self.running_mean.copy_(times(normalize(total, 1.0)[1:], 1 / root))

@@ -12,9 +12,11 @@ from torch.autograd import forward_ad
 
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
+from .._modes import is_eager, is_exporting, is_portable
+from .._operands import can_wait_for
 from ._fused import Fused, apply, by_kernel, gradient_like, has_kernel, matrix, number, private, run
 from ._layer import HALF_TYPES, checked_manifold, checked_points, checked_tensor, kappa_of
-from ._precision import is_eager, refuse_second_derivative, widest_type, without_autocast
+from ._precision import refuse_second_derivative, widest_type, without_autocast
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -29,6 +31,12 @@ def norm(x: Tensor) -> Tensor:
 def dot(x: Tensor, y: Tensor) -> Tensor:
     """The Euclidean inner products along the last axis, which is kept."""
     return (x * y).sum(-1, keepdim=True)
+
+
+def plain_squared_norm(x: Tensor) -> Tensor:
+    """‖x‖² in x's type. A compiler fuses the product, whose second derivative is also right at 0.
+    An exported graph may run one operation at a time, and then the norm saves a pass."""
+    return norm(x).square() if is_exporting() else dot(x, x)
 
 
 def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
@@ -57,6 +65,8 @@ class _SquaredNorm(torch.autograd.Function):
 
 def squared_norm(x: Tensor) -> Tensor:
     """‖x‖² as float64, with the last axis kept. The backward pass is one product."""
+    if is_portable():
+        return plain_squared_norm(x).to(widest_type(x))
     result: Tensor = _SquaredNorm.apply(x)
     return result
 
@@ -94,6 +104,8 @@ class _Lift(torch.autograd.Function):
 
 
 def _lift(space: Tensor, kappa: float | Tensor, is_private: bool = False) -> Tensor:
+    if is_portable():
+        return torch.cat(((plain_squared_norm(space) + 1 / kappa).sqrt(), space), -1)
     if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(kappa, Tensor))):
         return torch.cat((time_of(norm(space), kappa), space), -1)
     point: Tensor = _Lift.apply(space, kappa, is_private)
@@ -108,7 +120,7 @@ def _lift_formula(x: Tensor, kappa: Any, column: Any, row: Any, is_relu: bool) -
         return rectified
     space = x[..., 1:].relu() if is_relu else x
     if column is not None:
-        space = _AddOuter.apply(space, column, row)
+        space = (torch.addcmul if is_portable() else _AddOuter.apply)(space, column, row)
     return _lift(space.float() if space.dtype in HALF_TYPES else space, kappa)
 
 
@@ -198,8 +210,12 @@ def _normalized(total: Tensor) -> tuple[Tensor, Tensor]:
     limits = torch.finfo(total.dtype)
     time, space = time_and_space(total)
     length = norm(space)
-    square = (time - length).clamp_min(time * (limits.eps / 2)).mul_(time + length)
-    inverse = square.rsqrt_().masked_fill_(time < limits.tiny**0.4, 0)  # its square loses digits
+    square = (time - length).clamp_min(time * (limits.eps / 2)) * (time + length)
+    is_empty = time < limits.tiny**0.4  # its square loses digits
+    if is_portable():
+        inverse = square.masked_fill(is_empty, 1).rsqrt().masked_fill(is_empty, 0)
+        return _lift(space * inverse, 1.0), inverse
+    inverse = square.rsqrt_().masked_fill_(is_empty, 0)
     point = total * inverse
     point[..., :1] = time_of(length * inverse)
     return point, inverse
@@ -224,7 +240,8 @@ class _Normalize(torch.autograd.Function):
 
 def normalize(total: Tensor, kappa: float | Tensor) -> Tensor:
     """Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin."""
-    point = _Normalize.apply(total) if total.requires_grad else _normalized(total)[0]
+    is_by_hand = total.requires_grad and not is_portable()
+    point = _Normalize.apply(total) if is_by_hand else _normalized(total)[0]
     return times(point, kappa**-0.5)
 
 
@@ -303,7 +320,8 @@ def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
     """
     kappa = kappa_of(checked_manifold("add_time", manifold, Lorentz))
     space = checked_tensor("add_time", "space", space)
-    return lift(space.clone() if torch.is_grad_enabled() else space, kappa)  # the user's may change
+    is_saved = torch.is_grad_enabled() or is_portable()  # a trace serves both gradient modes
+    return lift(space.clone() if is_saved else space, kappa)  # the user's may change
 
 
 def lorentz_cat(points: Sequence[Tensor], manifold: Lorentz | None = None) -> Tensor:
@@ -364,10 +382,10 @@ def lorentz_centroid(
     x, kappa = checked_points(name, "x", x, space, axes=2), kappa_of(space)
     if weights is None:
         return centroids(x, kappa, _WholeSets())
-    if weights.shape not in (x.shape[:-1], x.shape[-2:-1]):
+    if weights.shape != (x.shape[-2:-1] if weights.ndim == 1 else x.shape[:-1]):
         raise InvalidArgument(
             f"[{name}] weights: got shape {tuple(weights.shape)}, expected {tuple(x.shape[:-1])}"
         )
-    if weights.is_cpu and not torch.compiler.is_compiling() and (weights < 0).any():
+    if weights.is_cpu and can_wait_for(weights) and (weights < 0).any():
         raise InvalidArgument(f"[{name}] weights: got {weights.min()}, expected at least 0")
     return normalize((_wide(x, kappa) * weights[..., None]).sum(-2), kappa).to(x.dtype)

@@ -11,6 +11,7 @@ import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument, Unsupported
+from .._modes import is_exporting_to_onnx, is_portable
 from .._operands import can_wait_for
 
 if TYPE_CHECKING:
@@ -18,13 +19,10 @@ if TYPE_CHECKING:
 
 
 def widest_type(x: Tensor) -> torch.dtype:
-    """float64, unless the device lacks it."""
-    return torch.float32 if x.device.type == "mps" else torch.float64
-
-
-def is_eager() -> bool:
-    """Whether operations run as they are called, and no compiler or tracer records them."""
-    return not (torch.compiler.is_compiling() or torch._C._is_tracing())
+    """float64, unless the device lacks it. ONNX's runtimes lack it or are slow in it, so there only
+    an x that has it already keeps it."""
+    is_narrow = x.is_mps or (is_exporting_to_onnx() and x.dtype is not torch.float64)
+    return torch.float32 if is_narrow else torch.float64
 
 
 def without_autocast(x: Tensor) -> Any:
@@ -71,7 +69,7 @@ _COND_HAS_GRADIENTS = torch.__version__ >= "2.9"
 
 def can_branch() -> bool:
     """Whether a compiler traces this call, and can differentiate `torch.cond`."""
-    return bool(torch.compiler.is_compiling() and _COND_HAS_GRADIENTS)
+    return bool(torch.compiler.is_compiling() and _COND_HAS_GRADIENTS and not is_portable())
 
 
 def refuse_second_derivative() -> None:
@@ -79,5 +77,5 @@ def refuse_second_derivative() -> None:
     if torch.is_grad_enabled() and not torch.compiler.is_compiling():
         raise Unsupported(
             "[spiraltorch.torch.nn] create_graph: got True, expected False: the layers have first "
-            "derivatives only"
+            "derivatives only. Use torch.func for higher ones"
         )

@@ -15,33 +15,43 @@ from torch.optim.swa_utils import AveragedModel
 from ..._core import InvalidArgument
 from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz
+from .._modes import is_portable
 from ._layer import Layer, check_broadcast, checked_positive, kappa_of
 from ._points import dot, lift, norm, times
-from ._precision import refuse_second_derivative
+from ._precision import refuse_second_derivative, widest_type
 
 _WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
 
 
-class _Midpoint(torch.autograd.Function):
-    """scale·(x + wy)/√((1 + w)² + w·c) of spatial coordinates, where c = 2 cosh(√κ d) − 2.
+def _midpoint(
+    x: Tensor, y: Tensor, w: Tensor, kappa: Tensor, scale: float
+) -> tuple[Tensor, tuple[Tensor, ...]]:
+    """scale·(x + wy)/√((1 + w)² + w·c) of spatial coordinates, where c = 2 cosh(√κ d) − 2, and the
+    terms that `_Midpoint` saves.
 
     The Minkowski product would cancel for close points. Here c is a sum of two terms that are not
     negative, one from the difference of the radii and one from the angle at the origin.
     """
+    a, b = (kappa.sqrt() * norm(space).clamp_min(LEAST_NORM) for space in (x, y))
+    cosh_x, cosh_y = (a * a + 1).sqrt(), (b * b + 1).sqrt()
+    ratio = (cosh_x + a) / (cosh_y + b)  # e to the difference of the radii
+    angular = kappa * norm(torch.addcmul(y, x, -b / a)).square() * (a / b)
+    chord = (ratio - 1) * (1 - 1 / ratio) + angular
+    square = (1 + w) ** 2 + w * chord
+    factor = scale * square.rsqrt()
 
+    add_product = torch.addcmul if is_portable() else Tensor.addcmul_  # vmap lacks the latter
+    by_log_kappa = angular + (ratio - 1 / ratio) / 2 * (a / cosh_x - b / cosh_y)  # of c
+    terms = factor, square, chord, cosh_y / cosh_x, by_log_kappa
+    return add_product(x * factor, y, w * factor), terms
+
+
+class _Midpoint(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, x: Tensor, y: Tensor, w: Tensor, kappa: Tensor, scale: float) -> Tensor:
-        a, b = (kappa.sqrt() * norm(space).clamp_min(LEAST_NORM) for space in (x, y))
-        cosh_x, cosh_y = (a * a + 1).sqrt(), (b * b + 1).sqrt()
-        ratio = (cosh_x + a) / (cosh_y + b)  # e to the difference of the radii
-        angular = kappa * norm(torch.addcmul(y, x, -b / a)).square() * (a / b)
-        chord = (ratio - 1) * (1 - 1 / ratio) + angular
-        square = (1 + w) ** 2 + w * chord
-        factor = scale * square.rsqrt()
-
-        by_log_kappa = angular + (ratio - 1 / ratio) / 2 * (a / cosh_x - b / cosh_y)  # of c
-        ctx.save_for_backward(x, y, w, kappa, factor, square, chord, cosh_y / cosh_x, by_log_kappa)
-        return (x * factor).addcmul_(y, w * factor)
+        space, terms = _midpoint(x, y, w, kappa, scale)
+        ctx.save_for_backward(x, y, w, kappa, *terms)
+        return space
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
@@ -118,7 +128,11 @@ class LorentzResidual(Layer):
 
     def _centroid(self, x: Tensor, y: Tensor, kappa: float | Tensor) -> Tensor:
         weight = (self.weight.to(x.dtype) + torch.finfo(x.dtype).tiny).abs()  # has a gradient at 0
-        space: Tensor = _Midpoint.apply(x, y, weight, x.new_ones(()) * kappa, self.scale)
+        operands = x, y, weight, x.new_ones(()) * kappa
+        if is_portable():  # autograd's backward pass cancels more than that of `_Midpoint`
+            wide: Any = (operand.to(widest_type(x)) for operand in operands)
+            return _midpoint(*wide, scale=self.scale)[0].to(x.dtype)
+        space: Tensor = _Midpoint.apply(*operands, self.scale)
         return space
 
     def _sum(self, x: Tensor, y: Tensor) -> Tensor:

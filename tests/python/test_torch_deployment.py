@@ -1,0 +1,282 @@
+"""Every layer, loss and operation under torch.compile, export, ONNX, tracing and torch.func.
+
+The expected values are those of eager calls, which other tests compare with formulas. CI runs the
+cells of `QUICK`, and `tools/long_checks.sh deployment` the others.
+"""
+
+import copy
+import inspect
+import re
+import subprocess
+import sys
+
+import pytest
+
+import spiraltorch as st
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch_deployment_rows import ROWS, Model, operations_of  # noqa: E402
+from torch_versions import OLDEST, OLDEST_COMPILER, needs_compiler  # noqa: E402
+
+import spiraltorch.torch as hyperbolic  # noqa: E402
+from spiraltorch.torch import Lorentz, PoincareBall, nn  # noqa: E402
+
+pytestmark = [
+    pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore::FutureWarning"),
+    pytest.mark.filterwarnings("ignore::torch.jit.TracerWarning"),
+    pytest.mark.filterwarnings("ignore:.*(axis name|in training mode):UserWarning"),
+    pytest.mark.filterwarnings("error:.*performance drop"),  # vmap loops over an operation
+]
+
+EXAMPLE, OTHER_SIZES = (3, 6), [(2, 9), (7, 7), (1, 4)]  # batch size and length
+QUICK = {
+    "`torch.compile`": ["LorentzConv1d"],
+    "`torch.export`": ["LorentzMultiheadAttention masks and weights", "Lorentz.dist_matrix"],
+    "ONNX": ["HyperbolicHead", "LorentzTransformerEncoderLayer", "PoincareBall.dist_matrix"],
+    "`torch.jit.trace`": list(ROWS)[::8],
+    "`torch.func`": list(ROWS)[::3],
+}
+REFUSED = {("LorentzBatchNorm in training", "`torch.func`"): "call eval"}
+
+
+def column(title):
+    """Runs a test for each row that the column supports, with a fixed and a learnable curvature."""
+    cells = [
+        pytest.param(
+            ROWS[name],
+            learnable,
+            id=f"{name}-{'learnable' if learnable else 'fixed'}",
+            marks=[] if name in QUICK[title] and not learnable else pytest.mark.tier("deployment"),
+        )
+        for name in ROWS
+        for learnable in (False, True)
+        if (name, title) not in REFUSED
+    ]
+    return pytest.mark.parametrize(("row", "learnable"), cells)
+
+
+@pytest.fixture(autouse=True)
+def seeded():
+    torch.manual_seed(0)
+
+
+def assert_close(found, expected, tolerance=2e-5):
+    """Of sequences of tensors. Errors are relative to the largest element of each, or to 1."""
+    for a, b in zip(found, expected, strict=True):
+        size = max(1.0, b.abs().max().item()) if b.is_floating_point() else 0
+        torch.testing.assert_close(a, b, rtol=0, atol=tolerance * size)
+
+
+def assert_serves_other_sizes(deployed, model, row):
+    for sizes in OTHER_SIZES:
+        inputs = row.inputs_of(*sizes)
+        with torch.no_grad():
+            assert_close(deployed(inputs), model(inputs))
+
+
+def loss_of(results):
+    """A fixed combination of all results."""
+    parts = [y.flatten() for y in results if y.is_floating_point()]
+    return sum((y * torch.arange(1, len(y) + 1).square().sin().to(y)).sum() for y in parts)
+
+
+def results_and_gradients(call, model, inputs):
+    """The gradients are by the parameters, and then by the floating-point inputs."""
+    inputs = tuple(x.clone().requires_grad_(x.is_floating_point()) for x in inputs)
+    leaves = [x for x in (*model.parameters(), *inputs) if x.requires_grad]
+    results = call(inputs)
+    return [*results, *torch.autograd.grad(loss_of(results), leaves, materialize_grads=True)]
+
+
+# The table is complete, and the guide repeats it.
+
+
+def test_every_public_layer_loss_and_operation_has_a_row():
+    classes = inspect.getmembers(hyperbolic, inspect.isclass)
+    modules = {name: kind for name, kind in classes if issubclass(kind, torch.nn.Module)}
+    manifolds = hyperbolic.Manifold.__name__, "Lorentz", "PoincareBall"
+    public = {*nn.__all__, *modules.keys() - manifolds}
+    public |= {f"{kind}.{name}" for kind in manifolds[1:] for name in operations_of(modules[kind])}
+    assert public - {name.split()[0] for name in ROWS} == set()
+    assert {name for names in QUICK.values() for name in names} <= ROWS.keys()
+
+
+def test_the_guide_has_this_table(root):
+    guide = (root / "docs" / "pytorch.md").read_text(encoding="utf-8")
+    lines = re.search(r"^\| \| `torch.compile`.*?\n\n", guide, re.MULTILINE | re.DOTALL)[0]
+    header, _, versions, others, *exceptions = (
+        [cell.strip() for cell in line.split("|")[1:-1]] for line in lines.strip().splitlines()
+    )
+    assert header[1:] == list(QUICK)
+    assert versions[1:] == [OLDEST_COMPILER] * 3 + [OLDEST] * 2
+    assert others[1:] == ["yes"] * len(QUICK)
+    refused = {
+        (name.replace("`", ""), title)
+        for name, *cells in exceptions
+        for title, cell in zip(QUICK, cells, strict=True)
+        if cell != "yes"
+    }
+    assert refused == REFUSED.keys()
+
+    script = (root / "tools" / "check_oldest.sh").read_text(encoding="utf-8")
+    assert re.findall(r"^with_pytorch (\S+)", script, re.MULTILINE) == [OLDEST, OLDEST_COMPILER]
+
+
+@pytest.mark.parametrize(("name", "title"), REFUSED)
+def test_a_cell_that_cannot_work_says_what_to_do(name, title):
+    transformations = {"`torch.func`": [torch.func.vmap, torch.func.grad]}
+    model, inputs = Model(ROWS[name], False), ROWS[name].inputs_of(*EXAMPLE)
+    for transformation in transformations[title]:
+        with pytest.raises(st.Unsupported, match=REFUSED[name, title]):
+            transformation(lambda x: loss_of(model(x)))(inputs)
+
+
+# The columns
+
+
+@needs_compiler
+@column("`torch.compile`")
+def test_compile_takes_two_shapes_in_training_and_evaluation(row, learnable):
+    torch._dynamo.reset()
+    model = Model(row, learnable)
+    twin = copy.deepcopy(model) if isinstance(model.part, torch.nn.Module) else model
+    compiled = torch.compile(model, backend="aot_eager", fullgraph=True)
+    batches = [row.inputs_of(*sizes) for sizes in (EXAMPLE, OTHER_SIZES[0])]
+    for inputs in batches:
+        outcomes = []
+        for call, module in ((compiled, model), (twin, twin)):
+            torch.manual_seed(1)  # for dropout
+            outcomes.append(results_and_gradients(call, module.train(), inputs))
+        assert_close(*outcomes, tolerance=1e-4)
+
+    model.eval(), twin.eval()
+    for inputs in batches:
+        with torch.no_grad():
+            assert_close(compiled(inputs), twin(inputs))
+
+
+def open_sizes(row):
+    """Named sizes make the export fail if it would hold for only some of their values. PyTorch's
+    own convolutions have conditions on the length, so that is left to the exporter."""
+    sizes = {"b": torch.export.Dim("batch"), "l": torch.export.Dim.DYNAMIC}
+    shapes = (
+        {i: sizes[axis] for i, axis in enumerate(axes) if axis in sizes} for _, axes in row.roles()
+    )
+    return (tuple(shapes),)
+
+
+def in_onnx_runtime(program):
+    onnxruntime = pytest.importorskip("onnxruntime")
+    options = onnxruntime.SessionOptions()
+    options.intra_op_num_threads = 1
+    session = onnxruntime.InferenceSession(program.model_proto.SerializeToString(), options)
+
+    def run(inputs):
+        feed = {port.name: x.numpy() for port, x in zip(session.get_inputs(), inputs, strict=True)}
+        return [torch.from_numpy(y) for y in session.run(None, feed)]
+
+    return run
+
+
+def to_onnx(*arguments, **options):
+    pytest.importorskip("onnxscript")
+    return in_onnx_runtime(torch.onnx.export(*arguments, verbose=False, **options))
+
+
+@needs_compiler
+@column("`torch.export`")
+def test_an_exported_program_takes_other_sizes_and_converts_to_onnx(row, learnable):
+    model, example = Model(row, learnable), row.inputs_of(*EXAMPLE)
+    program = torch.export.export(model, (example,), dynamic_shapes=open_sizes(row))
+    assert not [node for node in program.graph.nodes if "spiraltorch" in str(node.target)]
+    assert_serves_other_sizes(program.module(), model, row)
+    assert_serves_other_sizes(to_onnx(program), model, row)
+
+
+@needs_compiler
+@column("ONNX")
+def test_onnx_runtime_takes_other_sizes(row, learnable):
+    model, example = Model(row, learnable), row.inputs_of(*EXAMPLE)
+    assert_serves_other_sizes(to_onnx(model, (example,), dynamic_shapes=open_sizes(row)), model, row)
+
+
+LOADER = """
+import sys, traceback, torch
+for line in sys.stdin:
+    folder = line.strip()
+    try:
+        inputs, model = torch.load(f"{folder}/inputs.pt"), torch.jit.load(f"{folder}/model.pt")
+        torch.save([y.detach() for y in model(inputs)], f"{folder}/results.pt")
+        print("spiraltorch" in sys.modules, flush=True)
+    except Exception:
+        print(repr(traceback.format_exc()), flush=True)
+"""
+
+
+@pytest.fixture(scope="module")
+def loader():
+    """A process that runs saved traces, and answers whether it has imported SpiralTorch."""
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+    with subprocess.Popen([sys.executable, "-W", "ignore", "-c", LOADER], **pipes) as process:
+        yield process
+
+
+@pytest.mark.xdist_group("traces")
+@column("`torch.jit.trace`")
+def test_a_saved_trace_runs_without_spiraltorch(row, learnable, loader, tmp_path):
+    def elsewhere(inputs):
+        torch.save(inputs, tmp_path / "inputs.pt")
+        print(tmp_path, file=loader.stdin, flush=True)
+        assert loader.stdout.readline() == "False\n"
+        return torch.load(tmp_path / "results.pt", weights_only=True)
+
+    model = Model(row, learnable)
+    torch.jit.save(torch.jit.trace(model, (row.inputs_of(*EXAMPLE),)), tmp_path / "model.pt")
+    assert_serves_other_sizes(elsewhere, model, row)
+
+
+def as_function(model, inputs):
+    """The loss as a function of the trained parameters and the floating-point inputs; and these."""
+    trained = {name: p.detach() for name, p in model.named_parameters() if p.requires_grad}
+    floats = {i: x for i, x in enumerate(inputs) if x.is_floating_point()}
+
+    def loss(leaves, inputs):
+        parameters = dict(zip(trained, leaves, strict=False))
+        given = dict(zip(floats, leaves[len(trained) :], strict=True))
+        inputs = tuple(given.get(i, x) for i, x in enumerate(inputs))
+        return loss_of(torch.func.functional_call(model, parameters, (inputs,), tie_weights=False))
+
+    return loss, [*trained.values(), *floats.values()]
+
+
+@column("`torch.func`")
+def test_vmap_and_grad_equal_a_loop(row, learnable):
+    model = Model(row, learnable)
+    samples = [row.inputs_of(*EXAMPLE) for _ in range(2)]
+    looped = zip(*(results_and_gradients(model, model, x) for x in samples), strict=True)
+
+    def of_sample(inputs):
+        loss, leaves = as_function(model, inputs)
+        return *model(inputs), *torch.func.grad(loss)(leaves, inputs)
+
+    found = torch.func.vmap(of_sample)(tuple(map(torch.stack, zip(*samples, strict=True))))
+    assert_close(found, map(torch.stack, looped), tolerance=1e-4)
+
+
+@column("`torch.func`")
+def test_jvp_of_grad_equals_a_difference_of_gradients(row, learnable):
+    model, step = Model(row, learnable).double(), 1e-6
+    inputs = tuple(x.double() if x.is_floating_point() else x for x in row.inputs_of(*EXAMPLE))
+    loss, leaves = as_function(model, inputs)
+    direction = [torch.randn_like(x) for x in leaves]
+
+    def gradient(leaves):
+        return torch.func.grad(loss)(leaves, inputs)
+
+    ahead, behind = (
+        gradient([x + distance * v for x, v in zip(leaves, direction, strict=True)])
+        for distance in (step, -step)
+    )
+    expected = [(a - b) / (2 * step) for a, b in zip(ahead, behind, strict=True)]
+    assert_close(torch.func.jvp(gradient, (leaves,), (direction,))[1], expected)
