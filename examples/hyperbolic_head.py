@@ -1,14 +1,15 @@
 """Fine-tunes all-MiniLM-L6-v2 with a hyperbolic head and with `Linear`, by transformers' Trainer.
 
 Both classify product names into 55 classes. Each model is saved, loaded in a new process and tested
-there on a held-out fifth of the names.
+there on a held-out fifth of the names. Then the hyperbolic one is exported to ONNX, and ONNX Runtime
+classifies the same names.
 
-    pip install torch transformers accelerate
+    pip install torch transformers accelerate onnx onnxscript onnxruntime
     python examples/hyperbolic_head.py [--epochs 3] [--seed 0] [--out FOLDER]
     python examples/hyperbolic_head.py --test FOLDER/hyperbolic
 """
 
-# mypy: disable-error-code="import-not-found, misc"
+# mypy: disable-error-code="import-not-found, import-untyped, misc"
 
 import argparse
 import csv
@@ -40,10 +41,12 @@ class Classifier(transformers.BertPreTrainedModel):
         self.post_init()
 
     def forward(
-        self, input_ids: Tensor, attention_mask: Tensor, labels: Tensor
+        self, input_ids: Tensor, attention_mask: Tensor, labels: Tensor | None = None
     ) -> dict[str, Tensor]:
         tokens, mask = self.bert(input_ids, attention_mask)[0], attention_mask[..., None]
         logits = self.head((tokens * mask).sum(1) / mask.sum(1))
+        if labels is None:
+            return {"logits": logits}
         return {"loss": torch.nn.functional.cross_entropy(logits, labels), "logits": logits}
 
 
@@ -90,6 +93,36 @@ def test(folder: pathlib.Path) -> None:
     print(f"{model.config.head}: accuracy {accuracy:.3f}, loss {result['loss']:.3f}")
 
 
+def deploy(folder: pathlib.Path) -> None:
+    """Writes model.onnx into the folder. Serving it needs neither PyTorch nor SpiralTorch."""
+    import onnxruntime
+
+    tokenizer = transformers.AutoTokenizer.from_pretrained(folder)
+    model = Classifier.from_pretrained(folder)
+    batch = tokenizer.pad(examples(tokenizer)[1], return_tensors="pt")
+    inputs = {name: batch[name] for name in ("input_ids", "attention_mask")}
+
+    # Export with an open batch size and length, from two other names.
+    example = tokenizer(["oak dining table", "lamp"], padding=True, return_tensors="pt")
+    open_sizes = {0: torch.export.Dim.DYNAMIC, 1: torch.export.Dim.DYNAMIC}
+    torch.onnx.export(
+        model,
+        tuple(example[name] for name in inputs),
+        folder / "model.onnx",
+        dynamic_shapes=(open_sizes, open_sizes),
+        output_names=["logits"],
+        verbose=False,
+    )
+
+    # Serve the held-out names, and compare.
+    session = onnxruntime.InferenceSession(folder / "model.onnx")
+    (logits,) = session.run(["logits"], {name: x.numpy() for name, x in inputs.items()})
+    accuracy = (logits.argmax(1) == batch["labels"].numpy()).mean()
+    with torch.no_grad():
+        difference = abs(logits - model(**inputs)["logits"].numpy()).max()
+    print(f"ONNX Runtime: accuracy {accuracy:.3f}, logits within {difference:.0e} of PyTorch's")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--encoder", default=ENCODER, help="a BERT model's name or folder")
@@ -111,6 +144,10 @@ def main() -> None:
             train(head, folder, options)
         for folder in folders.values():
             subprocess.run([sys.executable, __file__, "--test", folder], check=True)
+        try:
+            deploy(folders["hyperbolic"])
+        except ModuleNotFoundError as error:
+            print(f"No export to ONNX ({error}): pip install onnx onnxscript onnxruntime")
 
 
 if __name__ == "__main__":

@@ -393,9 +393,8 @@ def test_what_else_is_refused():
     ball, x = PoincareBall(-1.0), points()
     with pytest.raises(ValueError, match=r"the layout torch.sparse_coo is not supported"):
         ball.dist(x.to_sparse(), x)
-    for transformed in (torch.func.vmap(ball.expmap0), torch.func.grad(lambda v: ball.norm(v, v))):
-        with pytest.raises(st.Unsupported, match=r"torch.func transformations are not supported"):
-            transformed(x)
+    with pytest.raises(ValueError, match=r"\[dist\] operands: got shapes .*, which do not fit"):
+        torch.func.vmap(ball.dist)(x, x[:, :1])
     with pytest.raises(ValueError, match=r"\[PoincareBall\] curvature: got a tensor of shape \(2,"):
         PoincareBall(torch.tensor([-1.0, -2.0]))
     with pytest.raises(TypeError, match=r"\[ManifoldParameter\] operand: got list, expected a tor"):

@@ -17,6 +17,7 @@ import spiraltorch as st
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 from torch_deployment_rows import ROWS, Model, operations_of  # noqa: E402
+from torch_nn_cases import LAYERS, case_of, outcome, relative_error, seed_of  # noqa: E402
 from torch_versions import OLDEST, OLDEST_COMPILER, needs_compiler  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
@@ -115,7 +116,7 @@ def test_the_guide_has_this_table(root):
         (name.replace("`", ""), title)
         for name, *cells in exceptions
         for title, cell in zip(QUICK, cells, strict=True)
-        if cell != "yes"
+        if not cell.startswith("yes")
     }
     assert refused == REFUSED.keys()
 
@@ -189,9 +190,11 @@ def to_onnx(*arguments, **options):
 def test_an_exported_program_takes_other_sizes_and_converts_to_onnx(row, learnable):
     model, example = Model(row, learnable), row.inputs_of(*EXAMPLE)
     program = torch.export.export(model, (example,), dynamic_shapes=open_sizes(row))
-    assert not [node for node in program.graph.nodes if "spiraltorch" in str(node.target)]
     assert_serves_other_sizes(program.module(), model, row)
-    assert_serves_other_sizes(to_onnx(program), model, row)
+    needs_package = any("spiraltorch" in str(node.target) for node in program.graph.nodes)
+    assert needs_package == (row is ROWS["topk"])  # as the guide says
+    if not needs_package:
+        assert_serves_other_sizes(to_onnx(program), model, row)
 
 
 @needs_compiler
@@ -280,3 +283,108 @@ def test_jvp_of_grad_equals_a_difference_of_gradients(row, learnable):
     )
     expected = [(a - b) / (2 * step) for a, b in zip(ahead, behind, strict=True)]
     assert_close(torch.func.jvp(gradient, (leaves,), (direction,))[1], expected)
+
+
+# Inputs at which a translation could go wrong
+
+
+class Function(torch.nn.Module):
+    def __init__(self, function):
+        super().__init__()
+        self.function = function
+
+    def forward(self, inputs):
+        return (self.function(*inputs),)
+
+
+def traced(model, example):
+    return torch.jit.trace(model, (example,))
+
+
+def transformed(model, _):
+    return lambda inputs: [y[0] for y in torch.func.vmap(model)([x[None] for x in inputs])]
+
+
+def onnx_of_module(model, example):
+    return to_onnx(model, (example,))
+
+
+def onnx_of_program(model, example):
+    return to_onnx(torch.export.export(model, (example,)))
+
+
+LONG = [needs_compiler, pytest.mark.tier("deployment")]
+WAYS = [traced, transformed]
+WAYS += [pytest.param(way, marks=LONG) for way in (onnx_of_module, onnx_of_program)]
+BALL, SPACE, CONES = PoincareBall(), Lorentz(), nn.EntailmentConeLoss()
+ON_A_RAY = torch.tensor([0, 0.3, 0.6, 2.0])[:, None] * torch.tensor([1.0, 0, 0])
+CLUSTER = 1000 * torch.ones(3) + torch.linspace(0, 0.01, 12).reshape(4, 3)  # at radius 8
+EDGES = {
+    "the origin and a point beyond the rim": (BALL.project, ON_A_RAY),
+    "maps at the origin": (lambda v: SPACE.logmap0(SPACE.expmap0(v.flip(-1))), ON_A_RAY),
+    "equal and close points": (lambda x: SPACE.dist_matrix(nn.add_time(x)), CLUSTER),
+    "children on the parent's ray": (
+        lambda x: CONES.energy(nn.add_time(x[:, None]), nn.add_time(x)),
+        ON_A_RAY,
+    ),
+    "a set without weight": (
+        lambda x: nn.lorentz_centroid(nn.add_time(x), x[:, 1]),
+        ON_A_RAY,
+    ),
+    "a query without keys": (
+        lambda x: nn.lorentz_attention(*[nn.add_time(x)] * 3, x[:, :1] > x[:, 0]),
+        ON_A_RAY,
+    ),
+    "features of 0": (nn.HyperbolicHead(3, 2), ON_A_RAY),
+    "a result beyond the rim": (nn.PoincareFC(3, 3, gain=100), ON_A_RAY / 3),
+}
+
+
+@pytest.mark.parametrize("way", WAYS)
+@pytest.mark.parametrize("name", EDGES)
+def test_edge_cases_have_the_eager_results(name, way):
+    function, x = EDGES[name]
+    model = Function(function).eval()
+    assert_close(way(model, (torch.rand_like(x) / 4,))((x,)), model((x,)), tolerance=2e-6)
+
+
+@pytest.mark.parametrize("name", EDGES)
+def test_edge_cases_have_finite_gradients(name):
+    function, x = EDGES[name]
+    assert torch.func.grad(lambda x: loss_of([function(x)]))(x).isfinite().all()
+
+
+@pytest.mark.parametrize("name", LAYERS)
+@pytest.mark.parametrize(
+    ("way", "radius"),
+    [
+        (traced, 10),
+        pytest.param(onnx_of_module, 3.5, marks=LONG),
+        pytest.param(onnx_of_program, 10, marks=LONG),
+    ],
+)
+def test_results_are_accurate_to_the_radius_of_the_guide(name, way, radius):
+    case = case_of(name, "peaked", radius, curvature=-0.7, device="cpu")
+    model = Function(case)
+    model.layer, exact = case.layer.eval(), case.double()
+    found = way(model.eval(), tuple(case.inputs))(tuple(case.inputs))
+    assert relative_error([found[0].detach()], [exact(*exact.inputs).detach()]) < 1e-4
+
+
+@pytest.mark.parametrize("name", LAYERS)
+def test_torch_func_has_accurate_gradients_at_radius_7(name):
+    case = case_of(name, "peaked", 7, device="cpu")
+    case.layer.eval()
+    result, pull_back = torch.func.vjp(case, *case.inputs)
+    expected = outcome(case.double())[1 : 1 + len(case.inputs)]
+    assert relative_error([x.detach() for x in pull_back(seed_of(result))], expected) < 0.01
+
+
+def test_the_checks_of_shapes_do_not_warn_in_a_trace():
+    program = """
+import warnings, torch
+warnings.simplefilter("error", torch.jit.TracerWarning)
+from spiraltorch.torch import nn
+torch.jit.trace(nn.HyperbolicHead(4, 3), torch.ones(2, 4))
+"""
+    assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0

@@ -176,6 +176,24 @@ def test_topk_equals_pytorchs(dtype, dim, largest):
         assert found.values.is_contiguous() and found.indices.is_contiguous()
 
 
+@pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
+@pytest.mark.parametrize("largest", [True, False])
+@pytest.mark.parametrize("shape", [(8,), (1, 30), (2, 3, 5), (3, 20)])
+def test_topk_of_few_values_is_the_start_of_a_stable_sort(dtype, largest, shape):
+    torch.manual_seed(0)
+    distinct = torch.randperm(torch.Size(shape).numel()).reshape(shape).to(dtype)
+    zeros, nans = (distinct - 4) * 0, distinct.masked_fill(distinct % 2 == 0, torch.nan)
+    for x in (distinct, distinct % 3, zeros, nans):
+        for dim in (0, -1):
+            k = (x.shape[dim] + 1) // 2
+            expected = x.sort(dim=dim, descending=largest, stable=True).indices.narrow(dim, 0, k)
+            assert torch.equal(hyperbolic.topk(x, k, dim, largest).indices, expected)
+            unsorted = hyperbolic.topk(x, k, dim, largest, sorted=False).indices
+            assert torch.equal(unsorted, expected.sort(dim).values)
+    with pytest.raises(ValueError, match="k: got 99, expected 0 to"):
+        hyperbolic.topk(distinct, 99)
+
+
 def test_topk_writes_to_out():
     x, out = torch.randn(4, 6), (torch.empty(0), torch.empty(0, dtype=torch.int64))
     assert hyperbolic.topk(x, 2, dim=0, out=out).values is out[0]

@@ -2,6 +2,7 @@
 
 import copy
 import os
+import pickle
 import re
 import subprocess
 import sys
@@ -87,6 +88,65 @@ def test_the_head_learns_as_fast_as_a_linear_layer(kind, size):
     assert accuracies[0] > max(0.7, accuracies[1] - 0.02)
 
 
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall, geoopt.PoincareBall])
+@pytest.mark.parametrize("learnable", [False, True])
+@pytest.mark.parametrize("size", [0.01, 1, 1e4])
+def test_the_unclipped_head_has_the_logits_of_its_formula(kind, learnable, size):
+    """Bdeir et al. (2024), for the point with the spatial coordinates x/3, times 3."""
+    space = kind(0.7 if kind is geoopt.PoincareBall else -0.7, learnable=learnable)
+    head = nn.HyperbolicHead(9, 5, manifold=space, max_norm=None)
+    head.offset.detach().normal_()
+    x = (torch.randn(2, 6, 9) * size).requires_grad_()
+
+    root = torch.as_tensor(-space.curvature).double().sqrt()
+    point, offset = x.double() / 3 * root, head.offset.double() / 3 * root
+    time, length = (1 + point.square().sum(-1, True)).sqrt(), head.weight.double().norm(dim=1)
+    sine = point @ head.weight.double().T / length * offset.cosh() - time * offset.sinh()
+    results = head(x), (3 * length * sine.asinh() / root).float()
+    arriving, leaves = torch.randn(2, 6, 5), [x, *(p for p in head.parameters() if p.requires_grad)]
+    found, expected = ([y, *torch.autograd.grad(y, leaves, arriving)] for y in results)
+    assert_close(found, expected, rtol=1e-3, atol=1e-4)
+
+
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
+def test_the_unclipped_head_sees_the_length_of_its_features(kind):
+    x = torch.rand(2000, 64) * torch.rand(2000, 1) * 1.6
+    y, accuracies = (x.mean(1) > 0.4).long(), []
+    for head in (nn.HyperbolicHead(64, 2, manifold=kind(), max_norm=None), torch.nn.Linear(64, 2)):
+        optimizer = torch.optim.AdamW(head.parameters(), 0.1)
+        for _ in range(100):
+            optimizer.zero_grad()
+            functional.cross_entropy(head(x[:1000]), y[:1000]).backward()
+            optimizer.step()
+        accuracies.append((head(x[1000:]).argmax(1) == y[1000:]).float().mean())
+    assert accuracies[0] > max(0.9, accuracies[1] - 0.02)
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("bias", [False, True])
+@pytest.mark.parametrize("max_norms", [(1.0, None), (None, 1.0)])
+def test_a_head_refuses_the_weights_of_the_other_kind(strict, bias, max_norms):
+    head, other = (nn.HyperbolicHead(4, 3, bias, max_norm=max_norm) for max_norm in max_norms)
+    for parameter in other.parameters():
+        parameter.detach().normal_()
+    before = copy.deepcopy(head.state_dict())
+    with pytest.raises(RuntimeError, match="make the head as it was saved"):
+        head.load_state_dict(other.state_dict(), strict=strict)
+    assert_close(head.state_dict(), before, rtol=0, atol=0)
+
+
+def test_the_unclipped_head_has_a_weight_under_another_key():
+    head, x = nn.HyperbolicHead(4, 3, max_norm=None), torch.randn(5, 4)
+    head.weight = torch.nn.Parameter(torch.randn(3, 4))
+    assert list(dict(head.named_parameters())) == ["unclipped_weight", "offset"]
+    assert head.weight is next(head.parameters())
+    with torch.device("meta"):
+        loaded = nn.HyperbolicHead(4, 3, max_norm=None)
+    loaded.load_state_dict(head.state_dict(), assign=True)
+    for copied in (loaded, pickle.loads(pickle.dumps(head))):
+        assert torch.equal(copied(x), head(x))
+
+
 @pytest.mark.parametrize(("kind", "mlr_kind"), MODELS)
 def test_logit_scale_multiplies_the_logits_and_not_the_first_ones(kind, mlr_kind):
     x, layers = nn.ClippedExpmap0(manifold=kind())(torch.randn(6, 4)), []
@@ -146,9 +206,10 @@ def test_lora_adapts_the_weights_of_lorentz_linear_layers():
     assert_close(adapted.merge_and_unload()(x), after, rtol=1e-4, atol=1e-4)
 
 
-def test_the_example_fine_tunes_saves_and_loads(root, tmp_path):
+def test_the_example_fine_tunes_saves_loads_and_serves(root, tmp_path):
     transformers = pytest.importorskip("transformers")
-    pytest.importorskip("accelerate")
+    for package in ("accelerate", "onnxruntime", "onnxscript"):
+        pytest.importorskip(package)
     names = (root / "examples" / "products.csv").read_text(encoding="utf-8").lower()
     words = ["[PAD]", "[UNK]", "[CLS]", "[SEP]", "[MASK]", *sorted(set(re.findall(r"\w+", names)))]
     (tmp_path / "vocab.txt").write_text("\n".join(words), encoding="utf-8")
@@ -162,6 +223,10 @@ def test_the_example_fine_tunes_saves_and_loads(root, tmp_path):
     losses = dict(re.findall(r"(\w+): accuracy .*, loss ([\d.]+)", done.stdout))
     assert list(losses) == ["hyperbolic", "linear"], done.stderr
     assert max(map(float, losses.values())) < 3.95  # uniform predictions of 55 classes have 4.007
+    served = re.search(r"ONNX Runtime: accuracy (\S+), logits within (\S+) of", done.stdout)
+    assert served, done.stderr
+    assert f"hyperbolic: accuracy {served[1]} " in done.stdout.replace(",", " ")
+    assert float(served[2]) < 1e-4
 
 
 @pytest.mark.parametrize("kind", [nn.LorentzMLR, nn.PoincareMLR])

@@ -56,6 +56,7 @@ def modules(learnable):
     found |= {
         "PoincareFC": nn.PoincareFC(4, 4, manifold=ball),
         "PoincareMLR": nn.PoincareMLR(4, 3, manifold=ball),
+        "unclipped_head": nn.HyperbolicHead(4, 3, manifold=ball, max_norm=None),
         "ChangeCurvature": nn.ChangeCurvature(space, Lorentz(-2.0)),
         "HyperbolicContrastiveLoss": nn.HyperbolicContrastiveLoss(0.5, learn_temperature=True),
         "geoopt_ball": geoopt.PoincareBall(0.5, learnable=learnable),

@@ -235,14 +235,6 @@ def test_decoding_with_shared_keys_equals_causal_attention(key_heads):
         nn.lorentz_attention(q, q[:, :3], q[:, :3])
 
 
-@pytest.mark.parametrize("name", LAYERS)
-def test_torch_func_is_refused_by_name(name):
-    case = case_of(name)
-    for transformed in (torch.func.vmap(case), torch.func.grad(lambda *x: case(*x).sum())):
-        with pytest.raises(st.Unsupported, match=r"torch\.func"):
-            transformed(*(x[None] for x in case.inputs))
-
-
 def test_freezing_a_model_does_not_change_what_it_accepts():
     layer, x = nn.LorentzLinear(4, 4, manifold=Lorentz(learnable=True)), points(3, 4) * 1.2
     expected = layer(x)

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 import torch
@@ -12,13 +13,14 @@ from torch.autograd import forward_ad
 from .. import _core
 from .._core import _bridge_select  # type: ignore[attr-defined]
 from ._functions import HAS_CUSTOM_OPS, is_compiling
-from ._modes import is_portable
+from ._modes import is_eager, is_exporting, is_exporting_to_onnx, is_portable
 from ._native import _allocator, call
 
 # The types that float32 holds exactly, with their numbers in the core's NumberType.
 _NUMBER_TYPES = {torch.float16: 0, torch.bfloat16: 1, torch.float32: 2}
 _HAS_NATIVE_KERNELS = torch.version.cuda is not None
 _MOST_AT_ONCE = 2**30  # elements: with int64 indices, the 8 GiB of a buffer on a GPU
+_MOST_FOR_PYTORCH = 32  # elements; a search for ties among more would slow the rows that have some
 
 Selection = tuple[torch.Tensor, torch.Tensor]
 
@@ -85,6 +87,23 @@ if HAS_CUSTOM_OPS:
         return x.new_empty(shape), x.new_empty(shape, dtype=torch.int64)
 
 
+def _is_small_without_ties(x: Any) -> bool:
+    """Then `torch.topk` has the core's result, and takes much less time than a call of the core."""
+    if not (type(x) is torch.Tensor and x.is_cpu and x.layout is torch.strided and is_eager()):
+        return False
+    if not (0 < x.numel() <= _MOST_FOR_PYTORCH and x.dtype in _NUMBER_TYPES and x.ndim):
+        return False
+    values = (x if x.ndim == 1 else x.flatten()).tolist()
+    return len(set(values)) == len(values) and not math.isnan(sum(values))
+
+
+def _is_left_to_pytorch(x: torch.Tensor) -> bool:
+    """An exported program keeps the custom operation for its order of ties, which ONNX has too."""
+    if is_eager():
+        return forward_ad.unpack_dual(x).tangent is not None
+    return is_exporting_to_onnx() if is_exporting() else is_portable()
+
+
 def _copied_to(out: Selection, found: Selection) -> torch.return_types.topk:
     if found[0].requires_grad:
         raise RuntimeError("[topk] out= does not support gradients, but the input requires them")
@@ -108,6 +127,7 @@ def topk(
     """The k largest or smallest elements along an axis, as `torch.topk` returns them.
 
     NaN counts as the largest value, and equal elements come in the order of their indices.
+    In a trace and under `torch.func` their order is that of `torch.topk`.
 
     Parameters
     ----------
@@ -133,14 +153,21 @@ def topk(
     x = input
     if out is not None:
         return _copied_to(out, topk(x, k, dim, largest, sorted))
+    if sorted is True and _is_small_without_ties(x):
+        try:
+            return torch.topk(x, k, dim, largest)
+        except (RuntimeError, TypeError):
+            pass  # the core has its own rules and errors for the arguments
+
     is_served = isinstance(x, torch.Tensor) and x.dtype in _NUMBER_TYPES
     is_served = is_served and (x.is_cuda or x.is_cpu) and x.layout is torch.strided
-    if not is_served or is_portable() or x.ndim == 0 or x.numel() == 0 or (not is_compiling() and forward_ad.unpack_dual(x).tangent is not None):
+    if not is_served or _is_left_to_pytorch(x) or x.ndim == 0 or x.numel() == 0:
         return torch.topk(x, k, dim, largest, sorted)
     if x.is_cuda and x.shape[dim] > _MOST_AT_ONCE:
         return torch.topk(x, k, dim, largest, sorted)
-    is_matrix = x.ndim == 2 and dim in (-1, 1)
-    turned = x if is_matrix else x.movedim(dim, -1)
+    is_last = dim in (-1, x.ndim - 1)
+    is_matrix = is_last and x.ndim == 2
+    turned = x if is_last else x.movedim(dim, -1)
     rows = x if is_matrix else turned.reshape(-1, turned.shape[-1])
     if is_compiling():
         values, indices = _select_op(rows.detach(), k, largest, sorted)
@@ -149,8 +176,7 @@ def topk(
     if x.requires_grad:
         values = rows.gather(1, indices)
     if not is_matrix:
-        shape = *turned.shape[:-1], k
-        values, indices = (
-            part.reshape(shape).movedim(-1, dim).contiguous() for part in (values, indices)
-        )
+        values, indices = (part.reshape(*turned.shape[:-1], k) for part in (values, indices))
+    if not is_last:
+        values, indices = (part.movedim(-1, dim).contiguous() for part in (values, indices))
     return torch.return_types.topk((values, indices))

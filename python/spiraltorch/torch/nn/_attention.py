@@ -96,7 +96,7 @@ def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor
     # ONNX's softmax gives NaN to a query that sees no key.
     mask, is_blind = options.mask, None
     if mask is not None and is_exporting():
-        is_blind = mask.amax(-1, keepdim=True) == -math.inf
+        is_blind = mask.isneginf().all(-1, keepdim=True)
         mask = mask.masked_fill(is_blind, 0)
 
     # The fused kernels have no rules for vmap and jvp.

@@ -21,8 +21,8 @@ from .._elementary import cosh, sinh
 from .._formulas import LEAST_NORM
 from .._modes import is_eager, is_portable
 from ._fused import Fused, core, gradient_like, matrix, number, run
-from ._points import dot, norm, normalize, plain_squared_norm, time_and_space, times
-from ._precision import refuse_second_derivative, widest_type, without_autocast
+from ._points import dot, norm, normalize, time_and_space, times
+from ._precision import refuse_second_derivative, widened, widest_type, without_autocast
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -62,9 +62,6 @@ class _Batch:
 
 class _PortableBatch(_Batch):
     """The same by matrix products, because nothing may fuse the operations on elements."""
-
-    def moments(self) -> Any:
-        return plain_squared_norm(self.wide), self.wide.sum(0)
 
     def products(self, vectors: Tensor, squares: Tensor) -> Any:
         return (self.wide @ vectors.T).split(1, -1)
@@ -164,7 +161,7 @@ def _formula(
         kind = _EagerBatch if is_eager() else _PortableBatch if is_portable() else _Batch
         batch = kind(points.reshape(-1, points.shape[-1]))
         x, (own_squares, total) = batch.wide, batch.moments()
-        kappa = kappa.to(x.dtype) if isinstance(kappa, Tensor) else kappa
+        kappa = widened(kappa, x)
         root, squares = kappa**0.5, times(own_squares, kappa)
         time = (squares + 1).sqrt()
 

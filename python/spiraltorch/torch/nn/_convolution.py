@@ -16,7 +16,7 @@ from .._modes import is_eager, is_exporting, is_portable
 from ._fused import Fused, apply, matrix, run
 from ._layer import Layer, checked_size, kappa_of
 from ._linear import for_weight
-from ._points import LIFT, centroids, lorentz_centroid, norm, plain_squared_norm
+from ._points import LIFT, centroids, dot, lorentz_centroid, norm
 from ._precision import refuse_second_derivative
 
 Sizes = int | tuple[int, ...]
@@ -79,7 +79,7 @@ def _split_formula(points: Tensor) -> Any:
     if is_eager():
         return _Split.apply(points)
     space = points[..., 1:]
-    return space, plain_squared_norm(space)
+    return space, dot(space, space)
 
 
 class _Split(torch.autograd.Function):

@@ -25,6 +25,7 @@ from ._precision import (
     in_sufficient_precision,
     largest,
     refuse_second_derivative,
+    widened,
     widest_type,
 )
 
@@ -84,15 +85,15 @@ def on_unit_hyperboloid(
 ) -> tuple[Tensor, float | Tensor, Tensor]:
     """(coordinates, factor, time) of points of either model, where coordinates · factor are their
     spatial coordinates on the hyperboloid of curvature −1. Factor and time are float64."""
-    kappa = kappa_of(manifold)
-    kappa = kappa.to(widest_type(x)) if isinstance(kappa, Tensor) else kappa
-    if isinstance(manifold, Lorentz):
-        space = x[..., 1:].to(dtype)
-        return space, kappa**0.5, (times(squared_norm(space), kappa) + 1).sqrt()
-    most, x = rim_of(manifold, x.dtype) ** 2, x.to(dtype)
-    square = times(squared_norm(x), kappa)
+    has_time = isinstance(manifold, Lorentz)
+    space = (x[..., 1:] if has_time else x).to(dtype)
+    kappa = widened(kappa_of(manifold), space)
+    square = times(squared_norm(space), kappa)
+    if has_time:
+        return space, kappa**0.5, (square + 1).sqrt()
+    most = rim_of(manifold, x.dtype) ** 2
     conformal = 2 / (1 - square.clamp_max(most))
-    return x, conformal * (kappa * most / square.clamp_min(most)).sqrt(), conformal - 1
+    return space, conformal * (kappa * most / square.clamp_min(most)).sqrt(), conformal - 1
 
 
 class Rows(NamedTuple):

@@ -12,7 +12,7 @@ from torch.autograd import forward_ad
 
 from ..._core import InvalidArgument
 from .._manifolds import Lorentz
-from .._modes import is_eager, is_exporting, is_portable
+from .._modes import is_eager, is_portable
 from .._operands import can_wait_for
 from ._fused import Fused, apply, by_kernel, gradient_like, has_kernel, matrix, number, private, run
 from ._layer import HALF_TYPES, checked_manifold, checked_points, checked_tensor, kappa_of
@@ -31,12 +31,6 @@ def norm(x: Tensor) -> Tensor:
 def dot(x: Tensor, y: Tensor) -> Tensor:
     """The Euclidean inner products along the last axis, which is kept."""
     return (x * y).sum(-1, keepdim=True)
-
-
-def plain_squared_norm(x: Tensor) -> Tensor:
-    """‖x‖² in x's type. A compiler fuses the product, whose second derivative is also right at 0.
-    An exported graph may run one operation at a time, and then the norm saves a pass."""
-    return norm(x).square() if is_exporting() else dot(x, x)
 
 
 def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
@@ -66,7 +60,7 @@ class _SquaredNorm(torch.autograd.Function):
 def squared_norm(x: Tensor) -> Tensor:
     """‖x‖² as float64, with the last axis kept. The backward pass is one product."""
     if is_portable():
-        return plain_squared_norm(x).to(widest_type(x))
+        return dot(x, x).to(widest_type(x))
     result: Tensor = _SquaredNorm.apply(x)
     return result
 
@@ -105,7 +99,7 @@ class _Lift(torch.autograd.Function):
 
 def _lift(space: Tensor, kappa: float | Tensor, is_private: bool = False) -> Tensor:
     if is_portable():
-        return torch.cat(((plain_squared_norm(space) + 1 / kappa).sqrt(), space), -1)
+        return torch.cat(((dot(space, space) + 1 / kappa).sqrt(), space), -1)
     if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(kappa, Tensor))):
         return torch.cat((time_of(norm(space), kappa), space), -1)
     point: Tensor = _Lift.apply(space, kappa, is_private)
@@ -211,7 +205,7 @@ def _normalized(total: Tensor) -> tuple[Tensor, Tensor]:
     time, space = time_and_space(total)
     length = norm(space)
     square = (time - length).clamp_min(time * (limits.eps / 2)) * (time + length)
-    is_empty = time < limits.tiny**0.4  # its square loses digits
+    is_empty = time <= limits.tiny**0.4  # its square loses digits; ONNX rounds the bound to 0
     if is_portable():
         inverse = square.masked_fill(is_empty, 1).rsqrt().masked_fill(is_empty, 0)
         return _lift(space * inverse, 1.0), inverse

@@ -11,7 +11,7 @@ import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument, Unsupported
-from .._modes import is_exporting_to_onnx, is_portable
+from .._modes import is_exporting, is_exporting_to_onnx, is_portable
 from .._operands import can_wait_for
 
 if TYPE_CHECKING:
@@ -23,6 +23,14 @@ def widest_type(x: Tensor) -> torch.dtype:
     an x that has it already keeps it."""
     is_narrow = x.is_mps or (is_exporting_to_onnx() and x.dtype is not torch.float64)
     return torch.float32 if is_narrow else torch.float64
+
+
+def widened(kappa: float | Tensor, x: Tensor) -> float | Tensor:
+    """κ for the widest type. The ONNX exporter rounds each Python number to float32, so that κ and
+    its root would no longer fit each other. It therefore gets a tensor."""
+    if isinstance(kappa, Tensor):
+        return kappa.to(widest_type(x))
+    return x.new_full((), kappa, dtype=widest_type(x)) if is_exporting() and kappa != 1 else kappa
 
 
 def without_autocast(x: Tensor) -> Any:
