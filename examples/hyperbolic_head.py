@@ -1,8 +1,8 @@
 """Fine-tunes all-MiniLM-L6-v2 with a hyperbolic head and with `Linear`, by transformers' Trainer.
 
 Both classify product names into 55 classes. Each model is saved, loaded in a new process and tested
-there on a held-out fifth of the names. Then the hyperbolic one is exported to ONNX, and ONNX Runtime
-classifies the same names.
+there on a held-out fifth of the names. Then the hyperbolic one is exported to ONNX, and ONNX
+Runtime classifies the same names.
 
     pip install torch transformers accelerate onnx onnxscript onnxruntime
     python examples/hyperbolic_head.py [--epochs 3] [--seed 0] [--out FOLDER]

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The bridges to PyTorch and JAX, beside geoopt and transformers, and ranks that torchrun starts. Needs micromamba and the wheel
-# of test.sh. PyTorch comes from conda-forge, whose build for CPUs leaves out the gigabytes for GPUs.
-# With --install, it only installs these packages.
+# of test.sh. With --install, it only installs these packages. With --tier PART, it runs only the tests for PyTorch
+# that are marked as that long check's.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh
@@ -9,21 +9,20 @@ cd "$(dirname "$0")/.."
 
 environment=build/torchenv
 python=$environment/bin/python
-version=$(build/venv/bin/python -c 'import sys; print("%d.%d" % sys.version_info[:2])')  # that of the wheel
-wanted=("python=$version" "pytorch=2.13.0=cpu_generic*" numpy=2.4.6 scipy=1.17.1 pip)
-if [ "$(cat "$environment/wanted" 2>/dev/null)" != "${wanted[*]}" ]; then
-  say "Installing into $environment from conda-forge: ${wanted[*]}"
-  rm -rf "$environment"
-  micromamba create -y -q -p "$environment" -c conda-forge "${wanted[@]}"
-  echo "${wanted[*]}" >"$environment/wanted"
-fi
+ensure_pytorch "$environment" 2.13.0 numpy=2.4.6 scipy=1.17.1
 export PIP_ROOT_USER_ACTION=ignore # the environment is ours alone
 ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0 pytest-xdist==3.9.0 scikit-learn==1.9.1 \
-  safetensors==0.8.0 transformers==5.27.1 accelerate==1.16.0 peft==0.22.0
+  safetensors==0.8.0 transformers==5.27.1 accelerate==1.16.0 peft==0.22.0 onnx==1.24.0 onnxscript==0.7.2 onnxruntime==1.32.0
 [ "${1:-}" != --install ] || exit 0
 
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
-OMP_NUM_THREADS=1 "$python" -m pytest -q -rs -n "$(nproc)" --dist loadgroup tests/python/test_{torch*,jax,docstrings,exchange,everyday_gradients,foreign_arrays}.py \
+run_tests() { OMP_NUM_THREADS=1 "$python" -m pytest -q -rsf -n "$(nproc)" --dist loadgroup "$@"; }
+if [ "${1:-}" = --tier ]; then
+  run_tests --tier "$2" tests/python/test_torch*.py
+  exit
+fi
+
+run_tests --tier test tests/python/test_{torch*,jax,docstrings,exchange,everyday_gradients,foreign_arrays}.py \
   tests/python/test_dist.py::test_torchrun_starts_ranks_of_gpus
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (gpu.md or integrations.md or pytorch.md)"
 "$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null

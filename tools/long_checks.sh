@@ -23,6 +23,8 @@ stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cp
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels
 released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures)
 bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(array|dlpack|tensor_exchange|torch_kernels)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
+deployment ^python/spiraltorch/torch/|torch_deployment|^tools/check_libraries
+oldest     ^python/spiraltorch/torch/|torch_versions|^tools/check_oldest
 browser    ^src/(view|serve)/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
 threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/
@@ -113,6 +115,20 @@ check_bridges() {
   prepare
   install_wheel
   tools/check_libraries.sh
+}
+
+check_deployment() {
+  say "Every layer and operation for PyTorch: compiled, exported, in ONNX Runtime, traced and under torch.func"
+  prepare
+  install_wheel
+  tools/check_libraries.sh --tier deployment
+}
+
+check_oldest() {
+  say "The oldest versions of other libraries that the manual names"
+  prepare
+  install_wheel
+  tools/check_oldest.sh
 }
 
 check_browser() {

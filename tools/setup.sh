@@ -46,6 +46,19 @@ PYTHON
   }
 }
 
+# ensure_pytorch DIR VERSION PACKAGE...: an environment with the Python of build/venv, which is that of the wheel. PyTorch
+# comes from conda-forge, whose build for CPUs leaves out the gigabytes for GPUs.
+ensure_pytorch() {
+  local version wanted
+  version=$(build/venv/bin/python -c 'import sys; print("%d.%d" % sys.version_info[:2])')
+  wanted=("python=$version" "pytorch=$2=cpu_generic*" "${@:3}" pip)
+  [ "$(cat "$1/wanted" 2>/dev/null)" != "${wanted[*]}" ] || return 0
+  say "Installing into $1 from conda-forge: ${wanted[*]}"
+  rm -rf "$1"
+  micromamba create -y -q -p "$1" -c conda-forge "${wanted[@]}"
+  echo "${wanted[*]}" >"$1/wanted"
+}
+
 # in_root FOLDER DEBIAN COMMAND...: in a root of that Debian below FOLDER, where this folder has the same path.
 in_root() {
   root=$1/$2

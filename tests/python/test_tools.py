@@ -363,10 +363,10 @@ def test_long_checks_are_picked_by_what_changed(root, clone):
     assert picked("--changed") == {"ranks", "threads", "sanitizers", "compilers", "released"}
     clone("commit", "-qam", "second")
     write("python/spiraltorch/torch/untracked.py")
-    assert picked("--changed") == {"bridges", "released"}
+    assert picked("--changed") == {"bridges", "deployment", "oldest", "released"}
     assert picked("--changed", "HEAD~") > {"bridges", "ranks"}
     clone("switch", "-qc", "topic"), clone("add", "."), clone("commit", "-qm", "third")
-    assert picked("--changed") == {"bridges", "released"}
+    assert picked("--changed") == {"bridges", "deployment", "oldest", "released"}
     for arguments in ["--changed", "no-such-commit"], ["no-such-part"]:
         with pytest.raises(subprocess.CalledProcessError):
             picked(*arguments)

@@ -28,6 +28,7 @@ pytestmark = [
     pytest.mark.filterwarnings("ignore::torch.jit.TracerWarning"),
     pytest.mark.filterwarnings("ignore:.*(axis name|in training mode):UserWarning"),
     pytest.mark.filterwarnings("error:.*performance drop"),  # vmap loops over an operation
+    pytest.mark.filterwarnings("ignore:.*performance drop.*attention_math"),  # in PyTorch 2.4
 ]
 
 EXAMPLE, OTHER_SIZES = (3, 6), [(2, 9), (7, 7), (1, 4)]  # batch size and length
@@ -201,7 +202,9 @@ def test_an_exported_program_takes_other_sizes_and_converts_to_onnx(row, learnab
 @column("ONNX")
 def test_onnx_runtime_takes_other_sizes(row, learnable):
     model, example = Model(row, learnable), row.inputs_of(*EXAMPLE)
-    assert_serves_other_sizes(to_onnx(model, (example,), dynamic_shapes=open_sizes(row)), model, row)
+    assert_serves_other_sizes(
+        to_onnx(model, (example,), dynamic_shapes=open_sizes(row)), model, row
+    )
 
 
 LOADER = """
@@ -363,8 +366,9 @@ def test_edge_cases_have_finite_gradients(name):
         pytest.param(onnx_of_program, 10, marks=LONG),
     ],
 )
+@pytest.mark.filterwarnings("ignore:.*gradients may be wrong")  # the eager call that checks a trace
 def test_results_are_accurate_to_the_radius_of_the_guide(name, way, radius):
-    case = case_of(name, "peaked", radius, curvature=-0.7, device="cpu")
+    case = case_of(name, "clustered", radius, curvature=-0.7, device="cpu")
     model = Function(case)
     model.layer, exact = case.layer.eval(), case.double()
     found = way(model.eval(), tuple(case.inputs))(tuple(case.inputs))

@@ -8,6 +8,7 @@ import spiraltorch as st
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 from torch_cases import CASES, operands_of, outcome  # noqa: E402
+from torch_versions import needs_compiler  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
 
@@ -205,6 +206,7 @@ def test_topk_writes_to_out():
 
 
 @pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
+@needs_compiler
 def test_topk_has_gradients_and_compiles():
     x = torch.randn(3, 4, 20, requires_grad=True)
 

@@ -15,6 +15,7 @@ from torch.testing import assert_close  # noqa: E402
 from torch.utils._python_dispatch import TorchDispatchMode  # noqa: E402
 from torch.utils.checkpoint import checkpoint  # noqa: E402
 from torch_nn_cases import KINDS, case_of, gradient_error, outcome, relative_error  # noqa: E402
+from torch_versions import needs_compiler  # noqa: E402
 
 from spiraltorch.torch import Lorentz, nn  # noqa: E402
 from spiraltorch.torch.nn import _fused  # noqa: E402
@@ -281,6 +282,7 @@ def test_an_offloaded_curvature_is_refused(kind):
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+@needs_compiler
 def test_self_attention_compiles_whole():
     def attend(x):
         return nn.lorentz_attention(x, x, x)

@@ -15,6 +15,7 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 from torch.nn import functional  # noqa: E402
 from torch.testing import assert_close  # noqa: E402
+from torch_versions import needs_compiler  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
 
@@ -52,6 +53,13 @@ def test_the_head_is_clipping_an_mlr_and_a_factor(kind, mlr_kind, learnable, dty
 
 @pytest.mark.parametrize("kind", [Lorentz, PoincareBall, geoopt.PoincareBall])
 @pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+@needs_compiler
+def test_the_head_compiles(kind):
+    head, x = nn.HyperbolicHead(4, 3, False, manifold=kind()), torch.randn(6, 4)
+    assert_close(torch.compile(head, backend="aot_eager", fullgraph=True)(x), head(x))
+
+
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall, geoopt.PoincareBall])
 def test_the_head_takes_what_a_linear_layer_takes(kind):
     head = nn.HyperbolicHead(4, 3, False, manifold=kind())
     assert [name for name, p in head.named_parameters() if p.requires_grad] == ["weight"]
@@ -63,7 +71,6 @@ def test_the_head_takes_what_a_linear_layer_takes(kind):
 
     x = torch.randn(6, 4)
     expected = head(x)
-    assert_close(torch.compile(head, backend="aot_eager", fullgraph=True)(x), expected)
     with torch.autocast("cpu", torch.bfloat16):
         assert_close(head(x), expected)
     assert_close(head.bfloat16()(x.bfloat16()), expected, rtol=0.05, atol=0.05)

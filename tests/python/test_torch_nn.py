@@ -28,6 +28,7 @@ from torch_nn_cases import (  # noqa: E402
     relative_error,
 )
 from torch_nn_formulas import errors  # noqa: E402
+from torch_versions import needs_compiler  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
 
@@ -136,6 +137,7 @@ def test_autocast_keeps_float32_results(name: str) -> None:
 
 @pytest.mark.parametrize("name", LAYERS)
 @pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+@needs_compiler
 def test_compile_makes_one_graph_that_is_accurate_near_and_far(name: str) -> None:
     torch._dynamo.reset()
     case = case_of(name, "peaked", 1, learnable=True)
@@ -146,8 +148,9 @@ def test_compile_makes_one_graph_that_is_accurate_near_and_far(name: str) -> Non
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+@needs_compiler
 def test_compiled_attention_takes_a_second_shape() -> None:
-    """The second call makes the sizes symbolic. Its points are far enough for the float64 branch."""
+    """The second call makes the sizes symbolic. Its points take the float64 branch."""
     torch._dynamo.reset()
     layer = nn.LorentzMultiheadAttention(4, 2).eval()
     compiled = torch.compile(layer, backend="eager", fullgraph=True)

@@ -7,8 +7,6 @@ import runpy
 
 import pytest
 
-import spiraltorch as st
-
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 from torch.nn import functional  # noqa: E402

@@ -1,4 +1,20 @@
-"""Hyperbolic geometry inside PyTorch models: operations that PyTorch differentiates through."""
+"""Hyperbolic geometry inside PyTorch models: operations that PyTorch differentiates through.
+
+`nn` has the layers and losses, and `geoopt` has geoopt's interface. The other modules are private.
+Stored pickles name them, so they keep their names.
+
+- `_manifolds`, `_parameters`, `_optim`, `_embedding`, `_topk` and `_state` define the public names.
+- `_modes` says whether a call is eager, compiled, or portable (exported, traced or transformed).
+- `_operations` chooses one of these ways to compute an operation, which `_operands` has checked:
+    - `_functions` runs the core's kernels under autograd, through `_native`, which lends them
+      PyTorch's memory and streams;
+    - `_compiled` wraps those as custom operations for `torch.compile`;
+    - `_formulas` has the geometry in PyTorch's own operations, for float64 and portable calls, with
+      the functions of `_elementary`;
+    - `_pairs` computes `dist_matrix` as a matrix product.
+- `_curvature` handles curvatures that are tensors, and `_curvature_gradient` their gradients.
+- `_loading` and `_constants` install hooks for loaders and for `DistributedDataParallel`.
+"""
 
 # mypy: disable-error-code="import-not-found, misc"
 

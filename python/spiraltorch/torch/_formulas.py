@@ -1,4 +1,4 @@
-"""The core's geometry at curvature −1 in PyTorch's own operations, for float64 and the portable path.
+"""The geometry at curvature −1 in PyTorch's own operations, for float64 and portable calls.
 
 Sources: Ungar (2005); Ganea, Bécigneul, Hofmann (2018); Nickel, Kiela (2018).
 """

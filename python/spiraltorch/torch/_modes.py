@@ -13,8 +13,9 @@ import warnings
 
 import torch
 
-# Before this version, `torch.compile` also answers True to `torch.compiler.is_exporting()`.
+# In older versions, `torch.compile` also answers True to `torch.compiler.is_exporting()`.
 _HAS_EXACT_IS_EXPORTING = torch.__version__ >= "2.13"
+_COMPILER_KNOWS_TRANSFORMATIONS = torch.__version__ >= "2.9"
 
 # The tracer warns of every check of a shape. No result depends on these, as in `torch.nn`, whose
 # warnings PyTorch filters in the same way.
@@ -35,6 +36,8 @@ def is_exporting_to_onnx() -> bool:
 
 def is_transforming() -> bool:
     """Whether this call is inside a transformation of `torch.func`."""
+    if not _COMPILER_KNOWS_TRANSFORMATIONS and torch.compiler.is_compiling():
+        return False
     return bool(torch._C._are_functorch_transforms_active())
 
 

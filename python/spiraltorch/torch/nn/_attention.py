@@ -47,6 +47,8 @@ _FLOAT32_LIMIT = 2e3
 _PROJECTED_LIMIT = 3e8  # in float64, of operands that a projection has rounded to float32
 _FLOAT64_LIMIT = 2e13
 
+_HAS_SAFE_SOFTMAX = torch.__version__ >= "2.5"
+
 
 class _Options(NamedTuple):
     gain: Tensor  # 2/temperature
@@ -93,9 +95,9 @@ def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor
     if q.is_cuda:  # its fused kernels need rows of a multiple of 16 bytes
         q, k, v = (functional.pad(x, (0, -x.shape[-1] % 4)) for x in (q, k, v))
 
-    # ONNX's softmax gives NaN to a query that sees no key.
+    # ONNX and older versions of PyTorch give NaN to a query that sees no key.
     mask, is_blind = options.mask, None
-    if mask is not None and is_exporting():
+    if mask is not None and (is_exporting() or not _HAS_SAFE_SOFTMAX):
         is_blind = mask.isneginf().all(-1, keepdim=True)
         mask = mask.masked_fill(is_blind, 0)
 

@@ -149,7 +149,9 @@ class HyperbolicHead(_Hyperplanes):
     def _largest_time(self, x: Tensor) -> Tensor:
         length = largest(norm(x))
         if self.max_norm is None:
-            return (length.square() * kappa_of(self.manifold) / self.in_features + 1).sqrt().detach()
+            return (
+                (length.square() * kappa_of(self.manifold) / self.in_features + 1).sqrt().detach()
+            )
         return self._radii(length, self.max_norm).cosh().detach()
 
     def _unclipped_rows(self, x: Tensor) -> Rows:
