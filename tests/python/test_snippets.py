@@ -116,6 +116,7 @@ def test_a_program_of_a_page(program, folder, capsys):
         scope = {"__name__": "snippet"}
         for piece in one:
             _, caught = run("\n" * piece.line + piece.text, scope)
+            caught = [w for w in caught if "LeafSpec" not in str(w.message)]  # PyTorch's own
             assert all("gpu" in str(w.message) for w in caught)  # the machine may have no GPU
             piece.check(capsys.readouterr().out)
     for picture in folder.glob("*.svg"):

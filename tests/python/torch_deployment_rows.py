@@ -121,6 +121,12 @@ LAYERS = {
         "HyperbolicHead", "features:b", WIDTH, 3, False, space=PoincareBall
     ),
     "HyperbolicHead unclipped": layer("HyperbolicHead", "features:bl", WIDTH, 3, max_norm=None),
+    "HyperbolicHead first token": layer(
+        "HyperbolicHead", "features:bl", WIDTH, 3, call=lambda head, x: head(x[:, 0])
+    ),
+    "HyperbolicHead transposed": layer(
+        "HyperbolicHead", "numbers:4b", WIDTH, 3, call=lambda head, x: head(x.T)
+    ),
     "LorentzActivation": layer("LorentzActivation", "point:bl"),
     "LorentzActivation gelu": layer("LorentzActivation", "point:bl", "gelu"),
     "LorentzAvgPool1d": layer("LorentzAvgPool1d", "point:bl", 3, 1, 1),
@@ -162,6 +168,10 @@ LAYERS = {
     "lorentz_attention": function(
         lambda space, *operands: nn.lorentz_attention(*operands, manifold=space),
         "point:b23 point:b1l point:b1l flags:3l",
+    ),
+    "lorentz_attention trained mask": function(
+        lambda space, x, mask: nn.lorentz_attention(x, x, x, mask.permute(2, 1, 0), manifold=space),
+        "point:b2l numbers:l12",
     ),
     "lorentz_cat": function(lambda space, *x: nn.lorentz_cat(x, space), "point:bl point:bl"),
     "lorentz_centroid": function(lambda space, x: nn.lorentz_centroid(x, None, space), "point:bl"),

@@ -60,7 +60,8 @@ def constant(x: float | torch.Tensor) -> float | None:
 def unrounded(stored: torch.Tensor, known: float) -> float:
     """The value of a stored curvature, or `known` if it is only a rounding of that."""
     value = float(stored)
-    dtype = getattr(stored, "dtype", torch.float64)
+    is_float = isinstance(stored, torch.Tensor) and stored.is_floating_point()
+    dtype = stored.dtype if is_float else torch.float64
     return known if value == torch.tensor(known, dtype=dtype, device="cpu").item() else value
 
 

@@ -12,6 +12,8 @@ from __future__ import annotations
 import warnings
 
 import torch
+from torch._C import _are_functorch_transforms_active, _is_tracing
+from torch.compiler import is_compiling
 
 # In older versions, `torch.compile` also answers True to `torch.compiler.is_exporting()`.
 _HAS_EXACT_IS_EXPORTING = torch.__version__ >= "2.13"
@@ -36,16 +38,18 @@ def is_exporting_to_onnx() -> bool:
 
 def is_transforming() -> bool:
     """Whether this call is inside a transformation of `torch.func`."""
-    if not _COMPILER_KNOWS_TRANSFORMATIONS and torch.compiler.is_compiling():
+    if not _COMPILER_KNOWS_TRANSFORMATIONS and is_compiling():
         return False
-    return bool(torch._C._are_functorch_transforms_active())
+    return bool(_are_functorch_transforms_active())
 
 
 def is_portable() -> bool:
     """Whether this call must take the portable path."""
-    return bool(torch.jit.is_tracing()) or is_transforming() or is_exporting()
+    if is_compiling():  # which includes exporting
+        return is_exporting() or is_transforming()
+    return bool(_is_tracing() or _are_functorch_transforms_active())
 
 
 def is_eager() -> bool:
     """Whether operations run as they are called, on tensors whose values can be read."""
-    return not (torch.compiler.is_compiling() or torch._C._is_tracing() or is_transforming())
+    return not (is_compiling() or _is_tracing() or _are_functorch_transforms_active())

@@ -37,6 +37,7 @@ from ._points import lift, norm, normalize
 from ._precision import (
     can_branch,
     checked_compute_dtype,
+    in_branch,
     largest,
     widest_type,
     without_autocast,
@@ -125,9 +126,11 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
     amplification: Any = None if fixed_type else _amplification(q, k, v, options)
     is_finite = isinstance(amplification, float) and math.isfinite(amplification)
 
-    def compute(dtype: torch.dtype, q: Tensor = q, k: Tensor = k, v: Tensor = v) -> Tensor:
-        kappa = options.kappa
-        typed = options._replace(kappa=kappa.to(dtype) if isinstance(kappa, Tensor) else kappa)
+    def compute(
+        dtype: torch.dtype, q: Tensor = q, k: Tensor = k, v: Tensor = v, mask: Any = options.mask
+    ) -> Tensor:
+        kappa = options.kappa.to(dtype) if isinstance(options.kappa, Tensor) else options.kappa
+        typed = options._replace(kappa=kappa, mask=mask)
         queries, keys = _query_and_key_rows(q.to(dtype), k.to(dtype), typed)
         sums = _weighted_sums(queries, keys, lift(v.to(dtype), typed.kappa, is_private=True), typed)
         if not is_finite:  # PyTorch's kernel takes a row of NaN scores for a masked one
@@ -151,15 +154,17 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
             return compute(widest_type(q))  # a branch's backward pass would draw other numbers
 
         # That pass repeats the branch, so the usual case stays outside. It gets no far points.
+        # The branch's operands must not share memory.
         is_far = amplification > _FLOAT32_LIMIT
         near = compute(torch.float32, *(x.masked_fill(is_far, 0) for x in (q, k, v)))
-        own = [x.clone() for x in (q, k, v)]  # they must not share memory
+        trained = [] if options.mask is None or not options.mask.requires_grad else [options.mask]
+        own = [x.clone(memory_format=torch.contiguous_format) for x in (q, k, v, *trained)]
 
         def zeros() -> Tensor:
             # A branch cannot capture symbolic sizes, so it reads them from its tensors.
             return own[0].new_zeros(*own[0].shape[:-1], own[2].shape[-1] + 1, dtype=result_type)
 
-        far = torch.cond(is_far, lambda: compute(torch.float64, *own), zeros, ())
+        far = torch.cond(is_far, lambda: compute(torch.float64, *map(in_branch, own)), zeros, ())
         return torch.where(is_far, far, near)
     return compute(torch.float64 if amplification > _FLOAT32_LIMIT else torch.float32)
 

@@ -97,20 +97,18 @@ class HyperbolicHead(_Hyperplanes):
         if not bias:
             self.register_parameter("offset", None)
 
-    def _key(self, name: str) -> str:
-        """Under which an attribute is stored."""
-        is_renamed = name == "weight" and _UNCLIPPED_WEIGHT in self._parameters
-        return _UNCLIPPED_WEIGHT if is_renamed else name
+    def _weight_key(self) -> str:
+        return _UNCLIPPED_WEIGHT if _UNCLIPPED_WEIGHT in self._parameters else "weight"
 
     def __getattr__(self, name: str) -> Any:
-        return super().__getattr__(self._key(name))
+        return super().__getattr__(self._weight_key() if name == "weight" else name)
 
     def __setattr__(self, name: str, value: Any) -> None:
-        super().__setattr__(self._key(name), value)
+        super().__setattr__(self._weight_key() if name == "weight" else name, value)
 
     def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
         """The other kind's weights are an error also with `strict=False`, and none is copied."""
-        is_clipped = self.max_norm is not None
+        is_clipped = self._weight_key() == "weight"
         other_key = prefix + (_UNCLIPPED_WEIGHT if is_clipped else "weight")
         if other_key not in state:
             super()._load_from_state_dict(state, prefix, *rest)
@@ -122,7 +120,7 @@ class HyperbolicHead(_Hyperplanes):
         )
 
     def _initial_bound(self) -> float:
-        is_clipped = _UNCLIPPED_WEIGHT not in self._parameters
+        is_clipped = self._weight_key() == "weight"
         return float(self.in_features**-0.5 / (2 if is_clipped else 1))
 
     def _offset_unit(self) -> float:

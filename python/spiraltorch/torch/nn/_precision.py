@@ -72,6 +72,12 @@ def in_sufficient_precision(
     return function(wide)
 
 
+def in_branch(x: Tensor) -> Tensor:
+    """A contiguous x whose gradient is contiguous too, as both branches of `torch.cond` must give
+    it the same strides."""
+    return x.flatten().view_as(x)
+
+
 _COND_HAS_GRADIENTS = torch.__version__ >= "2.9"
 
 
