@@ -33,6 +33,10 @@ FAILURES = {
     "test_package.py::test_the_wheel_declares_no_dependency_and_its_version": (
         "inventory of names: the version is new"
     ),
+    "test_torch.py::test_what_else_is_refused": "lifted refusal: torch.func works",
+    "test_torch_nn_models.py::test_torch_func_is_refused_by_name?[!b]*": (
+        "lifted refusal: torch.func works, except with batch_norm in training"
+    ),
 }
 
 
@@ -44,6 +48,5 @@ def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
                 item.add_marker(pytest.mark.filterwarnings(f"ignore:{message}"))
         for tests, reason in FAILURES.items():
             if fnmatchcase(name, tests):
-                item.add_marker(
-                    pytest.mark.xfail(reason=reason, raises=AssertionError, strict=True)
-                )
+                failures = AssertionError, pytest.fail.Exception  # the latter of `pytest.raises`
+                item.add_marker(pytest.mark.xfail(reason=reason, raises=failures, strict=True))
