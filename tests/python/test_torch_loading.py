@@ -214,6 +214,13 @@ def test_a_loader_that_replaces_the_buffer_sets_the_curvature():
         assert copied(POINT).item() == distance_at(-4.0)
 
 
+@needs_compiler
+def test_an_exported_program_has_the_curvature_of_a_replaced_buffer():
+    model = Distance(-0.7)
+    model.ball._buffers["fixed_curvature"] = torch.tensor(-4.0)  # as accelerate does
+    assert torch.export.export(model, (POINT,)).module()(POINT).item() == distance_at(-4.0)
+
+
 @pytest.mark.filterwarnings("ignore:.*torch.jit")
 def test_a_trace_loads_states_with_its_curvature_or_none():
     traced = torch.jit.trace(Distance(-0.7), POINT)

@@ -67,7 +67,7 @@ def unrounded(stored: torch.Tensor, known: float) -> float:
 
 def unrounded_tensor(stored: torch.Tensor, known: float) -> torch.Tensor:
     """The same for a tensor that cannot be read, such as a stack of them under `vmap`."""
-    wide = stored.to(torch.promote_types(stored.dtype, torch.float32))
+    wide = stored.float() if stored.is_mps else stored.double()
     return wide + (stored == torch.full_like(stored, known)) * (known - wide.detach())
 
 

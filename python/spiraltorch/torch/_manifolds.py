@@ -14,7 +14,6 @@ from .. import _bridge, _core
 from ._curvature import FIXED_CURVATURE, unrounded, unrounded_tensor
 from ._formulas import LEAST_NORM
 from ._loading import Loadable, is_stored, real_device
-from ._modes import is_exporting
 from ._operands import can_wait_for, checked
 from ._operations import Rim, matvec, operate
 
@@ -107,9 +106,9 @@ class Manifold(Loadable):
         return self
 
     def _replaced_curvature(self, buffer: torch.Tensor) -> float | torch.Tensor | None:
-        """That of a buffer which `functional_call` or a loader has put in place; None if it is the
-        manifold's own. The exporter puts a tensor without values there."""
-        if buffer.is_meta or is_exporting():
+        """That of a buffer which `functional_call`, an exporter or a loader has put in place; None
+        if it is the manifold's own."""
+        if buffer.is_meta:
             return None
         if buffer.requires_grad or not can_wait_for(buffer):
             return unrounded_tensor(buffer, self._value)
