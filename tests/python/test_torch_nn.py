@@ -28,6 +28,7 @@ from torch_nn_cases import (  # noqa: E402
     relative_error,
 )
 from torch_nn_formulas import errors  # noqa: E402
+from torch_versions import needs_compiler  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
 
@@ -136,6 +137,7 @@ def test_autocast_keeps_float32_results(name: str) -> None:
 
 @pytest.mark.parametrize("name", LAYERS)
 @pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+@needs_compiler
 def test_compile_makes_one_graph_that_is_accurate_near_and_far(name: str) -> None:
     torch._dynamo.reset()
     case = case_of(name, "peaked", 1, learnable=True)
@@ -143,6 +145,17 @@ def test_compile_makes_one_graph_that_is_accurate_near_and_far(name: str) -> Non
     for radius in (1, 7):
         moved = case._replace(inputs=case_of(name, "peaked", radius).inputs)
         assert gradient_error(moved, outcome(moved, compiled), outcome(moved.double())) < 0.01
+
+
+@pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+@needs_compiler
+def test_compiled_attention_takes_a_second_shape() -> None:
+    """The second call makes the sizes symbolic. Its points take the float64 branch."""
+    torch._dynamo.reset()
+    layer = nn.LorentzMultiheadAttention(4, 2).eval()
+    compiled = torch.compile(layer, backend="eager", fullgraph=True)
+    for x in (points(4, 7, 4), nn.add_time(30 * torch.randn(3, 5, 4))):
+        assert_close(compiled(x)[0], layer(x)[0])
 
 
 def test_distributed_data_parallel_reduces_every_parameter() -> None:

@@ -12,7 +12,10 @@ from typing import Any, NamedTuple
 import torch
 from torch import Tensor
 
+from .._elementary import sinh
+from .._formulas import Ball
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._modes import is_portable
 from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size, kappa_of
 from ._logits import LOGITS, logits_of, sines
@@ -22,6 +25,7 @@ from ._precision import (
     in_sufficient_precision,
     largest,
     refuse_second_derivative,
+    widened,
     widest_type,
 )
 
@@ -60,6 +64,16 @@ class _BallPoint(torch.autograd.Function):
         return torch.addcmul(arriving, point, -along).mul_(scaled_cosh), None
 
 
+def _ball_point(distances: Tensor, rim: float) -> Tensor:
+    """What `_BallPoint` computes."""
+    if not is_portable():
+        point: Tensor = _BallPoint.apply(distances, rim)
+        return point
+    excess = (distances.detach().abs().amax(-1, keepdim=True) - FARTHEST).relu()
+    space = sinh(distances - distances.clamp(-excess, excess))
+    return Ball(rim).project(space / (1 + (dot(space, space) + 1).sqrt()))
+
+
 def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
     """The norm at curvature −1 to which this ball clips its points."""
     rim: Any = ball._step_rim()
@@ -71,15 +85,15 @@ def on_unit_hyperboloid(
 ) -> tuple[Tensor, float | Tensor, Tensor]:
     """(coordinates, factor, time) of points of either model, where coordinates · factor are their
     spatial coordinates on the hyperboloid of curvature −1. Factor and time are float64."""
-    kappa = kappa_of(manifold)
-    kappa = kappa.to(widest_type(x)) if isinstance(kappa, Tensor) else kappa
-    if isinstance(manifold, Lorentz):
-        space = x[..., 1:].to(dtype)
-        return space, kappa**0.5, (times(squared_norm(space), kappa) + 1).sqrt()
-    most, x = rim_of(manifold, x.dtype) ** 2, x.to(dtype)
-    square = times(squared_norm(x), kappa)
+    has_time = isinstance(manifold, Lorentz)
+    space = (x[..., 1:] if has_time else x).to(dtype)
+    kappa = widened(kappa_of(manifold), space)
+    square = times(squared_norm(space), kappa)
+    if has_time:
+        return space, kappa**0.5, (square + 1).sqrt()
+    most = rim_of(manifold, x.dtype) ** 2
     conformal = 2 / (1 - square.clamp_max(most))
-    return x, conformal * (kappa * most / square.clamp_min(most)).sqrt(), conformal - 1
+    return space, conformal * (kappa * most / square.clamp_min(most)).sqrt(), conformal - 1
 
 
 class Rows(NamedTuple):
@@ -173,6 +187,8 @@ class _Hyperplanes(Layer):
 
         if self.compute_dtype is not None or result_type is torch.float64:
             result = compute(self.compute_dtype or result_type)
+        elif is_portable():
+            result = compute(widest_type(x))
         else:
             size = self._largest_time(points.detach()) * largest(offset.abs()).cosh()
             if torch.compiler.is_compiling() and self._gives_logits:
@@ -305,5 +321,5 @@ class PoincareFC(_Hyperplanes):
         return 1.0
 
     def _from_logits(self, logits: Tensor, dtype: torch.dtype) -> Tensor:
-        point = _BallPoint.apply(logits, rim_of(self.manifold, dtype))
+        point = _ball_point(logits, rim_of(self.manifold, dtype))
         return times(point, kappa_of(self.manifold) ** -0.5)

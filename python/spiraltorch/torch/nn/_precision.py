@@ -11,6 +11,7 @@ import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument, Unsupported
+from .._modes import is_exporting, is_exporting_to_onnx, is_portable
 from .._operands import can_wait_for
 
 if TYPE_CHECKING:
@@ -18,13 +19,18 @@ if TYPE_CHECKING:
 
 
 def widest_type(x: Tensor) -> torch.dtype:
-    """float64, unless the device lacks it."""
-    return torch.float32 if x.device.type == "mps" else torch.float64
+    """float64, unless the device lacks it. ONNX's runtimes lack it or are slow in it, so there only
+    an x that has it already keeps it."""
+    is_narrow = x.is_mps or (is_exporting_to_onnx() and x.dtype is not torch.float64)
+    return torch.float32 if is_narrow else torch.float64
 
 
-def is_eager() -> bool:
-    """Whether operations run as they are called, and no compiler or tracer records them."""
-    return not (torch.compiler.is_compiling() or torch._C._is_tracing())
+def widened(kappa: float | Tensor, x: Tensor) -> float | Tensor:
+    """κ for the widest type. The ONNX exporter rounds each Python number to float32, so that κ and
+    its root would no longer fit each other. It therefore gets a tensor."""
+    if isinstance(kappa, Tensor):
+        return kappa.to(widest_type(x))
+    return x.new_full((), kappa, dtype=widest_type(x)) if is_exporting() and kappa != 1 else kappa
 
 
 def without_autocast(x: Tensor) -> Any:
@@ -66,12 +72,18 @@ def in_sufficient_precision(
     return function(wide)
 
 
+def in_branch(x: Tensor) -> Tensor:
+    """A contiguous x whose gradient is contiguous too, as both branches of `torch.cond` must give
+    it the same strides."""
+    return x.flatten().view_as(x)
+
+
 _COND_HAS_GRADIENTS = torch.__version__ >= "2.9"
 
 
 def can_branch() -> bool:
     """Whether a compiler traces this call, and can differentiate `torch.cond`."""
-    return bool(torch.compiler.is_compiling() and _COND_HAS_GRADIENTS)
+    return bool(torch.compiler.is_compiling() and _COND_HAS_GRADIENTS and not is_portable())
 
 
 def refuse_second_derivative() -> None:
@@ -79,5 +91,5 @@ def refuse_second_derivative() -> None:
     if torch.is_grad_enabled() and not torch.compiler.is_compiling():
         raise Unsupported(
             "[spiraltorch.torch.nn] create_graph: got True, expected False: the layers have first "
-            "derivatives only"
+            "derivatives only. Use torch.func for higher ones"
         )
