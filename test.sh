@@ -2,7 +2,7 @@
 # ./test.sh          builds the library and the wheel in build/dev, as ./run.sh does, and runs the C++ tests,
 #                    the Python tests, the documented programs and the compatibility checks.
 # ./test.sh AREA...  builds and tests these areas alone; ./test.sh --help lists them.
-# CONTRIBUTING.md lists the other checks: those of .ci/run and of tools/long_checks.sh.
+# CONTRIBUTING.md lists the other checks of .ci/run, and MAINTAINING.md those of tools/long_checks.sh.
 set -euo pipefail
 cd "$(dirname "$0")"
 # shellcheck source=tools/dev_build.sh
@@ -24,8 +24,15 @@ if [ $# -gt 0 ]; then
   for folder in $folders; do
     if [[ $folder = tests/* ]]; then cpp_tests --test-dir "build/dev/$folder" -LE '^long-'; fi
   done
+
+  # An area that is about an optional part fails without it, where the whole run skips its tests.
+  if [[ " $* " =~ \ (serve|semantic)\  ]]; then export SPIRALTORCH_TEST_ALL=1; fi
   # shellcheck disable=SC2086
   python_tests --tier test $files
+  if [[ " $* " = *" bridges "* ]]; then
+    install_wheel && link_sources "$python"
+    tools/check_libraries.sh
+  fi
   exit
 fi
 
@@ -38,6 +45,7 @@ build all
 
 say "The wheel of that build, installed into build/venv"
 install_wheel
+trap 'link_sources "$python"' EXIT # these tests see the wheel as it is, and later ones see edits
 echo "Instruction sets up to that of this machine are tested:"
 build/venv/bin/spiraltorch devices
 

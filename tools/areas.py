@@ -1,74 +1,58 @@
 #!/usr/bin/env python3
 """The areas that ./test.sh can build and test one at a time.
 
+The Python tests of an area are in tests/python/AREA.
+
 tools/areas.py                 lists them
 tools/areas.py folders AREA…   prints the folders of the build that hold their C++ tests
 tools/areas.py files AREA…     prints their Python tests
 """
 
-import pathlib
 import sys
 from typing import NamedTuple
-
-ROOT = pathlib.Path(__file__).resolve().parents[1]
 
 
 class Area(NamedTuple):
     unit: str  # folders of tests/unit
-    python: str  # patterns of tests/python/test_*.py
+    modules: str = ""  # tests of the first release, which lie in tests/python itself
     others: str = ""  # further folders to build; those below tests/ have tests
 
 
 AREAS = {
-    "base": Area(
-        "system base runtime",
-        "device errors interruptions special_files processes progress* scopes writers",
-    ),
-    "tensor": Area(
-        "cpu tensor ops",
-        "array_arguments everyday_gradients exchange foreign_arrays gather golden masks tensor* "
-        "custom_functions embedding_tables sparse special_functions",
-    ),
-    "rank": Area("rank", "empty_selections rank"),
-    "geometry": Area("geometry", "ball_view geometry* group_means lorentz* wrapped_normal"),
-    "zspace": Area("zspace sot session", "paths sot text_encoders trace* transport* zspace*"),
-    "nn": Area("nn optim", "copies graph_* learnable_ball losses nn* optim schedules state_files"),
-    "data": Area("data", "arrow_columns cells dataset* table_cells tables"),
-    "train": Area("train", "fit* metrics prediction roundtable table_rules table_training train*"),
-    "io": Area("io formats", "formats* reader_values"),
-    "hierarchy": Area("hierarchy", "hierarchy*"),
-    "embed": Area("embed", "distances embed embed_* growth relatives"),
-    "search": Area("search", "search*"),
-    "view": Area("view", "view*"),
-    "semantic": Area("semantic", "semantic* sentence_encoder"),
-    "classify": Area("classify", "classifier* clusters result_tables"),
-    "serve": Area("serve", "serve*", "src/command"),
-    "command": Area("command", "cli* unused_options"),
-    "dist": Area("dist", "dist dist_*"),
-    "gpu": Area("gpu rtc wgpu", "gpu_* wgpu*"),
-    "bridges": Area("", "encoder_rules jax sklearn* torch*"),
-    "random": Area("", "damaged_pickles random_programs round_trips", "tests/fuzz"),
-    "docs": Area(
-        "",
-        "cpp_page docstrings examples guide help kernels_page links site snippets",
-        "examples/cpp tests/programs",
-    ),
-    "package": Area(
-        "",
-        "compat cpp_traps familiar_names headers namesake package stable_abi tools types",
-        "src/command tests/consumer",
-    ),
+    "base": Area("system base runtime", modules="device errors"),
+    "tensor": Area("cpu tensor ops", modules="exchange gather golden tensor"),
+    "rank": Area("rank", modules="rank"),
+    "geometry": Area("geometry", modules="geometry_gradient lorentz"),
+    "zspace": Area("zspace sot session", modules="sot zspace"),
+    "nn": Area("nn optim", modules="nn optim state_files"),
+    "data": Area("data", modules="dataset dataset_arrow dataset_files"),
+    "train": Area("train", modules="train"),
+    "io": Area("io formats"),
+    "hierarchy": Area("hierarchy", modules="hierarchy_arrow hierarchy_files"),
+    "embed": Area("embed", modules="embed embed_queries embed_training"),
+    "search": Area("search"),
+    "view": Area("view", modules="view"),
+    "semantic": Area("semantic"),
+    "classify": Area("classify"),
+    "serve": Area("serve", others="src/command"),
+    "command": Area("command", modules="cli"),
+    "dist": Area("dist"),
+    "gpu": Area("gpu rtc wgpu", modules="wgpu wgpu_errors"),
+    "bridges": Area(""),
+    "random": Area("", others="tests/fuzz"),
+    "docs": Area("", modules="examples snippets", others="examples/cpp tests/programs"),
+    "package": Area("", modules="package tools", others="src/command tests/consumer"),
 }
 
 
-def folders_of(area: Area) -> list[str]:
-    return [*(f"tests/unit/{name}" for name in area.unit.split()), *area.others.split()]
+def folders_of(name: str) -> list[str]:
+    area = AREAS[name]
+    return [*(f"tests/unit/{unit}" for unit in area.unit.split()), *area.others.split()]
 
 
-def files_of(area: Area) -> list[str]:
-    folder = ROOT / "tests" / "python"
-    found = {path for name in area.python.split() for path in folder.glob(f"test_{name}.py")}
-    return sorted(path.relative_to(ROOT).as_posix() for path in found)
+def files_of(name: str) -> list[str]:
+    modules = [f"tests/python/test_{module}.py" for module in AREAS[name].modules.split()]
+    return [f"tests/python/{name}", *modules]
 
 
 def main(what: str = "", *names: str) -> None:
@@ -78,7 +62,7 @@ def main(what: str = "", *names: str) -> None:
     if unknown := [name for name in names if name not in AREAS]:
         sys.exit(f"got the area {unknown[0]!r}, expected one of: {' '.join(AREAS)}")
     select = folders_of if what == "folders" else files_of
-    print(*(path for name in names for path in select(AREAS[name])))
+    print(*(path for name in names for path in select(name)))
 
 
 if __name__ == "__main__":

@@ -26,7 +26,9 @@ ensure_venv "$environment" $least jaxlib==0.4.35 scipy==1.13.1 pytest==8.4.2 pyt
 OMP_NUM_THREADS=1 "$python" -m pytest -q -rs -n "${JOBS:-$(nproc)}" --dist loadgroup --tier=test "$@" \
   -k "not (test_tracked_tensors_export_read_only or test_dlpack_keywords or check_positive_only_tag_during_fit)" \
   -W "ignore:Mismatched null-like values:FutureWarning" \
-  tests/python/test_{array_arguments,arrow_columns,cells,classifier,classifier_multilabel,classifier_rules}.py \
-  tests/python/test_{dataset_arrow,dataset_changes,dataset_files,encoder_rules,exchange,fit_metrics,foreign_arrays}.py \
-  tests/python/test_{formats_parquet,hierarchy_arrow,hierarchy_frames,hierarchy_objects,jax,result_tables}.py \
-  tests/python/test_{sklearn*,table_cells,tables}.py
+  tests/python/test_{dataset_arrow,dataset_files,exchange,hierarchy_arrow}.py \
+  tests/python/bridges/test_{encoder_rules,jax,sklearn*}.py \
+  tests/python/classify/test_{classifier,classifier_multilabel,classifier_rules,result_tables}.py \
+  tests/python/data/test_{arrow_columns,cells,dataset_changes,table_cells,tables}.py \
+  tests/python/hierarchy/test_hierarchy_{frames,objects}.py tests/python/io/test_formats_parquet.py \
+  tests/python/tensor/test_{array_arguments,foreign_arrays}.py tests/python/train/test_fit_metrics.py

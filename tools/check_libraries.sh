@@ -16,14 +16,16 @@ ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0 pytest-xdist=
 [ "${1:-}" != --install ] || exit 0
 
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
+link_sources "$python"
 run_tests() { OMP_NUM_THREADS=1 "$python" -m pytest -q -rsf -n "$(nproc)" --dist loadgroup "$@"; }
 if [ "${1:-}" = --tier ]; then
-  run_tests --tier "$2" tests/python/test_torch*.py
+  run_tests --tier "$2" tests/python/bridges/test_torch*.py
   exit
 fi
 
-run_tests --tier test tests/python/test_{torch*,jax,docstrings,exchange,everyday_gradients,foreign_arrays}.py \
-  tests/python/test_dist.py::test_torchrun_starts_ranks_of_gpus
+run_tests --tier test tests/python/{bridges/test_{torch*,jax},docs/test_docstrings,test_exchange}.py \
+  tests/python/tensor/test_{everyday_gradients,foreign_arrays}.py \
+  tests/python/dist/test_dist.py::test_torchrun_starts_ranks_of_gpus
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (gpu.md or integrations.md or pytorch.md)"
 "$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null
 "$python" bench/bench_torch_price.py --rounds 1 --only network >/dev/null

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The oldest versions of other libraries that the manual names, each in an environment of its own below build/oldest.
+# The oldest versions of PyTorch that the manual names, each in an environment of its own below build/oldest.
 # Needs micromamba and the wheel of test.sh. Arguments go to pytest.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -27,10 +27,10 @@ run_tests() {
 
 # The layers, traces and torch.func. The tests that compile or export skip themselves.
 with_pytorch 2.4.0
-run_tests tests/python/test_torch*.py
+run_tests tests/python/bridges/test_torch*.py
 
 # Compilation and export: every row of the table, with a fixed curvature.
 with_pytorch 2.9.1 onnx==1.24.0 onnxscript==0.7.2 onnxruntime==1.32.0
-run_tests tests/python/test_torch_deployment.py -k "not learnable"
+run_tests tests/python/bridges/test_torch_deployment.py -k "not learnable"
 
 exit $failed

@@ -73,7 +73,7 @@ CHANGES = [
         "python/src/embed.cpp",
         "if (PyErr_CheckSignals() != 0) nb::raise_python_error();",
         "",
-        "test_interruptions.py",
+        "base/test_interruptions.py",
         "fit goes on for epochs after a signal",
     ),
     Change(

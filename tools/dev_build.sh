@@ -71,14 +71,12 @@ install_wheel() {
   "${1:-$python}" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
 }
 
-# Copies the built module and the Python files over the installed wheel, which is quicker than a new one.
+# Copies the built module over the installed wheel, which is quicker than a new one, and links the Python files.
 update_package() {
   site=$("$python" -c "import sysconfig; print(sysconfig.get_path('platlib'))")
-  [ build/venv/bin/spiraltorch -nt CMakeLists.txt ] && [ build/venv/bin/spiraltorch -nt pyproject.toml ] ||
-    { install_wheel; return; }
-  rm -rf "$site/spiraltorch"
-  cp -r python/spiraltorch "$site/"
+  [ build/venv/bin/spiraltorch -nt CMakeLists.txt ] && [ build/venv/bin/spiraltorch -nt pyproject.toml ] || install_wheel
   cmake --install build/dev --component python --prefix "$site" >/dev/null
+  link_sources "$python"
 }
 
 # The installed package, as the sources are now.

@@ -156,17 +156,22 @@ class Machine:
         # With -v, a failed test is named at once, before a later one can crash or hang.
         pytest = [sys.executable, "-m", "pytest", "-v", "-rfEs", "--tb=short"]
         pytest += ["-p", "no:cacheprovider"]
-        command = [*pytest, "tests/python/test_torch_cuda.py"]
+        command = [*pytest, "tests/python/bridges/test_torch_cuda.py"]
         yield Part("`test_torch_cuda.py`", command, ["pytest", "PyTorch on a GPU", "cuda"])
 
         command = [sys.executable, "bench/bench_torch_nn.py", "accuracy", "--device", "cuda"]
         command += ["--rehearse"] if self.is_rehearsal else []
         yield Part("gradients of the layers for PyTorch", command, [*self.torch, "cuda"])
 
-        command = [*pytest, "tests/python/test_torch_nn_convolution.py", "-k", "on_the_device"]
+        command = [
+            *pytest,
+            "tests/python/bridges/test_torch_nn_convolution.py",
+            "-k",
+            "on_the_device",
+        ]
         yield Part("a convolutional network for PyTorch", command, ["pytest", *self.torch, "cuda"])
 
-        graphs = [*pytest, "tests/python/test_gpu_graphs.py"]
+        graphs = [*pytest, "tests/python/gpu/test_gpu_graphs.py"]
         graphs += ["--tier", "test"] if self.is_rehearsal else []
         shards = {"softmax": ["-tc=softmax: rows sum*"]} if self.is_rehearsal else UNIT_SHARDS
         for device in ("cuda", "hip", "wgpu"):

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks that take too long for every change. CONTRIBUTING.md says what each part does.
+# Checks that take too long for every change. MAINTAINING.md says what each part does.
 #
 # tools/long_checks.sh [--list] PART...           these parts; without any, all, which takes hours
 # tools/long_checks.sh [--list] --changed [BASE]  those that the changes since BASE touch, uncommitted ones too.
@@ -24,8 +24,8 @@ wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_whee
 released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures)
 bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(array|dlpack|tensor_exchange|torch_kernels)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
 deployment ^python/spiraltorch/torch/|torch_deployment|^tools/check_libraries
-oldest     ^python/spiraltorch/torch/|torch_versions|^tools/check_oldest
-browser    ^src/(view|serve)/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view)
+oldest     ^python/spiraltorch/torch/|torch_versions|^python/spiraltorch/(jax|sklearn|_columnar)|^tools/check_(oldest|least_versions)
+browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
 threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/
 fuzz       ^src/(io|data|hierarchy|embed/files)/|^src/base/(json|safetensors)|^tests/fuzz/
@@ -129,6 +129,7 @@ check_oldest() {
   say "The oldest versions of other libraries that the manual names"
   prepare
   install_wheel
+  tools/check_least_versions.sh
   tools/check_oldest.sh
 }
 
@@ -203,7 +204,7 @@ check_lengths() {
   SPIRALTORCH_LONG_TESTS=1 cpp_tests --test-dir build/dev -R '^unit_(system|cpu|embed|train)'
   current_package
   # shellcheck disable=SC2046 # these are several words
-  SPIRALTORCH_LONG_TESTS=1 python_tests --tier test $(grep -l SPIRALTORCH_LONG_TESTS tests/python/test_*.py)
+  SPIRALTORCH_LONG_TESTS=1 python_tests --tier test $(grep -rl --include='test_*.py' SPIRALTORCH_LONG_TESTS tests/python)
 }
 
 check_ontologies() {
@@ -211,7 +212,7 @@ check_ontologies() {
   current_package
   ensure_packages r-bioc-go.db
   ensure_venv build/venv simple-icd-10-cm==1.5.0 sssom==0.4.21
-  "$python" -m pytest -q -rs tests/python/test_formats_{json_xml,ontologies}.py
+  "$python" -m pytest -q -rs tests/python/io/test_formats_{json_xml,ontologies}.py
   python_tier ontologies
 }
 

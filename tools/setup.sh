@@ -53,10 +53,24 @@ ensure_pytorch() {
   version=$(build/venv/bin/python -c 'import sys; print("%d.%d" % sys.version_info[:2])')
   wanted=("python=$version" "pytorch=$2=cpu_generic*" "${@:3}" pip)
   [ "$(cat "$1/wanted" 2>/dev/null)" != "${wanted[*]}" ] || return 0
+  command -v micromamba >/dev/null || { echo "PyTorch is installed by micromamba: put that program on the PATH." && return 1; }
   say "Installing into $1 from conda-forge: ${wanted[*]}"
   rm -rf "$1"
   micromamba create -y -q -p "$1" -c conda-forge "${wanted[@]}"
   echo "${wanted[*]}" >"$1/wanted"
+}
+
+# link_sources PYTHON: replaces the Python files of its installed package by links to the sources, so that the next import
+# sees an edit. Folders are not linked: pip would delete the sources through them.
+link_sources() {
+  local site file
+  site=$("$1" -c "import sysconfig; print(sysconfig.get_path('platlib'))")
+  find "$site/spiraltorch" -xtype l -delete
+  while read -r file; do
+    if [ ! -L "$site/$file" ]; then
+      mkdir -p "$site/${file%/*}" && ln -sf "$PWD/python/$file" "$site/$file"
+    fi
+  done < <(cd python && find spiraltorch -type f ! -name '*.pyc')
 }
 
 # in_root FOLDER DEBIAN COMMAND...: in a root of that Debian below FOLDER, where this folder has the same path.

@@ -40,7 +40,7 @@ def run_times() -> dict[str, float]:
     for report in ("ctest.xml", "pytest.xml"):
         for case in ElementTree.parse(BUILD / report).iter("testcase"):
             name = re.split(r"[\[@]", case.attrib["name"])[0]
-            module = case.attrib["classname"].removeprefix("tests.python.")
+            module = case.attrib["classname"].removeprefix("tests.python.").replace(".", "/")
             label = name if report == "ctest.xml" else f"{module}.py::{name}"
             seconds[label] += float(case.attrib["time"])
     return seconds

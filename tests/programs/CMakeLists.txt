@@ -48,5 +48,5 @@ add_test(NAME program.debug_build
 set_tests_properties(program.debug_build PROPERTIES LABELS long-compilers TIMEOUT 600
   PASS_REGULAR_EXPRESSION "^pass")
 
-# These sources are in no build: tests/python/test_cpp_traps.py checks their diagnostics.
+# These sources are in no build: tests/python/package/test_cpp_traps.py checks their diagnostics.
 set_source_files_properties(traps.cpp released_statements.cpp PROPERTIES HEADER_FILE_ONLY ON)

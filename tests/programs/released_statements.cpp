@@ -1,5 +1,5 @@
 // Correct statements of the releases 88310570 and fa39b4c3. It is only compiled:
-// tests/python/test_cpp_traps.py expects no diagnostic.
+// tests/python/package/test_cpp_traps.py expects no diagnostic.
 #include <algorithm>
 #include <functional>
 #include <spiraltorch/spiraltorch.hpp>

@@ -1,5 +1,5 @@
 // Statements that must not compile silently, and their correct neighbours. It is only compiled:
-// tests/python/test_cpp_traps.py expects a diagnostic on exactly the lines that are marked.
+// tests/python/package/test_cpp_traps.py expects a diagnostic on exactly the lines that are marked.
 #include <iostream>
 #include <spiraltorch/spiraltorch.hpp>
 #include <type_traits>

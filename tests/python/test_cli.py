@@ -15,27 +15,13 @@ import termios
 import time
 
 import pytest
+from cli_runner import PROGRAM, command
 
 import spiraltorch
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 
-# SPIRALTORCH_PROGRAM names another one, such as that of a C++ build.
-PROGRAM = shlex.split(os.environ.get("SPIRALTORCH_PROGRAM", "")) or [
-    sys.executable, "-m", "spiraltorch"
-]  # fmt: skip
 QUICK = ["--dim", "3", "--epochs", "6", "--burn-in", "1"]
 ENDLESS = 1_000_000  # epochs, for a run that is interrupted
-
-
-def command(*args, **options):
-    return subprocess.run(
-        [*PROGRAM, *map(str, args)],
-        capture_output=True,
-        text=True,
-        check=False,
-        timeout=300,
-        **options,
-    )
 
 
 def started(*args, **options):

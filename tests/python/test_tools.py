@@ -314,12 +314,18 @@ def test_clang_tidy_reads_what_the_branch_changes(root, clone, monkeypatch):
 
 def test_every_test_belongs_to_one_area(root):
     areas = tool(root, "areas")
-    files = [file for area in areas.AREAS.values() for file in areas.files_of(area)]
-    there = [path.relative_to(root).as_posix() for path in root.glob("tests/python/test_*.py")]
-    assert sorted(files) == sorted(there), "list it in tools/areas.py"
-    folders = {folder for area in areas.AREAS.values() for folder in areas.folders_of(area)}
+    listed = [root / path for name in areas.AREAS for path in areas.files_of(name)]
+    there = [*root.glob("tests/python/test_*.py")]
+    there += {path.parent for path in root.glob("tests/python/*/test_*.py")}
+    assert sorted(listed) == sorted(there), "put it into the folder of its area"
+    folders = {folder for name in areas.AREAS for folder in areas.folders_of(name)}
     programs = {path.parent for path in root.glob("tests/unit/*/CMakeLists.txt")}
     assert programs == {root / folder for folder in folders if folder.startswith("tests/unit/")}
+
+
+def test_no_test_imports_another(root):
+    imports = re.compile(r"^ *(from|import) test_", re.MULTILINE)
+    assert [path for path in root.glob("tests/**/*.py") if imports.search(path.read_text())] == []
 
 
 def test_every_tier_is_run_by_a_script(root):
@@ -328,7 +334,7 @@ def test_every_tier_is_run_by_a_script(root):
         return {name for text in texts for name in re.findall(pattern, text)}
 
     scripts = "test.sh", ".ci/run", "tools/long_checks.sh"
-    marked = found(r'mark\.tier\("(\w+)"\)', "tests/python/*.py")
+    marked = found(r'mark\.tier\("(\w+)"\)', "tests/python/**/*.py")
     assert marked == found(r"(?:--tier|python_tier) ([a-z]+)\b", *scripts)
     labelled = found(r"\blong-([a-z]+)\b", "tests/**/CMakeLists.txt")
     assert labelled == found(r"cpp_tier ([a-z]+)\b", *scripts)
@@ -371,7 +377,7 @@ def test_long_checks_are_picked_by_what_changed(root, clone):
     for arguments in ["--changed", "no-such-commit"], ["no-such-part"]:
         with pytest.raises(subprocess.CalledProcessError):
             picked(*arguments)
-    manual = (root / "CONTRIBUTING.md").read_text()
+    manual = (root / "MAINTAINING.md").read_text()
     assert all(f"| `{part}` |" in manual for part in picked())
     script = (root / "tools" / "long_checks.sh").read_text()
     assert picked() == set(re.findall(r"^check_(\w+)\(\)", script, re.MULTILINE))

@@ -1,4 +1,4 @@
-"""Every rank runs these tests. tests/python/test_dist.py starts the ranks."""
+"""Every rank runs these tests. tests/python/dist/test_dist.py starts the ranks."""
 
 import pathlib
 import tempfile

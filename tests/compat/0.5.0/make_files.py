@@ -14,7 +14,7 @@ import warnings
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path += [str(HERE.parent), str(HERE.parents[1] / "python")]
 
-import test_round_trips as examples
+import stored_objects as examples
 import torch
 from check_api import MODULES
 from files import ANSWERS, FILES, answer, head, training

@@ -1,0 +1,213 @@
+"""PyTorch, CuPy and JAX on a real NVIDIA GPU. test_gpu_exchange.py emulates one."""
+
+import gc
+import random
+import shutil
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+if not torch.cuda.is_available():
+    pytest.skip("PyTorch has no CUDA device", allow_module_level=True)
+
+from torch_cases import CASES, outcome  # noqa: E402
+
+import spiraltorch.torch as hyperbolic  # noqa: E402
+
+
+def delay(cycles=2_000_000):
+    """Keeps the current stream busy, so that work without an ordering overtakes it."""
+    torch.cuda._sleep(cycles)
+
+
+def test_pytorch_shares_memory_both_ways():
+    x = torch.randn(5, 8, device="cuda")
+    ours = st.Tensor.from_dlpack(x)
+    assert ours.device == "cuda" and torch.from_dlpack(ours).data_ptr() == x.data_ptr()
+    x.add_(1)
+    assert ours.tolist() == x.tolist()
+    own = st.Tensor.ones(2, 3, device="cuda")
+    torch.from_dlpack(own).mul_(3)
+    assert own.sum().item() == 18
+    assert np.array_equal(np.from_dlpack(own, device="cpu"), np.full((2, 3), 3))
+
+
+@pytest.mark.parametrize(
+    "dtype", ["float16", "bfloat16", "float32", "float64", "int8", "int64", "uint8", "bool"]
+)
+def test_other_types_and_layouts_are_converted_on_the_gpu(dtype):
+    x = (torch.randn(33, 70, device="cuda") * 40).to(getattr(torch, dtype))
+    for view in (x, x.mT, x[1:, 3::2], x[3], x[:1].expand(4, -1), x[:0]):
+        ours = st.Tensor(view)
+        assert ours.device == "cuda"
+        assert torch.equal(torch.from_dlpack(ours), torch.atleast_2d(view).float())
+
+
+def test_cupy_shares_memory_both_ways():
+    cupy = pytest.importorskip("cupy", reason="CuPy is not installed")
+    with cupy.cuda.Stream(non_blocking=True):
+        x = cupy.random.rand(300, 5000, dtype="float32")
+        assert cupy.from_dlpack(st.Tensor.from_dlpack(x)).data.ptr == x.data.ptr
+        values, columns = (cupy.from_dlpack(part) for part in st.topk(x, 7))
+        assert (values == -cupy.sort(-x)[:, :7]).all()
+        assert (cupy.take_along_axis(x, columns, 1) == values).all()
+        assert st.Tensor(x[::-1, ::-3]).tolist() == x[::-1, ::-3].tolist()
+
+
+def test_jax_shares_memory_both_ways(monkeypatch):
+    monkeypatch.setenv("XLA_PYTHON_CLIENT_PREALLOCATE", "false")
+    jax = pytest.importorskip("jax", reason="JAX is not installed")
+    x = jax.random.normal(jax.random.key(0), (300, 5000))
+    shared = jax.numpy.from_dlpack(st.Tensor.from_array(x, copy=False))
+    assert shared.unsafe_buffer_pointer() == x.unsafe_buffer_pointer()
+    values, columns = (jax.numpy.from_dlpack(part) for part in st.topk(x, 7))
+    expected = jax.lax.top_k(x, 7)
+    assert (values == expected[0]).all() and (columns == expected[1]).all()
+    st.Tensor(x).fill_(0.0)  # a copy: JAX's arrays are immutable
+    assert x.any()
+
+
+def test_the_geometry_takes_gpu_arrays():
+    x = torch.rand(100, 5, device="cuda") / 3
+    found = torch.from_dlpack(st.PoincareBall().dist(x, torch.zeros_like(x)))
+    torch.testing.assert_close(found[:, 0], 2 * x.norm(dim=1).atanh())
+
+
+def test_side_streams_and_early_frees():
+    """Each side frees its tensors at once, and overwrites what its allocator hands out next."""
+    draw, streams = random.Random(0), [torch.cuda.Stream() for _ in range(3)]
+    streams.append(torch.cuda.default_stream())
+    ball, checks = hyperbolic.PoincareBall(), []
+    for round_ in range(150):
+        shape = draw.choice([(3, 50_001), (64, 4096), (1001, 127)])
+        producer, consumer = draw.choice(streams), draw.choice(streams)
+        with torch.cuda.stream(draw.choice(streams)):
+            delay()
+        with torch.cuda.stream(producer):
+            delay(draw.choice([0, 1_000_000]))
+            x = torch.rand(shape, device="cuda") + round_
+            expected = x.topk(5).values
+            checks.append((hyperbolic.topk(x, 5).values, expected))
+            v = x[:, :3] / 200
+            checks.append((ball.dist(ball.expmap0(v), torch.zeros_like(v)), 2 * v.norm(dim=1)))
+            ours = st.topk(x, 5).values
+            del x
+            torch.full(shape, -1.0, device="cuda")
+        with torch.cuda.stream(consumer):
+            theirs = torch.from_dlpack(ours)
+            del ours
+            delay(draw.choice([0, 1_000_000]))
+            checks.append((theirs.clone(), expected))
+            del theirs
+        st.Tensor.full(shape[0], 5, -1.0, device="cuda")
+    torch.cuda.synchronize()
+    for found, expected in checks:
+        torch.testing.assert_close(found, expected, rtol=1e-5, atol=1e-6)
+
+
+def test_borrowed_memory_goes_back():
+    gc.collect()
+    st.free_unused_memory("cuda")
+    before = torch.cuda.memory_allocated()
+    torch.cuda.reset_peak_memory_stats()
+    for _ in range(50):
+        delay()
+        st.topk(torch.rand(2**12, 2**13, device="cuda"), 1)  # 128 MiB
+    assert torch.cuda.max_memory_allocated() - before <= 2**29
+    st.free_unused_memory("cuda")
+    assert torch.cuda.memory_allocated() == before
+
+
+@pytest.mark.parametrize(("kind", "name"), CASES)
+@pytest.mark.parametrize("learnable", [False, True])
+def test_operations_and_gradients_are_those_of_the_formulas(kind, name, learnable):
+    expected = outcome(kind, name, torch.float64, learnable=learnable)
+    for dtype, tolerance in ((torch.float32, 1e-4), (torch.float64, 1e-6)):
+        found = outcome(kind, name, dtype, "cuda", learnable)
+        torch.testing.assert_close(found, expected, rtol=tolerance, atol=tolerance)
+
+
+@pytest.mark.parametrize("shape", [(1, 7), (3, 50_001), (64, 4096), (5, 3, 999)], ids=str)
+@pytest.mark.parametrize("dtype", [torch.float32, torch.float16, torch.bfloat16])
+def test_topk_equals_pytorchs(shape, dtype):
+    x = torch.randn(shape, device="cuda").to(dtype)
+    x[..., 2] = torch.nan
+    for view, largest in ((x, True), (x, False), (x[..., 1:], True)):
+        found, expected = (f(view, 5, largest=largest) for f in (hyperbolic.topk, torch.topk))
+        torch.testing.assert_close(found.values, expected.values, rtol=0, atol=0, equal_nan=True)
+        torch.testing.assert_close(view.gather(-1, found.indices), found.values, equal_nan=True)
+
+
+def model_and_step(kind, learnable=False):
+    torch.manual_seed(0)
+    space = kind(learnable=learnable).cuda()
+    layer = torch.nn.Linear(16, 8).cuda()
+    points = hyperbolic.ManifoldParameter(torch.randn(10, 8, device="cuda") / 9, space)
+    x = torch.randn(32, 16, device="cuda")
+
+    def loss():
+        places = space.geodesic(space.expmap0(layer(x)), space.gyromidpoint(points), 0.25)
+        distances = space.dist(places[:, None], points) + space.dist_matrix(places, points)
+        return hyperbolic.topk(distances, 3, largest=False).values.mean()
+
+    return [points, *layer.parameters(), *space.parameters()], loss
+
+
+@pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
+@pytest.mark.parametrize("learnable", [False, True])
+def test_a_training_step_waits_for_nothing(kind, learnable):
+    parameters, loss = model_and_step(kind, learnable)
+    optimizer = hyperbolic.RiemannianAdam(parameters, lr=0.01)
+    stream, losses = torch.cuda.Stream(), []
+    torch.cuda.synchronize()
+    with torch.cuda.stream(stream):
+        for step in range(4):
+            if step == 3:  # the kernels are compiled
+                delay(2_000_000_000)
+            optimizer.zero_grad()
+            losses.append(loss())
+            losses[-1].backward()
+            optimizer.step()
+        assert not stream.query()
+        assert losses[-1].item() < losses[0].item()
+
+
+def test_a_cuda_graph_replays_forward_and_backward():
+    parameters, loss = model_and_step(hyperbolic.PoincareBall)
+    stream, graph = torch.cuda.Stream(), torch.cuda.CUDAGraph()
+    torch.cuda.synchronize()
+    with torch.cuda.stream(stream):
+        torch.autograd.grad(loss(), parameters)
+    with torch.cuda.graph(graph, stream=stream):
+        replayed = torch.autograd.grad(loss(), parameters)
+    with torch.no_grad():
+        parameters[0].mul_(2)
+    graph.replay()
+    torch.testing.assert_close(replayed, torch.autograd.grad(loss(), parameters))
+
+
+@pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
+@pytest.mark.skipif(shutil.which("cc") is None, reason="torch.compile needs a C compiler")
+@pytest.mark.parametrize("learnable", [False, True])
+def test_a_compiled_model_is_one_graph(learnable):
+    parameters, loss = model_and_step(hyperbolic.PoincareBall, learnable)
+    torch.compiler.reset()
+    results = [f() for f in (loss, torch.compile(loss, fullgraph=True))]
+    eager, compiled = (torch.autograd.grad(result, parameters) for result in results)
+    torch.testing.assert_close((results[1], compiled), (results[0], eager), rtol=1e-3, atol=1e-4)
+
+
+def test_autocast_and_results_that_are_changed_in_place():
+    ball, layer = hyperbolic.PoincareBall(), torch.nn.Linear(3, 3).cuda()
+    with torch.autocast("cuda", dtype=torch.float16):
+        v = layer(torch.randn(9, 3, device="cuda"))
+        y = ball.expmap0(v)
+    assert v.dtype is torch.float16 and y.dtype is torch.float32
+    torch.testing.assert_close(y.norm(dim=1), v.float().norm(dim=1).tanh())
+    y.mul_(2).sum().backward()
+    assert layer.weight.grad.any()
+    with pytest.raises(st.DeviceError, match="got tensors on cuda:0 and cpu"):
+        ball.dist(y, y.cpu())

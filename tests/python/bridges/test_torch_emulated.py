@@ -1,0 +1,104 @@
+"""The CUDA paths of spiraltorch.torch, with PyTorch's CPU tensors as an emulated GPU's."""
+
+import pytest
+from conftest import ROOT
+from emulated_gpu import gpu, run  # noqa: F401
+
+pytest.importorskip("torch", reason="PyTorch is not installed")
+
+PROGRAM = """
+import torch
+from emulated_arrays import DEVICE, IS_HIP, Stream, driver, fields
+from spiraltorch.torch import _topk
+from torch.utils._python_dispatch import TorchDispatchMode
+from torch_cases import CASES, TRAININGS, hyperbolic, operands_of, outcome, trained
+
+expected = [outcome(*case, torch.float64, learnable=True) for case in CASES]
+steps = [trained(*case) for case in TRAININGS]
+stream, on_host = Stream(), torch.to_dlpack
+
+def on_gpu(x):
+    capsule = on_host(x)
+    fields(capsule)[2] = DEVICE[0]
+    return capsule
+
+torch.to_dlpack, torch.Tensor.is_cuda = on_gpu, True
+torch.Tensor.__dlpack_device__ = lambda x: DEVICE
+torch._C._cuda_getCurrentRawStream = lambda index: stream.handle.value
+found = [outcome(*case, learnable=True) for case in CASES]
+torch.testing.assert_close(found, expected, rtol=1e-4, atol=1e-4)
+torch.testing.assert_close([trained(*case) for case in TRAININGS], steps, rtol=1e-4, atol=1e-4)
+
+# No operation waits for the GPU or copies to the host, so a CUDA graph can capture it.
+WAITS = (
+    ("hipMemcpyDtoHAsync", "hipStreamSynchronize", "hipDeviceSynchronize", "hipEventSynchronize")
+    if IS_HIP
+    else ("cuMemcpyDtoHAsync_v2", "cuStreamSynchronize", "cuCtxSynchronize", "cuEventSynchronize")
+)
+def waits():
+    return sum(driver.fakeCalls(name.encode()) for name in WAITS)
+
+def waits_of(function, *arguments):
+    before, dispatched = waits(), Reads()
+    with dispatched:
+        function(*arguments)
+    return waits() - before + dispatched.count
+
+class Reads(TorchDispatchMode):
+    count = 0
+
+    def __torch_dispatch__(self, function, types, arguments=(), options=None):
+        self.count += function.__name__.startswith(("_local_scalar_dense", "nonzero"))
+        return function(*arguments, **(options or {}))
+
+def with_gradients(function, *operands):
+    function(*(x.requires_grad_() for x in operands)).sum().backward()
+
+for kind, name in CASES:
+    operation = getattr(getattr(hyperbolic, kind)(-0.7), name)
+    assert waits_of(with_gradients, operation, *operands_of(kind, name)) == 0, (kind, name)
+assert waits_of(hyperbolic.topk, torch.randn(3, 2001), 3) == 0
+wide = torch.rand(256, 64) / 20
+assert waits_of(hyperbolic.PoincareBall().dist_matrix, wide) == 0
+assert waits_of(with_gradients, hyperbolic.PoincareBall().dist_matrix, wide) > 0  # as documented
+
+# A fixed curvature is read once for each change, and a learnable one never.
+reads, item = [], torch.Tensor.item
+torch.Tensor.item = lambda x: reads.append(1) or item(x)
+for learnable in (False, True):
+    torch.Tensor.is_cuda = False
+    space, x = hyperbolic.geoopt.Lorentz(learnable=learnable), torch.tensor([0.0, 3.0])
+    torch.Tensor.is_cuda = True
+    for k in (7, 16):
+        space.k.data.fill_(k)
+        reads.clear()
+        times = [space.projx(x)[0].tolist() for _ in range(3)]
+        assert len(reads) == (not learnable) and abs(times[2] ** 2 - k - 9) < 1e-4
+x = torch.randn(3, 2001, generator=torch.Generator().manual_seed(0))
+x[1, 2] = torch.nan
+def check_selections():
+    for view, largest in ((x, True), (x, False), (x[1:, 1:], True), (x.half()[:, 1:10], True)):
+        ours, theirs = (tuple(f(view, 3, largest=largest)) for f in (hyperbolic.topk, torch.topk))
+        torch.testing.assert_close(ours, theirs, rtol=0, atol=0, equal_nan=True)
+
+check_selections()
+if not IS_HIP:  # the native kernels take slices too; a CPU's tensors have no device index
+    select, are_done = _topk._bridge_select, []
+    def recorded(*given):
+        are_done.append(select(*(0 if value is None else value for value in given)))
+        return are_done[-1]
+
+    _topk._bridge_select, _topk._HAS_NATIVE_KERNELS = recorded, True
+    check_selections()
+    assert are_done == [True] * 4
+for _topk._MOST_AT_ONCE in (4100, 2000):  # in blocks of rows, and then by torch.topk
+    check_selections()
+hyperbolic.PoincareBall().expmap0(x.requires_grad_()).mul_(2).sum().backward()
+print(len(found))
+"""
+
+
+def test_operations_gradients_and_topk(gpu):  # noqa: F811
+    path = str(ROOT / "tests" / "python")
+    program = f"import sys; sys.path.append({path!r}){PROGRAM}"
+    assert run(gpu, program, FAKE_GPU_UNIFIED="1") > 30

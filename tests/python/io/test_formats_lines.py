@@ -1,0 +1,76 @@
+"""Hierarchies of plain lines: outlines, paths and arrows, as other programs write them."""
+
+import pytest
+from conftest import ROOT
+
+import spiraltorch as st
+from spiraltorch.embed import Hierarchy
+
+FILES = ROOT / "tests" / "files" / "formats"
+PETS = [("bird", "animal"), ("cat", "mammal"), ("dog", "mammal"), ("mammal", "animal")]
+
+
+def read(path, text):
+    path.write_text(text, encoding="utf-8")
+    return sorted(Hierarchy.read(path).edges_by_name())
+
+
+def tree(edges):
+    nx = pytest.importorskip("networkx")
+    return nx.DiGraph([(parent, child) for child, parent in edges])
+
+
+def test_trees_that_networkx_draws(tmp_path):
+    nx = pytest.importorskip("networkx")
+    right = [(f"node {i}", f"node {(i - 1) // 3}") for i in range(1, 200)]
+    for ascii_only in (False, True):
+        drawn = "\n".join(nx.generate_network_text(tree(right), ascii_only=ascii_only))
+        assert read(tmp_path / "tree.txt", drawn) == sorted(right)
+
+
+def test_a_column_of_paths_that_pandas_writes(tmp_path):
+    pd = pytest.importorskip("pandas")
+    paths = ["animal > mammal, all > dog", 'animal > "bird"', "animal > mammal, all"]
+    pd.DataFrame({"category": paths}).to_csv(tmp_path / "a.csv", index=False)
+    assert sorted(Hierarchy.read(tmp_path / "a.csv").edges_by_name()) == [
+        ('"bird"', "animal"),
+        ("dog", "mammal, all"),
+        ("mammal, all", "animal"),
+    ]
+
+
+def test_folders_as_python_lists_them(tmp_path):
+    root = tmp_path / "animal"
+    for name in ("mammal/dog", "mammal/cat", "bird"):
+        (root / name).mkdir(parents=True)
+    for top, lines in (
+        ("animal", sorted(str(p.relative_to(tmp_path)) for p in root.rglob("*"))),
+        (".", [".", *(f"./{p.relative_to(root)}" for p in sorted(root.rglob("*")))]),
+    ):
+        right = sorted((child, top if parent == "animal" else parent) for child, parent in PETS)
+        assert read(tmp_path / "list.txt", "\n".join(lines) + "\n") == right
+
+
+EXAMPLES = ["outline.txt", "outline.md", "outline_tree.txt", "paths.txt", "arrows.txt"]
+
+
+@pytest.mark.parametrize("name", [*EXAMPLES, "arrows.mmd"])
+def test_examples(name):
+    h = Hierarchy.read(FILES / name)
+    names = [label or node for node, label in zip(h.nodes, h.labels or h.nodes, strict=True)]
+    assert sorted((names[child], names[parent]) for child, parent, _ in h.edges) == PETS
+
+
+def test_a_product_taxonomy_with_ids():
+    h = Hierarchy.read(FILES / "paths_ids.txt")
+    assert sorted(h.edges_by_name()) == [("3", "1"), ("3237", "1"), ("4", "3237")]
+    assert h.labels[h.index("3237")] == "Live Animals"
+    assert h.index("Live Animals") == h.index("3237")
+
+
+def test_the_format_can_be_named(tmp_path):
+    text = "a b\n  c d\n    e f\n"
+    assert read(tmp_path / "a.txt", text) == [("c d", "a b"), ("e f", "c d")]
+    assert len(Hierarchy.read(tmp_path / "a.txt", format="outline")) == 3
+    with pytest.raises(st.FormatError, match="expected paths from a root down"):
+        Hierarchy.read(tmp_path / "a.txt", format="paths")
