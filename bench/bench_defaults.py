@@ -53,6 +53,12 @@ def score(name: str, x: Array, y: Array, seed: int, with_adam: bool, epochs: int
 
 
 def compare(title: str, x: Array, y: Array) -> None:
+    held_out = y[len(y) * 3 // 4 :]
+    if y.max() > 1:
+        majority = np.bincount(y[: -len(held_out)].astype(int)).argmax()
+        print(f"{title}: the majority class has the accuracy {np.mean(held_out == majority):.2f}")
+    else:
+        print(f"{title}: always saying yes has the F1 {2 / (1 + 1 / held_out.mean()):.2f}")
     print(f"| {title} | tapes | Adam | Adam, short | tapes less Adam, at worst |")
     for name in MODELS:
         short = x if name == "Linear" else x / np.maximum(1, np.linalg.norm(x, axis=1))[:, None]

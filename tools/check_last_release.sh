@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=tools/dev_build.sh
 . tools/dev_build.sh
 
-release=b34ea5f6 # 0.4.0
+release=84835b90 # 0.5.0
 here=$PWD
 old=$here/build/last_release
 failed=0

@@ -13,30 +13,13 @@ import pytest
 NEW_WARNINGS = {
     "*": r".*the embedding is unfinished",
     "test_hierarchy_names.py::test_an_update_keeps_the_names_*": r"fit. the hierarchy lacks",
-    "test_custom_functions.py::test_backward_gets_the_gradients_of_all_*": r".*make a new tensor",
-    "test_embed_construction*::*": r"\[fit\] the construction is not exact",
-    "test_embed_construction_uses.py::test_text_exports_*": r".*cannot record the curvature",
-    "test_hierarchy_concepts.py::test_write_skos_gives_valid_iris*": r"write. the placeholder",
 }
 
 # Each of these must fail in an assertion.
 FAILURES = {
     "test_dataset_arrow.py::test_errors": "lifted refusal: a column of lists is read as vectors",
-    "test_compat.py::test_released_api_still_works?0.4.0-api?": (
-        "inventory of names: its scanner of headers stops at the template before from_edge_index. "
-        "./test.sh checks the same list"
-    ),
-    "test_hierarchy_options.py::test_ids_that_do_not_identify_the_nodes_*t.json?": (
-        "lifted refusal: the root of nested JSON needs no id"
-    ),
-    "test_help.py::test_arguments_and_results_have_types": (
-        "inventory of names: it does not know that += and its like take any operand"
-    ),
     "test_snippets.py::test_a_program_of_a_page?embeddings.md:9?": "new warning for a checkpoint",
     "test_package.py::test_stubs_are_current": "inventory of names: the stubs have new ones",
-    "test_package.py::test_examples_in_docstrings": (
-        "inventory of names: it counts the example of set_grad_enabled without running it"
-    ),
     "test_package.py::test_the_wheel_declares_no_dependency_and_its_version": (
         "inventory of names: the version is new"
     ),

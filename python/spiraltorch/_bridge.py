@@ -104,31 +104,15 @@ def gradients(
     operands: Sequence[Tensor],
     gradient: Tensor,
     wanted: Sequence[bool],
-    by_curvature: bool,
-) -> tuple[list[Tensor | None], float]:
-    """The gradients by the operands, and the one by the curvature; 0 where it is not wanted."""
+) -> list[Tensor | None]:
+    """The gradients by the operands that are wanted."""
     for operand, is_wanted in zip(operands, wanted, strict=True):
-        if is_wanted or by_curvature:
+        if is_wanted:
             operand.requires_grad_()
     before = is_grad_enabled()
     try:
         _set_grad_enabled(True)  # the other library decides: ours may be off
-        result = run(space, name, operands)
-        result.backward(gradient)
+        run(space, name, operands).backward(gradient)
     finally:
         _set_grad_enabled(before)
-    found = [operand.grad for operand in operands]
-    slope = 0.0
-    if by_curvature:
-        operation = OPERATIONS[name]
-        slope = -operation.result * _product(gradient, result)
-        for power, operand, by in zip(operation.operands, operands, found, strict=True):
-            if power and by is not None:
-                slope += power * _product(by, operand)
-        slope /= 2.0 * space.curvature()  # κ = −curvature
-    return [by if want else None for by, want in zip(found, wanted, strict=True)], slope
-
-
-def _product(a: Tensor, b: Tensor) -> float:
-    """Σab, summed in double."""
-    return (a.detach() * b.detach()).sum().item()
+    return [x.grad if is_wanted else None for x, is_wanted in zip(operands, wanted, strict=True)]

@@ -1,4 +1,4 @@
-"""Plain functions as layers."""
+"""Plain functions as layers. Stored pickles name `_Stored` and `_find_function`."""
 
 from __future__ import annotations
 

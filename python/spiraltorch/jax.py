@@ -92,7 +92,7 @@ def _gradients(kind: str, name: str, arriving: Any, curvature: Any, *operands: A
     def value(curvature: float, tensors: list[_core.Tensor]) -> list[Any]:
         *own, by_result = tensors
         space = _space(kind, curvature)
-        return _bridge.gradients(space, name, own, by_result, [True] * len(own), False)[0]
+        return _bridge.gradients(space, name, own, by_result, [True] * len(own))
 
     return _call(name, value, [x.shape for x in operands], curvature, *operands, arriving)
 

@@ -90,7 +90,7 @@ def gradients(
         space = _bridge.space_of(rim, curvature)
 
         def run(own: list[Tensor]) -> list[Tensor | None]:
-            return _bridge.gradients(space, name, own[:-1], own[-1], wanted, False)[0]
+            return _bridge.gradients(space, name, own[:-1], own[-1], wanted)
 
         return call(run, (*operands, arriving))
     found = [
