@@ -83,6 +83,49 @@ def test_numbered_managers_of_things_are_no_parents(read_text):
     assert set(found.roots()) == {"N", "S"}
 
 
+@pytest.mark.parametrize("word", ["varies", "TBD"])
+@pytest.mark.parametrize("first", [[4, 2], [1, 1]], ids=["any order", "never above the id"])
+@pytest.mark.parametrize(
+    ("key", "group"), [("id", "Parent Category"), ("Item No", "Category"), ("#", "Category")]
+)
+def test_a_word_among_amounts_does_not_make_them_parents(read_text, key, group, first, word):
+    def table(missing):
+        servings = [*first, missing, 2, 4, 6, 1, missing, 2, 6, 4, 1]
+        kinds = itertools.cycle(["Soups", "Cakes", "Salads"])
+        rows = zip(range(1, 13), "ABCDEFGHIJKL", kinds, servings, strict=False)
+        return csv((key, "Name", group, "Servings"), *rows)
+
+    found, said = read_text(table(word))
+    assert set(found.roots()) == {"Soups", "Cakes", "Salads"}
+    assert edges(found) == edges(read_text(table(2))[0])
+    assert not said
+
+
+@pytest.mark.parametrize("mark", ["", "0", "XX"])
+@pytest.mark.parametrize(
+    "ids",
+    [range(1, 10), range(9, 0, -1), [f"{10400 + 7 * i:,}" for i in range(30)]],
+    ids=["small", "falling", "thousands"],
+)
+def test_superiors_that_may_be_amounts_are_named_in_a_warning(read_text, ids, mark):
+    rows = [
+        (f'"{own}"', f"Holder {i}", ["Works", "Parks"][i % 2], f'"{ids[above(i)] if i else mark}"')
+        for i, own in enumerate(ids)
+    ]
+    text = csv(("Badge", "Name", "Parent Department", "Approver"), *rows)
+    [message] = read_text(text)[1]
+    found, _ = read_text(text, **advised(message))
+    expected = {(str(ids[i]), str(ids[above(i)])) for i in range(1, len(ids))}
+    assert edges(found) - {(str(ids[0]), mark)} == expected
+
+
+def test_a_turned_tree_is_not_taken_for_two_levels(read_text):
+    rows = [("land", "", ""), *((f"state{i}", "", "land") for i in range(3))]
+    rows += [(f"town{i}", f"Zone {i % 6}", f"state{i % 3}") for i in range(60)]
+    _, said = read_text(csv(("id", "zone", "parent_id"), *rows), reverse=True)
+    assert len(said) == 1 and "upside down" in said[0]
+
+
 def test_no_edges_names_the_columns_and_info_describes_the_table(read_text, tmp_path):
     with pytest.raises(ValueError, match="no edges.*child 'id', parent 'parent'.*columns="):
         read_text(csv(("id", "parent", "team"), ("a", "", "x"), ("b", "", "x")))

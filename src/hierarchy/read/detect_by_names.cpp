@@ -303,8 +303,9 @@ Match match_untitled_parents(const Evidence& e) {
   if (referring.empty()) return {};
   TableLayout out = parent_layout(e, referring);
   const ColumnTitle& parent = e.words[out.parents[0]];
-  out.by_values =
-      e[out.parents[0]].numbers && parent.role == Role::none && parent.kind == NameKind::plain;
+  const bool has_numbers =  // perhaps with a word above the roots
+      e[out.parents[0]].numbers || (e[out.child].numbers && e.found(out.parents[0], out.child) < 1);
+  out.by_values = has_numbers && parent.role == Role::none && parent.kind == NameKind::plain;
   return out;
 }
 

@@ -19,7 +19,9 @@ bool is_row_index(const Evidence& e, std::size_t c) {
   }
   for (std::size_t other = 0; other < e.sample.columns(); ++other) {
     const bool refers =
-        e[other].whole ? e.found(other, c) > 0 : !untitled && e.is_found_but_for_mark(other, c);
+        e[other].whole ? e.found(other, c) > 0
+                       : !untitled && e.is_found_but_for_mark(other, c) &&
+                             (e.words[other].role == Role::parent || forms_one_tree(e, {c, other}));
     if (other != c && refers) return false;
   }
   return true;

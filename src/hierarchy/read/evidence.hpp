@@ -89,6 +89,8 @@ struct Evidence : Header, ColumnStats {
 
 /// Whether numbers under a title that says nothing are parents beyond doubt.
 [[nodiscard]] bool is_certain_link(const Evidence& e, const Link& link);
+/// Whether the link leads from every record to the same root, and is no mere chain.
+[[nodiscard]] bool forms_one_tree(const Evidence& e, const Link& link);
 
 /// Pairs each column of parents with its likeliest column of children; the best link comes first.
 [[nodiscard]] std::vector<Link> rank_links(const Evidence& e, const Columns& parents);

@@ -156,9 +156,8 @@ Columns find_referring_columns(const Evidence& e) {
 // 1, 2, 3 …, but do not always point to an earlier record and end at a root.
 bool is_certain_link(const Evidence& e, const Link& link) {
   constexpr std::size_t kFewestParents = 3, kSparse = 5;
-  if (e.found(link.parent, link.child) < 1) {  // amounts have no word in their place
-    return e.is_found_but_for_mark(link.parent, link.child) && is_acyclic(e, link);
-  }
+  const bool has_word = e.found(link.parent, link.child) < 1;
+  if (has_word && !e.is_found_but_for_mark(link.parent, link.child)) return false;
   if (!is_acyclic(e, link)) return false;
   std::size_t largest = 0;
   bool rises = true, nested = true;  // 11 and 12 below 1
@@ -170,7 +169,19 @@ bool is_certain_link(const Evidence& e, const Link& link) {
     rises = rises && parent <= child;
   }
   if (!e[link.child].whole || largest > kSparse * e.rows()) return true;
+  if (has_word && !forms_one_tree(e, link)) return false;  // amounts have words too: "TBD"
   return nested || (rises && e[link.parent].distinct > kFewestParents);
+}
+
+bool forms_one_tree(const Evidence& e, const Link& link) {
+  const bool branches = e[link.parent].distinct < e[link.parent].filled;
+  if (!branches || !e.is_nearly_key(link.child) || e[link.parent].filled + 1 < e.rows()) {
+    return false;
+  }
+  const auto parents = e.map_values(link.child, link.parent);
+  const auto is_root = [&](const auto& record) { return !parents.contains(record.second); };
+  return std::ranges::count_if(parents, is_root) == 1 &&
+         !e.has_equal_cells(link.child, link.parent) && is_acyclic(e, link);
 }
 
 bool refers_elsewhere(const Evidence& e, const Link& link) {

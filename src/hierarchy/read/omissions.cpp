@@ -279,7 +279,8 @@ Columns levels_read(const TableLayout& layout, const HierarchyBuilder& result) {
   } else if (layout.kind == TableLayout::Kind::pairs && !layout.relation) {
     const Shape shape = shape_of(result);
     const std::int64_t inner = shape.nodes - shape.roots - shape.leaves + shape.isolated;
-    if (10 * inner <= shape.roots) out = {layout.parents[0], layout.child};  // but for namesakes
+    const std::int64_t tops = layout.is_turned ? shape.leaves : shape.roots;
+    if (10 * inner <= tops) out = {layout.parents[0], layout.child};  // but for namesakes
   }
   return out;
 }
@@ -315,6 +316,23 @@ void warn_of_omitted_columns(const Evidence& e, const TableLayout& layout,
       omitted.size() == 1 ? "a column was not read, although " : "columns were not read, although ",
       join(omitted, " and "), ". To include ", omitted.size() == 1 ? "it" : "them", ", pass ",
       python_arguments(options));
+}
+
+// Groups were read, but an unused column links the records. Small numbers and "10,400" may be
+// amounts, so the rules do not choose such a column without a title that means parents.
+void warn_of_omitted_links(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
+  if (levels_read(layout, result).empty()) return;
+  const Columns columns = e.compared();
+  for (const std::size_t parent : columns) {
+    if (layout.uses(parent) || e.words[parent].is_attribute) continue;
+    for (const std::size_t child : columns) {
+      if (!forms_one_tree(e, {child, parent})) continue;
+      result.add_warning(e.describe(parent), " names other records in ", e.describe(child),
+                         ", but was not read. If these are the parents, pass ",
+                         e.columns_option({child, parent}));
+      return;
+    }
+  }
 }
 
 std::int64_t skipped_count(const HierarchyReport& report, std::string_view what) {
@@ -402,6 +420,7 @@ void warn_of_omissions(const Evidence& e, const TableLayout& layout, HierarchyBu
   const std::size_t before = result.report().warnings.size();
   warn_of_omitted_columns(e, layout, result);
   if (result.report().warnings.size() == before) warn_of_skipped_rows(e, layout, result);
+  warn_of_omitted_links(e, layout, result);
   warn_of_rows_without_id(e, layout, result);
   warn_of_unsplit_lists(e, layout, result);
 
