@@ -6,6 +6,7 @@ import importlib
 import itertools
 import os
 from collections.abc import Callable, Iterable, Iterator
+from pathlib import Path
 from typing import Any
 
 from ._core import FormatError
@@ -75,6 +76,13 @@ def _dataset_batches(dataset: Any, schema: Any) -> Iterator[Any]:
                     for name in schema.names
                 ]
                 yield pa.record_batch(columns, names=schema.names).cast(schema)
+
+
+def anchored(source: Any) -> Any:
+    """Makes a local path absolute, since the working directory may change between epochs."""
+    if isinstance(source, str | bytes | os.PathLike) and os.path.exists(source):
+        return Path(os.fsdecode(source)).absolute()
+    return source
 
 
 def open_stream(source: Any, wanted: list[str | int]) -> Any:

@@ -1,3 +1,4 @@
+#include <cstdint>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/data/sources.hpp>
@@ -17,6 +18,8 @@ using st::dataset::BadRows;
 using st::dataset::Column;
 
 namespace {
+
+constexpr const char* kArrowSources = "spiraltorch._arrow_sources";
 
 Column column_of(const char* op, const char* what, nb::handle object) {
   if (PyUnicode_Check(object.ptr())) return nb::cast<std::string>(object);
@@ -95,6 +98,33 @@ PyDataLoader from_iterator(nb::handle source, const std::vector<st::dataset::Col
   }
 }
 
+// The stream of a RecordBatchReader of pyarrow. Its own export turns every exception of the Python
+// code behind it into a text, even KeyboardInterrupt. Here they propagate.
+ArrowArrayStream stream_of_reader(nb::object reader) {
+  static constexpr auto kReader = [](ArrowArrayStream* self) {
+    return nb::handle(static_cast<PyObject*>(self->private_data));
+  };
+  const auto get_schema = [](ArrowArrayStream* self, ArrowSchema* out) {
+    const Lock lock;
+    kReader(self).attr("schema").attr("_export_to_c")(reinterpret_cast<std::uintptr_t>(out));
+    return 0;
+  };
+  const auto get_next = [](ArrowArrayStream* self, ArrowArray* out) {
+    const Lock lock;
+    const nb::object batch = nb::builtins()["next"](kReader(self), nb::none());
+    out->release = nullptr;
+    if (!batch.is_none()) batch.attr("_export_to_c")(reinterpret_cast<std::uintptr_t>(out));
+    return 0;
+  };
+  const auto get_last_error = [](ArrowArrayStream*) -> const char* { return nullptr; };
+  const auto release = [](ArrowArrayStream* self) {
+    const Lock lock;
+    kReader(self).dec_ref();
+    self->release = nullptr;
+  };
+  return {get_schema, get_next, get_last_error, release, reader.release().ptr()};
+}
+
 using GivenArrowSource = Given<
     "spiraltorch.typing.SupportsArrowStream | spiraltorch.typing.AnyPath | "
     "collections.abc.Callable[[], typing.Any] | typing.Any">;
@@ -107,7 +137,7 @@ PyDataLoader from_arrow(GivenArrowSource source, GivenColumns inputs, GivenColum
   }
   std::vector<Column> wanted = x;
   wanted.insert(wanted.end(), y.begin(), y.end());
-  const CalledObject called(nb::borrow(source));
+  const CalledObject called(nb::module_::import_(kArrowSources).attr("anchored")(source));
   auto open = [slot = called.slot(), wanted](ArrowArrayStream* out) {
     const Lock lock;
     nb::object object = nb::borrow(slot->object);
@@ -115,10 +145,10 @@ PyDataLoader from_arrow(GivenArrowSource source, GivenColumns inputs, GivenColum
       throw std::runtime_error("[from_arrow] the loaders of this source no longer exist");
     }
     if (!nb::hasattr(object, "__arrow_c_stream__")) {
-      object =
-          nb::module_::import_("spiraltorch._arrow_sources").attr("open_stream")(object, wanted);
+      object = nb::module_::import_(kArrowSources).attr("open_stream")(object, wanted);
     }
-    *out = export_arrow_stream("from_arrow", object);
+    const bool is_reader = nb::hasattr(object.type(), "read_next_batch");
+    *out = is_reader ? stream_of_reader(object) : export_arrow_stream("from_arrow", object);
   };
   return {unlocked([&] { return st::dataset::from_arrow(std::move(open), x, y); }), {called}};
 }

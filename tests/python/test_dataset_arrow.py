@@ -268,8 +268,36 @@ def test_a_batch_of_other_types_is_never_read_by_the_old_ones(tmp_path):
     pq.write_table(pa.table({"x": [1, 2]}), path)
     loader = dataset.from_arrow(path, "x", "x")
     pq.write_table(pa.table({"x": [0.5]}), path)
-    with pytest.raises(OSError, match="the columns changed"):
+    with pytest.raises(st.FormatError, match=r"^\[from_arrow\] the columns changed"):
         whole(loader)
     assert whole(loader) == ([[0.5]], [[0.5]])
     with pytest.raises(TypeError, match="a function that returns"):
         dataset.from_arrow(lambda: [1, 2], 0, 0)
+
+
+@pytest.mark.parametrize("name", ["rows/part.parquet", "rows"])
+def test_a_relative_path_keeps_its_meaning_in_another_folder(tmp_path, monkeypatch, name):
+    for folder, value in ("first", 1), ("second", 2):
+        (tmp_path / folder / "rows").mkdir(parents=True)
+        pq.write_table(pa.table({"x": [value]}), tmp_path / folder / "rows/part.parquet")
+    monkeypatch.chdir(tmp_path / "first")
+    loader = dataset.from_arrow(name, "x", "x")
+    monkeypatch.chdir(tmp_path / "second")
+    assert whole(loader) == whole(loader) == ([[1]], [[1]])
+
+
+@pytest.mark.parametrize("depth", [0, 2])
+@pytest.mark.parametrize("error", [KeyboardInterrupt, KeyError])
+@pytest.mark.parametrize("source", ["path", "folder", "ParquetFile", "function of batches"])
+def test_ctrl_c_and_errors_in_a_batch_keep_their_type(tmp_path, monkeypatch, source, error, depth):
+    path = tmp_path / "rows.parquet"
+    pq.write_table(pa.table({"x": [1, 2]}), path)
+    read = pq.ParquetFile.iter_batches
+
+    def interrupted(*arguments, **options):
+        yield from read(*arguments, **options)
+        raise error
+
+    monkeypatch.setattr(pq.ParquetFile, "iter_batches", interrupted)
+    with pytest.raises(error):
+        whole(dataset.from_arrow(PARQUET_SOURCES[source](path), "x", "x").prefetch(depth))
