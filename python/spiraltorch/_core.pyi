@@ -3889,7 +3889,8 @@ class KVCache:
     No gradients are recorded. After an exception the cache is as it was before the call.
 
     A cache serves one module and one number of sequences, until `reset`. The `forward` of your
-    own class gets the cache only if it has such a parameter, and need not pass it on.
+    own class gets the cache only if it has such a parameter, and need not pass it on. Call the
+    module itself: a direct call of its `forward` does not use the cache.
 
     Parameters
     ----------
@@ -5539,7 +5540,8 @@ def from_tokens(tokens: spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPa
     seq_len : int
         The tokens of a window.
     stride : int, optional
-        The distance between the starts of windows; `seq_len` by default.
+        The distance between the starts of windows; `seq_len` by default. Windows that overlap
+        share targets, so validate on other tokens, and not on a `holdout` of the windows.
     """
 
 def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEncoder, targets: Iterable[Tensor | float] | None = None, width: int | None = None) -> DataLoader:

@@ -132,7 +132,7 @@ def docstrings():
     core = vars(importlib.import_module("spiraltorch._core"))
     element = type(st.Tensor(1, 1, requires_grad=True)[0, 0])
     added = {"no_grad": st.no_grad, "TrackedNumber": element, "Function": st.autograd.Function}
-    added["set_grad_enabled"] = st.set_grad_enabled
+    added |= {"set_grad_enabled": st.set_grad_enabled, "Lambda": st.nn.Lambda}
     for name, thing in {**core, **added}.items():
         if name.startswith("_"):
             continue
