@@ -169,6 +169,14 @@ def device(request):
     return request.getfixturevalue("wgpu") if request.param == "wgpu" else "cpu"
 
 
+@pytest.fixture(scope="module", params=["cuda", "hip"])
+def gpu(request, root, tmp_path_factory):
+    """(device, environment) of an emulated GPU, for emulated_gpu.run."""
+    from emulated_gpu import environment  # which imports this module
+
+    return request.param, environment(root, request.param, tmp_path_factory.mktemp("gpu"))
+
+
 @pytest.fixture
 def interruptible():
     """Python's own handler: a job in the background of a shell starts with SIGINT ignored."""

@@ -2,7 +2,7 @@
 
 import pytest
 from conftest import ROOT
-from emulated_gpu import gpu, run  # noqa: F401
+from emulated_gpu import run
 
 pytest.importorskip("torch", reason="PyTorch is not installed")
 
@@ -98,7 +98,7 @@ print(len(found))
 """
 
 
-def test_operations_gradients_and_topk(gpu):  # noqa: F811
+def test_operations_gradients_and_topk(gpu):
     path = str(ROOT / "tests" / "python")
     program = f"import sys; sys.path.append({path!r}){PROGRAM}"
     assert run(gpu, program, FAKE_GPU_UNIFIED="1") > 30

@@ -2,10 +2,10 @@
 
 import pytest
 from conftest import ROOT
-from emulated_gpu import gpu, run  # noqa: F401
+from emulated_gpu import run
 
 
-def check(gpu, program):  # noqa: F811
+def check(gpu, program):
     folder = str(ROOT / "tests" / "python")
     head = (
         f"import sys, weakref, pytest; sys.path.append({folder!r})\nfrom emulated_arrays import *\n"
@@ -13,7 +13,7 @@ def check(gpu, program):  # noqa: F811
     assert run(gpu, f"{head}{program}\nprint(1)", FAKE_GPU_LATE="1") == 1
 
 
-def test_memory_is_shared_both_ways(gpu):  # noqa: F811
+def test_memory_is_shared_both_ways(gpu):
     check(
         gpu,
         """
@@ -46,7 +46,7 @@ for unfit in (frozen, x.T, x[1:]):
     )
 
 
-def test_other_types_and_layouts_are_converted(gpu):  # noqa: F811
+def test_other_types_and_layouts_are_converted(gpu):
     check(
         gpu,
         """
@@ -65,7 +65,7 @@ for array, expected in (
     )
 
 
-def test_streams_are_ordered_and_memory_may_be_freed_early(gpu):  # noqa: F811
+def test_streams_are_ordered_and_memory_may_be_freed_early(gpu):
     check(
         gpu,
         """
@@ -100,7 +100,7 @@ assert not freed.alive
     )
 
 
-def test_neighbours_of_shared_memory_are_not_touched(gpu):  # noqa: F811
+def test_neighbours_of_shared_memory_are_not_touched(gpu):
     check(
         gpu,
         """
@@ -115,7 +115,7 @@ assert x[1, 1:].tolist() == [0.25] * 4
     )
 
 
-def test_imported_memory_outlives_a_consumer_of_its_export(gpu):  # noqa: F811
+def test_imported_memory_outlives_a_consumer_of_its_export(gpu):
     check(
         gpu,
         """
@@ -132,7 +132,7 @@ assert (found.sum(), x.sum()) == (4, -4)
     )
 
 
-def test_released_exports_are_reused_when_memory_runs_out(gpu):  # noqa: F811
+def test_released_exports_are_reused_when_memory_runs_out(gpu):
     program = """
 for _ in range(40):
     st.Tensor(np.ones((512, 1024), "float32"), device=device).__dlpack__()
@@ -141,7 +141,7 @@ print(1)
     assert run(gpu, f"import numpy as np{program}", FAKE_GPU_MEMORY=str(2**24)) == 1
 
 
-def test_selection_between_the_callers_arrays(gpu):  # noqa: F811
+def test_selection_between_the_callers_arrays(gpu):
     if gpu[0] != "cuda":
         pytest.skip("native selection is CUDA's")
     check(
@@ -176,7 +176,7 @@ for rows, cols, k, largest in ((3, 101, 5, True), (3, 1001, 40, False), (1, 70_0
     )
 
 
-def test_weights_and_samples_stay_on_their_gpu(gpu):  # noqa: F811
+def test_weights_and_samples_stay_on_their_gpu(gpu):
     check(
         gpu,
         """
@@ -198,7 +198,7 @@ assert st.nn.CrossEntropy()(scores, classes).device == device
     )
 
 
-def test_the_bridge_uses_the_callers_stream_and_memory(gpu):  # noqa: F811
+def test_the_bridge_uses_the_callers_stream_and_memory(gpu):
     check(
         gpu,
         """

@@ -3,7 +3,7 @@
 import launch_cases
 import pytest
 from conftest import ROOT
-from emulated_gpu import gpu, run  # noqa: F401
+from emulated_gpu import run
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -22,7 +22,7 @@ OTHERS = {
 CONTAINERS = {"Lambda", "Loss", "Module", "ModuleList", "Packed", "Residual", "Sequential"}
 
 
-def evaluate(gpu, expression, dry=True):  # noqa: F811
+def evaluate(gpu, expression, dry=True):
     path = str(ROOT / "tests" / "python")
     program = f"import sys; sys.path.append({path!r})\nfrom launch_cases import *\n"
     settings = {"SPIRALTORCH_CACHE_DIR": "", "SPIRALTORCH_LIB_CUBLASLT": "/nonexistent/library.so"}
@@ -30,7 +30,7 @@ def evaluate(gpu, expression, dry=True):  # noqa: F811
     return run(gpu, program + f"print(json.dumps({expression}))", **settings)
 
 
-def test_every_operation_and_layer_has_a_case(gpu):  # noqa: F811
+def test_every_operation_and_layer_has_a_case(gpu):
     wanted = {
         f"{kind.__name__}.{name}"
         for kind, others in OTHERS.items()
@@ -44,14 +44,14 @@ def test_every_operation_and_layer_has_a_case(gpu):  # noqa: F811
 
 
 @pytest.mark.parametrize("checking", [False, True])
-def test_launches_do_not_grow_with_the_rows(gpu, checking):  # noqa: F811
+def test_launches_do_not_grow_with_the_rows(gpu, checking):
     """Each reduction of many rows adds a second stage."""
     counts = evaluate(gpu, f"growth({checking})", dry=not checking)
     assert min(few for few, _ in counts.values()) > 0
     assert {name: pair for name, pair in counts.items() if pair[1] > 1.25 * pair[0] + 4} == {}
 
 
-def test_operations_on_a_graph_sort_nothing(gpu):  # noqa: F811
+def test_operations_on_a_graph_sort_nothing(gpu):
     counts = evaluate(gpu, "growth_on_graphs()")
     assert len(counts) == 7
     assert {name: pair for name, pair in counts.items() if pair[1] > pair[0] + 8} == {}
@@ -68,5 +68,5 @@ def test_operations_on_a_graph_sort_nothing(gpu):  # noqa: F811
         ("on_large_graph, lambda: lambda x, matrix: matrix @ x, 1024", 200),
     ],
 )
-def test_launches_at_real_sizes(gpu, arguments, most):  # noqa: F811
+def test_launches_at_real_sizes(gpu, arguments, most):
     assert 0 < evaluate(gpu, f"launches({arguments})") <= most
