@@ -651,7 +651,7 @@ class Tensor:
     @overload
     def cumsum(self, dim: int | None = None, *, axis: int | None = None) -> Tensor:
         """
-        Returns the running sums along an axis.
+        Returns the running sums of the input along an axis.
 
         Parameters
         ----------
@@ -668,7 +668,7 @@ class Tensor:
 
     def gather(self, dim: int, index: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
         """
-        Returns elements along an axis, as PyTorch's `gather` does.
+        Returns elements of the input along an axis, as in PyTorch.
 
         Parameters
         ----------
@@ -682,7 +682,7 @@ class Tensor:
         """
         Draws columns of each row in proportion to its weights.
 
-        The weights must be finite and not negative. They need not add up to 1.
+        The input holds the weights, which must be finite and not negative. They need not add up to 1.
 
         Parameters
         ----------
@@ -2607,7 +2607,7 @@ def band_split(gradient: spiraltorch.typing.TensorLike, above: int, beneath: int
 
 def cumsum(input: spiraltorch.typing.TensorLike, dim: int | None = None, *, axis: int | None = None) -> Tensor:
     """
-    Returns the running sums along an axis.
+    Returns the running sums of the input along an axis.
 
     Parameters
     ----------
@@ -2617,7 +2617,7 @@ def cumsum(input: spiraltorch.typing.TensorLike, dim: int | None = None, *, axis
 
 def gather(input: spiraltorch.typing.TensorLike, dim: int, index: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
     """
-    Returns elements along an axis, as PyTorch's `gather` does.
+    Returns elements of the input along an axis, as in PyTorch.
 
     Parameters
     ----------
@@ -2631,7 +2631,7 @@ def multinomial(input: spiraltorch.typing.TensorLike, num_samples: int = 1, repl
     """
     Draws columns of each row in proportion to its weights.
 
-    The weights must be finite and not negative. They need not add up to 1.
+    The input holds the weights, which must be finite and not negative. They need not add up to 1.
 
     Parameters
     ----------

@@ -11,14 +11,14 @@ using Seed = std::optional<std::uint64_t>;
 
 namespace {
 
-constexpr const char* kCumsumDoc = R"(Returns the running sums along an axis.
+constexpr const char* kCumsumDoc = R"(Returns the running sums of the input along an axis.
 
 Parameters
 ----------
 dim, axis : {0, 1}
     Give one of the two. 0 sums down each column, and 1 or -1 along each row.)";
 
-constexpr const char* kGatherDoc = R"(Returns elements along an axis, as PyTorch's `gather` does.
+constexpr const char* kGatherDoc = R"(Returns elements of the input along an axis, as in PyTorch.
 
 Parameters
 ----------
@@ -29,7 +29,7 @@ index : IndexTensor, or rows of integers
 
 constexpr const char* kMultinomialDoc = R"(Draws columns of each row in proportion to its weights.
 
-The weights must be finite and not negative. They need not add up to 1.
+The input holds the weights, which must be finite and not negative. They need not add up to 1.
 
 Parameters
 ----------

@@ -64,9 +64,8 @@ st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim) {
 
 void check_last_dim(const char* op, std::int64_t dim) {
   if (dim != 1 && dim != -1) {
-    st::fail(
-        st::Errc::invalid_value, op,
-        st::text("dim: got ", dim, ", expected 1 or -1: transpose the tensor for its columns"));
+    raise_type_error("[", op, "] dim: got ", dim,
+                     ", expected 1 or -1: transpose the tensor for its columns");
   }
 }
 

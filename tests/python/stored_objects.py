@@ -125,6 +125,7 @@ MAKERS = [
     lambda rng, n: classifier_of(rng, 200).predict_many(names_of(rng, n)),
     lambda rng, n: core.SemanticIndex(hierarchy_of(rng, 30)).match(hierarchy_of(rng, 30)),
     lambda rng, n: nn.Sequential([nn.Embedding(n, 3), nn.Linear(3, n)]),
+    lambda rng, n: nn.TiedLinear(nn.Embedding(n, 3)),
     lambda rng, n: nn.ModuleList([nn.Linear(3, 2, name=f"l{i}") for i in range(n // 20)]),
     lambda rng, n: nn.ZSpaceProjector(TOPOS, WAVES, scale=0.5, inverse=True),
     lambda rng, n: nn.ZSpaceProjector(TOPOS, WAVES).project_spiral(st.sot.generate_plan(9)),

@@ -40,7 +40,7 @@ FOREIGN = (
     "|^could not convert string to float: [\"']|^cannot convert float"
     "|^The truth value of an array"
     "|^setting an array element with a sequence|^only integers, slices"
-    "|^operands could not be broadcast together|is out of bounds for axis"
+    "|^operands could not be broadcast together|is out of bounds for (axis|array)"
     "|^too many indices for|^No module named 'jax'"
     "|^matmul: Input operand"
     "|^attempt to get arg(max|min) of an empty|^zero-size array to reduction"  # NumPy's

@@ -51,7 +51,8 @@ def test_links_lead_somewhere(page: pathlib.Path) -> None:
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
 def test_files_that_are_named_exist(page: pathlib.Path) -> None:
     named = re.findall(rf"`((?:{FOLDERS})/[\w./-]+)", prose(page))
-    assert [name for name in named if not (ROOT / name).exists()] == []
+    patterns = [re.sub(r"(?<=/)(LAYER|AREA)\b", "*", name) for name in named]
+    assert [pattern for pattern in patterns if not any(ROOT.glob(pattern.rstrip("/")))] == []
 
 
 def test_lost_links_are_found(tmp_path: pathlib.Path) -> None:

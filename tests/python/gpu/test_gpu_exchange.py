@@ -213,7 +213,7 @@ class Flat:
         return self.values[: np.prod(shape)].reshape(shape)
 
 def gradient(own):
-    return _bridge.gradients(st.PoincareBall(), "dist", own[:2], own[2], [True, False], False)[0]
+    return _bridge.gradients(st.PoincareBall(), "dist", own[:2], own[2], [True, False])
 
 stream = Stream()
 arrays = [on_device(np.float32(rows)) for rows in ([[0.3, 0.4], [0, 0.6]], [[0, 0]], [[1], [1]])]

@@ -42,8 +42,8 @@ OTHERWISE = {"ShardedEmbedding", "PathReport"}
 
 
 # Objects with state or resources. All others are plain data.
-NOT_PICKLED = """CallProgress Communicator DataIterator FitState Hypergrad Metric ModuleTrainer
-ParamGroup ProgressScope RoundtableSchedule Scope Server ShardedEmbedding
+NOT_PICKLED = """CallProgress Communicator DataIterator FitState Hypergrad KVCache Metric
+ModuleTrainer ParamGroup ProgressScope RoundtableSchedule Scope Server ShardedEmbedding
 ShardedHierarchy SpiralDifferentialTrace SpiralSession SpiralSessionBuilder Table TableFit
 TextEncoder _ProgressLine"""
 

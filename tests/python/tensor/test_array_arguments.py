@@ -318,6 +318,7 @@ LAYERS = {
     "SinusoidalPositions": lambda: st.nn.SinusoidalPositions(3, 2),
     "MeanPooling": st.nn.MeanPooling,
     "FirstTokenPooling": st.nn.FirstTokenPooling,
+    "LastTokenPooling": st.nn.LastTokenPooling,
     "Packed": lambda: st.nn.Packed(st.nn.MeanPooling()),
     "Residual": lambda: st.nn.Residual(st.nn.Tanh()),
     "PoincareLinear": lambda: st.nn.PoincareLinear(2, 3),
@@ -331,6 +332,19 @@ LAYERS = {
 }
 for name, make in LAYERS.items():
     CASES[f"{name}.forward"] = Case(layer(make), {"input": X})
+CASES["MultiheadAttention.forward"] = Case(
+    layer(LAYERS["MultiheadAttention"]), {"query": X, "key": Y, "value": V}
+)
+for name in ("dist", "dist_matrix"):
+    CASES[f"Euclidean.{name}"] = Case(st.nn.Euclidean, {"x": X, "y": Y})
+CASES["Euclidean.expmap0"] = Case(st.nn.Euclidean, {"v": V})
+CASES["Euclidean.logmap0"] = Case(st.nn.Euclidean, {"y": Y})
+CASES["cumsum"] = Case(lambda: st, {"input": X}, {"dim": 1})
+CASES["gather"] = Case(lambda: st, {"input": X}, {"dim": 1, "index": [[1], [0], [1]]})
+CASES["multinomial"] = Case(lambda: st, {"input": P}, {"num_samples": 2, "seed": 0})
+CASES["sample_logits"] = Case(lambda: st, {"logits": X}, {"seed": 0})
+CASES["save_safetensors"] = Case(lambda: st, {"tensors": {"x": X}}, {"path": Path})
+CASES["from_tokens"] = Case(lambda: st.dataset, {"tokens": [[3, 1, 2, 0]]}, {"seq_len": 2})
 CASES["attention"] = Case(lambda: st, {"q": X, "k": Y, "v": X})
 CASES["Canvas.__init__"] = Case(
     lambda: st, {"points": X, "spiral": Y}, {"curvature": -1.0}, lambda canvas: canvas.svg()

@@ -166,5 +166,5 @@ def test_functions_of_rows_take_the_last_dim_alone():
     assert st.topk(abs(x), 1, dim=-1).values.item() == 3
     assert nn.Softmax(dim=1)(x).tolist() == x.softmax().tolist()
     for call in (lambda: nn.Softmax(dim=0), lambda: st.topk(x, 1, dim=0)):
-        with pytest.raises(st.InvalidArgument, match="dim: got 0"):
+        with pytest.raises(TypeError, match="dim: got 0"):
             call()

@@ -231,6 +231,7 @@ def sources(folder):
             lambda text=text: dataset.from_text(file(text, "t.txt"), encoder, [one] * 3)
             for text in ("a\n# b\nc\n", "a\n\nc\n", "a\nc\n")
         ],
+        "from_tokens": [lambda t=t: dataset.from_tokens([1, t, 3, 4], 1) for t in (2, nan)],
         "from_vec": [lambda: dataset.from_vec([(one, one), (one * nan, one), (one, one)])],
     }
 

@@ -72,7 +72,10 @@ MODELS = {
         nn.LearnedPositions(2, DIM), nn.TransformerBlock(DIM, 2), nn.MeanPooling()
     ),
     "TiedLinear": lambda: of_tokens(
-        nn.LastTokenPooling(), nn.TiedLinear(nn.Embedding(DIM, DIM)), lambda x: x / DIM**0.5
+        attention(),  # lets the last token see the first half of the row
+        nn.LastTokenPooling(),
+        nn.TiedLinear(nn.Embedding(DIM, DIM)),
+        lambda x: x / DIM**0.5,
     ),
     "Embedding": lambda: flat(nn.Embedding(3 * CLASSES, DIM)),
     "PoincareEmbedding": lambda: in_ball(nn.PoincareEmbedding(3 * CLASSES, DIM))[1:],
