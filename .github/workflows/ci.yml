@@ -1,4 +1,4 @@
-# Every change runs .ci/run, and each week runs the long checks. A tag or a manual run builds the wheels, the source
+# Every change runs .ci/run, and each week and a manual run the long checks. A tag or a manual run builds the wheels, the source
 # archive and the site, and runs the contract's programs with each wheel. A tag then publishes all of them.
 name: CI
 

@@ -111,6 +111,29 @@ def _let_strict_calls_omit_fixed_curvatures() -> None:
     NamedMemberAccessor.check_keys = check_other_keys  # type: ignore[method-assign, unused-ignore]
 
 
+def _let_functional_calls_restore_shared_modules() -> None:
+    """`functional_call` replaces a shared module's tensor once for each of the module's names, and
+    afterwards restores what it found last, which is its own replacement. Layers share manifolds, so
+    for our modules every name records the tensor that was found first."""
+    from torch.nn.utils._named_member_accessor import NamedMemberAccessor
+
+    swap_tensors = NamedMemberAccessor.swap_tensors_dict
+
+    @functools.wraps(swap_tensors)
+    def swap_and_record_first(accessor: Any, *arguments: Any, **options: Any) -> Any:
+        originals, missing = swap_tensors(accessor, *arguments, **options)
+        first: dict[tuple[int, str], Tensor] = {}
+        for key in list(originals):
+            path, _, name = key.rpartition(".")
+            owner = accessor.get_submodule(path)
+            if isinstance(owner, Loadable):
+                originals[key] = first.setdefault((id(owner), name), originals[key])
+        return originals, missing
+
+    NamedMemberAccessor.swap_tensors_dict = swap_and_record_first  # type: ignore[method-assign, assignment, unused-ignore]
+
+
 register_module_parameter_registration_hook(_replacement)
-with contextlib.suppress(ImportError, AttributeError):  # the method is private to PyTorch
-    _let_strict_calls_omit_fixed_curvatures()
+for _hook in _let_strict_calls_omit_fixed_curvatures, _let_functional_calls_restore_shared_modules:
+    with contextlib.suppress(ImportError, AttributeError):  # the methods are private to PyTorch
+        _hook()

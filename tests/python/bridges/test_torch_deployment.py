@@ -251,7 +251,7 @@ def as_function(model, inputs):
         parameters = dict(zip(trained, leaves, strict=False))
         given = dict(zip(floats, leaves[len(trained) :], strict=True))
         inputs = tuple(given.get(i, x) for i, x in enumerate(inputs))
-        return loss_of(torch.func.functional_call(model, parameters, (inputs,), tie_weights=False))
+        return loss_of(torch.func.functional_call(model, parameters, (inputs,)))
 
     return loss, [*trained.values(), *floats.values()]
 
@@ -339,6 +339,7 @@ EDGES = {
         ON_A_RAY,
     ),
     "features of 0": (nn.HyperbolicHead(3, 2), ON_A_RAY),
+    "logits of 0": (nn.PoincareFC(3, 3), ON_A_RAY),
     "a result beyond the rim": (nn.PoincareFC(3, 3, gain=100), ON_A_RAY / 3),
 }
 
@@ -355,6 +356,44 @@ def test_edge_cases_have_the_eager_results(name, way):
 def test_edge_cases_have_finite_gradients(name):
     function, x = EDGES[name]
     assert torch.func.grad(lambda x: loss_of([function(x)]))(x).isfinite().all()
+
+
+def test_logits_of_0_have_the_eager_gradients():
+    model, inputs = Function(nn.PoincareFC(4, 3)), (torch.zeros(1, 4),)
+    loss, leaves = as_function(model, inputs)
+    expected = results_and_gradients(model, model, inputs)[1:]
+    assert expected[-1].any()
+    assert_close(torch.func.grad(loss)(leaves, inputs), expected)
+
+
+def transformer_block():
+    return Function(nn.LorentzTransformerEncoderLayer(8, 2, 8, dropout=0.0)).eval()
+
+
+def tokens(*sizes):
+    return (nn.add_time(torch.randn(*sizes, 8)),)
+
+
+@needs_compiler
+@pytest.mark.tier("deployment")
+def test_an_export_of_one_sequence_takes_several():
+    """As with PyTorch's own block, whose length must be open too."""
+    model, inputs = transformer_block(), tokens(3, 7)
+    sizes = dict.fromkeys((0, 1), torch.export.Dim.DYNAMIC)
+    deployed = to_onnx(model, (tokens(1, 5),), dynamic_shapes=((sizes,),))
+    assert_close(deployed(inputs), model(inputs))
+
+
+@needs_compiler
+@pytest.mark.tier("deployment")
+@pytest.mark.parametrize("backend", ["aot_eager", "inductor"])
+def test_compiled_attention_takes_a_single_token(backend):
+    torch._dynamo.reset()
+    model = transformer_block()
+    compiled = torch.compile(model, backend=backend, fullgraph=True)
+    for inputs in tokens(1, 1), tokens(1, 2), tokens(3, 4):
+        with torch.no_grad():
+            assert_close(compiled(inputs), model(inputs))
 
 
 @pytest.mark.parametrize("name", LAYERS)

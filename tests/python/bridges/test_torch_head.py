@@ -142,6 +142,14 @@ def test_a_head_refuses_the_weights_of_the_other_kind(strict, bias, max_norms):
     assert_close(head.state_dict(), before, rtol=0, atol=0)
 
 
+@pytest.mark.parametrize(("made", "assigned"), [(1.0, None), (None, 1.0)])
+def test_a_head_keeps_its_kind(made, assigned):
+    head = nn.HyperbolicHead(4, 3, max_norm=made)
+    with pytest.raises(ValueError, match="make a new head"):
+        head.max_norm = assigned
+    assert head.max_norm == made
+
+
 def test_the_unclipped_head_has_a_weight_under_another_key():
     head, x = nn.HyperbolicHead(4, 3, max_norm=None), torch.randn(5, 4)
     head.weight = torch.nn.Parameter(torch.randn(3, 4))

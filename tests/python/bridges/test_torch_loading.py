@@ -149,6 +149,31 @@ def distance_at(curvature):
     return pytest.approx(2 * math.atanh(0.4 * root) / root, rel=1e-6)
 
 
+@pytest.mark.parametrize("learnable", [False, True])
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
+@pytest.mark.parametrize("is_compiled", [False, pytest.param(True, marks=needs_compiler)])
+@pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+def test_functional_call_restores_a_shared_manifold(kind, learnable, is_compiled):
+    def made(curvature):
+        shared = kind(curvature, learnable=learnable)
+        return torch.nn.Sequential(*(nn.HyperbolicHead(4, 4, manifold=shared) for _ in range(2)))
+
+    def tensors_of(model):
+        return dict(model.named_parameters()) | dict(model.named_buffers())
+
+    def call(tensors):
+        return torch.func.functional_call(model, tensors, x)
+
+    model, other, x = made(-1.0), made(-4.0), torch.randn(3, 4)
+    before, own_result = tensors_of(model), model(x)
+    if is_compiled:
+        torch._dynamo.reset()
+        call = torch.compile(call, backend="eager", fullgraph=True)
+    torch.testing.assert_close(call(tensors_of(other)), other(x))
+    assert all(tensor is before[name] for name, tensor in tensors_of(model).items())
+    assert torch.equal(model(x), own_result)
+
+
 def test_a_strict_functional_call_takes_a_fixed_curvature_or_none():
     model = Distance(-0.7)
     parameters, buffers = dict(model.named_parameters()), dict(model.named_buffers())
@@ -161,7 +186,7 @@ def test_a_strict_functional_call_takes_a_fixed_curvature_or_none():
 
 def test_the_import_needs_no_private_accessor():
     program = "from torch.nn.utils._named_member_accessor import NamedMemberAccessor as accessor\n"
-    program += "del accessor.check_keys\nimport spiraltorch.torch"
+    program += "del accessor.check_keys, accessor.swap_tensors_dict\nimport spiraltorch.torch"
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
 
 

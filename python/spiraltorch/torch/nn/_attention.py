@@ -160,12 +160,16 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
         trained = [] if options.mask is None or not options.mask.requires_grad else [options.mask]
         own = [x.clone(memory_format=torch.contiguous_format) for x in (q, k, v, *trained)]
 
+        # Both results are flat, because their strides must agree, also along axes of size 1.
+        def in_float64() -> Tensor:
+            return compute(torch.float64, *map(in_branch, own)).flatten()
+
         def zeros() -> Tensor:
             # A branch cannot capture symbolic sizes, so it reads them from its tensors.
-            return own[0].new_zeros(*own[0].shape[:-1], own[2].shape[-1] + 1, dtype=result_type)
+            shape = *own[0].shape[:-1], own[2].shape[-1] + 1
+            return own[0].new_zeros(shape, dtype=result_type).flatten()
 
-        far = torch.cond(is_far, lambda: compute(torch.float64, *map(in_branch, own)), zeros, ())
-        return torch.where(is_far, far, near)
+        return torch.where(is_far, torch.cond(is_far, in_float64, zeros, ()).view_as(near), near)
     return compute(torch.float64 if amplification > _FLOAT32_LIMIT else torch.float32)
 
 
@@ -446,7 +450,9 @@ class LorentzMultiheadAttention(Layer):
         )
 
         q, k = self._heads(self.q_proj, query), self._heads(self.k_proj, key)
-        heads = _attend(q, k, self._heads(self.v_proj, value), options).flatten(2)
+        heads = _attend(q, k, self._heads(self.v_proj, value), options)
+        # `flatten` would fix the batch size of an export whose example has one sequence.
+        heads = heads.reshape(q.shape[0], q.shape[1], self.num_heads * (self.head_dim + 1))
         space = self.out_proj(for_weight(heads, self.out_proj.weight))
         space = space.reshape(*query.shape[:-1], self.embed_dim)
         space = space if self.batch_first else space.movedim(-2, 0)

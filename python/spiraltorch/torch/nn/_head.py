@@ -104,6 +104,11 @@ class HyperbolicHead(_Hyperplanes):
         return super().__getattr__(self._weight_key() if name == "weight" else name)
 
     def __setattr__(self, name: str, value: Any) -> None:
+        if name == "max_norm" and (value is None) != (vars(self).get(name, value) is None):
+            raise InvalidArgument(
+                f"[{self._name}] max_norm: got {value!r} for a head that was made with "
+                f"{self.max_norm!r}, but the two kinds have different weights: make a new head"
+            )
         super().__setattr__(self._weight_key() if name == "weight" else name, value)
 
     def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:

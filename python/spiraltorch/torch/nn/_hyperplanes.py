@@ -70,7 +70,8 @@ def _ball_point(distances: Tensor, rim: float) -> Tensor:
         point: Tensor = _BallPoint.apply(distances, rim)
         return point
     excess = (distances.detach().abs().amax(-1, keepdim=True) - FARTHEST).relu()
-    space = sinh(distances - distances.clamp(-excess, excess))
+    shortened = distances - distances.clamp(-excess, excess)  # without a gradient where both are 0
+    space = sinh(torch.where(excess > 0, shortened, distances))
     return Ball(rim).project(space / (1 + (dot(space, space) + 1).sqrt()))
 
 
