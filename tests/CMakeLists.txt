@@ -27,10 +27,10 @@ foreach(level IN ITEMS 0 1)
   target_precompile_headers(${main} PRIVATE support/precompiled.hpp)
 endforeach()
 
-# spiraltorch_test(name label [SPLIT part=pattern...] SOURCES sources...): a long program runs as several
-# tests, the cases of each pattern and all others.
+# spiraltorch_test(name label [SPLIT part=pattern...] [WITHOUT pattern...] SOURCES sources...): a long program runs
+# as several tests, the cases of each pattern and all others. The cases of WITHOUT are left to a long check.
 function(spiraltorch_test name label)
-  cmake_parse_arguments(PARSE_ARGV 2 test "" "" "SPLIT;SOURCES")
+  cmake_parse_arguments(PARSE_ARGV 2 test "" "" "SPLIT;WITHOUT;SOURCES")
   set(main test_main_O1)
   if(name IN_LIST unoptimised_tests)
     set(main test_main_O0)
@@ -43,10 +43,12 @@ function(spiraltorch_test name label)
   target_include_directories(${name} SYSTEM PRIVATE ${SPIRALTORCH_HIGHWAY_INCLUDE})
   target_compile_definitions(${name} PRIVATE SPIRALTORCH_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_precompile_headers(${name} REUSE_FROM ${main})
-  set(patterns "")
+  set(patterns ${test_WITHOUT})
+  list(JOIN patterns "," without)
+  list(TRANSFORM without REPLACE ".+" "-tce=\\0")
   foreach(part IN LISTS test_SPLIT)
     string(REGEX MATCH "^([^=]+)=(.+)$" matched ${part})
-    spiraltorch_case(${name}.${CMAKE_MATCH_1} ${label} ${name} "-tc=${CMAKE_MATCH_2}")
+    spiraltorch_case(${name}.${CMAKE_MATCH_1} ${label} ${name} "-tc=${CMAKE_MATCH_2}" ${without})
     list(APPEND patterns ${CMAKE_MATCH_2})
   endforeach()
   if(patterns)

@@ -175,8 +175,8 @@ check_gpu() {
   python_tier gpu
   tools/check_gpu.sh --emulated
   # With PyTorch, so that the rehearsal skips none of the parts that can use the CPU.
-  tools/check_libraries.sh --install
-  install_wheel build/torchenv/bin/python
+  install_wheel
+  tools/check_libraries.sh --tier gpu
   PYTHON=build/torchenv/bin/python tools/check_gpu.sh --rehearse --report build/gpu-report.md
 }
 

@@ -339,7 +339,7 @@ EDGES = {
         ON_A_RAY,
     ),
     "features of 0": (nn.HyperbolicHead(3, 2), ON_A_RAY),
-    "logits of 0": (nn.PoincareFC(3, 3), ON_A_RAY),
+    "logits of 0": (nn.PoincareFC(3, 3), ON_A_RAY / 3),
     "a result beyond the rim": (nn.PoincareFC(3, 3, gain=100), ON_A_RAY / 3),
 }
 

@@ -98,6 +98,9 @@ print(len(found))
 """
 
 
+@pytest.mark.parametrize(
+    "gpu", ["cuda", pytest.param("hip", marks=pytest.mark.tier("gpu"))], indirect=True
+)
 def test_operations_gradients_and_topk(gpu):
     path = str(ROOT / "tests" / "python")
     program = f"import sys; sys.path.append({path!r}){PROGRAM}"

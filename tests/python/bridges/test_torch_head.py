@@ -221,6 +221,7 @@ def test_lora_adapts_the_weights_of_lorentz_linear_layers():
     assert_close(adapted.merge_and_unload()(x), after, rtol=1e-4, atol=1e-4)
 
 
+@pytest.mark.tier("deployment")
 def test_the_example_fine_tunes_saves_loads_and_serves(root, tmp_path):
     transformers = pytest.importorskip("transformers")
     for package in ("accelerate", "onnxruntime", "onnxscript"):

@@ -43,7 +43,7 @@ def test_every_operation_and_layer_has_a_case(gpu):
     assert wanted - set(launch_cases.CASES) == set()
 
 
-@pytest.mark.parametrize("checking", [False, True])
+@pytest.mark.parametrize("checking", [False, pytest.param(True, marks=pytest.mark.tier("gpu"))])
 def test_launches_do_not_grow_with_the_rows(gpu, checking):
     """Each reduction of many rows adds a second stage."""
     counts = evaluate(gpu, f"growth({checking})", dry=not checking)
@@ -64,7 +64,11 @@ def test_operations_on_a_graph_sort_nothing(gpu):
         ("distances, 1024, 512", 50),
         ("on_large_graph, lambda: nn.GraphConv(64, 64), 64", 30),
         ("on_large_graph, lambda: nn.GraphAttention(64, 64, heads=8), 64", 150),
-        ("on_large_graph, lambda: nn.GraphAttention(8, 128, heads=128), 8", 128 * 120),  # singly
+        pytest.param(  # one head at a time
+            "on_large_graph, lambda: nn.GraphAttention(8, 128, heads=128), 8",
+            128 * 120,
+            marks=pytest.mark.tier("gpu"),
+        ),
         ("on_large_graph, lambda: lambda x, matrix: matrix @ x, 1024", 200),
     ],
 )

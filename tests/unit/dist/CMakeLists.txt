@@ -33,3 +33,6 @@ SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache;ASAN_OPTIONS=intercept_t
 endfunction()
 on_fake_gpus(nccl cuda 2 CUDA NVRTC CUBLASLT NCCL)
 on_fake_gpus(rccl hip 2 AMDHIP64 HIPRTC ROCBLAS RCCL)
+if(TEST unit_dist.rccl)  # the code of NCCL, with other names of functions
+  set_tests_properties(unit_dist.rccl PROPERTIES LABELS long-ranks)
+endif()

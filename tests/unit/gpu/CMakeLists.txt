@@ -1,7 +1,10 @@
 # Every operation on a GPU against the CPU. In these runs the GPU is WebGPU's first adapter, which must
 # be there; SPIRALTORCH_TEST_CARD=cuda names another, and SPIRALTORCH_LONG_TESTS=1 adds inputs of all sizes.
 if(SPIRALTORCH_TEST_WGPU_LIBRARY)
-  spiraltorch_test(unit_gpu unit SPLIT points=ball:*,lorentz:* SOURCES
+  # These cases compile the most kernels, and cheaper tests cover their operations. The runs at full size have them.
+  set(slowest "lorentz: row-wise operations*" "ball: gradients of row-wise*" "elementwise: random operands"
+    "*rank: layouts of rows*" "*rank: families by radix")
+  spiraltorch_test(unit_gpu unit SPLIT points=ball:*,lorentz:* WITHOUT ${slowest} SOURCES
     "ball.cpp ball_tiles.cpp gather.cpp layers.cpp" elementwise.cpp
     "ball_grad.cpp embed.cpp linear.cpp reduce.cpp" "embed_distances.cpp embed_pools.cpp"
     "data.cpp detour.cpp lorentz.cpp search.cpp table.cpp"
