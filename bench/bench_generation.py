@@ -87,7 +87,7 @@ def time_case(sides: tuple[Ours, Theirs], sequences: int, length: int, turns: in
     weights = torch.ones(peer.num_parameters(), device=peer.device)
     times: list[list[float]] = [[] for _ in range(5)]
     for _ in range(turns):
-        for i, side in enumerate(sides):
+        for i, side in enumerate[Ours | Theirs](sides):
             times[i].append(milliseconds(functools.partial(side.start, ids)))
             side.step()  # each later step waits for the one before it
             times[2 + i] += [milliseconds(side.step) for _ in range(TOKENS_PER_TURN)]

@@ -148,6 +148,35 @@ constexpr const char* kMultiheadDoc =
     "causal : bool, default False\n"
     "    Whether a token attends only to itself and to earlier ones.";
 
+namespace {
+
+void bind_positions(nb::module_& m) {
+  sequence_layer<st::nn::LearnedPositions>(
+      m, "LearnedPositions",
+      "Adds a trained vector for each position in a sequence.\n\n"
+      "Parameters\n----------\n"
+      "max_len : int\n"
+      "    The most tokens of a sequence.\n"
+      "dim : int\n"
+      "    The columns of a token.\n"
+      "name : str\n"
+      "    The prefix of the parameters' names in `state_dict`.")
+      .def(nb::init<std::int64_t, std::int64_t, std::string>(), "max_len"_a, "dim"_a,
+           "name"_a = "positions")
+      .def_prop_ro("weight", &st::nn::LearnedPositions::weight);
+  sequence_layer<st::nn::SinusoidalPositions>(
+      m, "SinusoidalPositions",
+      "Adds sines and cosines of each position in a sequence.\n\n"
+      "Parameters\n----------\n"
+      "max_len : int\n"
+      "    The most tokens of a sequence.\n"
+      "dim : int\n"
+      "    The columns of a token.")
+      .def(nb::init<std::int64_t, std::int64_t>(), "max_len"_a, "dim"_a);
+}
+
+}  // namespace
+
 void bind_nn_sequences(nb::module_& m) {
   m.def(
       "attention",
@@ -197,28 +226,7 @@ void bind_nn_sequences(nb::module_& m) {
           "module"_a)
       .def_prop_ro("module", &st::nn::Residual::module);
   bind_packed(m);
-  sequence_layer<st::nn::LearnedPositions>(
-      m, "LearnedPositions",
-      "Adds a trained vector for each position in a sequence.\n\n"
-      "Parameters\n----------\n"
-      "max_len : int\n"
-      "    The most tokens of a sequence.\n"
-      "dim : int\n"
-      "    The columns of a token.\n"
-      "name : str\n"
-      "    The prefix of the parameters' names in `state_dict`.")
-      .def(nb::init<std::int64_t, std::int64_t, std::string>(), "max_len"_a, "dim"_a,
-           "name"_a = "positions")
-      .def_prop_ro("weight", &st::nn::LearnedPositions::weight);
-  sequence_layer<st::nn::SinusoidalPositions>(
-      m, "SinusoidalPositions",
-      "Adds sines and cosines of each position in a sequence.\n\n"
-      "Parameters\n----------\n"
-      "max_len : int\n"
-      "    The most tokens of a sequence.\n"
-      "dim : int\n"
-      "    The columns of a token.")
-      .def(nb::init<std::int64_t, std::int64_t>(), "max_len"_a, "dim"_a);
+  bind_positions(m);
   sequence_layer<st::nn::MeanPooling>(m, "MeanPooling", "The mean of each sequence's tokens.")
       .def(nb::init<>());
   sequence_layer<st::nn::FirstTokenPooling>(m, "FirstTokenPooling", "Each sequence's first token.")

@@ -2,6 +2,7 @@
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/ops/reduce.hpp>
 #include <spiraltorch/ops/statistics.hpp>
+#include <string>
 
 #include "axes.hpp"
 #include "numpy_calls.hpp"
@@ -104,51 +105,22 @@ constexpr const char* kDeviationDoc =
     "    Results always have two axes.";
 
 void bind_tensor_reductions(nb::class_<Tensor>& c) {
-  def_reduction(
-      c, "sum", st::ops::sum,
-      "The sum of the elements.\n\n"
-      "Parameters\n----------\n"
-      "axis, dim : {None, 0, 1}\n"
-      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).\n"
-      "keepdim : True\n"
-      "    Results always have two axes.");
-  def_reduction(
-      c, "mean", st::ops::mean,
-      "The mean of the elements.\n\n"
-      "Parameters\n----------\n"
-      "axis, dim : {None, 0, 1}\n"
-      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).\n"
-      "keepdim : True\n"
-      "    Results always have two axes.");
-  def_reduction(
-      c, "max", st::ops::max,
-      "The largest element, or NaN if there is one.\n\n"
-      "Parameters\n----------\n"
-      "axis, dim : {None, 0, 1}\n"
-      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).\n"
-      "keepdim : True\n"
-      "    Results always have two axes.");
-  def_reduction(
-      c, "min", st::ops::min,
-      "The smallest element, or NaN if there is one.\n\n"
-      "Parameters\n----------\n"
-      "axis, dim : {None, 0, 1}\n"
-      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).\n"
-      "keepdim : True\n"
-      "    Results always have two axes.");
-  def_reduction(
-      c, "norm", st::ops::norm,
-      "The Euclidean norm.\n\n"
-      "Parameters\n----------\n"
-      "axis, dim : {None, 0, 1}\n"
-      "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
-      "    cols), and 1 each row to (rows, 1).\n"
-      "keepdim : True\n"
-      "    Results always have two axes.");
+  const auto with_axes = [](const char* summary) {
+    return std::string(summary) +
+           "\n\nParameters\n----------\n"
+           "axis, dim : {None, 0, 1}\n"
+           "    Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,\n"
+           "    cols), and 1 each row to (rows, 1).\n"
+           "keepdim : True\n"
+           "    Results always have two axes.";
+  };
+  def_reduction(c, "sum", st::ops::sum, with_axes("The sum of the elements.").c_str());
+  def_reduction(c, "mean", st::ops::mean, with_axes("The mean of the elements.").c_str());
+  def_reduction(c, "max", st::ops::max,
+                with_axes("The largest element, or NaN if there is one.").c_str());
+  def_reduction(c, "min", st::ops::min,
+                with_axes("The smallest element, or NaN if there is one.").c_str());
+  def_reduction(c, "norm", st::ops::norm, with_axes("The Euclidean norm.").c_str());
   for (const char* name : {"sum", "mean", "max", "min"}) def_numpy_call(c, name, true);
   const auto def = [&c](const char* name, Tensor (*f)(const Tensor&, st::Axis, double),
                         const char* doc) {
