@@ -14,8 +14,8 @@ pytestmark = pytest.mark.tier("lint")
 PAGE = (ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")
 EXPECTED = {
     "./test.sh --help": r"Areas: .*\brank\b",
-    "./test.sh": r"100% tests passed(.|\n)* [1-9]\d* passed",
-    "build/venv/bin/pytest": r" [1-9]\d* passed",
+    "./test.sh": r"100% tests passed(?s:.*)\b[1-9]\d* passed",
+    "build/venv/bin/pytest": r"\b[1-9]\d* passed",
     "cmake": r"no work to do|Linking",
     "build/dev/tests": r"test cases: +[1-9]",
 }
