@@ -40,6 +40,8 @@ old_tests() {
 }
 mkdir build/plugin && cp "$here/tools/last_release_failures.py" build/plugin
 export PYTHONPATH=$old/build/plugin
+# For the runs of pytest that the ranks start, which lack the plug-in.
+export PYTEST_ADDOPTS="-W 'ignore:[load] the embedding is unfinished'"
 
 say "Its tests of ./test.sh, but for those that build its own sources"
 SPIRALTORCH_TEST_FAKES=$here/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \

@@ -231,7 +231,8 @@ void bind_dataset_files(nb::module_& m) {
         "Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless "
         "given. The width is the encoder's own, else twice the longest text's.");
   m.def("from_arrow", from_arrow, "source"_a, "inputs"_a, "targets"_a,
-        "Columns by name or index: numbers, bool, or lists of equal length. The source is any "
+        "`inputs` and `targets` are columns, by name or index, of numbers, bool, or lists of equal "
+        "length. The source is any "
         "object with __arrow_c_stream__, the path of a Parquet file or folder, a ParquetFile, "
         "Dataset or Scanner of pyarrow, a LazyFrame, or a function that returns one of these or "
         "record batches. Each epoch opens a new stream, of unknown length.");

@@ -333,7 +333,7 @@ void bind_nn_layers(nb::module_& m) {
   bind_linear(m);
   bind_list<st::nn::Sequential>(
       m, "Sequential", "layers",
-      "Layers one after the other. A layer is a module, or a function of a tensor.");
+      "Runs `layers`, and any `more`, in order. A layer is a module, or a function of a tensor.");
   bind_list<st::nn::ModuleList>(
       m, "ModuleList", "modules",
       "Modules in a list, so that the module that owns it trains and saves them.");

@@ -176,6 +176,7 @@ def test_sources_and_loaders_in_cycles_are_collected():
 
 
 def test_memory_is_given_back():
+    gc.collect()
     before = pa.total_allocated_bytes()
     table = pa.table({"v": pa.array(range(100000), pa.int64())})
     loader = dataset.from_arrow(table, "v", "v").batched(1000)
