@@ -282,6 +282,7 @@ for part in $parts; do
   if [ $status != 0 ]; then result=FAIL failed=1; fi
   summary+=$(echo "$part $result $((SECONDS - began)) $commit" | tee -a build/long_checks.log)$'\n'
 done
+[ ! -e build/venv/bin/spiraltorch ] || link_sources "$python" # some parts leave the wheel as it is
 echo
 echo "part result seconds commit $summary" | xargs printf '%-11s %-7s %-8s %s\n'
 exit $failed

@@ -10,7 +10,7 @@ import torch
 from torch.autograd import forward_ad
 
 from .. import _bridge
-from ._modes import is_eager
+from ._modes import is_eager, is_exporting
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -65,10 +65,14 @@ def unrounded(stored: torch.Tensor, known: float) -> float:
     return known if value == torch.tensor(known, dtype=dtype, device="cpu").item() else value
 
 
-def unrounded_tensor(stored: torch.Tensor, known: float) -> torch.Tensor:
-    """The same for a tensor that cannot be read, such as a stack of them under `vmap`."""
+def unrounded_tensor(stored: torch.Tensor, known: float, own: torch.Tensor | None) -> torch.Tensor:
+    """The same for a tensor that cannot be read, such as a stack of them under `vmap`. An exported
+    copy of `own`, the manifold's buffer, also stands for `known`, whatever was written into it."""
+    is_known = stored == torch.full_like(stored, known)
+    if own is not None and own.device == stored.device and is_exporting():
+        is_known = is_known | (stored == own)
     wide = stored.float() if stored.is_mps else stored.double()
-    return wide + (stored == torch.full_like(stored, known)) * (known - wide.detach())
+    return wide + is_known * (known - wide.detach())
 
 
 def rescaled(

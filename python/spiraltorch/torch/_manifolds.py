@@ -111,7 +111,7 @@ class Manifold(Loadable):
         if buffer.is_meta:
             return None
         if buffer.requires_grad or not can_wait_for(buffer):
-            return unrounded_tensor(buffer, self._value)
+            return unrounded_tensor(buffer, self._value, self._own_buffer)
         value = unrounded(buffer, self._value)
         if value != self._value:
             _bridge.space_of(None, value)  # checks it

@@ -246,6 +246,14 @@ def test_an_exported_program_has_the_curvature_of_a_replaced_buffer():
     assert torch.export.export(model, (POINT,)).module()(POINT).item() == distance_at(-4.0)
 
 
+@needs_compiler
+def test_an_exported_program_ignores_a_write_into_the_buffer_as_the_module_does():
+    model = Distance(-0.7)
+    dict(model.named_buffers())["ball.fixed_curvature"].fill_(-4.0)
+    assert model(POINT).item() == distance_at(-0.7)
+    assert torch.export.export(model, (POINT,)).module()(POINT).item() == distance_at(-0.7)
+
+
 @pytest.mark.filterwarnings("ignore:.*torch.jit")
 def test_a_trace_loads_states_with_its_curvature_or_none():
     traced = torch.jit.trace(Distance(-0.7), POINT)
