@@ -88,7 +88,7 @@ def _check_and_operate(
                 f"[{name}] operands: got tensors on {given[0].device} and {x.device}, expected "
                 "one device"
             )
-    rim, is_cuda = rim[is_double] if isinstance(rim, tuple) else rim, operands[0].is_cuda
+    rim, is_cuda = rim[int(is_double)] if isinstance(rim, tuple) else rim, operands[0].is_cuda
     dtype = torch.float64 if is_double else torch.float32
     if is_portable():
         if not torch.jit.is_tracing():  # there sizes are tensors

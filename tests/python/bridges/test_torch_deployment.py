@@ -39,6 +39,8 @@ QUICK = {
     "`torch.jit.trace`": list(ROWS)[::8],
     "`torch.func`": list(ROWS)[::3],
 }
+# The ONNX exporter of PyTorch 2.9 treats a size of 1 as a case of its own.
+EXPORTS_SIZE_1 = torch.__version__ >= "2.13"
 REFUSED = {("LorentzBatchNorm in training", "`torch.func`"): "call eval"}
 
 
@@ -158,10 +160,11 @@ def test_compile_takes_two_shapes_in_training_and_evaluation(row, learnable):
             assert_close(compiled(inputs), twin(inputs))
 
 
-def open_sizes(row):
+def open_sizes(row, is_named=True):
     """Named sizes make the export fail if it would hold for only some of their values. PyTorch's
     own convolutions have conditions on the length, so that is left to the exporter."""
-    sizes = {"b": torch.export.Dim("batch"), "l": torch.export.Dim.DYNAMIC}
+    any_size = torch.export.Dim.DYNAMIC
+    sizes = {"b": torch.export.Dim("batch") if is_named else any_size, "l": any_size}
     shapes = (
         {i: sizes[axis] for i, axis in enumerate(axes) if axis in sizes} for _, axes in row.roles()
     )
@@ -202,9 +205,8 @@ def test_an_exported_program_takes_other_sizes_and_converts_to_onnx(row, learnab
 @column("ONNX")
 def test_onnx_runtime_takes_other_sizes(row, learnable):
     model, example = Model(row, learnable), row.inputs_of(*EXAMPLE)
-    assert_serves_other_sizes(
-        to_onnx(model, (example,), dynamic_shapes=open_sizes(row)), model, row
-    )
+    sizes = open_sizes(row, is_named=EXPORTS_SIZE_1)
+    assert_serves_other_sizes(to_onnx(model, (example,), dynamic_shapes=sizes), model, row)
 
 
 LOADER = """
@@ -374,7 +376,7 @@ def tokens(*sizes):
     return (nn.add_time(torch.randn(*sizes, 8)),)
 
 
-@needs_compiler
+@pytest.mark.skipif(not EXPORTS_SIZE_1, reason="the example's open sizes must exceed 1")
 @pytest.mark.tier("deployment")
 def test_an_export_of_one_sequence_takes_several():
     """As with PyTorch's own block, whose length must be open too."""

@@ -31,6 +31,7 @@ from ._layer import (
     checked_positive,
     checked_size,
     kappa_of,
+    last_sizes,
 )
 from ._linear import Projection, for_weight
 from ._points import lift, norm, normalize
@@ -213,10 +214,12 @@ def _broadcast(name: str, sequences: list[Tensor], has_groups: bool) -> list[Ten
     query, key, value = given = sequences
     if has_groups and min(x.ndim for x in given) > 2:
         key, value = (_for_each_head(x, query.shape[-3]) for x in (key, value))
-    with contextlib.suppress(RuntimeError):
+    try:
         corners = torch.broadcast_tensors(*(x[..., :0, :0] for x in (query, key, value)))
-        if key.shape[-2] == value.shape[-2]:
-            return [x.expand(*corners[0].shape[:-2], -1, -1) for x in (query, key, value)]
+    except RuntimeError:
+        corners = ()
+    if corners and key.shape[-2] == value.shape[-2]:
+        return [x.expand(*corners[0].shape[:-2], -1, -1) for x in (query, key, value)]
     raise _unfitting_sequences(name, given, "batch axes that can be broadcast, or enable_gqa=True")
 
 
@@ -242,8 +245,8 @@ def _gain(name: str, temperature: Any, scale: float | None, query: Tensor) -> Te
 
 def _per_head(name: str, mask: Tensor, shape: tuple[int, ...]) -> Tensor:
     """A mask for scores (…, heads, queries, keys), with one batch axis."""
-    sizes = zip(reversed(mask.shape), reversed(shape), strict=False)
-    if mask.ndim > len(shape) or not all(size == 1 or size == full for size, full in sizes):
+    sizes = last_sizes(mask.shape, shape)
+    if mask.ndim > len(shape) or not all(size == full or size == 1 for size, full in sizes):
         raise InvalidArgument(
             f"[{name}] attn_mask: got shape {tuple(mask.shape)}, expected one that can be "
             f"broadcast to {tuple(shape)}"

@@ -78,7 +78,7 @@ def _ball_point(distances: Tensor, rim: float) -> Tensor:
 def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
     """The norm at curvature −1 to which this ball clips its points."""
     rim: Any = ball._step_rim()
-    return float(rim[dtype is torch.float64] if isinstance(rim, tuple) else rim)
+    return float(rim[int(dtype is torch.float64)] if isinstance(rim, tuple) else rim)
 
 
 def on_unit_hyperboloid(
@@ -173,7 +173,10 @@ class _Hyperplanes(Layer):
         offset = self.weight.new_zeros(len(self.weight)) if self.offset is None else self.offset
         if offset.shape != self.weight.shape[:1]:
             offset = offset.expand(len(self.weight))  # one for all classes, or an error
-        offset = offset.to(widest_type(x)) * (self._offset_unit() * kappa_of(self.manifold) ** 0.5)
+        offset = offset.to(widest_type(x))
+        unit = self._offset_unit() * kappa_of(self.manifold) ** 0.5
+        # The ONNX exporter of PyTorch 2.9 cannot promote the type of a parameter's product.
+        offset = offset * (unit.to(offset.dtype) if isinstance(unit, Tensor) else unit)
         gain = offset.new_ones(()) * (self._metric_at_origin() * self._logit_scale * self._unit())
 
         def operands(dtype: torch.dtype) -> list[Any]:

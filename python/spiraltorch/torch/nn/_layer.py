@@ -75,10 +75,15 @@ def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
     return x.float() if x.dtype in HALF_TYPES else x
 
 
+def last_sizes(a: tuple[int, ...], b: tuple[int, ...]) -> list[tuple[int, int]]:
+    """The sizes that broadcasting pairs. The compiler of PyTorch 2.9 takes `zip` as strict."""
+    return [(a[-i], b[-i]) for i in range(1, min(len(a), len(b)) + 1)]
+
+
 def check_broadcast(name: str, x: Tensor, y: Tensor) -> None:
     """Raises an error unless the shapes can be broadcast."""
-    sizes = zip(reversed(x.shape), reversed(y.shape), strict=False)
-    if not all(m == 1 or n == 1 or m == n for m, n in sizes):
+    sizes = last_sizes(x.shape, y.shape)
+    if not all(m == n or m == 1 or n == 1 for m, n in sizes):  # equal open sizes stay open
         raise InvalidArgument(
             f"[{name}] points: got shapes {tuple(x.shape)} and {tuple(y.shape)}, expected shapes "
             "that can be broadcast"

@@ -148,7 +148,7 @@ class HyperbolicContrastiveLoss(_Loss):
     def _distances(self, x: Tensor, y: Tensor) -> Tensor:
         if x.ndim > 2 and is_portable():  # a loop would fix the batch size
             dtype, rim = torch.promote_types(x.dtype, y.dtype), self.manifold._rim
-            rim = rim[dtype is torch.float64] if isinstance(rim, tuple) else rim
+            rim = rim[int(dtype is torch.float64)] if isinstance(rim, tuple) else rim
             return by_formula("dist_matrix", rim, self.manifold._curvature(), (x, y)).to(dtype)
         if x.ndim > 2:
             return torch.stack([self._distances(a, b) for a, b in zip(x, y, strict=True)])
