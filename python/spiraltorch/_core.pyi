@@ -3212,7 +3212,7 @@ class Linear(Module):
 
 class Sequential(Module):
     """
-    Layers one after the other. A layer is a module, or a function of a tensor.
+    Runs `layers`, and any `more`, in order. A layer is a module, or a function of a tensor.
     """
 
     def __init__(self, layers: Iterable[spiraltorch.typing.Layer] | spiraltorch.typing.Layer = (), *more: spiraltorch.typing.Layer) -> None: ...
@@ -5551,7 +5551,7 @@ def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEn
 
 def from_arrow(source: spiraltorch.typing.SupportsArrowStream | spiraltorch.typing.AnyPath | Callable[[], Any] | Any, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns) -> DataLoader:
     """
-    Columns by name or index: numbers, bool, or lists of equal length. The source is any object with __arrow_c_stream__, the path of a Parquet file or folder, a ParquetFile, Dataset or Scanner of pyarrow, a LazyFrame, or a function that returns one of these or record batches. Each epoch opens a new stream, of unknown length.
+    `inputs` and `targets` are columns, by name or index, of numbers, bool, or lists of equal length. The source is any object with __arrow_c_stream__, the path of a Parquet file or folder, a ParquetFile, Dataset or Scanner of pyarrow, a LazyFrame, or a function that returns one of these or record batches. Each epoch opens a new stream, of unknown length.
     """
 
 class EncodedColumn:
