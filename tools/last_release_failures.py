@@ -16,6 +16,10 @@ NEW_WARNINGS = {
     "test_hierarchy_names.py::test_an_update_keeps_the_names_*": r"fit. the hierarchy lacks",
 }
 
+Errors = tuple[type[BaseException], ...]
+FAILED_ASSERTIONS: Errors = AssertionError, pytest.fail.Exception  # the latter of `pytest.raises`
+LACKING_ENTRIES: Errors = KeyError, TypeError
+
 NEW_NAMES = "inventory of names: its table lacks the new ones"
 DEFAULT_STEP = (
     "corrected result: the default step depended on the loss's type and the layers' order"
@@ -70,9 +74,7 @@ def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
                 item.add_marker(pytest.mark.filterwarnings(f"ignore:{message}"))
         for tests, reason in FAILURES.items():
             if fnmatchcase(name, tests):
-                failures = AssertionError, pytest.fail.Exception  # the latter of `pytest.raises`
-                lacks = (KeyError, TypeError) if reason == NEW_NAMES else ()
-                raises = *failures, *lacks
+                raises = FAILED_ASSERTIONS + (LACKING_ENTRIES if reason == NEW_NAMES else ())
                 item.add_marker(pytest.mark.xfail(reason=reason, raises=raises, strict=True))
 
 
