@@ -22,7 +22,7 @@ with_pytorch() {
 
 # run_tests ARGUMENT...: with $python. Old libraries warn of their own future.
 run_tests() {
-  "$python" -m pytest -q -n "$(nproc)" --dist loadgroup -W ignore::FutureWarning "$@" "${pytest_arguments[@]}" || failed=1
+  "$python" -m pytest -q -rsf -n "$(nproc)" --dist loadgroup -W ignore::FutureWarning "$@" "${pytest_arguments[@]}" || failed=1
 }
 
 # The layers, traces and torch.func. The tests that compile or export skip themselves.

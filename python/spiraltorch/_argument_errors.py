@@ -20,7 +20,6 @@ _OPEN = re.compile(r"\btyping\.|\babc\.(?!Sequence)|\bobject\b|^$")
 # What to write for keywords that other libraries' functions of these names have.
 _INSTEAD = {
     ("topk", "largest"): "For the smallest values, call bottomk",
-    ("topk", "dim"): "It selects along each row; for columns, transpose the tensor",
 }
 
 

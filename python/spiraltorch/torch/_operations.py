@@ -71,7 +71,12 @@ def _remember(key: tuple[Any, ...], given: tuple[Any, ...]) -> None:
     if layout := layout_of(name, rim is None, *(x.shape for x in given)):
         if len(_kernel_calls) >= _MOST_KERNEL_CALLS:
             _kernel_calls.clear()
-        _kernel_calls[key] = rim[0] if isinstance(rim, tuple) else rim, layout
+        _kernel_calls[key] = rim_for(rim, is_double=False), layout
+
+
+def rim_for(rim: Rim, is_double: bool) -> float | None:
+    """Of a rim that depends on the type, that for float32 or for float64."""
+    return rim[int(is_double)] if isinstance(rim, tuple) else rim  # PyTorch 2.9 compiles no bool
 
 
 def _check_and_operate(
@@ -88,7 +93,7 @@ def _check_and_operate(
                 f"[{name}] operands: got tensors on {given[0].device} and {x.device}, expected "
                 "one device"
             )
-    rim, is_cuda = rim[int(is_double)] if isinstance(rim, tuple) else rim, operands[0].is_cuda
+    rim, is_cuda = rim_for(rim, is_double), operands[0].is_cuda
     dtype = torch.float64 if is_double else torch.float32
     if is_portable():
         if not torch.jit.is_tracing():  # there sizes are tensors

@@ -16,6 +16,7 @@ from .._elementary import sinh
 from .._formulas import Ball
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._modes import is_portable
+from .._operations import rim_for
 from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size, kappa_of
 from ._logits import LOGITS, logits_of, sines
@@ -77,8 +78,8 @@ def _ball_point(distances: Tensor, rim: float) -> Tensor:
 
 def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
     """The norm at curvature −1 to which this ball clips its points."""
-    rim: Any = ball._step_rim()
-    return float(rim[int(dtype is torch.float64)] if isinstance(rim, tuple) else rim)
+    rim: Any = rim_for(ball._step_rim(), dtype is torch.float64)
+    return float(rim)
 
 
 def on_unit_hyperboloid(

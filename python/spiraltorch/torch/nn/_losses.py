@@ -15,6 +15,7 @@ from ..._core import InvalidArgument
 from .._formulas import LEAST_NORM, by_formula
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._modes import is_exporting, is_portable
+from .._operations import rim_for
 from ._hyperplanes import on_unit_hyperboloid
 from ._layer import Layer, check_broadcast, checked_positive
 from ._points import dot, norm, times
@@ -147,8 +148,8 @@ class HyperbolicContrastiveLoss(_Loss):
 
     def _distances(self, x: Tensor, y: Tensor) -> Tensor:
         if x.ndim > 2 and is_portable():  # a loop would fix the batch size
-            dtype, rim = torch.promote_types(x.dtype, y.dtype), self.manifold._rim
-            rim = rim[int(dtype is torch.float64)] if isinstance(rim, tuple) else rim
+            dtype = torch.promote_types(x.dtype, y.dtype)
+            rim = rim_for(self.manifold._rim, dtype is torch.float64)
             return by_formula("dist_matrix", rim, self.manifold._curvature(), (x, y)).to(dtype)
         if x.ndim > 2:
             return torch.stack([self._distances(a, b) for a, b in zip(x, y, strict=True)])
