@@ -15,6 +15,7 @@ dist=$PWD/build/dist
 pythons=(3.10 3.11 3.12 3.13 3.14 3.15)
 rm -rf "$out/scratch"
 mkdir -p "$out/scratch"
+rm -f "$dist"/*-linux_*.whl # the development build's wheel, which an installer may prefer to a manylinux one
 
 # The job of every user, in an empty folder: "job PYTHON..." runs that Python.
 cat >"$out/job.sh" <<'JOB'
