@@ -13,7 +13,7 @@ from .._core import Unsupported, _torch_step  # type: ignore[attr-defined]
 from ._curvature import CurvatureParameter, constant
 from ._native import dense, gpu_of
 from ._operands import checked
-from ._operations import operate
+from ._operations import operate, rim_for
 from ._parameters import ManifoldParameter
 
 Group = dict[str, Any]
@@ -148,7 +148,7 @@ def _step_in_one_launch(
     curvature, lr = constant(manifold._curvature()), constant(group["lr"])
     if curvature is None or lr is None:
         return False
-    rim, decay = rim[0] if isinstance(rim, tuple) else rim, group["weight_decay"]
+    rim, decay = rim_for(rim, is_double=False), group["weight_decay"]
     _torch_step(gpu_of(x), rim, curvature, dense(gradient), changed, lr, decay, *rule)
     torch.autograd.graph.increment_version(x)
     return True
