@@ -34,9 +34,11 @@ for source in $(grep -l '^// Expected output' examples/cpp/*.cpp); do
 done
 build/examples/table examples/pets.csv kind >build/log || failed=1
 
+workers=$(nproc) # first, because nproc follows OMP_NUM_THREADS
+
 # old_tests PYTHON ARGUMENT...
 old_tests() {
-  "$1" -m pytest -q -rfEx -n "$(nproc)" --dist loadgroup -p last_release_failures "${@:2}" || failed=1
+  "$1" -m pytest -q -rfEx -n "$workers" --dist loadgroup -p last_release_failures "${@:2}" || failed=1
 }
 mkdir build/plugin && cp "$here/tools/last_release_failures.py" build/plugin
 export PYTHONPATH=$old/build/plugin

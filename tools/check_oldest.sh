@@ -6,6 +6,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh
 . tools/setup.sh
 
+workers=$(nproc) # first, because nproc follows OMP_NUM_THREADS
 export OMP_NUM_THREADS=1 PIP_ROOT_USER_ACTION=ignore # the environments are ours alone
 pytest_arguments=("$@")
 failed=0
@@ -22,7 +23,7 @@ with_pytorch() {
 
 # run_tests ARGUMENT...: with $python. Old libraries warn of their own future.
 run_tests() {
-  "$python" -m pytest -q -rsf -n "$(nproc)" --dist loadgroup -W ignore::FutureWarning "$@" "${pytest_arguments[@]}" || failed=1
+  "$python" -m pytest -q -rsf -n "$workers" --dist loadgroup -W ignore::FutureWarning "$@" "${pytest_arguments[@]}" || failed=1
 }
 
 # The layers, traces and torch.func. The tests that compile or export skip themselves.
