@@ -107,8 +107,8 @@ std::string told(const std::string& bytes, std::size_t piece) {
 }
 
 void check(const Hierarchy& h) {
-  // Where all nodes are in one cycle, merging leaves one.
-  demand(h.len() == 1 || (h.len() >= 2 && !h.edges().empty()), "no nodes or edges");
+  // Where every edge is in a cycle, merging leaves nodes without any edge.
+  demand(h.len() >= 1, "no nodes");
   for (std::int32_t i = 0; i < h.len(); ++i) {
     const std::string& name = h.nodes()[static_cast<std::size_t>(i)];
     demand(!name.empty() && !find_invalid_utf8(name), "a bad name");
@@ -193,6 +193,7 @@ bool reads(std::string_view input) {
   std::optional<Hierarchy> h;
   try {
     h = read_by(static_cast<std::uint8_t>(input[0]), std::string(input.substr(1)));
+    demand(!h->edges().empty(), "a reader that returns no edge");
     check(*h);
     if (h->len() < 200) use(*h);
   } catch (const Error& e) {
@@ -236,6 +237,7 @@ std::vector<std::string> good_inputs() {
     out.push_back(static_cast<char>(reader) + bytes);
     out.push_back(static_cast<char>(reader + 26 * kReaders) + bytes);  // in pieces of three bytes
   };
+  add(any_form, "digraph { a -> b -> a; c }");  // its closure has two nodes and no edge
   // The same two edges in one raw block of zstd, and by Python's lzma.
   const std::string zstd =
       "\x28\xB5\x2F\xFD\x20\x16\xB1" + std::string(2, '\0') + "dog\tmammal\ncat\tmammal\n";
