@@ -106,9 +106,9 @@ std::string told(const std::string& bytes, std::size_t piece) {
   return out;
 }
 
-void check(const Hierarchy& h) {
+void check(const Hierarchy& h, bool cycles_merged = false) {
   // Where every edge is in a cycle, merging leaves nodes without any edge.
-  demand(h.len() >= 1, "no nodes");
+  demand(h.len() >= 1 && (cycles_merged || !h.edges().empty()), "no nodes or edges");
   for (std::int32_t i = 0; i < h.len(); ++i) {
     const std::string& name = h.nodes()[static_cast<std::size_t>(i)];
     demand(!name.empty() && !find_invalid_utf8(name), "a bad name");
@@ -151,7 +151,7 @@ void use(const Hierarchy& h) {
   (void)h.leaves();
   (void)h.subtree(h.nodes()[static_cast<std::size_t>(h.edges()[0].parent)]);
   const Hierarchy closed = h.closure(CyclePolicy::collapse);
-  check(closed);
+  check(closed, /*cycles_merged=*/closed.len() < h.len());
   demand(ancestors_of("fuzz", closed).ids.size() == closed.edges().size(), "an open closure");
   const auto [train, test] = closed.split(0.5, 1);
   demand(train.edges().size() + test.edges().size() == closed.edges().size(), "a bad split");
@@ -193,7 +193,6 @@ bool reads(std::string_view input) {
   std::optional<Hierarchy> h;
   try {
     h = read_by(static_cast<std::uint8_t>(input[0]), std::string(input.substr(1)));
-    demand(!h->edges().empty(), "a reader that returns no edge");
     check(*h);
     if (h->len() < 200) use(*h);
   } catch (const Error& e) {
