@@ -43,7 +43,7 @@ jobs:
           init-shell: none
       - run: git config --global --add safe.directory "$PWD"
       - if: github.ref_type == 'tag'
-        name: The tag is the version, and the code is within its budgets
+        name: The tag is the version, and the toolkit is within its budget
         run: |
           grep -qF "project(spiraltorch VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
           apt-get install -y --no-install-recommends python3

@@ -78,36 +78,35 @@ def test_warnings_are_errors_in_ci_alone(root, tmp_path, is_ci):
     assert "export SPIRALTORCH_TEST_ALL=1" in (root / ".ci" / "run").read_text()
 
 
-def test_the_line_budget_counts_the_library_without_its_stubs(check):
-    budget = check.LINE_BUDGET
-    texts = {"src/a.cpp": budget - 9_000, "include/b.hpp": 8_000, "python/c.py": 1_000}
+def test_the_size_counts_the_library_without_its_stubs(check):
+    texts = {"src/a.cpp": 500, "include/b.hpp": 80, "python/c.py": 1}
     texts |= {"python/spiraltorch/_core.pyi": 6_000, "tests/d.py": 9_000}
     texts = {pathlib.Path(name): "x\n" * lines for name, lines in texts.items()}
-    assert list(check.over_budget(texts)) == []
-    (finding,) = check.over_budget(texts | {pathlib.Path("src/e.wgsl"): "x\n"})
-    assert f"{budget + 1:,} lines" in finding
+    assert check.code_size(texts) == (581, 0)
 
 
-def test_the_line_budgets_hold_only_a_release(check, tmp_path, monkeypatch, capsys):
+def test_the_toolkits_budget_holds_only_a_release(check, tmp_path, monkeypatch, capsys):
     subprocess.run(["git", "init", "-q", tmp_path], check=True)
-    (tmp_path / "python").mkdir()
-    (tmp_path / "python" / "a.py").write_text("x\n" * 3)
+    for layer, lines in ("view", 3), ("nn", 5):
+        (tmp_path / "src" / layer).mkdir(parents=True)
+        (tmp_path / "src" / layer / "a.js").write_text("x\n" * lines)
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(check, "LINE_BUDGET", 2)
+    monkeypatch.setattr(check, "TOOLKIT_BUDGET", 2)
     monkeypatch.setattr(sys, "argv", ["check_tree.py"])
     assert not check.main()
     monkeypatch.setattr(sys, "argv", ["check_tree.py", "--release"])
     assert check.main()
     assert "3 lines of code together, budget 2" in capsys.readouterr().out
+    monkeypatch.setattr(check, "TOOLKIT_BUDGET", 3)
+    assert not check.main()
+    assert "8 lines of code, 3 of them in the toolkit" in capsys.readouterr().out
 
 
-def test_the_toolkit_has_its_own_budget(check, root):
-    texts = {"src/embed/a.cpp": check.TOOLKIT_BUDGET - 5, "include/spiraltorch/serve/b.hpp": 5}
+def test_the_toolkit_is_its_layers_and_io(check, root):
+    texts = {"src/embed/a.cpp": 1, "include/spiraltorch/serve/b.hpp": 2, "src/view/c.js": 4}
+    texts |= {"src/io/c.cpp": 8, "src/nn/c.cpp": 16}
     texts = {pathlib.Path(name): "x\n" * lines for name, lines in texts.items()}
-    assert list(check.over_budget(texts | {pathlib.Path("src/nn/c.cpp"): "x\n"})) == []
-    (finding,) = check.over_budget(texts | {pathlib.Path("src/view/c.js"): "x\n"})
-    assert f"toolkit's layers: {check.TOOLKIT_BUDGET + 1:,} lines" in finding
-    assert list(check.over_budget(texts | {pathlib.Path("src/io/c.cpp"): "x\n"})) == [finding]
+    assert check.code_size(texts) == (31, 15)
     assert f"spiraltorch_toolkit_layers {check.TOOLKIT})" in (root / "CMakeLists.txt").read_text()
 
 

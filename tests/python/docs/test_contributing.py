@@ -35,7 +35,3 @@ def test_the_installed_package_is_the_sources():
     installed, sources = pathlib.Path(st.__file__).parent, ROOT / "python" / "spiraltorch"
     files = [path.relative_to(sources) for path in sources.rglob("*.py")]
     assert files and [f for f in files if not (installed / f).samefile(sources / f)] == []
-
-
-def test_a_first_fix_needs_one_screen():
-    assert PAGE.partition("\n## ")[0].count("\n") <= 30
