@@ -3,8 +3,9 @@
     python bench/bench_default_step.py [FOLDER]
 
 FOLDER has the tables of R's package mlbench (Leisch and Dimitriadou), by default where Debian's
-r-cran-mlbench puts them. It needs scikit-learn, pandas and rdata. Columns and regression targets
-are standardised. A score is the held-out accuracy or R² after 20 epochs, as a mean of three seeds.
+r-cran-mlbench puts them. It needs scikit-learn, pandas and rdata. Columns are standardised. So are
+the regressions' targets, which a second table leaves raw and multiplies by 1,000. A score is the
+held-out accuracy or R² after 20 epochs, as a mean of three seeds.
 """
 
 import pathlib
@@ -22,16 +23,26 @@ from spiraltorch import nn
 
 Array = np.typing.NDArray[np.float32]
 MOST_ROWS, HIDDEN, EPOCHS, SEEDS = 1600, 16, 20, range(3)
-# The target of each table. The rule of the default step was chosen on the first half of each kind.
+# The file and the target of each table. The default step was chosen on those with an asterisk.
 CLASSIFICATION = {
-    "LetterRecognition": "lettr",
-    "Satellite": "classes",
-    "Vehicle": "Class",
-    "Vowel": "Class",
-    "DNA": "Class",
-    "PimaIndiansDiabetes": "diabetes",
+    "Letter Recognition*": ("LetterRecognition", "lettr"),
+    "Satellite*": ("Satellite", "classes"),
+    "Vehicle*": ("Vehicle", "Class"),
+    "Glass*": ("Glass", "Type"),
+    "Vowel": ("Vowel", "Class"),
+    "DNA": ("DNA", "Class"),
+    "Pima": ("PimaIndiansDiabetes", "diabetes"),
+    "Sonar": ("Sonar", "Class"),
+    "Ionosphere": ("Ionosphere", "Class"),
 }
-REGRESSION = {"BostonHousing": "medv", "diabetes": "target", "Ozone": "V4", "Servo": "Class"}
+REGRESSION = {
+    "Boston housing*": ("BostonHousing", "medv"),
+    "Boston crime*": ("BostonHousing", "crim"),
+    "diabetes*": ("diabetes", "target"),
+    "Ozone": ("Ozone", "V4"),
+    "Servo": ("Servo", "Class"),
+    "Pima insulin": ("PimaIndiansDiabetes2", "insulin"),
+}
 
 
 class OnLoops(nn.Module):
@@ -88,11 +99,11 @@ MODELS: dict[str, Callable[[int, int], list[nn.Module]]] = {
 
 def read_table(folder: pathlib.Path, name: str) -> tuple[Array, Array]:
     """Returns shuffled rows with standardised columns, and their classes or numbers."""
-    if name == "diabetes":
+    file, target = (CLASSIFICATION | REGRESSION)[name]
+    if file == "diabetes":
         frame = load_diabetes(as_frame=True).frame
     else:
-        frame = rdata.read_rda(folder / f"{name}.rda", default_encoding="ascii")[name]
-    target = (CLASSIFICATION | REGRESSION)[name]
+        frame = rdata.read_rda(folder / f"{file}.rda", default_encoding="ascii")[file]
     frame = frame.dropna(subset=target).sample(frac=1, random_state=0)[:MOST_ROWS]
     y = frame.pop(target)
     x = pd.get_dummies(frame, drop_first=True).astype(float)
@@ -106,24 +117,37 @@ def held_out_score(found: Array, y: Array) -> float:
     return float(1 - np.mean((found[:, 0] - y) ** 2) / y.var())
 
 
-def score(name: str, x: Array, y: Array, outputs: int, seed: int, with_adam: bool) -> float:
-    """Returns -inf if training diverges."""
+def score(name: str, x: Array, y: Array, outputs: int, seed: int, way: str) -> float:
+    """Trains by "Adam", by the "trainer" or in an "own loop". Returns -inf if that diverges."""
     session, n = st.SpiralSession(device="cpu", seed=seed), len(y) * 3 // 4
     model = nn.Sequential(MODELS[name](x.shape[1], outputs))
-    if with_adam:
+    if way == "Adam":
         trainer = session.trainer(st.optim.RiemannianAdam(model.parameters()))
     else:
         session.prepare_module(model)
         trainer = session.trainer()
-    batches = st.dataset.from_tensors(x[:n], y[:n]).shuffle(seed).batched(32)
+
+    # The batch norm needs two rows in the last batch.
+    rows = n - (n % 32 == 1)
+    batches = st.dataset.from_tensors(x[:rows], y[:rows]).shuffle(seed).batched(32)
     loss = nn.CrossEntropy() if outputs > 1 else nn.MeanSquaredError()
     with warnings.catch_warnings():
         warnings.filterwarnings("error", ".*diverges")
         try:
-            trainer.fit(model, loss, batches, EPOCHS, progress=False)
+            if way != "own loop":
+                trainer.fit(model, loss, batches, EPOCHS, progress=False)
+            for _ in range(EPOCHS if way == "own loop" else 0):
+                for inputs, targets in batches:
+                    loss(model(inputs), targets).backward()
+                    trainer.apply_step(model)
         except (st.Error, Warning):
             return -np.inf
     return held_out_score(np.asarray(st.predict(model, x[n:]).outputs), y[n:])
+
+
+def scores(x: Array, y: Array, outputs: int, way: str) -> np.typing.NDArray[np.float64]:
+    """Returns a row for each model, and a column for each seed."""
+    return np.array([[score(name, x, y, outputs, seed, way) for seed in SEEDS] for name in MODELS])
 
 
 def compare(table: str, x: Array, y: Array) -> None:
@@ -132,22 +156,31 @@ def compare(table: str, x: Array, y: Array) -> None:
     y = (y - y.mean()) / y.std() if outputs == 1 else y
     usual = [y[:n].mean()] if outputs == 1 else np.bincount(y[:n].astype(int)).tolist()
     baseline = held_out_score(np.tile(usual, (len(y) - n, 1)), y[n:])
-    tapes, adam = (
-        np.array([[score(name, x, y, outputs, seed, flag) for seed in SEEDS] for name in MODELS])
-        for flag in (False, True)
-    )
+    adam, tapes, own = (scores(x, y, outputs, way) for way in ("Adam", "trainer", "own loop"))
     lead = tapes.mean(axis=1) - adam.mean(axis=1)
     print(
-        f"| {table} | {baseline:.2f} | {adam.mean():.2f} | {tapes.mean():.2f} "
-        f"| {lead.min():+.3f}, {list(MODELS)[lead.argmin()]} | {np.isinf(tapes).sum()} |",
+        f"| {table} | {baseline:.2f} | {adam.mean():.2f} | {tapes.mean():.2f} | {own.mean():.2f} "
+        f"| {lead.min():+.3f}, {list(MODELS)[lead.argmin()]} | {np.isinf([tapes, own]).sum()} |",
         flush=True,
     )
+
+
+def compare_scales(table: str, x: Array, y: Array) -> None:
+    """Prints the means of the models with a hyperbolic head, and of the last, which has none."""
+    found = [scores(x, y * scale, 1, "trainer") for scale in (1, 1000)]
+    cells = [f"{part.mean():.2f}" for each in found for part in (each[:-1], each[-1])]
+    print(f"| {table} | {' | '.join(cells)} | {np.isinf(found).sum()} |", flush=True)
 
 
 if __name__ == "__main__":
     st.set_num_threads(1)
     tables = pathlib.Path(*sys.argv[1:] or ["/usr/lib/R/site-library/mlbench/data"])
-    print("| table | majority or mean | Adam | tapes | tapes less Adam, at worst | diverged |")
-    print("|---|--:|--:|--:|---|--:|")
+    print("| table | majority or mean | Adam | tapes | own loop | less Adam, at worst | diverged |")
+    print("|---|--:|--:|--:|--:|---|--:|")
     for title in CLASSIFICATION | REGRESSION:
         compare(title, *read_table(tables, title))
+
+    print("\n| raw targets | hyperbolic head | `Linear` last | × 1,000 | `Linear` last | diverged |")
+    print("|---|--:|--:|--:|--:|--:|")
+    for title in REGRESSION:
+        compare_scales(title, *read_table(tables, title))

@@ -35,7 +35,6 @@ _WITH_BALLS = (_core.HyperbolicGraphConv, _core.HyperbolicGraphAttention)
 _REASONS = {
     "Communicator": "it belongs to this process: each rank gets its own from dist.init()",
     "DataIterator": "an epoch that is under way can't leave its process: iterate the loader there",
-    "Hypergrad": "a tape belongs to a parameter: attach a new one to the copy",
     "KVCache": "a cache belongs to one module: fill a new one from the text",
     "ModuleTrainer": "trainer.checkpoint(path) saves a training run, and resume(path) continues it",
     "PathReport": "keep its text, report.json()",

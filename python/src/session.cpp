@@ -3,6 +3,7 @@
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/session/spiral_session.hpp>
+#include <tuple>
 #include <vector>
 
 #include "arrays.hpp"
@@ -75,6 +76,21 @@ LazyBarycenter session_barycenter(const SpiralSession& s, GivenTensors densities
       progress);
 }
 
+// The members of `SessionOptions`, in their order.
+using BuilderState =
+    std::tuple<std::string, double, double, double, double, double, std::optional<st::OpenTopos>,
+               std::optional<Tensor>, std::optional<std::uint64_t>, bool>;
+
+BuilderState builder_state(const Builder& builder) {
+  const st::SessionOptions& o = builder.options();
+  return {o.device, o.curvature, o.hyper_learning_rate, o.fallback_learning_rate, o.entropy_weight,
+          o.beta_j, o.topos, o.coupling, o.seed, o.strict};
+}
+
+void set_builder_state(Builder& self, const BuilderState& state) {
+  new (&self) Builder(std::apply([](const auto&... all) { return st::SessionOptions{all...}; }, state));
+}
+
 void bind_builder(nb::module_& m) {
   constexpr auto kSelf = nb::rv_policy::none;
   nb::class_<Builder>(m, "SpiralSessionBuilder",
@@ -104,6 +120,8 @@ void bind_builder(nb::module_& m) {
            "max_volume"_a, kSelf, "The guard of tapes and traces, by its limits.")
       .def("topos_guard", &Builder::topos_guard, "topos"_a, kSelf, "The guard of tapes and traces.")
       .def("clear_topos", &Builder::clear_topos, kSelf, "No guard.")
+      .def("__getstate__", builder_state)
+      .def("__setstate__", set_builder_state)
       .def("build", &Builder::build, "Checks everything and makes the session.");
 }
 
@@ -146,7 +164,7 @@ void bind_training(nb::class_<SpiralSession>& c) {
       nb::sig("def prepare_module(self, module: spiraltorch.typing.AnyModule) -> "
               "spiraltorch.typing.AnyModule"),
       "Moves the parameters to the session's device and gives each a fresh tape; returns the "
-      "module.");
+      "module. Warns of each layer whose fixed curvature is not the session's.");
   c.def(
       "train_epoch",
       [](const SpiralSession& s, st::ModuleTrainer& trainer, const st::nn::ModulePtr& module,

@@ -118,6 +118,31 @@ void bind_facts(nb::class_<ModuleTrainer>& c) {
   c.def("__repr__", &ModuleTrainer::repr);
 }
 
+constexpr const char* kApplyStepDoc =
+    R"(Updates a module in a loop of your own, after one or more calls of `backward`.
+
+It clips or bounds the gradients, applies them and clears them, as after a batch of
+`train_epoch`. Several ranks all call it, and apply the mean of their gradients. Call a
+scheduler's `step` yourself.
+
+Parameters
+----------
+module : Module
+    The module whose parameters have the gradients.
+
+Returns
+-------
+float
+    The norm of all gradients, before clipping.
+
+Examples
+--------
+>>> session = SpiralSession(device="cpu")
+>>> model, trainer = session.prepare_module(PoincareMLR(2, 3)), session.trainer()
+>>> CrossEntropy()(model([[0.1, 0.2]]), [[2]]).backward()
+>>> trainer.apply_step(model) > 0
+True)";
+
 void bind_trainer(nb::module_& m) {
   nb::class_<ModuleTrainer> c(m, "ModuleTrainer",
                               "Trains modules: epochs, fits, evaluation, checkpoints.",
@@ -129,6 +154,14 @@ void bind_trainer(nb::module_& m) {
   bind_trainer_fit(c);
   c.def("train_epoch", train_epoch, "module"_a, "loss"_a, "batches"_a, "schedule"_a = nb::none(),
         "One pass over a DataLoader's next epoch, or an iterable of (input, target) batches.");
+  c.def(
+      "apply_step",
+      [](ModuleTrainer& self, const st::nn::ModulePtr& module) {
+        const Interruptible interruptible(self, "apply_step");
+        const Unlock unlock;
+        return self.apply_step(module);
+      },
+      "module"_a, kApplyStepDoc);
   c.def(
       "evaluate",
       [](ModuleTrainer& self, const st::nn::ModulePtr& module, GivenLoss loss, GivenBatches batches,

@@ -11,6 +11,8 @@
 [[nodiscard]] std::variant<st::BandWeights, st::BandWeighting> band_weights_of(nb::handle object);
 /// That callable where this schedule alone holds it, for the garbage collector; else null.
 [[nodiscard]] PyObject* function_of(const st::RoundtableSchedule& schedule);
+/// The three numbers or the callable that a schedule was made with.
+[[nodiscard]] nb::object given_weights_of(const st::RoundtableSchedule& schedule);
 /// `by` of a roundtable: "entry" or "row".
 [[nodiscard]] st::BandBy band_by_of(const std::string& by);
 /// A loader, or anything that can be iterated, as batches; TypeError for the rest.

@@ -117,10 +117,26 @@ std::variant<st::BandWeights, st::BandWeighting> band_weights_of(nb::handle obje
   return CalledWeights{keep_alive(nb::borrow(object))};
 }
 
-PyObject* function_of(const st::RoundtableSchedule& schedule) {
+namespace {
+
+const CalledWeights* called_weights_of(const st::RoundtableSchedule& schedule) {
   const auto* weighting = std::get_if<st::BandWeighting>(&schedule.options().weights);
-  const auto* called = weighting == nullptr ? nullptr : weighting->target<CalledWeights>();
+  return weighting == nullptr ? nullptr : weighting->target<CalledWeights>();
+}
+
+}  // namespace
+
+PyObject* function_of(const st::RoundtableSchedule& schedule) {
+  const CalledWeights* called = called_weights_of(schedule);
   return called != nullptr && called->function.use_count() == 1 ? called->function->ptr() : nullptr;
+}
+
+nb::object given_weights_of(const st::RoundtableSchedule& schedule) {
+  if (const CalledWeights* called = called_weights_of(schedule)) {
+    return *called->function;
+  }
+  const auto& fixed = std::get<st::BandWeights>(schedule.options().weights);
+  return nb::make_tuple(fixed[0], fixed[1], fixed[2]);
 }
 
 st::BandBy band_by_of(const std::string& by) {

@@ -1,4 +1,5 @@
 #include <string>
+#include <tuple>
 
 #include "arrays.hpp"
 #include "rank.hpp"
@@ -17,6 +18,8 @@ void construct(RoundtableSchedule* self, std::int64_t rows, std::int64_t cols, s
                                 {top_k, mid_k, bottom_k, here_tolerance, band_weights_of(weights),
                                  device.value_or("auto"), band_by_of(by)});
 }
+
+const char* name_of(st::BandBy by) { return by == st::BandBy::row ? "row" : "entry"; }
 
 int visit_weights(PyObject* self, visitproc visit, void* arg) {
   Py_VISIT(Py_TYPE(self));
@@ -42,6 +45,23 @@ Weights weights_of_schedule(const RoundtableSchedule& s) {
     const st::BandWeights out = function(energy);
     return nb::make_tuple(out[0], out[1], out[2]);
   });
+}
+
+// The constructor's arguments.
+using ScheduleState = std::tuple<std::int64_t, std::int64_t, std::int64_t, std::int64_t,
+                                 std::int64_t, double, Weights, std::string, std::string>;
+
+ScheduleState schedule_state(const RoundtableSchedule& s) {
+  const st::RoundtableOptions& o = s.options();
+  return {s.rows(),         s.cols(),           o.top_k,  o.mid_k,        o.bottom_k,
+          o.here_tolerance, given_weights_of(s), o.device, name_of(o.by)};
+}
+
+void set_schedule_state(RoundtableSchedule& self, const ScheduleState& state) {
+  const auto& [rows, cols, top_k, mid_k, bottom_k, tolerance, weights, device, by] = state;
+  new (&self) RoundtableSchedule(
+      rows, cols,
+      {top_k, mid_k, bottom_k, tolerance, band_weights_of(weights), device, band_by_of(by)});
 }
 
 void bind_energy(nb::module_& m) {
@@ -88,9 +108,7 @@ void bind_roundtable(nb::module_& m) {
   c.def_prop_ro("weights", weights_of_schedule, "(above, here, beneath), or a callable.");
   c.def_prop_ro(
       "by",
-      [](const RoundtableSchedule& s) {
-        return s.options().by == st::BandBy::row ? "row" : "entry";
-      },
+      [](const RoundtableSchedule& s) { return name_of(s.options().by); },
       "What the bands hold: \"entry\" of the gradient, or \"row\" for whole samples.");
   c.def_prop_ro(
       "plans", [](const RoundtableSchedule& s) -> Result<"tuple[RankPlan, RankPlan, RankPlan]"> {
@@ -110,5 +128,7 @@ void bind_roundtable(nb::module_& m) {
       "gradient"_a, "(above, here, beneath) of the gradient's shape; they add up to it exactly.");
   c.def("band_energy", &RoundtableSchedule::band_energy, "gradient"_a, Unlocked(),
         "Sums of |g| over the bands.");
+  c.def("__getstate__", schedule_state);
+  c.def("__setstate__", set_schedule_state);
   c.def("__repr__", &RoundtableSchedule::repr);
 }

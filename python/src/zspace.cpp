@@ -219,6 +219,45 @@ void bind_ngram_encoder(nb::module_& m) {
       });
 }
 
+// Curvature, rim (1 on the hyperboloid), base rate, rate, guard, gradient, whether that is steep,
+// and the stages of each target.
+using TapeState = std::tuple<double, double, double, double, st::OpenTopos, st::Tensor, bool,
+                             std::vector<std::vector<st::Tensor>>>;
+
+TapeState tape_state(const st::Hypergrad& given) {
+  const st::Hypergrad tape = given;  // whose gradient of few rows stays one
+  return {tape.curvature(), st::rim_of(tape.manifold()), tape.base_rate(), tape.learning_rate(),
+          tape.topos(), tape.buffer().to(st::DeviceId{}).clone(), tape.is_steep(), tape.targets()};
+}
+
+void set_tape_state(st::Hypergrad& self, const TapeState& state) {
+  const auto& [curvature, rim, base_rate, rate, topos, gradient, is_steep, targets] = state;
+  const auto [rows, cols] = gradient.shape();
+  st::Hypergrad tape = curvature == 0.0 ? st::Hypergrad::euclidean(1.0, rows, cols, topos)
+                                        : st::Hypergrad(curvature, 1.0, rows, cols, topos);
+  if (curvature != 0.0) {
+    rim == 1.0 ? tape.set_hyperboloid(st::Lorentz(curvature))
+               : tape.set_ball(st::PoincareBall(curvature, rim));
+  }
+  tape.schedule_rate(base_rate, rate);
+
+  // A tape without a gradient follows the first one to its device.
+  if (gradient.abs().max().item() != 0) {
+    tape.accumulate_wave(gradient);
+  }
+  if (is_steep) {
+    tape.mark_steep();
+  }
+  for (const std::vector<st::Tensor>& densities : targets) {
+    std::vector<st::BarycenterIntermediate> stages(densities.size());
+    for (std::size_t i = 0; i < stages.size(); ++i) {
+      stages[i].density = densities[i];
+    }
+    tape.accumulate_barycenter_path(stages);
+  }
+  new (&self) st::Hypergrad(std::move(tape));
+}
+
 void bind_tape(nb::module_& m) {
   using st::Hypergrad;
   nb::class_<Hypergrad>(m, "Hypergrad",
@@ -269,7 +308,13 @@ void bind_tape(nb::module_& m) {
       .def("apply", &Hypergrad::apply, "weights"_a,
            "Takes a Riemannian gradient step of the weights in place, then one step towards all "
            "targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of "
-           "the way to their mean. Empties the buffer and drops the targets.")
+           "the way to their mean. Empties the buffer and drops the targets. The step is never "
+           "bounded: to train a model in your own loop, call `ModuleTrainer.apply_step`.")
+      .def("__getstate__", tape_state)
+      .def("__setstate__", set_tape_state)
+      .def("__copy__", [](const Hypergrad& tape) { return tape; })
+      .def(
+          "__deepcopy__", [](const Hypergrad& tape, GivenMemo) { return tape; }, "memo"_a)
       .def("__repr__", &Hypergrad::repr);
 }
 

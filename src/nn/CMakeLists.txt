@@ -2,7 +2,7 @@ set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/nn)
 target_sources(spiraltorch
   PRIVATE activation.cpp doubtful.cpp embedding.cpp entry_loss.cpp hyperbolic.cpp
           hyperbolic_loss.cpp init.cpp learnable_ball.cpp linear.cpp loss.cpp loss_parts.cpp module.cpp
-          parameter.cpp regularise.cpp hyperbolic_use.cpp
+          parameter.cpp regularise.cpp curvatures.cpp
           sequence.cpp sequential.cpp state_file.cpp transformer.cpp zspace_projector.cpp
           entailment_cones.cpp graph.cpp graph_hyperbolic.cpp hyperplanes.cpp learnable_lorentz.cpp lorentz.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include

@@ -2,7 +2,6 @@
 // curvature costs one change of units on the way in and one on the way out.
 #include <utility>
 
-#include "nn/hyperbolic_use.hpp"
 #include "nn/init.hpp"
 #include "ops/sparse_composed.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -10,6 +9,7 @@
 #include "spiraltorch/geometry/layers.hpp"
 #include "spiraltorch/nn/graph.hpp"
 #include "spiraltorch/nn/regularise.hpp"
+#include "tensor/steep_gradients.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -86,7 +86,6 @@ Tensor HyperbolicGraphLayer::propagate_sparse(const SparseMatrix& input,
 
 Tensor HyperbolicGraphLayer::transform(const Tensor& input, const Tensor* matrix,
                                        const SparseMatrix& adjacency) const {
-  ++hyperbolic_passes();
   const BallUnits from(ball_);
   const PoincareBall unit = from.unit();
 
@@ -103,9 +102,9 @@ Tensor HyperbolicGraphLayer::transform(const Tensor& input, const Tensor* matrix
   // Aggregate and activate in the tangent space at the origin, which all balls share.
   Tensor tangent = aggregate(unit, h, adjacency);
   if (options_.relu) tangent = tangent.relu();
-  if (!options_.output_ball) return from.from_unit(unit.expmap0(tangent));
+  if (!options_.output_ball) return detail::marked_steep(from.from_unit(unit.expmap0(tangent)));
   const BallUnits to(*options_.output_ball);
-  return to.from_unit(to.unit().expmap0(to.to_unit(from.from_unit(tangent))));
+  return detail::marked_steep(to.from_unit(to.unit().expmap0(to.to_unit(from.from_unit(tangent)))));
 }
 
 std::string HyperbolicGraphLayer::repr() const {

@@ -4,7 +4,6 @@
 #include <cmath>
 #include <utility>
 
-#include "nn/hyperbolic_use.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -17,6 +16,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
+#include "tensor/steep_gradients.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -66,10 +66,9 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
 }
 
 Tensor PoincareLinear::forward(const Tensor& input) {
-  ++hyperbolic_passes();
   check_columns("PoincareLinear", input, weight_.rows());
   check_same_device("PoincareLinear", {&input, &weight_});
-  return geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr);
+  return detail::marked_steep(geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr));
 }
 
 std::vector<Parameter*> PoincareLinear::kept_parameters() {
@@ -95,11 +94,10 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
 }
 
 Tensor PoincareMLR::forward(const Tensor& input) {
-  ++hyperbolic_passes();
   check_columns("PoincareMLR", input, weight_.rows());
   check_same_device("PoincareMLR", {&input, &weight_});
   const Tensor logits = geometry::hyperplane_logits(ball_, input, weight_, offset_);
-  return options_.logit_scale == 1.0 ? logits : logits * options_.logit_scale;
+  return detail::marked_steep(options_.logit_scale == 1.0 ? logits : logits * options_.logit_scale);
 }
 
 std::string PoincareMLR::repr() const {
@@ -122,17 +120,16 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
 }
 
 Tensor PoincareFC::forward(const Tensor& input) {
-  ++hyperbolic_passes();
   check_columns("PoincareFC", input, weight_.rows());
   check_same_device("PoincareFC", {&input, &weight_});
   const double radius = ball_.radius();
   const Tensor planes = offset_ * (2.0 / radius);
   // A GPU would have to wait for this test, and its kernel is quick.
   if (!input.device().is_cpu() || !(planes.detach().abs().max().item() <= kNearPlanes)) {
-    return point_at(geometry::hyperplane_logits(ball_, input, weight_, offset_) / radius, ball_);
+    return detail::marked_steep(point_at(geometry::hyperplane_logits(ball_, input, weight_, offset_) / radius, ball_));
   }
   const Tensor points = ball_.to_lorentz(input) / radius;
-  return point_at(hyperplane_distances(points, weight_, planes) * 2.0, ball_);
+  return detail::marked_steep(point_at(hyperplane_distances(points, weight_, planes) * 2.0, ball_));
 }
 
 std::string PoincareFC::repr() const {
@@ -173,7 +170,6 @@ void PoincareBatchNorm::follow(const Tensor& mean, const Tensor& variance) const
 }
 
 Tensor PoincareBatchNorm::forward(const Tensor& input) {
-  ++hyperbolic_passes();
   check_columns(kBatchNorm, input, bias_.cols());
   check_same_device(kBatchNorm, {&input, &bias_});
   if (training() && input.rows() < 2) {
@@ -189,7 +185,7 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
   const Tensor eps = Tensor::full(1, 1, options_.eps, {.device = input.device()});
   const Tensor factor = ops::div(weight_, ops::sqrt(ops::add(variance, eps)));
   const Tensor vectors = ball_.parallel_transport(mean, bias_, ball_.logmap(mean, input));
-  return ball_.expmap(bias_, ops::mul(vectors, factor));
+  return detail::marked_steep(ball_.expmap(bias_, ops::mul(vectors, factor)));
 }
 
 std::string PoincareBatchNorm::repr() const {

@@ -2,13 +2,13 @@
 
 #include <utility>
 
-#include "nn/hyperbolic_use.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/linear.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/steep_gradients.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -44,11 +44,10 @@ LorentzLinear::LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, do
 }
 
 Tensor LorentzLinear::forward(const Tensor& input) {
-  ++hyperbolic_passes();
   check_points("LorentzLinear", input, weight_, weight_.rows() - 1);
   const Tensor space =
       ops::linear(hyperboloid_.project(input), weight_, bias_ ? &*bias_ : nullptr, false);
-  return hyperboloid_.project(hyperboloid_.lift(space));
+  return detail::marked_steep(hyperboloid_.project(hyperboloid_.lift(space)));
 }
 
 std::vector<Parameter*> LorentzLinear::kept_parameters() {
@@ -74,11 +73,10 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
 }
 
 Tensor LorentzMLR::forward(const Tensor& input) {
-  ++hyperbolic_passes();
   check_points("LorentzMLR", input, weight_, weight_.rows());
   const double radius = hyperboloid_.radius();
-  return hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *
-         (radius * options_.logit_scale);
+  return detail::marked_steep(hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *
+         (radius * options_.logit_scale));
 }
 
 std::string LorentzMLR::repr() const {

@@ -9,6 +9,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "tensor/steep_gradients.hpp"
 
 namespace spiraltorch::nn {
 
@@ -101,9 +102,17 @@ Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
   leaf.requires_grad_();
   const Tensor output = forward(leaf);
   check_same_shape("backward", "grad_output", grad_output.shape(), output.shape());
-  if (output.requires_grad()) output.backward(grad_output.detach());
+
+  // In a chain of such calls, the tapes learn of a hyperbolic layer as they would in one pass.
+  const std::uint64_t steep_results = detail::steep_results();
+  if (output.requires_grad()) {
+    const bool is_steep = grad_output.impl()->is_steep_gradient;
+    (is_steep ? detail::marked_steep(output) : output).backward(grad_output.detach());
+  }
   const auto gradient = leaf.grad();
-  return gradient ? *gradient : Tensor(input.rows(), input.cols(), {.device = input.device()});
+  Tensor out = gradient ? *gradient : Tensor(input.rows(), input.cols(), {.device = input.device()});
+  out.impl()->is_steep_gradient = detail::steep_results() != steep_results;
+  return out;
 }
 
 std::string Module::repr() const {

@@ -6,6 +6,8 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/leaf_gradients.hpp"
+#include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -19,13 +21,29 @@ class State final : public detail::GradientSink {
 
   // The tape's checks run on a copy, whose buffer is its own.
   [[nodiscard]] Check begin() const override {
-    return [target = tape, next = std::make_shared<Hypergrad>(*tape)](const Tensor& contribution) {
-      next->accumulate_wave(contribution);
+    return [target = tape, next = std::make_shared<Hypergrad>(*tape)](const auto& contribution) {
+      if (contribution.dense) {
+        next->accumulate_wave(*contribution.dense);
+      }
+      if (!contribution.rows.empty()) {
+        detail::TapeRows::accumulate(*next, contribution.rows);
+      }
+      if (contribution.is_steep) {
+        next->mark_steep();
+      }
       return [target, next] { *target = *next; };
     };
   }
 
-  [[nodiscard]] Tensor gradient() const override { return tape->buffer(); }
+  [[nodiscard]] Tensor gradient() const override { return detail::TapeRows::dense(*tape); }
+
+  [[nodiscard]] std::shared_ptr<const detail::RowGradient> rows() const override {
+    return detail::TapeRows::of(*tape);
+  }
+
+  void assign_rows(const detail::RowGradient& gradient) override {
+    detail::TapeRows::replace(*tape, gradient);
+  }
 
   void assign(const std::optional<Tensor>& gradient) override {
     if (gradient) {

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "base/type.hpp"
+#include "nn/curvatures.hpp"
 #include "nn/repr.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -38,6 +39,9 @@ Tensor Sequential::forward(const Tensor& input) {
 
 void Sequential::append(const ModulePtr& layer) {
   check_child("append", layer);
+  if (size() > 0) {
+    warn_of_other_space(*(*this)[size() - 1], *layer, size());
+  }
   register_module(text(size()), layer);
 }
 

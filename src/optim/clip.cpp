@@ -73,6 +73,7 @@ WatchedNorm gradient_norm(List<nn::Parameter> parameters, List<Tensor> watched) 
     by_device[to_text(x.device())].push_back({x, x, Euclidean(), true});
   for (const nn::Parameter& p : parameters) {
     if (const auto rows = detail::row_gradient(p)) {
+      if (rows->empty()) continue;
       by_device[to_text(p.device())].push_back(term_of(p, *rows));
     } else if (const auto gradient = gradient_of(p)) {
       check_same_device("gradient_norm", {&p, &*gradient});
@@ -106,6 +107,7 @@ double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm) {
   std::vector<std::pair<nn::Parameter*, detail::RowGradient>> scaled_rows;
   for (nn::Parameter& p : parameters) {
     if (const auto rows = detail::row_gradient(p)) {
+      if (rows->empty()) continue;
       scaled_rows.emplace_back(&p, detail::RowGradient{rows->rows, rows->values.scale(factor)});
     } else if (const auto gradient = gradient_of(p)) {
       scaled.emplace_back(&p, gradient->scale(factor));

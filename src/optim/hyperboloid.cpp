@@ -4,11 +4,11 @@
 #include <limits>
 #include <utility>
 
-#include "ops/launch.hpp"
 #include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/tensor/row_gradient.hpp"
 
 namespace spiraltorch::optim {
 namespace {
@@ -99,12 +99,7 @@ void HyperboloidStep::apply() {
       state_[i].copy_(after_[i]);
       continue;
     }
-    // Two scatters replace the rows exactly: the first leaves zeros.
-    const KernelOperand table = detail::operand_of(state_[i]);
-    for (const Tensor& change : {-before_[i], after_[i]}) {
-      ops::run(OpId::scatter_add_rows, {table, detail::operand_of(change), rows_->operand()},
-               table);
-    }
+    detail::replace_rows(*rows_, before_[i], after_[i], state_[i]);
   }
 }
 

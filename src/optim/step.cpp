@@ -138,6 +138,7 @@ std::vector<Optimizer::Work> Optimizer::prepare(bool trusted) const {
       const std::size_t at = index++;
       if (!p.requires_grad()) continue;
       if (const auto rows = rows_of(rule_, group, p)) {
+        if (rows->empty()) continue;
         check_inplace("step", p);
         all.push_back({&group, p, at, rows->values, rows->rows, slots_[at]});
       } else if (const auto gradient = gradient_of(p)) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "nn/curvatures.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -169,6 +170,7 @@ nn::ModulePtr SpiralSession::prepare_module(const nn::ModulePtr& module) const {
             own == 0.0 ? Hypergrad::euclidean(rate, shape.rows, shape.cols, options_.topos)
                        : Hypergrad(own, rate, shape.rows, shape.cols, options_.topos)));
   }
+  nn::warn_of_other_curvatures(*module, options_.curvature);
   for (auto& [parameter, tape] : tapes) {
     parameter.move_to(device_);
     parameter.attach_tape(tape);

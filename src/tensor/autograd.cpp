@@ -16,6 +16,7 @@
 #include "tensor/early_gradients.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "tensor/saved_foreign_memory.hpp"
+#include "tensor/steep_gradients.hpp"
 
 namespace spiraltorch {
 
@@ -86,6 +87,7 @@ struct GraphNode : NonCopyable {
   std::vector<SavedForeignMemory> foreign_memory;  // of those saved that others may write
   std::optional<Tensor> as_recorded;     // the result, where others may write its memory unseen
   std::atomic<bool> overwritten{false};  // the result, through another handle of its memory
+  bool is_steep = false;                 // see `marked_steep`
   static constexpr int kFreed = 1;
   static constexpr int kReader = 2;
   std::atomic<int> state{0};
@@ -99,6 +101,7 @@ using detail::GraphEdge;
 using detail::GraphNode;
 
 thread_local bool recording = true;
+thread_local std::uint64_t steep_result_count = 0;
 
 void check_defined(std::string_view op, const Tensor& x) {
   require(x.defined(), Errc::empty_input, op,
@@ -173,6 +176,7 @@ class Pass : NonCopyable {
     try {
       find_order(root);
       at_node_.resize(order_.size());
+      is_steep_.resize(order_.size());
       at_node_[numbers_.of(root)] = std::move(gradient);
     } catch (...) {
       leave(false);
@@ -182,32 +186,38 @@ class Pass : NonCopyable {
   ~Pass() { leave(frees_); }
 
   void run() {
-    for (GraphNode* node : order_) visit(*node, node->needed, true);
+    for (GraphNode* node : order_) {
+      visit(*node, node->needed, true);
+    }
 
     // Rows join a dense gradient that is this pass' own in place, which saves a copy of the table.
     for (detail::FoundGradient& found : leaves_) {
       if (!found.dense || !detail::is_exclusive(*found.dense)) continue;
       for (const auto& part : std::exchange(found.rows, {})) detail::add_rows(part, *found.dense);
     }
-    detail::add_to_leaves(leaves_);
+    deliver();
   }
 
   // A leaf's gradient is complete once all nodes that read the leaf are visited.
-  void run(const detail::TakeGradient& take) {
+  void run(const detail::GradientTaker& taker) {
+    const auto is_taken = [&](const Leaf& leaf) {
+      return leaf != nullptr && taker.wants(Tensor(leaf));
+    };
     std::unordered_map<const detail::TensorImpl*, int> readers;
     for (const GraphNode* node : order_) {
       for (const GraphEdge& edge : node->edges) ++readers[edge.leaf.get()];
     }
     for (GraphNode* node : order_) {
-      visit(*node, node->needed, false);
+      visit(*node, node->needed, !is_taken(node->edges.front().leaf));
       for (const GraphEdge& edge : node->edges) {
-        if (edge.leaf == nullptr || --readers[edge.leaf.get()] > 0) continue;
-        std::optional<Tensor>& found = at_leaf(edge.leaf).dense;
-        if (found && take(Tensor(edge.leaf), *found)) found.reset();
+        if (--readers[edge.leaf.get()] > 0 || !is_taken(edge.leaf)) continue;
+        detail::FoundGradient& found = at_leaf(edge.leaf);
+        if (const auto dense = std::exchange(found.dense, std::nullopt)) {
+          taker.take(Tensor(edge.leaf), *dense, found.is_steep);
+        }
       }
     }
-    std::erase_if(leaves_, [](const detail::FoundGradient& found) { return !found.dense; });
-    detail::add_to_leaves(leaves_);
+    deliver();
   }
 
   // What `run` would add to one leaf, by way of the nodes between it and the root alone.
@@ -265,6 +275,7 @@ class Pass : NonCopyable {
     std::optional<Tensor>& found = at_node_[numbers_.of(&node)];
     if (!found) return;
     const Tensor gradient = *std::exchange(found, std::nullopt);
+    pass_steepness_on(node, needed);
     std::optional<detail::RowGradient> rows;
     const GraphEdge& first = node.edges.front();
     if (node.position) {
@@ -273,8 +284,7 @@ class Pass : NonCopyable {
       at_node_[numbers_.of(first.node.get())] = gradients[*node.position] = gradient;
       return;
     }
-    const bool offered =
-        takes_row_gradients && first.leaf != nullptr && !detail::has_sink(*first.leaf);
+    const bool offered = takes_row_gradients && first.leaf != nullptr;
     auto parts =
         node.joint ? node.joint->function(std::exchange(at_results_[&node], {}), node.saved, needed)
                    : node.backward({gradient, node.saved, needed, offered ? &rows : nullptr});
@@ -294,6 +304,24 @@ class Pass : NonCopyable {
       accumulate(
           edge.node != nullptr ? at_node_[numbers_.of(edge.node.get())] : at_leaf(edge.leaf).dense,
           std::move(part));
+    }
+  }
+
+  void deliver() {
+    std::erase_if(leaves_, [](const auto& found) { return !found.dense && found.rows.empty(); });
+    detail::add_to_leaves(leaves_);
+  }
+
+  void pass_steepness_on(const GraphNode& node, const std::vector<bool>& needed) {
+    steep_result_count += node.is_steep ? 1 : 0;
+    if (!node.is_steep && !is_steep_[numbers_.of(&node)]) return;
+    for (std::size_t i = 0; i < node.edges.size(); ++i) {
+      const GraphEdge& edge = node.edges[i];
+      if (edge.node != nullptr) {
+        is_steep_[numbers_.of(edge.node.get())] = true;
+      } else if (edge.leaf != nullptr && needed[i]) {
+        at_leaf(edge.leaf).is_steep = true;
+      }
     }
   }
 
@@ -322,6 +350,7 @@ class Pass : NonCopyable {
   bool frees_ = false;
   Numbers numbers_;
   std::vector<std::optional<Tensor>> at_node_;
+  std::vector<bool> is_steep_;  // whether a node's gradient came through a marked one
   std::map<const GraphNode*, std::vector<std::optional<Tensor>>> at_results_;  // by joint node
   Numbers leaf_numbers_;
   std::vector<detail::FoundGradient> leaves_;
@@ -416,6 +445,15 @@ void detail::add_outside_writer(const Tensor& x) {
   if (result == nullptr || result->node == nullptr || result->node->is_freed()) return;
   if (!result->node->as_recorded) remember(Tensor(result));
 }
+
+Tensor detail::marked_steep(Tensor result) {
+  if (result.impl()->node != nullptr) {
+    result.impl()->node->is_steep = true;
+  }
+  return result;
+}
+
+std::uint64_t detail::steep_results() noexcept { return steep_result_count; }
 
 bool grad_enabled() noexcept { return recording; }
 void set_grad_enabled(bool enabled) noexcept { recording = enabled; }
@@ -600,17 +638,16 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
 }
 
 void detail::backward_by_leaf(const Tensor& result, const Tensor& gradient,
-                              const TakeGradient& take) {
+                              const GradientTaker& taker) {
   check_same_shape("backward", "gradient", gradient.shape(), result.shape());
   check_same_device("backward", {&result, &gradient});
   check_unwritten("backward", result);
   const NoGrad guard;
   if (result.is_leaf()) {
-    if (!take(result, gradient)) result.backward(gradient);
-    return;
+    return taker.wants(result) ? taker.take(result, gradient, false) : result.backward(gradient);
   }
   Pass pass(result.impl()->node.get(), gradient.detach());
-  pass.run(take);
+  pass.run(taker);
   pass.free_after();
 }
 

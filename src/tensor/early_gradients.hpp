@@ -8,10 +8,14 @@
 
 namespace spiraltorch::detail {
 
-/// Returns true if it takes a leaf's gradient, which is then not accumulated in the leaf.
-using TakeGradient = std::function<bool(const Tensor& leaf, const Tensor& gradient)>;
+/// Who takes the gradients of some leaves, which are then not accumulated in these.
+struct GradientTaker {
+  std::function<bool(const Tensor& leaf)> wants;
+  std::function<void(const Tensor& leaf, const Tensor& gradient, bool is_steep)> take;
+};
 
-/// `result.backward(gradient)`, which offers each leaf's dense gradient as soon as it is complete.
-void backward_by_leaf(const Tensor& result, const Tensor& gradient, const TakeGradient& take);
+/// `result.backward(gradient)`, which hands over each wanted gradient, as a dense one, as soon as
+/// it is complete.
+void backward_by_leaf(const Tensor& result, const Tensor& gradient, const GradientTaker& taker);
 
 }  // namespace spiraltorch::detail

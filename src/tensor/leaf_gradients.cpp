@@ -30,7 +30,7 @@ class Contribution {
         stores_ = leaf_->sink->stores;
         check = leaf_->sink->begin();
       }
-      sink_ = check(*found.dense);
+      sink_ = check(found);
       return;
     }
     before_ = stored_gradient(*leaf_);
@@ -81,8 +81,7 @@ class Contribution {
       next_.rows = std::make_shared<const RowGradient>(std::move(sum));
       return;
     }
-    next_.dense = Tensor(leaf_->shape.rows, leaf_->shape.cols, {.device = sum.values.device()});
-    add_rows(sum, *next_.dense);
+    next_.dense = dense_gradient({&sum, 1}, leaf_->shape, sum.values.device());
   }
 
   TensorImpl* leaf_;
@@ -114,6 +113,18 @@ void assign_to_sink(TensorImpl& leaf, const std::optional<Tensor>& gradient) {
   const NoInterrupt locked;
   const std::lock_guard lock(gradient_mutex());
   leaf.sink->assign(gradient);
+  ++leaf.sink->stores;
+}
+
+std::shared_ptr<const RowGradient> sink_rows(const TensorImpl& leaf) {
+  const std::lock_guard lock(gradient_mutex());
+  return leaf.sink->rows();
+}
+
+void assign_rows_to_sink(TensorImpl& leaf, const RowGradient& gradient) {
+  const NoInterrupt locked;
+  const std::lock_guard lock(gradient_mutex());
+  leaf.sink->assign_rows(gradient);
   ++leaf.sink->stores;
 }
 

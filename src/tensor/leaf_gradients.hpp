@@ -28,7 +28,9 @@ void replace_gradient(TensorImpl& leaf, const std::shared_ptr<const RowGradient>
 [[nodiscard]] bool has_sink(const TensorImpl& leaf);
 /// Read and replace the gradient in a leaf's sink.
 [[nodiscard]] Tensor sink_gradient(const TensorImpl& leaf);
+[[nodiscard]] std::shared_ptr<const RowGradient> sink_rows(const TensorImpl& leaf);
 void assign_to_sink(TensorImpl& leaf, const std::optional<Tensor>& gradient);
+void assign_rows_to_sink(TensorImpl& leaf, const RowGradient& gradient);
 
 /// Whether no other tensor, graph or external library shares these elements.
 [[nodiscard]] bool is_exclusive(const Tensor& x);
@@ -38,6 +40,7 @@ struct FoundGradient {
   std::shared_ptr<TensorImpl> leaf;
   std::optional<Tensor> dense;
   std::vector<RowGradient> rows;
+  bool is_steep = false;  ///< whether some of it came through a hyperbolic layer
 };
 
 /// Accumulates the gradients in all leaves, or in none if it throws.

@@ -43,22 +43,41 @@ RowGradient merged(std::span<const RowGradient> parts) {
   return {IndexTensor::from_values(1, k, groups.rows, ElementType::i32, device), std::move(sums)};
 }
 
-void add_rows(const RowGradient& part, Tensor& to) { scatter(part.values, part.rows, to); }
+void add_rows(const RowGradient& part, Tensor& to) {
+  if (!part.empty()) {
+    scatter(part.values, part.rows, to);
+  }
+}
+
+Tensor dense_gradient(std::span<const RowGradient> parts, Shape shape, DeviceId device) {
+  Tensor dense(shape.rows, shape.cols, {.requires_grad = false, .device = device});
+  for (const RowGradient& part : parts) {
+    add_rows(part, dense);
+  }
+  return dense;
+}
+
+// Two scatters replace the rows exactly: the first leaves zeros.
+void replace_rows(const IndexTensor& rows, const Tensor& before, const Tensor& after, Tensor& in) {
+  scatter(before.scale(-1.0), rows, in);
+  scatter(after, rows, in);
+}
 
 std::shared_ptr<const RowGradient> row_gradient(const Tensor& leaf) {
-  return has_sink(*leaf.impl()) ? nullptr : stored_gradient(*leaf.impl()).rows;
+  return has_sink(*leaf.impl()) ? sink_rows(*leaf.impl()) : stored_gradient(*leaf.impl()).rows;
 }
 
 void set_row_gradient(const Tensor& leaf, RowGradient gradient) {
+  if (has_sink(*leaf.impl())) {
+    return assign_rows_to_sink(*leaf.impl(), gradient);
+  }
   store_gradient(*leaf.impl(), {{}, std::make_shared<const RowGradient>(std::move(gradient))});
 }
 
 void make_gradient_dense(const Tensor& leaf) {
   TensorImpl& impl = *leaf.impl();
   while (const auto rows = stored_gradient(impl).rows) {  // other threads may add to them meanwhile
-    Tensor dense(impl.shape.rows, impl.shape.cols, {.device = leaf.device()});
-    add_rows(*rows, dense);
-    replace_gradient(impl, rows, std::move(dense));
+    replace_gradient(impl, rows, dense_gradient({rows.get(), 1}, impl.shape, leaf.device()));
   }
 }
 

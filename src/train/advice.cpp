@@ -106,11 +106,12 @@ std::string advice_on_gradient(std::string_view op, const EpochStats& stats) {
               "detach its output, or a roundtable leave out every entry?");
 }
 
-std::string advice_on_loss(double first, double now) {
+std::string advice_on_loss(double first, double now, bool is_bounded) {
   if (!(now > 1000.0 * std::max(first, 1.0))) return {};
   return text("[fit] loss: got a mean of ", now, " over an epoch, from ", first,
-              " in the first batch: training diverges. Scale inputs and targets, lower the "
-              "learning rate, or set the trainer's clip_norm");
+              " in the first batch: training diverges. Scale inputs and targets",
+              is_bounded ? " to a standard deviation of about 1"
+                         : ", lower the learning rate, or set the trainer's clip_norm");
 }
 
 void ClassCounts::add(const Tensor& target) {

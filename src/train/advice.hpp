@@ -25,8 +25,9 @@ namespace spiraltorch::train {
                                              std::int64_t batches);
 /// Warns of an epoch whose gradients were all 0, though its loss was not.
 [[nodiscard]] std::string advice_on_gradient(std::string_view op, const EpochStats& stats);
-/// Warns of a loss that grew a thousandfold since the first batch.
-[[nodiscard]] std::string advice_on_loss(double first, double now);
+/// Warns of a loss that grew a thousandfold since the first batch. A bounded step is hardly
+/// shorter at a lower rate, and `clip_norm` would turn the bound off.
+[[nodiscard]] std::string advice_on_loss(double first, double now, bool is_bounded);
 
 /// How often each class occurs in targets of one column.
 class ClassCounts {

@@ -26,8 +26,7 @@ struct StepResult {
   std::int64_t batches = 1;    ///< one per rank
   /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
-  /// Whether the default step is bounded: the forward pass went through a hyperbolic layer.
-  bool is_bounded = false;
+  bool is_bounded = false;  ///< whether it was the default step of a model with a hyperbolic layer
 };
 
 /// Moves a tensor to a device, detached from the graph.

@@ -24,6 +24,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "train/checkpoint_json.hpp"
 #include "train/trainer_state.hpp"
+#include "zspace/tape_rows.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -118,6 +119,7 @@ struct Changes {
   std::vector<std::pair<std::shared_ptr<Hypergrad>, Tensor>> tapes{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, std::vector<BarycenterIntermediate>>> targets{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, double>> rates{};
+  std::vector<std::shared_ptr<Hypergrad>> steep_tapes{};
   std::optional<optim::OptimizerState> optimizer{};
   nn::StateDict best{};
 };
@@ -142,6 +144,9 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
   changes.rates.emplace_back(parameter.tape(), rate->second);
   changes.tapes.emplace_back(parameter.tape(),
                              reader.take("tape/" + name, parameter.shape()).to(parameter.device()));
+  if (reader.try_take("steep/" + name)) {
+    changes.steep_tapes.push_back(parameter.tape());
+  }
   for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
     auto& stages = changes.targets.emplace_back(parameter.tape(), 0).second;
     while (reader.has(target_name(i, stages.size(), name))) {
@@ -223,6 +228,7 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
     tape->reset();
     if (buffer.squared_l2_norm() > 0) tape->accumulate_wave(buffer);
   }
+  for (const auto& tape : changes.steep_tapes) tape->mark_steep();
   for (const auto& [tape, stages] : changes.targets) tape->accumulate_barycenter_path(stages);
   // Rates are those in force, which may have been set since the schedule's last step.
   if (facts.scheduler && changes.optimizer) {
@@ -285,7 +291,10 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   for (const auto& [name, parameter] : named) {
     file.tensors.emplace_back("model/" + name, parameter);
     if (parameter.tape() == nullptr) continue;
-    file.tensors.emplace_back("tape/" + name, parameter.tape()->buffer());
+    file.tensors.emplace_back("tape/" + name, detail::TapeRows::whole(*parameter.tape()));
+    if (parameter.tape()->is_steep()) {
+      file.tensors.emplace_back("steep/" + name, Tensor::ones(1, 1));
+    }
     const auto& targets = parameter.tape()->targets();
     for (std::size_t i = 0; i < targets.size(); ++i) {
       for (std::size_t k = 0; k < targets[i].size(); ++k) {

@@ -1,18 +1,16 @@
 #include "train/step.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cmath>
-#include <set>
 
 #include "base/type.hpp"
-#include "nn/hyperbolic_use.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/clip.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "tensor/steep_gradients.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"
@@ -26,52 +24,14 @@ Step::Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* s
       loss_(loss),
       schedule_(schedule),
       options_(options),
-      fallback_rate_(std::move(fallback_rate)),
       device_(device),
-      named_(module.named_parameters()) {
-  std::vector<nn::Parameter> plain;
-  for (const auto& [name, parameter] : named_) {
-    if (!parameter.requires_grad()) continue;
-    parameters_.push_back(parameter);
-    (parameter.tape() != nullptr ? on_tape_ : plain).push_back(parameter);
-  }
-  if (options.optimizer != nullptr) {
-    std::set<std::uintptr_t> known;
-    for (const auto& parameter : parameters_) known.insert(parameter.identity());
-    const auto own = options.optimizer->parameters();
-    foreign_ = std::any_of(own.begin(), own.end(), [&](const nn::Parameter& parameter) {
-      return !known.contains(parameter.identity());
-    });
-    reaches_ = known.empty() || std::any_of(own.begin(), own.end(), [&](const auto& parameter) {
-                 return known.contains(parameter.identity());
-               });
-  } else if (!plain.empty()) {
-    fallback_ = std::make_unique<optim::SGD>(std::move(plain), optim::SgdOptions{});
-  }
-
-  offsets_ = nn::hyperplane_offsets(module);
-  std::erase_if(offsets_,
-                [](const nn::Parameter& p) { return !p.requires_grad() || p.tape() == nullptr; });
-}
-
-void Step::clear() {
-  for (nn::Parameter& parameter : parameters_) parameter.zero_grad();
-  if (foreign_) options_.optimizer->zero_grad();
-}
-
-std::string Step::bad_gradient() const {
-  for (const auto& [name, parameter] : named_) {
-    const auto grad = parameter.grad();
-    if (grad && ops::first_non_finite(*grad) >= 0) return text("the gradient of '", name, "'");
-  }
-  return "no parameter";
-}
+      update_("train_epoch", module, options, std::move(fallback_rate)) {}
 
 std::string Step::first_bad(const Work& work) const {
-  for (const auto& [name, parameter] : named_) {
+  for (const auto& [name, parameter] : update_.named()) {
     if (ops::first_non_finite(parameter) >= 0) return text("parameter '", name, "'");
   }
-  for (const auto& [name, parameter] : named_) {
+  for (const auto& [name, parameter] : update_.named()) {
     if (!work.output.requires_grad() || !parameter.requires_grad()) continue;
     const auto grad = gradient_by(parameter, work.output, work.at.gradient);
     if (grad && ops::first_non_finite(*grad) >= 0) return text("the gradient of '", name, "'");
@@ -97,70 +57,17 @@ void Step::backward(const Work& work, const Tensor& gradient) {
   }
 }
 
-void Step::clip(const StepResult& result) {
-  if (options_.clip_norm && result.norm > *options_.clip_norm) {
-    (void)optim::clip_grad_norm_(parameters_, *options_.clip_norm);
-  }
-  if (result.is_bounded) {
-    bound_tapes(result);
-  }
-}
-
-void Step::bound_tapes(const StepResult& result) {
-  double rate = 0.0;
-  for (const nn::Parameter& parameter : on_tape_) {
-    if (parameter.tape() != nullptr) {  // a callback may have detached it
-      rate = std::max(rate, parameter.tape()->base_rate());
-    }
-  }
-
-  // One long step takes points to where gradients are larger still. The bound grows with the loss,
-  // so that a regression reaches large targets. Rates below the tapes' default may take steps of
-  // the same length, which a schedule then shortens.
-  const double most = std::sqrt(std::max(1.0, result.loss)) *
-                      std::max(1.0, TrainerOptions{}.hyper_learning_rate / rate);
-  if (result.norm > most) {
-    (void)optim::clip_grad_norm_(on_tape_, most);
-  }
-
-  // Near the origin a logit of `PoincareMLR` is four times as steep in its offset as in a bias, so
-  // the loss has 16 times the curvature.
-  const NoGrad guard;
-  for (nn::Parameter& offset : offsets_) {
-    if (const auto gradient = offset.grad()) {
-      offset.set_grad(gradient->scale(1.0 / 16.0));
-    }
-  }
-}
-
-// Parameters of a loss, or of layers that the module does not tell of, have gradients; those of a
-// former network have none.
-void Step::check_reached() const {
-  const auto own = options_.optimizer->parameters();
-  if (std::any_of(own.begin(), own.end(), [](const auto& p) { return p.grad().has_value(); }))
-    return;
-  refuse_optimizer("train_epoch", named_);
-}
-
-void Step::update() {
-  if (!std::exchange(reaches_, true)) check_reached();
-  if (foreign_) return options_.optimizer->step();  // looks at gradients that the norm left out
-  if (options_.optimizer != nullptr) return options_.optimizer->step_finite();
-  // All that may refuse comes first: either every parameter takes its step, or none.
-  std::vector<Tensor> next;
-  next.reserve(on_tape_.size());
-  for (const nn::Parameter& parameter : on_tape_)
-    next.push_back(parameter.tape()->stepped(parameter));
-  if (fallback_ != nullptr) {
-    fallback_->set_learning_rate(0, *fallback_rate_);
-    fallback_->step_finite();
-  }
-  for (std::size_t i = 0; i < next.size(); ++i) on_tape_[i].tape()->take_step(on_tape_[i], next[i]);
-}
-
 nn::LossResult Step::loss_at(const Tensor& output, const Batch& batch) const {
   if (!batch.weight) return loss_.value_and_gradient(output.detach(), batch.target);
   return loss_.weighted(output.detach(), batch.target, *batch.weight);
+}
+
+Step::Work Step::with_loss(const Batch& batch, std::int64_t index, const Tensor& output) const {
+  // A hyperbolic layer may belong to the loss, which has a backward pass of its own.
+  const std::uint64_t before = detail::steep_results();
+  nn::LossResult at = loss_at(output, batch);
+  const bool is_steep = detail::steep_results() != before;
+  return {batch, index, is_steep ? detail::marked_steep(output) : output, std::move(at)};
 }
 
 Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
@@ -176,23 +83,21 @@ Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
     gradient = weighted.gradient;
     result.energy = weighted.energy;
   }
-  result.is_bounded = work.is_hyperbolic && !on_tape_.empty() && options_.optimizer == nullptr &&
-                      !options_.clip_norm;
   return gradient;
 }
 
 void Step::checked_first(const Work& work, StepResult& result) {
   backward(work, checked_gradient(work, result));
-  result.norm = optim::gradient_norm(parameters_);
-  if (!std::isfinite(result.norm)) refuse("gradient norm", result.norm, work, bad_gradient());
+  result.norm = optim::gradient_norm(update_.parameters());
+  if (!std::isfinite(result.norm)) refuse("gradient norm", result.norm, work, update_.bad_gradient());
 }
 
 void Step::checked_last(const Work& work, StepResult& result) {
   backward(work, work.at.gradient);
   const std::array watched{work.at.value, work.at.gradient};
-  const optim::WatchedNorm all = optim::gradient_norm(parameters_, watched);
+  const optim::WatchedNorm all = optim::gradient_norm(update_.parameters(), watched);
   result.norm = all.norm;
-  const std::string bad = std::isfinite(all.norm) ? std::string("no gradient") : bad_gradient();
+  const std::string bad = std::isfinite(all.norm) ? std::string("no gradient") : update_.bad_gradient();
   if (!std::isfinite(all.squares[0])) refuse("loss", work.at.value.item(), work, bad);
   if (!std::isfinite(all.squares[1])) refuse("gradient of the loss", all.squares[1], work, bad);
   if (!std::isfinite(result.norm)) refuse("gradient norm", result.norm, work, bad);
@@ -204,8 +109,7 @@ void Step::checked_last(const Work& work, StepResult& result) {
 
 std::optional<DenseSteps> Step::dense(const Gathered* metrics) const {
   if (schedule_ != nullptr || metrics != nullptr || replica_ != nullptr) return {};
-  optim::Optimizer* optimizer = fallback_ != nullptr ? fallback_.get() : options_.optimizer.get();
-  return DenseSteps::find(module_, loss_, optimizer, device_);
+  return DenseSteps::find(module_, loss_, update_.optimizer(), device_);
 }
 
 bool Step::takes_several(const Batch& first, const Gathered* metrics) const {
@@ -218,7 +122,6 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
   results_.clear();
   if (was_declined_) batches = batches.first(1);  // each attempt uploads all that it is given
   if (const auto steps = dense(metrics)) {
-    if (fallback_ != nullptr) fallback_->set_learning_rate(0, *fallback_rate_);
     for (const auto& [loss, norm] : steps->take(batches, options_.clip_norm)) {
       const std::int64_t rows = batches.front().input.rows();
       results_.push_back(
@@ -235,21 +138,18 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
   const Tensor input = brought_to(batch.input, device_);
-  const std::uint64_t passes = nn::hyperbolic_passes();
   Tensor output = module_.forward(input);
   Batch here = beside(output, input, batch);
   select_tokens(loss_, output, here);
-  const Work work{here, index, output, loss_at(output, here), nn::hyperbolic_passes() != passes};
+  const Work work = with_loss(here, index, output);
   StepResult result;
   result.rows = batch.input.rows();
   result.mass = divisor_of(loss_, here);
   // Tapes look at gradients in the backward pass, and schedules before it.
-  const bool on_host = output.device() == DeviceId{} || schedule_ != nullptr || !on_tape_.empty();
+  const bool on_host = output.device() == DeviceId{} || schedule_ != nullptr || update_.has_tapes();
   on_host ? checked_first(work, result) : checked_last(work, result);
-  clip(result);
   if (metrics != nullptr) metrics->add(output.detach(), here);
-  update();
-  clear();
+  update_.apply(result);
   return result;
 }
 
@@ -257,12 +157,10 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
   const auto forward = [&] {
     if (!batch.input.defined()) return Forward{};
     const Tensor input = brought_to(batch.input, device_);
-    const std::uint64_t passes = nn::hyperbolic_passes();
     Forward out{.output = module_.forward(input), .result = {.rows = input.rows()}};
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);
-    Work work{out.batch, index, out.output, loss_at(out.output, out.batch),
-              nn::hyperbolic_passes() != passes};
+    Work work = with_loss(out.batch, index, out.output);
     out.result.mass = divisor_of(loss_, out.batch);
     // A table's gradient is a mean over the rows, whatever they weigh.
     const bool by_rows = find_type<const TableLoss>(&loss_) != nullptr;
@@ -275,15 +173,8 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     return out;
   };
   return replica_->step(forward, metrics, [&](StepResult& result) {
-    result.norm = optim::gradient_norm(parameters_);
-    if (!std::isfinite(result.norm)) {
-      fail(Errc::non_finite, "train_epoch",
-           text("batch ", index, ", gradient norm of all ranks: got ", result.norm,
-                ", expected a finite number; not finite: ", bad_gradient()));
-    }
-    clip(result);
-    update();
-    clear();
+    update_.measure(result, text("batch ", index, ", gradient norm of all ranks"));
+    update_.apply(result);
   });
 }
 

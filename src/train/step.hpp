@@ -16,6 +16,7 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "train/batch.hpp"
 #include "train/dense_steps.hpp"
+#include "train/update.hpp"
 
 namespace spiraltorch::train {
 
@@ -28,11 +29,11 @@ class Step {
   Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* schedule,
        const TrainerOptions& options, std::shared_ptr<const double> fallback_rate, DeviceId device);
   /// Whether it trains parameters of the module and no others.
-  [[nodiscard]] bool trains_module() const noexcept { return !parameters_.empty() && !foreign_; }
+  [[nodiscard]] bool trains_module() const noexcept { return update_.trains_module(); }
   /// From now on a step is one of all ranks; null: of this process.
   void take_with(Replica* replica) noexcept { replica_ = replica; }
   /// Gradients to zero.
-  void clear();
+  void clear() { update_.clear(); }
   /// Whether a card may take this batch's step and further ones in one launch.
   [[nodiscard]] bool takes_several(const Batch& first, const Gathered* metrics) const;
   /// The steps of the first batches, at least of one. `index` names the first in errors. When it
@@ -50,9 +51,9 @@ class Step {
     std::int64_t index;
     Tensor output;
     nn::LossResult at;
-    bool is_hyperbolic;  ///< whether the output or the loss went through a hyperbolic layer
   };
   [[nodiscard]] nn::LossResult loss_at(const Tensor& output, const Batch& batch) const;
+  [[nodiscard]] Work with_loss(const Batch& batch, std::int64_t index, const Tensor& output) const;
   /// Checks the loss, and returns its gradient as the schedule weights it.
   [[nodiscard]] Tensor checked_gradient(const Work& work, StepResult& result) const;
   /// Loss, gradients and their norm, each checked before the next is made.
@@ -60,33 +61,19 @@ class Step {
   /// The same on a card, where the loss is checked last, so that the host waits once.
   void checked_last(const Work& work, StepResult& result);
   void backward(const Work& work, const Tensor& gradient);
-  void clip(const StepResult& result);
-  /// Shortens the default step of a model with a hyperbolic layer.
-  void bound_tapes(const StepResult& result);
-  void update();
-  /// `invalid_value` where the optimizer has nothing that the batch gave a gradient.
-  void check_reached() const;
 
   [[noreturn]] void refuse(std::string_view what, double value, const Work& work,
                            const std::string& bad) const;
   /// The first parameter, or gradient by one, that is not finite.
   [[nodiscard]] std::string first_bad(const Work& work) const;
-  [[nodiscard]] std::string bad_gradient() const;
 
   nn::Module& module_;
   const nn::Loss& loss_;
   const RoundtableSchedule* schedule_;
   const TrainerOptions& options_;
-  std::shared_ptr<const double> fallback_rate_;
   DeviceId device_;
   Replica* replica_ = nullptr;
-  nn::NamedParameters named_;
-  std::vector<nn::Parameter> parameters_;
-  std::vector<nn::Parameter> on_tape_;
-  std::vector<nn::Parameter> offsets_;  ///< of hyperplanes, with tapes
-  bool foreign_ = false;  ///< whether the optimizer has parameters beside the module's
-  bool reaches_ = true;   ///< whether it has any of the module's, or a batch gave it a gradient
-  std::unique_ptr<optim::SGD> fallback_;  ///< of the parameters without tape
+  Update update_;
   std::vector<StepResult> results_;       ///< of the last `run`
   bool was_declined_ = false;             ///< whether the last `run` went by single operations
 };

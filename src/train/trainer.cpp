@@ -170,6 +170,16 @@ void ModuleTrainer::State::attach_scheduler(const nn::Module& target) {
   scheduled_tapes = std::move(tapes);
 }
 
+void ModuleTrainer::State::adopt(std::string_view op, const nn::ModulePtr& trained) {
+  module = trained;
+  first_tape.reset();
+  for (const auto& parameter : module->parameters()) {
+    if (first_tape == nullptr) first_tape = parameter.tape();
+  }
+  attach_scheduler(*module);
+  advise_on_rate(op);
+}
+
 void ModuleTrainer::State::advise(const std::string& message) {
   if (!message.empty() && told.insert(message).second) warn(message);
 }
@@ -245,6 +255,7 @@ double ModuleTrainer::State::take_steps(train::Step& work, std::span<const Batch
       ++step;
       LongCall::step();
       last_loss = result.loss;
+      was_bounded = result.is_bounded;
       if (!first_loss) first_loss = result.loss;
       if (hooks.classes != nullptr) hooks.classes->add(batches.front().target);
       batches = batches.subspan(1);
@@ -262,7 +273,7 @@ bool ModuleTrainer::State::run_epoch(const nn::ModulePtr& trained, const nn::Los
   bool whole = false;
   const InterruptScope interruptible(interrupt_check);
   group->together(hooks.op, train::settings_of(schedule), [&] {
-    train::Replica replica(*group, *this, *trained, loss);
+    train::Replica replica(*group, *this, *trained, &loss);
     whole = run_batches(trained, loss, source, schedule, hooks, &replica);
     replica.end_epoch();
   });
@@ -287,18 +298,14 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
              "] this epoch repeats the last one's shuffled order, because each new loader starts "
              "at epoch 0: call shuffle, batched and prefetch once, before the loop"));
   }
-  module = trained;
-  module->train();
-  first_tape.reset();
-  for (const auto& parameter : module->parameters()) {
-    if (first_tape == nullptr) first_tape = parameter.tape();
+  trained->train();
+  for (const auto& parameter : trained->parameters()) {
     if (parameter.tape() == nullptr || parameter.tape()->targets().empty()) continue;
     advise(text('[', hooks.op,
                 "] training clears the tapes, so a target to approach is dropped: call the tape's "
                 "apply first"));
   }
-  attach_scheduler(*module);
-  advise_on_rate(hooks.op);
+  adopt(hooks.op, trained);
   const InterruptScope interruptible(interrupt_check);
   train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));
   work.clear();
@@ -364,7 +371,8 @@ void ModuleTrainer::State::end_epoch() {
   forget_place();
   ++epoch;
   // The figures in this advice differ in each epoch, so it is remembered by its kind.
-  const auto advice = first_loss ? train::advice_on_loss(*first_loss, last_stats->mean_loss) : "";
+  const auto advice =
+      first_loss ? train::advice_on_loss(*first_loss, last_stats->mean_loss, was_bounded) : "";
   if (!advice.empty() && told.insert("divergence").second) {
     warn(advice);
   }
@@ -385,6 +393,52 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
   state_->end_epoch();
   ++state_->single_epochs;
   return *state_->last_stats;
+}
+
+train::StepResult ModuleTrainer::State::apply_with_ranks(distributed::Group& group,
+                                                         train::Update& update) {
+  train::StepResult out;
+  const InterruptScope interruptible(interrupt_check);
+  group.together("apply_step", "", [&] {
+    train::Replica replica(group, *this, *module, nullptr);
+    replica.begin_step(true);
+    const auto same_share = [] { return train::Forward{.divisor = 1.0}; };
+    out = replica.step(same_share, nullptr, [&](train::StepResult& result) {
+      update.measure(result, "gradient norm of all ranks");
+      update.apply(result);
+    });
+  });
+  return out;
+}
+
+double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
+  constexpr const char* kOp = "apply_step";
+  const auto alone = hold(kOp);
+  check_module(kOp, module);
+  const train::Flag running = state_->begin(kOp);
+  if (state_->module != nullptr && state_->module != module) {
+    state_->ranks.residuals.clear();
+  }
+  const std::string untrained = train::advice_on_parameters(kOp, *module, optimizer().get());
+  state_->adopt(kOp, module);
+
+  train::Update update(kOp, *module, state_->options, state_->fallback_rate);
+  train::StepResult result;
+  try {
+    if (const auto group = state_->ranks.group()) {
+      result = state_->apply_with_ranks(*group, update);
+    } else {
+      const NoInterrupt whole;  // or not at all
+      update.measure(result, "gradient norm");
+      update.apply(result);
+    }
+  } catch (...) {
+    update.clear();
+    throw;
+  }
+  ++state_->step;
+  state_->advise(untrained);
+  return result.norm;
 }
 
 void ModuleTrainer::distribute(const distributed::Communicator& comm,

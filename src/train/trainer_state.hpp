@@ -23,6 +23,7 @@ namespace train {
 
 class Replica;
 class Step;
+class Update;
 
 /// Running sums of an epoch.
 struct Sums {
@@ -182,6 +183,7 @@ struct ModuleTrainer::State {
   std::shared_ptr<train::FitProgress> last_fit{};
   bool in_epoch = false;               ///< while an epoch runs, validation included
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
+  bool was_bounded = false;            ///< whether the last step was a bounded default step
   std::set<std::string> told{};        ///< warnings of this trainer
   std::int64_t single_epochs = 0;      ///< by `train_epoch`
   std::vector<std::shared_ptr<Hypergrad>> scheduled_tapes{};
@@ -193,6 +195,11 @@ struct ModuleTrainer::State {
   [[nodiscard]] DeviceId home_of(const nn::Module& target);
   /// Base rates are read when a module's tapes are seen first.
   void attach_scheduler(const nn::Module& module);
+  /// Makes this the module that is trained, and schedules its rates.
+  void adopt(std::string_view op, const nn::ModulePtr& trained);
+  /// `apply_step` with the mean of the ranks' gradients.
+  [[nodiscard]] train::StepResult apply_with_ranks(distributed::Group& group,
+                                                   train::Update& update);
   /// Whether the epoch ran to its end.
   bool run_epoch(const nn::ModulePtr& module, const nn::Loss& loss, const EpochSource& source,
                  const RoundtableSchedule* schedule, const train::EpochHooks& hooks);

@@ -292,7 +292,9 @@ DifferentialResonance SpiralDifferentialTrace::evaluate() const {
     out.values_.emplace_back(label, checked_result(label, x, settings_.topos));
   };
   if (!deformations_.empty()) {
-    const Tensor start = PoincareBall(settings_.curvature).import(seed_);
+    // A path gives the same warning.
+    const Tensor start =
+        has_path() ? PoincareBall(settings_.curvature).import(seed_) : entered("input", seed_);
     Tensor flow = start;
     for (const Deformation& deformation : deformations_) flow = step(flow, deformation);
     put("homotopy_flow", flow);

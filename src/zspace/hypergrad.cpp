@@ -18,6 +18,8 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "zspace/checks.hpp"
+#include "zspace/tape_rows.hpp"
+#include "zspace/tape_step.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -147,6 +149,7 @@ Hypergrad::Hypergrad(double curvature, double learning_rate, const OpenTopos& to
       learning_rate_(learning_rate),
       base_rate_(learning_rate),
       topos_(topos),
+      shape_(shape),
       buffer_(shape.rows, shape.cols) {
   check_positive("Hypergrad", "learning_rate", learning_rate);
 }
@@ -190,21 +193,43 @@ std::string Hypergrad::repr() const {
 
 // The buffer is replaced and never written, so that copies of a tape are independent.
 void Hypergrad::reset() {
-  buffer_ = zeros_on(buffer_.device());
+  if (rows_ != nullptr) {
+    rows_ = detail::TapeRows::none(*this, rows_->values.device());
+  } else if (!is_blank_) {
+    buffer_ = zeros_on(buffer_.device());
+  }
+  is_blank_ = true;
+  is_steep_ = false;
   has_home_ = false;
   ways_.clear();
 }
 
 void Hypergrad::replace_buffer(const Tensor& differential) {
   Hypergrad next = *this;
-  next.buffer_ = zeros_on(buffer_.device());
+  next.buffer_ = zeros_on(differential.device());
+  next.rows_.reset();
   next.has_home_ = false;
   next.accumulate_wave(differential);
   *this = std::move(next);
 }
 
+Tensor Hypergrad::whole() const {
+  if (rows_ == nullptr) {
+    return buffer_;
+  }
+  return detail::dense_gradient({rows_.get(), 1}, shape_, rows_->values.device());
+}
+
+const Tensor& Hypergrad::buffer() const noexcept {
+  try {
+    return detail::TapeRows::dense(*this);
+  } catch (...) {
+    return buffer_;  // undefined, so that any use of it throws
+  }
+}
+
 std::vector<float> Hypergrad::gradient() const {
-  std::vector<float> out = buffer_.data();
+  std::vector<float> out = whole().data();
   for (const std::vector<Tensor>& stages : ways_) {
     const auto last = stages.back().data();
     const auto first = stages.size() == 1 ? std::vector<float>(last.size()) : stages.front().data();
@@ -244,9 +269,14 @@ Tensor Hypergrad::zeros_on(DeviceId device) const {
 // Without a home the buffer is zero or made of texts, and follows the first tensor that is given.
 void Hypergrad::add(const Tensor& differential) {
   const NoGrad guard;
-  const Tensor start = has_home_ ? buffer_ : buffer_.to(differential.device());
+  Tensor sum = differential.detach();
+  if (!is_blank_) {
+    sum = (has_home_ ? whole() : whole().to(differential.device())).add(sum);
+  }
   // Finite terms: a sum may overflow, which the guard cuts, but is never NaN.
-  buffer_ = topos_.rewrite("gradient", start.add(differential.detach()));
+  buffer_ = topos_.rewrite("gradient", sum);
+  rows_.reset();
+  is_blank_ = false;
   has_home_ = true;
 }
 
@@ -324,7 +354,7 @@ Tensor Hypergrad::point_of(std::string_view op, const TextEncoder& encoder,
 void Hypergrad::absorb_text(const TextEncoder& encoder, std::string_view text) {
   const Tensor point = point_of("absorb_text", encoder, text);
   const bool had_home = has_home_;
-  accumulate_wave(point.to(buffer_.device()));
+  accumulate_wave(point.to(whole().device()));
   has_home_ = had_home;
 }
 
@@ -332,41 +362,43 @@ void Hypergrad::approach_text(const TextEncoder& encoder, std::string_view text)
   ways_.push_back({point_of("approach_text", encoder, text)});
 }
 
-Tensor Hypergrad::stepped(const Tensor& weights) const {
-  const NoGrad guard;
-  check_same_shape("apply", "weights", weights.shape(), shape());
-  const Tensor gradient = has_home_ ? buffer_ : buffer_.to(weights.device());
-  check_same_device("apply", {&weights, &gradient});
-  check_inplace("apply", weights);
-  zspace::check_finite("apply", "weights", weights);
-  Tensor next = Tensor::empty(weights.rows(), weights.cols(), weights.device());
-  const std::array in{detail::operand_of(weights), detail::operand_of(gradient)};
+Tensor Hypergrad::moved(const Tensor& points, const Tensor& gradient, double rate) const {
+  if (on_hyperboloid_) {
+    const Lorentz hyperboloid(curvature_);
+    return hyperboloid.expmap(points, hyperboloid.egrad2rgrad(points, gradient).scale(-rate));
+  }
+  Tensor next = Tensor::empty(points.rows(), points.cols(), points.device());
+  const std::array in{detail::operand_of(points), detail::operand_of(gradient)};
   const KernelOperand out = detail::operand_of(next);
   if (curvature_ == 0.0) {
-    const std::array scalars{-learning_rate_};
+    const std::array scalars{-rate};
     launch(OpId::add_scaled, {.in = in, .out = {&out, 1}, .scalars = scalars, .ints = {}});
-  } else if (on_hyperboloid_) {
-    const Lorentz hyperboloid(curvature_);
-    const Tensor slope = hyperboloid.egrad2rgrad(weights, gradient);
-    next = hyperboloid.expmap(weights, slope.scale(-learning_rate_));
   } else {
     launch(OpId::ball_sgd_step, in, {&out, 1},
-           BallSgdStepCall{.ball = {-curvature_, rim_}, .rate = learning_rate_});
+           BallSgdStepCall{.ball = {-curvature_, rim_}, .rate = rate});
   }
-  if (!ways_.empty()) next = approached_all(manifold(), next, ways_, learning_rate_);
-  zspace::check_finite("apply", "updated weights", next);
   return next;
+}
+
+Tensor Hypergrad::approaching(const Tensor& points) const {
+  return ways_.empty() ? points : approached_all(manifold(), points, ways_, learning_rate_);
+}
+
+Tensor Hypergrad::stepped(const Tensor& weights) const {
+  return detail::TapeStep(*this, weights, {.may_take_rows = false}).next();
 }
 
 void Hypergrad::take_step(Tensor& weights, const Tensor& next) {
   const NoGrad guard;
-  Tensor zero = zeros_on(weights.device());
+  Hypergrad emptied = *this;
+  emptied.reset();
+  if (emptied.rows_ == nullptr && emptied.buffer_.device() != weights.device()) {
+    emptied.buffer_ = zeros_on(weights.device());
+  }
   weights.copy_(next);
-  buffer_ = std::move(zero);
-  has_home_ = false;
-  ways_.clear();
+  *this = std::move(emptied);
 }
 
-void Hypergrad::apply(Tensor& weights) { take_step(weights, stepped(weights)); }
+void Hypergrad::apply(Tensor& weights) { detail::TapeStep(*this, weights, {}).take(*this); }
 
 }  // namespace spiraltorch

@@ -36,10 +36,12 @@ Tensor matrix(const std::vector<double>& numbers, std::int64_t rows, DeviceId de
   return {rows, std::ssize(numbers) / rows, std::span<const double>(numbers), {.device = device}};
 }
 
-// Returns the point at which a path has the input or the baseline. `ball` is null for flat paths.
-Tensor entered(std::string_view what, const Tensor& given, const PoincareBall* ball,
-               const std::optional<OpenTopos>& guard) {
-  Tensor point = ball != nullptr ? ball->import(given) : given;
+}  // namespace
+
+// Returns the point at which a path or a flow has the input or the baseline.
+Tensor SpiralDifferentialTrace::entered(std::string_view what, const Tensor& given) const {
+  const std::optional<OpenTopos>& guard = settings_.topos;
+  Tensor point = deformations_.empty() ? given : PoincareBall(settings_.curvature).import(given);
   if (!point.allclose(given, 1e-4, 0.0)) {
     warn(text("[resonate] the ", what, " lies outside the ball, where deform cannot start, so the ",
               "trace explains its projection onto the ball. Scale it down, or leave out deform"));
@@ -50,8 +52,6 @@ Tensor entered(std::string_view what, const Tensor& given, const PoincareBall* b
   return point;
 }
 
-}  // namespace
-
 struct SpiralDifferentialTrace::Path {
   std::vector<double> positions;
   std::vector<Tensor> points;
@@ -60,11 +60,10 @@ struct SpiralDifferentialTrace::Path {
 SpiralDifferentialTrace::Path SpiralDifferentialTrace::path() const {
   const PoincareBall ball(settings_.curvature);
   const bool bends = !deformations_.empty();
-  const Tensor seed = entered("input", seed_, bends ? &ball : nullptr, settings_.topos);
+  const Tensor seed = entered("input", seed_);
   std::vector<std::function<Tensor(double)>> parts;
   if (reference_ || !bends) {
-    const Tensor start = entered("baseline", reference_ ? *reference_ : seed_.scale(0.0),
-                                 bends ? &ball : nullptr, settings_.topos);
+    const Tensor start = entered("baseline", reference_ ? *reference_ : seed_.scale(0.0));
     parts.emplace_back(
         [start, seed](double t) { return t == 1.0 ? seed : start.add(seed.sub(start).scale(t)); });
   }

@@ -132,7 +132,7 @@ MAKERS = [
     lambda rng, n: [st.sot.generate_plan(9), st.sot.generate_plan(9).grow_biome(TOPOS)],
     lambda rng, n: nn.Packed(nn.Residual(nn.TransformerBlock(4, 2, n, dropout=0.1)), padding=-1),
     lambda rng, n: nn.MultiheadAttention(4, 2, causal=True),
-    lambda rng, n: [TOPOS, WAVES, st.plan_topk(4, n, 3)],
+    lambda rng, n: [TOPOS, WAVES, st.plan_topk(4, n, 3), st.Hypergrad(-0.5, 0.1, n, 3)],
     lambda rng, n: [st.dist.cost("training", 4), st.ModuleTrainer().traffic],
     lambda rng, n: st.SparseMatrix.from_edges([(i, rng.randrange(n)) for i in range(n)]),
     lambda rng, n: core.WrappedNormal(tensor_of(rng, n), 0.5),

@@ -19,6 +19,7 @@ namespace spiraltorch::detail {
 struct GraphNode;
 struct TensorImpl;
 struct RowGradient;
+struct FoundGradient;
 
 /// Memory shared by handles, detached tensors and exchange partners.
 struct Storage {
@@ -73,11 +74,14 @@ class GradientSink {
   [[nodiscard]] virtual bool takes() const = 0;
   /// What checks one pass' contribution; the function that it returns stores it and does not
   /// throw. This call, that function and those below have the lock of all gradients.
-  using Check = std::function<std::function<void()>(const Tensor& contribution)>;
+  using Check = std::function<std::function<void()>(const FoundGradient& contribution)>;
   [[nodiscard]] virtual Check begin() const = 0;
   [[nodiscard]] virtual Tensor gradient() const = 0;
   /// Replaces what was gathered; nothing stands for zero.
   virtual void assign(const std::optional<Tensor>& gradient) = 0;
+  /// The same two for a gradient of few rows; null where it is dense.
+  [[nodiscard]] virtual std::shared_ptr<const RowGradient> rows() const = 0;
+  virtual void assign_rows(const RowGradient& gradient) = 0;
 
   std::uint64_t stores = 0;  ///< changes so far
 };
@@ -90,6 +94,7 @@ struct TensorImpl {
   std::shared_ptr<const RowGradient> row_grad;  // the same of few rows; then `grad` is absent
   std::shared_ptr<GradientSink> sink;           // parameters only
   std::shared_ptr<GraphNode> node;              // results of recorded operations only
+  bool is_steep_gradient = false;               // from `Module::backward`, for the next one
   KnownSpace space;                             // of the rows, if they are known to be points
 };
 

@@ -15,6 +15,8 @@ namespace spiraltorch::detail {
 struct RowGradient {
   IndexTensor rows;  ///< (1,k)
   Tensor values;     ///< (k, columns)
+
+  [[nodiscard]] bool empty() const noexcept { return values.size() == 0; }
 };
 
 /// Worth keeping as rows: the table has at least this many times as many.
@@ -25,8 +27,13 @@ inline constexpr std::int64_t kRowGradientShare = 4;
 [[nodiscard]] RowGradient merged(std::span<const RowGradient> parts);
 /// Adds the rows to a table of the gradient's full shape, in place.
 void add_rows(const RowGradient& part, Tensor& to);
+/// The sum as such a table.
+[[nodiscard]] Tensor dense_gradient(std::span<const RowGradient> parts, Shape shape,
+                                    DeviceId device);
+/// Writes `after` into distinct rows of a table, which hold the finite values `before`.
+void replace_rows(const IndexTensor& rows, const Tensor& before, const Tensor& after, Tensor& in);
 
-/// A leaf's gradient as rows (as `merged` gives them); null where it is dense, absent or a tape's.
+/// A leaf's gradient as rows (as `merged` gives them); null where it is dense or absent.
 [[nodiscard]] SPIRALTORCH_API std::shared_ptr<const RowGradient> row_gradient(const Tensor& leaf);
 /// Replaces a leaf's gradient.
 SPIRALTORCH_API void set_row_gradient(const Tensor& leaf, RowGradient gradient);

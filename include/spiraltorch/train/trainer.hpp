@@ -38,9 +38,8 @@ struct TrainerOptions {
 /// one backward pass, the gradient's norm over all parameters (clipped to clip_norm), then the
 /// update: the optimizer's if there is one; else each parameter's tape applies, and parameters
 /// without tape take an SGD step of the fallback rate on their manifold. With neither optimizer
-/// nor clip_norm, the tapes' gradients of a model that calls a hyperbolic layer are clipped to the
-/// norm √max(1, loss), and those of hyperplanes' offsets are divided by 16. The bound grows in
-/// proportion as the rate is below 0.05.
+/// nor clip_norm, and a gradient that came through a hyperbolic layer, each tape shortens a step
+/// that is long for the size of its parameter (docs/training.md has the formula).
 ///
 /// A loss, gradient or norm that is not finite is `non_finite` with the batch's number and the
 /// first bad parameter; any exception leaves parameters, optimizer and rates as before its batch
@@ -99,7 +98,19 @@ class SPIRALTORCH_API ModuleTrainer {
   /// One pass in training mode.
   EpochStats train_epoch(const nn::ModulePtr& module, const nn::AnyLoss& loss,
                          const EpochSource& batches, const RoundtableSchedule* schedule = nullptr);
-  /// Several, with a validation after each; the scheduler steps here. `invalid_value` for negative
+  /// The update of a loop of your own, after one or more calls of `backward`: clips or bounds the
+  /// gradients, applies them and clears them, as after a batch of `train_epoch`. Several ranks all
+  /// call it, and apply the mean of their gradients. Call a scheduler's `step` yourself.
+  ///
+  /// Returns the gradients' norm before clipping. Throws `non_finite` if that is not finite; the
+  /// parameters are then unchanged, and the gradients cleared.
+  ///
+  /// @code
+  ///   loss(model->forward(x), y).backward();
+  ///   trainer.apply_step(model);
+  /// @endcode
+  double apply_step(const nn::ModulePtr& module);
+  /// Several passes, with a validation after each; the scheduler steps here. `invalid_value` for negative
   /// epochs.
   History fit(const nn::ModulePtr& module, const nn::AnyLoss& loss, const EpochSource& batches,
               std::int64_t epochs, const std::optional<EpochSource>& validation = {},

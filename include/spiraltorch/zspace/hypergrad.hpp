@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,6 +19,12 @@
 
 namespace spiraltorch {
 
+namespace detail {
+struct RowGradient;
+struct TapeRows;
+class TapeStep;
+}  // namespace detail
+
 /// The tape: a buffer of Euclidean differentials and a Riemannian gradient step in the Poincaré
 /// ball, or a plain one in flat space.
 ///
@@ -28,6 +35,9 @@ namespace spiraltorch {
 ///
 /// The buffer lives where the first tensor accumulated since the last `reset` or `apply` does;
 /// later ones must be there too (`device` otherwise). Texts and paths go where the weights are.
+///
+/// If backward passes read few rows of a parameter, such as an embedding table, its tape holds only
+/// these rows, and a step costs as much as they do.
 ///
 /// @code
 ///   Hypergrad tape(-1.0, 0.05, 1, 2);
@@ -54,12 +64,19 @@ class SPIRALTORCH_API Hypergrad {
   /// `curvature_mismatch` if its curvature is not the tape's.
   void set_hyperboloid(const Lorentz& hyperboloid);
   [[nodiscard]] double learning_rate() const noexcept { return learning_rate_; }
-  [[nodiscard]] Shape shape() const noexcept { return buffer_.shape(); }
+  [[nodiscard]] Shape shape() const noexcept { return shape_; }
   /// Flat row-major copy of the buffer. For a path to follow the difference of its ends is added,
   /// for a text that of the origin and its point: where the weights are, `apply` sees.
   [[nodiscard]] std::vector<float> gradient() const;
-  /// What was accumulated, without paths and texts to approach; replaced, never written.
-  [[nodiscard]] const Tensor& buffer() const noexcept SPIRALTORCH_BOUND { return buffer_; }
+  /// What was accumulated, without paths and texts to approach; replaced, never written. A
+  /// gradient of few rows becomes the whole matrix; without the memory for that, the result is an
+  /// undefined tensor.
+  [[nodiscard]] const Tensor& buffer() const noexcept SPIRALTORCH_BOUND;
+  /// Whether some of it came through a hyperbolic layer. `ModuleTrainer` then bounds the
+  /// steps of all the module's tapes, and that of this one most.
+  [[nodiscard]] bool is_steep() const noexcept { return is_steep_; }
+  /// Makes that true until the buffer is emptied, as a backward pass through such a layer does.
+  void mark_steep() noexcept { is_steep_ = true; }
   /// The paths and texts to approach, each as its stages.
   [[nodiscard]] const std::vector<std::vector<Tensor>>& targets() const noexcept { return ways_; }
   /// Accumulates this in place of what the buffer holds; paths and texts to approach stay.
@@ -95,7 +112,8 @@ class SPIRALTORCH_API Hypergrad {
   /// import; a zero row of the buffer leaves an imported row bit for bit. In flat space w ← w − ηg.
   /// One step towards all paths and texts follows: the mean of the steps towards each, which for n
   /// targets cover 1 − (1 − η)ⁿ of the way. Their order does not matter.
-  /// Then the buffer is zero. `non_finite` also where a step overflows.
+  /// Then the buffer is zero. `non_finite` also where a step overflows. The step is never bounded:
+  /// `ModuleTrainer::apply_step` takes that of a model.
   void apply(Tensor& weights);
   /// The two halves of `apply`, so that the steps of several tapes are taken all or none: what the
   /// weights become, with every check, and the change itself.
@@ -104,18 +122,28 @@ class SPIRALTORCH_API Hypergrad {
   void take_step(Tensor& weights, const Tensor& next);
 
  private:
+  friend struct detail::TapeRows;
+  friend class detail::TapeStep;
   Hypergrad(double curvature, double learning_rate, const OpenTopos& topos, Shape shape);
   void add(const Tensor& differential);
   [[nodiscard]] Tensor point_of(std::string_view op, const TextEncoder& encoder,
                                 std::string_view text) const;
   [[nodiscard]] Tensor zeros_on(DeviceId device) const;
+  [[nodiscard]] Tensor whole() const;
+  [[nodiscard]] Tensor moved(const Tensor& points, const Tensor& gradient, double rate) const;
+  [[nodiscard]] Tensor approaching(const Tensor& points) const;
   double curvature_;
   double rim_ = kBallMax;
   bool on_hyperboloid_ = false;
   double learning_rate_;
   double base_rate_;
   OpenTopos topos_;
-  Tensor buffer_;
+  Shape shape_;
+  // One of these two holds the gradient. `buffer()` turns the second into the first.
+  mutable Tensor buffer_;
+  mutable std::shared_ptr<const detail::RowGradient> rows_;
+  mutable bool is_blank_ = true;  // whether the gradient is zero, and nobody has a handle of it
+  bool is_steep_ = false;
   bool has_home_ = false;    // whether a tensor that was given says where the buffer lives
   bool has_warned_ = false;  // of a target outside the ball
   std::vector<std::vector<Tensor>> ways_;  // stages to approach one after the other

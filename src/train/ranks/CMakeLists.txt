@@ -1,1 +1,1 @@
-target_sources(spiraltorch PRIVATE distribution.cpp replica.cpp shares.cpp)
+target_sources(spiraltorch PRIVATE distribution.cpp replica.cpp shares.cpp tables.cpp)

@@ -118,7 +118,6 @@ void check_encodings(distributed::Group& group, const nn::Module& module) {
 
 void add_rank(StepResult& sum, const StepResult& one, double share) {
   sum.rows += one.rows;
-  sum.is_bounded |= one.is_bounded;
   if (!one.energy) return;
   const BandEnergy before = sum.energy.value_or(BandEnergy{});
   sum.energy = {before.above + share * one.energy->above, before.here + share * one.energy->here,
@@ -129,10 +128,10 @@ void add_rank(StepResult& sum, const StepResult& one, double share) {
 
 Buckets::Buckets(distributed::Group& group, Distribution& kept,
                  const nn::NamedParameters& parameters)
-    : group_(group), kept_(kept) {
+    : group_(group), kept_(kept), tables_(group, kept, parameters) {
   const std::int64_t room = std::min(kept.options.bucket_bytes, kLargestBucket) / 4;
   for (const auto& [name, parameter] : parameters) {
-    if (!parameter.requires_grad() ||
+    if (!parameter.requires_grad() || Tables::is_one(parameter, kept) ||
         !by_leaf_.emplace(parameter.identity(), entries_.size()).second)
       continue;
     if (buckets_.empty() || buckets_.back().size + parameter.size() > room) {
@@ -157,11 +156,14 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
   compresses_ = compresses;
   sent_ = 0;
   for (Bucket& bucket : buckets_) bucket.missing = bucket.end - bucket.first;
+  for (Entry& entry : entries_) entry.is_steep = false;
   std::exception_ptr refusal;  // rethrown after the other ranks have received their buckets
   try {
+    tables_.weigh(share);
     if (output.requires_grad()) {
+      const auto wants = [this](const Tensor& leaf) { return by_leaf_.contains(leaf.identity()); };
       detail::backward_by_leaf(output, gradient.scale(share),
-                               std::bind_front(&Buckets::take, this));
+                               {wants, std::bind_front(&Buckets::take, this)});
     }
   } catch (const InvalidArgument&) {
     refusal = std::current_exception();
@@ -175,27 +177,33 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
     if (refusal) std::rethrow_exception(refusal);
     for (const Entry& entry : entries_) {
       own.put(entry.is_present);
+      own.put(entry.is_steep);
       if (entry.parameter.tape() != nullptr || !entry.parameter.grad()) continue;
       fail(Errc::unsupported, "train_epoch",
            text("parameter '", entry.name,
                 "': got a gradient of an inner backward pass after its "
                 "bucket had left, expected bucket_bytes that hold the whole module"));
     }
+    tables_.put(own);
   });
   for (Packet& from : all) {
-    for (Entry& entry : entries_) entry.is_present |= from.take<bool>();
+    for (Entry& entry : entries_) {
+      entry.is_present |= from.take<bool>();
+      entry.is_steep |= from.take<bool>();
+    }
   }
+  tables_.sum(all);
   group_.same([&] {
     for (Bucket& bucket : buckets_) deliver(bucket);
   });
 }
 
 // The last bucket has nothing to overlap with, so it needs no thread.
-bool Buckets::take(const Tensor& leaf, const Tensor& gradient) {
-  const auto found = by_leaf_.find(leaf.identity());
-  if (found == by_leaf_.end()) return false;
-  entries_[found->second].gradient = gradient;
-  --buckets_[entries_[found->second].bucket].missing;
+void Buckets::take(const Tensor& leaf, const Tensor& gradient, bool is_steep) {
+  Entry& entry = entries_[by_leaf_.at(leaf.identity())];
+  entry.gradient = gradient;
+  entry.is_steep = is_steep;
+  --buckets_[entry.bucket].missing;
   for (; sent_ + 1 < buckets_.size() && buckets_[sent_].missing == 0; ++sent_) {
     auto transfer = transfer_of(buckets_[sent_]);
     on_the_way_ = std::async(std::launch::async, [before = std::move(on_the_way_),
@@ -205,7 +213,6 @@ bool Buckets::take(const Tensor& leaf, const Tensor& gradient) {
     });
     ++kept_.traffic.overlapped_buckets;
   }
-  return true;
 }
 
 // A loss may have left gradients in parameters before the backward pass.
@@ -222,6 +229,7 @@ Tensor Buckets::pack(const Bucket& bucket) {
     if (const auto due = kept_.residuals.find(entry.name); due != kept_.residuals.end()) {
       if (due->second.shape() == entry.parameter.shape()) add(due->second);
     }
+    entry.is_steep |= entry.parameter.tape() != nullptr && entry.parameter.tape()->is_steep();
     entry.parameter.zero_grad();
     entry.is_present = sum.defined();
     if (!entry.is_present) sum = Tensor(entry.parameter.size(), 1, {.device = device});
@@ -269,8 +277,14 @@ void Buckets::deliver(Bucket& bucket) {
   for (Entry& entry : entries_of(bucket)) {
     if (!entry.is_present) continue;
     const Tensor gradient = piece_of(sum, entry.offset, entry.parameter);
-    entry.parameter.tape() != nullptr ? entry.parameter.backward(gradient)
-                                      : entry.parameter.set_grad(gradient);
+    if (entry.parameter.tape() == nullptr) {
+      entry.parameter.set_grad(gradient);
+      continue;
+    }
+    entry.parameter.backward(gradient);
+    if (entry.is_steep) {
+      entry.parameter.tape()->mark_steep();
+    }
   }
 }
 
@@ -314,7 +328,7 @@ std::string settings_of(const RoundtableSchedule* schedule) {
 }
 
 Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module,
-                 const nn::Loss& loss)
+                 const nn::Loss* loss)
     : group_(group),
       state_(state),
       module_(module),
@@ -323,7 +337,7 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
   nn::StateDict all = module.named_buffers();
   all.insert(all.end(), parameters_.begin(), parameters_.end());
   std::string facts =
-      text(settings_of(state), portable(loss.repr()), '\n', distributed::arithmetic_of(home));
+      text(settings_of(state), loss != nullptr ? portable(loss->repr()) : "no loss", '\n', distributed::arithmetic_of(home));
   for (const auto& [name, x] : all) {
     facts +=
         text('\'', name, "' of ", to_text(x.shape()), x.requires_grad() ? "" : ", not trained");
@@ -374,10 +388,18 @@ void Replica::end_epoch() const {
 
 std::string Replica::follow_freezing() {
   std::string now;
-  for (const auto& [name, x] : parameters_) now += x.requires_grad() ? '1' : '0';
+  for (const auto& [name, x] : parameters_) {
+    now += Tables::is_one(x, state_.ranks) ? 'T' : x.requires_grad() ? '1' : '0';
+  }
   if (std::exchange(trained_, now) != now || !buckets_)
     buckets_.emplace(group_, state_.ranks, parameters_);
   return text("requires_grad ", now, ", last parameter first");
+}
+
+bool Replica::begin_step(bool has_work) {
+  return group_.agree(
+      text("a step with the learning rate ", state_.learning_rate(), '\n', follow_freezing()),
+      has_work);
 }
 
 NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
@@ -399,10 +421,7 @@ NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
   return [this, next = share.next_epoch(done, advise)]() mutable -> std::optional<Batch> {
     const std::optional<Batch> own = next ? next() : std::nullopt;
     if (!own) next = nullptr;
-    if (!group_.agree(
-            text("a step with the learning rate ", state_.learning_rate(), '\n', follow_freezing()),
-            own.has_value()))
-      return {};
+    if (!begin_step(own.has_value())) return {};
     return own.value_or(Batch{});
   };
 }

@@ -13,6 +13,7 @@
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "train/ranks/distribution.hpp"
 #include "train/ranks/shares.hpp"
+#include "train/ranks/tables.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch::train {
@@ -39,6 +40,7 @@ class Buckets {
     std::size_t bucket, offset;  // in bytes
     Tensor gradient{};           // until it is packed
     bool is_present = false;
+    bool is_steep = false;  // as of a tape
   };
   struct Bucket {
     std::size_t first = 0, end = 0;  // its range of entries
@@ -49,7 +51,7 @@ class Buckets {
     Tensor rest{};
   };
 
-  bool take(const Tensor& leaf, const Tensor& gradient);
+  void take(const Tensor& leaf, const Tensor& gradient, bool is_steep);
   [[nodiscard]] Tensor pack(const Bucket& bucket);
   [[nodiscard]] std::function<void()> transfer_of(Bucket& bucket);
   void deliver(Bucket& bucket);
@@ -59,6 +61,7 @@ class Buckets {
 
   distributed::Group& group_;
   Distribution& kept_;
+  Tables tables_;
   std::vector<Entry> entries_;
   std::unordered_map<std::uintptr_t, std::size_t> by_leaf_;
   std::vector<Bucket> buckets_;
@@ -88,12 +91,14 @@ struct Forward {
 class Replica {
  public:
   /// Checks that module and trainer match those of the other ranks, and copies rank 0's parameters
-  /// and buffers.
+  /// and buffers. `loss` is null in a loop of the user's own.
   Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module,
-          const nn::Loss& loss);
+          const nn::Loss* loss);
 
   /// A batch for each step of all ranks. Where this rank has none, its tensors are undefined.
   [[nodiscard]] NextBatch next_epoch(const EpochSource& source, std::int64_t done);
+  /// Compares the ranks' settings before a step. Returns whether any of them has work for it.
+  bool begin_step(bool has_work);
   /// Takes one step on all ranks: `forward` on this rank's batch, the all-reduce of the gradients,
   /// and `update` with the combined result.
   [[nodiscard]] StepResult step(const std::function<Forward()>& forward, Gathered* metrics,
@@ -111,7 +116,7 @@ class Replica {
   ModuleTrainer::State& state_;
   const nn::Module& module_;
   nn::NamedParameters parameters_;
-  std::string trained_;  // a digit for each parameter
+  std::string trained_;  // a character for each parameter
   std::optional<Buckets> buckets_;
   bool is_sharded_ = false;
 };

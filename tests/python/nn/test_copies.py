@@ -287,7 +287,6 @@ def test_uncopyable_objects_explain_the_refusal():
         (iter(st.dataset.from_tensors(X, X)), "DataIterator: an epoch that is under way can't"),
         (st.ModuleTrainer(), r"ModuleTrainer: trainer.checkpoint\(path\) saves a training run"),
         (st.SpiralSession(device="cpu"), "SpiralSession: a session holds a device of this process"),
-        (st.RoundtableSchedule(4, 3), "RoundtableSchedule: it cannot be stored"),
     ):
         with pytest.raises(TypeError, match=rf"^\[pickle\] {words}"):
             pickle.dumps(thing)

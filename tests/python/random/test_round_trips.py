@@ -42,10 +42,9 @@ OTHERWISE = {"ShardedEmbedding", "PathReport"}
 
 
 # Objects with state or resources. All others are plain data.
-NOT_PICKLED = """CallProgress Communicator DataIterator FitState Hypergrad KVCache Metric
-ModuleTrainer ParamGroup ProgressScope RoundtableSchedule Scope Server ShardedEmbedding
-ShardedHierarchy SpiralDifferentialTrace SpiralSession SpiralSessionBuilder Table TableFit
-TextEncoder _ProgressLine"""
+NOT_PICKLED = """CallProgress Communicator DataIterator FitState KVCache Metric
+ModuleTrainer ParamGroup ProgressScope Scope Server ShardedEmbedding ShardedHierarchy
+SpiralDifferentialTrace SpiralSession Table TableFit TextEncoder _ProgressLine"""
 
 
 def test_every_plain_result_can_be_pickled():

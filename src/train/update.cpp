@@ -1,0 +1,121 @@
+#include "train/update.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <set>
+#include <utility>
+
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/optim/clip.hpp"
+#include "train/advice.hpp"
+#include "zspace/tape_step.hpp"
+
+namespace spiraltorch::train {
+
+Update::Update(std::string_view op, const nn::Module& module, const TrainerOptions& options,
+               std::shared_ptr<const double> fallback_rate)
+    : op_(op),
+      options_(options),
+      fallback_rate_(std::move(fallback_rate)),
+      named_(module.named_parameters()) {
+  std::vector<nn::Parameter> plain;
+  for (const auto& [name, parameter] : named_) {
+    if (!parameter.requires_grad()) continue;
+    parameters_.push_back(parameter);
+    (parameter.tape() != nullptr ? on_tape_ : plain).push_back(parameter);
+  }
+  if (options.optimizer != nullptr) {
+    std::set<std::uintptr_t> known;
+    for (const auto& parameter : parameters_) known.insert(parameter.identity());
+    const auto is_known = [&](const nn::Parameter& p) { return known.contains(p.identity()); };
+    const auto own = options.optimizer->parameters();
+    foreign_ = !std::ranges::all_of(own, is_known);
+    reaches_ = known.empty() || std::ranges::any_of(own, is_known);
+  } else if (!plain.empty()) {
+    fallback_ = std::make_unique<optim::SGD>(std::move(plain), optim::SgdOptions{});
+  }
+}
+
+bool Update::has_steep_tape() const {
+  return std::ranges::any_of(on_tape_, [](const nn::Parameter& parameter) {
+    return parameter.tape() != nullptr && parameter.tape()->is_steep();
+  });
+}
+
+optim::Optimizer* Update::optimizer() const {
+  if (fallback_ == nullptr) {
+    return options_.optimizer.get();
+  }
+  fallback_->set_learning_rate(0, *fallback_rate_);
+  return fallback_.get();
+}
+
+std::string Update::bad_gradient() const {
+  for (const auto& [name, parameter] : named_) {
+    const auto grad = parameter.grad();
+    if (grad && ops::first_non_finite(*grad) >= 0) return text("the gradient of '", name, "'");
+  }
+  return "no parameter";
+}
+
+void Update::measure(StepResult& result, std::string_view what) const {
+  result.norm = optim::gradient_norm(parameters_);
+  if (!std::isfinite(result.norm)) {
+    fail(Errc::non_finite, op_,
+         text(what, ": got ", result.norm, ", expected a finite number; not finite: ",
+              bad_gradient()));
+  }
+}
+
+void Update::apply(StepResult& result) {
+  if (options_.clip_norm && result.norm > *options_.clip_norm) {
+    (void)optim::clip_grad_norm_(parameters_, *options_.clip_norm);
+  }
+  if (!std::exchange(reaches_, true)) {
+    check_reached();
+  }
+
+  if (options_.optimizer == nullptr) {
+    result.is_bounded = has_steep_tape() && !options_.clip_norm;
+    step_tapes(result.is_bounded);
+  } else if (foreign_) {
+    options_.optimizer->step();  // looks at gradients that the norm left out
+  } else {
+    options_.optimizer->step_finite();
+  }
+  clear();
+}
+
+// All that may refuse comes first: either every parameter takes its step, or none.
+void Update::step_tapes(bool is_bounded) {
+  std::vector<std::pair<Hypergrad*, detail::TapeStep>> steps;
+  for (const nn::Parameter& parameter : on_tape_) {
+    if (Hypergrad* tape = parameter.tape().get()) {  // a callback may have detached it
+      steps.emplace_back(tape, detail::TapeStep(*tape, parameter, {.is_bounded = is_bounded}));
+    }
+  }
+  if (optim::Optimizer* fallback = optimizer()) {
+    fallback->step_finite();
+  }
+  for (auto& [tape, step] : steps) {
+    step.take(*tape);
+  }
+}
+
+void Update::clear() {
+  for (nn::Parameter& parameter : parameters_) parameter.zero_grad();
+  if (foreign_) options_.optimizer->zero_grad();
+}
+
+// Parameters of a loss, or of layers that the module does not tell of, have gradients; those of a
+// former network have none.
+void Update::check_reached() const {
+  const auto own = options_.optimizer->parameters();
+  if (std::ranges::none_of(own, [](const auto& p) { return p.grad().has_value(); })) {
+    refuse_optimizer(op_, named_);
+  }
+}
+
+}  // namespace spiraltorch::train

@@ -1,0 +1,63 @@
+// What follows the backward passes of a step: clipping, the update, and clearing the gradients.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/optim/optimizer.hpp"
+#include "spiraltorch/train/trainer.hpp"
+#include "train/batch.hpp"
+
+namespace spiraltorch::train {
+
+/// Updates a module whose parts stay what they are meanwhile.
+class Update {
+ public:
+  /// `op` names the call in errors.
+  Update(std::string_view op, const nn::Module& module, const TrainerOptions& options,
+         std::shared_ptr<const double> fallback_rate);
+
+  [[nodiscard]] const nn::NamedParameters& named() const noexcept { return named_; }
+  /// The module's parameters that require gradients.
+  [[nodiscard]] const std::vector<nn::Parameter>& parameters() const noexcept {
+    return parameters_;
+  }
+  [[nodiscard]] bool has_tapes() const noexcept { return !on_tape_.empty(); }
+  /// Whether it trains parameters of the module and no others.
+  [[nodiscard]] bool trains_module() const noexcept { return !parameters_.empty() && !foreign_; }
+  /// The trainer's optimiser, or else the SGD of the parameters without a tape, or null.
+  [[nodiscard]] optim::Optimizer* optimizer() const;
+  /// Names the first parameter whose gradient is not finite.
+  [[nodiscard]] std::string bad_gradient() const;
+
+  /// Sets the gradient's norm in `result`. Throws `non_finite`, in which `what` names that norm.
+  void measure(StepResult& result, std::string_view what) const;
+  /// Clips, updates and clears. `result` has the gradient's finite norm. When it throws, only
+  /// gradients may have changed.
+  void apply(StepResult& result);
+  /// Sets the gradients to zero.
+  void clear();
+
+ private:
+  /// Whether a tape's gradient came through a hyperbolic layer.
+  [[nodiscard]] bool has_steep_tape() const;
+  void step_tapes(bool is_bounded);
+  /// `invalid_value` where the optimizer has nothing that has a gradient.
+  void check_reached() const;
+
+  std::string_view op_;
+  const TrainerOptions& options_;
+  std::shared_ptr<const double> fallback_rate_;
+  nn::NamedParameters named_;
+  std::vector<nn::Parameter> parameters_;
+  std::vector<nn::Parameter> on_tape_;
+  bool foreign_ = false;  ///< whether the optimizer has parameters beside the module's
+  bool reaches_ = true;   ///< whether it has any of the module's, or a batch gave it a gradient
+  std::unique_ptr<optim::SGD> fallback_;  ///< of the parameters without tape
+};
+
+}  // namespace spiraltorch::train

@@ -1,0 +1,33 @@
+// A step of one tape, and the bound of the default step.
+#pragma once
+
+#include <optional>
+
+#include "spiraltorch/tensor/index_tensor.hpp"
+#include "spiraltorch/zspace/hypergrad.hpp"
+
+namespace spiraltorch::detail {
+
+struct TapeStepOptions {
+  bool is_bounded = false;    ///< whether a long step is shortened
+  bool may_take_rows = true;  ///< whether a gradient of few rows gives a step of only these
+};
+
+/// A step is computed first and taken later, so that several tapes take theirs all or none.
+class TapeStep {
+ public:
+  /// Makes every check of `Hypergrad::apply`, and changes nothing.
+  TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions options);
+
+  /// The new values of the rows that move.
+  [[nodiscard]] const Tensor& next() const noexcept { return next_; }
+  /// Writes them into the weights, and empties the tape.
+  void take(Hypergrad& tape);
+
+ private:
+  Tensor weights_;
+  std::optional<IndexTensor> rows_;  // by default all
+  Tensor before_, next_;
+};
+
+}  // namespace spiraltorch::detail
