@@ -60,6 +60,19 @@ def with_a_table():
     return net, st.ModuleTrainer(optimizer=optimizer), nn.CrossEntropy(), data
 
 
+def with_the_tape_of_a_large_table(is_tied=False):
+    session = st.SpiralSession(device="cpu", seed=0)
+    table = nn.Embedding(2000, 3, std=0.3)
+    tied = [nn.TiedLinear(table), lambda logits: logits[:, :3]] if is_tied else []
+    net = session.prepare_module(nn.Sequential(table, *tied, nn.PoincareMLR(3, 3, gain=5)))
+    ids = st.Tensor(131, 1, [i * i % 97 * 20 for i in range(131)])
+    return net, session.trainer(), nn.CrossEntropy(), st.dataset.from_tensors(ids, CLASSES)
+
+
+def with_a_dense_gradient_of_that_table():
+    return with_the_tape_of_a_large_table(is_tied=True)
+
+
 def with_padded_sequences():
     st.manual_seed(0)
     ids = np.float32([[(i + j) % 3 + 1 if j <= i % 5 else 0 for j in range(5)] for i in range(131)])
@@ -89,6 +102,8 @@ def with_parameters_in_the_loss():
         with_a_class_that_does_not_count,
         with_tapes,
         with_a_table,
+        with_the_tape_of_a_large_table,
+        with_a_dense_gradient_of_that_table,
         with_padded_sequences,
         with_parameters_in_the_loss,
     ],
@@ -410,3 +425,30 @@ def test_an_epoch_resumes_at_its_next_sample_with_another_batch_size(comm, folde
     with pytest.raises(st.InvalidArgument, match="got 5, expected one that divides the 32 samples"):
         rows_trained(comm, 5, "32")
     comm.barrier()
+
+
+def test_the_tape_of_a_table_sends_only_its_rows(comm):
+    net, trainer, loss, data = with_the_tape_of_a_large_table()
+    trainer.distribute(comm)
+    trainer.train_epoch(net, loss, data.batched(8 * dist.world_size()))
+    assert trainer.traffic.bytes_sent / trainer.step < 0.1 * 4 * net[0].weight.rows * 3
+
+
+@pytest.mark.parametrize("make", [with_tapes, with_the_tape_of_a_large_table, with_a_table])
+def test_a_loop_of_ones_own_applies_the_mean_of_the_ranks_gradients(comm, make):
+    def run(group, ranks):
+        net, trainer, loss, data = make()
+        trainer.distribute(group)
+        x, y = next(iter(data.batched(131)))
+        for _ in range(3):
+            for rank in ranks:
+                part = slice(5 * rank, 5 * rank + 5)
+                (loss(net(x[part]), y[part]) / len(ranks)).backward()
+            trainer.apply_step(net)
+        return weights(net)
+
+    together = run(comm, [comm.rank])
+    assert is_everywhere(together)
+    np.testing.assert_allclose(
+        together, run(dist.Communicator(), range(dist.world_size())), atol=1e-5
+    )

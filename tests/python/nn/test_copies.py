@@ -276,6 +276,53 @@ def test_training_statistics_are_copied(twin):
     assert (twin(stop).patience, twin(stop).monitor) == (2, "r2")
 
 
+def heavier_above(energy):
+    return 2.0, 1.0, 0.5
+
+
+@pytest.mark.parametrize("weights", [(0.0, 1.0, 2.0), heavier_above])
+def test_a_roundtable_schedule_is_copied(twin, weights):
+    schedule = st.RoundtableSchedule(4, 3, 2, 1, 3, 0.25, weights, "cpu", "row")
+    other, names = (
+        twin(schedule),
+        ["rows", "cols", "top_k", "mid_k", "bottom_k", "here_tolerance", "by"],
+    )
+    assert [getattr(other, name) for name in names] == [4, 3, 2, 1, 3, 0.25, "row"]
+    found = other.weights(st.BandEnergy()) if callable(weights) else other.weights
+    assert found == (weights(None) if callable(weights) else weights)
+
+
+def test_a_builder_is_copied(twin):
+    builder = st.SpiralSessionBuilder("cpu").curvature(-0.5).hyper_learning_rate(0.2).seed(3)
+    builder.fallback_learning_rate(0.3).entropy_weight(0.4).beta_j(0.6).coupling(st.Tensor.eye(2))
+    other = twin(builder.topos(-0.5, 1e-3, 9.0, 10, 11))
+    builder.beta_j(0.0)
+    session, drawn = other.build(), st.Tensor.randn(1, 2).data()
+    assert repr(session) == repr(builder.build()) and st.Tensor.randn(1, 2).data() == drawn
+    assert (session.entropy_weight, session.beta_j, session.coupling.data()) == (
+        0.4,
+        0.6,
+        [1, 0, 0, 1],
+    )
+    assert session.topos().saturation() == 9
+
+
+@pytest.mark.parametrize("space", [nn.Euclidean(), st.PoincareBall(-0.5, 0.9), st.Lorentz(-0.5)])
+def test_a_copied_tape_takes_the_same_step_alone(twin, space):
+    is_flat, first = isinstance(space, nn.Euclidean), nn.Parameter(st.Tensor([[0.1, 0.2]]), space)
+    first.attach_tape(
+        st.Hypergrad.euclidean(0.1, 1, 2) if is_flat else st.Hypergrad(-0.5, 0.1, 1, 2)
+    )
+    first.tape.accumulate_wave([[-90.0 if isinstance(space, st.PoincareBall) else 1.0, 2.0]])
+    if not isinstance(space, st.Lorentz):
+        first.tape.approach_text(st.LanguageWaveEncoder(-0.5, 0.5), "spiral")
+    start, other = first.detach().clone(), twin(first.tape)
+    second = start.clone()
+    first.tape.apply(first)
+    other.apply(second)
+    assert other.manifold == space and first.data() == second.data() != start.data()
+
+
 def test_a_table_model_is_copied(tmp_path, root, twin):
     model = st.fit_table(root / "examples" / "pets.csv", "kind").model
     rows = [{"weight": 4.2, "hours_asleep": 15, "ears": "upright", "arrived": "2024-05-02"}]

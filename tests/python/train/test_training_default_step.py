@@ -1,4 +1,4 @@
-"""The default step depends on the model's function and the loss's values, and on nothing else."""
+"""The default step depends on each tape's gradient, rate and parameter, and on nothing else."""
 
 import numpy as np
 import pytest
@@ -79,10 +79,22 @@ def as_subclass(loss):
     return Own()
 
 
-LOSS_FORMS = [lambda loss: loss, lambda loss: lambda p, t: loss(p, t), as_subclass]
+def own_loop(trainer, model, loss, batches):
+    for x, y in batches:
+        loss(model(x), y).backward()
+        trainer.apply_step(model)
+
+
+LOSS_FORMS = [
+    lambda loss: loss,
+    lambda loss: lambda p, t: loss(p, t),
+    as_subclass,
+    lambda loss: lambda p, t: loss(p, t) + 100,
+]
 LOOPS = [
     lambda trainer, model, loss, batches: trainer.train_epoch(model, loss, batches),
     lambda trainer, model, loss, batches: trainer.fit(model, loss, batches, 1, progress=False),
+    own_loop,
 ]
 TASKS = {
     "classes": (nn.CrossEntropy(), CLASSES),
@@ -95,25 +107,37 @@ def parameters_of(parts):
     return [pair for part in parts.values() for pair in part.named_parameters()]
 
 
+def shortening(parameter, rate, is_steep):
+    """The manual's formula."""
+    w, g = parameter.detach().numpy().astype(float), parameter.grad.numpy().astype(float)
+    w, g = w[g.any(axis=1)], g[g.any(axis=1)]
+    if isinstance(parameter.manifold, st.PoincareBall):
+        w, g = 0 * w, g * (1 - (w * w).sum(axis=1, keepdims=True)) / 2
+    size = max(np.linalg.norm(w), 0.05 * w.size**0.5)
+    q = rate * np.linalg.norm(g) / (0.01 * size) if w.size else 0
+    return 1 if q <= 1 else (1 + np.log(q) if is_steep else q**0.5) / q
+
+
 def expected_values(make, loss, y, rate, bound=None):
     """The values after one step of Riemannian SGD, by the manual's rule unless `bound` is given."""
     parts = parts_of(make)
-    value = loss(nn.Sequential(*parts.values())(X), y)
-    value.backward()
-    named = parameters_of(parts)
-    norm = st.optim.clip_grad_norm_([p for _, p in named], 1e30)
-    share_of_offsets = 1 / 16 if bound is None else 1
-    if bound is None:
-        bound = max(1, value.item()) ** 0.5 * max(1, 0.05 / rate)
-    assert norm > bound or bound == np.inf
+    loss(nn.Sequential(*parts.values())(X), y).backward()
+    all_parameters = [p for _, p in parameters_of(parts)]
+    norm = st.optim.clip_grad_norm_(all_parameters, 1e30)
     assert norm < st.SpiralSession().topos().saturation()  # where a tape's guard would act
 
-    step = rate * min(1, bound / norm)
-    groups = [
-        {"params": [p], "lr": step * (share_of_offsets if name.endswith("offset") else 1)}
-        for name, p in named
-    ]
-    st.optim.SGD(groups, lr=step).step()
+    if bound is None:
+        factors = [
+            shortening(p, rate, is_steep=name != "head")
+            for name, part in parts.items()
+            for p in part.parameters()
+        ]
+        assert min(factors) < 0.5
+    else:
+        assert norm > bound or bound == np.inf
+        factors = [min(1, bound / norm)] * len(all_parameters)
+    groups = [{"params": [p], "lr": rate * f} for p, f in zip(all_parameters, factors, strict=True)]
+    st.optim.SGD(groups, lr=rate).step()
     return values_of(parts)
 
 
@@ -153,6 +177,130 @@ def test_the_last_function_may_belong_to_the_model_or_to_the_loss(last):
     check_step(parts, values_of(parts_of(make)), found[0])
 
 
+@pytest.mark.parametrize("loop", LOOPS)
+@pytest.mark.parametrize("task", TASKS)
+@pytest.mark.parametrize("layer", LAYERS)
+def test_a_sum_at_the_matching_rate_takes_the_step_of_the_mean(layer, task, loop):
+    (loss, y), parts = TASKS[task], parts_of(LAYERS[layer])
+    session = st.SpiralSession(device="cpu", hyper_learning_rate=0.05 / ROWS)
+    model, before = session.prepare_module(WAYS["Sequential"](parts)), values_of(parts)
+    loop(session.trainer(), model, lambda p, t: loss(p, t) * ROWS, [(X, y)])
+    check_step(parts, before, expected_values(LAYERS[layer], loss, y, 0.05))
+
+
+@pytest.mark.parametrize("task", TASKS)
+@pytest.mark.parametrize("layer", [name for name in LAYERS if name != "PoincareBatchNorm"])
+def test_accumulated_parts_take_the_step_of_the_whole_batch(layer, task):
+    """A batch norm has other statistics in each part, in any library."""
+    (loss, y), parts, session = TASKS[task], parts_of(LAYERS[layer]), st.SpiralSession(device="cpu")
+    model, before = session.prepare_module(WAYS["Sequential"](parts)), values_of(parts)
+    for start, stop in (0, 1), (1, 3), (3, 4), (4, 6):
+        (loss(model(X[start:stop]), y[start:stop]) * ((stop - start) / ROWS)).backward()
+    session.trainer().apply_step(model)
+    check_step(parts, before, expected_values(LAYERS[layer], loss, y, 0.05))
+    assert not any(any(p.tape.gradient()) for p in model.parameters())
+
+
+@pytest.mark.parametrize("layer", [name for name in LAYERS if name != "PoincareBatchNorm"])
+def test_a_chain_of_backward_calls_takes_the_same_step(layer):
+    loss, parts, session = (
+        nn.CrossEntropy(),
+        parts_of(LAYERS[layer]),
+        st.SpiralSession(device="cpu"),
+    )
+    model, before = session.prepare_module(WAYS["Sequential"](parts)), values_of(parts)
+    inputs = [X]
+    for part in model:
+        inputs.append(part(inputs[-1]).detach())
+    gradient = loss.backward(inputs.pop(), CLASSES)
+    for part in reversed(list(model)):
+        gradient = part.backward(inputs.pop(), gradient)
+    session.trainer().apply_step(model)
+    check_step(parts, before, expected_values(LAYERS[layer], loss, CLASSES, 0.05))
+
+
+@pytest.mark.parametrize("loop", LOOPS)
+def test_the_hyperbolic_layer_may_belong_to_the_loss(loop):
+    class BodyAlone(Attributes):
+        def forward(self, x):
+            return self.body(x)
+
+    make, loss, session = LAYERS["PoincareFC"], nn.CrossEntropy(), st.SpiralSession(device="cpu")
+    parts = parts_of(make)
+    model, before = session.prepare_module(BodyAlone(parts, parts)), values_of(parts)
+    loop(
+        session.trainer(), model, lambda p, t: loss(model.head(model.middle(p)), t), [(X, CLASSES)]
+    )
+    check_step(parts, before, expected_values(make, loss, CLASSES, 0.05))
+
+
+def test_a_euclidean_twin_in_the_same_loop_keeps_its_plain_steps():
+    session, loss = st.SpiralSession(device="cpu"), nn.CrossEntropy()
+    both = [parts_of(make) for make in (LAYERS["PoincareMLR"], nn.Tanh)]
+    models, before = (
+        [session.prepare_module(WAYS["Sequential"](p)) for p in both],
+        values_of(both[1]),
+    )
+    sum(loss(model(X), CLASSES) for model in models).backward()
+    session.trainer().apply_step(models[1])
+    check_step(both[1], before, expected_values(nn.Tanh, loss, CLASSES, 0.05, np.inf))
+
+
+def test_apply_stays_unbounded():
+    make, loss = LAYERS["PoincareMLR"], nn.CrossEntropy()
+    parts = parts_of(make)
+    model = st.SpiralSession(device="cpu").prepare_module(WAYS["Sequential"](parts))
+    before = values_of(parts)
+    loss(model(X), CLASSES).backward()
+    for parameter in model.parameters():
+        parameter.tape.apply(parameter)
+    check_step(parts, before, expected_values(make, loss, CLASSES, 0.05, np.inf))
+
+
+@pytest.mark.parametrize("has_tapes", [False, True])
+def test_apply_step_takes_the_optimisers_step(has_tapes):
+    found, session = [], st.SpiralSession(device="cpu")
+    for loop in LOOPS[0], own_loop:
+        parts = parts_of(LAYERS["PoincareMLR"])
+        model = WAYS["Sequential"](parts)
+        if has_tapes:
+            session.prepare_module(model)
+        trainer = session.trainer(st.optim.Adam(model.parameters()), clip_norm=0.5)
+        loop(trainer, model, nn.CrossEntropy(), [(X, CLASSES)] * 3)
+        found.append(values_of(parts))
+        assert trainer.step == 3
+    np.testing.assert_allclose(*found, atol=1e-6)
+
+
+def test_apply_step_returns_the_norm_and_refuses_one_that_is_not_finite():
+    model, trainer = nn.Linear(1, 2, bias=False), st.ModuleTrainer(clip_norm=1)
+    model.weight.grad = st.Tensor([[3.0, 4.0]])
+    assert trainer.apply_step(model) == pytest.approx(5)
+    before, model.weight.grad = model.weight.data(), st.Tensor([[float("inf"), 0.0]])
+    with pytest.raises(st.InvalidArgument, match="apply_step.*the gradient of 'linear::weight'"):
+        trainer.apply_step(model)
+    assert model.weight.data() == before and model.weight.grad is None and trainer.step == 1
+
+
+def test_a_checkpoint_between_backward_and_the_step_keeps_the_bound(tmp_path):
+    make, loss, session = LAYERS["PoincareMLR"], nn.CrossEntropy(), st.SpiralSession(device="cpu")
+    first, parts = (parts_of(make) for _ in range(2))
+    model, again = (session.prepare_module(WAYS["Sequential"](p)) for p in (first, parts))
+    loss(model(X), CLASSES).backward()
+    session.trainer().checkpoint(tmp_path / "checkpoint", model)
+    trainer = session.trainer()
+    trainer.resume(tmp_path / "checkpoint", again)
+    trainer.apply_step(again)
+    check_step(parts, values_of(first), expected_values(make, loss, CLASSES, 0.05))
+
+
+def test_the_advice_on_a_diverging_default_step_names_only_the_data():
+    session = st.SpiralSession(device="cpu", seed=0)
+    model = session.prepare_module(in_ball(nn.PoincareMLR(DIM, DIM)))
+    with pytest.warns(RuntimeWarning, match="diverges. Scale inputs and targets to a .* 1$"):
+        session.trainer().train_epoch(model, nn.MeanSquaredError(), [(X, X), (X, X * 1e4)])
+
+
 def test_every_hyperbolic_layer_has_a_row():
     names = {name for name in nn.__all__ if name.startswith(("Poincare", "Lorentz", "Hyperbolic"))}
     layers = {name for name in names if issubclass(getattr(nn, name), nn.Module)}
@@ -160,7 +308,7 @@ def test_every_hyperbolic_layer_has_a_row():
 
 
 @pytest.mark.parametrize("rate", [0.005, 0.5])
-def test_lower_rates_may_take_steps_of_the_default_length(rate):
+def test_other_rates_follow_the_same_rule(rate):
     make, loss = LAYERS["PoincareMLR"], nn.CrossEntropy()
     session, parts = st.SpiralSession(device="cpu", hyper_learning_rate=rate), parts_of(make)
     model, before = session.prepare_module(WAYS["Sequential"](parts)), values_of(parts)
@@ -168,15 +316,16 @@ def test_lower_rates_may_take_steps_of_the_default_length(rate):
     check_step(parts, before, expected_values(make, loss, CLASSES, rate))
 
 
-def test_a_schedule_shortens_bounded_steps():
+@pytest.mark.parametrize("loop", [LOOPS[0], own_loop])
+def test_a_schedule_shortens_bounded_steps(loop):
     make, loss, scheduler = LAYERS["PoincareMLR"], nn.CrossEntropy(), st.optim.StepLR(1, 0.25)
     parts, trainer = parts_of(make), st.ModuleTrainer(scheduler=scheduler)
     model = st.SpiralSession(device="cpu").prepare_module(WAYS["Sequential"](parts))
     start, before = {k: v.clone() for k, v in model.state_dict().items()}, values_of(parts)
-    trainer.train_epoch(model, loss, [(X, CLASSES)])
+    loop(trainer, model, loss, [(X, CLASSES)])
     model.load_state_dict(start)
     scheduler.step()
-    trainer.train_epoch(model, loss, [(X, CLASSES)])
+    loop(trainer, model, loss, [(X, CLASSES)])
     whole = expected_values(make, loss, CLASSES, 0.05) - before
     check_step(parts, before, before + whole / 4)
 
@@ -190,13 +339,14 @@ def test_a_schedule_shortens_bounded_steps():
         (LAYERS["PoincareMLR"], True, 2.0),
     ],
 )
-def test_other_steps_are_those_of_sgd(make, has_tapes, clip_norm):
+@pytest.mark.parametrize("loop", LOOPS)
+def test_other_steps_are_those_of_sgd(make, has_tapes, clip_norm, loop):
     parts, loss = parts_of(make), nn.CrossEntropy()
     model, before = with_unused_layers(parts), values_of(parts)
     if has_tapes:
         st.SpiralSession(device="cpu").prepare_module(model)
     trainer = st.ModuleTrainer(fallback_learning_rate=0.05, clip_norm=clip_norm)
-    trainer.train_epoch(model, loss, [(X, CLASSES)])
+    loop(trainer, model, loss, [(X, CLASSES)])
     bound = clip_norm if clip_norm == 2 else np.inf
     check_step(parts, before, expected_values(make, loss, CLASSES, 0.05, bound))
 

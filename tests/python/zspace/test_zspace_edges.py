@@ -67,6 +67,12 @@ def test_a_trace_warns_if_it_moves_a_point_into_the_ball(session, what):
         trace.via(st.Tensor.ones(2, 1)).resonate()
 
 
+def test_a_trace_without_a_path_warns_of_its_input_too(session):
+    trace = session.trace(row(3, 4)).deform(row(1, 1), row(1e-6, 0)).via(st.Tensor.eye(2))
+    with pytest.warns(RuntimeWarning, match="the input lies outside the ball"):
+        trace.with_barycenter_from([1.0], [row(0.6, 0.4)]).resonate()
+
+
 def test_a_trace_s_spiral_has_at_most_64_steps_by_default(session):
     for size, steps in ((2048, 64), (5, 5)):
         trace = session.trace(st.Tensor(1, size), sot={"radial_growth": 0.08})

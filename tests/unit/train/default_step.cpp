@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/hyperbolic.hpp"
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/session/spiral_session.hpp"
@@ -55,29 +56,59 @@ TEST_CASE("the default step follows one rule for every order of attributes and k
     // The rule, from the plain gradients.
     const Tensor y = x * scale;
     BodyAndHead plain(false);
-    const Tensor output = plain(x);
-    squares(output, y).backward();
-    const double bound = std::sqrt(std::max<double>(1.0, squares(output.detach(), y).item()));
-    double squared_norm = 0.0;
-    for (const nn::Parameter& parameter : plain.parameters()) {
-      squared_norm += parameter.grad()->squared_l2_norm();
-    }
-    REQUIRE(std::sqrt(squared_norm) > bound);
-    const double rate = 0.05 * bound / std::sqrt(squared_norm);
+    squares(plain(x), y).backward();
+    const auto expected_step = [](const nn::Parameter& start) {
+      const double size = std::max(std::sqrt(start.detach().squared_l2_norm()),
+                                   0.05 * std::sqrt(static_cast<double>(start.size())));
+      const double q = 0.05 * std::sqrt(start.grad()->squared_l2_norm()) / (0.01 * size);
+      REQUIRE(q > 2);
+      return *start.grad() * (0.05 * (1 + std::log(q)) / q);
+    };
 
     for (const bool is_head_first : {false, true}) {
-      for (const nn::Loss* loss : std::vector<const nn::Loss*>{&squares, &function, &own}) {
+      for (const nn::Loss* loss :
+           std::vector<const nn::Loss*>{&squares, &function, &own, nullptr}) {
         SpiralSession session({.device = "cpu"});
         const auto model = std::make_shared<BodyAndHead>(is_head_first);
         session.prepare_module(model);
-        (void)ModuleTrainer({.device = "cpu"}).train_epoch(model, *loss, std::vector{Batch{x, y}});
+        ModuleTrainer trainer({.device = "cpu"});
+        if (loss != nullptr) {
+          (void)trainer.train_epoch(model, *loss, std::vector{Batch{x, y}});
+        } else {  // a loop of one's own
+          squares(model->forward(x), y).backward();
+          trainer.apply_step(model);
+        }
         for (const std::size_t i : {0U, 1U}) {
           const nn::Parameter start = plain.weight_and_offset()[i];
           const Tensor step = start.detach() - model->weight_and_offset()[i].detach();
-          const Tensor expected = *start.grad() * (i == 0 ? rate : rate / 16);
+          const Tensor expected = expected_step(start);
           CHECK((step - expected).norm().item() < 1e-3 * expected.norm().item());
         }
       }
     }
   }
+}
+
+TEST_CASE("the tape of a table gives its whole gradient, and steps in the rows that were read") {
+  const auto table = std::make_shared<nn::Embedding>(100, 2);
+  SpiralSession({.device = "cpu"}).prepare_module(table);
+  nn::Parameter weight = table->weight();
+  Hypergrad& tape = *weight.tape();
+  const Tensor before = weight.detach().clone();
+  table->forward(Tensor(3, 1, {7, 3, 7})).sum().backward();
+
+  const Tensor gradient = Tensor::from_fn(100, 2, [](auto i, auto) {
+    return i == 7 ? 2 : i == 3 ? 1 : 0;
+  });
+  const Tensor expected = before - gradient * 0.05;
+  CHECK(tape.gradient() == gradient.data());
+  CHECK(tape.stepped(before).allclose(expected));
+  const Hypergrad copy = tape;
+  {
+    const NoGrad guard;
+    tape.apply(weight);
+  }
+  CHECK(weight.detach().allclose(expected));
+  CHECK(tape.buffer().data() == Tensor(100, 2).data());
+  CHECK(copy.buffer().data() == gradient.data());
 }
