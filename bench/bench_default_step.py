@@ -180,7 +180,9 @@ if __name__ == "__main__":
     for title in CLASSIFICATION | REGRESSION:
         compare(title, *read_table(tables, title))
 
-    print("\n| raw targets | hyperbolic head | `Linear` last | × 1,000 | `Linear` last | diverged |")
+    print(
+        "\n| raw targets | hyperbolic head | `Linear` last | × 1,000 | `Linear` last | diverged |"
+    )
     print("|---|--:|--:|--:|--:|--:|")
     for title in REGRESSION:
         compare_scales(title, *read_table(tables, title))

@@ -1,13 +1,15 @@
-"""Text generation with DistilGPT-2, beside transformers and beside one read of its weights.
+"""Text generation with DistilGPT-2 and SmolLM2, beside transformers and one read of the memory.
 
-    python bench/bench_generation.py [speed] [memory] [greedy] [--device cuda] [--rehearse]
+    python bench/bench_generation.py [PART...] [--models gpt2 llama] [--device cuda] [--rehearse]
 
-It needs PyTorch and transformers. Both sides compute in float32, keep a cache, and give only the
-last token's logits. They take turns, and a time is the median of the turns. A token includes its
-choice by argmax. With --random the weights are random, and nothing is downloaded.
+The parts are speed, forks, cross, memory and greedy. It needs PyTorch and transformers. Both sides
+compute in float32, keep a cache, and give only the last token's logits. They take turns, and a time
+is the median of the turns. A token includes its choice by argmax. With --random the weights are
+random, and nothing is downloaded.
 """
 
 import argparse
+import copy
 import functools
 import pathlib
 import statistics
@@ -15,7 +17,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import torch  # type: ignore[import-not-found]
@@ -27,8 +29,15 @@ from spiraltorch import nn
 EXAMPLES = str(pathlib.Path(__file__).resolve().parents[1] / "examples")
 sys.path.append(EXAMPLES)
 from gpt2 import load_gpt2, model_file  # noqa: E402
+from llama import load_llama  # noqa: E402
 
-NAME, TURNS, TOKENS_PER_TURN = "distilbert/distilgpt2", 7, 6
+PARTS = ["speed", "forks", "cross", "memory", "greedy"]
+NAMES = {"gpt2": "distilbert/distilgpt2", "llama": "HuggingFaceTB/SmolLM2-135M-Instruct"}
+# The sequences and their tokens.
+CASES = {"gpt2": [(1, 16), (1, 512), (8, 16), (8, 512)], "llama": [(1, 16), (1, 1000)]}
+SMOLLM2 = {"vocab_size": 49152, "hidden_size": 576, "intermediate_size": 1536}
+SMOLLM2 |= {"num_hidden_layers": 30, "num_attention_heads": 9, "num_key_value_heads": 3}
+TURNS, TOKENS_PER_TURN = 7, 6
 MEMORY = """
 import itertools, pathlib, re, sys
 sys.path.append(sys.argv[1])
@@ -57,6 +66,11 @@ class Ours:
         self.logits = self.net(st.Tensor(len(tokens), 1, tokens), lengths=1, cache=self.cache)
         return tokens
 
+    def endings(self, all_tokens: list[list[int]]) -> None:
+        """Scores each ending after the text, which stays as it is."""
+        for tokens in all_tokens:
+            self.net(st.Tensor(len(tokens), 1, tokens), cache=self.cache.copy())[0, 0]
+
 
 class Theirs:
     def __init__(self, net: Any) -> None:
@@ -73,6 +87,12 @@ class Theirs:
         self.out = self.net(tokens, past_key_values=self.out.past_key_values)
         return chosen
 
+    def endings(self, all_tokens: list[list[int]]) -> None:
+        for tokens in all_tokens:
+            ids, cache = torch.tensor([tokens], device=self.net.device), self.out.past_key_values
+            out = self.net(ids, past_key_values=copy.deepcopy(cache), logits_to_keep=1)
+            out.logits[0, 0, 0].item()
+
 
 def milliseconds(call: Callable[[], object]) -> float:
     start = time.perf_counter()
@@ -81,10 +101,14 @@ def milliseconds(call: Callable[[], object]) -> float:
 
 
 def time_case(sides: tuple[Ours, Theirs], sequences: int, length: int, turns: int) -> list[float]:
-    """Returns both times of the prompt, both of a token, and that of one read of the weights."""
+    """Returns both times of the prompt, both of a token, and one read of weights and cache."""
     peer = sides[1].net
     ids = torch.randint(peer.config.vocab_size, (sequences, length)).tolist()
-    weights = torch.ones(peer.num_parameters(), device=peer.device)
+    config = peer.config
+    key_heads = getattr(config, "num_key_value_heads", config.num_attention_heads)
+    per_token = 2 * config.num_hidden_layers * config.hidden_size * key_heads
+    cached = sequences * length * per_token // config.num_attention_heads
+    weights = torch.ones(peer.num_parameters() + cached, device=peer.device)
     times: list[list[float]] = [[] for _ in range(5)]
     for _ in range(turns):
         for i, side in enumerate[Ours | Theirs](sides):
@@ -95,18 +119,23 @@ def time_case(sides: tuple[Ours, Theirs], sequences: int, length: int, turns: in
     return [statistics.median(each) for each in times]
 
 
-def compare_speed(sides: tuple[Ours, Theirs], is_gpu: bool, turns: int) -> None:
-    print(
-        "| threads | sequences | tokens | prompt, ms | × transformers | token, ms | × transformers "
-        "| ÷ one read |\n|--:|--:|--:|--:|--:|--:|--:|--:|"
-    )
-    for threads in (1,) if is_gpu else (1, 2):
+def thread_counts(device: str) -> Iterator[int]:
+    for threads in (1, 2) if device == "cpu" else (1,):
         torch.set_num_threads(threads)
         st.set_num_threads(threads)
-        for sequences, length in (1, 16), (1, 512), (8, 16), (8, 512):
-            is_long = sequences * length > 512 and not is_gpu
+        yield threads
+
+
+def compare_speed(sides: tuple[Ours, Theirs], name: str, device: str, turns: int) -> None:
+    print(
+        f"| {name}: threads | sequences | tokens | prompt, ms | × transformers | token, ms "
+        "| × transformers | ÷ one read |\n|--:|--:|--:|--:|--:|--:|--:|--:|"
+    )
+    for threads in thread_counts(device):
+        for sequences, length in CASES[name]:
+            is_long = sequences * length > 512 and device == "cpu"
             prompt, their_prompt, token, their_token, read = time_case(
-                sides, sequences, length if turns > 1 else 4, min(turns, 2) if is_long else turns
+                sides, sequences, length if turns > 1 else 4, min(turns, 3) if is_long else turns
             )
             print(
                 f"| {threads} | {sequences} | {length} | {prompt:.1f} "
@@ -114,6 +143,45 @@ def compare_speed(sides: tuple[Ours, Theirs], is_gpu: bool, turns: int) -> None:
                 f"| {token / read:.2f} |",
                 flush=True,
             )
+    print()
+
+
+def print_speedup(what: str, calls: list[Callable[[], object]], turns: int) -> None:
+    times = [[milliseconds(call) for call in calls] for _ in range(turns)]
+    ours, theirs = map(statistics.median, zip(*times, strict=True))
+    print(f"{what}: {ours:.2f} ms, {theirs / ours:.2f} times the peer's speed", flush=True)
+
+
+def compare_forks(sides: tuple[Ours, Theirs], name: str, device: str, turns: int) -> None:
+    """Four endings of 10 tokens, each on a copy of the cache of 400."""
+    vocabulary = sides[1].net.config.vocab_size
+    text, endings = (torch.randint(vocabulary, shape).tolist() for shape in ((1, 400), (4, 10)))
+    for side in sides:
+        side.start(text)
+    for threads in thread_counts(device):
+        calls: list[Any] = [functools.partial(side.endings, endings) for side in sides]
+        print_speedup(f"{name}, four endings, {threads} threads", calls, turns)
+
+
+def compare_cross_attention(device: str, turns: int) -> None:
+    """One token and 1,500 keys of 384 columns, as in whisper-tiny. PyTorch's keys are stored."""
+    dim, heads, keys = 384, 6, 1500
+    layer, cache = nn.MultiheadAttention(dim, heads), nn.KVCache()
+    query, memory = st.Tensor.randn(1, dim), st.Tensor.randn(keys, dim)
+    to_query, to_output = (torch.nn.Linear(dim, dim, device=device) for _ in range(2))
+    x, (k, v) = (
+        torch.randn(1, dim, device=device),
+        torch.randn(2, 1, heads, keys, 64, device=device),
+    )
+
+    def theirs() -> None:
+        q = to_query(x).view(1, heads, 1, -1)
+        mixed = torch.nn.functional.scaled_dot_product_attention(q, k, v)
+        to_output(mixed.reshape(1, dim))[0, 0].item()
+
+    for threads in thread_counts(device):
+        calls = [lambda: layer(query, memory, memory, cache=cache)[0, 0], theirs]
+        print_speedup(f"cross-attention, {threads} threads", calls, 30 * turns)
 
 
 def measure_memory(model: str) -> None:
@@ -139,38 +207,61 @@ def compare_greedy(ours: Ours, theirs: Theirs, model: str) -> None:
                 break
         else:
             equal += 1
-    print(f"{equal} of 20 continuations are equal, and logits differ by at most {error:.1e}")
+    print(
+        f"{model}: {equal} of 20 continuations are equal, and logits differ by at most {error:.1e}"
+    )
+
+
+def model_folder(name: str, options: argparse.Namespace, scratch: str) -> str:
+    if not (options.random or options.rehearse):
+        model_file(NAMES[name], "config.json")
+        return str(model_file(NAMES[name], "model.safetensors").parent)
+
+    tiny = {"vocab_size": 50, "hidden_size": 36, "num_hidden_layers": 1} if options.rehearse else {}
+    if name == "gpt2":
+        config = transformers.GPT2Config(**{"num_hidden_layers": 6} | tiny)
+    else:
+        config = transformers.LlamaConfig(**SMOLLM2 | tiny, tie_word_embeddings=True)
+    transformers.AutoModelForCausalLM.from_config(config).save_pretrained(f"{scratch}/{name}")
+    return f"{scratch}/{name}"
+
+
+def native_model(name: str, folder: str) -> nn.Module:
+    if name == "gpt2":
+        return load_gpt2(folder)
+    *body, head = load_llama(folder)
+    return nn.Sequential(*body, nn.LastTokenPooling(), head)
 
 
 def main(scratch: str) -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("parts", nargs="*", default=["speed", "memory", "greedy"])
+    parser.add_argument("parts", nargs="*", default=PARTS)
+    parser.add_argument("--models", nargs="+", choices=NAMES, default=list(NAMES))
     parser.add_argument("--device", default="cpu")
     parser.add_argument("--random", action="store_true", help="random weights, without a download")
     parser.add_argument("--rehearse", action="store_true", help="a tiny random model on the CPU")
     options = parser.parse_args()
+    if unknown := set(options.parts) - set(PARTS):
+        parser.error(f"got the parts {sorted(unknown)}, expected some of {PARTS}")
+    device, turns = ("cpu", 1) if options.rehearse else (options.device, TURNS)
 
-    model, device = scratch, "cpu" if options.rehearse else options.device
-    if options.random or options.rehearse:
-        tiny = {"n_embd": 24, "n_layer": 1, "vocab_size": 50} if options.rehearse else {}
-        config = transformers.GPT2Config(**{"n_layer": 6} | tiny)
-        transformers.GPT2LMHeadModel(config).save_pretrained(scratch)
-    else:
-        model_file(NAME, "config.json")
-        model_file(NAME, "tokenizer.json")
-        model = str(model_file(NAME, "model.safetensors").parent)
-
-    peer = transformers.AutoModelForCausalLM.from_pretrained(model, dtype=torch.float32)
     with st.SpiralSession(device=device), torch.inference_mode():
-        sides = Ours(load_gpt2(model)), Theirs(peer.to(device).eval())
-        if "speed" in options.parts:
-            compare_speed(sides, device != "cpu", 1 if options.rehearse else TURNS)
-        if "memory" in options.parts:
-            measure_memory(model)
-        if "greedy" in options.parts:
-            compare_greedy(*sides, NAME)
+        for name in options.models if options.parts != ["cross"] else []:
+            folder = model_folder(name, options, scratch)
+            peer = transformers.AutoModelForCausalLM.from_pretrained(folder, dtype=torch.float32)
+            sides = Ours(native_model(name, folder)), Theirs(peer.to(device).eval())
+            if "speed" in options.parts:
+                compare_speed(sides, name, device, turns)
+            if "forks" in options.parts:
+                compare_forks(sides, name, device, turns)
+            if "memory" in options.parts and name == "gpt2":
+                measure_memory(folder)
+            if "greedy" in options.parts:
+                compare_greedy(*sides, NAMES[name])
+        if "cross" in options.parts:
+            compare_cross_attention(device, turns)
 
 
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as folder:
-        main(folder)
+    with tempfile.TemporaryDirectory() as temporary:
+        main(temporary)

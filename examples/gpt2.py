@@ -1,11 +1,12 @@
 """Loads a published GPT-2 into native layers, and continues a prompt.
 
-It needs `pip install tokenizers`, and neither PyTorch nor NumPy. The model is a name on the Hugging
-Face Hub, or a folder with config.json, model.safetensors and tokenizer.json.
+It needs `pip install tokenizers huggingface_hub`, and neither PyTorch nor NumPy. The model is a
+name on the Hugging Face Hub, or a folder with config.json, model.safetensors and tokenizer.json.
 
     python examples/gpt2.py "The hyperbolic plane is" [distilbert/distilgpt2] [tokens]
 """
 
+import itertools
 import json
 import pathlib
 import sys
@@ -79,8 +80,23 @@ def main(prompt: str, model: str = "distilbert/distilgpt2", count: str = "40") -
     from tokenizers import Tokenizer
 
     tokenizer = Tokenizer.from_file(str(model_file(model, "tokenizer.json")))
-    tokens = generate(load_gpt2(model), tokenizer.encode(prompt).ids)
-    print(prompt + tokenizer.decode([next(tokens) for _ in range(int(count))]))
+    if hasattr(tokenizer, "compile"):  # from version 1.0 on, only a compiled one encodes
+        tokenizer = tokenizer.compile()
+    config = json.loads(model_file(model, "config.json").read_text(encoding="utf-8"))
+    ids, shown = tokenizer.encode(prompt).ids, ""
+    room = config["n_positions"] + 1 - len(ids)  # the last token needs no position
+    if not ids or room < 1:
+        sys.exit(f"The prompt has {len(ids)} tokens: give 1 to {config['n_positions']}.")
+
+    # A character may take several tokens, so the text is decoded as a whole.
+    for token in itertools.islice(generate(load_gpt2(model), ids[:]), min(int(count), room)):
+        if token == config.get("eos_token_id"):
+            break
+        ids.append(token)
+        text = tokenizer.decode(ids).rstrip("\N{REPLACEMENT CHARACTER}")
+        print(text[len(shown) :], end="", flush=True)
+        shown = text
+    print(tokenizer.decode(ids)[len(shown) :])
 
 
 if __name__ == "__main__":

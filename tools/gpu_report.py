@@ -36,6 +36,7 @@ BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTor
     "matmul": ("bench_torch_cuda.py matmul", ("wgpu",)),
     "transformer": ("bench_torch_cuda.py transformer", ("cuda",)),
     "generation": ("bench_generation.py speed --device cuda --random", ("transformers", "cuda")),
+    "tapes of tables": ("bench_tapes.py tables --device cuda", ("cuda",)),
     "geoopt": ("bench_torch_cuda.py geoopt", ("geoopt",)),
     "encoder": ("bench_torch_cuda.py encoder", ("sentence_transformers", "cuda")),
 }

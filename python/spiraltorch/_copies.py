@@ -27,7 +27,7 @@ _ARGUMENTS = {
 _PLAN = ("total_steps", "base_radius", "radial_growth", "base_height", "meso_gain", "micro_gain")
 # Layers that are made from other modules, and layers that make their own.
 _CONTAINERS = (_core.Sequential, _core.ModuleList, _core.Residual, _core.Packed, _core.TiedLinear)
-_COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock)
+_COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock, _core.GatedFeedForward)
 # Layers whose balls may be modules, which they share with others.
 _WITH_BALLS = (_core.HyperbolicGraphConv, _core.HyperbolicGraphAttention)
 
@@ -35,7 +35,7 @@ _WITH_BALLS = (_core.HyperbolicGraphConv, _core.HyperbolicGraphAttention)
 _REASONS = {
     "Communicator": "it belongs to this process: each rank gets its own from dist.init()",
     "DataIterator": "an epoch that is under way can't leave its process: iterate the loader there",
-    "KVCache": "a cache belongs to one module: fill a new one from the text",
+    "KVCache": "a cache belongs to one module of this process: fill a new one from the text",
     "ModuleTrainer": "trainer.checkpoint(path) saves a training run, and resume(path) continues it",
     "PathReport": "keep its text, report.json()",
     "ShardedEmbedding": "embedding.save(folder) stores it, and gather() gives one to pickle",

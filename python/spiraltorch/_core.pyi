@@ -2072,8 +2072,16 @@ class Hypergrad:
 
     def apply(self, weights: spiraltorch.typing.TensorLike) -> None:
         """
-        Takes a Riemannian gradient step of the weights in place, then one step towards all targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of the way to their mean. Empties the buffer and drops the targets.
+        Takes a Riemannian gradient step of the weights in place, then one step towards all targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of the way to their mean. Empties the buffer and drops the targets. The step is never bounded: to train a model in your own loop, call `ModuleTrainer.apply_step`.
         """
+
+    def __getstate__(self) -> tuple[float, float, float, float, OpenTopos, Tensor, bool, list[list[Tensor]]]: ...
+
+    def __setstate__(self, arg: tuple[float, float, float, float, OpenTopos, spiraltorch.typing.TensorLike, bool, Sequence[Sequence[spiraltorch.typing.TensorLike]]], /) -> None: ...
+
+    def __copy__(self) -> Hypergrad: ...
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> Hypergrad: ...
 
     def __repr__(self) -> str: ...
 
@@ -2665,7 +2673,8 @@ def sample_logits(logits: spiraltorch.typing.TensorLike, *, temperature: float =
     top_p : float, default 1.0
         Keeps the fewest tokens whose probabilities add up to this.
     seed : int, optional
-        By default the generator of `manual_seed` is used.
+        Gives this call its own random numbers, which are the same in every call with that seed. For
+        a reproducible text, leave it out and call `manual_seed` once before the loop.
 
     Returns
     -------
@@ -2682,8 +2691,9 @@ def load_safetensors(path: spiraltorch.typing.AnyPath, *, prefix: str = '') -> d
     """
     Reads a safetensors file as a dictionary of tensors.
 
-    Numbers of any real type, such as float16 and bfloat16, become float32. The last axis gives
-    the columns, and all others together the rows.
+    Floating-point numbers of 8 to 64 bits, integers and Booleans become float32, with a warning
+    if that changes an integer. The last axis gives the columns, and all others together the rows.
+    `load_safetensors_header` has the original shapes and types.
 
     Parameters
     ----------
@@ -2698,18 +2708,58 @@ def load_safetensors(path: spiraltorch.typing.AnyPath, *, prefix: str = '') -> d
         The tensors, sorted by name.
     """
 
-def save_safetensors(tensors: Mapping[str, spiraltorch.typing.TensorLike], path: spiraltorch.typing.AnyPath, metadata: Mapping[str, str] | None = None) -> None:
+def save_safetensors(tensors: Mapping[str, spiraltorch.typing.TensorLike], path: spiraltorch.typing.AnyPath, metadata: Mapping[str, str] | None = None, *, shapes: Mapping[str, Sequence[int]] | None = None) -> None:
     """
     Writes tensors as a safetensors file, atomically.
 
     Parameters
     ----------
     tensors : dict of str to Tensor
-        Each is stored as a float32 matrix.
+        Each is stored in float32, with a warning if that changes an integer.
     path : str or path
         The file.
     metadata : dict of str to str, optional
         Texts for the file's header.
+    shapes : dict of str to sequence of int, optional
+        The axes of some tensors, such as those of `load_safetensors_header`. The others are stored
+        as matrices. The first axes of a shape must multiply to the tensor's rows, and the others to
+        its columns.
+    """
+
+class SafetensorsHeader:
+    """What a safetensors file says about its tensors."""
+
+    @property
+    def shapes(self) -> dict[str, list[int]]:
+        """The axes of each tensor, by name."""
+
+    @property
+    def dtypes(self) -> dict[str, str]:
+        """The type of each tensor by name, such as 'BF16'."""
+
+    @property
+    def metadata(self) -> dict[str, str]:
+        """The file's texts, by key."""
+
+    def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[dict[str, list[int]], dict[str, str], dict[str, str]]: ...
+
+    def __setstate__(self, arg: tuple[Mapping[str, Sequence[int]], Mapping[str, str], Mapping[str, str]], /) -> None: ...
+
+def load_safetensors_header(path: spiraltorch.typing.AnyPath) -> SafetensorsHeader:
+    """
+    Reads the shapes, types and metadata of a safetensors file.
+
+    Parameters
+    ----------
+    path : str or path
+        The file.
+
+    Returns
+    -------
+    SafetensorsHeader
+        `save_safetensors` takes its `shapes` and `metadata`.
     """
 
 class SparseMatrix:
@@ -3284,6 +3334,11 @@ class Sigmoid(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
+class SiLU(Module):
+    """x·sigmoid(x)."""
+
+    def __init__(self) -> None: ...
+
 class Softmax(Module):
     """Softmax over each row, so `dim` is 1 or -1."""
 
@@ -3311,7 +3366,7 @@ class Dropout(Module):
 class LayerNorm(Module):
     """Rows to mean 0 and variance 1, then times weight plus bias."""
 
-    def __init__(self, dim: int, eps: float = 1e-05, name: str = 'layer_norm', *, affine: bool = True) -> None: ...
+    def __init__(self, dim: int, eps: float = 1e-05, name: str = 'layer_norm', *, affine: bool = True, bias: bool = True) -> None: ...
 
     @property
     def weight(self) -> Parameter | None: ...
@@ -3321,10 +3376,22 @@ class LayerNorm(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
-class Embedding(Module):
-    """Rows of a table by number."""
+class RMSNorm(Module):
+    """
+    Divides each row by √(mean(x²) + eps), and if `affine` multiplies it by a weight. `eps` is by default the machine epsilon of float32.
+    """
 
-    def __init__(self, count: int, dim: int, name: str = 'embedding') -> None: ...
+    def __init__(self, dim: int, eps: float | None = None, name: str = 'rms_norm', *, affine: bool = True) -> None: ...
+
+    @property
+    def weight(self) -> Parameter | None: ...
+
+class Embedding(Module):
+    """
+    Rows of a table by number. They start as normal numbers with the standard deviation `std`; a table that a `TiedLinear` shares needs about 0.02.
+    """
+
+    def __init__(self, count: int, dim: int, name: str = 'embedding', *, std: float = 1.0) -> None: ...
 
     def forward(self, input: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
         """
@@ -3854,32 +3921,6 @@ class PoincareBatchNorm(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
-def attention(q: spiraltorch.typing.TensorLike, k: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike, *, heads: int = 1, lengths: Iterable[int] | int | None = None, causal: bool = False, key_lengths: Iterable[int] | int | None = None) -> Tensor:
-    """
-    Scaled dot-product attention, softmax(q·kᵀ/√d)·v, within each sequence and head.
-
-    Parameters
-    ----------
-    q, k, v : Tensor of shape (tokens, D)
-        The queries, keys and values of all sequences, below each other. There may be
-        more or fewer queries than keys.
-    heads : int, default 1
-        The number of heads, each with d = D/heads columns.
-    lengths : int or list of int, optional
-        The rows of each sequence. By default they are those of a surrounding
-        `nn.Packed`, or else all rows are one sequence.
-    causal : bool, default False
-        Whether a token attends only to itself and to earlier ones. The last query sees
-        the last key, as with PyTorch's `causal_lower_right`.
-    key_lengths : int or list of int, optional
-        The rows of k and v of each sequence, if these are other tokens than the queries.
-
-    Returns
-    -------
-    Tensor of shape (queries, D)
-        The weighted values.
-    """
-
 class KVCache:
     """
     The keys and values of the tokens that a model has seen, so that it needs only the new ones.
@@ -3888,9 +3929,10 @@ class KVCache:
     model then appends to it and attends to all of it, and position layers continue behind it.
     No gradients are recorded. After an exception the cache is as it was before the call.
 
-    A cache serves one module and one number of sequences, until `reset`. The `forward` of your
-    own class gets the cache only if it has such a parameter, and need not pass it on. Call the
-    module itself: a direct call of its `forward` does not use the cache.
+    A cache serves one module and one number of sequences, until `reset` or `select`. In a module
+    of your own, `positions` gives each token's position. A `forward` with a parameter `cache=None`
+    gets the cache at any depth, and need not pass it on. Call the module itself: a direct call of
+    its `forward` does not use the cache.
 
     Parameters
     ----------
@@ -3918,7 +3960,53 @@ class KVCache:
     def reset(self) -> None:
         """Forgets all tokens, and the module."""
 
+    def copy(self) -> KVCache:
+        """Returns a cache with the same tokens, for the same module."""
+
+    def __copy__(self) -> KVCache: ...
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> KVCache: ...
+
+    def truncate(self, lengths: Iterable[int] | int) -> None:
+        """
+        Keeps only the first tokens of each sequence. `lengths` has a number for each sequence, or is the most that any keeps.
+        """
+
+    def select(self, indices: spiraltorch.typing.RowNumbers) -> None:
+        """
+        Keeps the sequences that `indices` lists, in that order. A repeated index forks its sequence, and one that is left out ends it.
+        """
+
     def __repr__(self) -> str: ...
+
+def attention(q: spiraltorch.typing.TensorLike, k: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike, *, heads: int = 1, lengths: Iterable[int] | int | None = None, causal: bool = False, key_lengths: Iterable[int] | int | None = None, kv_heads: int | None = None) -> Tensor:
+    """
+    Scaled dot-product attention, softmax(q·kᵀ/√d)·v, within each sequence and head.
+
+    Parameters
+    ----------
+    q, k, v : Tensor of shape (tokens, D)
+        The queries, keys and values of all sequences, below each other. There may be
+        more or fewer queries than keys.
+    heads : int, default 1
+        The number of heads, each with d = D/heads columns.
+    lengths : int or list of int, optional
+        The rows of each sequence. By default they are those of a surrounding
+        `nn.Packed`, or else all rows are one sequence.
+    causal : bool, default False
+        Whether a token attends only to itself and to earlier ones. The last query sees
+        the last key, as with PyTorch's `causal_lower_right`.
+    key_lengths : int or list of int, optional
+        The rows of k and v of each sequence, if these are other tokens than the queries.
+    kv_heads : int, optional
+        The heads of k and v, which then have kv_heads·d columns. Each serves consecutive
+        heads of q, as with PyTorch's `enable_gqa`.
+
+    Returns
+    -------
+    Tensor of shape (queries, D)
+        The weighted values.
+    """
 
 class MultiheadAttention(Module):
     """
@@ -3934,9 +4022,15 @@ class MultiheadAttention(Module):
         The number of heads, which must divide `dim`.
     causal : bool, default False
         Whether a token attends only to itself and to earlier ones.
+    bias : bool, default True
+        Whether both projections have biases.
+    kv_heads : int, optional
+        The heads of keys and values, which must divide `heads` and are as many by default.
+    rotary_base : float, optional
+        If given, queries and keys get `RotaryPositions` of this base, such as 10000.
     """
 
-    def __init__(self, dim: int, heads: int, *, causal: bool = False) -> None: ...
+    def __init__(self, dim: int, heads: int, *, causal: bool = False, bias: bool = True, kv_heads: int | None = None, rotary_base: float | None = None) -> None: ...
 
     @overload
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
@@ -3949,6 +4043,26 @@ class MultiheadAttention(Module):
         """
         Attends from `query` to `key` and `value`, such as an encoder's output. For several sequences, `lengths` divides the rows of the first, and `key_lengths` those of the others.
         """
+
+class GatedFeedForward(Module):
+    """
+    A gated feed-forward network: down(activation(gate(x)) * up(x)), by default SwiGLU.
+
+    Parameters
+    ----------
+    dim : int
+        The columns of the input and the output.
+    dim_feedforward : int
+        The hidden units.
+    activation : {'silu', 'relu', 'gelu', 'gelu_tanh'}, default 'silu'
+        The activation of the gate.
+    dropout : float, default 0.0
+        Applies to the hidden layer.
+    bias : bool, default True
+        Whether the three linear layers have biases.
+    """
+
+    def __init__(self, dim: int, dim_feedforward: int, *, activation: str = 'silu', dropout: float = 0.0, bias: bool = True) -> None: ...
 
 class TransformerBlock(Module):
     """
@@ -3968,14 +4082,22 @@ class TransformerBlock(Module):
         The hidden units; 4·dim by default.
     dropout : float, default 0.0
         Applies to both branches and the hidden layer, but not to attention weights.
-    activation : {'relu', 'gelu', 'gelu_tanh'}, default 'relu'
-        The activation of the hidden layer. The last is GELU's tanh form, as in GPT-2.
+    activation : {'relu', 'gelu', 'gelu_tanh', 'silu'}, default 'relu'
+        The activation of the hidden layer. 'gelu_tanh' is GELU's form in GPT-2.
     layer_norm_eps : float, default 1e-5
-        Added to the variance in each LayerNorm.
+        Added to the variance or the mean square in each norm.
     norm_first : bool, default False
         Whether to compute x + f(norm(x)) instead of norm(x + f(x)).
     causal : bool, default False
         Whether a token attends only to itself and to earlier ones.
+    bias : bool, default True
+        Whether the linear layers and a LayerNorm have biases.
+    norm : {'layer', 'rms'}, default 'layer'
+        Whether the norms are `LayerNorm` or `RMSNorm`.
+    gated : bool, default False
+        Whether the feed-forward network is a `GatedFeedForward`.
+    kv_heads, rotary_base : optional
+        As in `MultiheadAttention`.
 
     Examples
     --------
@@ -3983,7 +4105,7 @@ class TransformerBlock(Module):
     (8, 16)
     """
 
-    def __init__(self, dim: int, heads: int, dim_feedforward: int | None = None, *, dropout: float = 0.0, activation: str = 'relu', layer_norm_eps: float = 1e-05, norm_first: bool = False, causal: bool = False) -> None: ...
+    def __init__(self, dim: int, heads: int, dim_feedforward: int | None = None, *, dropout: float = 0.0, activation: str = 'relu', layer_norm_eps: float = 1e-05, norm_first: bool = False, causal: bool = False, bias: bool = True, norm: str = 'layer', gated: bool = False, kv_heads: int | None = None, rotary_base: float | None = None) -> None: ...
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
@@ -4018,7 +4140,8 @@ class Packed(Module):
     seq_len : int, optional
         If given, each input row is a token, and this many rows are a sequence.
     padding : float, optional
-        Tokens equal to this value are left out.
+        Tokens equal to this value are left out. With a `KVCache`, a sequence of only
+        padding gets no new token, and rows of zeros.
     """
 
     def __init__(self, module: Module, *, token_dim: int = 1, seq_len: int | None = None, padding: float | None = None) -> None: ...
@@ -4049,9 +4172,11 @@ class LearnedPositions(Module):
         The columns of a token.
     name : str
         The prefix of the parameters' names in `state_dict`.
+    std : float, default 1.0
+        The standard deviation of the first values. Give it that of the tokens' `Embedding`.
     """
 
-    def __init__(self, max_len: int, dim: int, name: str = 'positions') -> None: ...
+    def __init__(self, max_len: int, dim: int, name: str = 'positions', *, std: float = 1.0) -> None: ...
 
     def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
         """
@@ -4079,6 +4204,54 @@ class SinusoidalPositions(Module):
         """
         The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
         """
+
+class RotaryPositions(Module):
+    """
+    Rotary position embeddings, for queries or keys whose heads lie side by side.
+
+    In each head, the columns i and i + head_dim/2 are rotated by the angle t/base^(2i/head_dim) at
+    position t. That is the layout of Llama's weights in transformers.
+
+    Parameters
+    ----------
+    head_dim : int
+        The columns of a head, an even number.
+    base : float, default 10000
+        The base of the wavelengths, which transformers calls `rope_theta`.
+    """
+
+    def __init__(self, head_dim: int, base: float = 10000.0) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+def positions(tokens: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+    """
+    Returns the position of each token in its sequence.
+
+    With a `KVCache`, positions continue behind its tokens. So a module that takes its positions
+    from here gives the same results with a cache and without, at any depth of a model.
+
+    Parameters
+    ----------
+    tokens : Tensor
+        Anything with one row for each token.
+    lengths : int or list of int, optional
+        The rows of each sequence. By default they are those of a surrounding `Packed`, or else all
+        rows are one sequence.
+
+    Returns
+    -------
+    Tensor of shape (tokens, 1)
+        The positions from 0, on the device of `tokens`.
+
+    Examples
+    --------
+    >>> positions(Tensor(5, 1), lengths=[3, 2]).data()
+    [0.0, 1.0, 2.0, 0.0, 1.0]
+    """
 
 class MeanPooling(Module):
     """The mean of each sequence's tokens."""
@@ -5962,6 +6135,10 @@ class RoundtableSchedule:
     def band_energy(self, gradient: spiraltorch.typing.TensorLike) -> BandEnergy:
         """Sums of |g| over the bands."""
 
+    def __getstate__(self) -> tuple[int, int, int, int, int, float, tuple[float, float, float] | Callable[[BandEnergy], tuple[float, float, float]], str, str]: ...
+
+    def __setstate__(self, arg: tuple[int, int, int, int, int, float, tuple[float, float, float] | Callable[[BandEnergy], tuple[float, float, float]], str, str], /) -> None: ...
+
     def __repr__(self) -> str: ...
 
 class EpochStats:
@@ -6276,6 +6453,33 @@ class ModuleTrainer:
     def train_epoch(self, module: Module, loss: spiraltorch.typing.AnyLoss, batches: spiraltorch.typing.Batches, schedule: RoundtableSchedule | None = None) -> EpochStats:
         """
         One pass over a DataLoader's next epoch, or an iterable of (input, target) batches.
+        """
+
+    def apply_step(self, module: Module) -> float:
+        """
+        Updates a module in a loop of your own, after one or more calls of `backward`.
+
+        It clips or bounds the gradients, applies them and clears them, as after a batch of
+        `train_epoch`. Several ranks all call it, and apply the mean of their gradients. Call a
+        scheduler's `step` yourself.
+
+        Parameters
+        ----------
+        module : Module
+            The module whose parameters have the gradients.
+
+        Returns
+        -------
+        float
+            The norm of all gradients, before clipping.
+
+        Examples
+        --------
+        >>> session = SpiralSession(device="cpu")
+        >>> model, trainer = session.prepare_module(PoincareMLR(2, 3)), session.trainer()
+        >>> CrossEntropy()(model([[0.1, 0.2]]), [[2]]).backward()
+        >>> trainer.apply_step(model) > 0
+        True
         """
 
     def evaluate(self, module: Module, loss: spiraltorch.typing.AnyLoss, loader: spiraltorch.typing.Batches, *, metrics: spiraltorch.typing.Metrics = ()) -> EvalStats:
@@ -6812,7 +7016,7 @@ class SpiralSession:
 
     def prepare_module(self, module: spiraltorch.typing.AnyModule) -> spiraltorch.typing.AnyModule:
         """
-        Moves the parameters to the session's device and gives each a fresh tape; returns the module.
+        Moves the parameters to the session's device and gives each a fresh tape; returns the module. Warns of each layer whose fixed curvature is not the session's.
         """
 
     def train_epoch(self, trainer: ModuleTrainer, module: Module, loss: spiraltorch.typing.AnyLoss, batches: spiraltorch.typing.Batches, schedule: RoundtableSchedule | None = None) -> EpochStats:
@@ -6857,6 +7061,10 @@ class SpiralSessionBuilder:
 
     def clear_topos(self) -> SpiralSessionBuilder:
         """No guard."""
+
+    def __getstate__(self) -> tuple[str, float, float, float, float, float, OpenTopos | None, Tensor | None, int | None, bool]: ...
+
+    def __setstate__(self, arg: tuple[str, float, float, float, float, float, OpenTopos | None, spiraltorch.typing.TensorLike | None, int | None, bool], /) -> None: ...
 
     def build(self) -> SpiralSession:
         """Checks everything and makes the session."""

@@ -73,11 +73,3 @@ class Lambda(Module):
 
     def __repr__(self) -> str:
         return f"Lambda({getattr(self.function, '__name__', self.function)})"
-
-
-def takes_keyword(function: Callable[..., object], name: str) -> bool:
-    """Whether a call of the function may have this keyword."""
-    import inspect
-
-    parameters = inspect.signature(function).parameters
-    return name in parameters or any(p.kind is p.VAR_KEYWORD for p in parameters.values())

@@ -9,6 +9,7 @@ from ._core import (
     Euclidean,
     FermiDiracLoss,
     FirstTokenPooling,
+    GatedFeedForward,
     Gelu,
     GraphAttention,
     GraphConv,
@@ -45,8 +46,11 @@ from ._core import (
     PoincareMLR,
     Relu,
     Residual,
+    RMSNorm,
+    RotaryPositions,
     Sequential,
     Sigmoid,
+    SiLU,
     SinusoidalPositions,
     Softmax,
     Tanh,
@@ -56,6 +60,7 @@ from ._core import (
     doubtful,
     entailment_energy,
     fermi_dirac,
+    positions,
 )
 from ._functions_as_layers import Lambda
 
@@ -72,6 +77,7 @@ __all__ = [
     "FermiDiracLoss",
     "FirstTokenPooling",
     "GELU",
+    "GatedFeedForward",
     "Gelu",
     "GraphAttention",
     "GraphConv",
@@ -110,8 +116,11 @@ __all__ = [
     "ReLU",
     "Relu",
     "Residual",
+    "RMSNorm",
+    "RotaryPositions",
     "Sequential",
     "Sigmoid",
+    "SiLU",
     "SinusoidalPositions",
     "Softmax",
     "Tanh",
@@ -121,4 +130,5 @@ __all__ = [
     "doubtful",
     "entailment_energy",
     "fermi_dirac",
+    "positions",
 ]

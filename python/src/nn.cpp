@@ -35,6 +35,13 @@ nb::object own_train(nb::handle self) {
   return {};
 }
 
+// Calls the `forward` of a Python class, and gives it the active cache if it asks for one.
+nb::object with_active_cache(nb::handle self, const nb::tuple& args, const nb::dict& kwargs) {
+  const nb::object cache = nb::cast(st::KVCache::active(), nb::rv_policy::reference);
+  const nb::module_ helpers = nb::module_::import_("spiraltorch._cache_argument");
+  return helpers.attr("call_with_cache")(self.attr("forward"), cache, args, kwargs);
+}
+
 // A module whose forward is written in Python.
 class PyModule final : public Module {
  public:
@@ -42,7 +49,9 @@ class PyModule final : public Module {
 
   Tensor forward(const Tensor& input) override {
     const Lock lock;
-    const nb::object out = nb_trampoline.base().attr("forward")(input);
+    const nb::object out = st::KVCache::active() == nullptr
+                               ? nb_trampoline.base().attr("forward")(input)
+                               : with_active_cache(nb_trampoline.base(), nb::make_tuple(input), {});
     if (const Tensor* tensor = tensor_in(out)) return *tensor;
     throw nb::type_error("[forward] result: expected a Tensor");
   }
@@ -297,8 +306,8 @@ Tensor forward(Module& module, const Tensor& input) {
 // Whether the `forward` of a Python class takes the keyword `cache`.
 bool takes_cache(nb::handle self) {
   if (dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) == nullptr) return false;
-  const nb::module_ helpers = nb::module_::import_("spiraltorch._functions_as_layers");
-  return nb::cast<bool>(helpers.attr("takes_keyword")(self.attr("forward"), "cache"));
+  const nb::module_ helpers = nb::module_::import_("spiraltorch._cache_argument");
+  return nb::cast<bool>(helpers.attr("takes_cache")(self.attr("forward")));
 }
 
 void bind_parts(nb::class_<Module, PyModule>& c) {
@@ -403,9 +412,13 @@ nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs)
     if (is_cache(args[i])) cache = nb::borrow(args[i]);
   }
   if (is_ready && cache.is_valid() && is_cache(cache)) {
-    step.emplace(nb::cast<st::KVCache&>(cache), nb::inst_ptr<Module>(self));
+    const Module* module = nb::inst_ptr<Module>(self);
+    step.emplace(nb::cast<st::KVCache&>(cache), module, module->instance_number());
   }
-  nb::object out = self.attr("forward")(*args, **kwargs);
+  const bool is_nested = is_ready && !step && st::KVCache::active() != nullptr &&
+                         dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) != nullptr;
+  nb::object out =
+      is_nested ? with_active_cache(self, args, kwargs) : self.attr("forward")(*args, **kwargs);
   if (step) step->commit();
   return out;
 }

@@ -155,6 +155,7 @@ void bind_activations(nb::module_& m) {
       .def(nb::init<>());
   nb::class_<st::nn::Sigmoid, Module>(m, "Sigmoid", nb::is_final(), "1/(1 + exp(-x)).")
       .def(nb::init<>());
+  nb::class_<st::nn::SiLU, Module>(m, "SiLU", nb::is_final(), "x·sigmoid(x).").def(nb::init<>());
   nb::class_<st::nn::Softmax, Module>(m, "Softmax", nb::is_final(),
                                       "Softmax over each row, so `dim` is 1 or -1.")
       .def(
@@ -185,12 +186,27 @@ void bind_regularisers(nb::module_& m) {
                                 "Rows to mean 0 and variance 1, then times weight plus bias.")
       .def(
           "__init__",
-          [](LayerNorm* self, std::int64_t dim, double eps, std::string name, bool affine) {
-            construct_layer(self, dim, eps, std::move(name), st::nn::LayerNormOptions{affine});
+          [](LayerNorm* self, std::int64_t dim, double eps, std::string name, bool affine,
+             bool bias) {
+            construct_layer(self, dim, eps, std::move(name),
+                            st::nn::LayerNormOptions{affine, bias});
           },
-          "dim"_a, "eps"_a = 1e-5, "name"_a = "layer_norm", nb::kw_only(), "affine"_a = true)
+          "dim"_a, "eps"_a = 1e-5, "name"_a = "layer_norm", nb::kw_only(), "affine"_a = true,
+          "bias"_a = true)
       .def_prop_ro("weight", &LayerNorm::weight)
       .def_prop_ro("bias", &LayerNorm::bias);
+  using st::nn::RMSNorm;
+  nb::class_<RMSNorm, Module>(m, "RMSNorm", nb::is_final(),
+                              "Divides each row by √(mean(x²) + eps), and if `affine` multiplies "
+                              "it by a weight. `eps` is by default the machine epsilon of float32.")
+      .def(
+          "__init__",
+          [](RMSNorm* self, std::int64_t dim, std::optional<double> eps, std::string name,
+             bool affine) {
+            construct_layer(self, dim, eps, std::move(name), st::nn::RMSNormOptions{affine});
+          },
+          "dim"_a, "eps"_a = nb::none(), "name"_a = "rms_norm", nb::kw_only(), "affine"_a = true)
+      .def_prop_ro("weight", &RMSNorm::weight);
 }
 
 // A (nested) sequence of integers: one row, or rows of equal length.
@@ -262,9 +278,12 @@ void bind_embeddings(nb::module_& m) {
   constexpr const char* kForward =
       "Rows by number, from a Tensor of integers, an IndexTensor or a sequence; the vectors of a "
       "row's L indices are concatenated.";
-  nb::class_<Embedding, Module>(m, "Embedding", nb::is_final(), "Rows of a table by number.")
-      .def(nb::init<std::int64_t, std::int64_t, std::string>(), "count"_a, "dim"_a,
-           "name"_a = "embedding", Unlocked())
+  nb::class_<Embedding, Module>(
+      m, "Embedding", nb::is_final(),
+      "Rows of a table by number. They start as normal numbers with the standard "
+      "deviation `std`; a table that a `TiedLinear` shares needs about 0.02.")
+      .def(nb::init<std::int64_t, std::int64_t, std::string, double>(), "count"_a, "dim"_a,
+           "name"_a = "embedding", nb::kw_only(), "std"_a = 1.0, Unlocked())
       .def("forward", look_up<Embedding>, "input"_a, kForward)
       .def_prop_ro("weight", &Embedding::weight);
   nb::class_<st::nn::TiedLinear, Module>(

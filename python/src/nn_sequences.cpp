@@ -1,6 +1,10 @@
+#include <nanobind/stl/unique_ptr.h>
+
+#include <algorithm>
 #include <spiraltorch/nn/transformer.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
 
+#include "integer_arrays.hpp"
 #include "nn.hpp"
 #include "rank.hpp"
 
@@ -31,7 +35,8 @@ void bind_packed(nb::module_& m) {
       "seq_len : int, optional\n"
       "    If given, each input row is a token, and this many rows are a sequence.\n"
       "padding : float, optional\n"
-      "    Tokens equal to this value are left out.")
+      "    Tokens equal to this value are left out. With a `KVCache`, a sequence of only\n"
+      "    padding gets no new token, and rows of zeros.")
       .def(
           "__init__",
           [](Packed* self, const ModulePtr& module, std::int64_t token_dim,
@@ -62,9 +67,10 @@ Pass it to any module as `model(tokens, cache=cache)`. Every causal self-attenti
 model then appends to it and attends to all of it, and position layers continue behind it.
 No gradients are recorded. After an exception the cache is as it was before the call.
 
-A cache serves one module and one number of sequences, until `reset`. The `forward` of your
-own class gets the cache only if it has such a parameter, and need not pass it on. Call the
-module itself: a direct call of its `forward` does not use the cache.
+A cache serves one module and one number of sequences, until `reset` or `select`. In a module
+of your own, `positions` gives each token's position. A `forward` with a parameter `cache=None`
+gets the cache at any depth, and need not pass it on. Call the module itself: a direct call of
+its `forward` does not use the cache.
 
 Parameters
 ----------
@@ -80,12 +86,49 @@ Examples
 >>> cache.lengths
 [6, 4])";
 
+// One number is the most that any sequence keeps.
+void truncate_cache(st::KVCache& cache, GivenLengths given) {
+  std::vector<std::int64_t> lengths;
+  if (nb::isinstance<nb::iterable>(given)) {
+    for (const nb::handle length : given) lengths.push_back(integer("truncate", "lengths", length));
+  } else {
+    const std::int64_t most = integer("truncate", "lengths", given);
+    lengths = cache.lengths();
+    for (std::int64_t& length : lengths) length = std::min(length, most);
+  }
+  cache.truncate(lengths);
+}
+
+void select_sequences(st::KVCache& cache, Given<"spiraltorch.typing.RowNumbers"> given) {
+  const bool is_empty = nb::isinstance<nb::list>(given) && nb::len(given) == 0;
+  const auto indices =
+      is_empty ? std::vector<std::int64_t>() : index_tensor_of("select", "indices", given).data();
+  const Unlock unlock;
+  cache.select(indices);
+}
+
+std::unique_ptr<st::KVCache> copy_cache(const st::KVCache& cache) {
+  const Unlock unlock;
+  return std::make_unique<st::KVCache>(cache);
+}
+
 void bind_cache(nb::module_& m) {
   nb::class_<st::KVCache>(m, "KVCache", nb::is_final(), kCacheDoc)
       .def(nb::init<std::int64_t>(), "capacity"_a = 0)
       .def_prop_ro("lengths", &st::KVCache::lengths,
                    "The number of tokens of each sequence, without those of a call under way.")
       .def("reset", &st::KVCache::reset, "Forgets all tokens, and the module.")
+      .def("copy", copy_cache, "Returns a cache with the same tokens, for the same module.")
+      .def("__copy__", copy_cache)
+      .def(
+          "__deepcopy__", [](const st::KVCache& cache, GivenMemo) { return copy_cache(cache); },
+          "memo"_a)
+      .def("truncate", truncate_cache, "lengths"_a,
+           "Keeps only the first tokens of each sequence. `lengths` has a number for each "
+           "sequence, or is the most that any keeps.")
+      .def("select", select_sequences, "indices"_a,
+           "Keeps the sequences that `indices` lists, in that order. A repeated index forks its "
+           "sequence, and one that is left out ends it.")
       .def("__repr__", &st::KVCache::repr);
 }
 
@@ -105,14 +148,22 @@ constexpr const char* kTransformerBlockDoc =
     "    The hidden units; 4·dim by default.\n"
     "dropout : float, default 0.0\n"
     "    Applies to both branches and the hidden layer, but not to attention weights.\n"
-    "activation : {'relu', 'gelu', 'gelu_tanh'}, default 'relu'\n"
-    "    The activation of the hidden layer. The last is GELU's tanh form, as in GPT-2.\n"
+    "activation : {'relu', 'gelu', 'gelu_tanh', 'silu'}, default 'relu'\n"
+    "    The activation of the hidden layer. 'gelu_tanh' is GELU's form in GPT-2.\n"
     "layer_norm_eps : float, default 1e-5\n"
-    "    Added to the variance in each LayerNorm.\n"
+    "    Added to the variance or the mean square in each norm.\n"
     "norm_first : bool, default False\n"
     "    Whether to compute x + f(norm(x)) instead of norm(x + f(x)).\n"
     "causal : bool, default False\n"
-    "    Whether a token attends only to itself and to earlier ones.\n\n"
+    "    Whether a token attends only to itself and to earlier ones.\n"
+    "bias : bool, default True\n"
+    "    Whether the linear layers and a LayerNorm have biases.\n"
+    "norm : {'layer', 'rms'}, default 'layer'\n"
+    "    Whether the norms are `LayerNorm` or `RMSNorm`.\n"
+    "gated : bool, default False\n"
+    "    Whether the feed-forward network is a `GatedFeedForward`.\n"
+    "kv_heads, rotary_base : optional\n"
+    "    As in `MultiheadAttention`.\n\n"
     "Examples\n--------\n"
     ">>> TransformerBlock(16, 4)(Tensor.randn(8, 16), lengths=[5, 3]).shape()\n"
     "(8, 16)";
@@ -132,7 +183,10 @@ constexpr const char* kAttentionDoc =
     "    Whether a token attends only to itself and to earlier ones. The last query sees\n"
     "    the last key, as with PyTorch's `causal_lower_right`.\n"
     "key_lengths : int or list of int, optional\n"
-    "    The rows of k and v of each sequence, if these are other tokens than the queries.\n\n"
+    "    The rows of k and v of each sequence, if these are other tokens than the queries.\n"
+    "kv_heads : int, optional\n"
+    "    The heads of k and v, which then have kv_heads·d columns. Each serves consecutive\n"
+    "    heads of q, as with PyTorch's `enable_gqa`.\n\n"
     "Returns\n-------\n"
     "Tensor of shape (queries, D)\n"
     "    The weighted values.";
@@ -146,7 +200,65 @@ constexpr const char* kMultiheadDoc =
     "heads : int\n"
     "    The number of heads, which must divide `dim`.\n"
     "causal : bool, default False\n"
-    "    Whether a token attends only to itself and to earlier ones.";
+    "    Whether a token attends only to itself and to earlier ones.\n"
+    "bias : bool, default True\n"
+    "    Whether both projections have biases.\n"
+    "kv_heads : int, optional\n"
+    "    The heads of keys and values, which must divide `heads` and are as many by default.\n"
+    "rotary_base : float, optional\n"
+    "    If given, queries and keys get `RotaryPositions` of this base, such as 10000.";
+
+constexpr const char* kGatedDoc =
+    R"(A gated feed-forward network: down(activation(gate(x)) * up(x)), by default SwiGLU.
+
+Parameters
+----------
+dim : int
+    The columns of the input and the output.
+dim_feedforward : int
+    The hidden units.
+activation : {'silu', 'relu', 'gelu', 'gelu_tanh'}, default 'silu'
+    The activation of the gate.
+dropout : float, default 0.0
+    Applies to the hidden layer.
+bias : bool, default True
+    Whether the three linear layers have biases.)";
+
+constexpr const char* kPositionsDoc = R"(Returns the position of each token in its sequence.
+
+With a `KVCache`, positions continue behind its tokens. So a module that takes its positions
+from here gives the same results with a cache and without, at any depth of a model.
+
+Parameters
+----------
+tokens : Tensor
+    Anything with one row for each token.
+lengths : int or list of int, optional
+    The rows of each sequence. By default they are those of a surrounding `Packed`, or else all
+    rows are one sequence.
+
+Returns
+-------
+Tensor of shape (tokens, 1)
+    The positions from 0, on the device of `tokens`.
+
+Examples
+--------
+>>> positions(Tensor(5, 1), lengths=[3, 2]).data()
+[0.0, 1.0, 2.0, 0.0, 1.0])";
+
+constexpr const char* kRotaryDoc =
+    R"(Rotary position embeddings, for queries or keys whose heads lie side by side.
+
+In each head, the columns i and i + head_dim/2 are rotated by the angle t/base^(2i/head_dim) at
+position t. That is the layout of Llama's weights in transformers.
+
+Parameters
+----------
+head_dim : int
+    The columns of a head, an even number.
+base : float, default 10000
+    The base of the wavelengths, which transformers calls `rope_theta`.)";
 
 namespace {
 
@@ -160,9 +272,11 @@ void bind_positions(nb::module_& m) {
       "dim : int\n"
       "    The columns of a token.\n"
       "name : str\n"
-      "    The prefix of the parameters' names in `state_dict`.")
-      .def(nb::init<std::int64_t, std::int64_t, std::string>(), "max_len"_a, "dim"_a,
-           "name"_a = "positions")
+      "    The prefix of the parameters' names in `state_dict`.\n"
+      "std : float, default 1.0\n"
+      "    The standard deviation of the first values. Give it that of the tokens' `Embedding`.")
+      .def(nb::init<std::int64_t, std::int64_t, std::string, double>(), "max_len"_a, "dim"_a,
+           "name"_a = "positions", nb::kw_only(), "std"_a = 1.0)
       .def_prop_ro("weight", &st::nn::LearnedPositions::weight);
   sequence_layer<st::nn::SinusoidalPositions>(
       m, "SinusoidalPositions",
@@ -173,45 +287,89 @@ void bind_positions(nb::module_& m) {
       "dim : int\n"
       "    The columns of a token.")
       .def(nb::init<std::int64_t, std::int64_t>(), "max_len"_a, "dim"_a);
+  sequence_layer<st::nn::RotaryPositions>(m, "RotaryPositions", kRotaryDoc)
+      .def(nb::init<std::int64_t, double>(), "head_dim"_a, "base"_a = 10000.0);
+  m.def(
+      "positions",
+      [](const Tensor& tokens, GivenLengths lengths) {
+        const st::SequenceScope scope(sequences_of(lengths, tokens.rows()));
+        return st::nn::positions(tokens);
+      },
+      "tokens"_a, "lengths"_a.none() = nb::none(), kPositionsDoc);
 }
 
-}  // namespace
+using OptionalCount = std::optional<std::int64_t>;
 
-void bind_nn_sequences(nb::module_& m) {
+void bind_attention(nb::module_& m) {
   m.def(
       "attention",
       [](const Tensor& q, const Tensor& k, const Tensor& v, std::int64_t heads,
-         GivenLengths lengths, bool causal, GivenLengths key_lengths) {
+         GivenLengths lengths, bool causal, GivenLengths key_lengths, OptionalCount kv_heads) {
         const st::ops::AttentionOptions options{heads, sequences_of(lengths, q.rows()), causal,
-                                                sequences_of(key_lengths, k.rows())};
+                                                sequences_of(key_lengths, k.rows()), kv_heads};
         const Unlock unlock;
         return st::ops::attention(q, k, v, options);
       },
       "q"_a, "k"_a, "v"_a, nb::kw_only(), "heads"_a = 1, "lengths"_a.none() = nb::none(),
-      "causal"_a = false, "key_lengths"_a.none() = nb::none(), kAttentionDoc);
-  bind_cache(m);
-  using st::nn::TransformerBlock;
-  sequence_layer<st::nn::MultiheadAttention>(m, "MultiheadAttention", kMultiheadDoc)
-      .def(nb::init<std::int64_t, std::int64_t, bool>(), "dim"_a, "heads"_a, nb::kw_only(),
-           "causal"_a = false)
+      "causal"_a = false, "key_lengths"_a.none() = nb::none(), "kv_heads"_a = nb::none(),
+      kAttentionDoc);
+
+  using st::nn::MultiheadAttention;
+  sequence_layer<MultiheadAttention>(m, "MultiheadAttention", kMultiheadDoc)
+      .def(
+          "__init__",
+          [](MultiheadAttention* self, std::int64_t dim, std::int64_t heads, bool causal, bool bias,
+             OptionalCount kv_heads, std::optional<double> rotary_base) {
+            construct_layer(self, dim, heads, causal,
+                            st::nn::MultiheadOptions{kv_heads, rotary_base, bias});
+          },
+          "dim"_a, "heads"_a, nb::kw_only(), "causal"_a = false, "bias"_a = true,
+          "kv_heads"_a = nb::none(), "rotary_base"_a = nb::none())
       .def("forward", cross_attention, "query"_a, "key"_a, "value"_a, nb::kw_only(),
            "lengths"_a.none() = nb::none(), "key_lengths"_a.none() = nb::none(),
            "Attends from `query` to `key` and `value`, such as an encoder's output. For several "
            "sequences, `lengths` divides the rows of the first, and `key_lengths` those of the "
            "others.");
+}
+
+void bind_blocks(nb::module_& m) {
+  using st::nn::GatedFeedForward;
+  nb::class_<GatedFeedForward, Module>(m, "GatedFeedForward", nb::is_final(), kGatedDoc)
+      .def(
+          "__init__",
+          [](GatedFeedForward* self, std::int64_t dim, std::int64_t hidden,
+             const std::string& activation, double dropout, bool bias) {
+            construct_layer(self, dim, hidden,
+                            st::nn::GatedFeedForwardOptions{activation, dropout, bias});
+          },
+          "dim"_a, "dim_feedforward"_a, nb::kw_only(), "activation"_a = "silu", "dropout"_a = 0.0,
+          "bias"_a = true);
+
+  using st::nn::TransformerBlock;
   sequence_layer<TransformerBlock>(m, "TransformerBlock", kTransformerBlockDoc)
       .def(
           "__init__",
-          [](TransformerBlock* self, std::int64_t dim, std::int64_t heads,
-             std::optional<std::int64_t> hidden, double dropout, const std::string& activation,
-             double eps, bool norm_first, bool causal) {
+          [](TransformerBlock* self, std::int64_t dim, std::int64_t heads, OptionalCount hidden,
+             double dropout, const std::string& activation, double eps, bool norm_first,
+             bool causal, bool bias, const std::string& norm, bool gated, OptionalCount kv_heads,
+             std::optional<double> rotary_base) {
             construct_layer(
                 self, dim, heads,
-                st::nn::TransformerOptions{hidden, dropout, activation, eps, norm_first, causal});
+                st::nn::TransformerOptions{hidden, dropout, activation, eps, norm_first, causal,
+                                           bias, norm, gated, kv_heads, rotary_base});
           },
           "dim"_a, "heads"_a, "dim_feedforward"_a = nb::none(), nb::kw_only(), "dropout"_a = 0.0,
           "activation"_a = "relu", "layer_norm_eps"_a = 1e-5, "norm_first"_a = false,
-          "causal"_a = false);
+          "causal"_a = false, "bias"_a = true, "norm"_a = "layer", "gated"_a = false,
+          "kv_heads"_a = nb::none(), "rotary_base"_a = nb::none());
+}
+
+}  // namespace
+
+void bind_nn_sequences(nb::module_& m) {
+  bind_cache(m);
+  bind_attention(m);
+  bind_blocks(m);
   sequence_layer<st::nn::Residual>(m, "Residual",
                                    "Computes x + module(x), for a `module` that keeps the shape.")
       .def(

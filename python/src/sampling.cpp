@@ -61,7 +61,8 @@ top_k : int, optional
 top_p : float, default 1.0
     Keeps the fewest tokens whose probabilities add up to this.
 seed : int, optional
-    By default the generator of `manual_seed` is used.
+    Gives this call its own random numbers, which are the same in every call with that seed. For
+    a reproducible text, leave it out and call `manual_seed` once before the loop.
 
 Returns
 -------

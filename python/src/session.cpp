@@ -83,12 +83,21 @@ using BuilderState =
 
 BuilderState builder_state(const Builder& builder) {
   const st::SessionOptions& o = builder.options();
-  return {o.device, o.curvature, o.hyper_learning_rate, o.fallback_learning_rate, o.entropy_weight,
-          o.beta_j, o.topos, o.coupling, o.seed, o.strict};
+  return {o.device,
+          o.curvature,
+          o.hyper_learning_rate,
+          o.fallback_learning_rate,
+          o.entropy_weight,
+          o.beta_j,
+          o.topos,
+          o.coupling,
+          o.seed,
+          o.strict};
 }
 
 void set_builder_state(Builder& self, const BuilderState& state) {
-  new (&self) Builder(std::apply([](const auto&... all) { return st::SessionOptions{all...}; }, state));
+  new (&self)
+      Builder(std::apply([](const auto&... all) { return st::SessionOptions{all...}; }, state));
 }
 
 void bind_builder(nb::module_& m) {

@@ -1,17 +1,20 @@
 // Binds safetensors files of several tensors.
 #include <nanobind/stl/map.h>
 
+#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/tensor/files.hpp>
 
 #include "arrays.hpp"
+#include "embed.hpp"
 #include "stored.hpp"
 
 namespace {
 
 constexpr const char* kLoadSafetensorsDoc = R"(Reads a safetensors file as a dictionary of tensors.
 
-Numbers of any real type, such as float16 and bfloat16, become float32. The last axis gives
-the columns, and all others together the rows.
+Floating-point numbers of 8 to 64 bits, integers and Booleans become float32, with a warning
+if that changes an integer. The last axis gives the columns, and all others together the rows.
+`load_safetensors_header` has the original shapes and types.
 
 Parameters
 ----------
@@ -30,15 +33,55 @@ constexpr const char* kSaveSafetensorsDoc = R"(Writes tensors as a safetensors f
 Parameters
 ----------
 tensors : dict of str to Tensor
-    Each is stored as a float32 matrix.
+    Each is stored in float32, with a warning if that changes an integer.
 path : str or path
     The file.
 metadata : dict of str to str, optional
-    Texts for the file's header.)";
+    Texts for the file's header.
+shapes : dict of str to sequence of int, optional
+    The axes of some tensors, such as those of `load_safetensors_header`. The others are stored
+    as matrices. The first axes of a shape must multiply to the tensor's rows, and the others to
+    its columns.)";
+
+constexpr const char* kLoadHeaderDoc =
+    R"(Reads the shapes, types and metadata of a safetensors file.
+
+Parameters
+----------
+path : str or path
+    The file.
+
+Returns
+-------
+SafetensorsHeader
+    `save_safetensors` takes its `shapes` and `metadata`.)";
+
+// Only a tensor with an entry of at least 2^24 can have lost one of its source's integers.
+void warn_of_rounded_integers(const std::string& name, nb::handle source,
+                              const st::Tensor& tensor) {
+  if (nb::isinstance<st::Tensor>(source) || tensor.size() == 0 ||
+      !(tensor.abs().max().item() >= 0x1p24F)) {
+    return;
+  }
+  std::vector<nb::object> pending{nb::hasattr(source, "tolist") ? source.attr("tolist")()
+                                                                : nb::borrow(source)};
+  while (!pending.empty()) {
+    const nb::object item = std::move(pending.back());
+    pending.pop_back();
+    if (nb::isinstance<nb::list>(item) || nb::isinstance<nb::tuple>(item)) {
+      for (const nb::handle part : item) pending.push_back(nb::borrow(part));
+    } else if (nb::isinstance<nb::int_>(item) && !item.equal(nb::float_(nb::cast<float>(item)))) {
+      return st::warn(
+          st::text("[save_safetensors] tensor '", name, "': the integer ", nb::str(item).c_str(),
+                   " is rounded, since float32 is exact only up to 2^24. Write it with the "
+                   "safetensors package"));
+    }
+  }
+}
 
 void save_tensors(Given<"collections.abc.Mapping[str, spiraltorch.typing.TensorLike]"> given,
-                  GivenPath path,
-                  const std::optional<std::map<std::string, std::string>>& metadata) {
+                  GivenPath path, const std::optional<std::map<std::string, std::string>>& metadata,
+                  const std::optional<st::SafetensorsShapes>& shapes) {
   constexpr const char* kExpected = "[save_safetensors] tensors: expected a dict of str to Tensor";
   if (!nb::hasattr(given, "items")) {
     throw nb::type_error(kExpected);
@@ -46,15 +89,18 @@ void save_tensors(Given<"collections.abc.Mapping[str, spiraltorch.typing.TensorL
   std::map<std::string, st::Tensor> tensors;
   for (const nb::handle item : nb::object(given.attr("items")())) {
     const nb::object name = item[0];
-    const auto tensor = try_tensor_like(nb::object(item[1]));
+    const nb::object source = item[1];
+    const auto tensor = try_tensor_like(source);
     if (!tensor || !nb::isinstance<nb::str>(name)) {
       throw nb::type_error(kExpected);
     }
+    warn_of_rounded_integers(nb::cast<std::string>(name), source, *tensor);
     tensors.emplace(nb::cast<std::string>(name), *tensor);
   }
   const std::string file = path_of(path);
   const Unlock unlock;
-  st::save_safetensors(tensors, file, metadata.value_or(std::map<std::string, std::string>()));
+  st::save_safetensors_with_shapes(tensors, file, shapes.value_or(st::SafetensorsShapes()),
+                                   metadata.value_or(std::map<std::string, std::string>()));
 }
 
 }  // namespace
@@ -69,5 +115,22 @@ void bind_tensor_files(nb::module_& m) {
       },
       "path"_a, nb::kw_only(), "prefix"_a = "", kLoadSafetensorsDoc);
   m.def("save_safetensors", save_tensors, "tensors"_a, "path"_a, "metadata"_a = nb::none(),
-        kSaveSafetensorsDoc);
+        nb::kw_only(), "shapes"_a = nb::none(), kSaveSafetensorsDoc);
+
+  using Header = st::SafetensorsHeader;
+  nb::class_<Header> header(m, "SafetensorsHeader",
+                            "What a safetensors file says about its tensors.");
+  header.def_ro("shapes", &Header::shapes, "The axes of each tensor, by name.");
+  header.def_ro("dtypes", &Header::dtypes, "The type of each tensor by name, such as 'BF16'.");
+  header.def_ro("metadata", &Header::metadata, "The file's texts, by key.");
+  header.def("__repr__", &Header::repr);
+  bind_state(header, &Header::shapes, &Header::dtypes, &Header::metadata);
+  m.def(
+      "load_safetensors_header",
+      [](GivenPath path) {
+        const std::string file = path_of(path);
+        const Unlock unlock;
+        return st::load_safetensors_header(file);
+      },
+      "path"_a, kLoadHeaderDoc);
 }

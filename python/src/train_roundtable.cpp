@@ -53,8 +53,9 @@ using ScheduleState = std::tuple<std::int64_t, std::int64_t, std::int64_t, std::
 
 ScheduleState schedule_state(const RoundtableSchedule& s) {
   const st::RoundtableOptions& o = s.options();
-  return {s.rows(),         s.cols(),           o.top_k,  o.mid_k,        o.bottom_k,
-          o.here_tolerance, given_weights_of(s), o.device, name_of(o.by)};
+  return {
+      s.rows(), s.cols(),     o.top_k, o.mid_k, o.bottom_k, o.here_tolerance, given_weights_of(s),
+      o.device, name_of(o.by)};
 }
 
 void set_schedule_state(RoundtableSchedule& self, const ScheduleState& state) {
@@ -107,8 +108,7 @@ void bind_roundtable(nb::module_& m) {
                 [](const RoundtableSchedule& s) { return s.options().here_tolerance; });
   c.def_prop_ro("weights", weights_of_schedule, "(above, here, beneath), or a callable.");
   c.def_prop_ro(
-      "by",
-      [](const RoundtableSchedule& s) { return name_of(s.options().by); },
+      "by", [](const RoundtableSchedule& s) { return name_of(s.options().by); },
       "What the bands hold: \"entry\" of the gradient, or \"row\" for whole samples.");
   c.def_prop_ro(
       "plans", [](const RoundtableSchedule& s) -> Result<"tuple[RankPlan, RankPlan, RankPlan]"> {

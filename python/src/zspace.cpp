@@ -226,8 +226,10 @@ using TapeState = std::tuple<double, double, double, double, st::OpenTopos, st::
 
 TapeState tape_state(const st::Hypergrad& given) {
   const st::Hypergrad tape = given;  // whose gradient of few rows stays one
-  return {tape.curvature(), st::rim_of(tape.manifold()), tape.base_rate(), tape.learning_rate(),
-          tape.topos(), tape.buffer().to(st::DeviceId{}).clone(), tape.is_steep(), tape.targets()};
+  return {tape.curvature(), st::rim_of(tape.manifold()),
+          tape.base_rate(), tape.learning_rate(),
+          tape.topos(),     tape.buffer().to(st::DeviceId{}).clone(),
+          tape.is_steep(),  tape.targets()};
 }
 
 void set_tape_state(st::Hypergrad& self, const TapeState& state) {

@@ -6,6 +6,7 @@
 namespace spiraltorch::nn {
 
 Tensor Relu::forward(const Tensor& input) { return ops::relu(input); }
+Tensor SiLU::forward(const Tensor& input) { return ops::silu(input); }
 Tensor Tanh::forward(const Tensor& input) { return ops::tanh(input); }
 Tensor Sigmoid::forward(const Tensor& input) { return ops::sigmoid(input); }
 Tensor Softmax::forward(const Tensor& input) { return ops::softmax(input); }

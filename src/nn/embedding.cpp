@@ -32,10 +32,10 @@ namespace {
 
 constexpr double kInitRadius = 1e-3;  // what a repr shows without one
 
-Tensor normal_table(std::int64_t count, std::int64_t dim) {
+Tensor normal_table(std::int64_t count, std::int64_t dim, double deviation) {
   check_size("Embedding", "count", count);
   check_size("Embedding", "dim", dim);
-  return Tensor::randn(count, dim);
+  return normal_weight("Embedding", {count, dim}, deviation);
 }
 
 Tensor point_table(std::int64_t count, std::int64_t dim, const PoincareBall& ball, double radius) {
@@ -47,8 +47,8 @@ Tensor point_table(std::int64_t count, std::int64_t dim, const PoincareBall& bal
 
 }  // namespace
 
-Embedding::Embedding(std::int64_t count, std::int64_t dim, std::string name)
-    : name_(std::move(name)), weight_(normal_table(count, dim)) {
+Embedding::Embedding(std::int64_t count, std::int64_t dim, std::string name, double deviation)
+    : name_(std::move(name)), deviation_(deviation), weight_(normal_table(count, dim, deviation)) {
   register_parameter(name_ + "::weight", weight_);
 }
 
@@ -57,7 +57,8 @@ Tensor Embedding::forward(const Tensor& input) {
 }
 
 std::string Embedding::repr() const {
-  return text("Embedding(", weight_.rows(), ", ", weight_.cols(), ", name='", name_, "')");
+  return text("Embedding(", weight_.rows(), ", ", weight_.cols(), ", name='", name_, "'",
+              shown_deviation(deviation_), ")");
 }
 
 TiedLinear::TiedLinear(std::shared_ptr<Embedding> embedding) : embedding_(std::move(embedding)) {

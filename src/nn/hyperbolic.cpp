@@ -68,7 +68,8 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
 Tensor PoincareLinear::forward(const Tensor& input) {
   check_columns("PoincareLinear", input, weight_.rows());
   check_same_device("PoincareLinear", {&input, &weight_});
-  return detail::marked_steep(geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr));
+  return detail::marked_steep(
+      geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr));
 }
 
 std::vector<Parameter*> PoincareLinear::kept_parameters() {
@@ -126,7 +127,8 @@ Tensor PoincareFC::forward(const Tensor& input) {
   const Tensor planes = offset_ * (2.0 / radius);
   // A GPU would have to wait for this test, and its kernel is quick.
   if (!input.device().is_cpu() || !(planes.detach().abs().max().item() <= kNearPlanes)) {
-    return detail::marked_steep(point_at(geometry::hyperplane_logits(ball_, input, weight_, offset_) / radius, ball_));
+    return detail::marked_steep(
+        point_at(geometry::hyperplane_logits(ball_, input, weight_, offset_) / radius, ball_));
   }
   const Tensor points = ball_.to_lorentz(input) / radius;
   return detail::marked_steep(point_at(hyperplane_distances(points, weight_, planes) * 2.0, ball_));

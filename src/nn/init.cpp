@@ -41,6 +41,19 @@ Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out, do
   return symmetric(in, out, factor * gain / std::sqrt(static_cast<double>(in)));
 }
 
+Tensor normal_weight(std::string_view op, Shape shape, double deviation) {
+  check_positive(op, "std", deviation);
+  Tensor out = Tensor::randn(shape.rows, shape.cols);
+  if (deviation != 1.0) {
+    out *= deviation;
+  }
+  return out;
+}
+
+std::string shown_deviation(double deviation) {
+  return deviation == 1.0 ? "" : text(", std=", deviation);
+}
+
 Tensor head_weight(std::string_view op, Shape shape, double gain, double logit_scale) {
   check_positive(op, "logit_scale", logit_scale);
   return uniform_weight(op, shape.rows, shape.cols, gain, 1.0 / logit_scale);

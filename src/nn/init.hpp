@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "base/checks.hpp"
@@ -15,6 +16,10 @@ namespace spiraltorch::nn {
 /// positive.
 [[nodiscard]] Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out,
                                     double gain, double factor = 1.0);
+/// Normal numbers. Throws `invalid_value` if their standard deviation is not positive.
+[[nodiscard]] Tensor normal_weight(std::string_view op, Shape shape, double deviation);
+/// That deviation as the last argument of a repr, unless it is 1.
+[[nodiscard]] std::string shown_deviation(double deviation);
 /// The weight of a head whose logits are multiplied by `logit_scale`, which must be positive.
 [[nodiscard]] Tensor head_weight(std::string_view op, Shape shape, double gain, double logit_scale);
 /// Returns scale·I plus a tenth of a square random weight, and any other weight as it is. A stack

@@ -75,8 +75,9 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
 Tensor LorentzMLR::forward(const Tensor& input) {
   check_points("LorentzMLR", input, weight_, weight_.rows());
   const double radius = hyperboloid_.radius();
-  return detail::marked_steep(hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *
-         (radius * options_.logit_scale));
+  return detail::marked_steep(
+      hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *
+      (radius * options_.logit_scale));
 }
 
 std::string LorentzMLR::repr() const {

@@ -1,6 +1,7 @@
 #include "spiraltorch/nn/module.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <set>
 
 #include "nn/repr.hpp"
@@ -37,6 +38,11 @@ std::string listed(std::string_view type, const std::vector<ModulePtr>& modules)
   std::string out = text(type, "([");
   for (const ModulePtr& module : modules) out += text("\n  ", indented(module->repr()), ",");
   return out + "\n])";
+}
+
+std::uint64_t Module::next_instance_number() noexcept {
+  static std::atomic<std::uint64_t> count{0};
+  return ++count;
 }
 
 std::vector<Parameter> Module::parameters() const {
@@ -110,7 +116,8 @@ Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
     (is_steep ? detail::marked_steep(output) : output).backward(grad_output.detach());
   }
   const auto gradient = leaf.grad();
-  Tensor out = gradient ? *gradient : Tensor(input.rows(), input.cols(), {.device = input.device()});
+  Tensor out =
+      gradient ? *gradient : Tensor(input.rows(), input.cols(), {.device = input.device()});
   out.impl()->is_steep_gradient = detail::steep_results() != steep_results;
   return out;
 }

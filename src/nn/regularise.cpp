@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -48,24 +49,58 @@ LayerNorm::LayerNorm(std::int64_t dim, double eps, std::string name, LayerNormOp
   check_positive("LayerNorm", "eps", eps);
   if (!options.affine) return;
   weight_.emplace(Tensor::ones(1, dim));
-  bias_.emplace(Tensor(1, dim));
   register_parameter(name_ + "::weight", *weight_);
+  if (!options.bias) return;
+  bias_.emplace(Tensor(1, dim));
   register_parameter(name_ + "::bias", *bias_);
 }
 
 Tensor LayerNorm::forward(const Tensor& input) {
   check_columns("LayerNorm", input, dim_);
-  return weight_ ? ops::layer_norm(input, &*weight_, &*bias_, eps_)
-                 : ops::layer_norm(input, nullptr, nullptr, eps_);
+  return ops::layer_norm(input, weight_ ? &*weight_ : nullptr, bias_ ? &*bias_ : nullptr, eps_);
 }
 
 std::vector<Parameter*> LayerNorm::kept_parameters() {
   if (!weight_) return {};
+  if (!bias_) return {&*weight_};
   return {&*weight_, &*bias_};
 }
 
 std::string LayerNorm::repr() const {
   return text("LayerNorm(", dim_, eps_ == 1e-5 ? "" : text(", eps=", eps_), ", name='", name_, "'",
+              bias_     ? ")"
+              : weight_ ? ", bias=False)"
+                        : ", affine=False)");
+}
+
+RMSNorm::RMSNorm(std::int64_t dim, std::optional<double> eps, std::string name,
+                 RMSNormOptions options)
+    : dim_(dim), eps_(eps), name_(std::move(name)) {
+  check_size("RMSNorm", "dim", dim);
+  check_positive("RMSNorm", "eps", eps.value_or(1.0));
+  if (options.affine) {
+    weight_ = register_parameter(name_ + "::weight", Parameter(Tensor::ones(1, dim)));
+  }
+}
+
+Tensor RMSNorm::forward(const Tensor& input) {
+  check_columns("RMSNorm", input, dim_);
+
+  // √(mean(x²) + ε) as the norm of two numbers, so that no square overflows.
+  const double root_of_eps = std::sqrt(eps_.value_or(std::numeric_limits<float>::epsilon()));
+  const Tensor rms = input.norm(Axis::cols).scale(1.0 / std::sqrt(static_cast<double>(dim_)));
+  const Tensor least = Tensor::full(input.rows(), 1, root_of_eps, {.device = input.device()});
+  const Tensor normalised = input / Tensor::cat_cols({rms, least}).norm(Axis::cols);
+  return weight_ ? normalised * *weight_ : normalised;
+}
+
+std::vector<Parameter*> RMSNorm::kept_parameters() {
+  if (!weight_) return {};
+  return {&*weight_};
+}
+
+std::string RMSNorm::repr() const {
+  return text("RMSNorm(", dim_, eps_ ? text(", eps=", *eps_) : "", ", name='", name_, "'",
               weight_ ? ")" : ", affine=False)");
 }
 

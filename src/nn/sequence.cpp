@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
-#include <numeric>
 
 #include "nn/init.hpp"
+#include "ops/attention_parts.hpp"
 #include "ops/kv_cache_state.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -29,23 +29,13 @@ Shape position_shape(std::string_view op, std::int64_t max_len, std::int64_t dim
   return {max_len, dim};
 }
 
-// At the scale of an `Embedding`, whose vectors would drown smaller ones.
-Tensor initial_positions(Shape shape) { return Tensor::randn(shape.rows, shape.cols); }
-
 Tensor add_positions(std::string_view op, const Tensor& x, const Tensor& table) {
   check_tokens(op, x, table.cols());
-  const Sequences sequences = Sequences::current(op, x.rows());
-  detail::KVCacheState* cache = detail::KVCacheState::current();
-  const auto* cached = cache != nullptr ? &cache->first_positions(op, sequences) : nullptr;
-  const auto& offsets = sequences.offsets();
-  std::vector<std::int64_t> positions(static_cast<std::size_t>(x.rows()));
-  for (std::size_t s = 1; s < offsets.size(); ++s) {
-    const std::int64_t first = cached != nullptr ? (*cached)[s - 1] : 0;
-    std::iota(positions.begin() + offsets[s - 1], positions.begin() + offsets[s], first);
-  }
+  const std::vector<std::int64_t> positions = detail::token_positions(op, x.rows());
+  const bool is_cached = detail::KVCacheState::current() != nullptr;
   if (const std::int64_t longest = std::ranges::max(positions) + 1; longest > table.rows()) {
     fail(Errc::out_of_range, op,
-         text("a sequence has ", longest, " tokens", cached != nullptr ? " with the cache's" : "",
+         text("a sequence has ", longest, " tokens", is_cached ? " with the cache's" : "",
               ", but max_len is ", table.rows()));
   }
   return x + ops::index_select(table, row_numbers(positions, table.device()));
@@ -65,9 +55,20 @@ Tensor SequenceModule::operator()(const Tensor& input, const Sequences& lengths)
   return forward(input);
 }
 
-LearnedPositions::LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name)
+Tensor positions(const Tensor& tokens) {
+  const std::vector<std::int64_t> all = detail::token_positions("positions", tokens.rows());
+  const std::vector<double> numbers(all.begin(), all.end());
+  return {
+      tokens.rows(), 1, std::span(numbers), {.requires_grad = false, .device = tokens.device()}};
+}
+
+// By default at the scale of an `Embedding`, whose vectors would drown smaller ones.
+LearnedPositions::LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name,
+                                   double deviation)
     : name_(std::move(name)),
-      weight_(initial_positions(position_shape("LearnedPositions", max_len, dim))) {
+      deviation_(deviation),
+      weight_(normal_weight("LearnedPositions", position_shape("LearnedPositions", max_len, dim),
+                            deviation)) {
   register_parameter(name_ + "::weight", weight_);
 }
 
@@ -76,7 +77,8 @@ Tensor LearnedPositions::forward(const Tensor& input) {
 }
 
 std::string LearnedPositions::repr() const {
-  return text("LearnedPositions(", weight_.rows(), ", ", weight_.cols(), ", name='", name_, "')");
+  return text("LearnedPositions(", weight_.rows(), ", ", weight_.cols(), ", name='", name_, "'",
+              shown_deviation(deviation_), ")");
 }
 
 SinusoidalPositions::SinusoidalPositions(std::int64_t max_len, std::int64_t dim) {
@@ -96,6 +98,23 @@ Tensor SinusoidalPositions::forward(const Tensor& input) {
 
 std::string SinusoidalPositions::repr() const {
   return text("SinusoidalPositions", to_text(named_buffers().at(0).second.shape()));
+}
+
+RotaryPositions::RotaryPositions(std::int64_t head_dim, double base)
+    : head_dim_(head_dim), base_(base) {
+  detail::check_rotation("RotaryPositions", {head_dim, base});
+}
+
+Tensor RotaryPositions::forward(const Tensor& input) {
+  if (input.cols() == 0 || input.cols() % head_dim_ != 0) {
+    fail(Errc::shape_mismatch, "RotaryPositions",
+         text("cannot divide ", input.cols(), " columns into heads of ", head_dim_));
+  }
+  return detail::rotated("RotaryPositions", input, input.cols(), {head_dim_, base_});
+}
+
+std::string RotaryPositions::repr() const {
+  return text("RotaryPositions(", head_dim_, ", base=", base_, ")");
 }
 
 Tensor MeanPooling::forward(const Tensor& input) {
@@ -162,17 +181,34 @@ Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float 
     rows.push_back(i);
     ++lengths[static_cast<std::size_t>(i / length)];
   }
-  if (const auto empty = std::find(lengths.begin(), lengths.end(), 0); empty != lengths.end()) {
+
+  // In a cached step, a sequence that has ended gets no token.
+  detail::KVCacheState* cache = detail::KVCacheState::current();
+  const auto empty = std::ranges::find(lengths, 0);
+  if (empty != lengths.end() && (cache == nullptr || rows.empty())) {
     fail(Errc::invalid_value, "Packed",
-         text("sequence ", empty - lengths.begin(), " has only padding; leave it out"));
+         cache == nullptr
+             ? text("sequence ", empty - lengths.begin(), " has only padding; leave it out")
+             : "every sequence has only padding: stop once all have ended");
   }
+  const std::int64_t count = std::ssize(lengths);
+  std::vector<std::int64_t> present;
+  if (empty != lengths.end()) {
+    cache->set_batch("Packed", lengths);
+    present.assign(cache->present().begin(), cache->present().end());
+    std::erase(lengths, 0);
+  }
+
   const SequenceScope scope(lengths);
   const std::uint64_t before = poolings;
   Tensor out = module()->forward(ops::index_select(tokens, row_numbers(rows, tokens.device())));
   // With one token in each sequence, the number of rows does not tell whether they are pooled.
   const bool has_pooled = rows.size() == lengths.size() && poolings != before;
-  if (out.rows() != std::ssize(rows) || has_pooled) return out;
-  return sum_into(tokens.rows(), rows, out);
+  if (out.rows() == std::ssize(rows) && !has_pooled) {
+    return sum_into(tokens.rows(), rows, out);
+  }
+  return out.rows() == std::ssize(present) && !present.empty() ? sum_into(count, present, out)
+                                                               : out;
 }
 
 std::string Packed::repr() const {

@@ -4,7 +4,9 @@
 #include <array>
 #include <limits>
 #include <mutex>
+#include <numeric>
 
+#include "ops/attention_parts.hpp"
 #include "ops/kv_cache_state.hpp"
 #include "ops/launch.hpp"
 #include "runtime/calls/attention.hpp"
@@ -17,18 +19,12 @@ namespace {
 
 thread_local const Sequences* scoped_sequences = nullptr;
 
-void check_heads(std::int64_t dim, std::int64_t heads) {
-  if (dim == 0 || heads < 1 || dim % heads != 0) {
-    fail(Errc::invalid_value, "attention",
-         text("cannot divide ", dim, " columns among ", heads, " heads"));
-  }
-}
-
-// Returns the result and the log sums of queries whose keys and values are in `kv`.
-std::array<Tensor, 2> attend_to(const Tensor& q, const Tensor& kv, const IndexTensor& offsets,
-                                const AttentionCall& call) {
+// Returns the result and the log sums of queries of `dim` columns, whose keys and values are in
+// `kv`.
+std::array<Tensor, 2> attend_to(const Tensor& q, std::int64_t dim, const Tensor& kv,
+                                const IndexTensor& offsets, const AttentionCall& call) {
   using ops::operand_of;
-  const Tensor out = Tensor::empty(q.rows(), kv.cols() / 2, q.device());
+  const Tensor out = Tensor::empty(q.rows(), dim, q.device());
   const Tensor log_sums = Tensor::empty(call.heads, q.rows(), q.device());
   launch(OpId::attention, std::array{operand_of(q), offsets.operand(), operand_of(kv)},
          std::array{operand_of(out), operand_of(log_sums)}, call);
@@ -38,6 +34,7 @@ std::array<Tensor, 2> attend_to(const Tensor& q, const Tensor& kv, const IndexTe
 // The offsets of the queries, of the keys, and of the keys' ends, as the kernel takes them.
 IndexTensor offsets_with_keys(const Sequences& queries, const Tensor& k,
                               const ops::AttentionOptions& options) {
+  const detail::KVCacheState* cache = detail::KVCacheState::current();
   if (!options.key_lengths && queries.count() > 1) {
     fail(Errc::shape_mismatch, "attention",
          text("k: got ", k.rows(), " rows for ", queries.offsets().back(), " queries of ",
@@ -46,7 +43,14 @@ IndexTensor offsets_with_keys(const Sequences& queries, const Tensor& k,
   require(k.rows() > 0, Errc::empty_input, "attention", "k has no rows");
   const Sequences keys = options.key_lengths.value_or(Sequences{k.rows()});
   const auto &of_queries = queries.offsets(), &of_keys = keys.offsets();
-  if (keys.count() != queries.count() || of_keys.back() != k.rows()) {
+
+  // Sequences that get no token in a cached step still have their keys.
+  std::vector<std::size_t> owners(static_cast<std::size_t>(keys.count()));
+  std::iota(owners.begin(), owners.end(), std::size_t{0});
+  if (cache != nullptr && cache->batch_size() == keys.count()) {
+    owners = cache->present();
+  }
+  if (std::ssize(owners) != queries.count() || of_keys.back() != k.rows()) {
     fail(Errc::shape_mismatch, "attention",
          text("key_lengths: got ", keys.count(), " that add up to ", of_keys.back(), ", expected ",
               queries.count(), " that add up to the ", k.rows(), " rows of k"));
@@ -60,9 +64,12 @@ IndexTensor offsets_with_keys(const Sequences& queries, const Tensor& k,
   }
 
   std::vector<std::int64_t> all = of_queries;
-  all.insert(all.end(), of_keys.begin(), of_keys.end());
-  all.insert(all.end(), of_keys.begin() + 1, of_keys.end());
-  all.push_back(0);
+  for (const std::size_t end : {0U, 1U}) {
+    for (const std::size_t s : owners) {
+      all.push_back(of_keys[s + end]);
+    }
+    all.push_back(of_keys.back());
+  }
   return IndexTensor::from_values(3, queries.count() + 1, all, ElementType::i32, k.device());
 }
 
@@ -128,29 +135,56 @@ SequenceScope::SequenceScope(std::optional<Sequences> lengths)
 
 SequenceScope::~SequenceScope() { scoped_sequences = before_; }
 
+std::int64_t detail::checked_kv_heads(std::string_view op, std::int64_t dim, std::int64_t heads,
+                                      std::optional<std::int64_t> kv_heads) {
+  if (dim == 0 || heads < 1 || dim % heads != 0) {
+    fail(Errc::invalid_value, op, text("cannot divide ", dim, " columns among ", heads, " heads"));
+  }
+  if (kv_heads && (*kv_heads < 1 || heads % *kv_heads != 0)) {
+    fail(Errc::invalid_value, op,
+         text("kv_heads: got ", *kv_heads, ", expected a divisor of the ", heads, " heads"));
+  }
+  return kv_heads.value_or(heads);
+}
+
 Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
                       const AttentionOptions& options) {
   check_same_device("attention", {&q, &k, &v});
-  check_same_shape("attention", "k", k.shape(), {k.rows(), q.cols()});
+  std::int64_t key_dim = q.cols();
+  if (options.kv_heads) {
+    const auto kv_heads =
+        detail::checked_kv_heads("attention", q.cols(), options.heads, options.kv_heads);
+    key_dim = q.cols() / options.heads * kv_heads;
+  }
+  check_same_shape("attention", "k", k.shape(), {k.rows(), key_dim});
   check_same_shape("attention", "v", v.shape(), k.shape());
   if (k.rows() == q.rows() && !options.key_lengths) {
     return attention(Tensor::cat_cols(std::array{q, k, v}), options);
   }
+  return detail::attention_to(q, Tensor::cat_cols(std::array{k, v}), options);
+}
 
-  // These keys are not stored, which is right only if they do not depend on the earlier tokens.
-  const bool is_cross_attention = options.key_lengths && !options.causal;
-  require(is_cross_attention || detail::KVCacheState::current() == nullptr, Errc::invalid_value,
+Tensor detail::attention_to(const Tensor& q, const Tensor& kv,
+                            const ops::AttentionOptions& options) {
+  // These keys are not appended, which is right only if they do not depend on the earlier tokens.
+  KVCacheState* cache = KVCacheState::current();
+  require(cache == nullptr || (options.key_lengths && !options.causal), Errc::invalid_value,
           "attention",
           "with a cache, attention is either causal self-attention without key_lengths, or "
           "cross-attention with key_lengths that is not causal");
+  if (cache != nullptr) {
+    const bool has_gaps = std::ssize(cache->present()) < cache->batch_size();
+    require(!has_gaps || !is_recorded({&q, &kv}), Errc::graph, "attention",
+            "a cache has no gradients: call the model without it");
+    cache->has_cross_attention = true;
+  }
 
-  check_heads(q.cols(), options.heads);
+  (void)checked_kv_heads("attention", q.cols(), options.heads, options.kv_heads);
   const SequenceScope scope(options.lengths);
   const Sequences sequences = Sequences::current("attention", q.rows());
-  const IndexTensor offsets = offsets_with_keys(sequences, k, options);
+  const IndexTensor offsets = offsets_with_keys(sequences, kv, options);
   const AttentionCall call{options.heads, options.causal, sequences.longest()};
-  const Tensor kv = Tensor::cat_cols(std::array{k, v});
-  const auto [out, log_sums] = attend_to(q, kv, offsets, call);
+  const auto [out, log_sums] = attend_to(q, q.cols(), kv, offsets, call);
   const auto backward = [offsets, call](const BackwardContext& c) {
     const auto like = [](const Tensor& x) { return Tensor::empty(x.rows(), x.cols(), x.device()); };
     const Tensor by_q = like(c.saved[0]), by_kv = like(c.saved[1]);
@@ -158,18 +192,23 @@ Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
            std::array{operand_of(c.saved[0]), offsets.operand(), operand_of(c.saved[2]),
                       operand_of(c.saved[3]), operand_of(c.gradient), operand_of(c.saved[1])},
            std::array{operand_of(by_q), operand_of(by_kv)}, call);
-    return Gradients{by_q, by_kv};
+    return ops::Gradients{by_q, by_kv};
   };
   return record(out, "attention", {q, kv}, {q, kv, out, log_sums}, backward);
 }
 
 Tensor ops::attention(const Tensor& qkv, const AttentionOptions& options) {
-  const std::int64_t dim = qkv.cols() / 3;
-  if (dim == 0 || qkv.cols() % 3 != 0) {
+  const std::int64_t heads = options.heads;
+  const std::int64_t sharing =
+      options.kv_heads
+          ? heads / detail::checked_kv_heads("attention", heads, heads, options.kv_heads)
+          : 1;
+  if (qkv.cols() == 0 || qkv.cols() % (sharing + 2) != 0) {
     fail(Errc::shape_mismatch, "attention",
          text("cannot divide ", qkv.cols(), " columns among q, k and v"));
   }
-  check_heads(dim, options.heads);
+  const std::int64_t dim = qkv.cols() / (sharing + 2) * sharing;
+  (void)detail::checked_kv_heads("attention", dim, heads, options.kv_heads);
   require(!options.key_lengths, Errc::invalid_value, "attention",
           "key_lengths needs q, k and v as three tensors");
   const SequenceScope scope(options.lengths);
@@ -181,8 +220,8 @@ Tensor ops::attention(const Tensor& qkv, const AttentionOptions& options) {
             "ones. Run an encoder without the cache, and give cross-attention its key_lengths");
     require(!is_recorded({&qkv}), Errc::graph, "attention",
             "a cache has no gradients: call the model without it");
-    const auto [kv, cached_offsets] = cache->append(qkv, sequences);
-    return attend_to(qkv, kv, cached_offsets, call)[0];
+    const auto [kv, cached_offsets] = cache->append(qkv, qkv.cols() - dim, sequences);
+    return attend_to(qkv, dim, kv, cached_offsets, call)[0];
   }
 
   const IndexTensor offsets = sequences.offsets(qkv.device());

@@ -191,6 +191,10 @@ Tensor gelu_tanh(const Tensor& x) {
   return unary(OpId::gelu_tanh, x, Keep::input, by_kernel<OpId::gelu_tanh_grad>);
 }
 
+Tensor silu(const Tensor& x) {
+  return unary(OpId::silu, x, Keep::input, by_kernel<OpId::silu_grad>);
+}
+
 Tensor sqrt(const Tensor& x) {
   return unary(OpId::sqrt, x, Keep::result,
                [](const BackwardContext& c) { return div(scale(c.gradient, 0.5), c.saved[0]); });

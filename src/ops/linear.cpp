@@ -4,6 +4,8 @@
 
 #include "base/checks.hpp"
 #include "ops/launch.hpp"
+#include "ops/linear_columns.hpp"
+#include "runtime/calls/matmul.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch::ops {
@@ -41,24 +43,50 @@ Gradients gradients(const BackwardContext& c, bool cut) {
   return out;
 }
 
+// Launches the kernel for `count` columns.
+Tensor product_of(const Tensor& x, const Tensor& w, const Tensor* b, std::int64_t count,
+                  LinearCall call) {
+  check(x, w, b);
+  Tensor out = Tensor::empty(x.rows(), count, x.device());
+  const std::array in{operand_of(x), operand_of(w), operand_of(b == nullptr ? w : *b)};
+  launch(OpId::linear, std::span(in).first(b == nullptr ? 2 : 3), std::array{operand_of(out)},
+         call);
+  return out;
+}
+
+std::vector<Tensor> inputs_of(const Tensor& x, const Tensor& w, const Tensor* b) {
+  return b == nullptr ? std::vector{x, w} : std::vector{x, w, *b};
+}
+
 }  // namespace
 
 Tensor linear(const Tensor& x, const Tensor& w, const Tensor* b, bool relu) {
-  check(x, w, b);
-  Tensor out = Tensor::empty(x.rows(), w.cols(), x.device());
-  const std::int64_t cut = relu ? 1 : 0;
-  const std::array in{operand_of(x), operand_of(w), operand_of(b == nullptr ? w : *b)};
-  const KernelOperand result = operand_of(out);
-  launch(OpId::linear, {.in = {in.data(), b == nullptr ? in.size() - 1 : in.size()},
-                        .out = {&result, 1},
-                        .scalars = {},
-                        .ints = {&cut, 1}});
-  std::vector<Tensor> inputs{x, w};
-  if (b != nullptr) inputs.push_back(*b);
+  Tensor out = product_of(x, w, b, w.cols(), {.relu = relu});
   std::vector<Tensor> saved{x, w};
   if (relu) saved.push_back(out);
-  return record(std::move(out), "linear", inputs, saved,
+  return record(std::move(out), "linear", inputs_of(x, w, b), saved,
                 [relu](const BackwardContext& c) { return gradients(c, relu); });
 }
 
 }  // namespace spiraltorch::ops
+
+spiraltorch::Tensor spiraltorch::detail::linear_columns(const Tensor& x, const Tensor& w,
+                                                        const Tensor* b, std::int64_t first,
+                                                        std::int64_t count) {
+  const auto backward = [columns = Slice{first, first + count}](const BackwardContext& c) {
+    const Tensor& whole = c.saved[1];
+    const std::vector saved{c.saved[0], whole.slice({}, columns)};
+    ops::Gradients out = ops::gradients({c.gradient, saved, c.needed}, false);
+
+    // The other columns of the weight and the bias get 0.
+    for (std::size_t i = 1; i < out.size(); ++i) {
+      if (!out[i]) continue;
+      Tensor padded = ops::zeros({out[i]->rows(), whole.cols()}, whole.device());
+      padded.assign({}, columns, *out[i]);
+      out[i] = std::move(padded);
+    }
+    return out;
+  };
+  return record(ops::product_of(x, w, b, count, {.first_col = first}), "linear",
+                ops::inputs_of(x, w, b), {x, w}, backward);
+}

@@ -35,8 +35,9 @@ Tensor layer_norm(const Tensor& x, const Tensor* w, const Tensor* b, double eps)
   std::vector<Tensor> inputs{x};
   std::vector<Tensor> saved{x};
   std::vector<KernelOperand> in{operand_of(x)};
-  if (w != nullptr && b != nullptr) {
+  if (w != nullptr) {
     for (const Tensor* row : {w, b}) {
+      if (row == nullptr) continue;
       check_same_device("layer_norm", {&x, row});
       check_same_shape("layer_norm", row == w ? "weight" : "bias", row->shape(), {1, x.cols()});
       inputs.push_back(*row);

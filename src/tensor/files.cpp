@@ -2,7 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <cmath>
+#include <cstring>
+#include <limits>
 #include <map>
+#include <numeric>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -16,6 +21,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/tensor/exchange.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
@@ -49,13 +55,72 @@ std::optional<NumberType> type_of(std::string_view name) {
   return {};
 }
 
+// The 8-bit floats of Micikevicius et al. (2022). E5M2 has infinities like IEEE's types. E4M3 has
+// none, and only one NaN.
+float small_float(std::byte byte, int mantissa_bits) {
+  const int bits = std::to_integer<int>(byte), magnitude = bits & 0x7F;
+  const int exponent = magnitude >> mantissa_bits, unit = 1 << mantissa_bits;
+  const int bias = mantissa_bits == 2 ? 15 : 7;
+  float value = std::ldexp(static_cast<float>(magnitude % unit + (exponent > 0 ? unit : 0)),
+                           std::max(exponent, 1) - bias - mantissa_bits);
+  if (mantissa_bits == 2 && magnitude == 0x7C) {
+    value = std::numeric_limits<float>::infinity();
+  } else if (magnitude > (mantissa_bits == 2 ? 0x7C : 0x7E)) {
+    value = std::numeric_limits<float>::quiet_NaN();
+  }
+  return bits == magnitude ? value : -value;
+}
+
+// Returns the first of these integers that float32 does not hold, as text.
+template <class Integer>
+std::optional<std::string> rounded_integer(const std::byte* bytes, std::int64_t count) {
+  for (std::int64_t i = 0; i < count; ++i, bytes += sizeof(Integer)) {
+    Integer value = 0;
+    std::memcpy(&value, bytes, sizeof value);
+    const auto bits = static_cast<std::uint64_t>(value);
+    const std::uint64_t magnitude = std::cmp_less(value, 0) ? 0 - bits : bits;
+    if (std::countl_zero(magnitude) + std::countr_zero(magnitude) < 64 - 24) {
+      return text(value);
+    }
+  }
+  return {};
+}
+
+// Converts `count` numbers of a type that `entry_as_tensor` accepts.
+Tensor converted(std::string_view dtype, const std::byte* bytes, std::int64_t count) {
+  if (const auto type = type_of(dtype)) {
+    return from_array({bytes, *type, 1, count}, kOnHost);
+  }
+  std::vector<float> values(static_cast<std::size_t>(count));
+  const int mantissa_bits = dtype == "F8_E5M2" ? 2 : 3;
+  std::transform(bytes, bytes + count, values.begin(),
+                 [=](std::byte byte) { return small_float(byte, mantissa_bits); });
+  return {1, count, std::span<const float>(values), kOnHost};
+}
+
+void warn_of_rounded_integers(std::string_view op, const std::string& path,
+                              const SafetensorsEntry& entry, std::int64_t count) {
+  const std::byte* bytes = entry.bytes.data();
+  const auto found = entry.dtype == "I64"   ? rounded_integer<std::int64_t>(bytes, count)
+                     : entry.dtype == "U64" ? rounded_integer<std::uint64_t>(bytes, count)
+                     : entry.dtype == "I32" ? rounded_integer<std::int32_t>(bytes, count)
+                     : entry.dtype == "U32" ? rounded_integer<std::uint32_t>(bytes, count)
+                                            : std::nullopt;
+  if (found) {
+    warn(text("[", op, "] file '", path, "', entry '", shown(entry.name), "': the integer ", *found,
+              " is rounded, since float32 is exact only up to 2^24. Read this entry with the "
+              "safetensors package"));
+  }
+}
+
 // Converts an entry piece by piece, so that a mapped file does not stay in memory beside it.
 Tensor entry_as_tensor(std::string_view op, const std::string& path, const SafetensorsFile& file,
                        const SafetensorsEntry& entry) {
-  const auto type = type_of(entry.dtype);
-  if (!type) {
-    throw FormatError(op, text("file '", path, "', entry '", entry.name, "': got type ",
-                               entry.dtype, ", expected real numbers"));
+  if (!type_of(entry.dtype) && entry.dtype != "F8_E4M3" && entry.dtype != "F8_E5M2") {
+    throw FormatError(
+        op,
+        text("file '", path, "', entry '", entry.name, "': got type ", entry.dtype,
+             ", expected real numbers: F64, F32, F16, BF16, F8_E4M3, F8_E5M2, integers or BOOL"));
   }
   Shape shape{1, 1};
   for (const std::int64_t side : entry.shape) {
@@ -63,13 +128,15 @@ Tensor entry_as_tensor(std::string_view op, const std::string& path, const Safet
     check_axes(op, shape.rows, shape.cols);
   }
 
+  warn_of_rounded_integers(op, path, entry, shape.size());
+
   constexpr std::int64_t kPiece = 1 << 20;
   Tensor out = Tensor::empty(shape.rows, shape.cols, default_device());
   for (std::int64_t first = 0; first < out.size(); first += kPiece) {
     check_interrupt();
     const std::int64_t count = std::min(kPiece, out.size() - first);
     const std::byte* bytes = entry.bytes.data() + first * (std::ssize(entry.bytes) / out.size());
-    const auto piece = from_array({bytes, *type, 1, count}, kOnHost).host();
+    const auto piece = converted(entry.dtype, bytes, count).host();
     upload(*out.buffer(), static_cast<std::size_t>(first) * sizeof(float), piece.get(),
            static_cast<std::size_t>(count) * sizeof(float));
     if (file.mapped != nullptr) {
@@ -79,7 +146,43 @@ Tensor entry_as_tensor(std::string_view op, const std::string& path, const Safet
   return detail::in_space(std::move(out), detail::stored_space(file, entry.name));
 }
 
+// A matrix has a shape whose first axes multiply to its rows, and whose others to its columns.
+void check_stored_shape(const std::string& name, const std::vector<std::int64_t>& axes, Shape own) {
+  const auto product = [](auto begin, auto end) {
+    return std::accumulate(begin, end, 1.0, [](double all, std::int64_t axis) {
+      return axis < 0 ? std::nan("") : all * static_cast<double>(axis);
+    });
+  };
+  std::string given;
+  for (auto split = axes.begin();; ++split) {
+    if (product(axes.begin(), split) == static_cast<double>(own.rows) &&
+        product(split, axes.end()) == static_cast<double>(own.cols)) {
+      return;
+    }
+    if (split == axes.end()) break;
+    given += text(given.empty() ? "" : ", ", *split);
+  }
+  fail(Errc::shape_mismatch, "save_safetensors",
+       text("shape of '", shown(name), "': got (", given, ") for a tensor of ", to_text(own),
+            ", expected axes that divide its rows and its columns. Transpose or reshape it first"));
+}
+
 }  // namespace
+
+SafetensorsHeader load_safetensors_header(const std::string& path) {
+  SafetensorsFile file = map_safetensors("load_safetensors_header", path);
+  SafetensorsHeader out{.metadata = std::move(file.metadata)};
+  out.metadata.erase(kSafetensorsChecksum);
+  for (const SafetensorsEntry& entry : file.entries) {
+    out.shapes[entry.name] = entry.shape;
+    out.dtypes[entry.name] = entry.dtype;
+  }
+  return out;
+}
+
+std::string SafetensorsHeader::repr() const {
+  return text("SafetensorsHeader(tensors=", shapes.size(), ", metadata=", metadata.size(), ")");
+}
 
 std::map<std::string, Tensor> load_safetensors(const std::string& path, std::string_view prefix) {
   constexpr std::string_view kOp = "load_safetensors";
@@ -102,13 +205,34 @@ std::map<std::string, Tensor> load_safetensors(const std::string& path, std::str
 
 void save_safetensors(const std::map<std::string, Tensor>& tensors, const std::string& path,
                       const std::map<std::string, std::string>& metadata) {
+  save_safetensors_with_shapes(tensors, path, {}, metadata);
+}
+
+void save_safetensors_with_shapes(const std::map<std::string, Tensor>& tensors,
+                                  const std::string& path, const SafetensorsShapes& shapes,
+                                  const std::map<std::string, std::string>& metadata) {
+  std::vector<std::string> unused;
+  for (const auto& [name, axes] : shapes) {
+    if (const auto found = tensors.find(name); found != tensors.end()) {
+      check_stored_shape(name, axes, found->second.shape());
+    } else {
+      unused.push_back(name);
+    }
+  }
+  if (!unused.empty()) {
+    warn(text("[save_safetensors] shapes names ", shown_names(unused),
+              ", but no such tensor was given, so the file lacks it"));
+  }
+
   std::vector<SafetensorsEntry> entries;
   std::vector<std::shared_ptr<const float>> values;
   std::map<std::string, std::map<std::string, double>> spaces;  // as in a module's file
   for (const auto& [name, tensor] : tensors) {
     values.push_back(tensor.host());
     const std::span numbers(values.back().get(), static_cast<std::size_t>(tensor.size()));
-    entries.push_back({name, "F32", {tensor.rows(), tensor.cols()}, std::as_bytes(numbers)});
+    const auto axes =
+        shapes.contains(name) ? shapes.at(name) : std::vector{tensor.rows(), tensor.cols()};
+    entries.push_back({name, "F32", axes, std::as_bytes(numbers)});
     if (const detail::KnownSpace& space = detail::space_of(tensor)) {
       spaces[space->is_lorentz ? "hyperboloids" : "manifolds"][name] = space->curvature;
       if (space->rim != kBallMax) {

@@ -89,7 +89,8 @@ Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
 void Step::checked_first(const Work& work, StepResult& result) {
   backward(work, checked_gradient(work, result));
   result.norm = optim::gradient_norm(update_.parameters());
-  if (!std::isfinite(result.norm)) refuse("gradient norm", result.norm, work, update_.bad_gradient());
+  if (!std::isfinite(result.norm))
+    refuse("gradient norm", result.norm, work, update_.bad_gradient());
 }
 
 void Step::checked_last(const Work& work, StepResult& result) {
@@ -97,7 +98,8 @@ void Step::checked_last(const Work& work, StepResult& result) {
   const std::array watched{work.at.value, work.at.gradient};
   const optim::WatchedNorm all = optim::gradient_norm(update_.parameters(), watched);
   result.norm = all.norm;
-  const std::string bad = std::isfinite(all.norm) ? std::string("no gradient") : update_.bad_gradient();
+  const std::string bad =
+      std::isfinite(all.norm) ? std::string("no gradient") : update_.bad_gradient();
   if (!std::isfinite(all.squares[0])) refuse("loss", work.at.value.item(), work, bad);
   if (!std::isfinite(all.squares[1])) refuse("gradient of the loss", all.squares[1], work, bad);
   if (!std::isfinite(result.norm)) refuse("gradient norm", result.norm, work, bad);

@@ -74,8 +74,8 @@ class Step {
   DeviceId device_;
   Replica* replica_ = nullptr;
   Update update_;
-  std::vector<StepResult> results_;       ///< of the last `run`
-  bool was_declined_ = false;             ///< whether the last `run` went by single operations
+  std::vector<StepResult> results_;  ///< of the last `run`
+  bool was_declined_ = false;        ///< whether the last `run` went by single operations
 };
 
 }  // namespace spiraltorch::train

@@ -64,8 +64,8 @@ void Update::measure(StepResult& result, std::string_view what) const {
   result.norm = optim::gradient_norm(parameters_);
   if (!std::isfinite(result.norm)) {
     fail(Errc::non_finite, op_,
-         text(what, ": got ", result.norm, ", expected a finite number; not finite: ",
-              bad_gradient()));
+         text(what, ": got ", result.norm,
+              ", expected a finite number; not finite: ", bad_gradient()));
   }
 }
 

@@ -93,6 +93,12 @@ def zspace_results(rng, _):
     return [*results, results[0].intermediates()[1], trace.resonate(), *steps]
 
 
+def header_of(rng, size):
+    with tempfile.TemporaryDirectory() as folder:
+        st.save_safetensors({"x": tensor_of(rng, size)}, f"{folder}/file", {"key": "text"})
+        return st.load_safetensors_header(f"{folder}/file")
+
+
 def training_results(rng, size):
     rows, x, layer, events = rows_of(rng, 200), tensor_of(rng, size), nn.Linear(3, 3), []
     fit = st.fit_table(rows, "kind", epochs=2)
@@ -107,7 +113,7 @@ TOPOS, WAVES = st.OpenTopos(-0.5), st.LanguageWaveEncoder(-0.5, 0.25)
 # Each gives objects of its classes; what their properties hold counts too.
 MAKERS = [
     tensor_of, hierarchy_of, embedding_of, classifier_of, history_of, embedding_results,
-    zspace_results, training_results,
+    zspace_results, training_results, header_of,
     lambda rng, n: st.topk(tensor_of(rng, n), 2),
     lambda rng, n: st.split_edges([(i, (i + s) % 50) for i in range(50) for s in range(1, 9)]),
     lambda rng, n: embedding_of(rng, n, manifold="lorentz", dtype="float64", curvature=-0.3),
@@ -196,7 +202,7 @@ def facts(thing):
     if hasattr(thing, "tolist"):
         return seen | {"values": repr(thing.tolist())}
     for method in ("state_dict", "metadata", "to_json", "to_columns", "numpy"):
-        if hasattr(thing, method):
+        if callable(getattr(thing, method, None)):
             value = getattr(thing, method)()
             seen[method] = value.tobytes() if isinstance(value, np.ndarray) else facts(value)
     if isinstance(thing, core.SparseMatrix):

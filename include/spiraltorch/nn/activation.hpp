@@ -33,6 +33,13 @@ class SPIRALTORCH_API Gelu final : public Module {
 /// PyTorch's spelling.
 using GELU = Gelu;
 
+/// x·sigmoid(x) (Elfwing et al. 2018), also known as swish.
+class SPIRALTORCH_API SiLU final : public Module {
+ public:
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] std::string repr() const override { return "SiLU()"; }
+};
+
 class SPIRALTORCH_API Tanh final : public Module {
  public:
   Tensor forward(const Tensor& input) override;

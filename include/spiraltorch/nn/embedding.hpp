@@ -30,8 +30,10 @@ namespace spiraltorch::nn {
 /// integer.
 class SPIRALTORCH_API Embedding final : public Module {
  public:
-  /// Weights standard normal.
-  Embedding(std::int64_t count, std::int64_t dim, std::string name = "embedding");
+  /// The weights start as normal numbers with the standard deviation `deviation`, which must be
+  /// positive. A table that a `TiedLinear` shares needs about 0.02.
+  Embedding(std::int64_t count, std::int64_t dim, std::string name = "embedding",
+            double deviation = 1.0);
 
   /// Integers as float32 numbers: exact up to 2²⁴.
   Tensor forward(const Tensor& input) override;
@@ -50,6 +52,7 @@ class SPIRALTORCH_API Embedding final : public Module {
  private:
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_}; }
   std::string name_;
+  double deviation_;
   Parameter weight_;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <concepts>
+#include <cstdint>
 #include <functional>
 #include <initializer_list>
 #include <iosfwd>
@@ -72,6 +73,8 @@ class SPIRALTORCH_API Module {
   void eval() { train(false); }
   [[nodiscard]] bool training() const noexcept { return training_; }
   void zero_grad();
+  /// A positive number that no other module of this process has or had.
+  [[nodiscard]] std::uint64_t instance_number() const noexcept { return instance_number_; }
 
   /// Of the parameters, then of the buffers.
   [[nodiscard]] StateDict state_dict() const;
@@ -160,10 +163,12 @@ class SPIRALTORCH_API Module {
 
  private:
   void put(std::string_view op, std::string_view name, std::variant<Parameter, ModulePtr> part);
+  [[nodiscard]] static std::uint64_t next_instance_number() noexcept;
   std::vector<Entry> entries_;
   StateDict buffers_;
   std::map<std::string, std::string> metadata_;
   bool training_ = true;
+  std::uint64_t instance_number_ = next_instance_number();
 };
 
 template <int = 0>

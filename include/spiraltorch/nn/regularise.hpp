@@ -27,6 +27,7 @@ class SPIRALTORCH_API Dropout final : public Module {
 /// Settings of `LayerNorm`.
 struct LayerNormOptions {
   bool affine = true;  ///< whether there are a weight and a bias
+  bool bias = true;    ///< whether there is a bias beside the weight
 };
 
 /// Rows to mean 0 and variance 1, then ⊙ weight + bias (Ba et al. 2016): x̂ = (x-μ)/√(σ²+ε).
@@ -51,6 +52,33 @@ class SPIRALTORCH_API LayerNorm final : public Module {
   std::string name_;
   std::optional<Parameter> weight_;
   std::optional<Parameter> bias_;
+};
+
+/// Settings of `RMSNorm`.
+struct RMSNormOptions {
+  bool affine = true;  ///< whether there is a weight
+};
+
+/// Divides each row by its root mean square, x/√(mean(x²) + ε), and multiplies it by a trained
+/// weight (Zhang & Sennrich 2019).
+class SPIRALTORCH_API RMSNorm final : public Module {
+ public:
+  /// `eps` is by default the machine epsilon of float32, as in PyTorch. Throws `InvalidArgument` if
+  /// it or `dim` is not positive.
+  explicit RMSNorm(std::int64_t dim, std::optional<double> eps = {}, std::string name = "rms_norm",
+                   RMSNormOptions options = {});
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] const std::optional<Parameter>& weight() const noexcept SPIRALTORCH_BOUND {
+    return weight_;
+  }
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
+  std::int64_t dim_;
+  std::optional<double> eps_;
+  std::string name_;
+  std::optional<Parameter> weight_;
 };
 
 }  // namespace spiraltorch::nn

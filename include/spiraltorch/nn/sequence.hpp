@@ -24,11 +24,17 @@ class SPIRALTORCH_API SequenceModule : public Module {
   Tensor operator()(const Tensor& input, const Sequences& lengths);
 };
 
-/// Adds a trained vector for each position in a sequence; they start as N(0, 1). `forward`
+/// Returns the position of each row of `tokens` in its sequence, as a column on their device. While
+/// a `KVCache` takes a step, positions continue behind its tokens. So a module of your own that
+/// takes its positions from here gives the same results with a cache and without.
+[[nodiscard]] SPIRALTORCH_API Tensor positions(const Tensor& tokens);
+
+/// Adds a trained vector for each position in a sequence; they start as N(0, deviation²). `forward`
 /// throws `OutOfRange` if a sequence is longer than `max_len`, with its tokens in a `KVCache`.
 class SPIRALTORCH_API LearnedPositions final : public SequenceModule {
  public:
-  LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name = "positions");
+  LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name = "positions",
+                   double deviation = 1.0);
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] std::string repr() const override;
@@ -36,6 +42,7 @@ class SPIRALTORCH_API LearnedPositions final : public SequenceModule {
  private:
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_}; }
   std::string name_;
+  double deviation_;
   Parameter weight_;
 };
 
@@ -46,6 +53,21 @@ class SPIRALTORCH_API SinusoidalPositions final : public SequenceModule {
   SinusoidalPositions(std::int64_t max_len, std::int64_t dim);
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] std::string repr() const override;
+};
+
+/// Rotary position embeddings (Su et al. 2021), for queries and keys whose heads lie side by side.
+/// In each head, the columns i and i + head_dim/2 are rotated by the angle t/base^(2i/head_dim) at
+/// position t. That is the layout of Llama's weights in transformers.
+class SPIRALTORCH_API RotaryPositions final : public SequenceModule {
+ public:
+  /// Throws `InvalidArgument` unless `head_dim` is even and both are positive.
+  explicit RotaryPositions(std::int64_t head_dim, double base = 10000.0);
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  std::int64_t head_dim_;
+  double base_;
 };
 
 /// Returns one row per sequence: the mean of its tokens.
@@ -81,7 +103,8 @@ struct PackedOptions {
 /// Runs a module on the tokens of a batch of B sequences of T tokens, one row per token, and gives
 /// the lengths to the sequence layers in it. The result has B rows after pooling, otherwise B·T,
 /// with zeros for padding. `forward` throws `InvalidArgument` (`shape_mismatch`) if the input does
-/// not fit the options, and `InvalidArgument` if a sequence is all padding.
+/// not fit the options, and `InvalidArgument` if a sequence is all padding. With a `KVCache`, such
+/// a sequence gets no new token and rows of zeros, as long as another one continues.
 ///
 /// @code
 ///   Packed model(sequential({Embedding(100, 32), TransformerBlock(32, 4), MeanPooling()}),

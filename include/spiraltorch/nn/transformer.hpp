@@ -26,15 +26,26 @@ class SPIRALTORCH_API Residual final : public Module {
   [[nodiscard]] std::string repr() const override;
 };
 
-/// Attention between two `Linear` layers: "in_proj", whose 3·dim outputs are q, k and v, and
+/// Settings of `MultiheadAttention`.
+struct MultiheadOptions {
+  /// The heads of keys and values, which must divide `heads` and are as many by default.
+  std::optional<std::int64_t> kv_heads{};
+  /// If given, queries and keys get `RotaryPositions` of this base, such as 10,000.
+  std::optional<double> rotary_base{};
+  bool bias = true;  ///< whether both projections have one
+};
+
+/// Attention between two `Linear` layers: "in_proj", whose outputs are q, k and v side by side, and
 /// "out_proj". The constructor throws `InvalidArgument` if `heads` does not divide `dim`.
 class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
  public:
-  MultiheadAttention(std::int64_t dim, std::int64_t heads, bool causal = false);
+  MultiheadAttention(std::int64_t dim, std::int64_t heads, bool causal = false,
+                     MultiheadOptions options = {});
   Tensor forward(const Tensor& input) override;
   /// Attends from the tokens of `query` to those of other sequences, such as an encoder's output.
-  /// `key_lengths` divides the rows of `key` and `value`; one sequence needs none. A `KVCache` does
-  /// not store them. With the same tensor three times and no `key_lengths`, this is `forward`.
+  /// `key_lengths` divides the rows of `key` and `value`; one sequence needs none. A `KVCache`
+  /// stores their projections. With the same tensor three times and no `key_lengths`, this is
+  /// `forward`. Otherwise it throws `InvalidArgument` if the layer has rotary positions.
   [[nodiscard]] Tensor cross_attention(const Tensor& query, const Tensor& key, const Tensor& value,
                                        const std::optional<Sequences>& key_lengths = {}) const;
   [[nodiscard]] std::string repr() const override;
@@ -44,22 +55,50 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
 
   std::int64_t heads_;
   bool causal_;
+  MultiheadOptions options_;
   std::shared_ptr<Linear> in_, out_;
+};
+
+/// Settings of `GatedFeedForward`.
+struct GatedFeedForwardOptions {
+  std::string activation = "silu";  ///< or "relu", "gelu" or "gelu_tanh"
+  double dropout = 0.0;             ///< of the hidden layer
+  bool bias = true;                 ///< whether the three layers have one
+};
+
+/// Computes down(activation(gate(x)) ⊙ up(x)) (Shazeer 2020), by default SwiGLU. The three `Linear`
+/// layers have the names of Llama's: "gate_proj", "up_proj" and "down_proj".
+class SPIRALTORCH_API GatedFeedForward final : public Module {
+ public:
+  GatedFeedForward(std::int64_t dim, std::int64_t dim_feedforward,
+                   GatedFeedForwardOptions options = {});
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  GatedFeedForwardOptions options_;
+  std::shared_ptr<Linear> gate_, up_, down_;
+  std::shared_ptr<Dropout> dropout_;
 };
 
 /// Settings of `TransformerBlock`, named as in PyTorch.
 struct TransformerOptions {
   std::optional<std::int64_t> dim_feedforward{};  ///< 4·dim by default
   double dropout = 0.0;  ///< of both branches and the hidden layer, not of attention weights
-  std::string activation = "relu";  ///< or the exact "gelu", or "gelu_tanh" as in GPT-2
+  std::string activation = "relu";  ///< or the exact "gelu", "gelu_tanh" as in GPT-2, or "silu"
   double layer_norm_eps = 1e-5;
   bool norm_first = false;  ///< x + f(norm(x)) instead of norm(x + f(x))
   bool causal = false;
+  bool bias = true;            ///< whether the linear layers and a `LayerNorm` have one
+  std::string norm = "layer";  ///< or "rms", for `RMSNorm`
+  bool gated = false;          ///< whether the feed-forward network is a `GatedFeedForward`
+  std::optional<std::int64_t> kv_heads{};  ///< as in `MultiheadOptions`
+  std::optional<double> rotary_base{};     ///< as in `MultiheadOptions`
 };
 
 /// Self-attention, then a feed-forward network, each with a residual connection and a `LayerNorm`.
 /// The parts have the names of PyTorch's TransformerEncoderLayer: "self_attn", "linear1",
-/// "linear2", "norm1", "norm2".
+/// "linear2", "norm1", "norm2". With `gated`, "feed_forward" replaces the two linear layers.
 ///
 /// @code
 ///   TransformerBlock block(64, 4, {.activation = "gelu", .norm_first = true, .causal = true});
@@ -73,11 +112,12 @@ class SPIRALTORCH_API TransformerBlock final : public SequenceModule {
 
  private:
   [[nodiscard]] Tensor feed_forward(const Tensor& x) const;
-  std::int64_t heads_;
+  std::int64_t dim_, heads_;
   TransformerOptions options_;
   std::shared_ptr<MultiheadAttention> attention_;
   std::shared_ptr<Linear> linear1_, linear2_;
-  std::shared_ptr<LayerNorm> norm1_, norm2_;
+  std::shared_ptr<GatedFeedForward> gated_;
+  ModulePtr norm1_, norm2_;
   std::shared_ptr<Dropout> dropout_;
 };
 

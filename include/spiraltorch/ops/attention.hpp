@@ -67,12 +67,15 @@ struct AttentionOptions {
   /// Of the keys and values, if these are other tokens than the queries. It is needed for several
   /// sequences whose k has other rows than q. With `causal`, the last query sees the last key.
   std::optional<Sequences> key_lengths{};
+  /// The heads of k and v, which must divide `heads` and are as many by default. Each serves
+  /// consecutive heads of q (grouped-query attention; Ainslie et al. 2023).
+  std::optional<std::int64_t> kv_heads{};
 };
 
 /// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q and
-/// the result are (queries, D), k and v are (keys, D), and d = D/heads. Scores are never stored, so
-/// memory is linear in the length (Dao et al. 2022). Throws `InvalidArgument` if the shapes or
-/// options do not fit, and `DeviceError` if the tensors are on different devices. Causal
+/// the result are (queries, D), k and v are (keys, kv_heads·d), and d = D/heads. Scores are never
+/// stored, so memory is linear in the length (Dao et al. 2022). Throws `InvalidArgument` if the
+/// shapes or options do not fit, and `DeviceError` if the tensors are on different devices. Causal
 /// self-attention uses a `KVCache` that is taking a step. Beside it, only cross-attention with
 /// `key_lengths` that is not causal is allowed.
 ///
@@ -81,8 +84,8 @@ struct AttentionOptions {
 /// @endcode
 [[nodiscard]] SPIRALTORCH_API Tensor attention(const Tensor& q, const Tensor& k, const Tensor& v,
                                                const AttentionOptions& options = {});
-/// Computes attention from q, k and v side by side, (tokens, 3·D), as one matrix product gives
-/// them.
+/// Computes attention from q, k and v side by side, (tokens, D + 2·kv_heads·d), as one matrix
+/// product gives them.
 [[nodiscard]] SPIRALTORCH_API Tensor attention(const Tensor& qkv, const AttentionOptions& options);
 
 }  // namespace ops

@@ -45,6 +45,8 @@ namespace spiraltorch::ops {
 [[nodiscard]] SPIRALTORCH_API Tensor gelu(const Tensor& x);
 /// Gelu's form by tanh: ½x(1 + tanh(√(2/π)(x + 0.044715x³))).
 [[nodiscard]] SPIRALTORCH_API Tensor gelu_tanh(const Tensor& x);
+/// x·sigmoid(x) (Elfwing et al. 2018).
+[[nodiscard]] SPIRALTORCH_API Tensor silu(const Tensor& x);
 /// The square root.
 [[nodiscard]] SPIRALTORCH_API Tensor sqrt(const Tensor& x);
 /// Derivative 0 at 0.

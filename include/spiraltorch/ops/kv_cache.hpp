@@ -21,7 +21,9 @@ class KVCacheState;
 ///
 /// During `forward`, every causal self-attention of this thread appends to the cache and attends to
 /// all of it, and position layers continue behind it, however deeply they are nested. No gradients
-/// are recorded. A cache serves one module and one number of sequences, until `reset`.
+/// are recorded. A cache serves one module and one number of sequences, until `reset` or
+/// `select`. A `MultiheadAttention` that attends to other sequences projects them once, as long as
+/// they stay the same. A call in which no attention takes part gives a warning.
 ///
 /// `forward` throws `InvalidArgument` for another module or number of sequences, and for layers
 /// whose results would differ from those of the whole text: self-attention that is not causal, and
@@ -38,22 +40,26 @@ class SPIRALTORCH_API KVCache {
   /// room that it needs. Throws `InvalidArgument` if `capacity` is negative.
   explicit KVCache(std::int64_t capacity = 0);
   ~KVCache();
-  KVCache(const KVCache&) = delete;
-  KVCache& operator=(const KVCache&) = delete;
+  /// A copy has its own tokens, and serves the same module. Throws `InvalidArgument` during a step.
+  KVCache(const KVCache& other);
+  KVCache& operator=(const KVCache& other);
+
+  /// Returns the cache whose step this thread is taking, or null.
+  [[nodiscard]] static KVCache* active() noexcept;
 
   /// While it lives, the layers of this thread use the cache. The new tokens count only after
   /// `commit`. A step inside another step of the same cache is a part of that.
   class SPIRALTORCH_API Step {
    public:
-    /// `module` identifies what is called.
-    [[nodiscard]] Step(KVCache& cache, const void* module);
+    /// `module` identifies what is called. `instance` is its `instance_number`, if it has one.
+    [[nodiscard]] Step(KVCache& cache, const void* module, std::uint64_t instance = 0);
     ~Step();
     Step(const Step&) = delete;
     Step& operator=(const Step&) = delete;
     void commit();
 
    private:
-    OneThread::Use use_;
+    OneThread::Use lock_;
     detail::KVCacheState* state_;  // null inside another step
     detail::KVCacheState* before_;
     NoGrad no_grad_;
@@ -63,7 +69,11 @@ class SPIRALTORCH_API KVCache {
   /// `module` is a layer or a function; `more` may be the `Sequences` of a layer's new tokens.
   template <class Module, class... More>
   Tensor forward(Module& module, const Tensor& input, const More&... more) {
-    Step step(*this, std::addressof(module));
+    std::uint64_t instance = 0;
+    if constexpr (requires { instance = module.instance_number(); }) {
+      instance = module.instance_number();
+    }
+    Step step(*this, std::addressof(module), instance);
     Tensor out = module(input, more...);
     step.commit();
     return out;
@@ -73,6 +83,12 @@ class SPIRALTORCH_API KVCache {
   [[nodiscard]] std::vector<std::int64_t> lengths() const;
   /// Forgets all tokens, and the module. Throws `InvalidArgument` during a step.
   void reset();
+  /// Keeps only the first tokens of each sequence, to take a turn back. Throws `InvalidArgument`
+  /// unless there is a length for each sequence, from 0 to its present one.
+  void truncate(const std::vector<std::int64_t>& lengths);
+  /// Keeps these sequences, in this order. An index that is repeated forks its sequence, and one
+  /// that is left out ends it. Throws `OutOfRange`.
+  void select(const std::vector<std::int64_t>& indices);
   [[nodiscard]] std::string repr() const;
 
  private:

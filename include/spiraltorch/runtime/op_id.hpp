@@ -155,6 +155,9 @@ enum class OpId : std::uint16_t {
   attention_append,
   cumsum,
   inverse_cdf,
+  rotate_halves,
+  silu,
+  silu_grad,
   count_
 };
 
@@ -300,6 +303,9 @@ inline constexpr std::array kOps{
     OpInfo{OpId::attention_append, "attention_append", 2, false},
     OpInfo{OpId::cumsum, "cumsum", 1, true},
     OpInfo{OpId::inverse_cdf, "inverse_cdf", 2, false},
+    OpInfo{OpId::rotate_halves, "rotate_halves", 3, true},
+    OpInfo{OpId::silu, "silu", 1, true},
+    OpInfo{OpId::silu_grad, "silu_grad", 2, false},
 };
 
 /// The number of operations.

@@ -119,8 +119,8 @@ class SPIRALTORCH_API SpiralSession {
   /// Moves the parameters to the session's device and gives each a fresh tape on its own manifold,
   /// with the session's rate and configured guard; returns the module. `curvature_mismatch` for a
   /// ball of another curvature, `volume_exceeded` for a parameter beyond the guard, `graph` where a
-  /// live graph keeps one: nothing has changed then. Warns of each other layer whose fixed curvature
-  /// is not the session's.
+  /// live graph keeps one: nothing has changed then. Warns of each other layer whose fixed
+  /// curvature is not the session's.
   nn::ModulePtr prepare_module(const nn::ModulePtr& module) const;
   /// The trainer's.
   EpochStats train_epoch(ModuleTrainer& trainer, const nn::ModulePtr& module,

@@ -110,8 +110,8 @@ class SPIRALTORCH_API ModuleTrainer {
   ///   trainer.apply_step(model);
   /// @endcode
   double apply_step(const nn::ModulePtr& module);
-  /// Several passes, with a validation after each; the scheduler steps here. `invalid_value` for negative
-  /// epochs.
+  /// Several passes, with a validation after each; the scheduler steps here. `invalid_value` for
+  /// negative epochs.
   History fit(const nn::ModulePtr& module, const nn::AnyLoss& loss, const EpochSource& batches,
               std::int64_t epochs, const std::optional<EpochSource>& validation = {},
               const FitOptions& options = {});

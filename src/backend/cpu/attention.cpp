@@ -21,6 +21,8 @@ class AttentionOperands {
         out(backward ? args.in[2] : args.out[0]),
         offsets(data<const std::int32_t>(args.in[1])),
         sequences(args.in[1].cols - 1),
+        key_dim(key_columns(args, out.cols)),
+        sharing(out.cols / key_dim),
         args_(args),
         backward_(backward),
         has_own_keys_(args.in[1].rows == 1) {}
@@ -32,9 +34,10 @@ class AttentionOperands {
     const std::int64_t first_key = has_own_keys_ ? at[0] : at[sequences + 1];
     const std::int64_t dim = out.cols, width = dim / call.heads, column = number * width;
     const std::int64_t in_q = at[0] * q.cols + column, in_out = at[0] * dim + column;
-    const std::int64_t in_kv = (first_key + 1) * kv.cols - 2 * dim + column;
+    const std::int64_t in_kv = (first_key + 1) * kv.cols - 2 * key_dim + number / sharing * width;
     return {
         .dim = dim,
+        .key_dim = key_dim,
         .width = width,
         .length = at[1] - at[0],
         .keys = (has_own_keys_ ? at[1] : at[2 * (sequences + 1)]) - first_key,
@@ -55,28 +58,38 @@ class AttentionOperands {
   const KernelOperand& out;
   const std::int32_t* const offsets;
   const std::int64_t sequences;
+  const std::int64_t key_dim;
+  const std::int64_t sharing;  // heads of queries for each head of keys
 
  private:
   const KernelArgs& args_;
   bool backward_, has_own_keys_;
 };
 
-// One query for each sequence, as in decoding. Heads are divided only to occupy the threads.
+// One query for each sequence, as in decoding. The keys' heads are divided only to occupy the
+// threads.
 void attend_single_queries(const AttentionOperands& x) {
-  const std::int64_t heads = x.call.heads, work = x.head(0, 0).keys * x.out.cols;
+  const std::int64_t heads = x.call.heads / x.sharing, work = x.head(0, 0).keys * x.out.cols;
   const std::int64_t groups = std::clamp<std::int64_t>(
       std::min(thread_count() / x.sequences, work / kParallelGrain), 1, heads);
   const std::int64_t grain = std::max<std::int64_t>(1, kParallelGrain / work);
   parallel_for(x.sequences * groups, grain, [&](std::int64_t begin, std::int64_t end) {
     for (std::int64_t task = begin; task < end; ++task) {
       const std::int64_t first = heads * (task % groups) / groups;
-      const std::int64_t count = heads * (task % groups + 1) / groups - first;
-      AttentionHead head = x.head(task / groups, first);
+      const std::int64_t count = (heads * (task % groups + 1) / groups - first) * x.sharing;
+      AttentionHead head = x.head(task / groups, first * x.sharing);
       const Temporary scratch(count * one_query_scratch(head.keys));
       head.scratch = scratch.get();
       attention_table().one_query(head, count, x.out.rows);
     }
   });
+}
+
+void clear_key_gradients(const AttentionHead& h) {
+  for (std::int64_t j = 0; j < h.keys; ++j) {
+    std::fill_n(h.by_k + j * h.k_stride, h.width, 0.0F);
+    std::fill_n(h.by_k + j * h.k_stride + h.key_dim, h.width, 0.0F);
+  }
 }
 
 // A task takes the blocks of queries that begin in its rows; in the backward pass, where all
@@ -87,9 +100,12 @@ void attend(const KernelArgs& args) {
   const bool has_other_keys = args.in[1].rows > 1;
   if (!backward && has_other_keys && x.call.longest == 1) return attend_single_queries(x);
 
-  // The heads of short sequences stay in one task, which then reads whole rows.
-  const std::int64_t groups =
-      x.call.longest <= kAttentionRows && !has_other_keys ? 1 : x.call.heads;
+  // The heads of short sequences stay in one task, which then reads whole rows. So do the heads
+  // that add to the gradient of the same keys.
+  const std::int64_t groups = x.call.longest <= kAttentionRows && !has_other_keys ? 1
+                              : backward ? x.call.heads / x.sharing
+                                         : x.call.heads;
+  const std::int64_t heads = x.call.heads / groups;
   const std::int64_t blocks = (x.out.rows + kAttentionRows - 1) / kAttentionRows;
   const AttentionTable& table = attention_table();
   parallel_blocks(blocks * groups, 1, [&](std::int64_t task, std::int64_t, std::int64_t) {
@@ -99,11 +115,13 @@ void attend(const KernelArgs& args) {
     for (const auto* at = std::upper_bound(x.offsets, x.offsets + x.sequences + 1, low) - 1;
          *at < high; ++at) {
       const std::int64_t begin = (low - *at + kAttentionRows - 1) / kAttentionRows * kAttentionRows;
-      for (std::int64_t h = task % groups; h < x.call.heads; h += groups) {
+      for (std::int64_t h = task % groups * heads; h < (task % groups + 1) * heads; ++h) {
         AttentionHead head = x.head(at - x.offsets, h);
         head.scratch = scratch.get();
         if (!backward) table.forward(head, begin, std::min(head.length, begin + kAttentionRows));
-        if (backward && begin == 0) table.backward(head);
+        if (!backward || begin > 0) continue;
+        if (h % x.sharing == 0) clear_key_gradients(head);
+        table.backward(head);
       }
     }
   });
@@ -121,12 +139,26 @@ void attention_append(const KernelArgs& args) {
   }
 }
 
+void rotate_halves(const KernelArgs& args) {
+  const std::int64_t cols = args.in[0].cols, half = args.in[1].cols, rotated = args.ints[0];
+  parallel_for(args.in[0].rows, row_grain(cols), [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t row = begin; row < end; ++row) {
+      const float* x = data<const float>(args.in[0]) + row * cols;
+      float* out = data<float>(args.out[0]) + row * cols;
+      attention_table().rotate(x, data<const float>(args.in[1]) + row * half,
+                               data<const float>(args.in[2]) + row * half, half, rotated, out);
+      std::copy(x + rotated, x + cols, out + rotated);
+    }
+  });
+}
+
 }  // namespace
 
 void register_attention(KernelTable& table) {
   set_kernel(table, OpId::attention, attend<false>);
   set_kernel(table, OpId::attention_grad, attend<true>);
   set_kernel(table, OpId::attention_append, attention_append);
+  set_kernel(table, OpId::rotate_halves, rotate_halves);
 }
 
 }  // namespace spiraltorch::cpu

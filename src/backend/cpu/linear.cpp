@@ -4,6 +4,7 @@
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/matmul.hpp"
 #include "backend/cpu/simd/elementwise.hpp"
+#include "runtime/calls/matmul.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // The linear layer: product, bias and cut in one pass, and its gradients.
@@ -15,14 +16,15 @@ enum Wanted : std::uint8_t { want_x = 1, want_w = 2, want_b = 4 };
 void linear(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
   const KernelOperand& out = args.out[0];
+  const auto call = read_call<LinearCall>(args);
   multiply({.a = view_of(data<const float>(x), x.cols, false),
-            .b = view_of(data<const float>(args.in[1]), out.cols, false),
+            .b = view_of(data<const float>(args.in[1]) + call.first_col, args.in[1].cols, false),
             .c = data<float>(out),
             .m = out.rows,
             .n = out.cols,
             .k = x.cols,
-            .bias = args.in.size() > 2 ? data<const float>(args.in[2]) : nullptr,
-            .relu = args.ints[0] != 0});
+            .bias = args.in.size() > 2 ? data<const float>(args.in[2]) + call.first_col : nullptr,
+            .relu = call.relu});
 }
 
 // g where the cut let the result pass, else 0.

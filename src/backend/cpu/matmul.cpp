@@ -387,8 +387,9 @@ void finish(const Product& p) {
 // Columns [j0, j1) of a product of a few rows. The passes are those of the other products, so b as
 // it lies gives their bits.
 void multiply_few_rows_strip(const Product& p, std::int64_t j0, std::int64_t j1) {
+  constexpr std::int64_t kLongestPass = 16384;  // the rounding error grows with a pass's terms
   const bool is_transposed = p.b.col_stride != 1;
-  const std::int64_t cols = j1 - j0, most = is_transposed ? p.k : depth_of(p.k);
+  const std::int64_t cols = j1 - j0, most = is_transposed ? kLongestPass : depth_of(p.k);
   const std::int64_t stride = round_up(cols, 32) + 16;  // so that rows use other sets of the cache
   float* sums = own_scratch().get(p.m * stride);
   for (std::int64_t k0 = 0; k0 < p.k; k0 += most) {
@@ -500,8 +501,9 @@ void multiply(const Product& p) {
     if (std::max({p.m, p.n, p.k}) <= kMost) return multiply_external(sgemm, p);
   }
   const bool ta = p.a.col_stride != 1 && p.k > 1;
-  if (p.n == 1 && !ta) return multiply_column(p);
-  if (p.n == 1) {  // aᵀ·x = (xᵀ·a)ᵀ, and both vectors lie flat either way
+  const bool is_flat_column = p.n == 1 && p.b.row_stride == 1;  // not one of a wider matrix
+  if (is_flat_column && !ta) return multiply_column(p);
+  if (is_flat_column) {  // aᵀ·x = (xᵀ·a)ᵀ, and both vectors lie flat either way
     const Product flat{
         {p.b.data, 1, 1}, {p.a.data, p.a.col_stride, p.a.row_stride}, p.c, 1, p.m, p.k,
         p.accumulate};

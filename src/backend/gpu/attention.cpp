@@ -15,6 +15,7 @@ namespace {
 
 const Shader kAttention{"attention", {wgsl::bits, wgsl::math, wgsl::attention}};
 const Shader kAppend{"attention_append", {wgsl::attention_append}};
+const Shader kRotate{"rotate_halves", {wgsl::rotate_halves}};
 constexpr std::uint32_t kLargeTileBytes = 39 * 1024;  // of workgroup memory
 
 // A dispatch of the shader: its PASS, and the results among q, k and v that it writes.
@@ -50,7 +51,8 @@ void attention_pass(const KernelArgs& args, AttentionPass pass,
   for (const KernelOperand& x : operands) task.bind(x);
   task.bind(kv).u(q.rows).u(call.heads).u(sequences).u(tiles).u(call.causal).u(q.cols).u(kv.cols);
   task.u(has_own_keys ? 0 : sequences + 1).u(has_own_keys ? 1 : 2 * (sequences + 1));
-  task.u(pass.first_part).u(pass.parts).f(1.0 / std::sqrt(static_cast<double>(width)));
+  task.u(pass.first_part).u(pass.parts).u(key_columns(args, width * call.heads) / width);
+  task.f(1.0 / std::sqrt(static_cast<double>(width)));
   const std::int64_t jobs = pass.number == 1 ? 1 : pass.parts * ceil_div(width, tile);
   task.run(static_cast<std::uint64_t>(jobs * tiles * call.heads));
 }
@@ -78,7 +80,18 @@ void attention_append(const KernelArgs& args) {
   check_addressable(qkv, args.out[0]);
   Task task(device_of(args), kAppend, {{"WG", 128}});
   task.bind(qkv).bind(args.in[1]).bind(args.out[0]);
-  task.u(qkv.rows).u(qkv.cols / 3).u(args.in[1].cols - 1).run(static_cast<std::uint64_t>(qkv.rows));
+  task.u(qkv.rows).u(qkv.cols).u(args.out[0].cols).u(args.in[1].cols - 1);
+  task.run(static_cast<std::uint64_t>(qkv.rows));
+}
+
+void rotate_halves(const KernelArgs& args) {
+  constexpr std::int64_t kThreads = 256;
+  const KernelOperand& x = args.in[0];
+  check_addressable(x, x);
+  Task task(device_of(args), kRotate, {{"WG", kThreads}});
+  task.bind(x).bind(args.in[1]).bind(args.in[2]).bind(args.out[0]);
+  task.u(x.size()).u(x.cols).u(args.in[1].cols).u(args.ints[0]);
+  task.run(static_cast<std::uint64_t>(ceil_div(x.size(), kThreads)));
 }
 
 }  // namespace
@@ -87,6 +100,7 @@ void register_attention(KernelTable& table) {
   set_kernel(table, OpId::attention, attention);
   set_kernel(table, OpId::attention_grad, attention_grad);
   set_kernel(table, OpId::attention_append, attention_append);
+  set_kernel(table, OpId::rotate_halves, rotate_halves);
 }
 
 }  // namespace spiraltorch::gpu

@@ -31,7 +31,7 @@ const Shader kDotSubgroup{
 const Shader kJoinPieces{"matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::matmul_join}};
 
 // Each operand is loaded as vec4 if its number of columns allows it.
-const Shader& tiled_shader(const KernelArgs& args, bool large) {
+const Shader& tiled_shader(const KernelArgs& args, std::int64_t first_col, bool large) {
   static const std::array<Shader, 16> shaders = [] {
     std::array<Shader, 16> all;
     for (std::size_t i = 0; i < all.size(); ++i) {
@@ -44,15 +44,17 @@ const Shader& tiled_shader(const KernelArgs& args, bool large) {
     return all;
   }();
   const auto fours = [](const KernelOperand& x) { return x.cols % 4 == 0 ? 1U : 0U; };
-  return shaders[fours(args.in[0]) + 2 * fours(args.in[1]) + 4 * fours(args.out[0]) +
-                 (large ? 8 : 0)];
+  const unsigned b_fours = first_col % 4 == 0 ? fours(args.in[1]) : 0U;
+  return shaders[fours(args.in[0]) + 2 * b_fours + 4 * fours(args.out[0]) + (large ? 8 : 0)];
 }
 
 class TiledProduct {
  public:
-  TiledProduct(const KernelArgs& args, const MatmulCall& call)
+  // The result may have fewer columns than b, from `first_col` on.
+  TiledProduct(const KernelArgs& args, const MatmulCall& call, std::int64_t first_col = 0)
       : args_(args),
         call_(call),
+        first_col_(first_col),
         device_(device_of(args)),
         out_(args.out[0]),
         inner_(call.trans_a ? args.in[0].rows : args.in[0].cols),
@@ -105,7 +107,7 @@ class TiledProduct {
     const Constant trans_a{"TRANS_A", call_.trans_a}, trans_b{"TRANS_B", call_.trans_b};
     const Shader& dot = device_.limits().subgroups ? kDotSubgroup : kDot;
     Task task = side_ == 1 ? Task(device_, dot, {{"WG", kDotThreads}, split, adds, bias, relu})
-                           : Task(device_, tiled_shader(args_, side_ == 128),
+                           : Task(device_, tiled_shader(args_, first_col_, side_ == 128),
                                   {{"TILE", side_}, trans_a, trans_b, split, adds, bias, relu});
     task.bind(args_.in[0]).bind(args_.in[1]).bind(to);
     dispatch(task, end, pieces_ * tiles(side_));
@@ -116,12 +118,13 @@ class TiledProduct {
     const KernelOperand& b = args_.in[1];
     task.bind(end.bias != nullptr ? *end.bias : b);
     task.u(out_.rows).u(out_.cols).u(inner_).u(a.rows).u(a.cols).u(b.rows).u(b.cols);
-    task.u(ceil_div(out_.cols, side_)).u(tiles(side_)).u(pieces_).u(piece_length_);
+    task.u(ceil_div(out_.cols, side_)).u(tiles(side_)).u(pieces_).u(piece_length_).u(first_col_);
     task.run(static_cast<std::uint64_t>(workgroups));
   }
 
   const KernelArgs& args_;
   MatmulCall call_;
+  std::int64_t first_col_;
   Device& device_;
   const KernelOperand& out_;
   std::int64_t inner_, side_, piece_length_, pieces_;
@@ -133,8 +136,9 @@ void matmul(const KernelArgs& args) { TiledProduct(args, read_call<MatmulCall>(a
 // The linear layer as one matrix product, and its gradients by existing kernels.
 
 void linear(const KernelArgs& args) {
-  TiledProduct(args, {}).run(
-      {.bias = args.in.size() > 2 ? &args.in[2] : nullptr, .relu = args.ints[0] != 0});
+  const auto call = read_call<LinearCall>(args);
+  TiledProduct(args, {}, call.first_col)
+      .run({.bias = args.in.size() > 2 ? &args.in[2] : nullptr, .relu = call.relu});
 }
 
 void linear_grad(const KernelArgs& args) {

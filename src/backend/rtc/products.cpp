@@ -47,7 +47,8 @@ void vendor_matmul(const KernelArgs& args) {
 // Our kernel adds the bias and applies ReLU, so that NaN propagates and the product equals that of
 // `matmul`.
 void vendor_linear(const KernelArgs& args) {
-  if (!multiply_by_vendor(args, {})) {
+  const bool takes_all_columns = args.out[0].cols == args.in[1].cols;
+  if (!takes_all_columns || !multiply_by_vendor(args, {})) {
     return gpu::kernels()[static_cast<std::size_t>(OpId::linear)](args);
   }
   const KernelOperand& out = args.out[0];

@@ -17,4 +17,10 @@ struct AttentionCall {
   auto fields() { return std::tie(heads, causal, longest); }
 };
 
+/// The columns of the keys of `attention` and `attention_grad`, whose queries have `dim`.
+[[nodiscard]] inline std::int64_t key_columns(const KernelArgs& args, std::int64_t dim) {
+  const bool has_own_keys = args.in[1].rows == 1;
+  return (has_own_keys ? args.in[0].cols - dim : args.in.back().cols) / 2;
+}
+
 }  // namespace spiraltorch

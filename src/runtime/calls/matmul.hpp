@@ -1,6 +1,7 @@
 // The arguments of the matrix product.
 #pragma once
 
+#include <cstdint>
 #include <tuple>
 
 #include "runtime/calls/call.hpp"
@@ -14,6 +15,14 @@ struct MatmulCall {
   bool accumulate = false;  ///< the product is added to what `out` holds
 
   auto fields() { return std::tie(trans_a, trans_b, accumulate); }
+};
+
+/// `linear`
+struct LinearCall {
+  bool relu = false;
+  std::int64_t first_col = 0;  ///< of the weight and the bias, if the result has fewer columns
+
+  auto fields() { return std::tie(relu, first_col); }
 };
 
 }  // namespace spiraltorch

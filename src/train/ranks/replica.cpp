@@ -336,8 +336,8 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
   const DeviceId home = state.home_of(module), gpu = group.memory();
   nn::StateDict all = module.named_buffers();
   all.insert(all.end(), parameters_.begin(), parameters_.end());
-  std::string facts =
-      text(settings_of(state), loss != nullptr ? portable(loss->repr()) : "no loss", '\n', distributed::arithmetic_of(home));
+  std::string facts = text(settings_of(state), loss != nullptr ? portable(loss->repr()) : "no loss",
+                           '\n', distributed::arithmetic_of(home));
   for (const auto& [name, x] : all) {
     facts +=
         text('\'', name, "' of ", to_text(x.shape()), x.requires_grad() ? "" : ", not trained");

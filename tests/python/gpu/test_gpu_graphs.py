@@ -245,3 +245,38 @@ def test_generation_and_cross_attention(gpu):
         return *logits, picked, x.grad, memory.grad
 
     assert_equal_on_both(program, gpu)
+
+
+@slow
+def test_a_modern_decoder_with_gradients_and_a_cache(gpu):
+    def program():
+        options = {"norm": "rms", "gated": True, "kv_heads": 2, "rotary_base": 100.0}
+        block = nn.TransformerBlock(24, 6, activation="silu", causal=True, bias=False, **options)
+        cross, memory = nn.MultiheadAttention(24, 6, kv_heads=3), uniform(9, 24, seed=1)
+        x, cache = uniform(40, 24, requires_grad=True), nn.KVCache()
+        whole = cross(block(x), memory, memory)
+        weighted_sum(whole).backward()
+        gradients = [p.grad for p in (x, *block.parameters(), *cross.parameters())]
+
+        model = nn.Sequential(block, lambda y: cross(y, memory, memory))
+        model(x.detach(), cache=cache)
+        fork = cache.copy()
+        fork.truncate(37)
+        tokens = [model(x[i].detach(), cache=fork) for i in (37, 38, 39)]
+        assert st.Tensor.cat_rows(tokens).allclose(whole[37:].detach(), atol=1e-4)
+        return whole.detach(), *tokens, *gradients
+
+    assert_equal_on_both(program, gpu)
+
+
+@slow
+@pytest.mark.parametrize("kind", [nn.Embedding, nn.PoincareEmbedding])
+def test_default_steps_of_a_table_whose_tape_holds_rows(gpu, kind):
+    def program():
+        model = nn.Sequential(kind(NODES, 3), lambda x: x / 4, nn.PoincareMLR(3, 2, gain=5))
+        session = st.SpiralSession(device=model[0].weight.device)
+        batches = [(st.Tensor([[1], [7], [1]]), st.Tensor([[0], [1], [1]]))] * 3
+        session.trainer().train_epoch(session.prepare_module(model), nn.CrossEntropy(), batches)
+        return [p.detach() + p.grad for p in model.parameters()]
+
+    assert_equal_on_both(program, gpu)

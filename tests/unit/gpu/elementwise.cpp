@@ -52,6 +52,8 @@ const std::vector<Case> kCases{
     {OpId::gelu_tanh, 1, {}, 1e-6},
     {OpId::gelu_grad, 2, {}, 1e-5},
     {OpId::gelu_tanh_grad, 2, {}, 1e-5},
+    {OpId::silu, 1, {}, 1e-6},
+    {OpId::silu_grad, 2, {}, 1e-5},
     {OpId::sinh, 1, {}, 7e-7},
     {OpId::cosh, 1, {}, 7e-7},
     {OpId::asinh, 1, {}, 7e-7},

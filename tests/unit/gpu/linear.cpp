@@ -58,3 +58,15 @@ TEST_CASE("linear: the cut keeps NaN of either sign") {
   check_close(as_floats(run(kGpu, OpId::linear, in, {{{1, 5}}}, {}, {1})[0]), {nan, nan, 0, 0, 1},
               0, 0);
 }
+
+TEST_CASE("linear: some columns of the weight, aligned or not") {
+  if (!adapter_here()) return;
+  const std::vector<In> in{normal(5, 70, 1), normal(70, 24, 2), normal(1, 24, 3)};
+  for (const auto& columns : {std::pair<std::int64_t, std::int64_t>{8, 16}, {3, 8}, {23, 1}}) {
+    const auto on = [&](auto device) {
+      const std::vector<Out> result{{{5, columns.second}}};
+      return as_floats(run(device, OpId::linear, in, result, {}, {0, columns.first})[0]);
+    };
+    check_close(on(kGpu), on(kCpu), 1e-5, 1e-5);
+  }
+}

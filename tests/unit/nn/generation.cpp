@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <random>
 #include <type_traits>
 
@@ -77,4 +78,53 @@ TEST_CASE("a dictionary of tensors is read back") {
   std::filesystem::remove(path);
   REQUIRE(part.size() == 1);
   CHECK(part.at("b").data() == std::vector<float>{1, 2});
+}
+
+TEST_CASE("a modern block follows a cache that is copied, truncated and selected from") {
+  const auto block =
+      std::make_shared<nn::TransformerBlock>(12, 3,
+                                             nn::TransformerOptions{.activation = "silu",
+                                                                    .causal = true,
+                                                                    .bias = false,
+                                                                    .norm = "rms",
+                                                                    .gated = true,
+                                                                    .kv_heads = 1,
+                                                                    .rotary_base = 100.0});
+  const auto model =
+      nn::sequential({[](const Tensor& x) { return x + nn::positions(x) * 0.1; }, block});
+  const Tensor x = Tensor::randn(5, 12, 1), whole = (*model)(x).detach();
+  KVCache cache;
+  (void)cache.forward(*model, x);
+
+  KVCache fork = cache;
+  fork.truncate({3});
+  fork.select({0, 0});
+  const SequenceScope two(Sequences{1, 2});
+  const Tensor last = fork.forward(*model, ops::index_select(x, {3, 3, 4}));
+  CHECK(last.allclose(ops::index_select(whole, {3, 3, 4}), 0, 1e-5));
+  CHECK(fork.lengths() == std::vector<std::int64_t>{4, 5});
+  CHECK(cache.lengths() == std::vector<std::int64_t>{5});
+  CHECK(KVCache::active() == nullptr);
+}
+
+TEST_CASE("a cache refuses another module at the address of its own") {
+  std::optional<nn::MultiheadAttention> layer(std::in_place, 4, 2, true);
+  KVCache cache;
+  const auto through_function = [&](const Tensor& x) { return (*layer)(x); };
+  KVCache of_function;
+  (void)cache.forward(*layer, Tensor(2, 4));
+  (void)of_function.forward(through_function, Tensor(2, 4));
+  layer.emplace(4, 2, true);
+  check_error(Errc::invalid_value, [&] { (void)cache.forward(*layer, Tensor(1, 4)); });
+  check_error(Errc::invalid_value,
+              [&] { (void)of_function.forward(through_function, Tensor(1, 4)); });
+}
+
+TEST_CASE("a bias is stored with one axis") {
+  const auto path = std::filesystem::temp_directory_path() / text("shapes", std::random_device()());
+  save_safetensors_with_shapes({{"bias", Tensor(1, 2)}}, path.string(), {{"bias", {2}}});
+  const SafetensorsHeader header = load_safetensors_header(path.string());
+  std::filesystem::remove(path);
+  CHECK(header.shapes.at("bias") == std::vector<std::int64_t>{2});
+  CHECK(header.dtypes.at("bias") == "F32");
 }

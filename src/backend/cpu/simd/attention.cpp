@@ -143,7 +143,7 @@ void forward_panel(const AttentionHead& h, const Queries& q) {
       const V factor = softmax_step(scores + i, keys, tops + i, sums + i);
       if (key > 0) scale_lines(result + i, h.width, factor);
     }
-    const MatrixView values{h.k + key * stride + h.dim, 1, stride};
+    const MatrixView values{h.k + key * stride + h.key_dim, 1, stride};
     multiply(gemm_table(), {values, h.width, keys, scores, result, q.lanes, key > 0});
   }
   for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
@@ -197,7 +197,7 @@ void backward_panel(const AttentionHead& h, const Queries& q) {
   for (std::int64_t key = 0; key < q.keys; key += kAttentionKeys) {
     const std::int64_t keys = score(h, q, key, queries, scores);
     const float* k = h.k + key * stride;
-    multiply(gemm, {{k + h.dim, stride, 1}, keys, h.width, g, slopes, q.lanes});
+    multiply(gemm, {{k + h.key_dim, stride, 1}, keys, h.width, g, slopes, q.lanes});
     for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
       softmax_backward(scores + i, slopes + i, keys, hn::Load(d, log_sums + i),
                        hn::Load(d, means + i), scale_of(h));
@@ -205,7 +205,7 @@ void backward_panel(const AttentionHead& h, const Queries& q) {
     multiply(gemm, {{k, 1, stride}, h.width, keys, slopes, by_q, q.lanes, key > 0});
     for (std::int64_t c = 0; c < h.width; c += kLine) {
       const auto add = [&](const float* weights, const float* rows, std::int64_t part) {
-        float* to = h.by_k + key * stride + part * h.dim + c;
+        float* to = h.by_k + key * stride + part * h.key_dim + c;
         const std::int64_t cols = std::min(kLine, h.width - c);
         const MatrixView by_key{weights, kLine, 1};
         multiply(gemm, {by_key, keys, q.count, rows + c * q.count, to, cols, true, stride});
@@ -218,44 +218,72 @@ void backward_panel(const AttentionHead& h, const Queries& q) {
 }
 
 void backward(const AttentionHead& h) {
-  for (std::int64_t j = 0; j < h.keys; ++j) {
-    std::fill_n(h.by_k + j * h.k_stride, h.width, 0.0F);
-    std::fill_n(h.by_k + j * h.k_stride + h.dim, h.width, 0.0F);
-  }
   for (std::int64_t begin = 0; begin < h.length; begin += kLine) {
     if (begin % 256 == 128) check_interrupt();
     backward_panel(h, Queries(h, begin, h.length));
   }
 }
 
-// Both of these prefetch the row that is `ahead` floats behind `row`.
-HWY_INLINE float inner_product(const float* x, const float* row, std::int64_t width,
-                               std::int64_t ahead) {
+// A single query takes this many keys at once, which share its loads and its sums' stores.
+constexpr std::int64_t kKeysAtOnce = 4;
+
+// Rows of keys or values from `first` on. Beyond the last one, that is repeated.
+struct KeyRows {
+  KeyRows(const float* all, const AttentionHead& h, std::int64_t first) {
+    for (std::int64_t i = 0; i < kKeysAtOnce; ++i) {
+      at[i] = all + std::min(first + i, h.keys - 1) * h.k_stride;
+    }
+  }
+  // Prefetches some columns of the next rows.
+  HWY_INLINE void prefetch(const AttentionHead& h, std::int64_t column) const {
+    for (const float* row : at) {
+      for (std::int64_t c = column; c < column + h.width; c += 16) {
+        __builtin_prefetch(row + kKeysAtOnce * h.k_stride + c);
+      }
+    }
+  }
+  const float* at[kKeysAtOnce];
+};
+
+// Writes the scaled inner products of x with the rows' columns from `column` on.
+HWY_INLINE void inner_products(const float* x, const KeyRows& rows, std::int64_t column,
+                               std::int64_t width, float scale, float* out) {
   const D d;
-  V sums = hn::Zero(d);
+  V sums[kKeysAtOnce] = {hn::Zero(d), hn::Zero(d), hn::Zero(d), hn::Zero(d)};
   std::int64_t c = 0;
   for (; c + kLanes <= width; c += kLanes) {
-    __builtin_prefetch(row + c + ahead);
-    sums = hn::MulAdd(hn::LoadU(d, x + c), hn::LoadU(d, row + c), sums);
+    const V part = hn::LoadU(d, x + c);
+    HWY_UNROLL(4) for (std::int64_t i = 0; i < kKeysAtOnce; ++i) {
+      sums[i] = hn::MulAdd(part, hn::LoadU(d, rows.at[i] + column + c), sums[i]);
+    }
   }
-  float sum = hn::GetLane(hn::SumOfLanes(d, sums));
-  for (; c < width; ++c) {
-    sum += x[c] * row[c];
+  HWY_UNROLL(4) for (std::int64_t i = 0; i < kKeysAtOnce; ++i) {
+    float sum = hn::GetLane(hn::SumOfLanes(d, sums[i]));
+    for (std::int64_t rest = c; rest < width; ++rest) {
+      sum += x[rest] * rows.at[i][column + rest];
+    }
+    out[i] = scale * sum;
   }
-  return sum;
 }
 
-HWY_INLINE void add_multiple(float* sum, float weight, const float* row, std::int64_t width,
-                             std::int64_t ahead) {
+// Adds the weighted columns of the rows to `sum`.
+HWY_INLINE void add_multiples(float* sum, const float* weights, const KeyRows& rows,
+                              std::int64_t column, std::int64_t width) {
   const D d;
+  const V factors[kKeysAtOnce] = {hn::Set(d, weights[0]), hn::Set(d, weights[1]),
+                                  hn::Set(d, weights[2]), hn::Set(d, weights[3])};
   std::int64_t c = 0;
   for (; c + kLanes <= width; c += kLanes) {
-    __builtin_prefetch(row + c + ahead);
-    hn::StoreU(hn::MulAdd(hn::Set(d, weight), hn::LoadU(d, row + c), hn::LoadU(d, sum + c)), d,
-               sum + c);
+    V total = hn::LoadU(d, sum + c);
+    HWY_UNROLL(4) for (std::int64_t i = 0; i < kKeysAtOnce; ++i) {
+      total = hn::MulAdd(factors[i], hn::LoadU(d, rows.at[i] + column + c), total);
+    }
+    hn::StoreU(total, d, sum + c);
   }
   for (; c < width; ++c) {
-    sum[c] += weight * row[c];
+    for (std::int64_t i = 0; i < kKeysAtOnce; ++i) {
+      sum[c] += weights[i] * rows.at[i][column + c];
+    }
   }
 }
 
@@ -281,33 +309,57 @@ float normalise(float* scores, std::int64_t count) {
 
 void one_query(const AttentionHead& first, std::int64_t heads, std::int64_t sums_stride) {
   const AttentionHead h = first;  // a copy: stores of vectors could be to anything else
-  const std::int64_t line = one_query_scratch(h.keys), ahead = 2 * h.k_stride;
+  const std::int64_t line = one_query_scratch(h.keys), sharing = h.dim / h.key_dim;
   const float scale = scale_of(h);
 
-  // The weights of each head.
-  std::fill_n(h.scratch, heads * line, kNever);
-  for (std::int64_t j = 0; j < h.keys; ++j) {
-    for (std::int64_t i = 0; i < heads; ++i) {
-      const float* key = h.k + j * h.k_stride + i * h.width;
-      h.scratch[i * line + j] = scale * inner_product(h.q + i * h.width, key, h.width, ahead);
+  // The weights of each head. Those beyond the last key become 0.
+  for (std::int64_t j = 0; j < h.keys; j += kKeysAtOnce) {
+    const KeyRows keys(h.k, h, j);
+    for (std::int64_t i = 0, column = 0; i < heads; column += h.width) {
+      keys.prefetch(h, column);
+      for (const std::int64_t end = i + sharing; i < end; ++i) {
+        inner_products(h.q + i * h.width, keys, column, h.width, scale, h.scratch + i * line + j);
+      }
     }
   }
   for (std::int64_t i = 0; i < heads; ++i) {
+    std::fill(h.scratch + i * line + h.keys, h.scratch + (i + 1) * line, kNever);
     h.log_sums[i * sums_stride] = normalise(h.scratch + i * line, line);
   }
 
   // The weighted values.
   std::fill_n(h.out, heads * h.width, 0.0F);
-  for (std::int64_t j = 0; j < h.keys; ++j) {
-    for (std::int64_t i = 0; i < heads; ++i) {
-      const float* value = h.k + j * h.k_stride + h.dim + i * h.width;
-      add_multiple(h.out + i * h.width, h.scratch[i * line + j], value, h.width, ahead);
+  for (std::int64_t j = 0; j < h.keys; j += kKeysAtOnce) {
+    const KeyRows values(h.k + h.key_dim, h, j);
+    for (std::int64_t i = 0, column = 0; i < heads; column += h.width) {
+      values.prefetch(h, column);
+      for (const std::int64_t end = i + sharing; i < end; ++i) {
+        add_multiples(h.out + i * h.width, h.scratch + i * line + j, values, column, h.width);
+      }
+    }
+  }
+}
+
+void rotate(const float* x, const float* cos, const float* sin, std::int64_t half,
+            std::int64_t cols, float* out) {
+  const D d;
+  for (const float* end = x + cols; x < end; x += 2 * half, out += 2 * half) {
+    std::int64_t i = 0;
+    for (; i + kLanes <= half; i += kLanes) {
+      const V a = hn::LoadU(d, x + i), b = hn::LoadU(d, x + half + i);
+      const V c = hn::LoadU(d, cos + i), s = hn::LoadU(d, sin + i);
+      hn::StoreU(hn::Sub(hn::Mul(a, c), hn::Mul(b, s)), d, out + i);
+      hn::StoreU(hn::Add(hn::Mul(b, c), hn::Mul(a, s)), d, out + half + i);
+    }
+    for (; i < half; ++i) {
+      out[i] = x[i] * cos[i] - x[half + i] * sin[i];
+      out[half + i] = x[half + i] * cos[i] + x[i] * sin[i];
     }
   }
 }
 
 }  // namespace
-const AttentionTable kAttention{forward, backward, one_query};
+const AttentionTable kAttention{forward, backward, one_query, rotate};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

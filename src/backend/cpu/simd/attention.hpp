@@ -7,9 +7,10 @@ namespace spiraltorch::cpu {
 
 /// Each pointer is at the sequence's first token and the head's first column.
 struct AttentionHead {
-  std::int64_t dim;     ///< columns of all heads: the row stride of out and g, and from k to v
-  std::int64_t width;   ///< columns of this head
-  std::int64_t length;  ///< queries
+  std::int64_t dim;      ///< columns of all heads: the row stride of out and g
+  std::int64_t key_dim;  ///< columns of all heads of the keys: the distance from k to v
+  std::int64_t width;    ///< columns of this head
+  std::int64_t length;   ///< queries
   std::int64_t keys;
   bool causal;  ///< then the last query sees the last key
   const float* q;
@@ -38,11 +39,14 @@ inline constexpr std::int64_t kAttentionQueries = 32;  ///< at most, per step: t
 struct AttentionTable {
   /// Writes out and log_sums of the queries from `begin` to `end`.
   void (*forward)(const AttentionHead& head, std::int64_t begin, std::int64_t end);
-  /// Writes the gradients by q, k and v.
+  /// Writes the gradient by q, and adds to those by k and v.
   void (*backward)(const AttentionHead& head);
   /// `forward` for a single query and `heads` heads from this one on, whose log sums are
-  /// `sums_stride` apart. It reads each key and value in one piece.
+  /// `sums_stride` apart. They are all the heads of some keys, which it reads in one piece.
   void (*one_query)(const AttentionHead& first, std::int64_t heads, std::int64_t sums_stride);
+  /// `rotate_halves` of one row's first `cols` columns.
+  void (*rotate)(const float* x, const float* cos, const float* sin, std::int64_t half,
+                 std::int64_t cols, float* out);
 };
 
 [[nodiscard]] const AttentionTable& attention_table();

@@ -3,10 +3,10 @@
 // are the components of its vectors. Needs math.
 // PASS 0: out and log_sums. 1: the means ⟨g, out⟩. 2: the gradients by `parts` of q, k and v, from
 // `first_part` on. The rows of qkv begin with q, and those of kv end with k and v. `key_starts` and
-// `key_ends` are positions in offsets.
+// `key_ends` are positions in offsets. Each of the `key_heads` serves as many consecutive heads.
 struct Params {
   rows: u32, heads: u32, sequences: u32, tiles: u32, causal: u32, q_stride: u32, kv_stride: u32,
-  key_starts: u32, key_ends: u32, first_part: u32, parts: u32, scale: f32,
+  key_starts: u32, key_ends: u32, first_part: u32, parts: u32, key_heads: u32, scale: f32,
 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(1) var<storage, read_write> qkv: array<f32>;
@@ -35,7 +35,9 @@ var<workgroup> found: vec4<u32>;
 var<workgroup> found_keys: vec4<u32>;
 
 // The first row and the number of the sequence's queries and keys; `own` is the tile's first token.
-struct Place { start: u32, length: u32, key_start: u32, keys: u32, own: u32, head: u32, x: u32, y: u32 }
+struct Place {
+  start: u32, length: u32, key_start: u32, keys: u32, own: u32, head: u32, key_head: u32, x: u32, y: u32,
+}
 // Four vectors: one for each of the other tokens x + SIDE·i, or of the columns 4x + i.
 struct Block { a: vec4<f32>, b: vec4<f32>, c: vec4<f32>, d: vec4<f32> }
 
@@ -50,9 +52,11 @@ fn count_of(at: Place, source: u32) -> u32 { return select(at.length, at.keys, i
 // Where the head's columns of a token begin, in the matrix of `source` and in its gradient.
 fn row_of(at: Place, source: u32, token: u32) -> u32 {
   let dim = p.heads * WIDTH;
-  let col = at.head * WIDTH;
-  if (is_key(source)) { return (at.key_start + token + 1u) * p.kv_stride - (3u - source) * dim + col; }
-  return (at.start + token) * select(dim, p.q_stride, source == Q) + col;
+  if (is_key(source)) {
+    let row_end = (at.key_start + token + 1u) * p.kv_stride;
+    return row_end - (3u - source) * (p.key_heads * WIDTH) + at.key_head * WIDTH;
+  }
+  return (at.start + token) * select(dim, p.q_stride, source == Q) + at.head * WIDTH;
 }
 
 fn entry(at: Place, source: u32, token: u32, col: u32) -> f32 {
@@ -218,12 +222,13 @@ fn forward(at: Place, col: u32) {
   put_per_query(at, top + vec4<f32>(st_log(sum.x), st_log(sum.y), st_log(sum.z), st_log(sum.w)));
 }
 
-fn backward(at: Place, part: u32, col: u32) {
+// Adds one head's part of a gradient to `before`.
+fn add_gradient(at: Place, before: Block, part: u32, col: u32) -> Block {
   let own_queries = part == Q;
   let past = min(at.own, at.keys - at.length);
   let begin = select(0u, at.own - past, p.causal == 1u && !own_queries);
   let end = select(at.length, seen_keys(at), own_queries);
-  var result = filled(vec4<f32>());
+  var result = before;
   for (var other = begin; other < end; other += TILE) {
     let s = scores(at, other, own_queries);
     var w = weights_of(s, per_query(at, other, own_queries, false));
@@ -233,6 +238,19 @@ fn backward(at: Place, part: u32, col: u32) {
       w = Block(w.a * (e.a - m.a), w.b * (e.b - m.b), w.c * (e.c - m.c), w.d * (e.d - m.d));
     }
     result = weighted(at, result, w, select(K - part, G, part == V), other, col);
+  }
+  return result;
+}
+
+// The first of the heads that share keys sums the gradients by these.
+fn backward(at: Place, part: u32, col: u32) {
+  let heads = select(p.heads / p.key_heads, 1u, part == Q);
+  if (at.head % heads != 0u) { return; }
+  var result = filled(vec4<f32>());
+  var one = at;
+  for (var i = 0u; i < heads; i++) {
+    one.head = at.head + i;
+    result = add_gradient(one, result, part, col);
   }
   put_block(at, part, col, times(result, vec4<f32>(select(p.scale, 1.0, part == V))));
 }
@@ -259,7 +277,9 @@ fn run(group: u32, lid: u32) {
   if (lid == 0u) { find(group / p.heads % p.tiles); }
   let tile = workgroupUniformLoad(&found);
   let keys = workgroupUniformLoad(&found_keys);
-  let at = Place(tile.x, tile.y, keys.x, keys.y, tile.z, group % p.heads, lid % SIDE, lid / SIDE);
+  let head = group % p.heads;
+  let key_head = head / (p.heads / p.key_heads);
+  let at = Place(tile.x, tile.y, keys.x, keys.y, tile.z, head, key_head, lid % SIDE, lid / SIDE);
   if (at.own >= count_of(at, p.first_part)) { return; }
   if (PASS == 0u) { forward(at, job * TILE); }
   if (PASS == 2u) { backward(at, p.first_part + job / CHUNKS, job % CHUNKS * TILE); }

@@ -12,6 +12,7 @@ struct Params {
   tiles: u32,
   pieces: u32,
   piece_length: u32,
+  first_col: u32,  // of b and the bias
 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(4) var<storage, read_write> bias: array<f32>;
@@ -19,7 +20,7 @@ struct Params {
 // Adds the column's bias and applies ReLU by the sign bit, so that NaN propagates.
 fn finished(sum: f32, col: u32) -> f32 {
   var value = sum;
-  if (BIAS == 1u) { value += bias[col]; }
+  if (BIAS == 1u) { value += bias[p.first_col + col]; }
   if (RELU == 0u) { return value; }
   let bits = bitcast<u32>(value);
   let is_negative = bits > 0x80000000u && bits <= 0xFF800000u;

@@ -13,7 +13,7 @@ fn fetch_a(at: u32, row0: u32, k0: u32) -> vec4<f32> {
 }
 fn fetch_b(at: u32, col0: u32, k0: u32) -> vec4<f32> {
   if (TRANS_B == 0u) {
-    return load_b(k0 + at / Q, col0 + at % Q * 4u);
+    return load_b(k0 + at / Q, p.first_col + col0 + at % Q * 4u);
   }
   return load_b(col0 + at / 4u, k0 + at % 4u * 4u);
 }

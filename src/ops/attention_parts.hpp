@@ -1,0 +1,39 @@
+// What the attention layers need beside `ops::attention`.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "spiraltorch/ops/attention.hpp"
+
+namespace spiraltorch::detail {
+
+/// Returns `kv_heads`, or by default `heads`. Throws `invalid_value` unless `heads` divides `dim`
+/// and the result divides `heads`.
+[[nodiscard]] std::int64_t checked_kv_heads(std::string_view op, std::int64_t dim,
+                                            std::int64_t heads,
+                                            std::optional<std::int64_t> kv_heads);
+
+/// Attention to other tokens, whose keys and values lie side by side in `kv`.
+[[nodiscard]] Tensor attention_to(const Tensor& q, const Tensor& kv,
+                                  const ops::AttentionOptions& options);
+
+/// Returns each row's position in its sequence. Positions continue behind
+/// the tokens of a `KVCache` that is taking a step.
+[[nodiscard]] std::vector<std::int64_t> token_positions(std::string_view op, std::int64_t rows);
+
+/// The settings of rotary positions.
+struct Rotation {
+  std::int64_t head_dim;
+  double base;
+};
+
+/// Throws `invalid_value` unless the head's width is even and the base is positive.
+void check_rotation(std::string_view op, Rotation rotation);
+/// Rotates the heads in the first `cols` columns of each token by its position.
+[[nodiscard]] Tensor rotated(std::string_view op, const Tensor& x, std::int64_t cols,
+                             Rotation rotation);
+
+}  // namespace spiraltorch::detail

@@ -1,0 +1,78 @@
+"""The examples of published decoders, on models of 8 positions that always draw one token."""
+
+import json
+import runpy
+
+import pytest
+
+import spiraltorch as st
+
+pytest.importorskip("tokenizers")
+
+# The last two letters are the bytes of "é" for a byte-level tokenizer.
+VOCABULARY = {"a": 0, "b": 1, "c": 2, "d": 3, "Ã": 4, "©": 5}
+SIZE, END = len(VOCABULARY), 3
+GPT2 = {"n_embd": SIZE, "n_head": 1, "n_layer": 0, "n_positions": 8}
+LLAMA = {"hidden_size": SIZE, "num_attention_heads": 1, "num_hidden_layers": 0}
+LLAMA |= {"max_position_embeddings": 8, "rms_norm_eps": 1e-5}
+pytestmark = pytest.mark.filterwarnings("ignore:.*no self-attention took part")
+
+
+def run(root, folder, name, successors, prompt="ab", count=20, **changes):
+    """Token i is followed by successors[i]. GPT-2's tied head only allows one for all."""
+    eye, head = st.Tensor.eye(SIZE), st.Tensor.eye(SIZE).index_select(successors) * 99
+    if name == "gpt2":
+        weights = {"wte.weight": eye, "wpe.weight": st.Tensor(8, SIZE)}
+        weights |= {"ln_f.weight": st.Tensor(1, SIZE), "ln_f.bias": head[0]}
+    else:
+        weights = {"model.embed_tokens.weight": eye, "lm_head.weight": head.T}
+        weights |= {"model.norm.weight": st.Tensor.ones(1, SIZE)}
+    st.save_safetensors(weights, folder / "model.safetensors")
+
+    config = (GPT2 if name == "gpt2" else LLAMA) | {"vocab_size": SIZE, "eos_token_id": END}
+    (folder / "config.json").write_text(json.dumps(config | changes))
+    level = {"type": "ByteLevel", "add_prefix_space": False, "trim_offsets": True}
+    words = {"type": "BPE", "vocab": VOCABULARY, "merges": []}
+    parts = {"version": "1.0", "model": words, "pre_tokenizer": level, "decoder": level}
+    (folder / "tokenizer.json").write_text(json.dumps(parts))
+    runpy.run_path(root / "examples" / f"{name}.py")["main"](prompt, str(folder), str(count))
+
+
+@pytest.mark.parametrize(("name", "start"), [("gpt2", "ab"), ("llama", "")])
+@pytest.mark.parametrize(
+    ("token", "count", "text"), [(2, 3, "ccc"), (END, 3, ""), (2, 20, "c" * 7)]
+)
+def test_the_text_ends_at_the_count_the_end_token_or_the_last_position(
+    root, tmp_path, capsys, name, start, token, count, text
+):
+    run(root, tmp_path, name, [token] * SIZE, count=count)
+    assert capsys.readouterr().out == f"{start}{text}\n"
+
+
+def test_a_character_of_two_tokens_is_printed_whole(root, tmp_path, capsys):
+    run(root, tmp_path, "llama", [0, 4, END, 0, 5, 2], eos_token_id=[0, END])
+    assert capsys.readouterr().out == "éc\n"
+
+
+@pytest.mark.parametrize("name", ["gpt2", "llama"])
+@pytest.mark.parametrize("prompt", ["", "a" * 9])
+def test_a_prompt_that_does_not_fit_is_refused(root, tmp_path, name, prompt):
+    with pytest.raises(SystemExit, match="give 1 to 8"):
+        run(root, tmp_path, name, [2] * SIZE, prompt)
+
+
+@pytest.mark.parametrize(
+    ("name", "change"),
+    [
+        ("gpt2", {"activation_function": "relu"}),
+        ("gpt2", {"scale_attn_by_inverse_layer_idx": True}),
+        ("llama", {"model_type": "qwen2"}),
+        ("llama", {"attention_bias": True}),
+        ("llama", {"head_dim": 2}),
+        ("llama", {"rope_scaling": {"rope_type": "llama3"}}),
+        ("llama", {"rope_parameters": {"rope_type": "linear"}}),
+    ],
+)
+def test_a_model_that_would_be_computed_wrongly_is_refused(root, tmp_path, name, change):
+    with pytest.raises(ValueError, match=r"no GPT-2|would compute wrongly"):
+        run(root, tmp_path, name, [2] * SIZE, **change)
