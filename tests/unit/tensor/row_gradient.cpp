@@ -36,13 +36,15 @@ class Intruder final : public detail::GradientSink {
   explicit Intruder(std::function<void()> act) : act_(std::move(act)) {}
   [[nodiscard]] bool takes() const override { return true; }
   [[nodiscard]] Check begin() const override {
-    return [this](const Tensor&) {
+    return [this](const detail::FoundGradient&) {
       if (act_) std::exchange(act_, nullptr)();
       return [] {};
     };
   }
   [[nodiscard]] Tensor gradient() const override { return Tensor::zeros(1, 1); }
   void assign(const std::optional<Tensor>&) override {}
+  [[nodiscard]] std::shared_ptr<const detail::RowGradient> rows() const override { return nullptr; }
+  void assign_rows(const detail::RowGradient&) override {}
 
  private:
   mutable std::function<void()> act_;
