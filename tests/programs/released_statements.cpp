@@ -1,9 +1,10 @@
-// Correct statements of the releases 88310570 and fa39b4c3. It is only compiled:
+// Correct statements of the releases from 88310570 on. It is only compiled:
 // tests/python/package/test_cpp_traps.py expects no diagnostic.
 #include <algorithm>
 #include <functional>
 #include <spiraltorch/spiraltorch.hpp>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -158,4 +159,34 @@ void lists(float x, std::int64_t n, int k, std::initializer_list<std::int64_t> b
   only_rows(st::IndexTensor({7, 8, 30}));
   only_rows(st::IndexTensor(1, 2, braces));
   only_rows(st::IndexTensor(0, 2, {}));
+}
+
+// 9. Lists of 0.5.0 with constants, which are not captured and have no definition, and with
+// objects.
+
+struct Vocabulary {
+  static const int kEnd = 2;
+  enum Token { pad, unknown };
+};
+struct Counter {
+  operator int() { return next++; }  // NOLINT(google-explicit-constructor)
+  int next = 0;
+};
+
+void constants_in_a_lambda(const Tensor& x) {
+  constexpr int kRow = 1;
+  constexpr Vocabulary::Token kToken = Vocabulary::unknown;
+  (void)[] { return st::IndexTensor({kRow, 2}); }
+  ();
+  (void)[] { return st::IndexTensor(1, 2, {kRow, kToken}); }
+  ();
+  (void)[&x] { return st::ops::index_select(x, {kRow, kRow + 1}); }
+  ();
+}
+
+void members_and_objects(Counter counter) {
+  only_rows(st::IndexTensor(1, 2, {1, Vocabulary::kEnd}));
+  only_rows({Vocabulary::pad, Vocabulary::kEnd});
+  only_rows({counter, Counter()});
+  only_rows({std::integral_constant<int, 1>(), 2});
 }

@@ -24,12 +24,20 @@ template <class T>
 concept Integer = std::integral<T> && !std::same_as<T, bool>;
 
 /// An integer of a list in braces. Floating-point numbers do not convert to it, so that their
-/// lists select a caller's other overloads.
+/// lists select a caller's other overloads. Constants are taken by value: a reference would need a
+/// lambda to capture them, and a static member to have a definition.
 struct ListedInteger {
+  // NOLINTBEGIN(google-explicit-constructor, bugprone-forwarding-reference-overload)
+  template <std::integral T>
+  constexpr ListedInteger(T number) noexcept : value(static_cast<std::int64_t>(number)) {}
+  template <std::convertible_to<std::int64_t> T>
+  requires std::is_enum_v<T>
+  constexpr ListedInteger(T number) noexcept : value(static_cast<std::int64_t>(number)) {}
   template <class T>
-  requires std::integral<T> || requires(const T& number) { std::int64_t{number}; }
-  constexpr ListedInteger(const T& number) noexcept  // NOLINT(google-explicit-constructor)
-      : value(static_cast<std::int64_t>(number)) {}
+  requires(!std::is_scalar_v<std::remove_cvref_t<T>>) &&
+          requires(T&& number) { std::int64_t{std::forward<T>(number)}; }
+  constexpr ListedInteger(T&& number) : value{std::forward<T>(number)} {}
+  // NOLINTEND(google-explicit-constructor, bugprone-forwarding-reference-overload)
   std::int64_t value;
 };
 }  // namespace detail
