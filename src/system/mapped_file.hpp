@@ -2,8 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <span>
 
 namespace spiraltorch::system {
 
@@ -24,14 +22,6 @@ class MappedFile {
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   /// Drops the touched pages from this process. They may stay in the page cache.
   void forget() const noexcept;
-
-  struct Range {
-    std::size_t begin = 0, bytes = 0;
-  };
-  /// `copy` reads through the kernel, so a file that was truncated gives `cut`, where reading the
-  /// mapping would raise SIGBUS.
-  enum class Copied : std::uint8_t { all, cut, not_offered };
-  [[nodiscard]] Copied copy(std::span<const Range> ranges, char* to) const;
 
  private:
   const char* data_ = nullptr;

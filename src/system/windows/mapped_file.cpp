@@ -24,15 +24,4 @@ bool MappedFile::lets_replace() noexcept { return false; }
 // Unlocking pages that are not locked takes them out of the process' working set.
 void MappedFile::forget() const noexcept { (void)::VirtualUnlock(const_cast<char*>(data_), size_); }
 
-MappedFile::Copied MappedFile::copy(std::span<const Range> ranges, char* to) const {
-  for (const Range& range : ranges) {
-    SIZE_T got = 0;
-    const bool done =
-        ::ReadProcessMemory(::GetCurrentProcess(), data_ + range.begin, to, range.bytes, &got) != 0;
-    if (!done || got != range.bytes) return Copied::cut;
-    to += range.bytes;
-  }
-  return Copied::all;
-}
-
 }  // namespace spiraltorch::system

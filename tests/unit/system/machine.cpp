@@ -7,9 +7,7 @@
 #include <filesystem>
 #include <string>
 #include <thread>
-#include <vector>
 
-#include "effort.hpp"
 #include "folder.hpp"
 #include "system/mapped_file.hpp"
 #include "system/process.hpp"
@@ -39,7 +37,7 @@ TEST_CASE("This process is alive, and distinguished from others") {
   CHECK(system::process_space() == system::process_space());
 }
 
-TEST_CASE("A mapped file is read, and copied in pieces") {
+TEST_CASE("A mapped file is read, also after it is moved") {
   const Folder folder;
   const int file = system::create(folder.file("data"), false);
   const std::string text = "0123456789";
@@ -52,46 +50,10 @@ TEST_CASE("A mapped file is read, and copied in pieces") {
     CHECK(std::string(map.data(), map.size()) == text);
     map.forget();
     const system::MappedFile moved = std::move(map);
-    const system::MappedFile::Range ranges[] = {{8, 2}, {1, 3}};
-    std::string out(5, '\0');
-    const auto copied = moved.copy(ranges, out.data());
-    if (copied != system::MappedFile::Copied::not_offered) {
-      CHECK(copied == system::MappedFile::Copied::all);
-      CHECK(out == "89123");
-    }
+    CHECK(std::string(moved.data(), moved.size()) == text);
   }
   system::close(again);
   CHECK(system::MappedFile().data() == nullptr);
-}
-
-// Linux copies 2 GiB less a page at once.
-TEST_CASE("More than 2 GiB are copied out of a mapped file") {
-  if (!long_tests()) {
-    MESSAGE("skipped: it needs 2 GiB, and runs with SPIRALTORCH_LONG_TESTS=1");
-    return;
-  }
-  constexpr std::size_t kPart = std::size_t{3} << 20, kParts = 700;
-  const Folder folder;
-  const int file = system::create(folder.file("data"), false);
-  std::vector<char> text(kPart, 'x');
-  text.back() = 'z';
-  REQUIRE(system::write(file, text.data(), kPart) == std::int64_t{kPart});
-  system::close(file);
-  const int read = system::open_to_read(folder.file("data"));
-  {
-    const system::MappedFile map(read, kPart);
-    const std::vector<system::MappedFile::Range> ranges(kParts, {0, kPart});
-    auto* to = static_cast<char*>(system::allocate(64, kParts * kPart));
-    REQUIRE(to != nullptr);
-    const auto copied = map.copy(ranges, to);
-    if (copied != system::MappedFile::Copied::not_offered) {
-      CHECK(copied == system::MappedFile::Copied::all);
-      const auto at = [&](std::size_t part) { return std::string(to + part * kPart - 1, 2); };
-      for (const std::size_t part : {1, 342, 683}) CHECK(at(part) == "zx");  // GiBs end before
-    }
-    system::release(to);
-  }
-  system::close(read);
 }
 
 TEST_CASE("Libraries are opened, or say why not") {
