@@ -5,6 +5,7 @@ from __future__ import annotations
 import importlib
 import itertools
 import os
+import sys
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
@@ -47,6 +48,10 @@ def _open_parquet(file: Any) -> Any:
     return _pyarrow(".parquet").ParquetFile(file, buffer_size=_BUFFER_BYTES, pre_buffer=False)
 
 
+def _open_folder(path: str) -> Any:
+    return _pyarrow(".dataset").dataset(path, partitioning="hive")
+
+
 def _parquet_batches(file: Any, names: list[str], groups: list[int] | None = None) -> Iterator[Any]:
     for batch in file.iter_batches(_BATCH_ROWS, groups, names, use_threads=False):
         yield batch if batch.schema.names == names else batch.select(names)
@@ -85,6 +90,12 @@ def anchored(source: Any) -> Any:
     return source
 
 
+def is_pyarrow_reader(stream: Any) -> bool:
+    """Other libraries' readers have the same public methods, so only the class tells."""
+    pyarrow = sys.modules.get("pyarrow")
+    return pyarrow is not None and isinstance(stream, pyarrow.RecordBatchReader)
+
+
 def open_stream(source: Any, wanted: list[str | int]) -> Any:
     """An object with `__arrow_c_stream__` for one epoch, with at least the wanted columns."""
     is_function = callable(source)
@@ -102,7 +113,11 @@ def open_stream(source: Any, wanted: list[str | int]) -> Any:
                 wanted,
                 lambda schema: _parquet_batches(_open_parquet(path), schema.names),
             )
-        return open_stream(_pyarrow(".dataset").dataset(path, partitioning="hive"), wanted)
+        return _projected(
+            _open_folder(path).schema,
+            wanted,
+            lambda schema: _dataset_batches(_open_folder(path), schema),
+        )
     if hasattr(kind, "schema_arrow"):  # ParquetFile
         return _projected(source.schema_arrow, wanted, lambda s: _parquet_batches(source, s.names))
     if hasattr(kind, "get_fragments"):  # Dataset

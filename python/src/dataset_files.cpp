@@ -144,10 +144,11 @@ PyDataLoader from_arrow(GivenArrowSource source, GivenColumns inputs, GivenColum
     if (!object.is_valid()) {
       throw std::runtime_error("[from_arrow] the loaders of this source no longer exist");
     }
+    const nb::module_ sources = nb::module_::import_(kArrowSources);
     if (!nb::hasattr(object, "__arrow_c_stream__")) {
-      object = nb::module_::import_(kArrowSources).attr("open_stream")(object, wanted);
+      object = sources.attr("open_stream")(object, wanted);
     }
-    const bool is_reader = nb::hasattr(object.type(), "read_next_batch");
+    const bool is_reader = nb::cast<bool>(sources.attr("is_pyarrow_reader")(object));
     *out = is_reader ? stream_of_reader(object) : export_arrow_stream("from_arrow", object);
   };
   return {unlocked([&] { return st::dataset::from_arrow(std::move(open), x, y); }), {called}};

@@ -143,8 +143,10 @@ void BatchMaker::start() {
   }
   positions_ = positions(plan_->order, plan_->ordered_rows(source.size()), epoch_);
   const auto* blocks = dynamic_cast<const BlockSource*>(&source);
-  if (blocks != nullptr && positions_.table && plan_->batch_stride == 1) {
-    block_rows_ = blocks->block_rows() / plan_->batch * plan_->batch;
+  if (blocks != nullptr && (positions_.table || blocks->is_column_major())) {
+    // Samples that are mapped would be read one by one, so theirs is at least one batch.
+    const std::int64_t fewest = maps_.empty() ? 0 : 1;
+    block_rows_ = std::max(fewest, blocks->block_rows() / plan_->batch) * plan_->batch;
   }
 }
 
@@ -209,21 +211,28 @@ std::optional<Batch> BatchMaker::gathered() {
   return out;
 }
 
+// The next batches, until they have `count` samples, without those of other ranks.
 Batch BatchMaker::gather_next(std::int64_t count) const {
-  std::vector<std::int64_t> numbers(static_cast<std::size_t>(count));
-  for (std::int64_t i = drawn_; std::int64_t & number : numbers) number = positions_.at(i++);
+  std::vector<std::int64_t> numbers;
+  numbers.reserve(static_cast<std::size_t>(std::min(count, positions_.count - drawn_)));
+  for (std::int64_t i = drawn_; i < positions_.count && std::ssize(numbers) < count;) {
+    const std::int64_t rows = std::min(plan_->batch, positions_.count - i);
+    for (std::int64_t j = 0; j < rows; ++j) numbers.push_back(positions_.at(i + j));
+    i += rows * plan_->batch_stride;
+  }
   return source_->gather(numbers);
 }
 
 Batch BatchMaker::draw_from_block(std::int64_t count) {
-  if (!block_ || drawn_ == block_begin_ + block_->input.rows()) {
+  if (!block_ || drawn_of_block_ == block_->input.rows()) {
     // The first block is one batch, so that a look at the data stays cheap.
     const std::int64_t rows = block_ ? block_rows_ : plan_->batch;
     block_.reset();
-    block_ = gather_next(std::min(rows, positions_.count - drawn_));
-    block_begin_ = drawn_;
+    block_ = gather_next(rows);
+    drawn_of_block_ = 0;
   }
-  const std::int64_t first = std::exchange(drawn_, drawn_ + count) - block_begin_;
+  const std::int64_t first = std::exchange(drawn_of_block_, drawn_of_block_ + count);
+  drawn_ += count;
   const auto rows_of = [&](const Tensor& x) {
     const auto values = x.host();
     const std::span part(values.get() + first * x.cols(),

@@ -93,6 +93,8 @@ class BlockSource : public SampleSource {
  public:
   /// How many rows to read together.
   [[nodiscard]] virtual std::int64_t block_rows() const = 0;
+  /// Whether it is stored column by column, so that consecutive rows are scattered too.
+  [[nodiscard]] virtual bool is_column_major() const = 0;
 };
 
 /// Makes one epoch's batches, one after the other, on the calling thread. The order is computed
@@ -124,8 +126,8 @@ class BatchMaker {
   Positions positions_;
   std::int64_t drawn_ = 0;
   std::int64_t block_rows_ = 0;  // 0: no rows are read ahead
-  std::optional<Batch> block_;   // the samples at the positions from `block_begin_` on
-  std::int64_t block_begin_ = 0;
+  std::optional<Batch> block_;   // whole batches that were read ahead
+  std::int64_t drawn_of_block_ = 0;
   bool started_ = false;
   std::atomic<bool> stopped_{false};
 };

@@ -25,6 +25,8 @@ constexpr const char* kName = "from_npy";
 // Reading over a gap of so many bytes costs about as much as another system call.
 constexpr std::uint64_t kLongestGap = 8192;
 constexpr std::int64_t kBlockBytes = std::int64_t{1} << 25;  // of the rows that are read together
+constexpr std::size_t kCacheLine = 64;
+constexpr std::size_t kTileColumns = 32;
 
 /// A row of the file, and its position in the result.
 struct WantedRow {
@@ -74,31 +76,11 @@ class Array {
   [[nodiscard]] Tensor gather(std::span<const WantedRow> wanted) const {
     Tensor out = Tensor::empty(std::ssize(wanted), cols);
     auto* to = static_cast<float*>(host_view(*out.buffer()));
-    const auto width = static_cast<std::size_t>(cols);
-    const std::size_t run = axes_.empty() ? width : 1;  // adjacent elements of a row
-    const std::uint64_t stride = run * size_;
-    std::vector<char> bytes;
-    for (std::size_t j = 0; j < width; j += run) {
-      for (auto rest = wanted; !rest.empty();) {
-        // Read the next rows that are close together, with the gaps between them.
-        const auto near = rest.first(count_near(rest, stride));
-        const std::uint64_t first = near.front().number;
-        const std::size_t length = (near.back().number - first + 1) * stride;
-        bytes.resize(std::max(bytes.size(), length));
-        if (file_.read(start_ + column(j) * size_ + first * stride, bytes.data(), length) <
-            length) {
-          bad(file_, "the file became shorter after it was opened");
-        }
-
-        for (const auto& [number, position] : near) {
-          convert(bytes.data() + (number - first) * stride, {to + position * width + j, run}, j);
-        }
-        rest = rest.subspan(near.size());
-        check_interrupt();
-      }
-    }
+    is_column_major() ? gather_columns(wanted, to) : gather_rows(wanted, to);
     return out;
   }
+
+  [[nodiscard]] bool is_column_major() const { return !axes_.empty() && cols > 1; }
 
   /// Makes a row of each element, in the order of the file.
   void flatten() {
@@ -121,14 +103,74 @@ class Array {
     return count;
   }
 
-  void convert(const char* from, std::span<float> to, std::size_t first_column) const {
-    if (is_native_float_) {
+  void read_bytes(std::uint64_t offset, char* to, std::size_t length) const {
+    if (file_.read(start_ + offset, to, length) < length) {
+      bad(file_, "the file became shorter after it was opened");
+    }
+  }
+
+  void gather_rows(std::span<const WantedRow> wanted, float* to) const {
+    const auto width = static_cast<std::size_t>(cols);
+    const std::uint64_t stride = width * size_;
+    std::vector<char> bytes;
+    while (!wanted.empty()) {
+      // Read the next rows that are close together, with the gaps between them.
+      const auto near = wanted.first(count_near(wanted, stride));
+      const std::uint64_t first = near.front().number;
+      const std::size_t length = (near.back().number - first + 1) * stride;
+      bytes.resize(std::max(bytes.size(), length));
+      read_bytes(first * stride, bytes.data(), length);
+
+      for (const auto& [number, position] : near) {
+        convert(bytes.data() + (number - first) * stride, size_, {to + position * width, width}, 0);
+      }
+      wanted = wanted.subspan(near.size());
+      check_interrupt();
+    }
+  }
+
+  // Several columns are transposed together, so that each row is written by whole cache lines.
+  void gather_columns(std::span<const WantedRow> wanted, float* to) const {
+    const auto width = static_cast<std::size_t>(cols);
+    std::vector<char> bytes;
+    while (!wanted.empty()) {
+      const auto near = wanted.first(count_near(wanted, size_));
+      const std::uint64_t first = near.front().number;
+      const std::size_t length = (near.back().number - first + 1) * size_;
+      const std::size_t step = (length / kCacheLine + 1) | 1;  // odd, to spread over the cache
+      bytes.resize(std::max(bytes.size(), std::min(kTileColumns, width) * step * kCacheLine));
+
+      for (std::size_t j = 0; j < width; j += kTileColumns) {
+        const std::size_t count = std::min(kTileColumns, width - j);
+        for (std::size_t k = 0; k < count; ++k) {
+          read_bytes((column(j + k) + first) * size_, bytes.data() + k * step * kCacheLine, length);
+        }
+        for (const auto& [number, position] : near) {
+          convert(bytes.data() + (number - first) * size_, step * kCacheLine,
+                  {to + position * width + j, count}, j);
+        }
+        check_interrupt();
+      }
+      wanted = wanted.subspan(near.size());
+    }
+  }
+
+  // Converts elements that begin every `step` bytes.
+  void convert(const char* from, std::size_t step, std::span<float> to,
+               std::size_t first_column) const {
+    if (is_native_float_ && step == sizeof(float)) {
       std::memcpy(to.data(), from, to.size_bytes());
+      return;
+    }
+    if (is_native_float_) {
+      for (std::size_t j = 0; j < to.size(); ++j) {
+        std::memcpy(&to[j], from + j * step, sizeof(float));
+      }
       return;
     }
     for (std::size_t j = 0; j < to.size(); ++j) {
       to[j] = rounded_(
-          read_(reinterpret_cast<const unsigned char*>(from) + j * size_, swapped_),
+          read_(reinterpret_cast<const unsigned char*>(from) + j * step, swapped_),
           [&] { return text("[from_npy] ", file_.path(), ", column ", first_column + j); });
     }
   }
@@ -248,6 +290,9 @@ class NpySource final : public data::BlockSource {
     constexpr std::int64_t kBookkeeping = sizeof(WantedRow) + sizeof(std::int64_t);
     return kBlockBytes /
            (kBookkeeping + (inputs_.cols + targets_.cols) * std::int64_t{sizeof(float)});
+  }
+  [[nodiscard]] bool is_column_major() const override {
+    return inputs_.is_column_major() || targets_.is_column_major();
   }
 
  private:

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "check_error.hpp"
+#include "data/batch_sharding.hpp"
 #include "learning.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -212,6 +213,21 @@ TEST_CASE("arrays: malformed files") {
   const auto a = folder.write("1.npy", npy(good, 6));
   const auto b = folder.write("2.npy", replaced("(2, 3)", "(6,)"));
   check_error(Errc::shape_mismatch, [&] { (void)dataset::from_npy(a, b); });
+}
+
+TEST_CASE("arrays: blocks hold the batches of one rank alone") {
+  const TemporaryFolder folder;
+  std::string bytes = npy("{'descr': '|u1', 'fortran_order': True, 'shape': (23, 2), }\n", 0);
+  for (char i = 0; i < 46; ++i) bytes.push_back(i);
+  const auto path = folder.write("a.npy", bytes);
+  const DataLoader plain = dataset::from_npy(path, path);
+  for (const DataLoader& loader : {plain, plain.map([](Sample sample) { return sample; })}) {
+    auto batches = data::shard_batches(loader.batched(3), {.first = 1, .every = 3}).iter();
+    for (const auto& rows : {std::vector<float>{3, 4, 5}, {12, 13, 14}, {21, 22}}) {
+      CHECK(batches.next()->input.slice({}, {0, 1}).data() == rows);
+    }
+    CHECK_FALSE(batches.next());
+  }
 }
 
 TEST_CASE("texts in memory and in a file") {
