@@ -1,6 +1,8 @@
 // The distances of flat space.
 #include <algorithm>
 #include <cmath>
+#include <optional>
+#include <vector>
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -24,6 +26,14 @@ double largest_coordinate(const Tensor& x) {
   return largest;
 }
 
+// x times a factor, whose gradient is multiplied by another one.
+Tensor rescaled(const Tensor& x, double factor, double gradient_factor) {
+  return record(x.detach() * factor, "dist_matrix", {x}, {},
+                [gradient_factor](const BackwardContext& c) {
+                  return std::vector<std::optional<Tensor>>{c.gradient.detach() * gradient_factor};
+                });
+}
+
 }  // namespace
 
 Tensor Euclidean::dist(const Tensor& x, const Tensor& y, bool squared) {
@@ -40,8 +50,10 @@ Tensor Euclidean::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) {
   int exponent = 0;
   (void)std::frexp(largest * std::sqrt(static_cast<double>(x.cols())), &exponent);
   const double scale = std::ldexp(1.0, std::clamp(-13 - exponent, -126, 100));
-  const std::optional<Tensor> others = y ? std::optional(*y * scale) : std::nullopt;
-  return PoincareBall().dist_matrix(x * scale, others) * (0.5 / scale);
+
+  // The scale cancels in the gradient, where it could overflow between its two uses.
+  const std::optional<Tensor> others = y ? std::optional(rescaled(*y, scale, 1)) : std::nullopt;
+  return rescaled(PoincareBall().dist_matrix(rescaled(x, scale, 1), others), 0.5 / scale, 0.5);
 }
 
 }  // namespace spiraltorch

@@ -50,3 +50,22 @@ def test_bad_points_are_refused():
             operation(st.Tensor(2, 3), st.Tensor(2, 1))
     with pytest.raises(st.InvalidArgument, match="finite"):
         FLAT.dist_matrix([[0.0], [np.nan]])
+
+
+@pytest.mark.parametrize("weight", [1e-6, 1, 1e6])
+@pytest.mark.parametrize("outlier", [1e8, 1e16, 1e30])
+def test_the_gradient_beside_a_large_outlier(outlier, weight, device):
+    a = np.array([[0, 1], [3, 5], [-2, 0.5], [outlier, 0]], "f4")
+    x = st.Tensor(a, requires_grad=True, device=device)
+    (FLAT.dist_matrix(x) * weight).sum().backward()
+
+    differences = a.astype(float)[:, None] - a
+    lengths = np.linalg.norm(differences, axis=2, keepdims=True)
+    expected = 2 * (differences / np.where(lengths > 0, lengths, 1)).sum(1)
+    np.testing.assert_allclose(x.grad.numpy() / weight, expected, atol=1e-4)
+
+
+def test_the_balls_gradient_of_very_close_points(device):
+    x = st.Tensor([[0, 0], [3e-30, 4e-30]], requires_grad=True, device=device)
+    (st.PoincareBall().dist_matrix(x) * 1e12).sum().backward()
+    np.testing.assert_allclose(x.grad.numpy() / 4e12, [[-0.6, -0.8], [0.6, 0.8]], rtol=1e-5)

@@ -30,7 +30,7 @@ struct Terms {
   on_a: Pair,
   first: Pair,
   second: Pair,
-  along: Pair,  // log_a(b) times this is its row of `directions`
+  along: Pair,  // log_a(b) times this is its row of `directions`; OP_DIST: a factor of s
 }
 
 // ρ coth ρ − 1.
@@ -58,14 +58,16 @@ fn terms_of_logmap(gram: Gram, t: Pair) -> Terms {
                p_mul(t, p_square(rho)), p_div(along, select(t, Pair(1.0, 0.0), t.x == 0.0)));
 }
 
+// t/|s| overflows for very close points. So `along`, a power of two, brings s near the length 1.
 fn terms_of_dist(gram: Gram, t: Pair) -> Terms {
   if (!(gram.length.x > 0.0)) { return Terms(ZERO, ZERO, gram.factor_a, ZERO, ZERO); }
   let open = gap(gram.aa);
   let both = p_sqrt(p_mul(open, gap(gram.bb)));
   let q = p_div(gram.length, both);
   let scale = p_div(p_mul(t, Pair(2.0, 0.0)), p_sqrt(p_add_f(p_square(q), 1.0)));
-  return Terms(p_div(scale, p_mul(both, gram.length)), p_div(p_mul(scale, q), open), gram.factor_a,
-               ZERO, ZERO);
+  let unit = p_power_of_two(127 - i32(bitcast<u32>(gram.length.x) >> 23u));
+  return Terms(p_div(scale, p_mul(both, unit * gram.length)), p_div(p_mul(scale, q), open),
+               gram.factor_a, ZERO, p_of(unit));
 }
 
 fn terms_of(gram: Gram, t: Pair) -> Terms {
@@ -123,7 +125,9 @@ fn add_column(outer: u32, start: u32, count: u32, j: u32, sum: Pair) -> Pair {
     if (powers[local] < 0) { continue; }
     to_pair(outer, start + local);
     let c = column(j);
-    let value = p_mul(results[local * RESULTS], entry(local, c));
+    var s = entry(local, c);
+    if (OP == OP_DIST) { s = results[local * RESULTS + ALONG].x * s; }
+    let value = p_mul(results[local * RESULTS], s);
     total = p_add(total, value);
     if (OP == OP_LOGMAP && p.wanted != 0u) {
       let on_a = results[local * RESULTS + 1u];
