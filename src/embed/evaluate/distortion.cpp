@@ -22,6 +22,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -183,6 +184,7 @@ DistanceEvaluation measure_distortion(const PointTable& table, const EmbeddedNod
   const PathLengths paths(hierarchy);
   Ratios ratios(table, rows, paths, shuffle_prefix(count, from < all ? from : 0, seed), from);
   DistanceEvaluation out = summarise(ratios);
+  if (out.pairs == 0) warn("there are no connected nodes to evaluate, so the scores say nothing");
   out.scale /= paths.unit();
   out.sampled = from < all;
   return out;

@@ -294,6 +294,7 @@ void RankSums::add(std::int64_t depth, std::int64_t pairs, std::int64_t ranks, d
 }
 
 EmbeddingEvaluation RankSums::figures(bool sampled) const {
+  if (all_.pairs == 0) warn("there are no edges to evaluate, so mean_rank and map are NaN");
   const auto divide = [](auto& sums) {
     sums.mean_rank /= static_cast<double>(sums.pairs);
     sums.map /= static_cast<double>(sums.nodes);

@@ -332,3 +332,13 @@ def test_exported_names_read_back_or_warn():
     assert HierarchyEmbedding.read_points("p.csv").names == names
     with pytest.warns(RuntimeWarning, match="carriage return"):
         HierarchyEmbedding.from_points(["a", "b\r\nc"], points).export_csv("p.csv")
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("method", ["evaluate", "evaluate_links", "evaluate_distances"])
+def test_an_evaluation_without_pairs_warns(method):
+    cycle = Hierarchy.from_edges([("a", "b"), ("b", "a")])
+    without_edges = cycle.without_cycles("collapse")
+    embedding = Hierarchy.from_edges([("a", "root"), ("b", "root")]).embed(epochs=1)
+    with pytest.warns(RuntimeWarning, match="^there are no .* to evaluate"):
+        assert getattr(embedding, method)(without_edges).pairs == 0
