@@ -66,6 +66,8 @@ Tensor Tensor::sum(Axis axis) const { return ops::sum(*this, axis); }
 Tensor Tensor::mean(Axis axis) const { return ops::mean(*this, axis); }
 Tensor Tensor::max(Axis axis) const { return ops::max(*this, axis); }
 Tensor Tensor::min(Axis axis) const { return ops::min(*this, axis); }
+Tensor Tensor::amax(Axis axis) const { return ops::amax(*this, axis); }
+Tensor Tensor::amin(Axis axis) const { return ops::amin(*this, axis); }
 Tensor Tensor::norm(Axis axis) const { return ops::norm(*this, axis); }
 std::vector<float> Tensor::sum_axis0() const { return ops::sum(detach(), Axis::rows).data(); }
 double Tensor::squared_l2_norm() const { return ops::squared_norm(*this); }

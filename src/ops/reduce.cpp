@@ -3,6 +3,7 @@
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
@@ -34,6 +35,17 @@ Tensor extremum(OpId op, const Tensor& x, Axis axis) {
         run_new(OpId::extremum_grad, c.saved[0].shape(), c.gradient.device(),
                 {operand_of(c.saved[0]), operand_of(c.saved[1]), operand_of(c.gradient)}, {},
                 {static_cast<std::int64_t>(axis)})};
+  });
+}
+
+Tensor shared_extremum(const char* name, OpId op, const Tensor& x, Axis axis) {
+  Tensor out = run_reduce(op, x, axis);
+  if (!is_recorded({&x})) return out;
+  return record(out, name, {x}, {x, out}, [axis](const BackwardContext& c) {
+    const Mask is_extremal = equal(c.saved[0], c.saved[1]);
+    const Tensor zero = zeros({1, 1}, c.gradient.device());
+    const Tensor ties = run_reduce(OpId::sum, where(is_extremal, zero + 1.0, zero), axis);
+    return Gradients{where(is_extremal, c.gradient.detach() / ties, zero)};
   });
 }
 
@@ -80,6 +92,8 @@ Tensor mean(const Tensor& x, Axis axis) {
 
 Tensor max(const Tensor& x, Axis axis) { return extremum(OpId::max, x, axis); }
 Tensor min(const Tensor& x, Axis axis) { return extremum(OpId::min, x, axis); }
+Tensor amax(const Tensor& x, Axis axis) { return shared_extremum("amax", OpId::max, x, axis); }
+Tensor amin(const Tensor& x, Axis axis) { return shared_extremum("amin", OpId::min, x, axis); }
 
 Tensor norm(const Tensor& x, Axis axis) {
   Tensor out = run_reduce(OpId::norm, x, axis);

@@ -17,6 +17,10 @@ namespace spiraltorch::ops {
 [[nodiscard]] SPIRALTORCH_API Tensor max(const Tensor& x, Axis axis = Axis::all);
 /// The smallest element, as `max` has the largest.
 [[nodiscard]] SPIRALTORCH_API Tensor min(const Tensor& x, Axis axis = Axis::all);
+/// The values of `max`, but equal extremal elements share the gradient, as in PyTorch's `amax`.
+[[nodiscard]] SPIRALTORCH_API Tensor amax(const Tensor& x, Axis axis = Axis::all);
+/// The smallest element, as `amax` has the largest.
+[[nodiscard]] SPIRALTORCH_API Tensor amin(const Tensor& x, Axis axis = Axis::all);
 /// Euclidean norm; derivative 0 at 0.
 [[nodiscard]] SPIRALTORCH_API Tensor norm(const Tensor& x, Axis axis = Axis::all);
 /// Over each row, row maximum subtracted.

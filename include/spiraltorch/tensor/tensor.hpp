@@ -253,6 +253,8 @@ class SPIRALTORCH_API Tensor {
   [[nodiscard]] Tensor mean(Axis axis = Axis::all) const;
   [[nodiscard]] Tensor max(Axis axis = Axis::all) const;
   [[nodiscard]] Tensor min(Axis axis = Axis::all) const;
+  [[nodiscard]] Tensor amax(Axis axis = Axis::all) const;
+  [[nodiscard]] Tensor amin(Axis axis = Axis::all) const;
   [[nodiscard]] Tensor norm(Axis axis = Axis::all) const;
   [[nodiscard]] std::vector<float> sum_axis0() const;
   [[nodiscard]] double squared_l2_norm() const;

@@ -114,6 +114,9 @@ TEST_CASE("chosen gradients where none exists") {
   const Tensor tie(1, 3, {5, 5, 1}, {.requires_grad = true});
   tie.max().backward();
   CHECK(tie.grad()->data() == std::vector<float>{1, 0, 0});
+  const Tensor shared(1, 3, {5, 5, 1}, {.requires_grad = true});
+  shared.amax().backward();
+  CHECK(shared.grad()->data() == std::vector<float>{0.5, 0.5, 0});
 }
 
 TEST_CASE("gradients of reductions") {
@@ -124,6 +127,8 @@ TEST_CASE("gradients of reductions") {
     check_gradient([axis](const auto& v) { return v[0].norm(axis); }, x);
     check_gradient([axis](const auto& v) { return v[0].max(axis); }, x);
     check_gradient([axis](const auto& v) { return v[0].min(axis); }, x);
+    check_gradient([axis](const auto& v) { return v[0].amax(axis); }, x);
+    check_gradient([axis](const auto& v) { return v[0].amin(axis); }, x);
   }
   check_gradient([](const auto& v) { return v[0].softmax(); }, {random(3, 4, 6)});
   check_gradient([](const auto& v) { return v[0].log_softmax(); }, {random(3, 4, 7)});
