@@ -256,7 +256,11 @@ class Manifold(Loadable):
 
     def geodesic(self, x: torch.Tensor, y: torch.Tensor, t: float | torch.Tensor) -> torch.Tensor:
         """The point at t of the geodesic from x (0) to y (1)."""
-        return self._rows("geodesic", x, y, column("geodesic", t, x))
+        try:
+            return self._rows("geodesic", x, y, column("geodesic", t, x))
+        except (TypeError, _core.InvalidArgument) as error:  # geoopt has t first
+            error.args = (f"{error}. The order is geodesic(x, y, t)",)
+            raise
 
     def conformal_factor(self, x: torch.Tensor, *, keepdim: bool = False) -> torch.Tensor:
         """The length of a vector at x, divided by that of its coordinates in the ball.
