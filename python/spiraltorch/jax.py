@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Any, ClassVar
 
 from . import _bridge, _core
+from ._flags import check_flags
 
 try:
     import jax
@@ -172,6 +173,7 @@ class Manifold:
 
     def dist(self, x: Any, y: Any, squared: bool = False) -> Any:
         """The distance of each point of x to that of y, or with `squared` its square."""
+        check_flags(self.dist, squared=squared)
         return self._rows("squared_dist" if squared else "dist", x, y)[..., 0]
 
     def dist_matrix(self, x: Any, y: Any = None) -> Any:
@@ -226,7 +228,7 @@ class Manifold:
         return self._broadcast("mobius_scalar", self._column("mobius_scalar", t, x), x)
 
     def mobius_matvec(self, m: Any, x: Any) -> Any:
-        """m ⊗ x for a matrix m (outputs, inputs)."""
+        """m ⊗ x for a matrix m (outputs, inputs), the transpose of the native one's."""
         m, (x,) = self._checked("mobius_matvec", m), self._points("mobius_matvec", x)
         inputs = x.shape[-1] - self._time_columns
         if m.shape[1:] != (inputs,):

@@ -10,6 +10,7 @@ import warnings
 from typing import TYPE_CHECKING, Any
 
 from . import _core
+from ._flags import check_flags
 
 try:
     import numpy as np
@@ -244,6 +245,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
                     f"[HierarchyEncoder] {name}: got {getattr(self, name)!r}, expected one of "
                     f"{', '.join(map(repr, known))}"
                 )
+        check_flags(HierarchyEncoder, sparse_output=self.sparse_output)
         before = dict(vars(self))
         try:
             rows = self._checked(given, reset=True)

@@ -2,6 +2,7 @@
 
 import numpy as np
 import pytest
+from boolean_parameters import check, flags_of, public
 
 import spiraltorch as st
 from spiraltorch import _bridge
@@ -209,3 +210,11 @@ def test_grad_of_vmap_equals_that_of_a_batch():
     exact = jax.grad(lambda *given: exact_dist(*given).sum(), (0, 1, 2))(*arguments)
     for own, right in zip(jax.grad(mapped, (0, 1, 2))(*arguments), exact, strict=True):
         assert np.allclose(own, right, rtol=1e-4, atol=1e-5)
+
+
+@pytest.mark.parametrize("flag", list(flags_of(public(st.jax))), ids=str)
+def test_a_flag_takes_nothing_else_silently(flag):
+    method = getattr(
+        (PoincareBall if flag.owner is st.jax.Manifold else flag.owner)(), flag.function
+    )
+    check(flag, lambda **given: method(*[X] * len(flag.required), **given))
