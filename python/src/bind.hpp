@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "interpreter_lock.hpp"
+#include "named_list.hpp"
 #include "signatures.hpp"
 #include "tensor_argument.hpp"
 

@@ -58,6 +58,12 @@ void bind_predicted_nodes(nb::module_& m) {
           .def_prop_ro("names", &EmbeddingGuess::names, "The names alone.")
           .def_prop_ro("best", &EmbeddingGuess::best, "The first name; None if nothing was found.")
           .def("__len__", &EmbeddingGuess::size)
+          .def(
+              "__contains__",
+              [](const EmbeddingGuess& g, Given<"object"> item) {
+                return nb::cast<bool>(nb::cast(g.nodes).attr("__contains__")(item));
+              },
+              "item"_a.none(), "Whether `item` is one of the names, or one of the pairs.")
           .def("__iter__",
                [](const EmbeddingGuess& g)
                    -> nb::typed<nb::iterator, nb::typed<nb::tuple, nb::str, nb::float_>> {
