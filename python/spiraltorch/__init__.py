@@ -3,7 +3,7 @@
 from ._namesake import Watch
 
 with Watch():
-    from . import _copies, _core, _shape, _signature
+    from . import _copies, _core, _shape, _signature, _table_model
     from ._autograd import no_grad, set_grad_enabled
     from ._core import (
         BarycenterIntermediate,
@@ -249,4 +249,5 @@ __all__ = [
 _signature.install(_core)
 _shape.install(_core)
 _copies.install()
-del _copies, _core, _shape, _signature, Watch
+_table_model.install()
+del _copies, _core, _shape, _signature, _table_model, Watch

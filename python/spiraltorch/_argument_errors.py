@@ -7,6 +7,7 @@ arguments that were given. Only these texts are known here.
 from __future__ import annotations
 
 import ast
+import copy
 import difflib
 import re
 
@@ -22,6 +23,20 @@ _INSTEAD = {
     ("topk", "largest"): "For the smallest values, call bottomk",
 }
 
+_OF_PYTORCH = ("torch.", "geoopt.", "spiraltorch.torch.")
+
+
+def mix_up(given: str) -> str:
+    """What to add to an error about a value of this type, if it is one of PyTorch's."""
+    for package in _OF_PYTORCH:
+        if given.startswith(package):
+            return (
+                f". This {_short(given)} is from {package[:-1]}, but the native API has its own "
+                "tensors and manifolds. The layers and optimisers for PyTorch are in "
+                "spiraltorch.torch"
+            )
+    return ""
+
 
 def _short(name: str) -> str:
     return re.sub(r"\b(?:\w+\.)+(?=\w)", "", name).replace("NoneType", "None")
@@ -31,13 +46,16 @@ def _accepts(annotation: str, given: str) -> bool | None:
     """Whether the annotation accepts the value; None if its names do not decide that."""
     outer = re.sub(r"\[.*\]", "", annotation)
     names = set(re.findall(r"\w+", outer))
+    if given.startswith(_OF_PYTORCH):  # its classes have our names, and its tensors are arrays
+        is_array = given.endswith(("Tensor", "Parameter"))
+        return None if is_array and (_OPEN.search(outer) or names & {"int", "float"}) else False
     if _short(given) in names or any(given in _ALSO.get(name, ()) for name in names):
         return True
     return False if given in _PLAIN and not _OPEN.search(outer) else None
 
 
 def _type_problem(name: str, annotation: str, given: str) -> str:
-    return f"argument '{name}' must be {_short(annotation)}, not {_short(given)}"
+    return f"argument '{name}' must be {_short(annotation)}, not {_short(given)}{mix_up(given)}"
 
 
 def _parse(signature: str) -> ast.arguments:
@@ -84,6 +102,24 @@ def _problem(spec: ast.arguments, positional: list[str], keywords: Parameters) -
     return f"got a value that is out of range or has the wrong type, among ({listed})"
 
 
+def _is_familiar(name: str) -> bool:
+    """Whether PyTorch or geoopt may have a function of this name, whose arguments are the habit."""
+    from . import Tensor, geometry, nn, optim
+
+    words = {"Tensor", "topk", "where", *dir(Tensor), *dir(nn.Module)}
+    words.update(geometry.__all__, nn.__all__, optim.__all__)
+    return not words.isdisjoint(name.split("."))
+
+
+def _usage(name: str, spec: ast.arguments) -> str:
+    """The call with its parameters and their defaults, without their types."""
+    plain = copy.deepcopy(spec)
+    for node in ast.walk(plain):
+        if isinstance(node, ast.arg):
+            node.annotation = None
+    return f"{name}({re.sub(r'^self(, /)?(, )?', '', ast.unparse(plain))})"
+
+
 def explain(message: str) -> str:
     listing, _, invoked = message.partition("\n\nInvoked with types: ")
     name = listing.partition("(")[0]
@@ -97,4 +133,6 @@ def explain(message: str) -> str:
         name = owner if name == "__init__" else f"{owner}.{name}"
     problems = dict.fromkeys(_problem(spec, positional, keywords) for spec in specs)
     hints = [_INSTEAD[name, word] for word, _ in keywords if (name, word) in _INSTEAD]
-    return ". ".join([f"{name}() " + ", or ".join(problems), *hints])
+    if _is_familiar(name) and (usages := [_usage(name, spec) for spec in specs if not spec.kwarg]):
+        hints.append(f"Call it as {' or '.join(usages)}")
+    return ". ".join([f"{name}() " + ", or ".join(problems), *hints]).replace("?.", "?")

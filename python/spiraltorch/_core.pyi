@@ -18,6 +18,7 @@ from spiraltorch._copies import _copy_table_model as __copy__
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
 from spiraltorch._shape import ShapeAttribute
+from spiraltorch._table_model import Load
 import spiraltorch.hierarchy
 import spiraltorch.semantic
 import spiraltorch.torch
@@ -542,6 +543,32 @@ class Tensor:
         other `options` are NumPy's.
         """
 
+    def amax(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+        """
+        The values of `max`; equal elements share the gradient.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
+            cols), and 1 each row to (rows, 1).
+        keepdim : True
+            Results always have two axes.
+        """
+
+    def amin(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
+        """
+        The values of `min`; equal elements share the gradient.
+
+        Parameters
+        ----------
+        axis, dim : {None, 0, 1}
+            Give one of the two. None reduces all elements to (1, 1), 0 each column to (1,
+            cols), and 1 each row to (rows, 1).
+        keepdim : True
+            Results always have two axes.
+        """
+
     def norm(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
         """
         The Euclidean norm.
@@ -666,17 +693,22 @@ class Tensor:
         other `options` are NumPy's.
         """
 
+    @overload
     def gather(self, dim: int, index: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
         """
         Returns elements of the input along an axis, as in PyTorch.
 
         Parameters
         ----------
-        dim : {0, 1}
+        dim, axis : {0, 1}
             With 1 or -1 the result is x[i, index[i, j]], and with 0 it is x[index[i, j], j].
         index : IndexTensor, or rows of integers
             It has the shape of the result.
         """
+
+    @overload
+    def gather(self, index: Tensor | spiraltorch.typing.RowNumbers, *, axis: int) -> Tensor:
+        """The same for `index`, with NumPy's word `axis`."""
 
     def multinomial(self, num_samples: int = 1, replacement: bool = False, *, seed: int | None = None) -> IndexTensor:
         """
@@ -2575,7 +2607,7 @@ class RankResult(tuple[Tensor, IndexTensor]):
 
     def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
-def topk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None, dim: int = -1) -> RankResult:
+def topk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None, dim: int = -1, axis: int | None = None) -> RankResult:
     """
     The k largest elements of each row, largest first, equal ones lowest column first.
 
@@ -2584,12 +2616,12 @@ def topk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = 
     [[1, 2]]
     """
 
-def midk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None, dim: int = -1) -> RankResult:
+def midk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None, dim: int = -1, axis: int | None = None) -> RankResult:
     """
     The k central elements of each row in ascending order: of m elements, ranks (m - k)//2 and on. k = 1 is the (lower) median.
     """
 
-def bottomk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None, dim: int = -1) -> RankResult:
+def bottomk(tensor: spiraltorch.typing.TensorLike, k: int, *, device: str | None = None, sorted: bool = True, nan: str = 'last', plan: RankPlan | None = None, dim: int = -1, axis: int | None = None) -> RankResult:
     """The k smallest elements of each row, smallest first."""
 
 def rank(plan: RankPlan, tensor: spiraltorch.typing.TensorLike, *, sorted: bool = True, nan: str = 'last') -> RankResult:
@@ -2615,17 +2647,22 @@ def cumsum(input: spiraltorch.typing.TensorLike, dim: int | None = None, *, axis
         Give one of the two. 0 sums down each column, and 1 or -1 along each row.
     """
 
+@overload
 def gather(input: spiraltorch.typing.TensorLike, dim: int, index: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
     """
     Returns elements of the input along an axis, as in PyTorch.
 
     Parameters
     ----------
-    dim : {0, 1}
+    dim, axis : {0, 1}
         With 1 or -1 the result is x[i, index[i, j]], and with 0 it is x[index[i, j], j].
     index : IndexTensor, or rows of integers
         It has the shape of the result.
     """
+
+@overload
+def gather(input: spiraltorch.typing.TensorLike, index: Tensor | spiraltorch.typing.RowNumbers, *, axis: int) -> Tensor:
+    """The same for `index`, with NumPy's word `axis`."""
 
 def multinomial(input: spiraltorch.typing.TensorLike, num_samples: int = 1, replacement: bool = False, *, seed: int | None = None) -> IndexTensor:
     """
@@ -6579,6 +6616,8 @@ class TableModel(Module):
     def classes(self) -> list[str]:
         """Names of the classes; none where the target is a number."""
 
+    load: Load  # type: ignore[assignment]
+
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class TableReport:
@@ -8062,6 +8101,9 @@ class EmbeddingGuess:
         """The first name; None if nothing was found."""
 
     def __len__(self) -> int: ...
+
+    def __contains__(self, item: object | None) -> bool:
+        """Whether `item` is one of the names, or one of the pairs."""
 
     def __iter__(self) -> Iterator[tuple[str, float]]: ...
 

@@ -39,7 +39,7 @@ nb::object with_signs(nb::handle object) {
 [[noreturn]] void fail_tracked(const char* op, nb::handle object, const char* how) {
   st::fail(st::Errc::graph, op,
            st::text("array: got a ", class_name(object), ' ', how,
-                    ", expected a constant (detach() it)"));
+                    ", expected a constant (detach() it)", mix_up(object)));
 }
 
 }  // namespace

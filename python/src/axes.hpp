@@ -9,4 +9,4 @@
 [[nodiscard]] st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim);
 
 /// Throws unless `dim` is the last axis, for functions that work along rows alone.
-void check_last_dim(const char* op, std::int64_t dim);
+void check_last_dim(const char* op, std::int64_t dim, const char* name = "dim");

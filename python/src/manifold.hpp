@@ -44,6 +44,9 @@ void def_geodesics(nb::class_<Space, Bases...>& c, const char* expmap0) {
       "geodesic",
       [](const Space& space, const st::Tensor& x, const st::Tensor& y, GivenOperand t) {
         const st::Scalars at = scalars_of("geodesic", t);
+        st::require(x.cols() > 1 || y.cols() == 1, st::Errc::shape_mismatch, "geodesic",
+                    "x: got one column, expected points as in y. The position comes last: "
+                    "geodesic(x, y, t)");
         const Unlock unlock;
         return space.geodesic(x, y, at);
       },

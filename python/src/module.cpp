@@ -4,6 +4,7 @@
 #include "classify.hpp"
 #include "dist.hpp"
 #include "dlpack.hpp"
+#include "paired_results.hpp"
 #include "sampled.hpp"
 
 NB_MODULE(_core, m) {
@@ -30,6 +31,7 @@ NB_MODULE(_core, m) {
   bind_nn_layers(m);
   bind_nn_ball(m);
   bind_nn_sequences(m);
+  bind_paired_attention();
   bind_nn_losses(m);
   bind_nn_lorentz(m);
   bind_nn_graph(m);

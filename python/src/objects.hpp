@@ -13,13 +13,21 @@
   return nb::str(object.type().attr("__name__")).c_str();
 }
 
+/// For a tensor or manifold of PyTorch, a full stop and a sentence that names the mix-up. For other
+/// objects it is empty.
+[[nodiscard]] inline std::string mix_up(nb::handle object) {
+  const nb::module_ errors = nb::module_::import_("spiraltorch._argument_errors");
+  return nb::cast<std::string>(errors.attr("mix_up")(nb::type_name(object.type())));
+}
+
 [[noreturn]] inline void fail_dtype(const char* op, const std::string& got) {
   st::fail(st::Errc::dtype, op, st::text("elements: got ", got, ", expected real numbers"));
 }
 
 [[noreturn]] inline void fail_type(const char* op, nb::handle object, const char* expected,
                                    const char* what = "argument") {
-  raise_type_error("[", op, "] ", what, ": got ", class_name(object), ", expected ", expected);
+  raise_type_error("[", op, "] ", what, ": got ", class_name(object), ", expected ", expected,
+                   mix_up(object));
 }
 
 /// Whether it is a sequence other than a string, bytes or a dict.

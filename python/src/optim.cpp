@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "bind.hpp"
+#include "objects.hpp"
 
 using st::nn::Parameter;
 using st::optim::Optimizer;
@@ -101,7 +102,8 @@ T as(nb::handle value, const std::string& key) {
 Parameter one_parameter(nb::handle object) {
   Parameter* found = nullptr;
   if (!nb::try_cast(object, found, false) || found == nullptr) {
-    throw nb::type_error("[optim] params: expected Parameters, or dicts with \"params\"");
+    raise_type_error("[optim] params: expected Parameters, or dicts with \"params\"",
+                     mix_up(object));
   }
   return *found;
 }

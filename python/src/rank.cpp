@@ -61,8 +61,12 @@ void def_select(nb::module_& m, const char* name, const char* doc) {
   m.def(
       name,
       [name](GivenTensor tensor, GivenInteger k, GivenText device, bool sorted,
-             const std::string& nan, Given<"RankPlan"> plan, std::int64_t dim) {
-        check_last_dim(name, dim);
+             const std::string& nan, Given<"RankPlan"> plan, std::int64_t dim,
+             std::optional<std::int64_t> axis) {
+        if (axis && dim != -1) {
+          raise_type_error("[", name, "] axis: got dim as well, expected one of them");
+        }
+        check_last_dim(name, axis.value_or(dim), axis ? "axis" : "dim");
         const Tensor x = tensor_of(name, tensor);
         const std::int64_t count = integer(name, "k", k);
         const st::RankOptions options = options_of(name, {device, plan, sorted, nan});
@@ -70,7 +74,7 @@ void def_select(nb::module_& m, const char* name, const char* doc) {
         return select(x, count, options);
       },
       "tensor"_a, "k"_a, nb::kw_only(), "device"_a = nb::none(), "sorted"_a = true,
-      "nan"_a = "last", "plan"_a = nb::none(), "dim"_a = -1, doc);
+      "nan"_a = "last", "plan"_a = nb::none(), "dim"_a = -1, "axis"_a = nb::none(), doc);
 }
 
 nb::object part_of(const st::RankResult& r, Py_ssize_t i) {

@@ -22,7 +22,7 @@ constexpr const char* kGatherDoc = R"(Returns elements of the input along an axi
 
 Parameters
 ----------
-dim : {0, 1}
+dim, axis : {0, 1}
     With 1 or -1 the result is x[i, index[i, j]], and with 0 it is x[index[i, j], j].
 index : IndexTensor, or rows of integers
     It has the shape of the result.)";
@@ -94,6 +94,11 @@ void def_row_operations(Scope& scope, const Input&... input) {
   scope.def("cumsum", running_sums, input..., "dim"_a = nb::none(), nb::kw_only(),
             "axis"_a = nb::none(), kCumsumDoc);
   scope.def("gather", gathered, input..., "dim"_a, "index"_a, kGatherDoc);
+  scope.def(
+      "gather",
+      [](const Tensor& x, GivenIndex index, GivenInteger axis) { return gathered(x, axis, index); },
+      input..., "index"_a, nb::kw_only(), "axis"_a,
+      "The same for `index`, with NumPy's word `axis`.");
   scope.def("multinomial", st::ops::multinomial, input..., "num_samples"_a = 1,
             "replacement"_a = false, nb::kw_only(), "seed"_a = nb::none(), Unlocked(),
             kMultinomialDoc);

@@ -13,6 +13,7 @@
 #include "arrays.hpp"
 #include "lists.hpp"
 #include "numpy_calls.hpp"
+#include "paired_results.hpp"
 #include "tensor_parts.hpp"
 
 using st::Tensor;
@@ -158,7 +159,7 @@ void bind_facts(nb::class_<Tensor>& c) {
   c.def("__float__", &Tensor::item);
   c.def("__int__", [](const Tensor& t) { return nb::int_(nb::float_(t.item())); });
   c.def("__bool__", [](const Tensor& t) { return t.item() != 0.0; });
-  def_row_iterator(c);
+  c.def("__iter__", iterate_rows);
   c.def("sum_axis0", &Tensor::sum_axis0, "Column sums as a list.");
   c.def("squared_l2_norm", &Tensor::squared_l2_norm, Unlocked(), "Sum of squares as a number.");
   c.def("allclose", &Tensor::allclose, "other"_a, "rtol"_a = 1e-5, "atol"_a = 1e-8,

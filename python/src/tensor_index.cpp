@@ -12,6 +12,7 @@
 #include "integer_arrays.hpp"
 #include "masks.hpp"
 #include "numpy_calls.hpp"
+#include "paired_results.hpp"
 #include "rank.hpp"
 #include "tensor_parts.hpp"
 
@@ -158,6 +159,7 @@ void assign(Tensor& t, const ListKey& key, const Tensor& given) {
 }
 
 nb::object get(const Tensor& t, nb::handle key) {
+  warn_of_pair_index(t, key);
   if (has_list(key)) {
     const ListKey list = read_list_key(key, t.shape());
     auto out = unlocked([&] { return select(t, list); });

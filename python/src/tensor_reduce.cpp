@@ -1,11 +1,13 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/ops/reduce.hpp>
 #include <spiraltorch/ops/statistics.hpp>
 #include <string>
 
 #include "axes.hpp"
 #include "numpy_calls.hpp"
+#include "paired_results.hpp"
 #include "tensor_parts.hpp"
 
 using st::Tensor;
@@ -18,6 +20,10 @@ st::Axis axis_of(nb::handle axis) {
   const auto value = nb::cast<std::int64_t>(axis);
   if (value < -2 || value > 1) {
     st::fail(st::Errc::out_of_range, "axis", st::text("axis: got ", value, ", expected 0 or 1"));
+  }
+  if (PyBool_Check(axis.ptr())) {
+    st::warn(st::text("axis: got ", nb::str(axis).c_str(), ", which is read as the axis ", value,
+                      ". For PyTorch's unbiased in var and std, pass ddof=", value));
   }
   return value == 0 || value == -2 ? st::Axis::rows : st::Axis::cols;
 }
@@ -39,6 +45,36 @@ void def_reduction(nb::class_<Tensor>& c, const char* name, Result (*f)(const Te
         return f(t, over);
       },
       "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(), "keepdim"_a = true, doc);
+}
+
+// `max` and `min`, which in PyTorch also return the positions if they get a `dim`. By NumPy's word
+// `axis=` no caller expects those, so it is a parameter apart from the positional one.
+void def_extremum(nb::class_<Tensor>& c, const char* name, Tensor (*f)(const Tensor&, st::Axis),
+                  const char* advice, const char* doc) {
+  const std::string signature = st::text("def ", name,
+                                         "(self, axis: int | None = None, *, "
+                                         "dim: int | None = None, keepdim: bool = True) -> Tensor");
+  c.def(
+      name,
+      [name, f, advice](const Tensor& t, nb::handle first, nb::handle axis, nb::handle dim,
+                        bool keepdim) {
+        check_keepdim(name, keepdim);
+        if (!first.is_none() && !axis.is_none()) {
+          raise_type_error("Tensor.", name, "() got multiple values for argument 'axis'");
+        }
+        if (nb::isinstance<Tensor>(first)) {
+          raise_type_error("[", name,
+                           "] axis: got a Tensor, expected None, 0 or 1. To compare two "
+                           "tensors, call ",
+                           name, "imum");
+        }
+        const st::Axis over = axis_in(name, first.is_none() ? axis : first, dim);
+        nb::object out = nb::cast(unlocked([&] { return f(t, over); }));
+        if (over != st::Axis::all && axis.is_none()) mark_as_paired(out, advice);
+        return out;
+      },
+      nb::arg() = nb::none(), nb::kw_only(), "axis"_a = nb::none(), "dim"_a = nb::none(),
+      "keepdim"_a = true, nb::sig(signature.c_str()), doc);
 }
 
 // The softmax along the rows, or down the columns.
@@ -63,9 +99,9 @@ st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim) {
   raise_type_error("[", op, "] axis: got dim as well, expected one of them");
 }
 
-void check_last_dim(const char* op, std::int64_t dim) {
+void check_last_dim(const char* op, std::int64_t dim, const char* name) {
   if (dim != 1 && dim != -1) {
-    raise_type_error("[", op, "] dim: got ", dim,
+    raise_type_error("[", op, "] ", name, ": got ", dim,
                      ", expected 1 or -1: transpose the tensor for its columns");
   }
 }
@@ -116,10 +152,18 @@ void bind_tensor_reductions(nb::class_<Tensor>& c) {
   };
   def_reduction(c, "sum", st::ops::sum, with_axes("The sum of the elements.").c_str());
   def_reduction(c, "mean", st::ops::mean, with_axes("The mean of the elements.").c_str());
-  def_reduction(c, "max", st::ops::max,
-                with_axes("The largest element, or NaN if there is one.").c_str());
-  def_reduction(c, "min", st::ops::min,
-                with_axes("The smallest element, or NaN if there is one.").c_str());
+  def_extremum(c, "max", st::ops::max,
+               "max returns the values alone, and not PyTorch's pair of values and indices: call "
+               "amax for the values, and argmax for the indices",
+               with_axes("The largest element, or NaN if there is one.").c_str());
+  def_extremum(c, "min", st::ops::min,
+               "min returns the values alone, and not PyTorch's pair of values and indices: call "
+               "amin for the values, and argmin for the indices",
+               with_axes("The smallest element, or NaN if there is one.").c_str());
+  def_reduction(c, "amax", st::ops::amax,
+                with_axes("The values of `max`; equal elements share the gradient.").c_str());
+  def_reduction(c, "amin", st::ops::amin,
+                with_axes("The values of `min`; equal elements share the gradient.").c_str());
   def_reduction(c, "norm", st::ops::norm, with_axes("The Euclidean norm.").c_str());
   for (const char* name : {"sum", "mean", "max", "min"}) def_numpy_call(c, name, true);
   const auto def = [&c](const char* name, Tensor (*f)(const Tensor&, st::Axis, double),

@@ -266,3 +266,14 @@ def test_a_model_of_numbers_is_on_the_sessions_device(device, tmp_path):
         assert len(model.predict({"x": [1, 2]}).values) == 2
     want = fit.model.predict({"x": [1, 2]}).values
     assert models[1].predict({"x": [1, 2]}).values == pytest.approx(want, rel=1e-5)
+
+
+def test_the_class_loads_a_model_and_an_instance_its_weights(fit, root, tmp_path):
+    fit.model.save(path := tmp_path / "pets.model")
+    expected = fit.model.predict(root / PETS).probabilities.tolist()
+    loaded = [st.TableModel.load(path), st.TableModel.load(path=str(path))]
+    for load in (lambda model: model.load(path), lambda model: st.TableModel.load(model, path)):
+        loaded.append(st.TableModel(fit.model.encoding))
+        assert load(loaded[-1]).missing == []
+    for model in loaded:
+        assert model.predict(root / PETS).probabilities.tolist() == expected
