@@ -1,0 +1,145 @@
+"""A call that is written for PyTorch or geoopt has their result, raises with our spelling, warns,
+or stands in the table of docs/migrating.md. `spelling_cases.py` finds the shared names."""
+
+import functools
+import re
+
+import pytest
+from conftest import ROOT
+
+import spiraltorch as st
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+pytest.importorskip("geoopt", reason="geoopt is not installed")
+
+from spelling_cases import outcome, spellings  # noqa: E402
+
+import spiraltorch.torch as bridge  # noqa: E402
+
+SIDES = ["native", "spiraltorch.torch", "spiraltorch.torch.geoopt"]
+ABSTRACT = {"optim.Optimizer", "fixed(nn.ModuleList())()"}  # PyTorch cannot run these
+
+# The call of each row of the table, and the spellings that differ for that row's reason.
+COVERED = {
+    "m - m.sum(1)": r"m [-*] m",
+    "x.max(dim=1)": r"x\.(max|min)\((dim=)?1",
+    "x.max()": r"x\.(max|min)\(\)",
+    "x.norm(1)": r"x\.norm\(1",
+    "x.std()": r"x\.(std|var)\(",
+    "x == y": r"x [=!]= y",
+    "x.data": r"x\.data$",
+    "x.fill_(0.5)": r"x\.(fill_|copy_)\(|.*\.append\(",
+    "layer.weight": r"layer\.parameters\(|(layer|fixed\(nn\.Linear.*)\.weight$",
+    "layer.state_dict()": r"layer\.(state_dict|named_parameters)\(",
+    "layer.load_state_dict(layer.state_dict())": r"layer\.load_state_dict\(",
+    "attention(x, y, y)": r"fixed\(nn\.MultiheadAttention\(4, 2\)\)\(",
+    "optim.SGD([w])": r"optim\.SGD\((params=)?\[w\](?!, (lr=)?0\.1\b)",
+    "optim.SGD([w], 0.1, 0.5, 0.25)": r"optim\.SGD\(\[w\], 0\.1, 0\.5, 0\.25",
+    "optim.ConstantLR(optimizer=sgd)": r"optim\.ConstantLR\(",
+    "sgd.state_dict()": r"(sgd|schedule)\.(state_dict|param_groups)",
+    "ball.mobius_matvec(m, a)": r"ball\.mobius_matvec\(",
+    "ball.radius": r"ball\.radius",
+    "euclidean.dist(a, b)": r"euclidean\.dist\(|geo\.Euclidean\(\)",
+    "optim.RiemannianSGD([w], 0.1, 0.5)": r"optim\.RiemannianSGD\(.*0\.5",
+    "optim.RiemannianAdam([w], maximize=True)": r"optim\.RiemannianAdam\(.*(maximize|decoupled)",
+    "ManifoldParameter(x, ball)": r"geo\.ManifoldParameter\(.*ball",
+    "ball.inner(a, u)": r"ball\.inner\((?!.*keepdim)",
+    "ball.retr(a, u)": r"ball\.(retr|retr_transp|transp_follow_retr)\(",
+    "ball.name": r"ball\.name",
+}
+
+# An error shows our spelling by the whole call, or by the name of our parameter. Python's own
+# errors of the functions for PyTorch name the argument that is not ours.
+OUR_SPELLING = re.compile(r"Call it as |^\[\w+\] \w+: got |geodesic\(x, y, t\)")
+OF_PYTHON = re.compile(r"unexpected keyword|multiple values|positional argument")
+
+
+def table():
+    """The rows as (sides, call, what to write for the other library's result)."""
+    text = (ROOT / "docs" / "migrating.md").read_text("utf-8").partition("## The same call")[2]
+    cells = [line.split("|")[1:-1] for line in text.splitlines() if line.startswith("| ")][1:]
+    sides = {"native": SIDES[:1], "both": SIDES[:2], "spiraltorch.torch": SIDES[1:]}
+    return [(sides[row[0].strip(" `")], row[1].strip(" `"), row[4].strip(" `")) for row in cells]
+
+
+@functools.cache
+def outcomes(side):
+    return {
+        name: {expression: outcome(side, expression) for expression in written}
+        for name, written in spellings(side).items()
+    }
+
+
+def with_outcome(side, wanted):
+    found = (item for of_name in outcomes(side).values() for item in of_name.items())
+    return {expression: detail for expression, (kind, detail) in found if kind == wanted}
+
+
+@pytest.mark.xdist_group("spellings")
+@pytest.mark.parametrize("side", SIDES)
+class TestSharedNames:
+    def test_each_has_a_call_that_the_other_library_accepts(self, side):
+        kinds = {name: {k for k, _ in found.values()} for name, found in outcomes(side).items()}
+        untried = {name for name in kinds if kinds[name] == {"invalid"}} - ABSTRACT
+        assert not untried, "give them fitting VALUES or PARAMETERS in spelling_cases.py"
+        assert len(kinds) > 40
+
+    def test_each_silent_difference_is_in_the_table(self, side):
+        known = re.compile("|".join(COVERED[call] for sides, call, _ in table() if side in sides))
+        unknown = {k: v for k, v in with_outcome(side, "differs").items() if not known.match(k)}
+        assert not unknown, (
+            "make them equal, or warn, or add a row to docs/migrating.md and COVERED"
+        )
+
+    def test_each_error_shows_our_spelling(self, side):
+        assert not {
+            expression: message
+            for expression, message in with_outcome(side, "raises").items()
+            if not OUR_SPELLING.search(message)
+            and not (side != "native" and OF_PYTHON.search(message))
+        }
+
+
+def test_the_table_has_these_rows():
+    assert [call for _, call, _ in table()] == list(COVERED)
+
+
+@pytest.mark.parametrize(("sides", "call", "instead"), table(), ids=list(COVERED))
+def test_each_row_is_true(sides, call, instead):
+    call = call.replace("Manifold", "geo.Manifold")
+    assert outcome(sides[0], call)[0] == "differs"
+    if instead:
+        assert outcome(sides[0], call, instead) == ("same", "")
+
+
+@pytest.mark.parametrize("pair", ["x.max(1)", "x.min(dim=1, keepdim=True)", "attention(x, y, y)"])
+@pytest.mark.parametrize("part", ["{}[0]", "{}[1]", "[b for _, b in [{}]]"])
+def test_taking_a_pair_apart_is_never_silent(pair, part):
+    assert outcome("native", part.format(pair))[0] in ("warns", "raises")
+
+
+BALL = bridge.PoincareBall()
+TRACKED = torch.zeros(1, 2, requires_grad=True)
+
+
+@pytest.mark.parametrize(
+    ("call", "named"),
+    [
+        (lambda: st.nn.Parameter(st.Tensor(1, 2), BALL), "'manifold'"),
+        (lambda: st.nn.Parameter(st.Tensor(1, 2), bridge.geoopt.Lorentz()), "'manifold'"),
+        (lambda: st.nn.LorentzLinear(4, 8, bridge.Lorentz()), "'curvature'"),
+        (lambda: st.nn.PoincareMLR(4, 8, curvature=BALL), "'curvature'"),
+        (lambda: st.nn.HyperbolicGraphConv(4, 8, BALL), "ball"),
+        (lambda: st.geometry.WrappedNormal(st.Tensor(1, 2), 0.5, BALL), "PoincareBall"),
+        (lambda: st.nn.Linear(2, 2)(TRACKED), "detach"),
+        (lambda: st.PoincareBall().expmap0(TRACKED), "detach"),
+        (lambda: st.optim.SGD(torch.nn.Linear(2, 2).parameters()), "params"),
+    ],
+)
+def test_an_object_of_pytorch_in_a_native_call_is_named(call, named):
+    with pytest.raises((TypeError, ValueError), match=f"{named}.*native API.*spiraltorch.torch"):
+        call()
+
+
+def test_a_constant_of_pytorch_is_an_array_to_a_native_layer():
+    assert st.nn.Relu()(torch.tensor([[-1.0, 2.0]])).tolist() == [[0, 2]]
