@@ -502,6 +502,9 @@ class Tensor:
         """
 
     @overload
+    def max(self, dim: int, /, *, keepdim: bool = True) -> Tensor: ...
+
+    @overload
     def max(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:
         """
         The largest element, or NaN if there is one.
@@ -521,6 +524,9 @@ class Tensor:
         The overload that NumPy's function of the same name calls. `axis`, `out` and the
         other `options` are NumPy's.
         """
+
+    @overload
+    def min(self, dim: int, /, *, keepdim: bool = True) -> Tensor: ...
 
     @overload
     def min(self, axis: int | None = None, *, dim: int | None = None, keepdim: bool = True) -> Tensor:

@@ -13,14 +13,20 @@ if TYPE_CHECKING:
     from .typing import AnyPath
 
 
-def load(*args: Any, **kwargs: Any) -> Any:
+def load(
+    self: Any = None, path: Any = None, strict: bool = True, cast: bool = False, *, prefix: str = ""
+) -> Any:
     """`TableModel.load(path)` returns the model that `save` wrote, as `TableModel.open` does.
 
-    On a model it is `Module.load`, which reads the weights into that model.
+    On a model it is `Module.load`, which reads the weights into that model. Only there do
+    `strict`, `cast` and `prefix` apply.
     """
-    if args and isinstance(args[0], Module):
-        return Module.load(*args, **kwargs)
-    return TableModel.open(*args, **kwargs)
+    if isinstance(self, Module):
+        return Module.load(self, path, strict, cast, prefix=prefix)
+    paths = [given for given in (self, path) if given is not None]
+    if len(paths) != 1 or strict is not True or cast is not False or prefix != "":
+        raise TypeError("TableModel.load() takes a path alone, unless it is called on a model")
+    return TableModel.open(paths[0])
 
 
 if TYPE_CHECKING:

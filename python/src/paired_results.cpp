@@ -58,7 +58,8 @@ nb::typed<nb::iterator, Tensor> iterate_rows(nb::handle tensor) {
 
 void bind_paired_attention() {
   class_of<st::nn::MultiheadAttention>().def(
-      "__call__", [](nb::handle self, const nb::args& args, const nb::kwargs& kwargs) {
+      "__call__",
+      [](nb::handle self, const nb::args& args, const nb::kwargs& kwargs) {
         nb::object out = nb::type<st::nn::Module>().attr("__call__")(self, *args, **kwargs);
         const bool has_values = args.size() >= 3 || kwargs.contains("value");
         if (has_values && nb::isinstance<Tensor>(out)) {
@@ -67,5 +68,7 @@ void bind_paired_attention() {
                          "output and weights: use the result as it is");
         }
         return out;
-      });
+      },
+      nb::sig("def __call__(self, *args: typing.Any, **kwargs: typing.Any) -> Tensor"),
+      "Calls `forward` with `args` and `kwargs`, as any module does.");
 }

@@ -48,33 +48,30 @@ void def_reduction(nb::class_<Tensor>& c, const char* name, Result (*f)(const Te
 }
 
 // `max` and `min`, which in PyTorch also return the positions if they get a `dim`. By NumPy's word
-// `axis=` no caller expects those, so it is a parameter apart from the positional one.
+// `axis=` no caller expects those, so an axis without a keyword has an overload of its own.
 void def_extremum(nb::class_<Tensor>& c, const char* name, Tensor (*f)(const Tensor&, st::Axis),
                   const char* advice, const char* doc) {
-  const std::string signature = st::text("def ", name,
-                                         "(self, axis: int | None = None, *, "
-                                         "dim: int | None = None, keepdim: bool = True) -> Tensor");
-  c.def(
-      name,
-      [name, f, advice](const Tensor& t, nb::handle first, nb::handle axis, nb::handle dim,
-                        bool keepdim) {
-        check_keepdim(name, keepdim);
-        if (!first.is_none() && !axis.is_none()) {
-          raise_type_error("Tensor.", name, "() got multiple values for argument 'axis'");
-        }
-        if (nb::isinstance<Tensor>(first)) {
-          raise_type_error("[", name,
-                           "] axis: got a Tensor, expected None, 0 or 1. To compare two "
-                           "tensors, call ",
-                           name, "imum");
-        }
-        const st::Axis over = axis_in(name, first.is_none() ? axis : first, dim);
-        nb::object out = nb::cast(unlocked([&] { return f(t, over); }));
-        if (over != st::Axis::all && axis.is_none()) mark_as_paired(out, advice);
-        return out;
-      },
-      nb::arg() = nb::none(), nb::kw_only(), "axis"_a = nb::none(), "dim"_a = nb::none(),
-      "keepdim"_a = true, nb::sig(signature.c_str()), doc);
+  const auto reduce = [ name, f, advice ](const Tensor& t, GivenInteger axis, GivenInteger dim,
+                                          bool keepdim) -> Result<"Tensor"> {
+    check_keepdim(name, keepdim);
+    const st::Axis over = axis_in(name, axis, dim);
+    nb::object out = nb::cast(unlocked([&] { return f(t, over); }));
+    if (!dim.is_none()) mark_as_paired(out, advice);
+    return out;
+  };
+  const auto by_position = [name, reduce](const Tensor& t, GivenInteger dim, bool keepdim) {
+    if (nb::isinstance<Tensor>(dim)) {
+      raise_type_error("[", name, "] axis: got a Tensor, expected None, 0 or 1. ",
+                       "To compare two tensors, call ", name, "imum");
+    }
+    return reduce(t, GivenInteger(nb::none()), dim, keepdim);
+  };
+  const std::string signature =
+      st::text("def ", name, "(self, dim: int, /, *, keepdim: bool = True) -> Tensor");
+  c.def(name, by_position, nb::arg(), nb::kw_only(), "keepdim"_a = true, nb::sig(signature.c_str()),
+        doc);
+  c.def(name, reduce, "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(),
+        "keepdim"_a = true, doc);
 }
 
 // The softmax along the rows, or down the columns.

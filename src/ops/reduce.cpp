@@ -3,7 +3,6 @@
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/ops/compare.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
@@ -41,11 +40,14 @@ Tensor extremum(OpId op, const Tensor& x, Axis axis) {
 Tensor shared_extremum(const char* name, OpId op, const Tensor& x, Axis axis) {
   Tensor out = run_reduce(op, x, axis);
   if (!is_recorded({&x})) return out;
-  return record(out, name, {x}, {x, out}, [axis](const BackwardContext& c) {
-    const Mask is_extremal = equal(c.saved[0], c.saved[1]);
-    const Tensor zero = zeros({1, 1}, c.gradient.device());
-    const Tensor ties = run_reduce(OpId::sum, where(is_extremal, zero + 1.0, zero), axis);
-    return Gradients{where(is_extremal, c.gradient.detach() / ties, zero)};
+  return record(out, name, {x}, {x, out}, [op, axis](const BackwardContext& c) {
+    // The slope of maximum(a, b) by a is ½ where they are equal, and 0 where a is smaller.
+    const Shape shape = c.saved[0].shape();
+    const std::size_t smaller = op == OpId::max ? 0 : 1;
+    const Tensor ties =
+        run_new(OpId::maximum_slope, shape, c.gradient.device(),
+                {operand_of(c.saved[smaller], shape), operand_of(c.saved[1 - smaller], shape)});
+    return Gradients{ties / run_reduce(OpId::sum, ties, axis) * c.gradient.detach()};
   });
 }
 

@@ -69,7 +69,8 @@ BY_TYPE = {
     "Communicator": st.dist.current,
 }
 BY_NAME = {"path": "edges.csv", "paths": "edges.csv", "target": "kind"}
-FURTHER = {"fit_table": {"target": "kind", "epochs": 1}}  # what the signature does not require
+# What a function needs although its signature does not require it.
+FURTHER = {"fit_table": {"target": "kind", "epochs": 1}, "load": {"path": "edges.csv"}}
 
 # The objects whose methods are called. Other classes are constructed from BY_TYPE.
 INSTANCES = {
@@ -89,6 +90,7 @@ INSTANCES = {
     ),
     "HierarchyMapping": lambda: st.SemanticIndex(tree()).match(tree()),
     "PathClassifier": classifier,
+    "TableModel": lambda: st.fit_table(ROWS, "kind", epochs=1).model,
 }
 
 # The values of required flags that change nothing.

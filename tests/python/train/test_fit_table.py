@@ -277,3 +277,5 @@ def test_the_class_loads_a_model_and_an_instance_its_weights(fit, root, tmp_path
         assert load(loaded[-1]).missing == []
     for model in loaded:
         assert model.predict(root / PETS).probabilities.tolist() == expected
+    with pytest.raises(TypeError, match="takes a path alone"):
+        st.TableModel.load(path, strict=False)
