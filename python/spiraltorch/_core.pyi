@@ -2653,8 +2653,7 @@ def cumsum(input: spiraltorch.typing.TensorLike, dim: int | None = None, *, axis
         Give one of the two. 0 sums down each column, and 1 or -1 along each row.
     """
 
-@overload
-def gather(input: spiraltorch.typing.TensorLike, dim: int, index: Tensor | spiraltorch.typing.RowNumbers) -> Tensor:
+def gather(input: spiraltorch.typing.TensorLike, dim: int | Tensor | spiraltorch.typing.RowNumbers = ..., index: Tensor | spiraltorch.typing.RowNumbers = ..., *, axis: int = ...) -> Tensor:
     """
     Returns elements of the input along an axis, as in PyTorch.
 
@@ -2665,10 +2664,6 @@ def gather(input: spiraltorch.typing.TensorLike, dim: int, index: Tensor | spira
     index : IndexTensor, or rows of integers
         It has the shape of the result.
     """
-
-@overload
-def gather(input: spiraltorch.typing.TensorLike, index: Tensor | spiraltorch.typing.RowNumbers, *, axis: int) -> Tensor:
-    """The same for `index`, with NumPy's word `axis`."""
 
 def multinomial(input: spiraltorch.typing.TensorLike, num_samples: int = 1, replacement: bool = False, *, seed: int | None = None) -> IndexTensor:
     """
@@ -6622,7 +6617,7 @@ class TableModel(Module):
     def classes(self) -> list[str]:
         """Names of the classes; none where the target is a number."""
 
-    load: Load  # type: ignore[assignment]
+    load: Load
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
