@@ -37,6 +37,20 @@ Tensor extremum(OpId op, const Tensor& x, Axis axis) {
   });
 }
 
+Tensor shared_extremum(const char* name, OpId op, const Tensor& x, Axis axis) {
+  Tensor out = run_reduce(op, x, axis);
+  if (!is_recorded({&x})) return out;
+  return record(out, name, {x}, {x, out}, [op, axis](const BackwardContext& c) {
+    // The slope of maximum(a, b) by a is ½ where they are equal, and 0 where a is smaller.
+    const Shape shape = c.saved[0].shape();
+    const std::size_t smaller = op == OpId::max ? 0 : 1;
+    const Tensor ties =
+        run_new(OpId::maximum_slope, shape, c.gradient.device(),
+                {operand_of(c.saved[smaller], shape), operand_of(c.saved[1 - smaller], shape)});
+    return Gradients{ties / run_reduce(OpId::sum, ties, axis) * c.gradient.detach()};
+  });
+}
+
 Tensor row_softmax(OpId op, OpId gradient_op, const Tensor& x) {
   Tensor out = run_like(op, x);
   if (!is_recorded({&x})) return out;
@@ -80,6 +94,8 @@ Tensor mean(const Tensor& x, Axis axis) {
 
 Tensor max(const Tensor& x, Axis axis) { return extremum(OpId::max, x, axis); }
 Tensor min(const Tensor& x, Axis axis) { return extremum(OpId::min, x, axis); }
+Tensor amax(const Tensor& x, Axis axis) { return shared_extremum("amax", OpId::max, x, axis); }
+Tensor amin(const Tensor& x, Axis axis) { return shared_extremum("amin", OpId::min, x, axis); }
 
 Tensor norm(const Tensor& x, Axis axis) {
   Tensor out = run_reduce(OpId::norm, x, axis);
