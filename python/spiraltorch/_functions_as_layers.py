@@ -35,6 +35,10 @@ def _find_function(owner: object, name: str) -> _Stored:
     return _Stored(operator.attrgetter(name)(found))
 
 
+def _is_pytorch_module(function: object) -> bool:
+    return any(kind.__module__ == "torch.nn.modules.module" for kind in type(function).__mro__)
+
+
 class Lambda(Module):
     """A function of a tensor as a layer. `Sequential` and `Residual` wrap functions in it.
 
@@ -69,7 +73,16 @@ class Lambda(Module):
 
     def forward(self, input: TensorLike) -> Tensor:
         """Returns the function's result for `input`."""
-        return self.function(input if isinstance(input, Tensor) else Tensor(input))
+        try:
+            return self.function(input if isinstance(input, Tensor) else Tensor(input))
+        except TypeError as error:
+            if not _is_pytorch_module(self.function):
+                raise
+            raise TypeError(
+                f"[Lambda] function: got PyTorch's {type(self.function).__name__}, which does not"
+                " take this library's tensors; use a layer of spiraltorch.nn here, or build the"
+                " model with torch.nn and spiraltorch.torch.nn"
+            ) from error
 
     def __repr__(self) -> str:
         return f"Lambda({getattr(self.function, '__name__', self.function)})"

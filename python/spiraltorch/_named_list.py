@@ -11,7 +11,17 @@ def _name_of(item: Any) -> Any:
     return item[0] if isinstance(item, tuple) and item else getattr(item, "name", item)
 
 
-class NamedList(list[Any]):
+class _EqualToList(type):
+    """Makes a class equal to `list`, so that tables of types, as in PyYAML, find it as a list."""
+
+    def __eq__(cls, other: object) -> bool:
+        return other is cls or other is list
+
+    def __hash__(cls) -> int:
+        return hash(list)
+
+
+class NamedList(list[Any], metaclass=_EqualToList):
     """Pairs of a name and a value, or records with a `name`. `in` finds the items and their names.
 
     Its copies and pickles are plain lists, which open without this package.

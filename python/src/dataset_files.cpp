@@ -162,18 +162,33 @@ incomplete last window is left out.
 
 Parameters
 ----------
-tokens : Tensor, array, list, or the path of a .npy file
-    One row or column. Of a file, only the windows are read.
+tokens : Tensor, array, list, or the path of a file
+    One row or column. Of a file, only the windows are read. An array is copied, a
+    `numpy.memmap` too, so give the path of a large file.
 seq_len : int
     The tokens of a window.
 stride : int, optional
     The distance between the starts of windows; `seq_len` by default. Windows that overlap
-    share targets, so validate on other tokens, and not on a `holdout` of the windows.)";
+    share targets, so validate on other tokens, and not on a `holdout` of the windows.
+dtype : str or NumPy type, optional
+    The type of the little-endian integers in a file without a header, such as "uint16".
+    Without it, the file must be a .npy file.)";
+
+// The name of a type that is given by name, as a NumPy type or as a `numpy.dtype`.
+std::string dtype_name(nb::handle dtype) {
+  const bool is_class = PyType_Check(dtype.ptr()) != 0;
+  return nb::str(is_class ? nb::object(dtype.attr("__name__")) : nb::borrow(dtype)).c_str();
+}
 
 PyDataLoader from_tokens(Given<"spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPath"> tokens,
-                         std::int64_t seq_len, std::optional<std::int64_t> stride) {
+                         std::int64_t seq_len, std::optional<std::int64_t> stride,
+                         Given<"object"> dtype) {
   const bool is_path = nb::isinstance<nb::str>(tokens) || nb::isinstance<nb::bytes>(tokens) ||
                        nb::hasattr(tokens, "__fspath__");
+  if (!dtype.is_none()) {
+    if (!is_path) raise_type_error("[from_tokens] dtype: applies only to the path of a file");
+    return {st::dataset::from_raw_tokens(path_of(tokens), dtype_name(dtype), seq_len, stride)};
+  }
   if (is_path) {
     return {st::dataset::from_tokens(path_of(tokens), seq_len, stride)};
   }
@@ -226,7 +241,7 @@ void bind_dataset_files(nb::module_& m) {
       "inputs"_a, "targets"_a,
       "Two .npy files, read on demand; axes after the first are flattened.");
   m.def("from_tokens", from_tokens, "tokens"_a, "seq_len"_a, "stride"_a = nb::none(),
-        kFromTokensDoc);
+        nb::kw_only(), "dtype"_a = nb::none(), kFromTokensDoc);
   m.def("from_text", from_text, "texts"_a, "encoder"_a, "targets"_a = nb::none(),
         "width"_a = nb::none(),
         "Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless "

@@ -22,11 +22,17 @@ namespace {
 
 using io::File;
 constexpr const char* kName = "from_npy";
+constexpr std::string_view kMagic = "\x93NUMPY";
 // Reading over a gap of so many bytes costs about as much as another system call.
 constexpr std::uint64_t kLongestGap = 8192;
 constexpr std::int64_t kBlockBytes = std::int64_t{1} << 25;  // of the rows that are read together
 constexpr std::size_t kCacheLine = 64;
 constexpr std::size_t kTileColumns = 32;
+
+/// The type of the elements of a file without a header, such as "u2".
+struct RawType {
+  std::string_view code;
+};
 
 /// A row of the file, and its position in the result.
 struct WantedRow {
@@ -61,8 +67,10 @@ std::string_view value_of(const File& file, std::string_view header, const char*
 /// truncated file would end the process.
 class Array {
  public:
-  explicit Array(const std::string& path, const char* op = kName) : file_(op, path) {
-    const std::string header = read_header();
+  /// `advice` ends the error for a file of another format.
+  explicit Array(const std::string& path, const char* op = kName, std::string_view advice = "")
+      : file_(op, path) {
+    const std::string header = read_header(advice);
     read_type(value_of(file_, header, "descr"));
     const bool fortran = value_of(file_, header, "fortran_order").substr(0, 4) == "True";
     read_shape(value_of(file_, header, "shape"), fortran);
@@ -71,6 +79,17 @@ class Array {
     if (file_.size() < length) {
       bad(file_, text("got ", file_.size(), " bytes, expected ", length));
     }
+  }
+
+  /// One column without a header, as NumPy's `tofile` writes it.
+  Array(const std::string& path, const char* op, RawType type) : file_(op, path) {
+    read_type(text("'<", type.code, "'"));
+    if (has_npy_header()) bad(file_, "got a .npy file, which names its own type; omit dtype");
+    if (file_.size() % size_ != 0) {
+      bad(file_, text("got ", file_.size(), " bytes, expected a multiple of ", size_,
+                      ", the size of an element; check dtype"));
+    }
+    rows = static_cast<std::int64_t>(file_.size() / size_);
   }
 
   [[nodiscard]] Tensor gather(std::span<const WantedRow> wanted) const {
@@ -186,10 +205,15 @@ class Array {
     return static_cast<std::uint64_t>(place);
   }
 
-  std::string read_header() {
+  [[nodiscard]] bool has_npy_header() const {
+    std::string lead(kMagic.size(), '\0');
+    return file_.read(0, lead.data(), lead.size()) == lead.size() && lead == kMagic;
+  }
+
+  std::string read_header(std::string_view advice) {
     unsigned char lead[12] = {};
     const std::size_t got = file_.read(0, reinterpret_cast<char*>(lead), sizeof lead);
-    if (got < 10 || std::memcmp(lead, "\x93NUMPY", 6) != 0) bad(file_, "got no .npy file");
+    if (got < 10 || !has_npy_header()) bad(file_, text("got no .npy file", advice));
     const int version = lead[6];
     if (version < 1 || version > 3) bad(file_, text("got version ", version, ", expected 1 to 3"));
     std::size_t length = lead[8] + 256U * lead[9];
@@ -300,13 +324,30 @@ class NpySource final : public data::BlockSource {
   Array targets_;
 };
 
-}  // namespace
-
-data::ElementSource data::npy_elements(const char* op, const std::string& path) {
-  const auto array = std::make_shared<Array>(path, op);
+data::ElementSource elements_of(const std::shared_ptr<Array>& array) {
   const Shape shape{array->rows, array->cols};
   array->flatten();
   return {shape, [array](auto positions) { return array->gather(in_file_order(positions)); }};
+}
+
+}  // namespace
+
+data::ElementSource data::npy_elements(const char* op, const std::string& path) {
+  return elements_of(std::make_shared<Array>(
+      path, op, "; for raw integers give their type, such as dtype=\"uint16\""));
+}
+
+data::ElementSource data::raw_integers(const char* op, const std::string& path,
+                                       std::string_view dtype) {
+  for (const int bytes : {1, 2, 4, 8}) {
+    for (const std::string_view kind : {"int", "uint"}) {
+      if (dtype != text(kind, 8 * bytes)) continue;
+      const std::string code = text(kind.substr(0, 1), bytes);
+      return elements_of(std::make_shared<Array>(path, op, RawType{code}));
+    }
+  }
+  fail(Errc::invalid_argument, op,
+       text("dtype: got '", dtype, "', expected an integer type such as 'uint16' or 'int32'"));
 }
 
 DataLoader dataset::from_npy(const std::string& inputs, const std::string& targets) {

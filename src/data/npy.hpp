@@ -5,6 +5,7 @@
 #include <functional>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "spiraltorch/tensor/tensor.hpp"
 
@@ -18,5 +19,8 @@ struct ElementSource {
 };
 
 [[nodiscard]] ElementSource npy_elements(const char* op, const std::string& path);
+/// The same for a file of little-endian integers without a header. `dtype` is NumPy's name.
+[[nodiscard]] ElementSource raw_integers(const char* op, const std::string& path,
+                                         std::string_view dtype);
 
 }  // namespace spiraltorch::data

@@ -24,5 +24,11 @@ namespace spiraltorch::dataset {
 /// The same over a .npy file of one row or column, of which only the windows are read.
 [[nodiscard]] SPIRALTORCH_API DataLoader from_tokens(const std::string& path, std::int64_t seq_len,
                                                      std::optional<std::int64_t> stride = {});
+/// The same over a file of little-endian integers without a header, as NumPy's `tofile` writes it.
+/// `dtype` is NumPy's name of their type, such as "uint16".
+[[nodiscard]] SPIRALTORCH_API DataLoader from_raw_tokens(const std::string& path,
+                                                         const std::string& dtype,
+                                                         std::int64_t seq_len,
+                                                         std::optional<std::int64_t> stride = {});
 
 }  // namespace spiraltorch::dataset

@@ -143,3 +143,9 @@ def test_an_object_of_pytorch_in_a_native_call_is_named(call, named):
 
 def test_a_constant_of_pytorch_is_an_array_to_a_native_layer():
     assert st.nn.Relu()(torch.tensor([[-1.0, 2.0]])).tolist() == [[0, 2]]
+
+
+def test_a_layer_of_pytorch_in_a_native_model_is_named():
+    model = st.nn.Sequential(torch.nn.Linear(2, 2))
+    with pytest.raises(TypeError, match=r"got PyTorch's Linear, .* use a layer of spiraltorch.nn"):
+        model(st.Tensor(1, 2))

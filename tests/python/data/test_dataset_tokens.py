@@ -38,6 +38,29 @@ def test_windows_and_their_targets(tmp_path, source, seq_len, stride):
         assert found == expected
 
 
+@pytest.mark.parametrize("dtype", ["uint16", np.uint16, np.dtype("int32"), "int64", np.uint32])
+def test_a_file_without_a_header_is_read_with_its_type(tmp_path, dtype):
+    TOKENS.astype(dtype).tofile(tmp_path / "train.bin")
+    ((x, y),) = from_tokens(tmp_path / "train.bin", 100, dtype=dtype)
+    assert x.tolist() == [TOKENS[:-1].tolist()] and y.tolist() == [TOKENS[1:].tolist()]
+
+
+def test_a_type_that_does_not_fit_the_source_is_refused(tmp_path):
+    raw = tmp_path / "train.bin"
+    TOKENS.astype("uint16").tofile(raw)
+    for tokens, dtype, message in [
+        (raw, None, 'got no .npy file; .* dtype="uint16"'),
+        (raw, "int32", "202 bytes, expected a multiple of 4"),
+        (raw, "float16", "expected an integer type"),
+        (raw, np.dtype(">u2"), "expected an integer type"),
+        (saved(TOKENS, tmp_path), "int64", "omit dtype"),
+    ]:
+        with pytest.raises(ValueError, match=message):
+            from_tokens(tokens, 10, dtype=dtype)
+    with pytest.raises(TypeError, match="only to the path of a file"):
+        from_tokens(TOKENS, 10, dtype="uint16")
+
+
 def test_training_resumes_within_an_epoch(tmp_path):
     class Saves:
         def on_batch_end(self, state):

@@ -15,6 +15,7 @@ import re
 import types
 
 import pytest
+import yaml
 
 import spiraltorch as st
 from spiraltorch import _core as core
@@ -142,6 +143,7 @@ def test_such_a_list_remains_a_list(objects):
     assert isinstance(found, list) and found == plain and repr(found) == repr(plain)
     assert json.dumps(found) == json.dumps(plain) and copy.deepcopy(found) == plain
     assert b"spiraltorch" not in pickle.dumps(found) and pickle.loads(pickle.dumps(found)) == plain
+    assert yaml.safe_dump(found) == yaml.safe_dump(plain)
     assert plain[0][0] in found[:1] and plain[1][0] not in found[:1]
     assert None not in found and (plain[0][0], -1.0) not in found
 
