@@ -5,9 +5,11 @@
 #include <numeric>
 
 #include "ops/launch.hpp"
+#include "ops/range.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch::detail {
@@ -27,10 +29,37 @@ void check_room(std::int64_t sequences, std::int64_t capacity) {
           kOwnName, "the cache would have room for 2^31 tokens or more: divide the batch");
 }
 
+// A handle of the same elements with another number of rows.
+Tensor with_rows(std::int64_t rows, const Tensor& x) {
+  Tensor out = x.detach();
+  out.impl()->shape = {rows, x.size() / rows};
+  return out;
+}
+
+// Copies the unused room too, so that the number of launches does not grow with the batch.
+Tensor copied_on_gpu(const Tensor& kv, std::int64_t count, std::span<const std::int64_t> sequences,
+                     std::int64_t capacity) {
+  const std::int64_t chosen = std::ssize(sequences);
+  Tensor rows = with_rows(count, kv);
+  std::vector<std::int64_t> all(static_cast<std::size_t>(count));
+  std::iota(all.begin(), all.end(), 0);
+  if (!std::ranges::equal(sequences, all)) {
+    rows = ops::index_select(
+        rows, IndexTensor::from_values(chosen, 1, {sequences.begin(), sequences.end()},
+                                       ElementType::i32, kv.device()));
+  }
+  const Tensor out = Tensor::empty(chosen * capacity, kv.cols(), kv.device());
+  ops::put(rows, with_rows(chosen, out), {0, 1, chosen}, {0, 1, rows.cols()});
+  return out;
+}
+
 // Returns the tokens of some sequences of a layer, with room for `capacity` of each. `lengths` are
 // those of all its sequences.
 Tensor copied_tokens(const Tensor& kv, const std::vector<std::int64_t>& lengths,
                      std::span<const std::int64_t> sequences, std::int64_t capacity) {
+  if (!kv.device().is_cpu()) {
+    return copied_on_gpu(kv, std::ssize(lengths), sequences, capacity);
+  }
   const Tensor out = Tensor::empty(std::ssize(sequences) * capacity, kv.cols(), kv.device());
   const auto bytes = [&](std::int64_t rows) {
     return static_cast<std::size_t>(rows * kv.cols()) * sizeof(float);

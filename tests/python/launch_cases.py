@@ -130,9 +130,9 @@ add("SparseMatrix.normalize", lambda a, v: a.with_values(v).normalize("symmetric
 add("SparseMatrix.transpose", lambda a, v: a.with_values(v).transpose().values(), "Av")
 
 LAYERS = {
-    "": "Gelu Relu Sigmoid Softmax Tanh LearnableBall LearnableLorentz Dropout",
-    "n": "LayerNorm PoincareBatchNorm",
-    "nn": "Linear PoincareLinear PoincareFC PoincareMLR",
+    "": "Gelu Relu SiLU Sigmoid Softmax Tanh LearnableBall LearnableLorentz Dropout",
+    "n": "LayerNorm RMSNorm PoincareBatchNorm",
+    "nn": "Linear GatedFeedForward PoincareLinear PoincareFC PoincareMLR",
     "pp": "LorentzLinear LorentzMLR",
     "n2": "MultiheadAttention TransformerBlock",
 }
@@ -157,6 +157,7 @@ for name in ("Embedding", "PoincareEmbedding"):
     add_layer(name, "i", 3, DIM)
 for name in ("LearnedPositions", "SinusoidalPositions"):
     add_layer(name, "x", 512, DIM)
+add_layer("RotaryPositions", "x", 2)
 for name in ("MeanPooling", "FirstTokenPooling", "LastTokenPooling"):
     add_layer(name, "x")
 add_layer("ZSpaceProjector", "x", st.OpenTopos(-1.0), st.LanguageWaveEncoder(-1.0, 0.5))
@@ -180,7 +181,14 @@ def decoding(rows):
     return functools.partial(model, tensor(rows), 1, cache=cache)
 
 
+def selecting(rows):
+    step = decoding(rows)
+    cache = step.keywords["cache"]
+    return lambda: (step(), cache.select(range(rows)[::-1]), cache.copy())[0]
+
+
 CASES["nn.KVCache"] = decoding
+CASES["nn.KVCache.select"] = selecting
 CASES["nn.TiedLinear"] = lambda rows: functools.partial(
     nn.TiedLinear(nn.Embedding(3, DIM)), tensor(rows)
 )

@@ -16,6 +16,9 @@ from spiraltorch import (
     TensorBiome,
 )
 
+# One seed of the traces lies outside the ball.
+pytestmark = pytest.mark.filterwarnings("ignore:.resonate. the input lies outside the ball")
+
 
 def number(value):
     return float(value) if isinstance(value, str) else value

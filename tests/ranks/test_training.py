@@ -46,6 +46,7 @@ def with_a_class_that_does_not_count():  # most batches hold no other, but smoot
 
 
 def with_tapes():
+    st.manual_seed(1)
     net, _ = plain(nn.PoincareLinear(8, 8))
     session = st.SpiralSession(device="cpu")
     session.prepare_module(net)

@@ -152,6 +152,11 @@ def includes(got: object, expected: object) -> bool:
     return got == expected
 
 
+def trains_on_no_worse(got: object, expected: list) -> bool:
+    """Later releases bound the default step otherwise, so the next epoch's loss may be a little lower."""
+    return isinstance(got, list) and got[0] == expected[0] and 0.99 * expected[1] <= got[1] <= expected[1] + 1e-4
+
+
 def check() -> int:
     lacking = tuple(name for name in ("torch", "jax", "sklearn") if importlib.util.find_spec(name) is None)
     answers = {name: value for name, value in json.loads(ANSWERS.read_text()).items() if not name.startswith(lacking)}
@@ -161,7 +166,8 @@ def check() -> int:
             got = answer(FILES / name)
         except Exception as error:
             got = repr(error)
-        if not includes(got, expected):
+        agrees = trains_on_no_worse if name.startswith("checkpoint") else includes
+        if not agrees(got, expected):
             failures += 1
             print(f"{name}: got {got}, expected {expected}")
     print(f"{len(answers)} files of 0.5.0: {failures} failures")

@@ -316,6 +316,7 @@ LAYERS = {
     "TransformerBlock": lambda: st.nn.TransformerBlock(2, 1),
     "LearnedPositions": lambda: st.nn.LearnedPositions(3, 2),
     "SinusoidalPositions": lambda: st.nn.SinusoidalPositions(3, 2),
+    "RotaryPositions": lambda: st.nn.RotaryPositions(2),
     "MeanPooling": st.nn.MeanPooling,
     "FirstTokenPooling": st.nn.FirstTokenPooling,
     "LastTokenPooling": st.nn.LastTokenPooling,
@@ -345,6 +346,7 @@ CASES["multinomial"] = Case(lambda: st, {"input": P}, {"num_samples": 2, "seed":
 CASES["sample_logits"] = Case(lambda: st, {"logits": X}, {"seed": 0})
 CASES["save_safetensors"] = Case(lambda: st, {"tensors": {"x": X}}, {"path": Path})
 CASES["from_tokens"] = Case(lambda: st.dataset, {"tokens": [[3, 1, 2, 0]]}, {"seq_len": 2})
+CASES["positions"] = Case(lambda: st.nn, {"tokens": X})
 CASES["attention"] = Case(lambda: st, {"q": X, "k": Y, "v": X})
 CASES["Canvas.__init__"] = Case(
     lambda: st, {"points": X, "spiral": Y}, {"curvature": -1.0}, lambda canvas: canvas.svg()

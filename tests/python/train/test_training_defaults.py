@@ -71,6 +71,10 @@ MODELS = {
     "TransformerBlock": lambda: of_tokens(
         nn.LearnedPositions(2, DIM), nn.TransformerBlock(DIM, 2), nn.MeanPooling()
     ),
+    "RotaryPositions": lambda: of_tokens(nn.RotaryPositions(DIM), attention(), nn.MeanPooling()),
+    "GatedFeedForward": lambda: flat(
+        nn.Residual(nn.Sequential(nn.RMSNorm(DIM), nn.GatedFeedForward(DIM, DIM), nn.SiLU()))
+    ),
     "TiedLinear": lambda: of_tokens(
         attention(),  # lets the last token see the first half of the row
         nn.LastTokenPooling(),
