@@ -69,6 +69,10 @@ def in_ball(dim: int, outputs: int, *layers: nn.Module) -> list[nn.Module]:
     return [ball(dim**-0.5), *layers, nn.PoincareMLR(HIDDEN if layers else dim, outputs)]
 
 
+def through_ball(dim: int) -> list[nn.Module]:
+    return [ball(dim**-0.5), nn.PoincareLinear(dim, HIDDEN), ball(inverse=True)]
+
+
 MODELS: dict[str, Callable[[int, int], list[nn.Module]]] = {
     "PoincareMLR": in_ball,
     "MLP, PoincareMLR": lambda d, k: [*body(d), ball(), nn.PoincareMLR(HIDDEN, k)],
@@ -88,12 +92,8 @@ MODELS: dict[str, Callable[[int, int], list[nn.Module]]] = {
     "HyperbolicGraphAttention": lambda d, k: in_ball(
         d, k, OnLoops(nn.HyperbolicGraphAttention(d, HIDDEN))
     ),
-    "PoincareLinear, Linear": lambda d, k: [
-        ball(d**-0.5),
-        nn.PoincareLinear(d, HIDDEN),
-        ball(inverse=True),
-        nn.Linear(HIDDEN, k),
-    ],
+    "PoincareLinear, Linear": lambda d, k: [*through_ball(d), nn.Linear(HIDDEN, k)],
+    "PoincareLinear, MLP": lambda d, k: [*through_ball(d), *body(HIDDEN), nn.Linear(HIDDEN, k)],
 }
 
 
@@ -166,9 +166,9 @@ def compare(table: str, x: Array, y: Array) -> None:
 
 
 def compare_scales(table: str, x: Array, y: Array) -> None:
-    """Prints the means of the models with a hyperbolic head, and of the last, which has none."""
+    """Prints the means of the models with a hyperbolic head, and of the last two."""
     found = [scores(x, y * scale, 1, "trainer") for scale in (1, 1000)]
-    cells = [f"{part.mean():.2f}" for each in found for part in (each[:-1], each[-1])]
+    cells = [f"{part.mean():.2f}" for each in found for part in (each[:-2], each[-2:])]
     print(f"| {table} | {' | '.join(cells)} | {np.isinf(found).sum()} |", flush=True)
 
 

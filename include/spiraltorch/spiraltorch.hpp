@@ -83,6 +83,7 @@
 #include "spiraltorch/tensor/complex_tensor.hpp"
 #include "spiraltorch/tensor/exchange.hpp"
 #include "spiraltorch/tensor/files.hpp"
+#include "spiraltorch/tensor/gradient_path.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/tensor/mask.hpp"
 #include "spiraltorch/tensor/recording.hpp"

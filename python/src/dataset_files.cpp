@@ -240,8 +240,8 @@ void bind_dataset_files(nb::module_& m) {
       },
       "inputs"_a, "targets"_a,
       "Two .npy files, read on demand; axes after the first are flattened.");
-  m.def("from_tokens", from_tokens, "tokens"_a, "seq_len"_a, "stride"_a = nb::none(),
-        nb::kw_only(), "dtype"_a = nb::none(), kFromTokensDoc);
+  m.def("from_tokens", from_tokens, "tokens"_a, "seq_len"_a, "stride"_a = nb::none(), nb::kw_only(),
+        "dtype"_a = nb::none(), kFromTokensDoc);
   m.def("from_text", from_text, "texts"_a, "encoder"_a, "targets"_a = nb::none(),
         "width"_a = nb::none(),
         "Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless "

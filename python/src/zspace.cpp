@@ -219,21 +219,27 @@ void bind_ngram_encoder(nb::module_& m) {
       });
 }
 
-// Curvature, rim (1 on the hyperboloid), base rate, rate, guard, gradient, whether that is steep,
-// and the stages of each target.
-using TapeState = std::tuple<double, double, double, double, st::OpenTopos, st::Tensor, bool,
+// Curvature, rim (1 on the hyperboloid), base rate, rate, guard, gradient, the three flags of its
+// path, and the stages of each target.
+using PathFlags = std::tuple<bool, bool, bool>;
+using TapeState = std::tuple<double, double, double, double, st::OpenTopos, st::Tensor, PathFlags,
                              std::vector<std::vector<st::Tensor>>>;
 
 TapeState tape_state(const st::Hypergrad& given) {
   const st::Hypergrad tape = given;  // whose gradient of few rows stays one
-  return {tape.curvature(), st::rim_of(tape.manifold()),
-          tape.base_rate(), tape.learning_rate(),
-          tape.topos(),     tape.buffer().to(st::DeviceId{}).clone(),
-          tape.is_steep(),  tape.targets()};
+  const st::GradientPath path = tape.gradient_path();
+  return {tape.curvature(),
+          st::rim_of(tape.manifold()),
+          tape.base_rate(),
+          tape.learning_rate(),
+          tape.topos(),
+          tape.buffer().to(st::DeviceId{}).clone(),
+          PathFlags{path.has_hyperbolic_layer, path.is_steep, path.is_hidden},
+          tape.targets()};
 }
 
 void set_tape_state(st::Hypergrad& self, const TapeState& state) {
-  const auto& [curvature, rim, base_rate, rate, topos, gradient, is_steep, targets] = state;
+  const auto& [curvature, rim, base_rate, rate, topos, gradient, path, targets] = state;
   const auto [rows, cols] = gradient.shape();
   st::Hypergrad tape = curvature == 0.0 ? st::Hypergrad::euclidean(1.0, rows, cols, topos)
                                         : st::Hypergrad(curvature, 1.0, rows, cols, topos);
@@ -247,9 +253,7 @@ void set_tape_state(st::Hypergrad& self, const TapeState& state) {
   if (gradient.abs().max().item() != 0) {
     tape.accumulate_wave(gradient);
   }
-  if (is_steep) {
-    tape.mark_steep();
-  }
+  tape.set_gradient_path({std::get<0>(path), std::get<1>(path), std::get<2>(path)});
   for (const std::vector<st::Tensor>& densities : targets) {
     std::vector<st::BarycenterIntermediate> stages(densities.size());
     for (std::size_t i = 0; i < stages.size(); ++i) {

@@ -1,5 +1,6 @@
 #include "nn/curvatures.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,8 @@
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/graph.hpp"
 #include "spiraltorch/nn/hyperbolic.hpp"
+#include "spiraltorch/nn/learnable_ball.hpp"
+#include "spiraltorch/nn/learnable_lorentz.hpp"
 #include "spiraltorch/nn/lorentz.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/nn/poincare_fc.hpp"
@@ -71,6 +74,23 @@ LayerSpaces spaces_of(const Module& layer) {
   return {.output = space_if<PoincareEmbedding>(layer)};
 }
 
+// A trained curvature counts with its present value.
+std::optional<FixedSpace> output_space(const Module& layer) {
+  if (const auto* ball = find_type<const LearnableBall>(&layer)) {
+    return FixedSpace{ball->frozen().curvature()};
+  }
+  if (const auto* hyperboloid = find_type<const LearnableLorentz>(&layer)) {
+    return FixedSpace{hyperboloid->frozen().curvature(), true};
+  }
+  return spaces_of(layer).output;
+}
+
+std::optional<FixedSpace> input_space(const Module& layer) {
+  const auto* graph = find_type<const HyperbolicGraphLayer>(&layer);
+  return graph != nullptr && graph->options().euclidean_input ? std::nullopt
+                                                              : spaces_of(layer).input;
+}
+
 // The layer that gets a chain's input, or that makes its output.
 const Module& layer_at_end(const Module& module, bool is_output) {
   if (const auto* packed = find_type<const Packed>(&module)) {
@@ -105,6 +125,17 @@ void check_against_session(const Module& layer, std::string_view path, double of
 
 }  // namespace
 
+bool has_frozen_hyperbolic_layer(const Module& module) {
+  return std::ranges::any_of(module.named_descendants(), [](const auto& named) {
+    const Module& layer = *named.second;
+    const std::vector<Parameter> own = layer.parameters();
+    const bool takes_points =
+        spaces_of(layer).input || find_type<const HyperbolicGraphLayer>(&layer) != nullptr;
+    return takes_points && !own.empty() &&
+           std::ranges::none_of(own, [](const Parameter& p) { return p.requires_grad(); });
+  });
+}
+
 void warn_of_other_curvatures(const Module& module, double of_session) {
   check_against_session(module, "", of_session);
   for (const auto& [path, layer] : module.named_descendants()) {
@@ -115,7 +146,7 @@ void warn_of_other_curvatures(const Module& module, double of_session) {
 void warn_of_other_space(const Module& first, const Module& second, std::size_t position) {
   const Module& source = layer_at_end(first, true);
   const Module& target = layer_at_end(second, false);
-  const auto given = spaces_of(source).output, taken = spaces_of(target).input;
+  const auto given = output_space(source), taken = input_space(target);
   if (!given || !taken) {
     return;
   }

@@ -1,4 +1,4 @@
-// Warnings about layers whose fixed curvatures disagree.
+// The spaces of hyperbolic layers, and warnings about layers whose curvatures disagree.
 #pragma once
 
 #include <cstddef>
@@ -6,6 +6,9 @@
 #include "spiraltorch/nn/module.hpp"
 
 namespace spiraltorch::nn {
+
+/// Whether `module` contains a hyperbolic layer none of whose parameters is trained.
+[[nodiscard]] bool has_frozen_hyperbolic_layer(const Module& module);
 
 /// Warns of each layer in `module` whose fixed curvature is not the session's.
 void warn_of_other_curvatures(const Module& module, double of_session);

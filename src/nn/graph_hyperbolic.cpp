@@ -9,7 +9,7 @@
 #include "spiraltorch/geometry/layers.hpp"
 #include "spiraltorch/nn/graph.hpp"
 #include "spiraltorch/nn/regularise.hpp"
-#include "tensor/steep_gradients.hpp"
+#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {

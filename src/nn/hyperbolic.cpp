@@ -16,7 +16,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
-#include "tensor/steep_gradients.hpp"
+#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {

@@ -8,7 +8,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/linear.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
-#include "tensor/steep_gradients.hpp"
+#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {

@@ -10,7 +10,7 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
-#include "tensor/steep_gradients.hpp"
+#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 
@@ -109,16 +109,20 @@ Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
   const Tensor output = forward(leaf);
   check_same_shape("backward", "grad_output", grad_output.shape(), output.shape());
 
-  // In a chain of such calls, the tapes learn of a hyperbolic layer as they would in one pass.
+  // In a chain of such calls, the tapes learn of the later layers as they would in one pass.
   const std::uint64_t steep_results = detail::steep_results();
+  GradientPath path = grad_output.impl()->path;
   if (output.requires_grad()) {
-    const bool is_steep = grad_output.impl()->is_steep_gradient;
-    (is_steep ? detail::marked_steep(output) : output).backward(grad_output.detach());
+    detail::marked(output, path).backward(grad_output.detach());
   }
+  const bool is_steep = detail::steep_results() != steep_results;
+  const auto is_matrix = [](const Parameter& p) { return p.requires_grad() && p.rows() > 1; };
+  path |= {is_steep, is_steep, std::ranges::any_of(parameters(), is_matrix)};
+
   const auto gradient = leaf.grad();
   Tensor out =
       gradient ? *gradient : Tensor(input.rows(), input.cols(), {.device = input.device()});
-  out.impl()->is_steep_gradient = detail::steep_results() != steep_results;
+  out.impl()->path = path;
   return out;
 }
 

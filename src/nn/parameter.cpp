@@ -22,14 +22,13 @@ class State final : public detail::GradientSink {
   // The tape's checks run on a copy, whose buffer is its own.
   [[nodiscard]] Check begin() const override {
     return [target = tape, next = std::make_shared<Hypergrad>(*tape)](const auto& contribution) {
+      GradientPath path = detail::TapeRows::pending_path(*next);
+      next->set_gradient_path(path |= contribution.path);
       if (contribution.dense) {
         next->accumulate_wave(*contribution.dense);
       }
       if (!contribution.rows.empty()) {
         detail::TapeRows::accumulate(*next, contribution.rows);
-      }
-      if (contribution.is_steep) {
-        next->mark_steep();
       }
       return [target, next] { *target = *next; };
     };

@@ -14,9 +14,9 @@
 #include "spiraltorch/tensor/joint_backward.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/early_gradients.hpp"
+#include "tensor/gradient_marks.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "tensor/saved_foreign_memory.hpp"
-#include "tensor/steep_gradients.hpp"
 
 namespace spiraltorch {
 
@@ -87,7 +87,7 @@ struct GraphNode : NonCopyable {
   std::vector<SavedForeignMemory> foreign_memory;  // of those saved that others may write
   std::optional<Tensor> as_recorded;     // the result, where others may write its memory unseen
   std::atomic<bool> overwritten{false};  // the result, through another handle of its memory
-  bool is_steep = false;                 // see `marked_steep`
+  GradientPath mark;                     // see `marked`
   static constexpr int kFreed = 1;
   static constexpr int kReader = 2;
   std::atomic<int> state{0};
@@ -169,6 +169,11 @@ void check_gradient(const GraphNode& node, const std::vector<std::optional<Tenso
        text(what, ": got device ", to_text(part->device()), ", expected ", to_text(edge.device)));
 }
 
+// A parameter of one row is a bias or a scale.
+bool leads_to_weight_matrix(const GraphEdge& edge) {
+  return edge.leaf != nullptr && edge.leaf->sink != nullptr && edge.shape.rows > 1;
+}
+
 // Gradients found by one backward pass, added to the leaves only when all of it succeeded.
 class Pass : NonCopyable {
  public:
@@ -176,7 +181,8 @@ class Pass : NonCopyable {
     try {
       find_order(root);
       at_node_.resize(order_.size());
-      is_steep_.resize(order_.size());
+      paths_.resize(order_.size());
+      find_nodes_behind_hyperbolic_layers();
       at_node_[numbers_.of(root)] = std::move(gradient);
     } catch (...) {
       leave(false);
@@ -213,7 +219,7 @@ class Pass : NonCopyable {
         if (--readers[edge.leaf.get()] > 0 || !is_taken(edge.leaf)) continue;
         detail::FoundGradient& found = at_leaf(edge.leaf);
         if (const auto dense = std::exchange(found.dense, std::nullopt)) {
-          taker.take(Tensor(edge.leaf), *dense, found.is_steep);
+          taker.take(Tensor(edge.leaf), *dense, found.path);
         }
       }
     }
@@ -275,7 +281,7 @@ class Pass : NonCopyable {
     std::optional<Tensor>& found = at_node_[numbers_.of(&node)];
     if (!found) return;
     const Tensor gradient = *std::exchange(found, std::nullopt);
-    pass_steepness_on(node, needed);
+    pass_path_on(node, needed);
     std::optional<detail::RowGradient> rows;
     const GraphEdge& first = node.edges.front();
     if (node.position) {
@@ -312,15 +318,34 @@ class Pass : NonCopyable {
     detail::add_to_leaves(leaves_);
   }
 
-  void pass_steepness_on(const GraphNode& node, const std::vector<bool>& needed) {
-    steep_result_count += node.is_steep ? 1 : 0;
-    if (!node.is_steep && !is_steep_[numbers_.of(&node)]) return;
+  void find_nodes_behind_hyperbolic_layers() {
+    is_behind_hyperbolic_.resize(order_.size());
+    const auto is_steep = [](const GraphNode* node) { return node->mark.is_steep; };
+    const auto is_behind = [this](const GraphEdge& edge) {
+      return edge.node != nullptr && is_behind_hyperbolic_[numbers_.of(edge.node.get())];
+    };
+    for (auto node = std::find_if(order_.rbegin(), order_.rend(), is_steep); node != order_.rend();
+         ++node) {
+      is_behind_hyperbolic_[numbers_.of(*node)] =
+          is_steep(*node) || std::ranges::any_of((*node)->edges, is_behind);
+    }
+  }
+
+  void pass_path_on(const GraphNode& node, const std::vector<bool>& needed) {
+    steep_result_count += node.mark.is_steep ? 1 : 0;
+    const std::size_t number = numbers_.of(&node);
+    GradientPath to_leaves = paths_[number];
+    to_leaves |= node.mark;
+    GradientPath to_nodes = to_leaves;
+    to_nodes.is_hidden |= std::ranges::any_of(node.edges, leads_to_weight_matrix);
+    to_leaves.has_hyperbolic_layer |= is_behind_hyperbolic_[number];
+
     for (std::size_t i = 0; i < node.edges.size(); ++i) {
       const GraphEdge& edge = node.edges[i];
       if (edge.node != nullptr) {
-        is_steep_[numbers_.of(edge.node.get())] = true;
+        paths_[numbers_.of(edge.node.get())] |= to_nodes;
       } else if (edge.leaf != nullptr && needed[i]) {
-        at_leaf(edge.leaf).is_steep = true;
+        at_leaf(edge.leaf).path |= to_leaves;
       }
     }
   }
@@ -350,7 +375,8 @@ class Pass : NonCopyable {
   bool frees_ = false;
   Numbers numbers_;
   std::vector<std::optional<Tensor>> at_node_;
-  std::vector<bool> is_steep_;  // whether a node's gradient came through a marked one
+  std::vector<GradientPath> paths_;  // of each node's gradient
+  std::vector<bool> is_behind_hyperbolic_;  // whether a node was computed from such a layer's result
   std::map<const GraphNode*, std::vector<std::optional<Tensor>>> at_results_;  // by joint node
   Numbers leaf_numbers_;
   std::vector<detail::FoundGradient> leaves_;
@@ -446,11 +472,15 @@ void detail::add_outside_writer(const Tensor& x) {
   if (!result->node->as_recorded) remember(Tensor(result));
 }
 
-Tensor detail::marked_steep(Tensor result) {
+Tensor detail::marked(Tensor result, GradientPath path) {
   if (result.impl()->node != nullptr) {
-    result.impl()->node->is_steep = true;
+    result.impl()->node->mark |= path;
   }
   return result;
+}
+
+Tensor detail::marked_steep(Tensor result) {
+  return marked(std::move(result), {.has_hyperbolic_layer = true, .is_steep = true});
 }
 
 std::uint64_t detail::steep_results() noexcept { return steep_result_count; }
@@ -644,7 +674,7 @@ void detail::backward_by_leaf(const Tensor& result, const Tensor& gradient,
   check_unwritten("backward", result);
   const NoGrad guard;
   if (result.is_leaf()) {
-    return taker.wants(result) ? taker.take(result, gradient, false) : result.backward(gradient);
+    return taker.wants(result) ? taker.take(result, gradient, {}) : result.backward(gradient);
   }
   Pass pass(result.impl()->node.get(), gradient.detach());
   pass.run(taker);

@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "spiraltorch/tensor/gradient_path.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::detail {
@@ -11,7 +12,7 @@ namespace spiraltorch::detail {
 /// Who takes the gradients of some leaves, which are then not accumulated in these.
 struct GradientTaker {
   std::function<bool(const Tensor& leaf)> wants;
-  std::function<void(const Tensor& leaf, const Tensor& gradient, bool is_steep)> take;
+  std::function<void(const Tensor& leaf, const Tensor& gradient, GradientPath path)> take;
 };
 
 /// `result.backward(gradient)`, which hands over each wanted gradient, as a dense one, as soon as

@@ -40,7 +40,7 @@ struct FoundGradient {
   std::shared_ptr<TensorImpl> leaf;
   std::optional<Tensor> dense;
   std::vector<RowGradient> rows;
-  bool is_steep = false;  ///< whether some of it came through a hyperbolic layer
+  GradientPath path{};
 };
 
 /// Accumulates the gradients in all leaves, or in none if it throws.

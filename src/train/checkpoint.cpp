@@ -119,7 +119,7 @@ struct Changes {
   std::vector<std::pair<std::shared_ptr<Hypergrad>, Tensor>> tapes{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, std::vector<BarycenterIntermediate>>> targets{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, double>> rates{};
-  std::vector<std::shared_ptr<Hypergrad>> steep_tapes{};
+  std::vector<std::pair<std::shared_ptr<Hypergrad>, GradientPath>> paths{};
   std::optional<optim::OptimizerState> optimizer{};
   nn::StateDict best{};
 };
@@ -144,9 +144,10 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
   changes.rates.emplace_back(parameter.tape(), rate->second);
   changes.tapes.emplace_back(parameter.tape(),
                              reader.take("tape/" + name, parameter.shape()).to(parameter.device()));
-  if (reader.try_take("steep/" + name)) {
-    changes.steep_tapes.push_back(parameter.tape());
-  }
+  const Tensor path =
+      reader.has("path/" + name) ? reader.take("path/" + name, {1, 3}) : Tensor(1, 3);
+  changes.paths.emplace_back(
+      parameter.tape(), GradientPath{path.at(0, 0) != 0, path.at(0, 1) != 0, path.at(0, 2) != 0});
   for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
     auto& stages = changes.targets.emplace_back(parameter.tape(), 0).second;
     while (reader.has(target_name(i, stages.size(), name))) {
@@ -228,7 +229,7 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
     tape->reset();
     if (buffer.squared_l2_norm() > 0) tape->accumulate_wave(buffer);
   }
-  for (const auto& tape : changes.steep_tapes) tape->mark_steep();
+  for (const auto& [tape, path] : changes.paths) tape->set_gradient_path(path);
   for (const auto& [tape, stages] : changes.targets) tape->accumulate_barycenter_path(stages);
   // Rates are those in force, which may have been set since the schedule's last step.
   if (facts.scheduler && changes.optimizer) {
@@ -292,8 +293,12 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
     file.tensors.emplace_back("model/" + name, parameter);
     if (parameter.tape() == nullptr) continue;
     file.tensors.emplace_back("tape/" + name, detail::TapeRows::whole(*parameter.tape()));
-    if (parameter.tape()->is_steep()) {
-      file.tensors.emplace_back("steep/" + name, Tensor::ones(1, 1));
+    const GradientPath way = detail::TapeRows::pending_path(*parameter.tape());
+    if (way.has_hyperbolic_layer || way.is_hidden) {
+      const auto number = [](bool flag) { return flag ? 1.0F : 0.0F; };
+      const std::vector flags{number(way.has_hyperbolic_layer), number(way.is_steep),
+                              number(way.is_hidden)};
+      file.tensors.emplace_back("path/" + name, Tensor(1, 3, flags));
     }
     const auto& targets = parameter.tape()->targets();
     for (std::size_t i = 0; i < targets.size(); ++i) {

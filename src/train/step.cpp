@@ -10,7 +10,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/clip.hpp"
 #include "spiraltorch/tensor/recording.hpp"
-#include "tensor/steep_gradients.hpp"
+#include "tensor/gradient_marks.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"

@@ -273,7 +273,8 @@ bool ModuleTrainer::State::run_epoch(const nn::ModulePtr& trained, const nn::Los
   bool whole = false;
   const InterruptScope interruptible(interrupt_check);
   group->together(hooks.op, train::settings_of(schedule), [&] {
-    train::Replica replica(*group, *this, *trained, &loss);
+    train::Replica replica(*group, *this, *trained);
+    replica.synchronise(&loss);
     whole = run_batches(trained, loss, source, schedule, hooks, &replica);
     replica.end_epoch();
   });
@@ -400,7 +401,13 @@ train::StepResult ModuleTrainer::State::apply_with_ranks(distributed::Group& gro
   train::StepResult out;
   const InterruptScope interruptible(interrupt_check);
   group.together("apply_step", "", [&] {
-    train::Replica replica(group, *this, *module, nullptr);
+    // A comparison reads all parameters, which can cost much more than the step.
+    constexpr std::int64_t kStepsBetweenComparisons = 1000;
+    train::Replica replica(group, *this, *module);
+    const bool follows_own_step = std::exchange(ranks.next_own_step, -1) == step;
+    if (group.agree("apply_step", !follows_own_step || step % kStepsBetweenComparisons == 0)) {
+      replica.synchronise(nullptr);
+    }
     replica.begin_step(true);
     const auto same_share = [] { return train::Forward{.divisor = 1.0}; };
     out = replica.step(same_share, nullptr, [&](train::StepResult& result) {
@@ -408,6 +415,7 @@ train::StepResult ModuleTrainer::State::apply_with_ranks(distributed::Group& gro
       update.apply(result);
     });
   });
+  ranks.next_own_step = step + 1;
   return out;
 }
 
@@ -418,11 +426,13 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
   const train::Flag running = state_->begin(kOp);
   if (state_->module != nullptr && state_->module != module) {
     state_->ranks.residuals.clear();
+    state_->ranks.next_own_step = -1;
   }
-  const std::string untrained = train::advice_on_parameters(kOp, *module, optimizer().get());
+  std::string untrained = train::advice_on_parameters(kOp, *module, optimizer().get());
   state_->adopt(kOp, module);
 
   train::Update update(kOp, *module, state_->options, state_->fallback_rate);
+  const bool has_gradient = update.has_gradient();
   train::StepResult result;
   try {
     if (const auto group = state_->ranks.group()) {
@@ -437,6 +447,11 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
     throw;
   }
   ++state_->step;
+  if (untrained.empty() && !has_gradient && result.norm == 0) {
+    untrained =
+        "[apply_step] no parameter of the module has a gradient, so nothing is trained. Call "
+        "backward() on a loss of this module first";
+  }
   state_->advise(untrained);
   return result.norm;
 }
@@ -454,6 +469,7 @@ void ModuleTrainer::distribute(const distributed::Communicator& comm,
   }
   state_->ranks.chosen = comm.group();
   state_->ranks.options = options;
+  state_->ranks.next_own_step = -1;
 }
 
 distributed::Traffic ModuleTrainer::traffic() const {

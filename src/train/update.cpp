@@ -5,11 +5,14 @@
 #include <set>
 #include <utility>
 
+#include "nn/curvatures.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/clip.hpp"
+#include "spiraltorch/tensor/row_gradient.hpp"
 #include "train/advice.hpp"
+#include "zspace/tape_rows.hpp"
 #include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
@@ -26,6 +29,8 @@ Update::Update(std::string_view op, const nn::Module& module, const TrainerOptio
     parameters_.push_back(parameter);
     (parameter.tape() != nullptr ? on_tape_ : plain).push_back(parameter);
   }
+  has_frozen_hyperbolic_layer_ =
+      parameters_.size() < named_.size() && nn::has_frozen_hyperbolic_layer(module);
   if (options.optimizer != nullptr) {
     std::set<std::uintptr_t> known;
     for (const auto& parameter : parameters_) known.insert(parameter.identity());
@@ -38,9 +43,20 @@ Update::Update(std::string_view op, const nn::Module& module, const TrainerOptio
   }
 }
 
-bool Update::has_steep_tape() const {
-  return std::ranges::any_of(on_tape_, [](const nn::Parameter& parameter) {
-    return parameter.tape() != nullptr && parameter.tape()->is_steep();
+// The parts of a model may have had backward passes of their own, and a frozen layer has none.
+bool Update::is_of_hyperbolic_model() const {
+  return has_frozen_hyperbolic_layer_ || std::ranges::any_of(on_tape_, [](const auto& parameter) {
+           const auto& tape = parameter.tape();
+           return tape != nullptr && detail::TapeRows::pending_path(*tape).has_hyperbolic_layer;
+         });
+}
+
+bool Update::has_gradient() const {
+  return std::ranges::any_of(parameters_, [](const nn::Parameter& p) {
+    if (const auto& tape = p.tape()) {
+      return !detail::TapeRows::is_blank(*tape) || !tape->targets().empty();
+    }
+    return detail::row_gradient(p) != nullptr || p.grad().has_value();
   });
 }
 
@@ -78,7 +94,7 @@ void Update::apply(StepResult& result) {
   }
 
   if (options_.optimizer == nullptr) {
-    result.is_bounded = has_steep_tape() && !options_.clip_norm;
+    result.is_bounded = is_of_hyperbolic_model() && !options_.clip_norm;
     step_tapes(result.is_bounded);
   } else if (foreign_) {
     options_.optimizer->step();  // looks at gradients that the norm left out

@@ -31,6 +31,8 @@ class Update {
   [[nodiscard]] bool trains_module() const noexcept { return !parameters_.empty() && !foreign_; }
   /// The trainer's optimiser, or else the SGD of the parameters without a tape, or null.
   [[nodiscard]] optim::Optimizer* optimizer() const;
+  /// Whether any parameter of the module has a gradient.
+  [[nodiscard]] bool has_gradient() const;
   /// Names the first parameter whose gradient is not finite.
   [[nodiscard]] std::string bad_gradient() const;
 
@@ -43,8 +45,7 @@ class Update {
   void clear();
 
  private:
-  /// Whether a tape's gradient came through a hyperbolic layer.
-  [[nodiscard]] bool has_steep_tape() const;
+  [[nodiscard]] bool is_of_hyperbolic_model() const;
   void step_tapes(bool is_bounded);
   /// `invalid_value` where the optimizer has nothing that has a gradient.
   void check_reached() const;
@@ -55,6 +56,7 @@ class Update {
   nn::NamedParameters named_;
   std::vector<nn::Parameter> parameters_;
   std::vector<nn::Parameter> on_tape_;
+  bool has_frozen_hyperbolic_layer_ = false;
   bool foreign_ = false;  ///< whether the optimizer has parameters beside the module's
   bool reaches_ = true;   ///< whether it has any of the module's, or a batch gave it a gradient
   std::unique_ptr<optim::SGD> fallback_;  ///< of the parameters without tape

@@ -199,7 +199,6 @@ void Hypergrad::reset() {
     buffer_ = zeros_on(buffer_.device());
   }
   is_blank_ = true;
-  is_steep_ = false;
   has_home_ = false;
   ways_.clear();
 }
@@ -399,6 +398,9 @@ void Hypergrad::take_step(Tensor& weights, const Tensor& next) {
   *this = std::move(emptied);
 }
 
-void Hypergrad::apply(Tensor& weights) { detail::TapeStep(*this, weights, {}).take(*this); }
+// In a curved space it also projects the rows that have no gradient.
+void Hypergrad::apply(Tensor& weights) {
+  detail::TapeStep(*this, weights, {.may_take_rows = curvature_ == 0.0}).take(*this);
+}
 
 }  // namespace spiraltorch

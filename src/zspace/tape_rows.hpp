@@ -19,6 +19,10 @@ struct TapeRows {
                                                                DeviceId device);
   /// Whether the gradient is certainly zero.
   [[nodiscard]] static bool is_blank(const Hypergrad& tape) { return tape.is_blank_; }
+  /// The path of the gradient that the tape holds now. An empty tape has none.
+  [[nodiscard]] static GradientPath pending_path(const Hypergrad& tape) {
+    return tape.is_blank_ ? GradientPath{} : tape.gradient_path();
+  }
   /// Returns the whole matrix, and leaves the tape as it is.
   [[nodiscard]] static Tensor whole(const Hypergrad& tape) { return tape.whole(); }
   /// Makes the tape hold the whole matrix, since the caller may write into it, and returns that.

@@ -52,15 +52,22 @@ double relative_length(const Hypergrad& tape, const Tensor& points, const Tensor
   return entries == 0 ? 0.0 : tape.base_rate() * std::sqrt(squared_length) / (kLongStep * size);
 }
 
-// A soft form of adaptive gradient clipping (Brock et al. 2021). One long step takes points to
-// where gradients are exponentially larger, so a steep gradient keeps only the logarithm of its
-// excess. The layers behind the last hyperbolic one keep more, so that they reach large targets.
+// A soft form of adaptive gradient clipping (Brock et al. 2021).
 double shortening(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
   const double length = relative_length(tape, points, gradient);
   if (!(length > 1.0)) {
     return 1.0;
   }
-  return (tape.is_steep() ? 1.0 + std::log(length) : std::sqrt(length)) / length;
+
+  // One long step takes points to where gradients are exponentially larger.
+  const GradientPath path = tape.gradient_path();
+  if (path.is_steep) {
+    return (1.0 + std::log(length)) / length;
+  }
+
+  // The output layer must grow quickly toward large targets. If hidden layers did so too, their
+  // growth would multiply, and ReLUs would die.
+  return (path.is_hidden ? 1.0 : std::sqrt(length)) / length;
 }
 
 }  // namespace
@@ -73,12 +80,14 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
   // Rows without a gradient stay as they are, if they are known to lie on the manifold.
   const bool is_parameter = weights.impl()->sink != nullptr;
   Tensor gradient;
-  if (options.may_take_rows && is_parameter && tape.rows_ != nullptr && tape.ways_.empty()) {
+  const bool takes_rows = options.may_take_rows && is_parameter && tape.ways_.empty();
+  if (takes_rows && tape.is_blank_) {
+    rows_ = IndexTensor();
+    return;
+  }
+  if (takes_rows && tape.rows_ != nullptr) {
     rows_ = tape.rows_->rows;
     gradient = tape.rows_->values;
-    if (tape.rows_->empty()) {
-      return;
-    }
   } else {
     gradient = tape.has_home_ ? tape.whole() : tape.whole().to(weights.device());
   }

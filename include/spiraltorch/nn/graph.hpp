@@ -132,6 +132,9 @@ class SPIRALTORCH_API HyperbolicGraphLayer : public GraphLayer {
  public:
   [[nodiscard]] AnyBall ball() const { return ball_; }
   [[nodiscard]] AnyBall output_ball() const { return options_.output_ball.value_or(ball_); }
+  [[nodiscard]] const HyperbolicGraphOptions& options() const noexcept SPIRALTORCH_BOUND {
+    return options_;
+  }
   [[nodiscard]] std::string repr() const override;
 
  protected:

@@ -10,6 +10,7 @@
 #include "spiraltorch/base/shape.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
+#include "spiraltorch/tensor/gradient_path.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
@@ -94,7 +95,7 @@ struct TensorImpl {
   std::shared_ptr<const RowGradient> row_grad;  // the same of few rows; then `grad` is absent
   std::shared_ptr<GradientSink> sink;           // parameters only
   std::shared_ptr<GraphNode> node;              // results of recorded operations only
-  bool is_steep_gradient = false;               // from `Module::backward`, for the next one
+  GradientPath path;                            // of a result of `Module::backward`
   KnownSpace space;                             // of the rows, if they are known to be points
 };
 

@@ -11,6 +11,7 @@
 #include "spiraltorch/base/list.hpp"
 #include "spiraltorch/geometry/manifold.hpp"
 #include "spiraltorch/tensor/complex_tensor.hpp"
+#include "spiraltorch/tensor/gradient_path.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/zspace/barycenter.hpp"
 #include "spiraltorch/zspace/language_wave_encoder.hpp"
@@ -72,11 +73,12 @@ class SPIRALTORCH_API Hypergrad {
   /// gradient of few rows becomes the whole matrix; without the memory for that, the result is an
   /// undefined tensor.
   [[nodiscard]] const Tensor& buffer() const noexcept SPIRALTORCH_BOUND;
-  /// Whether some of it came through a hyperbolic layer. `ModuleTrainer` then bounds the
-  /// steps of all the module's tapes, and that of this one most.
-  [[nodiscard]] bool is_steep() const noexcept { return is_steep_; }
-  /// Makes that true until the buffer is emptied, as a backward pass through such a layer does.
-  void mark_steep() noexcept { is_steep_ = true; }
+  /// How that gradient came through the model, which decides how `ModuleTrainer` bounds the step.
+  /// It stays until a backward pass finds the tape empty, so it also holds for a gradient that is
+  /// assigned.
+  [[nodiscard]] GradientPath gradient_path() const noexcept { return gradient_path_; }
+  /// Replaces it, as a backward pass does.
+  void set_gradient_path(GradientPath path) noexcept { gradient_path_ = path; }
   /// The paths and texts to approach, each as its stages.
   [[nodiscard]] const std::vector<std::vector<Tensor>>& targets() const noexcept { return ways_; }
   /// Accumulates this in place of what the buffer holds; paths and texts to approach stay.
@@ -143,7 +145,7 @@ class SPIRALTORCH_API Hypergrad {
   mutable Tensor buffer_;
   mutable std::shared_ptr<const detail::RowGradient> rows_;
   mutable bool is_blank_ = true;  // whether the gradient is zero, and nobody has a handle of it
-  bool is_steep_ = false;
+  GradientPath gradient_path_;
   bool has_home_ = false;    // whether a tensor that was given says where the buffer lives
   bool has_warned_ = false;  // of a target outside the ball
   std::vector<std::vector<Tensor>> ways_;  // stages to approach one after the other

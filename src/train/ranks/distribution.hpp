@@ -28,6 +28,7 @@ struct Distribution {
   distributed::DistributeOptions options{};
   distributed::Traffic traffic{};
   Residuals residuals{};
+  std::int64_t next_own_step = -1;  ///< the trainer's step after the last `apply_step`
 
   /// The group to train with, or null for single-process training.
   [[nodiscard]] std::shared_ptr<distributed::Group> group() const;

@@ -15,6 +15,7 @@
 #include "tensor/checksum.hpp"
 #include "tensor/early_gradients.hpp"
 #include "train/batch.hpp"
+#include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -156,7 +157,7 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
   compresses_ = compresses;
   sent_ = 0;
   for (Bucket& bucket : buckets_) bucket.missing = bucket.end - bucket.first;
-  for (Entry& entry : entries_) entry.is_steep = false;
+  for (Entry& entry : entries_) entry.path = {};
   std::exception_ptr refusal;  // rethrown after the other ranks have received their buckets
   try {
     tables_.weigh(share);
@@ -177,7 +178,7 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
     if (refusal) std::rethrow_exception(refusal);
     for (const Entry& entry : entries_) {
       own.put(entry.is_present);
-      own.put(entry.is_steep);
+      own.put(entry.path);
       if (entry.parameter.tape() != nullptr || !entry.parameter.grad()) continue;
       fail(Errc::unsupported, "train_epoch",
            text("parameter '", entry.name,
@@ -189,7 +190,7 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
   for (Packet& from : all) {
     for (Entry& entry : entries_) {
       entry.is_present |= from.take<bool>();
-      entry.is_steep |= from.take<bool>();
+      entry.path |= from.take<GradientPath>();
     }
   }
   tables_.sum(all);
@@ -199,10 +200,10 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
 }
 
 // The last bucket has nothing to overlap with, so it needs no thread.
-void Buckets::take(const Tensor& leaf, const Tensor& gradient, bool is_steep) {
+void Buckets::take(const Tensor& leaf, const Tensor& gradient, GradientPath path) {
   Entry& entry = entries_[by_leaf_.at(leaf.identity())];
   entry.gradient = gradient;
-  entry.is_steep = is_steep;
+  entry.path = path;
   --buckets_[entry.bucket].missing;
   for (; sent_ + 1 < buckets_.size() && buckets_[sent_].missing == 0; ++sent_) {
     auto transfer = transfer_of(buckets_[sent_]);
@@ -224,12 +225,14 @@ Tensor Buckets::pack(const Bucket& bucket) {
     const auto add = [&](const Tensor& part) {
       sum = sum.defined() ? sum + brought_to(part, device) : brought_to(part, device);
     };
+    if (const auto& tape = entry.parameter.tape()) {
+      entry.path |= detail::TapeRows::pending_path(*tape);
+    }
     if (entry.gradient.defined()) add(std::exchange(entry.gradient, {}));
     if (const auto earlier = entry.parameter.grad()) add(earlier->scale(share_));
     if (const auto due = kept_.residuals.find(entry.name); due != kept_.residuals.end()) {
       if (due->second.shape() == entry.parameter.shape()) add(due->second);
     }
-    entry.is_steep |= entry.parameter.tape() != nullptr && entry.parameter.tape()->is_steep();
     entry.parameter.zero_grad();
     entry.is_present = sum.defined();
     if (!entry.is_present) sum = Tensor(entry.parameter.size(), 1, {.device = device});
@@ -282,9 +285,7 @@ void Buckets::deliver(Bucket& bucket) {
       continue;
     }
     entry.parameter.backward(gradient);
-    if (entry.is_steep) {
-      entry.parameter.tape()->mark_steep();
-    }
+    entry.parameter.tape()->set_gradient_path(entry.path);
   }
 }
 
@@ -327,17 +328,19 @@ std::string settings_of(const RoundtableSchedule* schedule) {
   return schedule != nullptr ? schedule->repr() : "no schedule";
 }
 
-Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module,
-                 const nn::Loss* loss)
+Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module)
     : group_(group),
       state_(state),
       module_(module),
-      parameters_(in_backward_order(module, state.options.optimizer.get())) {
-  const DeviceId home = state.home_of(module), gpu = group.memory();
-  nn::StateDict all = module.named_buffers();
+      parameters_(in_backward_order(module, state.options.optimizer.get())) {}
+
+void Replica::synchronise(const nn::Loss* loss) const {
+  const DeviceId home = state_.home_of(module_), gpu = group_.memory();
+  nn::StateDict all = module_.named_buffers();
   all.insert(all.end(), parameters_.begin(), parameters_.end());
-  std::string facts = text(settings_of(state), loss != nullptr ? portable(loss->repr()) : "no loss",
-                           '\n', distributed::arithmetic_of(home));
+  std::string facts =
+      text(settings_of(state_), loss != nullptr ? portable(loss->repr()) : "no loss", '\n',
+           distributed::arithmetic_of(home));
   for (const auto& [name, x] : all) {
     facts +=
         text('\'', name, "' of ", to_text(x.shape()), x.requires_grad() ? "" : ", not trained");
@@ -348,9 +351,9 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
     }
     facts += '\n';
   }
-  check_encodings(group, module);
-  group.agree(facts);
-  group.alike([&] {
+  check_encodings(group_, module_);
+  group_.agree(facts);
+  group_.alike([&] {
     if (home.type != gpu.type || home == gpu) return;
     fail(Errc::device, "distribute",
          text("the module is on ", to_text(home), ": move it to the communicator's device ",

@@ -40,7 +40,7 @@ class Buckets {
     std::size_t bucket, offset;  // in bytes
     Tensor gradient{};           // until it is packed
     bool is_present = false;
-    bool is_steep = false;  // as of a tape
+    GradientPath path{};
   };
   struct Bucket {
     std::size_t first = 0, end = 0;  // its range of entries
@@ -51,7 +51,7 @@ class Buckets {
     Tensor rest{};
   };
 
-  void take(const Tensor& leaf, const Tensor& gradient, bool is_steep);
+  void take(const Tensor& leaf, const Tensor& gradient, GradientPath path);
   [[nodiscard]] Tensor pack(const Bucket& bucket);
   [[nodiscard]] std::function<void()> transfer_of(Bucket& bucket);
   void deliver(Bucket& bucket);
@@ -90,11 +90,11 @@ struct Forward {
 /// One rank's copy of a module, for an epoch. It lives within `Group::together`.
 class Replica {
  public:
+  Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module);
+
   /// Checks that module and trainer match those of the other ranks, and copies rank 0's parameters
   /// and buffers. `loss` is null in a loop of the user's own.
-  Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module,
-          const nn::Loss* loss);
-
+  void synchronise(const nn::Loss* loss) const;
   /// A batch for each step of all ranks. Where this rank has none, its tensors are undefined.
   [[nodiscard]] NextBatch next_epoch(const EpochSource& source, std::int64_t done);
   /// Compares the ranks' settings before a step. Returns whether any of them has work for it.

@@ -58,7 +58,7 @@ void Tables::weigh(double share) {
 
 void Tables::put(Packet& own) const {
   for (const auto& [name, table] : tables_) {
-    own.put(table.tape()->is_steep());
+    own.put(TapeRows::pending_path(*table.tape()));
     if (TapeRows::is_blank(*table.tape())) {
       own.put(GradientForm::none);
       continue;
@@ -80,10 +80,9 @@ void Tables::sum(Packets& all) {
     nn::Parameter& table = named.second;
     std::vector<RowGradient> parts;
     bool is_dense = false;
+    GradientPath path;
     for (Packet& from : all) {
-      if (from.take<bool>()) {
-        table.tape()->mark_steep();
-      }
+      path |= from.take<GradientPath>();
       const auto form = from.take<GradientForm>();
       is_dense = is_dense || form == GradientForm::dense;
       if (form == GradientForm::rows) {
@@ -91,6 +90,7 @@ void Tables::sum(Packets& all) {
       }
     }
 
+    table.tape()->set_gradient_path(path);
     if (is_dense) {
       const Tensor total = brought_to(TapeRows::whole(*table.tape()), group_.memory()).clone();
       group_.reduce(total.buffer(), static_cast<std::size_t>(total.size()), distributed::Fold::sum);

@@ -44,7 +44,8 @@ LAYERS = {
 def parts_of(make):
     """The large last layer makes the gradient exceed every bound."""
     st.manual_seed(0)
-    return {"body": nn.Linear(DIM, DIM), "middle": make(), "head": nn.Linear(DIM, DIM, gain=30)}
+    body, middle, head = nn.Linear(DIM, DIM), make(), nn.Linear(DIM, DIM, gain=30)
+    return {"body": body, "middle": middle, "hidden": nn.Linear(DIM, DIM), "head": head}
 
 
 class Attributes(nn.Module):
@@ -54,7 +55,7 @@ class Attributes(nn.Module):
             setattr(self, name, parts[name])
 
     def forward(self, x):
-        return self.head(self.middle(self.body(x)))
+        return self.head(self.hidden(self.middle(self.body(x))))
 
 
 def with_unused_layers(parts):
@@ -66,7 +67,7 @@ WAYS = {
     "Sequential": lambda parts: nn.Sequential(*parts.values()),
     "attributes": lambda parts: Attributes(parts, parts),
     "reversed attributes": lambda parts: Attributes(parts, reversed(parts)),
-    "nested": lambda parts: nn.Sequential(Attributes(parts, ["middle", "head", "body"])),
+    "nested": lambda parts: nn.Sequential(Attributes(parts, ["middle", "head", "body", "hidden"])),
     "unused layers": with_unused_layers,
 }
 
@@ -107,7 +108,7 @@ def parameters_of(parts):
     return [pair for part in parts.values() for pair in part.named_parameters()]
 
 
-def shortening(parameter, rate, is_steep):
+def shortening(parameter, rate, part):
     """The manual's formula."""
     w, g = parameter.detach().numpy().astype(float), parameter.grad.numpy().astype(float)
     w, g = w[g.any(axis=1)], g[g.any(axis=1)]
@@ -115,7 +116,7 @@ def shortening(parameter, rate, is_steep):
         w, g = 0 * w, g * (1 - (w * w).sum(axis=1, keepdims=True)) / 2
     size = max(np.linalg.norm(w), 0.05 * w.size**0.5)
     q = rate * np.linalg.norm(g) / (0.01 * size) if w.size else 0
-    return 1 if q <= 1 else (1 + np.log(q) if is_steep else q**0.5) / q
+    return 1 if q <= 1 else {"hidden": 1, "head": q**0.5}.get(part, 1 + np.log(q)) / q
 
 
 def expected_values(make, loss, y, rate, bound=None):
@@ -128,7 +129,7 @@ def expected_values(make, loss, y, rate, bound=None):
 
     if bound is None:
         factors = [
-            shortening(p, rate, is_steep=name != "head")
+            shortening(p, rate, name)
             for name, part in parts.items()
             for p in part.parameters()
         ]
@@ -228,9 +229,8 @@ def test_the_hyperbolic_layer_may_belong_to_the_loss(loop):
     make, loss, session = LAYERS["PoincareFC"], nn.CrossEntropy(), st.SpiralSession(device="cpu")
     parts = parts_of(make)
     model, before = session.prepare_module(BodyAlone(parts, parts)), values_of(parts)
-    loop(
-        session.trainer(), model, lambda p, t: loss(model.head(model.middle(p)), t), [(X, CLASSES)]
-    )
+    rest = nn.Sequential(model.middle, model.hidden, model.head)
+    loop(session.trainer(), model, lambda p, t: loss(rest(p), t), [(X, CLASSES)])
     check_step(parts, before, expected_values(make, loss, CLASSES, 0.05))
 
 
@@ -244,6 +244,60 @@ def test_a_euclidean_twin_in_the_same_loop_keeps_its_plain_steps():
     sum(loss(model(X), CLASSES) for model in models).backward()
     session.trainer().apply_step(models[1])
     check_step(both[1], before, expected_values(nn.Tanh, loss, CLASSES, 0.05, np.inf))
+
+
+@pytest.mark.parametrize("layer", LAYERS)
+def test_each_part_may_take_its_step_alone(layer):
+    loss, parts = nn.CrossEntropy(), parts_of(LAYERS[layer])
+    session = st.SpiralSession(device="cpu")
+    model, before = session.prepare_module(WAYS["Sequential"](parts)), values_of(parts)
+    loss(model(X), CLASSES).backward()
+    for part in model:
+        session.trainer().apply_step(part)
+    check_step(parts, before, expected_values(LAYERS[layer], loss, CLASSES, 0.05))
+
+
+def test_a_gradient_that_is_cleared_and_assigned_again_keeps_its_bound():
+    make, loss, session = LAYERS["PoincareMLR"], nn.CrossEntropy(), st.SpiralSession(device="cpu")
+    parts = parts_of(make)
+    model, before = session.prepare_module(WAYS["Sequential"](parts)), values_of(parts)
+    loss(model(X), CLASSES).backward()
+    gradients = [p.grad.clone() for p in model.parameters()]
+    model.zero_grad()
+    for parameter, gradient in zip(model.parameters(), gradients, strict=True):
+        parameter.grad = gradient
+    session.trainer().apply_step(model)
+    check_step(parts, before, expected_values(make, loss, CLASSES, 0.05))
+
+
+@pytest.mark.parametrize("loop", LOOPS)
+@pytest.mark.parametrize("layer", LAYERS)
+def test_layers_behind_a_frozen_hyperbolic_one_take_the_same_step(layer, loop):
+    loss, parts = nn.CrossEntropy(), parts_of(LAYERS[layer])
+    frozen = [*parts["body"].parameters(), *parts["middle"].parameters()]
+    for parameter in frozen:
+        parameter.requires_grad_(False)
+    session, before = st.SpiralSession(device="cpu"), values_of(parts)
+    loop(session.trainer(), session.prepare_module(WAYS["attributes"](parts)), loss, [(X, CLASSES)])
+    expected = expected_values(LAYERS[layer], loss, CLASSES, 0.05)
+    count = sum(p.rows * p.cols for p in frozen)
+    check_step(parts, before, np.concatenate([before[:count], expected[count:]]))
+
+
+def test_apply_step_warns_without_a_gradient():
+    session = st.SpiralSession(device="cpu")
+    for model in nn.Linear(2, 2), session.prepare_module(nn.Linear(2, 2)):
+        with pytest.warns(RuntimeWarning, match="no parameter of the module has a gradient"):
+            session.trainer().apply_step(model)
+
+
+def test_apply_projects_the_rows_of_a_table_that_were_not_read():
+    table = st.SpiralSession(device="cpu").prepare_module(nn.PoincareEmbedding(2000, 2))
+    with st.no_grad():
+        table.weight[7] = st.Tensor([[2.0, 2.0]])
+    table(st.Tensor([[0.0]])).sum().backward()
+    table.weight.tape.apply(table.weight)
+    assert np.linalg.norm(table.weight.detach().numpy()[7]) < 1
 
 
 def test_apply_stays_unbounded():
