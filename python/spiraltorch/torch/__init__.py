@@ -13,7 +13,9 @@ Stored pickles name them, so they keep their names.
       the functions of `_elementary`;
     - `_pairs` computes `dist_matrix` as a matrix product.
 - `_curvature` handles curvatures that are tensors, and `_curvature_gradient` their gradients.
-- `_loading` and `_constants` install hooks for loaders and for `DistributedDataParallel`.
+- `_stored_curvature` saves and loads a manifold's curvature.
+- `_loading` and `_constants` install hooks for loaders and for `DistributedDataParallel`, and
+  `_functional_calls` wraps two methods of PyTorch when the first manifold is made.
 """
 
 # mypy: disable-error-code="import-not-found, misc"

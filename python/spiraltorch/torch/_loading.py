@@ -10,15 +10,13 @@ attribute `_is_hf_initialized`.
 
 from __future__ import annotations
 
-import contextlib
-import functools
 from typing import Any
 
 import torch
 from torch import Tensor
 from torch.nn.modules.module import register_module_parameter_registration_hook
 
-from ._curvature import FIXED_CURVATURE, CurvatureParameter
+from ._curvature import CurvatureParameter
 from ._parameters import ManifoldParameter
 
 
@@ -95,45 +93,4 @@ def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) ->
     return None
 
 
-def _let_strict_calls_omit_fixed_curvatures() -> None:
-    """`functional_call(strict=True)` wants exactly a module's parameters and buffers. Programs pass
-    them with a fixed curvature, or without one as before it was a buffer, and PyTorch has no public
-    way to accept both."""
-    from torch.nn.utils._named_member_accessor import NamedMemberAccessor
-
-    check_keys = NamedMemberAccessor.check_keys
-
-    @functools.wraps(check_keys)
-    def check_other_keys(*arguments: Any, **options: Any) -> Any:
-        missing, unexpected = check_keys(*arguments, **options)
-        return [key for key in missing if key.rpartition(".")[2] != FIXED_CURVATURE], unexpected
-
-    NamedMemberAccessor.check_keys = check_other_keys  # type: ignore[method-assign, unused-ignore]
-
-
-def _let_functional_calls_restore_shared_modules() -> None:
-    """`functional_call` replaces a shared module's tensor once for each of the module's names, and
-    afterwards restores what it found last, which is its own replacement. Layers share manifolds, so
-    for our modules every name records the tensor that was found first."""
-    from torch.nn.utils._named_member_accessor import NamedMemberAccessor
-
-    swap_tensors = NamedMemberAccessor.swap_tensors_dict
-
-    @functools.wraps(swap_tensors)
-    def swap_and_record_first(accessor: Any, *arguments: Any, **options: Any) -> Any:
-        originals, missing = swap_tensors(accessor, *arguments, **options)
-        first: dict[tuple[int, str], Tensor] = {}
-        for key in list(originals):
-            path, _, name = key.rpartition(".")
-            owner = accessor.get_submodule(path)
-            if isinstance(owner, Loadable):
-                originals[key] = first.setdefault((id(owner), name), originals[key])
-        return originals, missing
-
-    NamedMemberAccessor.swap_tensors_dict = swap_and_record_first  # type: ignore[method-assign, assignment, unused-ignore]
-
-
 register_module_parameter_registration_hook(_replacement)
-for _hook in _let_strict_calls_omit_fixed_curvatures, _let_functional_calls_restore_shared_modules:
-    with contextlib.suppress(ImportError, AttributeError):  # the methods are private to PyTorch
-        _hook()

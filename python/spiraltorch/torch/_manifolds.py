@@ -4,25 +4,19 @@
 
 from __future__ import annotations
 
-import math
-import weakref
-from typing import Any, ClassVar
+from typing import ClassVar
 
 import torch
 
 from .. import _bridge, _core
-from ._curvature import FIXED_CURVATURE, unrounded, unrounded_tensor
 from ._formulas import LEAST_NORM
-from ._loading import Loadable, is_stored, real_device
-from ._operands import can_wait_for, checked
+from ._functional_calls import wrap_functional_calls
+from ._operands import checked
 from ._operations import Rim, matvec, operate
-
-# For each manifold: the list of missing keys of its latest load, which identifies that load, and
-# the keys that the load lacked under each of the manifold's names.
-_loads: Any = weakref.WeakKeyDictionary()
+from ._stored_curvature import StoredCurvature
 
 
-class Manifold(Loadable):
+class Manifold(StoredCurvature):
     """Points along the last axis of tensors; the other axes are broadcast. Results are float64
     if an operand is, and else float32, also for operands in half precision.
 
@@ -36,167 +30,20 @@ class Manifold(Loadable):
     ndim: ClassVar[int] = 1
     reversible: ClassVar[bool] = False
     _rim: Rim = None
-    _own_buffer: torch.Tensor | None = None  # the one that stands for `_value`
 
     def __init__(self, curvature: float | torch.Tensor = -1.0, *, learnable: bool = False) -> None:
+        wrap_functional_calls()
+        self._set_up_manifold(curvature, learnable)
+
+    def _set_up_manifold(self, curvature: float | torch.Tensor, learnable: bool) -> None:
         super().__init__()
-        if isinstance(curvature, torch.Tensor) and curvature.numel() != 1:
-            raise _core.InvalidArgument(
-                f"[{type(self).__name__}] curvature: got a tensor of shape "
-                f"{tuple(curvature.shape)}, expected one number"
-            )
-        if isinstance(curvature, torch.Tensor) and curvature.is_meta:
-            raise _core.InvalidArgument(
-                f"[{type(self).__name__}] curvature: got a tensor on the meta device, which has no "
-                "value, expected a number: pass learnable=True to train it"
-            )
-        value = curvature.item() if isinstance(curvature, torch.Tensor) else float(curvature)
+        value = _number_of(type(self).__name__, curvature)
         _bridge.space_of(self._rim, value)  # type: ignore[arg-type]  # checks both
-        self._value = value
-        self.given_curvature: torch.Tensor | None = None
-        if learnable:
-            self.log_curvature = torch.nn.Parameter(torch.tensor(math.log(-value)))
-        elif isinstance(curvature, torch.Tensor):
-            self.given_curvature = curvature
-        self._was_meta = torch.empty(0).is_meta
-        self._add_buffer()
-
-    def _add_buffer(self) -> None:
-        """Loaders that place one tensor at a time need a buffer for each key. The curvature is read
-        from it only once it has been replaced, because `half()` rounds it and a GPU would have to
-        be waited for."""
-        if self._is_fixed() and FIXED_CURVATURE not in self._buffers:
-            self._buffers[FIXED_CURVATURE] = torch.full((), self._value, device=real_device())
-        if self._own_buffer is None:
-            self._own_buffer = self._buffers.get(FIXED_CURVATURE)
-
-    def __setstate__(self, state: dict[str, Any]) -> None:
-        super().__setstate__(state)
-        self._add_buffer()  # of pickles that have none
-
-    def __setattr__(self, name: str, value: Any) -> None:
-        if name != FIXED_CURVATURE or name not in self._buffers:
-            super().__setattr__(name, value)
-        elif is_stored(value) or (value.is_cpu and not self._was_meta):  # not uninitialised memory
-            self._set_fixed(value)
-
-    def _set_fixed(self, stored: torch.Tensor) -> None:
-        value = unrounded(stored, self._value)
-        _bridge.space_of(None, value)  # checks it
-        self._value = value
-        if self.given_curvature is not None:
-            self.given_curvature.detach().fill_(value)
-        buffer = self._buffers.get(FIXED_CURVATURE)
-        if buffer is not None:
-            self._renew_buffer(buffer, stored.device if buffer.is_meta else buffer.device)
-
-    def _renew_buffer(self, like: torch.Tensor, device: torch.device) -> None:
-        self._own_buffer = torch.full_like(like, self._value, device=device)
-        self._buffers[FIXED_CURVATURE] = self._own_buffer
-
-    def _apply(self, *arguments: Any, **options: Any) -> Any:
-        """`to`, `half` and `to_empty` replace the buffer, but do not change the curvature."""
-        before = self._buffers.get(FIXED_CURVATURE)
-        if before is not None and before is not self._own_buffer and not before.is_meta:
-            self._set_fixed(before)
-        super()._apply(*arguments, **options)
-        after = self._buffers.get(FIXED_CURVATURE)
-        if after is not None and after is not self._own_buffer:
-            self._renew_buffer(after, after.device)
-        return self
-
-    def _replaced_curvature(self, buffer: torch.Tensor) -> float | torch.Tensor | None:
-        """That of a buffer which `functional_call`, an exporter or a loader has put in place; None
-        if it is the manifold's own."""
-        if buffer.is_meta:
-            return None
-        if buffer.requires_grad or not can_wait_for(buffer):
-            return unrounded_tensor(buffer, self._value, self._own_buffer)
-        value = unrounded(buffer, self._value)
-        if value != self._value:
-            _bridge.space_of(None, value)  # checks it
-            return value
-        if not buffer.is_cpu:  # wait for a GPU only once
-            self._own_buffer = buffer
-        return None
-
-    @property
-    def curvature(self) -> float | torch.Tensor:
-        """A negative number; a tensor where it has a gradient."""
-        if "log_curvature" in self._parameters:
-            return -self.log_curvature.exp()
-        buffer = self._buffers.get(FIXED_CURVATURE)
-        if buffer is not None and buffer is not self._own_buffer:
-            replaced = self._replaced_curvature(buffer)
-            if replaced is not None:
-                return replaced
-        return self._value if self.given_curvature is None else self.given_curvature
-
-    @property
-    def fixed_curvature(self) -> torch.Tensor | None:
-        """A curvature that is not trained, as the `state_dict` has it; else None."""
-        if not self._is_fixed():
-            return None
-        return torch.tensor(float(self.curvature), dtype=torch.float64, device="cpu")
-
-    def reset_parameters(self) -> None:
-        """Sets a learnable curvature to its initial value."""
-        if "log_curvature" in self._parameters:
-            torch.nn.init.constant_(self.log_curvature, math.log(-self._value))
-
-    def _curvature(self) -> float | torch.Tensor:
-        return self.curvature
+        self._keep_curvature(curvature, value, learnable)
 
     def _step_rim(self) -> Rim:
         """Where an optimiser's step is clipped."""
         return self._rim
-
-    def _is_fixed(self) -> bool:
-        given = self.given_curvature
-        return not self._parameters and (given is None or not given.requires_grad)
-
-    def _save_to_state_dict(self, destination: Any, prefix: str, keep_vars: bool) -> None:
-        super()._save_to_state_dict(destination, prefix, keep_vars)
-        destination.pop(prefix + FIXED_CURVATURE, None)
-        if self._is_fixed():
-            destination[prefix + FIXED_CURVATURE] = self.fixed_curvature
-        for name in () if keep_vars else self._parameters:
-            _unshare(destination, prefix, name)
-
-    # A traced copy of a module keeps the ignored methods if the module exports a method. Then
-    # TorchScript also compiles the properties, so subclasses, which may have any, export none.
-    __jit_unused_properties__ = ("curvature", "fixed_curvature", "_is_hf_initialized")
-
-    @torch.jit.export
-    def _exported(self) -> None:
-        pass
-
-    def __init_subclass__(cls, **options: Any) -> None:
-        super().__init_subclass__(**options)
-        if cls.__module__ != __name__:
-            cls._exported = None  # type: ignore[assignment, unused-ignore]
-
-    @torch.jit.ignore
-    def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
-        if isinstance(self, torch.jit.ScriptModule):
-            _load_into_trace(self, state, prefix, *rest)
-            return
-        key = prefix + FIXED_CURVATURE
-        if self._is_fixed() and key in state:
-            self._set_fixed(state.pop(key))
-        missing, start = rest[2], len(rest[2])
-        super()._load_from_state_dict(state, prefix, *rest)
-        if key in missing[start:]:  # it was read above, or 0.2.0 did not store it
-            missing.remove(key)
-
-        # One key suffices for a shared manifold: `safetensors.torch.save_model` dropped the others.
-        if _loads.get(self, [None])[0] is not missing:
-            _loads[self] = missing, []
-        lacking = _loads[self][1]
-        lacking.append(missing[start:])
-        if not all(lacking):
-            excused = {key for keys in lacking for key in keys}
-            missing[:] = [key for key in missing if key not in excused]
 
     def _rows(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
         return operate(name, self._rim, self._curvature(), *operands)
@@ -350,30 +197,21 @@ class Manifold(Loadable):
         return f"{curvature:g}"
 
 
-def _load_into_trace(traced: Any, state: Any, prefix: str, *rest: Any) -> None:
-    """A fixed curvature is a constant of the trace, so a state may omit it, but not change it."""
-    key, buffer = prefix + FIXED_CURVATURE, getattr(traced, FIXED_CURVATURE, None)
-    if buffer is not None:
-        if key in state and unrounded(state[key], traced._value) != traced._value:
-            rest[4].append(
-                f"[load_state_dict] {key}: got {float(state[key]):g}, expected {traced._value:g}, "
-                "which is a constant of the trace: load the state first, and trace again"
-            )
-        state = {**state, key: buffer}
-    torch.nn.Module._load_from_state_dict(traced, state, prefix, *rest)
-
-
-def _unshare(state: Any, prefix: str, name: str) -> None:
-    """Replaces the previous entry of a shared parameter by a copy, because safetensors refuses keys
-    that share memory. The last entry, which prevails in loading, is the parameter's own memory."""
-    entry = state.get(prefix + name)
-    if type(entry) is not torch.Tensor or entry.is_meta:
-        return
-    for key in reversed(state):
-        other: Any = state[key] if key.endswith(name) and key != prefix + name else None
-        if type(other) is torch.Tensor and other.device == entry.device and other.is_set_to(entry):
-            state[key] = other.clone()
-            return
+def _number_of(name: str, curvature: float | torch.Tensor) -> float:
+    """The value of a manifold's argument `curvature`."""
+    if not isinstance(curvature, torch.Tensor):
+        return float(curvature)
+    if curvature.numel() != 1:
+        raise _core.InvalidArgument(
+            f"[{name}] curvature: got a tensor of shape {tuple(curvature.shape)}, expected one "
+            "number"
+        )
+    if curvature.is_meta:
+        raise _core.InvalidArgument(
+            f"[{name}] curvature: got a tensor on the meta device, which has no value, expected a "
+            "number: pass learnable=True to train it"
+        )
+    return float(curvature.item())
 
 
 def products(u: torch.Tensor, v: torch.Tensor | None) -> torch.Tensor:

@@ -414,6 +414,13 @@ def test_install_with_and_without_geoopt(before, printed):
     assert printed in subprocess.run(command, capture_output=True, text=True, check=True).stdout
 
 
+def test_geoopt_knows_a_manifold_that_was_made_before_its_import():
+    """That is why `spiraltorch.torch` imports an installed geoopt at once."""
+    program = "import spiraltorch.torch\nball = spiraltorch.torch.PoincareBall()\nimport geoopt\n"
+    program += "assert geoopt.ismanifold(ball, geoopt.Manifold)"
+    assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
+
+
 @pytest.mark.parametrize("kind", ["Lorentz", "PoincareBall", "Euclidean"])
 def test_scaled_manifolds_have_geoopts_results(kind):
     v = torch.tensor([[0.0, 0.3, 0.1], [0.0, -0.2, 0.4]])

@@ -184,10 +184,49 @@ def test_a_strict_functional_call_takes_a_fixed_curvature_or_none():
         torch.func.functional_call(model, buffers, POINT, strict=True)
 
 
-def test_the_import_needs_no_private_accessor():
-    program = "from torch.nn.utils._named_member_accessor import NamedMemberAccessor as accessor\n"
-    program += "del accessor.check_keys, accessor.swap_tensors_dict\nimport spiraltorch.torch"
+def test_a_strict_functional_call_misses_the_key_of_a_foreign_module():
+    model = torch.nn.Sequential(nn.HyperbolicHead(2, 2), torch.nn.Linear(2, 2))
+    state = dict(model.named_parameters())
+    model[1].register_buffer("fixed_curvature", torch.ones(()))
+    with pytest.raises(RuntimeError, match=r"Missing key\(s\): '1.fixed_curvature'\."):
+        torch.func.functional_call(model, state, POINT, strict=True)
+
+
+ACCESSOR = "from torch.nn.utils._named_member_accessor import NamedMemberAccessor as accessor\n"
+
+
+def test_manifolds_need_no_private_accessor():
+    program = ACCESSOR + "del accessor.check_keys, accessor.swap_tensors_dict\n"
+    program += "import spiraltorch.torch\nspiraltorch.torch.Lorentz()"
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
+
+
+# Each way to get a first manifold runs in a fork, because the import takes seconds.
+FIRST_MANIFOLDS = """
+import os, pickle, sys
+def methods():
+    return accessor.check_keys, accessor.swap_tensors_dict
+own = methods()
+from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn
+assert methods() == own
+for source in sys.argv[1:]:
+    if os.fork() == 0:
+        eval(source)
+        wrapped = methods()
+        eval(source)
+        is_once = methods() == wrapped and tuple(x.__wrapped__ for x in wrapped) == own
+        os._exit(0 if is_once else 1)
+    assert os.wait()[1] == 0, source
+"""
+
+
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="it needs fork")
+def test_the_first_manifold_wraps_the_accessor_and_the_import_does_not():
+    made = ["Lorentz()", "PoincareBall()", "geoopt.Lorentz()", "geoopt.PoincareBall()"]
+    stored = [pickle.dumps(x) for x in (Lorentz(), geoopt.PoincareBall(), nn.HyperbolicHead(2, 2))]
+    sources = [*made, "nn.LorentzLinear(2, 2)", *(f"pickle.loads({x!r})" for x in stored)]
+    command = [sys.executable, "-c", ACCESSOR + FIRST_MANIFOLDS, *sources]
+    assert subprocess.run(command, check=False).returncode == 0
 
 
 def test_a_functional_call_has_the_curvature_that_it_is_given():

@@ -111,15 +111,24 @@ class HyperbolicHead(_Hyperplanes):
             )
         super().__setattr__(self._weight_key() if name == "weight" else name, value)
 
-    def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
+    def _load_from_state_dict(
+        self,
+        state: Any,
+        prefix: str,
+        metadata: Any,
+        strict: bool,
+        missing: list[str],
+        unexpected: list[str],
+        errors: list[str],
+    ) -> None:
         """The other kind's weights are an error also with `strict=False`, and none is copied."""
         is_clipped = self._weight_key() == "weight"
         other_key = prefix + (_UNCLIPPED_WEIGHT if is_clipped else "weight")
         if other_key not in state:
-            super()._load_from_state_dict(state, prefix, *rest)
+            super()._load_from_state_dict(state, prefix, metadata, strict, missing, unexpected, errors)
             return
         stored = "max_norm=None" if is_clipped else "a number as max_norm"
-        rest[4].append(
+        errors.append(
             f"[{self._name}] {other_key!r} is the weight of a head with {stored}, but this one has "
             f"max_norm={self.max_norm}: make the head as it was saved, or drop its keys"
         )

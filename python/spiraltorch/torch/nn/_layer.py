@@ -19,8 +19,12 @@ from .._operands import can_wait_for
 from ._fused import has_kernel, matrix, run
 
 HALF_TYPES = (torch.float16, torch.bfloat16)
-_DEFAULT = Lorentz()  # of compiled functions, because a compiler cannot construct one
 _TOLERANCE = 0.02  # of a point's distance from its manifold: a few roundings to bfloat16
+
+# The manifold of compiled functions, because a compiler cannot construct one. Its constructor would
+# wrap methods of PyTorch, which the import leaves alone.
+_DEFAULT = Lorentz.__new__(Lorentz)
+_DEFAULT._set_up_manifold(-1.0, learnable=False)
 
 
 def checked_size(name: str, argument: str, size: Any, least: int = 1) -> int:

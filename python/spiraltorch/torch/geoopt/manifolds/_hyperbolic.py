@@ -19,6 +19,7 @@ from ...._core import InvalidArgument, Unsupported
 from ... import _manifolds
 from ..._curvature import CurvatureParameter, constant
 from ..._formulas import is_readable
+from ..._functional_calls import wrap_functional_calls
 from ..._loading import real_device
 from ..._operations import Rim, operate
 from .._borrowed import THEIRS, borrowed
@@ -118,6 +119,10 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
     curvature: Any = _Curvature()
     _stored: str
     _initial: float | None = None  # of that parameter, unless it came from the meta device
+
+    def __init__(self, **options: Any) -> None:
+        wrap_functional_calls()
+        super().__init__(**options)
 
     def _store(self, value: Tensor, learnable: bool, is_shared: bool = False) -> None:
         # Memory that is shared with a tensor on a GPU may change unnoticed.

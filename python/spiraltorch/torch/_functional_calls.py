@@ -1,0 +1,69 @@
+"""Wraps two private methods of PyTorch, so that `torch.func.functional_call` works with manifolds.
+
+PyTorch has no public way to do either. For other modules, both wrappers return PyTorch's result.
+"""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import contextlib
+import functools
+from typing import TYPE_CHECKING, Any
+
+from ._curvature import FIXED_CURVATURE
+from ._loading import Loadable
+
+if TYPE_CHECKING:
+    from torch import Tensor
+
+
+def _let_strict_calls_omit_fixed_curvatures(accessor_class: Any) -> None:
+    """`functional_call(strict=True)` wants exactly a module's parameters and buffers. Programs pass
+    them with a fixed curvature, or without one as before it was a buffer."""
+    check_keys = accessor_class.check_keys
+
+    @functools.wraps(check_keys)
+    def check_other_keys(accessor: Any, *arguments: Any, **options: Any) -> Any:
+        def is_optional(key: str) -> bool:
+            path, _, name = key.rpartition(".")
+            return name == FIXED_CURVATURE and isinstance(accessor.get_submodule(path), Loadable)
+
+        missing, unexpected = check_keys(accessor, *arguments, **options)
+        return [key for key in missing if not is_optional(key)], unexpected
+
+    accessor_class.check_keys = check_other_keys
+
+
+def _let_calls_restore_shared_modules(accessor_class: Any) -> None:
+    """`functional_call` replaces a shared module's tensor once for each of the module's names, and
+    afterwards restores what it found last, which is its own replacement. Layers share manifolds, so
+    for our modules every name records the tensor that was found first.
+
+    PyTorch's pull request 195593 would make this unnecessary.
+    """
+    swap_tensors = accessor_class.swap_tensors_dict
+
+    @functools.wraps(swap_tensors)
+    def swap_and_record_first(accessor: Any, *arguments: Any, **options: Any) -> Any:
+        originals, missing = swap_tensors(accessor, *arguments, **options)
+        visited = getattr(accessor, "memo", {})  # the submodules, by their paths
+        ours = {path: x for path, x in visited.items() if isinstance(x, Loadable)}
+        first: dict[tuple[int, str], Tensor] = {}
+        for key in list(originals) if ours else ():
+            path, _, name = key.rpartition(".")
+            if path in ours:
+                originals[key] = first.setdefault((id(ours[path]), name), originals[key])
+        return originals, missing
+
+    accessor_class.swap_tensors_dict = swap_and_record_first
+
+
+@functools.cache
+def wrap_functional_calls() -> None:
+    """Installs both wrappers, once. Every manifold calls this when it is made or unpickled."""
+    for wrap in _let_strict_calls_omit_fixed_curvatures, _let_calls_restore_shared_modules:
+        with contextlib.suppress(ImportError, AttributeError):  # the class is private to PyTorch
+            from torch.nn.utils._named_member_accessor import NamedMemberAccessor
+
+            wrap(NamedMemberAccessor)
