@@ -39,6 +39,11 @@ st::detail::LogitsCall logits_call(const nb::tuple& call) {
           data_of(call[3]), data_of(call[4]), data_of(call[5])};
 }
 
+st::detail::HeadCall head_call(const nb::tuple& call) {
+  return {rows_of(call[0]),          data_of(call[1]),        data_of(call[2]),
+          nb::cast<double>(call[3]), nb::cast<bool>(call[4]), nb::cast<double>(call[5])};
+}
+
 st::detail::BatchNormCall batch_norm_call(const nb::tuple& call) {
   return {rows_of(call[0]),         nb::cast<double>(call[1]), nb::cast<double>(call[2]),
           data_of(call[3]),         nb::cast<double>(call[4]), nb::cast<bool>(call[5]),
@@ -87,6 +92,9 @@ void bind_rows(nb::module_& m) {
                                                 data_of(out[3]), data_of(out[4]), data_of(out[5])};
     run(threads, row_layer_kernels().logits_gradient, logits_call(call), rows_of(arriving),
         gradients);
+  });
+  m.def("_layer_head", [](int threads, const nb::tuple& call, nb::handle products) {
+    run(threads, row_layer_kernels().head, head_call(call), rows_of(products));
   });
 }
 

@@ -69,6 +69,46 @@ class Model(torch.nn.Module):
         return tuple(y for y in results if y is not None)
 
 
+class Function(torch.nn.Module):
+    def __init__(self, function):
+        super().__init__()
+        self.function = function
+
+    def forward(self, inputs):
+        return (self.function(*inputs),)
+
+
+def open_sizes(row, is_named=True):
+    """Named sizes make the export fail if it would hold for only some of their values. PyTorch's
+    own convolutions have conditions on the length, so that is left to the exporter."""
+    any_size = torch.export.Dim.DYNAMIC
+    sizes = {"b": torch.export.Dim("batch") if is_named else any_size, "l": any_size}
+    shapes = (
+        {i: sizes[axis] for i, axis in enumerate(axes) if axis in sizes} for _, axes in row.roles()
+    )
+    return (tuple(shapes),)
+
+
+def loss_of(results):
+    """A fixed combination of all results."""
+    parts = [y.flatten() for y in results if y.is_floating_point()]
+    return sum((y * torch.arange(1, len(y) + 1).square().sin().to(y)).sum() for y in parts)
+
+
+def as_function(model, inputs):
+    """The loss as a function of the trained parameters and the floating-point inputs; and these."""
+    trained = {name: p.detach() for name, p in model.named_parameters() if p.requires_grad}
+    floats = {i: x for i, x in enumerate(inputs) if x.is_floating_point()}
+
+    def loss(leaves, inputs):
+        parameters = dict(zip(trained, leaves, strict=False))
+        given = dict(zip(floats, leaves[len(trained) :], strict=True))
+        inputs = tuple(given.get(i, x) for i, x in enumerate(inputs))
+        return loss_of(torch.func.functional_call(model, parameters, (inputs,)))
+
+    return loss, [*trained.values(), *floats.values()]
+
+
 class Calling(torch.nn.Module):
     """Calls a layer with other than its first positional arguments."""
 
@@ -91,6 +131,13 @@ def layer(name, inputs, *sizes, space=Lorentz, call=None, is_training=False, **o
 def function(call, inputs, space=Lorentz):
     """`call` gets the manifold and the operands."""
     return Row(lambda manifold: lambda *operands: call(manifold, *operands), inputs, space)
+
+
+def inference_head(inputs, space=Lorentz, **options):
+    def make(manifold):
+        return nn.HyperbolicHead(WIDTH, 3, manifold=manifold, **options).for_inference()
+
+    return Row(make, inputs, space)
 
 
 def embedding_layer(_):
@@ -126,6 +173,10 @@ LAYERS = {
     ),
     "HyperbolicHead transposed": layer(
         "HyperbolicHead", "numbers:4b", WIDTH, 3, call=lambda head, x: head(x.T)
+    ),
+    "HyperbolicHead for inference": inference_head("features:bl"),
+    "HyperbolicHead for inference unclipped": inference_head(
+        "features:b", PoincareBall, max_norm=None
     ),
     "LorentzActivation": layer("LorentzActivation", "point:bl"),
     "LorentzActivation gelu": layer("LorentzActivation", "point:bl", "gelu"),

@@ -52,6 +52,21 @@ struct LogitsGradients {
   float* weighted_with_time;  ///< Σ weighted·time over the rows
 };
 
+/// The logits scale[c]·gain·asinh(products[r, c]·factor + time·shift[c]) of a classifier of
+/// Euclidean `features`, whose row r has the norm n.
+///
+/// With clipping, the row's point has the radius min(n·unit, largest_radius), `factor` is its sinh
+/// divided by n, and `gain` is the row's root mean square or 1, whichever is more. Without
+/// clipping, `factor` is `unit` and `gain` is 1. In both cases `time` is √(1 + (n·factor)²).
+struct HeadCall {
+  FloatRows features;
+  const float* shift = nullptr;
+  const float* scale = nullptr;
+  double unit = 1.0;
+  bool is_clipped = false;
+  double largest_radius = 0.0;
+};
+
 struct RowLayerKernels {
   /// Whether each time is within this fraction of the one that the other coordinates imply.
   bool (*are_on_hyperboloid)(FloatRows points, double kappa, double tolerance);
@@ -65,6 +80,8 @@ struct RowLayerKernels {
                          FloatRows by_points);
   void (*logits)(const LogitsCall& call, FloatRows logits);
   void (*logits_gradient)(const LogitsCall& call, FloatRows arriving, const LogitsGradients& out);
+  /// Replaces the products by the logits.
+  void (*head)(const HeadCall& call, FloatRows products);
 };
 
 /// The doubles for each point in which batch normalisation passes results to its gradient.

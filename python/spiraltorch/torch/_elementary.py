@@ -1,4 +1,5 @@
-"""Hyperbolic functions that can be exported in float64, where ONNX Runtime has only tanh."""
+"""Norms that have second derivatives at 0, and hyperbolic functions that can be exported in
+float64, where ONNX Runtime has only tanh."""
 
 # mypy: disable-error-code="import-not-found, misc"
 
@@ -9,7 +10,30 @@ from torch import Tensor
 
 from ._modes import is_exporting
 
-_SERIES_LIMIT = 1e-3  # here two terms of asinh's series and its logarithm both have 13 digits
+_ASINH_SERIES_LIMIT = 0.03  # here the series has 13 digits, and the logarithm 5 in float32
+
+
+def dot(x: Tensor, y: Tensor) -> Tensor:
+    """The Euclidean inner products along the last axis, which is kept."""
+    return (x * y).sum(-1, keepdim=True)
+
+
+def norm_of_square(square: Tensor) -> Tensor:
+    """The root, whose derivatives at 0 are 0 and not NaN."""
+    is_zero = square == 0
+    return square.masked_fill(is_zero, 1).sqrt().masked_fill(is_zero, 0)
+
+
+def least_square(x: Tensor) -> float:
+    """In the type of x, sinh(n)/n and its like round to 1 where n² is less. That of float32 is also
+    the least positive float16, so a converted graph keeps it."""
+    return float(torch.finfo(x.dtype).eps / 2)
+
+
+def divisor(square: Tensor) -> Tensor:
+    """The norm n for sinh(n)/n and its like, from n². Near 0 it is a constant. The product of such
+    a ratio and the vector is then right to the second derivative, but the ratio alone is not."""
+    return square.clamp_min(least_square(square)).sqrt()
 
 
 def _is_composed(x: Tensor) -> bool:
@@ -29,7 +53,8 @@ def asinh(x: Tensor) -> Tensor:
         return x.asinh()
     size, square = x.abs(), x * x
     by_logarithm = (size + (square + 1).sqrt()).log() * x.sign()
-    return torch.where(size < _SERIES_LIMIT, x - x * square / 6, by_logarithm)
+    by_series = x - x * square * (280 - square * (126 - square * 75)) / 1680
+    return torch.where(size < _ASINH_SERIES_LIMIT, by_series, by_logarithm)
 
 
 def atanh(x: Tensor) -> Tensor:

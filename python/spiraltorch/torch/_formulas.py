@@ -14,9 +14,10 @@ import torch
 from torch import Tensor
 
 from .._core import InvalidArgument, PoincareBall
+from ._cancellation import axis_of, centroid, chords
 from ._curvature import rescaled
-from ._elementary import asinh, atanh, cosh, sinh
-from ._modes import is_eager, is_portable
+from ._elementary import asinh, atanh, cosh, divisor, dot, least_square, norm_of_square, sinh
+from ._modes import is_eager, is_exporting, is_portable
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -25,17 +26,7 @@ _FARTHEST = math.sinh(40.0)  # the spatial norm at which the core's hyperboloid 
 _LONGEST_STEP = 100.0  # beyond the hyperboloid's end from any point, yet finite
 _DEFAULT_RIM = PoincareBall().rim()
 LEAST_NORM = 1e-15  # of a vector with a direction; below it tanh(n)/n and its like are 1
-_GRID = 2.0**24  # sums of products of multiples of its inverse are exact in float64
-_LEAST_SQUARED_CHORD = 1e-21  # above the rounding errors that `_chords` leaves
-
-
-def _dot(a: Tensor, b: Tensor) -> Tensor:
-    return (a * b).sum(-1, keepdim=True)
-
-
-def _norm(x: Tensor) -> Tensor:
-    norm: Tensor = torch.linalg.vector_norm(x, dim=-1, keepdim=True)
-    return norm
+_SERIES_LIMIT = 1e-8  # of n²: here the series of sinh(n)/n and its ratio have equal accuracy
 
 
 def is_readable(x: Tensor) -> bool:
@@ -45,47 +36,45 @@ def is_readable(x: Tensor) -> bool:
 
 def _clipped(x: Tensor, most: float) -> Tensor:
     """A norm that only rounding has put beyond `most` stays, and so does its radial gradient."""
-    norm = _norm(x)
-    is_inside = norm <= most * (1 + 1e-13)
-    if is_readable(x) and is_inside.all():
+    limit = most * (1 + 1e-13)
+    if is_readable(x) and (torch.linalg.vector_norm(x.detach(), dim=-1) <= limit).all():
         return x
+    norm = divisor(dot(x, x))
     # The ONNX exporter would drop a constant factor as close to 1 as the rim, so it is halved.
-    return x * torch.where(is_inside, 1.0, (most / 2) / (norm.clamp_min(most) / 2))
+    return x * torch.where(norm <= limit, 1.0, (most / 2) / (norm.clamp_min(most) / 2))
+
+
+def _sinh_ratio(square: Tensor) -> Tensor:
+    """sinh(n)/n from n², with its second derivative at 0. It stays finite."""
+    norm = square.clamp_min(_SERIES_LIMIT).sqrt()
+    return torch.where(square < _SERIES_LIMIT, 1 + square / 6, sinh(norm.clamp_max(300)) / norm)
 
 
 def _chords(p: Tensor, q: Tensor) -> Tensor:
     """The Euclidean distances of all rows of p from all rows of q, in the unit ball."""
-    if not is_portable():
-        return torch.cdist(p, q, compute_mode="donot_use_mm_for_euclid_dist")
-
-    def products(a: Tensor, b: Tensor, c: Tensor, d: Tensor) -> Tensor:
-        """⟨aᵢ − bⱼ, cᵢ − dⱼ⟩."""
-        return _dot(a, c) + _dot(b, d).mT - a @ d.mT - c @ b.mT
-
-    # ONNX lacks `cdist`, and a matrix product cancels for close points. But it is exact for
-    # coordinates on a coarse grid, and the rest is small (Ozaki et al. 2012).
-    on_grid_p, on_grid_q = ((x.detach() * _GRID).round() / _GRID for x in (p, q))
-    squares = products(on_grid_p, on_grid_q, on_grid_p, on_grid_q)
-    squares = squares + products(p - on_grid_p, q - on_grid_q, p + on_grid_p, q + on_grid_q)
-    is_zero = squares < _LEAST_SQUARED_CHORD
-    return squares.masked_fill(is_zero, 1).sqrt().masked_fill(is_zero, 0)
+    if is_portable():
+        return chords(p, q)
+    return torch.cdist(p, q, compute_mode="donot_use_mm_for_euclid_dist")
 
 
 def _gap(x: Tensor) -> Tensor:
-    return 1 - _dot(x, x)
+    return 1 - dot(x, x)
 
 
 def _add(x: Tensor, y: Tensor) -> Tensor:
     """x ⊕ y, without cancellation where y is close to −x."""
     both = x + y
-    square, gap = _dot(both, both), _gap(x)
+    square, gap = dot(both, both), _gap(x)
     return (gap * both + square * x) / (gap * _gap(y) + square)
 
 
 def _gyration(a: Tensor, b: Tensor, v: Tensor) -> Tensor:
-    ab, av, bv = _dot(a, b), _dot(a, v), _dot(b, v)
-    of_a, of_b = bv * (1 + 2 * ab) - av * _dot(b, b), -av - bv * _dot(a, a)
-    return v + 2 * (of_a * a + of_b * b) / (_gap(a) * _gap(b) + _dot(a + b, a + b))
+    """gyr[a, b]v, without cancellation where b is close to −a."""
+    both, gap = a + b, _gap(a)
+    square, av, both_v = dot(both, both), dot(a, v), dot(both, v)
+    of_a = both_v * (gap + 2 * dot(a, both)) - av * square
+    of_both = -gap * av - (1 - gap) * both_v
+    return v + 2 * (of_a * a + of_both * both) / (gap * _gap(b) + square)
 
 
 class _Space:
@@ -100,15 +89,19 @@ class _Space:
     def logmap(self, x: Tensor, y: Tensor) -> Tensor:
         raise NotImplementedError
 
-    def _sinh_of_half_dist(self, x: Tensor, y: Tensor) -> Tensor:
+    def _squared_sine(self, x: Tensor, y: Tensor) -> Tensor:
+        """sinh² of half the distance, which is smooth also where that is 0."""
         (p, of_p), (q, of_q) = self._in_ball(x), self._in_ball(y)
-        return _norm(p - q) / (of_p * of_q).sqrt()
+        chord = p - q
+        return dot(chord, chord) / (of_p * of_q)
 
     def dist(self, x: Tensor, y: Tensor) -> Tensor:
-        return 2 * asinh(self._sinh_of_half_dist(x, y))
+        return 2 * asinh(norm_of_square(self._squared_sine(x, y)))
 
     def squared_dist(self, x: Tensor, y: Tensor) -> Tensor:
-        return self.dist(x, y) ** 2
+        square = self._squared_sine(x, y)
+        sine = divisor(square)
+        return 4 * (asinh(sine) / sine) ** 2 * square
 
     def dist_matrix(self, x: Tensor, y: Tensor) -> Tensor:
         (p, of_p), (q, of_q) = self._in_ball(x), self._in_ball(y)
@@ -133,20 +126,21 @@ class Ball(_Space):
         return x, _gap(x)
 
     def expmap0(self, v: Tensor) -> Tensor:
-        norm = _norm(v).clamp_min(LEAST_NORM)
+        norm = divisor(dot(v, v))
         return self.project(norm.tanh() / norm * v)
 
     def logmap0(self, y: Tensor) -> Tensor:
         y = self.project(y)
-        norm = _norm(y).clamp_min(LEAST_NORM)
+        norm = divisor(dot(y, y))
         return atanh(norm) / norm * y
 
     def expmap(self, x: Tensor, v: Tensor) -> Tensor:
-        x, norm = self.project(x), _norm(v).clamp_min(LEAST_NORM)
-        return self.project(_add(x, (norm / _gap(x)).tanh() / norm * v))
+        x, gap = self._in_ball(x)
+        norm = divisor(dot(v, v) / (gap * gap))
+        return self.project(_add(x, norm.tanh() / (norm * gap) * v))
 
     def logmap(self, x: Tensor, y: Tensor) -> Tensor:
-        sine = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
+        sine = divisor(self._squared_sine(x, y))
         x, y = self.project(x), self.project(y)
         return _gap(x) * asinh(sine) * (1 + sine**2).sqrt() / sine * _add(-x, y)
 
@@ -175,6 +169,9 @@ class Ball(_Space):
                 "[gyromidpoint] weights must be finite, not negative and not all 0"
             )
         factor = self.conformal_factor(x)
+        if is_exporting():  # the gap at twice the distance would cancel in float32
+            space = centroid(factor * self.project(x), weights[:, 0])
+            return self.project(space / (1 + (1 + dot(space, space)).sqrt()))[None]
         twice = (weights * factor * self.project(x)).sum(0) / (weights * (factor - 1)).sum(0)
         return self.project(twice / (1 + _gap(twice).sqrt()))[None]
 
@@ -185,25 +182,18 @@ class Ball(_Space):
 def _point(space: Tensor) -> Tensor:
     """The point of the hyperboloid with these spatial coordinates."""
     space = _clipped(space, _FARTHEST)
-    return torch.cat(((1 + _dot(space, space)).sqrt(), space), -1)
+    return torch.cat(((1 + dot(space, space)).sqrt(), space), -1)
 
 
 def _tangent(x: Tensor, space: Tensor) -> Tensor:
     """The tangent vector at the point x with these spatial coordinates."""
     position, space = torch.broadcast_tensors(x[..., 1:], space)
-    return torch.cat((_dot(position, space) / x[..., :1], space), -1)
-
-
-def _axis(x: Tensor) -> Tensor:
-    """The direction of the point x as a constant, or 0 near the origin."""
-    space = x[..., 1:].detach()
-    norm = _norm(space)
-    return torch.where(norm > 1, space / norm, 0.0)
+    return torch.cat((dot(position, space) / x[..., :1], space), -1)
 
 
 def _split(axis: Tensor, x: Tensor) -> tuple[Tensor, Tensor]:
     """x₀ + ⟨x, axis⟩ of a point or tangent vector, and its part across the axis."""
-    along = _dot(x[..., 1:], axis)
+    along = dot(x[..., 1:], axis)
     return x[..., :1] + along, x[..., 1:] - along * axis
 
 
@@ -212,7 +202,7 @@ def _in_half_space(axis: Tensor, x: Tensor) -> tuple[Tensor, Tensor]:
     There the large terms of points along the axis do not cancel."""
     total, across = _split(axis, x)
     mirrored = (2 * x[..., :1] - total).clamp_min(0.5)
-    return torch.where(total >= x[..., :1], total, (1 + _dot(across, across)) / mirrored), across
+    return torch.where(total >= x[..., :1], total, (1 + dot(across, across)) / mirrored), across
 
 
 class Hyperboloid(_Space):
@@ -232,7 +222,7 @@ class Hyperboloid(_Space):
         return self.ball.to_lorentz(p)
 
     def expmap0(self, v: Tensor) -> Tensor:
-        norm = _norm(v[..., 1:]).clamp_min(LEAST_NORM)
+        norm = divisor(dot(v[..., 1:], v[..., 1:]))
         return _point(sinh(norm.clamp_max(_LONGEST_STEP)) / norm * v[..., 1:])
 
     def logmap0(self, y: Tensor) -> Tensor:
@@ -240,24 +230,27 @@ class Hyperboloid(_Space):
 
     def expmap(self, x: Tensor, v: Tensor) -> Tensor:
         x = self.project(x)
-        axis = _axis(x)
+        axis = axis_of(x[..., 1:])
         (total, across), (rate, drift) = _split(axis, x), _split(axis, _tangent(x, v[..., 1:]))
         up = -rate / total
         sideways = drift + up * across
-        square = _dot(sideways, sideways)
-        norm = (square + up * up).clamp_min(LEAST_NORM**2).sqrt()
+        square = dot(sideways, sideways)
+        squared_norm = square + up * up
+        norm = divisor(squared_norm)
         reach = norm.clamp_max(_LONGEST_STEP)
-        cosine, ratio = cosh(reach), sinh(reach) / norm
+        ratio = sinh(reach) / norm
+        cosine = cosh(reach) + squared_norm.clamp_max(least_square(norm)) / 2  # where that is fixed
         upward = (-reach).exp() + ratio * square / (norm + up.clamp_min(0))  # without cancellation
         total = total * torch.where(up > 1, upward, cosine - ratio * up)
         across = cosine * across + ratio * drift
-        return _point(across + (total - (1 + _dot(across, across)) / total) / 2 * axis)
+        return _point(across + (total - (1 + dot(across, across)) / total) / 2 * axis)
 
-    def _sinh_of_half_dist(self, x: Tensor, y: Tensor) -> Tensor:
+    def _squared_sine(self, x: Tensor, y: Tensor) -> Tensor:
         x, y = self.project(x), self.project(y)
-        axis = _axis(x)
+        axis = axis_of(x[..., 1:])
         (s, p), (t, q) = _split(axis, x), _in_half_space(axis, y)
-        return _norm(torch.cat((p / s - q / t, 1 / s - 1 / t), -1)) * (s * t).sqrt() / 2
+        chord = torch.cat((p / s - q / t, 1 / s - 1 / t), -1)
+        return dot(chord, chord) * (s * t) / 4
 
     def dist_matrix(self, x: Tensor, y: Tensor) -> Tensor:
         if is_readable(x) and (x.abs() > 1e8).any():  # there the ball's coordinates are too coarse
@@ -265,34 +258,35 @@ class Hyperboloid(_Space):
         return super().dist_matrix(x, y)
 
     def logmap(self, x: Tensor, y: Tensor) -> Tensor:
-        sine = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
-        x, y = self.project(x), self.project(y)
-        toward = (y - x - 2 * sine**2 * x)[..., 1:]
-        return _tangent(x, asinh(sine) / (sine * (1 + sine**2).sqrt()) * toward)
+        square = self._squared_sine(x, y)
+        x, y, sine = self.project(x), self.project(y), divisor(square)
+        toward = (y - x - 2 * square * x)[..., 1:]
+        return _tangent(x, asinh(sine) / (sine * (1 + square).sqrt()) * toward)
 
     def parallel_transport(self, x: Tensor, y: Tensor, v: Tensor) -> Tensor:
         """In the half-space: two reflections, of the vertical and along y − (x mirrored)."""
         x, y = self.project(x), self.project(y)
-        axis = _axis(x)
+        axis = axis_of(x[..., 1:])
         (s, p), (t, q) = _split(axis, x), _in_half_space(axis, y)
         rate, drift = _split(axis, _tangent(x, v[..., 1:]))
         down = rate / s
         sideways, shift, height = drift - down * p, q / t - p / s, 1 / s + 1 / t
-        share = 2 * (_dot(sideways, shift) + down * height) / (_dot(shift, shift) + height**2)
+        share = 2 * (dot(sideways, shift) + down * height) / (dot(shift, shift) + height**2)
         up = down - share * height
         across = sideways - share * shift - up * q
-        along = -(up * t + (2 * _dot(q, across) + up * (1 + _dot(q, q))) / t) / 2
+        along = -(up * t + (2 * dot(q, across) + up * (1 + dot(q, q))) / t) / 2
         return _tangent(y, across + along * axis)
 
     def geodesic(self, x: Tensor, y: Tensor, t: Tensor) -> Tensor:
         """A combination of both ends: a tangent vector at x would cancel against x."""
-        d = self.dist(x, y).clamp_min(LEAST_NORM)
-        of_x, of_y = (sinh((share * d).clamp(-300, 300)) / sinh(d) for share in (1 - t, t))
+        square = self.squared_dist(x, y)
+        whole = _sinh_ratio(square)
+        of_x, of_y = (share * _sinh_ratio(share * share * square) / whole for share in (1 - t, t))
         return _point((of_x * self.project(x) + of_y * self.project(y))[..., 1:])
 
     def egrad2rgrad(self, x: Tensor, g: Tensor) -> Tensor:
         x = self.project(x)
-        return _tangent(x, (g + _dot(x, g) * x)[..., 1:])
+        return _tangent(x, (g + dot(x, g) * x)[..., 1:])
 
     def mobius_add(self, x: Tensor, y: Tensor) -> Tensor:
         return self.from_poincare(self.ball.mobius_add(self.to_poincare(x), self.to_poincare(y)))

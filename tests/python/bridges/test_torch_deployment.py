@@ -16,8 +16,17 @@ import spiraltorch as st
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
-from torch_deployment_rows import ROWS, Model, operations_of  # noqa: E402
+from torch_deployment_rows import (  # noqa: E402
+    ROWS,
+    Function,
+    Model,
+    as_function,
+    loss_of,
+    open_sizes,
+    operations_of,
+)
 from torch_nn_cases import LAYERS, case_of, outcome, relative_error, seed_of  # noqa: E402
+from torch_precisions import in_onnx_runtime  # noqa: E402
 from torch_versions import OLDEST, OLDEST_COMPILER, needs_compiler  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
@@ -77,12 +86,6 @@ def assert_serves_other_sizes(deployed, model, row):
         inputs = row.inputs_of(*sizes)
         with torch.no_grad():
             assert_close(deployed(inputs), model(inputs))
-
-
-def loss_of(results):
-    """A fixed combination of all results."""
-    parts = [y.flatten() for y in results if y.is_floating_point()]
-    return sum((y * torch.arange(1, len(y) + 1).square().sin().to(y)).sum() for y in parts)
 
 
 def results_and_gradients(call, model, inputs):
@@ -160,33 +163,10 @@ def test_compile_takes_two_shapes_in_training_and_evaluation(row, learnable):
             assert_close(compiled(inputs), twin(inputs))
 
 
-def open_sizes(row, is_named=True):
-    """Named sizes make the export fail if it would hold for only some of their values. PyTorch's
-    own convolutions have conditions on the length, so that is left to the exporter."""
-    any_size = torch.export.Dim.DYNAMIC
-    sizes = {"b": torch.export.Dim("batch") if is_named else any_size, "l": any_size}
-    shapes = (
-        {i: sizes[axis] for i, axis in enumerate(axes) if axis in sizes} for _, axes in row.roles()
-    )
-    return (tuple(shapes),)
-
-
-def in_onnx_runtime(program):
-    onnxruntime = pytest.importorskip("onnxruntime")
-    options = onnxruntime.SessionOptions()
-    options.intra_op_num_threads = 1
-    session = onnxruntime.InferenceSession(program.model_proto.SerializeToString(), options)
-
-    def run(inputs):
-        feed = {port.name: x.numpy() for port, x in zip(session.get_inputs(), inputs, strict=True)}
-        return [torch.from_numpy(y) for y in session.run(None, feed)]
-
-    return run
-
-
 def to_onnx(*arguments, **options):
     pytest.importorskip("onnxscript")
-    return in_onnx_runtime(torch.onnx.export(*arguments, verbose=False, **options))
+    pytest.importorskip("onnxruntime")
+    return in_onnx_runtime(torch.onnx.export(*arguments, verbose=False, **options).model_proto)
 
 
 @needs_compiler
@@ -244,20 +224,6 @@ def test_a_saved_trace_runs_without_spiraltorch(row, learnable, loader, tmp_path
     assert_serves_other_sizes(elsewhere, model, row)
 
 
-def as_function(model, inputs):
-    """The loss as a function of the trained parameters and the floating-point inputs; and these."""
-    trained = {name: p.detach() for name, p in model.named_parameters() if p.requires_grad}
-    floats = {i: x for i, x in enumerate(inputs) if x.is_floating_point()}
-
-    def loss(leaves, inputs):
-        parameters = dict(zip(trained, leaves, strict=False))
-        given = dict(zip(floats, leaves[len(trained) :], strict=True))
-        inputs = tuple(given.get(i, x) for i, x in enumerate(inputs))
-        return loss_of(torch.func.functional_call(model, parameters, (inputs,)))
-
-    return loss, [*trained.values(), *floats.values()]
-
-
 @column("`torch.func`")
 def test_vmap_and_grad_equal_a_loop(row, learnable):
     model = Model(row, learnable)
@@ -291,15 +257,6 @@ def test_jvp_of_grad_equals_a_difference_of_gradients(row, learnable):
 
 
 # Inputs at which a translation could go wrong
-
-
-class Function(torch.nn.Module):
-    def __init__(self, function):
-        super().__init__()
-        self.function = function
-
-    def forward(self, inputs):
-        return (self.function(*inputs),)
 
 
 def traced(model, example):

@@ -4,7 +4,8 @@ At curvature −1 let (t, s) be a point, (m₀, m) the centroid and (b₀, b) th
 point is c = s − αm with α = t − s·m/(1 + m₀), at the distance r with cosh r = tm₀ − s·m. Scaling r
 to ρ multiplies c by f = sinh ρ/sinh r, and the translation to the target adds βb with
 β = cosh ρ + f c·b/(1 + b₀). So a result is fs − fαm + βb, and needs only three products of its row.
-They cancel far from the origin, and are therefore float64.
+They cancel far from the origin, and are therefore float64. The portable path has another form for
+given statistics, which takes one more pass, but does not cancel and is smooth at the centroid.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
@@ -17,11 +18,12 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
-from .._elementary import cosh, sinh
+from .._cancellation import time_and_lag
+from .._elementary import asinh, cosh, divisor, dot, sinh
 from .._formulas import LEAST_NORM
 from .._modes import is_eager, is_portable
 from ._fused import Fused, core, gradient_like, matrix, number, run
-from ._points import dot, norm, normalize, time_and_space, times
+from ._points import norm, normalize, time_and_space, times
 from ._precision import refuse_second_derivative, widened, widest_type, without_autocast
 
 if TYPE_CHECKING:
@@ -154,9 +156,55 @@ class _Combination(torch.autograd.Function):
             return None, by_time, by_factors, by_space @ vectors.T, weights.T @ by_space, None
 
 
+def _with_given_statistics(
+    x: Tensor, mean: Tensor, stretch: Tensor, shift: Tensor
+) -> tuple[Tensor, Tensor]:
+    """The times and spatial coordinates of the results, from rows x of spatial coordinates, at
+    curvature −1. `stretch` multiplies the distances from the mean, and `shift` is the bias."""
+    # Split the points at the mean's axis. Centring changes only the part along it.
+    length = norm(mean)
+    axis = mean / length.masked_fill(length == 0, 1)
+    falloff = 1 / ((length * length + 1).sqrt() + length)
+    along = x @ axis[:, None]
+    across = torch.addmm(x, along, -axis[None])
+    squared_across = dot(across, across)
+    time, lag = time_and_lag(along, squared_across)
+    along, cosine = along * falloff - lag * length, time * falloff + lag * length
+
+    # Scale the distances r. tanh r stands for sinh r, whose square could overflow in float16.
+    squared_tanh = (along / cosine).square() + squared_across / cosine / cosine
+    tanh = divisor(squared_tanh)
+    rate = stretch * asinh(tanh * cosine) / tanh
+    scaled = divisor(rate.square() * squared_tanh)
+    rate = rate * sinh(scaled.clamp_max(_FARTHEST)) / scaled
+    factor, cosine = rate / cosine, (rate.square() * squared_tanh + 1).sqrt()
+
+    # Translate the points to the target.
+    distance = divisor(dot(shift, shift))
+    target = shift * (sinh(distance) / distance)
+    target_time = (dot(target, target) + 1).sqrt()
+    with_target = factor * (across @ target[:, None] + along * dot(axis, target))
+    weights = torch.cat((factor * along, cosine + with_target / (target_time + 1)), -1)
+    space = torch.addmm(across * factor, weights, torch.stack((axis, target)))
+    return cosine * target_time + with_target, space
+
+
+def _portable_evaluation(
+    points: Tensor, kappa: float | Tensor, weight: Tensor, bias: Tensor, statistics: Any
+) -> Tensor:
+    x = points.reshape(-1, points.shape[-1])[:, 1:].to(widest_type(points))
+    mean, variance, weight, bias = (y.to(x.dtype) for y in (*statistics.given, weight, bias))
+    root, stretch = widened(kappa, x) ** 0.5, weight * (variance + statistics.eps).rsqrt()
+    with without_autocast(points):
+        parts = _with_given_statistics(times(x, root), mean * root, stretch, bias * root)
+    return times(torch.cat(parts, -1), 1 / root).to(points.dtype).reshape(points.shape)
+
+
 def _formula(
     points: Tensor, kappa: float | Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
 ) -> Tensor:
+    if statistics.given is not None and is_portable():
+        return _portable_evaluation(points, kappa, weight, bias, statistics)
     with without_autocast(points):
         kind = _EagerBatch if is_eager() else _PortableBatch if is_portable() else _Batch
         batch = kind(points.reshape(-1, points.shape[-1]))

@@ -11,12 +11,13 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
+from .._elementary import dot
 from .._manifolds import Lorentz
-from .._modes import is_eager, is_exporting, is_portable
+from .._modes import is_eager, is_portable
 from ._fused import Fused, apply, matrix, run
 from ._layer import Layer, checked_size, kappa_of
 from ._linear import for_weight
-from ._points import LIFT, centroids, dot, lorentz_centroid, norm
+from ._points import LIFT, centroids, lorentz_centroid, norm
 from ._precision import refuse_second_derivative
 
 Sizes = int | tuple[int, ...]
@@ -60,17 +61,26 @@ class _Windows(Layer):
         return f"kernel_size={self.kernel_size}, stride={self.stride}, padding={self.padding}"
 
 
+def _padded(grids: Tensor, padding: tuple[int, ...]) -> Tensor:
+    return functional.pad(grids, (0, 0, *(p for p in reversed(padding) for _ in "lr")))
+
+
+def _shifted(grids: Tensor, axis: int, size: int, stride: int, dilation: int = 1) -> list[Tensor]:
+    """For each position in a window along this axis, the rows that all windows have there."""
+    span, before = dilation * (size - 1), (slice(None),) * axis
+    starts = range(0, span + 1, dilation)
+    return [grids[(*before, slice(i, i - span or None, stride))] for i in starts]
+
+
 def _window_sums(grids: Tensor, *windows: tuple[int, ...]) -> Tensor:
     """For the windows' size, stride, padding and dilation. A convolution would take much longer."""
-    sums = functional.pad(grids, (0, 0, *(p for p in reversed(windows[2]) for _ in "lr")))
+    sums = _padded(grids, windows[2])
     for axis, (size, stride, _, dilation) in enumerate(zip(*windows, strict=True), 1):
-        span = dilation * (size - 1)
         if is_portable():  # ONNX would gather each window, and vmap loop over the batch
-            starts, before = range(0, span + 1, dilation), (slice(None),) * axis
-            parts = [sums[(*before, slice(i, i - span or None, stride))] for i in starts]
+            parts = _shifted(sums, axis, size, stride, dilation)
             sums = sum(parts[1:], parts[0])
         else:
-            sums = sums.unfold(axis, span + 1, stride)[..., ::dilation].sum(-1)
+            sums = sums.unfold(axis, dilation * (size - 1) + 1, stride)[..., ::dilation].sum(-1)
     return sums
 
 
@@ -227,10 +237,14 @@ class _PoolWindows(NamedTuple):
     padding: tuple[int, ...]
 
     def sums(self, points: Tensor) -> Tensor:
-        if is_exporting():  # ONNX Runtime pools only float32
-            return _window_sums(points, *self, (1,) * len(self.size))
         pool = functional.avg_pool1d if len(self.size) == 1 else functional.avg_pool2d
         return pool(points.movedim(-1, 1), self.size, self.stride, self.padding).movedim(1, -1)
+
+    def sets(self, rows: Tensor) -> Tensor:
+        sets = _padded(rows, self.padding).unsqueeze(-2)
+        for axis, (size, stride) in enumerate(zip(self.size, self.stride, strict=True), 1):
+            sets = torch.cat(_shifted(sets, axis, size, stride), -2)
+        return sets
 
     def members(self, shape: torch.Size) -> Tensor:
         grid = torch.arange(shape[1:-1].numel(), device="cpu").view(shape[1:-1])

@@ -9,18 +9,12 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from ..._core import InvalidArgument
-from .._elementary import asinh, cosh, sinh
-from .._formulas import LEAST_NORM
+from ..._core import InvalidArgument, Unsupported
+from .._elementary import asinh, cosh, least_square, sinh
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from ._hyperplanes import FARTHEST, Rows, _Hyperplanes
-from ._layer import (
-    check_curvature_is_loaded,
-    checked_positive,
-    checked_size,
-    checked_tensor,
-    kappa_of,
-)
+from ._hyperplanes import FARTHEST, FLOAT32_LIMIT, Rows, _Hyperplanes
+from ._inference import InferenceHead, checked_features
+from ._layer import check_curvature_is_loaded, checked_positive, checked_size, is_plain, kappa_of
 from ._points import norm, squared_norm
 from ._precision import largest, widest_type
 
@@ -44,6 +38,8 @@ class HyperbolicHead(_Hyperplanes):
     multiplied by √in_features. Near the origin that is a linear function; far from it the logits
     grow as a logarithm, so standardise the features and the targets. Both manifolds give the same
     logits.
+
+    To serve a trained head, call `for_inference`.
 
     Parameters
     ----------
@@ -143,12 +139,7 @@ class HyperbolicHead(_Hyperplanes):
         return float(unit * self.in_features**-0.5)
 
     def _checked_input(self, x: Tensor) -> Tensor:
-        x = checked_tensor(self._name, "x", x)
-        if x.shape[-1] != self.in_features:
-            raise InvalidArgument(
-                f"[{self._name}] x: got shape {tuple(x.shape)}, expected {self.in_features} "
-                "Euclidean features along the last axis"
-            )
+        x = checked_features(self._name, x, self.in_features)
         check_curvature_is_loaded(self._name, x, self.manifold)
         return x
 
@@ -166,26 +157,86 @@ class HyperbolicHead(_Hyperplanes):
             )
         return self._radii(length, self.max_norm).cosh().detach()
 
+    def _unclipped_gain(self) -> float:
+        return float(self.in_features**0.5 / self._metric_at_origin())
+
     def _unclipped_rows(self, x: Tensor) -> Rows:
         scale = kappa_of(self.manifold) / self.in_features
         time = (squared_norm(x) * scale + 1).sqrt()
-        gain = self.in_features**0.5 / self._metric_at_origin()
-        return Rows(x, scale**0.5, time, torch.full_like(time, gain))
+        return Rows(x, scale**0.5, time, torch.full_like(time, self._unclipped_gain()))
+
+    def _typical_logit(self, largest_radius: Tensor) -> Tensor:
+        """Of a clipped point. A random direction has about the cosine 1/√in_features with it."""
+        distance = asinh(sinh(largest_radius) * self.in_features**-0.5)
+        return distance * (self._metric_at_origin() * self._unit())
 
     def _rows(self, x: Tensor, dtype: torch.dtype) -> Rows:
         x, max_norm = x.to(dtype), self.max_norm
         if max_norm is None:
             return self._unclipped_rows(x)
-        lengths = norm(x).to(widest_type(x)).clamp_min(LEAST_NORM)
+        lengths = norm(x).to(widest_type(x))
+        lengths = lengths.clamp_min(least_square(lengths) ** 0.5)
         radii = self._radii(lengths, max_norm)
-
-        # A random direction has about this cosine with x.
-        cosine = self.in_features**-0.5
-        largest_radius = self._radii(lengths.new_full((), max_norm), max_norm)
-        typical_distance = asinh(sinh(largest_radius) * cosine)
-        typical_logit = typical_distance * (self._metric_at_origin() * self._unit())
-        gains = (lengths * cosine).clamp_min(1) / typical_logit
+        typical_logit = self._typical_logit(self._radii(lengths.new_full((), max_norm), max_norm))
+        gains = (lengths * self.in_features**-0.5).clamp_min(1) / typical_logit
         return Rows(x, sinh(radii) / lengths, cosh(radii), gains)
+
+    def for_inference(self) -> torch.nn.Module:
+        """A copy of this head for serving, which is several times as fast for a few rows.
+
+        What depends only on the weights and the curvature is computed once. The copy has no
+        parameters and shares nothing with the head, so call this method again after training or
+        loading. It can be saved, compiled, exported and quantised.
+
+        Returns
+        -------
+        torch.nn.Module
+            Maps features to this head's logits. With `max_norm=None` it does not switch to float64
+            for huge features, unless `compute_dtype` asks for that.
+
+        Raises
+        ------
+        Unsupported
+            If the head has hooks or another `forward`, which the copy would leave out.
+        """
+        if not is_plain(self, type(self)) or type(self).forward is not HyperbolicHead.forward:
+            raise Unsupported(
+                f"[for_inference] this {self._name} has hooks or its own forward, which the copy "
+                "would leave out: remove the hooks first, for example by torch.nn.utils.prune.remove"
+            )
+        with torch.no_grad():
+            return self._precomputed(self.weight)
+
+    def _precomputed(self, weight: Tensor) -> InferenceHead:
+        check_curvature_is_loaded(self._name, weight, self.manifold)
+        wide = weight.to(widest_type(weight))
+        offsets, gain = self._offsets_and_gain(wide.dtype)
+        root = wide.new_ones(()) * kappa_of(self.manifold) ** 0.5
+
+        # How features become points, and the factor of the logits that does not depend on them.
+        if self.max_norm is None:
+            unit, radius = root * self.in_features**-0.5, None
+            gain = gain * self._unclipped_gain()
+        else:
+            unit = root * self._metric_at_origin()
+            radius = self._radii(wide.new_full((), self.max_norm), self.max_norm)
+            gain = gain / self._typical_logit(radius)
+
+        # The type in which the head would compute the logits of its farthest points.
+        result_type = torch.promote_types(weight.dtype, torch.float32)
+        size = largest(offsets.abs()).cosh() * (1 if radius is None else radius.cosh())
+        is_far = not size.is_meta and bool(size > FLOAT32_LIMIT)
+        dtype = self.compute_dtype or (wide.dtype if is_far else result_type)
+
+        lengths = norm(wide)[:, 0]
+        slopes = (offsets.cosh() / lengths).masked_fill(lengths == 0, 0)
+        return InferenceHead(
+            normals=(wide * slopes[:, None]).to(dtype),
+            shifts=-offsets.sinh().to(dtype),
+            scales=(lengths * gain).to(result_type),
+            unit=unit.to(dtype),
+            largest_radius=None if radius is None else radius.to(dtype),
+        )
 
     def extra_repr(self) -> str:
         max_norm = "None" if self.max_norm is None else f"{self.max_norm:g}"

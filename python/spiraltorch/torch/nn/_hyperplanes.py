@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 import torch
 from torch import Tensor
 
-from .._elementary import sinh
+from .._elementary import dot, sinh
 from .._formulas import Ball
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._modes import is_portable
@@ -20,7 +20,7 @@ from .._operations import rim_for
 from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size, kappa_of
 from ._logits import LOGITS, logits_of, sines
-from ._points import dot, norm, squared_norm, times
+from ._points import norm, squared_norm, times
 from ._precision import (
     checked_compute_dtype,
     in_sufficient_precision,
@@ -32,7 +32,7 @@ from ._precision import (
 
 # Both terms under the asinh are as large as t·cosh a. Up to here float32 leaves their difference
 # an error of 3e-5.
-_FLOAT32_LIMIT = 500.0
+FLOAT32_LIMIT = 500.0
 FARTHEST = 35.0  # a distance beyond any rim, whose sinh still has a square in float32
 
 
@@ -167,22 +167,29 @@ class _Hyperplanes(Layer):
     def _unit(self) -> float | Tensor:
         return kappa_of(self.manifold) ** -0.5
 
+    def _offsets_and_gain(self, dtype: torch.dtype) -> tuple[Tensor, Tensor]:
+        """The hyperplanes' distances from the origin at curvature −1, and the factor of logits."""
+        offset = self.weight.new_zeros(len(self.weight)) if self.offset is None else self.offset
+        if offset.shape != self.weight.shape[:1]:
+            offset = offset.expand(len(self.weight))  # one for all classes, or an error
+        offset = offset.to(dtype)
+        unit = self._offset_unit() * kappa_of(self.manifold) ** 0.5
+        # The ONNX exporter of PyTorch 2.9 cannot promote the type of a parameter's product.
+        offset = offset * (unit.to(dtype) if isinstance(unit, Tensor) else unit)
+        gain = offset.new_ones(()) * (self._metric_at_origin() * self._logit_scale * self._unit())
+        return offset, gain
+
     def forward(self, x: Tensor) -> Tensor:
         x = self._checked_input(x)
         result_type = torch.promote_types(x.dtype, self.weight.dtype)
         points = x.reshape(-1, x.shape[-1])
-        offset = self.weight.new_zeros(len(self.weight)) if self.offset is None else self.offset
-        if offset.shape != self.weight.shape[:1]:
-            offset = offset.expand(len(self.weight))  # one for all classes, or an error
-        offset = offset.to(widest_type(x))
-        unit = self._offset_unit() * kappa_of(self.manifold) ** 0.5
-        # The ONNX exporter of PyTorch 2.9 cannot promote the type of a parameter's product.
-        offset = offset * (unit.to(offset.dtype) if isinstance(unit, Tensor) else unit)
-        gain = offset.new_ones(()) * (self._metric_at_origin() * self._logit_scale * self._unit())
+        offset, gain = self._offsets_and_gain(widest_type(x))
 
         def operands(dtype: torch.dtype) -> list[Any]:
             rows, factor, time, gains = self._rows(points, dtype)
             space = times(rows, factor.to(dtype) if isinstance(factor, Tensor) else factor)
+            if is_portable():  # this form is smooth at the origin, and squares no features
+                time = (dot(space, space) + 1).sqrt()
             others = time, self.weight, offset, gain, gains
             return [space, *(x if x is None else x.to(dtype) for x in others)]
 
@@ -199,12 +206,12 @@ class _Hyperplanes(Layer):
             if torch.compiler.is_compiling() and self._gives_logits:
                 # A branch's backward pass repeats what it reads, and a product's reads no result.
                 u = in_sufficient_precision(
-                    lambda dtype: sines(*operands(dtype)[:4]).float(), size > _FLOAT32_LIMIT
+                    lambda dtype: sines(*operands(dtype)[:4]).float(), size > FLOAT32_LIMIT
                 )
                 narrow = operands(torch.float32)
                 result = logits_of(u, narrow[2], *narrow[4:])
             else:
-                result = in_sufficient_precision(compute, size > _FLOAT32_LIMIT)
+                result = in_sufficient_precision(compute, size > FLOAT32_LIMIT)
         return result.reshape(*x.shape[:-1], result.shape[-1])
 
     def extra_repr(self) -> str:

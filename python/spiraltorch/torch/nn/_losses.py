@@ -12,13 +12,14 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
+from .._elementary import dot
 from .._formulas import LEAST_NORM, by_formula
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._modes import is_exporting, is_portable
 from .._operations import rim_for
 from ._hyperplanes import on_unit_hyperboloid
 from ._layer import Layer, check_broadcast, checked_positive
-from ._points import dot, norm, times
+from ._points import norm, times
 from ._precision import widest_type
 
 _LOWEST_TEMPERATURE = 0.01  # of one that is trained, as in CLIP (Radford et al. 2021)

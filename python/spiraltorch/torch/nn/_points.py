@@ -11,12 +11,14 @@ from torch import Tensor
 from torch.autograd import forward_ad
 
 from ..._core import InvalidArgument
+from .._cancellation import centroid
+from .._elementary import dot, norm_of_square
 from .._manifolds import Lorentz
-from .._modes import is_eager, is_portable
+from .._modes import is_eager, is_exporting, is_portable, is_transforming
 from .._operands import can_wait_for
 from ._fused import Fused, apply, by_kernel, gradient_like, has_kernel, matrix, number, private, run
 from ._layer import HALF_TYPES, checked_manifold, checked_points, checked_tensor, kappa_of
-from ._precision import refuse_second_derivative, widest_type, without_autocast
+from ._precision import refuse_second_derivative, widened, widest_type, without_autocast
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -24,13 +26,10 @@ if TYPE_CHECKING:
 
 def norm(x: Tensor) -> Tensor:
     """The Euclidean norms along the last axis, which is kept."""
+    if is_transforming():  # the second derivative of PyTorch's norm is NaN at 0
+        return norm_of_square(dot(x, x))
     result: Tensor = torch.linalg.vector_norm(x, dim=-1, keepdim=True)
     return result
-
-
-def dot(x: Tensor, y: Tensor) -> Tensor:
-    """The Euclidean inner products along the last axis, which is kept."""
-    return (x * y).sum(-1, keepdim=True)
 
 
 def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
@@ -204,12 +203,13 @@ def _normalized(total: Tensor) -> tuple[Tensor, Tensor]:
     limits = torch.finfo(total.dtype)
     time, space = time_and_space(total)
     length = norm(space)
-    square = (time - length).clamp_min(time * (limits.eps / 2)) * (time + length)
+    behind, ahead = (time - length).clamp_min(time * (limits.eps / 2)), time + length
     is_empty = time <= limits.tiny**0.4  # its square loses digits; ONNX rounds the bound to 0
-    if is_portable():
-        inverse = square.masked_fill(is_empty, 1).rsqrt().masked_fill(is_empty, 0)
+    if is_portable():  # in float16 the product of both could overflow
+        first, second = (x.masked_fill(is_empty, 1).sqrt() for x in (behind, ahead))
+        inverse = (first * second).reciprocal().masked_fill(is_empty, 0)
         return _lift(space * inverse, 1.0), inverse
-    inverse = square.rsqrt_().masked_fill_(is_empty, 0)
+    inverse = (behind * ahead).rsqrt_().masked_fill_(is_empty, 0)
     point = total * inverse
     point[..., :1] = time_of(length * inverse)
     return point, inverse
@@ -245,6 +245,9 @@ class Windows(Protocol):
     def sums(self, points: Tensor) -> Tensor:
         """Their sums, or multiples of these."""
 
+    def sets(self, rows: Tensor) -> Tensor:
+        """Copies (…, window size, columns) of the rows in each, and zeros in place of no point."""
+
     def members(self, shape: torch.Size) -> Tensor:
         """For points of this shape, the indices (*windows, window size) into a flattened grid; −1
         is no point. A grid has as many axes as the windows, but at least one."""
@@ -254,6 +257,9 @@ class _WholeSets:
     def sums(self, points: Tensor) -> Tensor:
         return points.sum(-2)
 
+    def sets(self, rows: Tensor) -> Tensor:
+        return rows
+
     def members(self, shape: torch.Size) -> Tensor:
         return torch.arange(shape[-2], device="cpu")
 
@@ -262,7 +268,18 @@ def _wide(x: Tensor, kappa: float | Tensor) -> Tensor:
     return lift(x[..., 1:].to(widest_type(x)), kappa, is_private=True)
 
 
+def portable_centroids(sets: Tensor, weights: Tensor, kappa: float | Tensor) -> Tensor:
+    """From spatial coordinates, in a form that holds in any precision and for sets of any size."""
+    wide = sets.to(widest_type(sets))
+    root = widened(kappa, wide) ** 0.5
+    space = centroid(times(wide, root), weights.to(wide.dtype))
+    return times(_lift(space, 1.0), 1 / root).to(sets.dtype)
+
+
 def _centroids_formula(x: Tensor, kappa: float | Tensor, windows: Windows) -> Tensor:
+    if is_exporting():
+        weights = windows.sets(torch.ones_like(x[..., :1]))[..., 0]
+        return portable_centroids(windows.sets(x[..., 1:]), weights, kappa)
     return normalize(windows.sums(_wide(x, kappa)), kappa).to(x.dtype)
 
 
@@ -382,4 +399,6 @@ def lorentz_centroid(
         )
     if weights.is_cpu and can_wait_for(weights) and (weights < 0).any():
         raise InvalidArgument(f"[{name}] weights: got {weights.min()}, expected at least 0")
+    if is_exporting():
+        return portable_centroids(x[..., 1:], weights, kappa)
     return normalize((_wide(x, kappa) * weights[..., None]).sum(-2), kappa).to(x.dtype)

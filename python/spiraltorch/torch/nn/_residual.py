@@ -13,12 +13,13 @@ from torch import Tensor
 from torch.optim.swa_utils import AveragedModel
 
 from ..._core import InvalidArgument
+from .._elementary import dot
 from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz
 from .._modes import is_portable
 from ._layer import Layer, check_broadcast, checked_positive, kappa_of
-from ._points import dot, lift, norm, times
-from ._precision import refuse_second_derivative, widest_type
+from ._points import lift, norm, portable_centroids, times
+from ._precision import refuse_second_derivative
 
 _WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
 
@@ -40,10 +41,9 @@ def _midpoint(
     square = (1 + w) ** 2 + w * chord
     factor = scale * square.rsqrt()
 
-    add_product = torch.addcmul if is_portable() else Tensor.addcmul_  # vmap lacks the latter
     by_log_kappa = angular + (ratio - 1 / ratio) / 2 * (a / cosh_x - b / cosh_y)  # of c
     terms = factor, square, chord, cosh_y / cosh_x, by_log_kappa
-    return add_product(x * factor, y, w * factor), terms
+    return (x * factor).addcmul_(y, w * factor), terms
 
 
 class _Midpoint(torch.autograd.Function):
@@ -128,11 +128,10 @@ class LorentzResidual(Layer):
 
     def _centroid(self, x: Tensor, y: Tensor, kappa: float | Tensor) -> Tensor:
         weight = (self.weight.to(x.dtype) + torch.finfo(x.dtype).tiny).abs()  # has a gradient at 0
-        operands = x, y, weight, x.new_ones(()) * kappa
-        if is_portable():  # autograd's backward pass cancels more than that of `_Midpoint`
-            wide: Any = (operand.to(widest_type(x)) for operand in operands)
-            return _midpoint(*wide, scale=self.scale)[0].to(x.dtype)
-        space: Tensor = _Midpoint.apply(*operands, self.scale)
+        if is_portable():
+            sets, weights = torch.stack((x, y), -2), torch.stack((torch.ones_like(weight), weight), -1)
+            return times(portable_centroids(sets, weights, kappa)[..., 1:], self.scale)
+        space: Tensor = _Midpoint.apply(x, y, weight, x.new_ones(()) * kappa, self.scale)
         return space
 
     def _sum(self, x: Tensor, y: Tensor) -> Tensor:

@@ -20,6 +20,7 @@ namespace row_loop {
 namespace {
 
 using detail::FloatRows;
+using detail::HeadCall;
 using detail::LiftCall;
 using detail::LogitsCall;
 
@@ -200,12 +201,39 @@ void logits_gradient(const LogitsCall& given, FloatRows arriving,
   round_to(sums.data() + classes, classes, out.weighted_with_time);
 }
 
+void head(const HeadCall& given, FloatRows products) {
+  each_row(products.rows, block_rows(products.cols), [&](std::int64_t i) HWY_ATTR {
+    const HeadCall call = given;
+
+    // What follows from the norm of the features.
+    const std::int64_t width = call.features.cols;
+    const double length = std::sqrt(squared_norm<double>(call.features.row(i), width));
+    double stretch = call.unit;
+    double size = 1.0;
+    if (call.is_clipped && length > 0) {
+      stretch = std::sinh(std::min(length * call.unit, call.largest_radius)) / length;
+      size = std::max(length / std::sqrt(static_cast<double>(width)), 1.0);
+    }
+    const auto time = static_cast<float>(std::hypot(length * stretch, 1.0));
+    const auto factor = static_cast<float>(stretch);
+    const auto gain = static_cast<float>(size);
+
+    float* row = products.row(i);
+    each_vector<float>(products.cols, [&](auto d, std::int64_t c) HWY_ATTR {
+      const auto scaled = hn::Mul(read(d, row + c), hn::Set(d, factor));
+      const auto u = plus(d, scaled, read(d, call.shift + c), time);
+      const auto scale = hn::Mul(read(d, call.scale + c), hn::Set(d, gain));
+      write(d, hn::Mul(distances(d, u, cosines(d, u)), scale), row + c);
+    });
+  });
+}
+
 }  // namespace
 }  // namespace row_loop
 
 constexpr detail::RowLayerKernels kRowLayers{
-    row_loop::are_on_hyperboloid, row_loop::lift,   row_loop::lift_gradient,  row_loop::split,
-    row_loop::split_gradient,     row_loop::logits, row_loop::logits_gradient};
+    row_loop::are_on_hyperboloid, row_loop::lift,   row_loop::lift_gradient,   row_loop::split,
+    row_loop::split_gradient,     row_loop::logits, row_loop::logits_gradient, row_loop::head};
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();

@@ -94,6 +94,12 @@ class Lorentz(HyperboloidOperations, Hyperbolic, _manifolds.Lorentz):
     def _set_curvature(self, curvature: float, learnable: bool) -> None:
         self._store(torch.tensor(-1 / curvature), learnable)
 
+    def dist2(self, x: Tensor, y: Tensor, **options: Any) -> Any:
+        """The squared distance."""
+        if type(self).dist is not Lorentz.dist:
+            return self.dist(x, y, **options) ** 2
+        return self.dist(x, y, True, **options)  # it has a second derivative where x is y
+
     def random_normal(
         self, *size: Any, mean: Any = 0, std: Any = 1, dtype: Any = None, device: Any = None
     ) -> Tensor:

@@ -13,7 +13,9 @@ from torch.nn.functional import softplus
 
 from .... import _manifolds
 from ...._curvature import constant, filled
+from ...._elementary import norm_of_square
 from ...._formulas import LEAST_NORM
+from ...._modes import is_transforming
 from ...._operands import checked
 from ...._operations import matvec
 from ..._borrowed import THEIRS, fallback
@@ -31,12 +33,19 @@ def _factor(t: float | Tensor, x: Tensor) -> Tensor:
     return t if t.ndim and t.is_floating_point() else t.to(checked("t", x), non_blocking=True)
 
 
+def _length(u: Tensor, dim: int, keepdim: bool) -> Any:
+    """Where second derivatives are possible, they are finite at 0."""
+    if u.dtype is torch.float64 or is_transforming():
+        return norm_of_square((u * u).sum(dim, keepdim=keepdim))
+    return u.norm(dim=dim, keepdim=keepdim)
+
+
 def _dist2plane(c: float | Tensor, scaled: bool, x: Tensor, p: Tensor, a: Tensor) -> Any:
     """All pairs of points and planes are one matrix product. Its terms cancel near the boundary,
     so it runs in float64."""
     dtype = torch.promote_types(torch.promote_types(x.dtype, p.dtype), a.dtype)
     x, p, a, unit = x.double(), p.double(), a.double(), c**0.5
-    length = torch.linalg.vector_norm(a, dim=-1, keepdim=True).clamp_min(LEAST_NORM)
+    length = _length(a, -1, True).clamp_min(LEAST_NORM)
     normal = a * (2 * unit / length)
     xx, pp, offset = ((u * v).sum(-1, keepdim=True) for u, v in ((x, x), (p, p), (p, normal)))
     bend = c * offset / (1 - c * pp).clamp_min(LEAST_NORM)
@@ -66,7 +75,7 @@ class BallOperations(Operations):
 
     def norm(self, x: Tensor, u: Tensor, *, keepdim: bool = False, dim: int = -1) -> Any:
         """The length of tangent vectors at x."""
-        return self._number("conformal_factor", dim, keepdim, x) * u.norm(dim=dim, keepdim=keepdim)
+        return self._number("conformal_factor", dim, keepdim, x) * _length(u, dim, keepdim)
 
     def dist2(self, x: Tensor, y: Tensor, *, keepdim: bool = False, dim: int = -1) -> Tensor:
         """The squared distance."""

@@ -1,0 +1,91 @@
+"""A trained head with everything computed beforehand that depends only on its weights."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import torch
+from torch import Tensor
+from torch.nn import functional
+
+from ..._core import InvalidArgument
+from .._elementary import asinh, dot, least_square, sinh
+from ._fused import has_kernel, matrix, run
+from ._layer import checked_tensor
+from ._points import norm
+from ._precision import without_autocast
+
+
+def checked_features(name: str, x: Tensor, width: int) -> Tensor:
+    """Euclidean features in float32 or float64."""
+    x = checked_tensor(name, "x", x)
+    if x.shape[-1] != width:
+        raise InvalidArgument(
+            f"[{name}] x: got shape {tuple(x.shape)}, expected {width} Euclidean features along "
+            "the last axis"
+        )
+    return x
+
+
+class InferenceHead(torch.nn.Module):
+    """The result of `HyperbolicHead.for_inference`. Pickles name this class.
+
+    Features become a point (t, s) at curvature −1, whose logits are
+    `scales` · asinh(`normals` s + `shifts` t). No buffer is derived from another one, so there is
+    nothing to keep consistent when a state is loaded or converted.
+    """
+
+    normals: Tensor  # (out_features, in_features)
+    shifts: Tensor
+    scales: Tensor  # their type is that of the logits
+    unit: Tensor  # the radius of short features, divided by their norm
+    largest_radius: Tensor | None  # None for a head that does not clip
+
+    def __init__(self, **buffers: Tensor | None) -> None:
+        super().__init__()
+        self.out_features, self.in_features = buffers["normals"].shape  # type: ignore[union-attr, unused-ignore]
+        for name, buffer in buffers.items():
+            self.register_buffer(name, buffer)
+        self.eval()
+
+    def forward(self, x: Tensor) -> Tensor:
+        """Maps features x (…, in_features) to logits (…, out_features)."""
+        x = checked_features("InferenceHead", x, self.in_features)
+        normals, shifts, scales = self.normals, self.shifts, self.scales
+        with without_autocast(x):
+            if _has_kernel(x, normals, shifts, scales):
+                return self._by_kernel(functional.linear(x, normals), x, shifts, scales)
+            result_type = torch.promote_types(x.dtype, scales.dtype)
+            return self._by_formula(x.to(torch.promote_types(x.dtype, normals.dtype))).to(result_type)
+
+    def _by_kernel(self, products: Tensor, x: Tensor, shifts: Tensor, scales: Tensor) -> Tensor:
+        """Replaces the products by the logits."""
+        radius, products = self.largest_radius, products.contiguous()
+        clipping = (False, 0.0) if radius is None else (True, radius.item())
+        call = matrix(x), shifts.contiguous(), scales.contiguous(), self.unit.item(), *clipping
+        run("head", call, matrix(products))
+        return products
+
+    def _by_formula(self, x: Tensor) -> Tensor:
+        factor, gains = self.unit.to(x.dtype), None
+        if self.largest_radius is not None:
+            lengths = norm(x).clamp_min(least_square(x) ** 0.5)
+            radii = torch.minimum(lengths * factor, self.largest_radius.to(x.dtype))
+            factor, gains = sinh(radii) / lengths, (lengths * self.in_features**-0.5).clamp_min(1)
+
+        space = x * factor
+        time = (dot(space, space) + 1).sqrt()
+        sines = functional.linear(space, self.normals.to(x.dtype)) + time * self.shifts.to(x.dtype)
+        logits = asinh(sines) * self.scales.to(x.dtype)
+        return logits if gains is None else logits * gains
+
+    def extra_repr(self) -> str:
+        return f"{self.in_features}, {self.out_features}"
+
+
+def _has_kernel(x: Tensor, normals: Tensor, shifts: Tensor, scales: Tensor) -> bool:
+    """The kernel has no gradient, and reads a shift and a scale for each normal."""
+    operands = x, normals, shifts, scales
+    if not has_kernel(*operands) or not shifts.shape == scales.shape == normals.shape[:-1]:
+        return False
+    return not (torch.is_grad_enabled() and any(y.requires_grad for y in operands))
