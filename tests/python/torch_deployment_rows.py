@@ -55,7 +55,7 @@ class Model(torch.nn.Module):
                 value.detach().add_(torch.rand_like(value) / 5)
         self.train(row.is_training)
 
-    def forward(self, inputs):
+    def operands_of(self, inputs):
         operands = []
         for kind, x in zip(self.kinds, inputs, strict=True):
             if kind == "point":
@@ -64,7 +64,10 @@ class Model(torch.nn.Module):
                 first = operands[0]
                 x = torch.cat(((first[..., 1:] * x).sum(-1, keepdim=True) / first[..., :1], x), -1)
             operands.append(x)
-        result = self.part(*operands)
+        return operands
+
+    def forward(self, inputs):
+        result = self.part(*self.operands_of(inputs))
         results = result if isinstance(result, tuple) else (result,)
         return tuple(y for y in results if y is not None)
 

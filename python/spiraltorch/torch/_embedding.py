@@ -4,12 +4,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import functools
+from typing import TYPE_CHECKING, Any
 
 import torch
 
 from .._core import OutOfRange
+from .._flags import check_flags
 from ._manifolds import Lorentz, PoincareBall
+from ._mix_ups import refuse_native
 from ._parameters import ManifoldParameter
 
 if TYPE_CHECKING:
@@ -28,6 +31,17 @@ class HyperbolicEmbedding(torch.nn.Embedding):
     manifold: Manifold | None
     """None for an embedding in Euclidean space."""
 
+    @functools.wraps(torch.nn.Embedding.__init__, assigned=())  # for its signature
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        check_flags(type(self), scale_grad_by_freq=self.scale_grad_by_freq, sparse=self.sparse)
+
+    def forward(self, input: torch.Tensor) -> torch.Tensor:
+        """The points in the rows `input`."""
+        refuse_native("HyperbolicEmbedding", input)
+        points: torch.Tensor = super().forward(input)
+        return points
+
     def rows(self, names: Iterable[str]) -> torch.Tensor:
         """The rows of some names, as this layer takes them."""
         if isinstance(names, str):
@@ -44,6 +58,7 @@ class HyperbolicEmbedding(torch.nn.Embedding):
 
 def embedding_module(embedding: HierarchyEmbedding, *, freeze: bool = False) -> HyperbolicEmbedding:
     """A layer with the points of an embedding, a copy; with `freeze` they are not trained."""
+    check_flags(embedding_module, freeze=freeze)
     points = torch.from_dlpack(embedding.vectors).clone()
     out = HyperbolicEmbedding(*points.shape, _weight=points, _freeze=freeze)
     kind, curvature = embedding.options["manifold"], embedding.curvature

@@ -9,8 +9,10 @@ from typing import ClassVar
 import torch
 
 from .. import _bridge, _core
+from .._flags import check_flags
 from ._formulas import LEAST_NORM
 from ._functional_calls import wrap_functional_calls
+from ._mix_ups import is_native_manifold, refuse_native
 from ._operands import checked
 from ._operations import Rim, matvec, operate
 from ._stored_curvature import StoredCurvature
@@ -32,6 +34,7 @@ class Manifold(StoredCurvature):
     _rim: Rim = None
 
     def __init__(self, curvature: float | torch.Tensor = -1.0, *, learnable: bool = False) -> None:
+        check_flags(type(self), learnable=learnable)
         wrap_functional_calls()
         self._set_up_manifold(curvature, learnable)
 
@@ -67,6 +70,7 @@ class Manifold(StoredCurvature):
         keepdim : bool, default False
             Whether the result keeps the last axis, with length 1.
         """
+        check_flags(Manifold.dist, squared=squared, keepdim=keepdim)
         return self._numbers("squared_dist" if squared else "dist", keepdim, x, y)
 
     def dist_matrix(self, x: torch.Tensor, y: torch.Tensor | None = None) -> torch.Tensor:
@@ -110,6 +114,7 @@ class Manifold(StoredCurvature):
 
         `keepdim` keeps the last axis.
         """
+        check_flags(Manifold.conformal_factor, keepdim=keepdim)
         return self._numbers("conformal_factor", keepdim, x)
 
     def mobius_add(self, x: torch.Tensor, y: torch.Tensor) -> torch.Tensor:
@@ -166,6 +171,7 @@ class Manifold(StoredCurvature):
 
     def norm(self, x: torch.Tensor, u: torch.Tensor, *, keepdim: bool = False) -> torch.Tensor:
         """The length of the tangent vectors u at x. `keepdim` keeps the last axis."""
+        check_flags(Manifold.norm, keepdim=keepdim)
         length = self.component_inner(x, u).clamp_min(LEAST_NORM**2).sqrt()
         return length if keepdim else length.squeeze(-1)
 
@@ -199,6 +205,11 @@ class Manifold(StoredCurvature):
 
 def _number_of(name: str, curvature: float | torch.Tensor) -> float:
     """The value of a manifold's argument `curvature`."""
+    if is_native_manifold(curvature):
+        raise TypeError(
+            f"[{name}] curvature: got the native {type(curvature).__name__}, expected a number: a "
+            "manifold of spiraltorch.torch takes its curvature()"
+        )
     if not isinstance(curvature, torch.Tensor):
         return float(curvature)
     if curvature.numel() != 1:
@@ -216,6 +227,7 @@ def _number_of(name: str, curvature: float | torch.Tensor) -> float:
 
 def products(u: torch.Tensor, v: torch.Tensor | None) -> torch.Tensor:
     """u·v, or u², of each coordinate, in at least float32."""
+    refuse_native("inner", u, v)
     return u.to(torch.promote_types(u.dtype, torch.float32)) * (u if v is None else v)
 
 
@@ -223,6 +235,8 @@ def column(name: str, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
     """A number for all rows, or one for each, as an operand beside x."""
     x = checked(name, x)
     if not isinstance(t, torch.Tensor):
+        if getattr(t, "shape", None) != (1, 1):  # a native tensor of one number counts as that
+            refuse_native(name, t)
         return x.new_full((1,), float(t))
     if t.ndim == 0 and t.is_cpu:  # PyTorch takes it beside tensors of any device
         t = t.to(x.device, non_blocking=True)
@@ -309,6 +323,7 @@ class Lorentz(Manifold):
         It cancels for tangent vectors beyond radius 7 in float32; `norm` and
         `component_inner` do not. `keepdim` keeps the last axis.
         """
+        check_flags(Lorentz.inner, keepdim=keepdim)
         return minkowski(u, v, keepdim)
 
     def component_inner(
@@ -318,6 +333,7 @@ class Lorentz(Manifold):
 
         They are carried to the origin first, where space and time do not cancel.
         """
+        refuse_native("component_inner", x)
         origin = x.new_zeros(x.shape[-1])
         u, w = (w if w is None else self._rows("parallel_transport", x, origin, w) for w in (u, v))
         return products(u, w).sum(-1, keepdim=True)
@@ -341,6 +357,7 @@ def tangent_part(
     x: torch.Tensor, u: torch.Tensor, curvature: float | torch.Tensor, dim: int = -1
 ) -> torch.Tensor:
     """Far from the origin, rounding gives a tangent vector a large ⟨x, u⟩, which counts as 0."""
+    refuse_native("proju", x, u)
     normal = minkowski(x, u, True, dim)
     rounding = products(x.detach(), u.detach()).abs().sum(dim, keepdim=True)
     is_noise = normal.detach().abs() <= rounding * (4 * torch.finfo(normal.dtype).eps)

@@ -13,6 +13,7 @@ import torch
 
 from .. import _bridge
 from .._core import DeviceError, DTypeError, InvalidArgument
+from ._mix_ups import not_a_tensor
 from ._modes import is_eager
 
 if TYPE_CHECKING:
@@ -25,7 +26,7 @@ _NUMBER_OPERAND = {"geodesic": 2, "gyromidpoint": 1, "mobius_scalar": 0}
 def checked(name: str, x: Any) -> torch.Tensor:
     """x in float32 or float64; raises a clear error for what the core cannot take."""
     if not isinstance(x, torch.Tensor):
-        raise TypeError(f"[{name}] operand: got {type(x).__name__}, expected a torch.Tensor")
+        raise not_a_tensor(name, "operand", x)
     if x.layout is not torch.strided:
         raise InvalidArgument(
             f"[{name}] the layout {x.layout} is not supported: pass a dense tensor (x.to_dense())"

@@ -10,6 +10,7 @@ from typing import Any
 import torch
 
 from .._core import Unsupported, _torch_step  # type: ignore[attr-defined]
+from .._flags import check_flags
 from ._curvature import CurvatureParameter, constant
 from ._native import dense, gpu_of
 from ._operands import checked
@@ -17,6 +18,8 @@ from ._operations import operate, rim_for
 from ._parameters import ManifoldParameter
 
 Group = dict[str, Any]
+_FLAGS = ["nesterov", "amsgrad", "maximize", "decoupled_weight_decay"]
+_FLAGS += ["foreach", "fused", "capturable", "differentiable"]
 _MOVES = ("expmap", "expmap_transp", "projx", "retr", "retr_transp", "transp")
 _STEP_METHODS = ("egrad2rgrad", "inner", "component_inner", "parallel_transport", *_MOVES)
 
@@ -76,7 +79,9 @@ class _Riemannian(torch.optim.Optimizer):
 
     def add_param_group(self, param_group: Group) -> None:
         super().add_param_group(param_group)
-        for parameter in self.param_groups[-1]["params"]:
+        group = self.param_groups[-1]
+        check_flags(type(self), **{flag: group.get(flag) for flag in _FLAGS})
+        for parameter in group["params"]:
             if self._is_curved(parameter) and not self._takes(parameter):
                 self.param_groups.pop()
                 raise TypeError(

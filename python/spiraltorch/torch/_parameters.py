@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 import torch
 
+from ._mix_ups import is_native_manifold, native_manifold_message
 from ._operands import checked
 
 if TYPE_CHECKING:
@@ -35,6 +36,8 @@ class ManifoldParameter(_Parameter):
     def __new__(
         cls, data: torch.Tensor, manifold: Manifold, requires_grad: bool = True
     ) -> ManifoldParameter:
+        if is_native_manifold(manifold):
+            raise TypeError(native_manifold_message(cls.__name__, manifold))
         with torch.no_grad():
             points = manifold.project(checked("ManifoldParameter", data).detach())
         return on_manifold(cls, points, manifold, requires_grad)

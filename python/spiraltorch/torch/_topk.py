@@ -12,7 +12,9 @@ from torch.autograd import forward_ad
 
 from .. import _core
 from .._core import _bridge_select  # type: ignore[attr-defined]
+from .._flags import check_flags
 from ._functions import HAS_CUSTOM_OPS, is_compiling
+from ._mix_ups import refuse_native
 from ._modes import is_eager, is_exporting, is_exporting_to_onnx, is_portable
 from ._native import _allocator, call
 
@@ -153,6 +155,8 @@ def topk(
     x = input
     if out is not None:
         return _copied_to(out, topk(x, k, dim, largest, sorted))
+    if largest is not True or sorted is not True:  # a call would slow the smallest selections
+        check_flags(topk, largest=largest, sorted=sorted)
     if sorted is True and _is_small_without_ties(x):
         try:
             return torch.topk(x, k, dim, largest)
@@ -162,6 +166,7 @@ def topk(
     is_served = isinstance(x, torch.Tensor) and x.dtype in _NUMBER_TYPES
     is_served = is_served and (x.is_cuda or x.is_cpu) and x.layout is torch.strided
     if not is_served or _is_left_to_pytorch(x) or x.ndim == 0 or x.numel() == 0:
+        refuse_native("topk", x)
         return torch.topk(x, k, dim, largest, sorted)
     if x.is_cuda and x.shape[dim] > _MOST_AT_ONCE:
         return torch.topk(x, k, dim, largest, sorted)

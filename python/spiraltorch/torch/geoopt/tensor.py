@@ -4,12 +4,14 @@
 
 from __future__ import annotations
 
+import warnings
 from typing import Any, ClassVar
 
 import torch
 from torch import Tensor
 
 from .. import _parameters
+from .._mix_ups import is_native_manifold, native_manifold_message
 from ._borrowed import fallback
 
 
@@ -33,6 +35,8 @@ class ManifoldTensor(Tensor):
         values = data[0] if len(data) == 1 and isinstance(data[0], Tensor) else Tensor(*data)
         if manifold is None:
             manifold = getattr(values, "manifold", None) or cls._default_manifold()
+        elif is_native_manifold(manifold):  # no error, because the tensor itself is usable
+            warnings.warn(native_manifold_message(cls.__name__, manifold), RuntimeWarning, 3)
         return _parameters.on_manifold(cls, values.to(**to), manifold, requires_grad)
 
     def proj_(self) -> Any:

@@ -20,7 +20,9 @@ from torch.nn import functional
 from torch.nn.attention import SDPBackend, sdpa_kernel
 
 from ..._core import DTypeError, InvalidArgument
+from ..._flags import check_flags
 from .._manifolds import Lorentz
+from .._mix_ups import refuse_native
 from .._modes import is_exporting, is_portable, is_transforming
 from .._operands import can_wait_for
 from ._layer import (
@@ -196,6 +198,7 @@ def _additive(name: str, argument: str, mask: Any, like: Tensor, hides: bool = T
         queries, keys = mask.seq_len_q, mask.seq_len_kv
         return _future(queries, keys, like, (keys - queries) * (mask.variant.name == "LOWER_RIGHT"))
     if not isinstance(mask, Tensor) or not (mask.dtype is torch.bool or mask.is_floating_point()):
+        refuse_native(name, mask)
         found = mask.dtype if isinstance(mask, Tensor) else type(mask).__name__
         raise DTypeError(f"[{name}] {argument}: got {found}, expected booleans or floats")
     if mask.dtype is not torch.bool:
@@ -295,6 +298,7 @@ def lorentz_attention(
         A point for each query.
     """
     name = "lorentz_attention"
+    check_flags(lorentz_attention, is_causal=is_causal, enable_gqa=enable_gqa)
     space = checked_manifold(name, manifold, Lorentz)
     named = (("query", query), ("key", key), ("value", value))
     sequences = [checked_points(name, argument, x, space, 2) for argument, x in named]
@@ -372,6 +376,7 @@ class LorentzMultiheadAttention(Layer):
         dtype: Any = None,
     ) -> None:
         super().__init__(manifold, Lorentz)
+        check_flags(type(self), bias=bias, batch_first=batch_first)
         name = self._name
         self.embed_dim = checked_size(name, "embed_dim", embed_dim)
         self.num_heads = checked_size(name, "num_heads", num_heads)
@@ -417,6 +422,12 @@ class LorentzMultiheadAttention(Layer):
         `average_attn_weights` and `is_causal` are as in `torch.nn.MultiheadAttention`:
         boolean masks are True where a key is hidden.
         """
+        check_flags(
+            LorentzMultiheadAttention.forward,
+            need_weights=need_weights,
+            average_attn_weights=average_attn_weights,
+            is_causal=is_causal,
+        )
         sequences, kappa = self._sequences(query, key, value), kappa_of(self.manifold)
         space, weights = self._space(
             sequences, kappa, key_padding_mask, attn_mask, is_causal, need_weights=need_weights

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any, NamedTuple
 
 import torch
@@ -11,13 +12,14 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
+from ..._flags import check_flags
 from .._elementary import dot
 from .._manifolds import Lorentz
-from .._modes import is_eager, is_portable
+from .._modes import is_eager, is_exporting, is_portable
 from ._fused import Fused, apply, matrix, run
 from ._layer import Layer, checked_size, kappa_of
 from ._linear import for_weight
-from ._points import LIFT, centroids, lorentz_centroid, norm
+from ._points import LIFT, centroids, lorentz_centroid, norm, times
 from ._precision import refuse_second_derivative
 
 Sizes = int | tuple[int, ...]
@@ -142,6 +144,7 @@ class _Convolution(_Windows):
         dtype: Any = None,
     ) -> None:
         super().__init__(manifold, kernel_size, stride, padding, dilation)
+        check_flags(type(self), bias=bias)
         self.in_channels = checked_size(self._name, "in_channels", in_channels)
         self.out_channels = checked_size(self._name, "out_channels", out_channels)
         shape = out_channels, in_channels, *self.kernel_size
@@ -163,8 +166,10 @@ class _Convolution(_Windows):
         space, squares = apply(_SPLIT, points)
 
         # The time of a window's concatenation needs only the sum of its squared norms.
-        sums = _window_sums(squares, self.kernel_size, self.stride, self.padding, self.dilation)
-        time = (sums.clamp_min(0) + 1 / kappa).sqrt()
+        unit = 1 / math.prod(self.kernel_size) if is_exporting() else 1  # a mean fits into float16
+        windows = self.kernel_size, self.stride, self.padding, self.dilation
+        sums = _window_sums(times(squares, unit), *windows)
+        time = times((sums.clamp_min(0) + unit / kappa).sqrt(), unit**-0.5)
         result = self._convolved(for_weight(space, self.weight), self.weight, self.bias)
         result, time = self._batched_like(x, result), self._batched_like(x, time)
         lifted: Tensor = apply(LIFT, result, kappa, time, self.time_weight, False)

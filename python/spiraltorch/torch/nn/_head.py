@@ -10,6 +10,7 @@ import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument, Unsupported
+from ..._flags import check_flags
 from .._elementary import asinh, cosh, least_square, sinh
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._hyperplanes import FARTHEST, FLOAT32_LIMIT, Rows, _Hyperplanes
@@ -79,6 +80,7 @@ class HyperbolicHead(_Hyperplanes):
         device: Any = None,
         dtype: Any = None,
     ) -> None:
+        check_flags(type(self), bias=bias)
         outputs = checked_size(type(self).__name__, "out_features", out_features)
         options = {"compute_dtype": compute_dtype, "device": device, "dtype": dtype}
         super().__init__(in_features, outputs, manifold, 1.0, **options)

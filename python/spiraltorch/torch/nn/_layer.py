@@ -14,6 +14,7 @@ from ..._core import DTypeError, InvalidArgument
 from .._curvature import CurvatureParameter, constant
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._mix_ups import is_native_manifold, native_manifold_message, not_a_tensor
 from .._modes import is_eager
 from .._operands import can_wait_for
 from ._fused import has_kernel, matrix, run
@@ -56,6 +57,8 @@ def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifo
     if not isinstance(manifold, kinds):
         found = f"{type(manifold).__module__}.{type(manifold).__name__}"
         expected = " or ".join(f"spiraltorch.torch.{kind.__name__}" for kind in kinds)
+        if is_native_manifold(manifold):
+            raise TypeError(native_manifold_message(name, manifold, expected))
         raise TypeError(f"[{name}] manifold: got {found}, expected {expected}")
     return manifold
 
@@ -63,7 +66,7 @@ def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifo
 def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
     """x in float32 or float64, with at least this many axes."""
     if not isinstance(x, Tensor):
-        raise TypeError(f"[{name}] {argument}: got {type(x).__name__}, expected a torch.Tensor")
+        raise not_a_tensor(name, argument, x)
     if x.dtype not in (torch.float32, torch.float64, *HALF_TYPES):
         raise DTypeError(
             f"[{name}] {argument}: got {x.dtype}, expected a floating-point tensor (x.float())"

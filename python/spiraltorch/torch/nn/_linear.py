@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 import torch
 from torch import Tensor
 
+from ..._flags import check_flags
 from .._loading import Loadable
 from .._manifolds import Lorentz
 from ._layer import HALF_TYPES, Layer, checked_size, kappa_of
@@ -82,6 +83,7 @@ class LorentzLinear(Layer):
         dtype: Any = None,
     ) -> None:
         super().__init__(manifold, Lorentz)
+        check_flags(type(self), bias=bias)
         self.in_features = checked_size(self._name, "in_features", in_features)
         self.out_features = checked_size(self._name, "out_features", out_features)
         self.activation = activation

@@ -12,9 +12,12 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
+from ..._flags import check_flags
+from .._cancellation import time_and_lag
 from .._elementary import dot
 from .._formulas import LEAST_NORM, by_formula
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._mix_ups import refuse_native
 from .._modes import is_exporting, is_portable
 from .._operations import rim_for
 from ._hyperplanes import on_unit_hyperboloid
@@ -97,6 +100,7 @@ class HyperbolicContrastiveLoss(_Loss):
         dtype: Any = None,
     ) -> None:
         super().__init__(manifold, reduction)
+        check_flags(type(self), learn_temperature=learn_temperature)
         self.temperature = checked_positive(self._name, "temperature", temperature)
         if learn_temperature and temperature <= _LOWEST_TEMPERATURE:
             raise InvalidArgument(
@@ -114,6 +118,7 @@ class HyperbolicContrastiveLoss(_Loss):
 
     def forward(self, x: Tensor, y: Tensor, target: Tensor | None = None) -> Tensor:
         x, y = self._pair(("x", "y"), x, y, 2)
+        refuse_native(self._name, target)
         if target is not None and getattr(target, "dtype", None) is not torch.int64:
             raise InvalidArgument(f"[{self._name}] target: expected a tensor of int64 indices")
         fits = x.shape == y.shape if target is None else target.shape == x.shape[:-1]
@@ -207,8 +212,13 @@ class EntailmentConeLoss(_Loss):
         length, step = norm(x).clamp_min(LEAST_NORM), y - x
         rise = dot(step, x) / length
         across = norm(torch.addcmul(step, x, -rise / length))
-        later = (rise * (2 * length + rise) + across * across) / (x_time + y_time)
-        outward = x_time * rise - length * later
+        if is_exporting():  # the other form cancels in float32
+            x_lag, y_lag = 1 / (x_time + length), time_and_lag(length + rise, across * across)[1]
+            gain = (rise * (x_lag + y_lag) - across * across) / (x_time + y_time)
+            outward = x_lag * rise + length * gain
+        else:
+            later = (rise * (2 * length + rise) + across * across) / (x_time + y_time)
+            outward = x_time * rise - length * later
         angle = _angle(across, outward.masked_fill((across == 0) & (outward == 0), 1))
 
         sine = 2 * self.aperture  # times 1/length
@@ -221,6 +231,7 @@ class EntailmentConeLoss(_Loss):
         energy = self.energy(parent, child)
         if target is None:
             return self._reduced(energy)
+        refuse_native(self._name, target)
         if target.dtype is not torch.bool or target.shape != energy.shape:
             raise InvalidArgument(
                 f"[{self._name}] target: got {target.dtype} of shape {tuple(target.shape)}, "

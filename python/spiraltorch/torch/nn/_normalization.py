@@ -10,6 +10,7 @@ import torch
 from torch import Tensor, distributed
 
 from ..._core import InvalidArgument, Unsupported
+from ..._flags import check_flags
 from .._manifolds import Lorentz
 from .._modes import is_transforming
 from ._batch_norm import BATCH_NORM, Statistics
@@ -51,6 +52,7 @@ class LorentzLayerNorm(Layer):
         super().__init__(manifold, Lorentz)
         self.num_features = checked_size(self._name, "num_features", num_features)
         self.eps = checked_positive(self._name, "eps", eps)
+        check_flags(type(self), elementwise_affine=elementwise_affine, bias=bias)
         ones = torch.ones(num_features, device=device, dtype=dtype)
         self.weight = torch.nn.Parameter(ones) if elementwise_affine else None
         self.bias = torch.nn.Parameter(ones * 0) if elementwise_affine and bias else None

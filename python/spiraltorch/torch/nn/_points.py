@@ -14,6 +14,7 @@ from ..._core import InvalidArgument
 from .._cancellation import centroid
 from .._elementary import dot, norm_of_square
 from .._manifolds import Lorentz
+from .._mix_ups import refuse_native
 from .._modes import is_eager, is_exporting, is_portable, is_transforming
 from .._operands import can_wait_for
 from ._fused import Fused, apply, by_kernel, gradient_like, has_kernel, matrix, number, private, run
@@ -393,6 +394,7 @@ def lorentz_centroid(
     x, kappa = checked_points(name, "x", x, space, axes=2), kappa_of(space)
     if weights is None:
         return centroids(x, kappa, _WholeSets())
+    refuse_native(name, weights)
     if weights.shape != (x.shape[-2:-1] if weights.ndim == 1 else x.shape[:-1]):
         raise InvalidArgument(
             f"[{name}] weights: got shape {tuple(weights.shape)}, expected {tuple(x.shape[:-1])}"

@@ -11,8 +11,10 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
+from ..._flags import check_flags
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._mix_ups import refuse_native
 from ._fused import apply, private
 from ._layer import (
     Layer,
@@ -135,6 +137,7 @@ class LorentzEmbedding(torch.nn.Embedding, Loadable):
 
     def __init__(self, *args: Any, manifold: Lorentz | None = None, **options: Any) -> None:
         super().__init__(*args, **options)
+        check_flags(type(self), scale_grad_by_freq=self.scale_grad_by_freq, sparse=self.sparse)
         checked_size("LorentzEmbedding", "embedding_dim", self.embedding_dim)
         self.manifold = checked_manifold("LorentzEmbedding", manifold, Lorentz)
 
@@ -142,12 +145,14 @@ class LorentzEmbedding(torch.nn.Embedding, Loadable):
     def from_pretrained(cls, *args: Any, manifold: Lorentz | None = None, **options: Any) -> Any:
         """A table of given spatial coordinates on this `manifold`. The other arguments are those of
         `torch.nn.Embedding.from_pretrained`."""
+        check_flags(cls.from_pretrained, freeze=args[1] if len(args) > 1 else options.get("freeze"))
         table = super().from_pretrained(*args, **options)
         if manifold is not None:
             table.manifold = checked_manifold("LorentzEmbedding", manifold, Lorentz)
         return table
 
     def forward(self, indices: Tensor) -> Tensor:
+        refuse_native("LorentzEmbedding", indices)
         return lift(super().forward(indices), kappa_of(self.manifold))
 
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 import torch
 from torch import Tensor
 
+from ..._flags import check_flags
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
 from ._layer import Layer, is_plain, kappa_of
@@ -98,6 +99,8 @@ class LorentzTransformerEncoderLayer(Layer):
         dtype: Any = None,
     ) -> None:
         super().__init__(manifold, Lorentz)
+        check_flags(type(self), batch_first=batch_first, norm_first=norm_first, bias=bias)
+        batch_first, bias = bool(batch_first), bool(bias)  # or each part would warn again
         function = checked_activation(self._name, activation)
         shared: dict[str, Any] = {"manifold": self.manifold, "device": device, "dtype": dtype}
         attention: dict[str, Any] = {"head_dim": head_dim, "compute_dtype": compute_dtype}
@@ -130,6 +133,7 @@ class LorentzTransformerEncoderLayer(Layer):
         `src_mask`, `src_key_padding_mask` and `is_causal` are as in
         `torch.nn.TransformerEncoderLayer`.
         """
+        check_flags(LorentzTransformerEncoderLayer.forward, is_causal=is_causal)
         x = self._points("src", src, self.self_attn.embed_dim, 2)
         masks: dict[str, Any] = {"attn_mask": src_mask, "key_padding_mask": src_key_padding_mask}
         if self._has_plain_parts():

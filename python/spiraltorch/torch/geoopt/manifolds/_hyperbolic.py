@@ -16,6 +16,7 @@ import torch
 from torch import Tensor
 
 from ...._core import InvalidArgument, Unsupported
+from ...._flags import check_flags
 from ... import _manifolds
 from ..._curvature import CurvatureParameter, constant
 from ..._formulas import is_readable
@@ -67,6 +68,7 @@ class Operations:
         self, x: Tensor, y: Tensor, squared: bool = False, *, keepdim: bool = False, dim: int = -1
     ) -> Tensor:
         """The distance."""
+        check_flags(Operations.dist, squared=squared)
         return self._number("squared_dist" if squared else "dist", dim, keepdim, x, y)
 
     def dist0(self, x: Tensor, *, dim: int = -1, keepdim: bool = False) -> Tensor:
@@ -125,6 +127,7 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
         super().__init__(**options)
 
     def _store(self, value: Tensor, learnable: bool, is_shared: bool = False) -> None:
+        check_flags(type(self), learnable=learnable)
         # Memory that is shared with a tensor on a GPU may change unnoticed.
         kind = (
             torch.nn.Parameter if learnable or (is_shared and value.is_cuda) else CurvatureParameter
@@ -186,10 +189,22 @@ def keep_released_keywords(kind: type, native: type) -> None:
             setattr(kind, name, _with_released_keywords(method, getattr(native, name, method)))
 
 
+def _flags_of(method: Any) -> list[str]:
+    """The names of a method's Boolean parameters that are given by keyword only."""
+    return [name for name, value in (method.__kwdefaults__ or {}).items() if type(value) is bool]
+
+
+def _check_options(method: Any, flags: list[str], options: dict[str, Any]) -> None:
+    for flag in flags:
+        if flag in options:
+            check_flags(method, **{flag: options[flag]})
+
+
 def _with_released_keywords(method: Any, native: Any) -> Any:
     spec = inspect.getfullargspec(method)
     known = (*spec.args, *spec.kwonlyargs)
     renamed = dict(zip(inspect.getfullargspec(native).args, spec.args, strict=False))
+    flags = _flags_of(method)
 
     @functools.wraps(method)
     def adapted(*operands: Any, **options: Any) -> Any:
@@ -198,6 +213,7 @@ def _with_released_keywords(method: Any, native: Any) -> Any:
             axes = max(getattr(x, "ndim", 0) for x in (*operands, *options.values()))
             if key != "project" and (key != "dim" or value not in (-1, axes - 1)):
                 options[renamed.get(key, key)] = value
+        _check_options(method, flags, options)
         return method(*operands, **options)
 
     return method if spec.varkw else adapted
@@ -213,6 +229,7 @@ def _has_sign(k: float | Tensor, sign: int) -> bool:
 def function_of(space: Any, module: str, name: str, method: Any, **renamed: str) -> Any:
     """A method as a function of a `math` module. `space` is made of its argument `k`; a value that
     is not hyperbolic, or several, are left to geoopt. `renamed` has the method's keywords."""
+    flags = _flags_of(method)
 
     def function(*operands: Any, k: Any, **options: Any) -> Any:
         is_one = not isinstance(k, Tensor) or k.numel() == 1
@@ -223,6 +240,7 @@ def function_of(space: Any, module: str, name: str, method: Any, **renamed: str)
             return borrowed(module, name)(*operands, k=k, **options)
         if renamed and options:
             options = {renamed.get(key, key): given for key, given in options.items()}
+        _check_options(method, flags, options)
         return method(space(k if value is None else value), *operands, **options)
 
     function.__name__ = function.__qualname__ = name

@@ -12,6 +12,7 @@ import torch
 from torch import Tensor
 
 from ...._core import InvalidArgument
+from ...._flags import check_flags
 from ... import _manifolds
 from .._borrowed import THEIRS, fallback
 from ..tensor import ManifoldTensor
@@ -120,6 +121,7 @@ class Manifold(torch.nn.Module, abc.ABC):
 
     def check_point(self, x: Tensor, *, explain: bool = False) -> Any:
         """Whether x has the shape of points; with `explain` also the reason against."""
+        check_flags(Manifold.check_point, explain=explain)
         verdict = self._check_shape(x.shape, "x")
         return verdict if explain else verdict[0]
 
@@ -127,6 +129,7 @@ class Manifold(torch.nn.Module, abc.ABC):
         self, x: Tensor, *, explain: bool = False, atol: float = 1e-5, rtol: float = 1e-5
     ) -> Any:
         """Whether the points lie on the manifold."""
+        check_flags(Manifold.check_point_on_manifold, explain=explain)
         verdict = self._check_shape(x.shape, "x")
         if verdict[0]:
             verdict = self._check_point_on_manifold(x, atol=atol, rtol=rtol)
@@ -136,9 +139,12 @@ class Manifold(torch.nn.Module, abc.ABC):
         self, x: Tensor, u: Tensor, *, ok_point: bool = False, explain: bool = False, **given: float
     ) -> Any:
         """Whether u is tangent at x; `atol` and `rtol` as for points."""
+        check_flags(Manifold.check_vector_on_tangent, ok_point=ok_point, explain=explain)
         tolerances: dict[str, Any] = {"atol": 1e-5, "rtol": 1e-5} | given
-        verdict = ok_point or self.check_point_on_manifold(x, explain=True, **tolerances)
-        if verdict is True or verdict[0]:
+        verdict: Verdict = True, None
+        if not ok_point:
+            verdict = self.check_point_on_manifold(x, explain=True, **tolerances)
+        if verdict[0]:
             verdict = self._check_vector_on_tangent(x, u, **tolerances)
         return verdict if explain else verdict[0]
 

@@ -9,6 +9,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from ...._flags import check_flags
 from ..tensor import ManifoldTensor
 from ._scaling import ScalingRules
 from .base import Manifold
@@ -33,10 +34,12 @@ class Euclidean(Manifold):
 
     def inner(self, x: Tensor, u: Tensor, v: Any = None, *, keepdim: bool = False) -> Tensor:
         """The dot product."""
+        check_flags(Euclidean.inner, keepdim=keepdim)
         return self._sum(self.component_inner(x, u, v), keepdim)
 
     def norm(self, x: Tensor, u: Tensor, *, keepdim: bool = False) -> Any:  # type: ignore[override]
         """The length of u."""
+        check_flags(Euclidean.norm, keepdim=keepdim)
         axes = tuple(range(-self.ndim, 0))
         return torch.linalg.vector_norm(u, dim=axes, keepdim=keepdim) if axes else u.abs()
 

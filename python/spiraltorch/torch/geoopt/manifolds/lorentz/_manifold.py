@@ -10,6 +10,7 @@ import torch
 from torch import Tensor
 
 from .... import _manifolds
+from ....._flags import check_flags
 from ...._curvature import constant
 from ...._formulas import is_readable
 from ...._operands import checked
@@ -19,6 +20,7 @@ from .._scaling import ScalingRules
 
 def norm(u: Tensor, *, keepdim: bool = False, dim: int = -1) -> Tensor:
     """The length of tangent vectors; at least 10⁻⁴, as in geoopt."""
+    check_flags(norm, keepdim=keepdim)
     return _manifolds.minkowski(u, None, keepdim, dim).clamp_min(1e-8).sqrt()
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import functools
 from typing import TYPE_CHECKING, Any
 
+from ....._flags import check_flags
 from ...._manifolds import minkowski
 from ...._operations import operate
 from ..._borrowed import fallback
@@ -38,6 +39,7 @@ def arcosh(x: Tensor) -> Tensor:
 
 def inner(u: Tensor, v: Tensor, *, keepdim: bool = False, dim: int = -1) -> Tensor:
     """The Minkowski product."""
+    check_flags(inner, keepdim=keepdim)
     return minkowski(u, v, keepdim, dim)
 
 
