@@ -1,6 +1,7 @@
 """A row for each layer, loss and operation of spiraltorch.torch, with inputs of any size."""
 
 import inspect
+import re
 from collections.abc import Callable
 from typing import NamedTuple
 
@@ -291,3 +292,11 @@ def own_formulas_of_the_hyperboloid(space, x, v):
 ROWS = LAYERS | OPERATIONS
 ROWS["geoopt ball"] = function(own_formulas_of_the_ball, "point:bl point:bl", geoopt.PoincareBall)
 ROWS["geoopt hyperboloid"] = function(own_formulas_of_the_hyperboloid, TANGENT, geoopt.Lorentz)
+
+
+def table_of_guide(root):
+    """The cells of the table in "Deploying", row by row."""
+    guide = (root / "docs" / "pytorch.md").read_text(encoding="utf-8")
+    lines = re.search(r"^\| \| `torch.compile`.*?\n\n", guide, re.MULTILINE | re.DOTALL)[0]
+    rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in lines.strip().splitlines()]
+    return [rows[0], *rows[2:]]

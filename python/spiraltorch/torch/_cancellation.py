@@ -11,7 +11,7 @@ from __future__ import annotations
 import torch
 from torch import Tensor
 
-from ._elementary import dot, norm_of_square
+from ._elementary import dot, hypot, norm, norm_of_square
 from ._modes import is_exporting
 
 # The inverse spacings of grids. Inner products of slices on these grids are exact in the type,
@@ -20,7 +20,7 @@ _FLOAT64_GRIDS = (2.0**24,)
 _FLOAT32_GRIDS = (2.0**11, 2.0**19, 2.0**27)
 _LEAST_SQUARED_CHORD = 1e-21  # above the rounding errors that remain in float64
 
-# Of the largest weight. In float16, sums then stay finite for 8 million points near the origin.
+# Of the largest weight. In float16, sums then stay finite while the times add up to 8 million.
 _WEIGHT_UNIT = 2.0**-8
 
 
@@ -54,14 +54,16 @@ def chords(p: Tensor, q: Tensor) -> Tensor:
 def axis_of(space: Tensor) -> Tensor:
     """The direction of spatial coordinates as a constant, or 0 near the origin."""
     space = space.detach()
-    norm = torch.linalg.vector_norm(space, dim=-1, keepdim=True)
-    return torch.where(norm > 1, space / norm, 0.0)
+    length = norm(space)
+    return torch.where(length > 1, space / length, 0.0)
 
 
-def time_and_lag(along: Tensor, squared_across: Tensor) -> tuple[Tensor, Tensor]:
-    """The times t of points that are split at an axis, and t − `along`."""
-    time = (1 + squared_across + along * along).sqrt()
-    return time, torch.where(along > 0, (1 + squared_across) / (time + along.abs()), time - along)
+def time_and_lag(along: Tensor, across: Tensor) -> tuple[Tensor, Tensor]:
+    """The times t of points with these parts along and across an axis, and t − `along`."""
+    least_time = hypot(across, 1.0)
+    time = hypot(along, least_time)
+    small_lag = least_time * (least_time / (time + along.abs()))
+    return time, torch.where(along > 0, small_lag, time - along)
 
 
 def centroid(space: Tensor, weights: Tensor) -> Tensor:
@@ -72,15 +74,19 @@ def centroid(space: Tensor, weights: Tensor) -> Tensor:
     T − ⟨m, axis⟩, which is a mean of positive numbers. Sums are matrix products, which runtimes
     accumulate in at least float32.
     """
-    largest = weights.detach().amax(-1, keepdim=True)
-    row = (weights / largest.masked_fill(largest == 0, 1) * _WEIGHT_UNIT)[..., None, :]
-    total = row.sum(-1, keepdim=True).masked_fill(largest[..., None] == 0, 1)
+    largest = weights.detach().amax(-1, keepdim=True)[..., None]
+    is_empty = largest == 0
+    row = weights[..., None, :] / largest.masked_fill(is_empty, 1) * _WEIGHT_UNIT
+    total = row.sum(-1, keepdim=True).masked_fill(is_empty, 1)
     mean = row @ space / total
 
+    # The root for the part of m along the axis, as a product of two roots.
     axis = axis_of(mean)
     along = space @ axis.mT
-    across, mean_across = space - along * axis, mean - dot(mean, axis) * axis
-    time, lag = time_and_lag(along, dot(across, across))
-    ahead, behind = (row @ torch.cat((time + along, lag), -1) / total).split(1, -1)
-    square = ahead * behind - dot(mean_across, mean_across)  # at least 1, or 0 without any weight
-    return (mean / square.clamp_min(0.5).sqrt()).squeeze(-2)
+    time, lag = time_and_lag(along, space - along * axis)
+    factors = (row @ torch.cat((time + along, lag), -1) / total).masked_fill(is_empty, 1).sqrt()
+    root = factors[..., :1] * factors[..., 1:]
+
+    # The rest of m is 0, or else m is so short that this term is at least ½.
+    rest = (mean - dot(mean, axis) * axis) / root
+    return (mean / root / (1 - dot(rest, rest)).clamp_min(0.25).sqrt()).squeeze(-2)

@@ -1,5 +1,5 @@
-"""Norms that have second derivatives at 0, and hyperbolic functions that can be exported in
-float64, where ONNX Runtime has only tanh."""
+"""Norms that have second derivatives at 0 and do not overflow, and hyperbolic functions that can be
+exported in float64, where ONNX Runtime has only tanh."""
 
 # mypy: disable-error-code="import-not-found, misc"
 
@@ -8,7 +8,7 @@ from __future__ import annotations
 import torch
 from torch import Tensor
 
-from ._modes import is_exporting
+from ._modes import is_exporting, is_transforming
 
 _ASINH_SERIES_LIMIT = 0.03  # here the series has 13 digits, and the logarithm 5 in float32
 
@@ -22,6 +22,23 @@ def norm_of_square(square: Tensor) -> Tensor:
     """The root, whose derivatives at 0 are 0 and not NaN."""
     is_zero = square == 0
     return square.masked_fill(is_zero, 1).sqrt().masked_fill(is_zero, 0)
+
+
+def norm(x: Tensor) -> Tensor:
+    """The Euclidean norms along the last axis, which is kept."""
+    if is_transforming():  # the second derivative of PyTorch's norm is NaN at 0
+        return norm_of_square(dot(x, x))
+    result: Tensor = torch.linalg.vector_norm(x, dim=-1, keepdim=True)
+    return result
+
+
+def hypot(x: Tensor, y: float | Tensor) -> Tensor:
+    """√(‖x‖² + y²) for a positive y. An export has no squares, which overflow float16 from 256 on,
+    but norms, which runtimes accumulate in at least float32."""
+    if not is_exporting():
+        return (dot(x, x) + y * y).sqrt()
+    length = x if x.shape[-1] == 1 else norm(x)
+    return norm(torch.cat((length, torch.ones_like(length) * y), -1))
 
 
 def least_square(x: Tensor) -> float:

@@ -16,7 +16,7 @@ from torch import Tensor
 from .._core import InvalidArgument, PoincareBall
 from ._cancellation import axis_of, centroid, chords
 from ._curvature import rescaled
-from ._elementary import asinh, atanh, cosh, divisor, dot, least_square, norm_of_square, sinh
+from ._elementary import asinh, atanh, cosh, divisor, dot, hypot, least_square, norm_of_square, sinh
 from ._modes import is_eager, is_exporting, is_portable
 
 if TYPE_CHECKING:
@@ -171,7 +171,7 @@ class Ball(_Space):
         factor = self.conformal_factor(x)
         if is_exporting():  # the gap at twice the distance would cancel in float32
             space = centroid(factor * self.project(x), weights[:, 0])
-            return self.project(space / (1 + (1 + dot(space, space)).sqrt()))[None]
+            return self.project(space / (1 + hypot(space, 1.0)))[None]
         twice = (weights * factor * self.project(x)).sum(0) / (weights * (factor - 1)).sum(0)
         return self.project(twice / (1 + _gap(twice).sqrt()))[None]
 

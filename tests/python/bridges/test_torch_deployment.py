@@ -24,6 +24,7 @@ from torch_deployment_rows import (  # noqa: E402
     loss_of,
     open_sizes,
     operations_of,
+    table_of_guide,
 )
 from torch_nn_cases import LAYERS, case_of, outcome, relative_error, seed_of  # noqa: E402
 from torch_precisions import in_onnx_runtime  # noqa: E402
@@ -110,11 +111,7 @@ def test_every_public_layer_loss_and_operation_has_a_row():
 
 
 def test_the_guide_has_this_table(root):
-    guide = (root / "docs" / "pytorch.md").read_text(encoding="utf-8")
-    lines = re.search(r"^\| \| `torch.compile`.*?\n\n", guide, re.MULTILINE | re.DOTALL)[0]
-    header, _, versions, others, *exceptions = (
-        [cell.strip() for cell in line.split("|")[1:-1]] for line in lines.strip().splitlines()
-    )
+    header, versions, others, *exceptions = (row[: 1 + len(QUICK)] for row in table_of_guide(root))
     assert header[1:] == list(QUICK)
     assert versions[1:] == [OLDEST_COMPILER] * 3 + [OLDEST] * 2
     assert others[1:] == ["yes"] * len(QUICK)

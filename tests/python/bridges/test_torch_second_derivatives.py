@@ -41,7 +41,7 @@ KINKS |= {"LorentzActivation", "geoopt ball", "geoopt hyperboloid"}
 
 
 def special_inputs(row):
-    """Yields inputs with each kind of vector 0 in turn, with all of them 0, and with equal points."""
+    """Yields inputs with each vector 0 in turn, with all of them 0, and with equal points."""
     inputs = [x.double() if x.is_floating_point() else x for x in row.inputs_of(2, 3)]
     kinds = [kind for kind, _ in row.roles()]
     vectors = [i for i, kind in enumerate(kinds) if kind in ("point", "vector", "features", "ball")]

@@ -21,6 +21,7 @@ from torch.nn.attention import SDPBackend, sdpa_kernel
 
 from ..._core import DTypeError, InvalidArgument
 from ..._flags import check_flags
+from .._elementary import norm
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
 from .._modes import is_exporting, is_portable, is_transforming
@@ -36,7 +37,7 @@ from ._layer import (
     last_sizes,
 )
 from ._linear import Projection, for_weight
-from ._points import lift, norm, normalize
+from ._points import lift, normalize
 from ._precision import (
     can_branch,
     checked_compute_dtype,

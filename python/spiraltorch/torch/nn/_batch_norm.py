@@ -19,11 +19,11 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._cancellation import time_and_lag
-from .._elementary import asinh, cosh, divisor, dot, sinh
+from .._elementary import asinh, cosh, divisor, dot, hypot, norm, sinh
 from .._formulas import LEAST_NORM
-from .._modes import is_eager, is_portable
+from .._modes import is_eager, is_exporting, is_portable
 from ._fused import Fused, core, gradient_like, matrix, number, run
-from ._points import norm, normalize, time_and_space, times
+from ._points import normalize, time_and_space, times
 from ._precision import refuse_second_derivative, widened, widest_type, without_autocast
 
 if TYPE_CHECKING:
@@ -164,25 +164,26 @@ def _with_given_statistics(
     # Split the points at the mean's axis. Centring changes only the part along it.
     length = norm(mean)
     axis = mean / length.masked_fill(length == 0, 1)
-    falloff = 1 / ((length * length + 1).sqrt() + length)
+    falloff = 1 / (hypot(mean, 1.0) + length)
     along = x @ axis[:, None]
     across = torch.addmm(x, along, -axis[None])
-    squared_across = dot(across, across)
-    time, lag = time_and_lag(along, squared_across)
+    time, lag = time_and_lag(along, across)
     along, cosine = along * falloff - lag * length, time * falloff + lag * length
 
     # Scale the distances r. tanh r stands for sinh r, whose square could overflow in float16.
-    squared_tanh = (along / cosine).square() + squared_across / cosine / cosine
+    sideways = (norm(across) if is_exporting() else across) / cosine
+    squared_tanh = (along / cosine).square() + dot(sideways, sideways)
     tanh = divisor(squared_tanh)
     rate = stretch * asinh(tanh * cosine) / tanh
-    scaled = divisor(rate.square() * squared_tanh)
-    rate = rate * sinh(scaled.clamp_max(_FARTHEST)) / scaled
-    factor, cosine = rate / cosine, (rate.square() * squared_tanh + 1).sqrt()
+    scaled = divisor(rate * squared_tanh * rate)
+    reach = scaled.clamp_max(_FARTHEST)
+    rate = rate * (sinh(reach) / scaled)  # sinh ρ/tanh r
+    factor, cosine = rate / cosine, 1 + rate * squared_tanh * (rate / (1 + cosh(reach)))
 
     # Translate the points to the target.
     distance = divisor(dot(shift, shift))
     target = shift * (sinh(distance) / distance)
-    target_time = (dot(target, target) + 1).sqrt()
+    target_time = hypot(target, 1.0)
     with_target = factor * (across @ target[:, None] + along * dot(axis, target))
     weights = torch.cat((factor * along, cosine + with_target / (target_time + 1)), -1)
     space = torch.addmm(across * factor, weights, torch.stack((axis, target)))

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import math
 from typing import Any, NamedTuple
 
 import torch
@@ -13,13 +12,13 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from ..._flags import check_flags
-from .._elementary import dot
+from .._elementary import dot, hypot, norm
 from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting, is_portable
 from ._fused import Fused, apply, matrix, run
 from ._layer import Layer, checked_size, kappa_of
 from ._linear import for_weight
-from ._points import LIFT, centroids, lorentz_centroid, norm, times
+from ._points import LIFT, centroids, lorentz_centroid
 from ._precision import refuse_second_derivative
 
 Sizes = int | tuple[int, ...]
@@ -67,18 +66,27 @@ def _padded(grids: Tensor, padding: tuple[int, ...]) -> Tensor:
     return functional.pad(grids, (0, 0, *(p for p in reversed(padding) for _ in "lr")))
 
 
-def _shifted(grids: Tensor, axis: int, size: int, stride: int, dilation: int = 1) -> list[Tensor]:
+def _shifted(grids: Tensor, axis: int, size: int, stride: int, dilation: int) -> list[Tensor]:
     """For each position in a window along this axis, the rows that all windows have there."""
     span, before = dilation * (size - 1), (slice(None),) * axis
     starts = range(0, span + 1, dilation)
     return [grids[(*before, slice(i, i - span or None, stride))] for i in starts]
 
 
+def _window_sets(grids: Tensor, *windows: tuple[int, ...]) -> Tensor:
+    """Copies (…, window size, columns) of the rows of each window, for the windows' size, stride,
+    padding and dilation."""
+    sets = _padded(grids, windows[2]).unsqueeze(-2)
+    for axis, (size, stride, _, dilation) in enumerate(zip(*windows, strict=True), 1):
+        sets = torch.cat(_shifted(sets, axis, size, stride, dilation), -2)
+    return sets
+
+
 def _window_sums(grids: Tensor, *windows: tuple[int, ...]) -> Tensor:
     """For the windows' size, stride, padding and dilation. A convolution would take much longer."""
     sums = _padded(grids, windows[2])
     for axis, (size, stride, _, dilation) in enumerate(zip(*windows, strict=True), 1):
-        if is_portable():  # ONNX would gather each window, and vmap loop over the batch
+        if is_portable():  # vmap would loop over the batch
             parts = _shifted(sums, axis, size, stride, dilation)
             sums = sum(parts[1:], parts[0])
         else:
@@ -163,17 +171,21 @@ class _Convolution(_Windows):
 
     def forward(self, x: Tensor) -> Tensor:
         points, kappa = self._grids(x, self.in_channels), kappa_of(self.manifold)
-        space, squares = apply(_SPLIT, points)
-
-        # The time of a window's concatenation needs only the sum of its squared norms.
-        unit = 1 / math.prod(self.kernel_size) if is_exporting() else 1  # a mean fits into float16
-        windows = self.kernel_size, self.stride, self.padding, self.dilation
-        sums = _window_sums(times(squares, unit), *windows)
-        time = times((sums.clamp_min(0) + unit / kappa).sqrt(), unit**-0.5)
+        space, time = self._space_and_times(points, kappa)
         result = self._convolved(for_weight(space, self.weight), self.weight, self.bias)
         result, time = self._batched_like(x, result), self._batched_like(x, time)
         lifted: Tensor = apply(LIFT, result, kappa, time, self.time_weight, False)
         return lifted
+
+    def _space_and_times(self, points: Tensor, kappa: float | Tensor) -> tuple[Tensor, Tensor]:
+        """The points' spatial coordinates, and the time of each window's concatenation, which needs
+        only the norms in the window."""
+        windows = self.kernel_size, self.stride, self.padding, self.dilation
+        if is_exporting():  # squares could overflow float16
+            space = points[..., 1:]
+            return space, hypot(_window_sets(norm(space), *windows)[..., 0], kappa**-0.5)
+        space, squares = apply(_SPLIT, points)
+        return space, (_window_sums(squares, *windows).clamp_min(0) + 1 / kappa).sqrt()
 
     def _convolved(self, grids: Tensor, weight: Tensor, bias: Tensor | None = None) -> Tensor:
         convolve = functional.conv1d if self._axes == 1 else functional.conv2d
@@ -246,10 +258,7 @@ class _PoolWindows(NamedTuple):
         return pool(points.movedim(-1, 1), self.size, self.stride, self.padding).movedim(1, -1)
 
     def sets(self, rows: Tensor) -> Tensor:
-        sets = _padded(rows, self.padding).unsqueeze(-2)
-        for axis, (size, stride) in enumerate(zip(self.size, self.stride, strict=True), 1):
-            sets = torch.cat(_shifted(sets, axis, size, stride), -2)
-        return sets
+        return _window_sets(rows, *self, (1,) * len(self.size))
 
     def members(self, shape: torch.Size) -> Tensor:
         grid = torch.arange(shape[1:-1].numel(), device="cpu").view(shape[1:-1])

@@ -11,12 +11,12 @@ from torch import Tensor
 
 from ..._core import InvalidArgument, Unsupported
 from ..._flags import check_flags
-from .._elementary import asinh, cosh, least_square, sinh
+from .._elementary import asinh, cosh, least_square, norm, sinh
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._hyperplanes import FARTHEST, FLOAT32_LIMIT, Rows, _Hyperplanes
 from ._inference import InferenceHead, checked_features
 from ._layer import check_curvature_is_loaded, checked_positive, checked_size, is_plain, kappa_of
-from ._points import norm, squared_norm
+from ._points import squared_norm
 from ._precision import largest, widest_type
 
 _UNCLIPPED_WEIGHT = "unclipped_weight"
@@ -123,7 +123,9 @@ class HyperbolicHead(_Hyperplanes):
         is_clipped = self._weight_key() == "weight"
         other_key = prefix + (_UNCLIPPED_WEIGHT if is_clipped else "weight")
         if other_key not in state:
-            super()._load_from_state_dict(state, prefix, metadata, strict, missing, unexpected, errors)
+            super()._load_from_state_dict(
+                state, prefix, metadata, strict, missing, unexpected, errors
+            )
             return
         stored = "max_norm=None" if is_clipped else "a number as max_norm"
         errors.append(
@@ -204,7 +206,7 @@ class HyperbolicHead(_Hyperplanes):
         if not is_plain(self, type(self)) or type(self).forward is not HyperbolicHead.forward:
             raise Unsupported(
                 f"[for_inference] this {self._name} has hooks or its own forward, which the copy "
-                "would leave out: remove the hooks first, for example by torch.nn.utils.prune.remove"
+                "would leave out: remove the hooks first, for example by prune.remove"
             )
         with torch.no_grad():
             return self._precomputed(self.weight)

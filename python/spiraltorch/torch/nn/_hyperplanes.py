@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 import torch
 from torch import Tensor
 
-from .._elementary import dot, sinh
+from .._elementary import dot, hypot, norm, sinh
 from .._formulas import Ball
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._modes import is_portable
@@ -20,7 +20,7 @@ from .._operations import rim_for
 from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size, kappa_of
 from ._logits import LOGITS, logits_of, sines
-from ._points import norm, squared_norm, times
+from ._points import squared_norm, times
 from ._precision import (
     checked_compute_dtype,
     in_sufficient_precision,
@@ -73,7 +73,7 @@ def _ball_point(distances: Tensor, rim: float) -> Tensor:
     excess = (distances.detach().abs().amax(-1, keepdim=True) - FARTHEST).relu()
     shortened = distances - distances.clamp(-excess, excess)  # without a gradient where both are 0
     space = sinh(torch.where(excess > 0, shortened, distances))
-    return Ball(rim).project(space / (1 + (dot(space, space) + 1).sqrt()))
+    return Ball(rim).project(space / (1 + hypot(space, 1.0)))
 
 
 def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
@@ -189,7 +189,7 @@ class _Hyperplanes(Layer):
             rows, factor, time, gains = self._rows(points, dtype)
             space = times(rows, factor.to(dtype) if isinstance(factor, Tensor) else factor)
             if is_portable():  # this form is smooth at the origin, and squares no features
-                time = (dot(space, space) + 1).sqrt()
+                time = hypot(space, 1.0)
             others = time, self.weight, offset, gain, gains
             return [space, *(x if x is None else x.to(dtype) for x in others)]
 

@@ -9,10 +9,9 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
-from .._elementary import asinh, dot, least_square, sinh
+from .._elementary import asinh, hypot, least_square, norm, sinh
 from ._fused import has_kernel, matrix, run
 from ._layer import checked_tensor
-from ._points import norm
 from ._precision import without_autocast
 
 
@@ -41,10 +40,10 @@ class InferenceHead(torch.nn.Module):
     unit: Tensor  # the radius of short features, divided by their norm
     largest_radius: Tensor | None  # None for a head that does not clip
 
-    def __init__(self, **buffers: Tensor | None) -> None:
+    def __init__(self, normals: Tensor, **others: Tensor | None) -> None:
         super().__init__()
-        self.out_features, self.in_features = buffers["normals"].shape  # type: ignore[union-attr, unused-ignore]
-        for name, buffer in buffers.items():
+        self.out_features, self.in_features = normals.shape
+        for name, buffer in {"normals": normals, **others}.items():
             self.register_buffer(name, buffer)
         self.eval()
 
@@ -55,8 +54,8 @@ class InferenceHead(torch.nn.Module):
         with without_autocast(x):
             if _has_kernel(x, normals, shifts, scales):
                 return self._by_kernel(functional.linear(x, normals), x, shifts, scales)
-            result_type = torch.promote_types(x.dtype, scales.dtype)
-            return self._by_formula(x.to(torch.promote_types(x.dtype, normals.dtype))).to(result_type)
+            logits = self._by_formula(x.to(torch.promote_types(x.dtype, normals.dtype)))
+        return logits.to(torch.promote_types(x.dtype, scales.dtype))
 
     def _by_kernel(self, products: Tensor, x: Tensor, shifts: Tensor, scales: Tensor) -> Tensor:
         """Replaces the products by the logits."""
@@ -74,7 +73,7 @@ class InferenceHead(torch.nn.Module):
             factor, gains = sinh(radii) / lengths, (lengths * self.in_features**-0.5).clamp_min(1)
 
         space = x * factor
-        time = (dot(space, space) + 1).sqrt()
+        time = hypot(space, 1.0)
         sines = functional.linear(space, self.normals.to(x.dtype)) + time * self.shifts.to(x.dtype)
         logits = asinh(sines) * self.scales.to(x.dtype)
         return logits if gains is None else logits * gains

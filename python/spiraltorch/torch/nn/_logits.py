@@ -14,10 +14,9 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from .._elementary import asinh, cosh, dot, sinh
+from .._elementary import asinh, cosh, dot, norm, sinh
 from .._modes import is_eager, is_portable
 from ._fused import Fused, matrix, run
-from ._points import norm
 from ._precision import refuse_second_derivative, without_autocast
 
 

@@ -14,7 +14,7 @@ from torch.nn import functional
 from ..._core import InvalidArgument
 from ..._flags import check_flags
 from .._cancellation import time_and_lag
-from .._elementary import dot
+from .._elementary import dot, norm
 from .._formulas import LEAST_NORM, by_formula
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
@@ -22,7 +22,7 @@ from .._modes import is_exporting, is_portable
 from .._operations import rim_for
 from ._hyperplanes import on_unit_hyperboloid
 from ._layer import Layer, check_broadcast, checked_positive
-from ._points import norm, times
+from ._points import times
 from ._precision import widest_type
 
 _LOWEST_TEMPERATURE = 0.01  # of one that is trained, as in CLIP (Radford et al. 2021)
@@ -213,7 +213,7 @@ class EntailmentConeLoss(_Loss):
         rise = dot(step, x) / length
         across = norm(torch.addcmul(step, x, -rise / length))
         if is_exporting():  # the other form cancels in float32
-            x_lag, y_lag = 1 / (x_time + length), time_and_lag(length + rise, across * across)[1]
+            x_lag, y_lag = 1 / (x_time + length), time_and_lag(length + rise, across)[1]
             gain = (rise * (x_lag + y_lag) - across * across) / (x_time + y_time)
             outward = x_lag * rise + length * gain
         else:

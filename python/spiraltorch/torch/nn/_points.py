@@ -12,10 +12,10 @@ from torch.autograd import forward_ad
 
 from ..._core import InvalidArgument
 from .._cancellation import centroid
-from .._elementary import dot, norm_of_square
+from .._elementary import dot, hypot, norm
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
-from .._modes import is_eager, is_exporting, is_portable, is_transforming
+from .._modes import is_eager, is_exporting, is_portable
 from .._operands import can_wait_for
 from ._fused import Fused, apply, by_kernel, gradient_like, has_kernel, matrix, number, private, run
 from ._layer import HALF_TYPES, checked_manifold, checked_points, checked_tensor, kappa_of
@@ -23,14 +23,6 @@ from ._precision import refuse_second_derivative, widened, widest_type, without_
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
-
-
-def norm(x: Tensor) -> Tensor:
-    """The Euclidean norms along the last axis, which is kept."""
-    if is_transforming():  # the second derivative of PyTorch's norm is NaN at 0
-        return norm_of_square(dot(x, x))
-    result: Tensor = torch.linalg.vector_norm(x, dim=-1, keepdim=True)
-    return result
 
 
 def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
@@ -99,7 +91,7 @@ class _Lift(torch.autograd.Function):
 
 def _lift(space: Tensor, kappa: float | Tensor, is_private: bool = False) -> Tensor:
     if is_portable():
-        return torch.cat(((dot(space, space) + 1 / kappa).sqrt(), space), -1)
+        return torch.cat((hypot(space, kappa**-0.5), space), -1)
     if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(kappa, Tensor))):
         return torch.cat((time_of(norm(space), kappa), space), -1)
     point: Tensor = _Lift.apply(space, kappa, is_private)

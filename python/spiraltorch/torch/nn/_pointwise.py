@@ -12,6 +12,7 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from ..._flags import check_flags
+from .._elementary import norm
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
@@ -26,7 +27,7 @@ from ._layer import (
     is_plain,
     kappa_of,
 )
-from ._points import LIFT, lift, norm
+from ._points import LIFT, lift
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -13,12 +13,12 @@ from torch import Tensor
 from torch.optim.swa_utils import AveragedModel
 
 from ..._core import InvalidArgument
-from .._elementary import dot
+from .._elementary import dot, norm
 from .._formulas import LEAST_NORM
 from .._manifolds import Lorentz
 from .._modes import is_portable
 from ._layer import Layer, check_broadcast, checked_positive, kappa_of
-from ._points import lift, norm, portable_centroids, times
+from ._points import lift, portable_centroids, times
 from ._precision import refuse_second_derivative
 
 _WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
@@ -129,8 +129,9 @@ class LorentzResidual(Layer):
     def _centroid(self, x: Tensor, y: Tensor, kappa: float | Tensor) -> Tensor:
         weight = (self.weight.to(x.dtype) + torch.finfo(x.dtype).tiny).abs()  # has a gradient at 0
         if is_portable():
-            sets, weights = torch.stack((x, y), -2), torch.stack((torch.ones_like(weight), weight), -1)
-            return times(portable_centroids(sets, weights, kappa)[..., 1:], self.scale)
+            weights = torch.stack((torch.ones_like(weight), weight), -1)
+            points = portable_centroids(torch.stack((x, y), -2), weights, kappa)
+            return times(points[..., 1:], self.scale)
         space: Tensor = _Midpoint.apply(x, y, weight, x.new_ones(()) * kappa, self.scale)
         return space
 

@@ -9,8 +9,8 @@ from typing import Any
 import torch
 from torch import Tensor
 
-from .... import _manifolds
 from ....._flags import check_flags
+from .... import _manifolds
 from ...._curvature import constant
 from ...._formulas import is_readable
 from ...._operands import checked
