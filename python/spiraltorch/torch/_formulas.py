@@ -34,6 +34,11 @@ def is_readable(x: Tensor) -> bool:
     return not (x.is_cuda or x.is_meta) and is_eager()
 
 
+def _is_away_from_0(square: Tensor) -> bool:
+    """Whether the shorter formulas, which are not smooth at 0, are known to serve all rows."""
+    return is_readable(square) and bool((square > _SERIES_LIMIT).all())
+
+
 def _clipped(x: Tensor, most: float) -> Tensor:
     """A norm that only rounding has put beyond `most` stays, and so does its radial gradient."""
     limit = most * (1 + 1e-13)
@@ -96,10 +101,13 @@ class _Space:
         return dot(chord, chord) / (of_p * of_q)
 
     def dist(self, x: Tensor, y: Tensor) -> Tensor:
-        return 2 * asinh(norm_of_square(self._squared_sine(x, y)))
+        square = self._squared_sine(x, y)
+        return 2 * asinh(square.sqrt() if _is_away_from_0(square) else norm_of_square(square))
 
     def squared_dist(self, x: Tensor, y: Tensor) -> Tensor:
         square = self._squared_sine(x, y)
+        if _is_away_from_0(square):
+            return 4 * asinh(square.sqrt()) ** 2
         sine = divisor(square)
         return 4 * (asinh(sine) / sine) ** 2 * square
 
@@ -222,8 +230,9 @@ class Hyperboloid(_Space):
         return self.ball.to_lorentz(p)
 
     def expmap0(self, v: Tensor) -> Tensor:
-        norm = divisor(dot(v[..., 1:], v[..., 1:]))
-        return _point(sinh(norm.clamp_max(_LONGEST_STEP)) / norm * v[..., 1:])
+        space = v[..., 1:]
+        norm = divisor(dot(space, space))
+        return _point(sinh(norm.clamp_max(_LONGEST_STEP)) / norm * space)
 
     def logmap0(self, y: Tensor) -> Tensor:
         return self.logmap(y.new_zeros(y.shape[-1:]), y)
@@ -279,9 +288,14 @@ class Hyperboloid(_Space):
 
     def geodesic(self, x: Tensor, y: Tensor, t: Tensor) -> Tensor:
         """A combination of both ends: a tangent vector at x would cancel against x."""
-        square = self.squared_dist(x, y)
-        whole = _sinh_ratio(square)
-        of_x, of_y = (share * _sinh_ratio(share * share * square) / whole for share in (1 - t, t))
+        square, shares = self.squared_dist(x, y), (1 - t, t)
+        if _is_away_from_0(square):
+            d = square.sqrt()
+            whole, parts = sinh(d), (sinh((share * d).clamp(-300, 300)) for share in shares)
+        else:
+            whole = _sinh_ratio(square)
+            parts = (share * _sinh_ratio(share * share * square) for share in shares)
+        of_x, of_y = (part / whole for part in parts)
         return _point((of_x * self.project(x) + of_y * self.project(y))[..., 1:])
 
     def egrad2rgrad(self, x: Tensor, g: Tensor) -> Tensor:
