@@ -19,6 +19,8 @@ ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0 pytest-xdist=
 link_sources "$python"
 run_tests() { OMP_NUM_THREADS=1 "$python" -m pytest -q -rsf -n "$(nproc)" --dist loadgroup "$@"; }
 if [ "${1:-}" = --tier ]; then
+  # Without its dependencies: NumPy is there, and the other one would send usage statistics.
+  [ "$2" != deployment ] || "$python" -m pip install -q --disable-pip-version-check --no-deps openvino==2026.5.1
   run_tests --tier "$2" tests/python/bridges/test_torch*.py
   exit
 fi
@@ -29,3 +31,4 @@ run_tests --tier test tests/python/{bridges/test_{torch*,jax},docs/test_docstrin
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (gpu.md or integrations.md or pytorch.md)"
 "$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null
 "$python" bench/bench_torch_price.py --rounds 1 --only network >/dev/null
+"$python" bench/bench_torch_inference.py --rounds 1 >/dev/null

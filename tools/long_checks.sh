@@ -23,7 +23,7 @@ stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cp
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels|^tools/check_sdist
 released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures)
 bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(array|dlpack|tensor_exchange|torch_kernels)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
-deployment ^python/spiraltorch/torch/|torch_deployment|^tools/check_libraries
+deployment ^python/spiraltorch/torch/|torch_(deployment|precision)|accuracy_torch_half|^tools/check_libraries
 oldest     ^python/spiraltorch/torch/|torch_versions|^python/spiraltorch/(jax|sklearn|_columnar)|^tools/check_(oldest|least_versions)
 browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
@@ -119,7 +119,7 @@ check_bridges() {
 }
 
 check_deployment() {
-  say "Every layer and operation for PyTorch: compiled, exported, in ONNX Runtime, traced and under torch.func"
+  say "Every layer and operation for PyTorch: compiled, exported, in ONNX Runtime, float16 and OpenVINO, traced and under torch.func"
   prepare
   install_wheel
   tools/check_libraries.sh --tier deployment

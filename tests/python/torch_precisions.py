@@ -7,6 +7,7 @@ from __future__ import annotations
 import copy
 from typing import TYPE_CHECKING, Any
 
+import numpy as np
 import torch  # before ONNX Runtime, because it may need a newer C++ library than the system's
 from torch import Tensor
 
@@ -45,7 +46,8 @@ def in_float16(graph: Any, **options: Any) -> Run:
     half = OnnxModel(convert_float_to_float16(copy.deepcopy(graph), keep_io_types=True, **options))
     half.topological_sort()
     evaluator = ReferenceEvaluator(half.model)
-    return _caller(graph, lambda feed: evaluator.run(None, feed))
+    # Like a runtime, it does not warn of an overflow, such as that of a mask.
+    return _caller(graph, np.errstate(all="ignore")(lambda feed: evaluator.run(None, feed)))
 
 
 def without_float64(graph: Any) -> Run:
@@ -56,7 +58,8 @@ def without_float64(graph: Any) -> Run:
     attributes = [attribute for node in narrow.graph.node for attribute in node.attribute]
     for tensor in (*narrow.graph.initializer, *(attribute.t for attribute in attributes)):
         if tensor.data_type == TensorProto.DOUBLE:
-            values = numpy_helper.to_array(tensor).astype("float32")
+            with np.errstate(over="ignore"):  # the least float64, of a mask, becomes −∞
+                values = numpy_helper.to_array(tensor).astype("float32")
             tensor.CopyFrom(numpy_helper.from_array(values, tensor.name))
     for attribute in attributes:
         if attribute.name == "to" and attribute.i == TensorProto.DOUBLE:

@@ -55,7 +55,7 @@ def axis_of(space: Tensor) -> Tensor:
     """The direction of spatial coordinates as a constant, or 0 near the origin."""
     space = space.detach()
     length = norm(space)
-    return torch.where(length > 1, space / length, 0.0)
+    return torch.where(length > 1, space / length.clamp_min(1), 0.0)
 
 
 def time_and_lag(along: Tensor, across: Tensor) -> tuple[Tensor, Tensor]:

@@ -178,7 +178,7 @@ class Ball(_Space):
             )
         factor = self.conformal_factor(x)
         if is_exporting():  # the gap at twice the distance would cancel in float32
-            space = centroid(factor * self.project(x), weights[:, 0])
+            space = centroid(factor * self.project(x), weights.squeeze(-1))
             return self.project(space / (1 + hypot(space, 1.0)))[None]
         twice = (weights * factor * self.project(x)).sum(0) / (weights * (factor - 1)).sum(0)
         return self.project(twice / (1 + _gap(twice).sqrt()))[None]

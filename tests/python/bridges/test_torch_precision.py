@@ -53,6 +53,9 @@ RADII = {
     INNER: (2, 5),
     TRAINING: (1, 3),
 }
+# The radius also bounds the results, which for these rows lie so many times as far out.
+GROWTH = {"Lorentz.mobius_add": 2, "Lorentz.mobius_scalar": 1.1}
+GROWTH |= dict.fromkeys(("Lorentz.expmap_transp", "Lorentz.retr_transp"), 1.25)
 QUICK = ["LorentzAvgPool2d", "LorentzBatchNorm", "HyperbolicHead for inference"]
 
 
@@ -76,7 +79,7 @@ def radii_of(name):
 
 def far_inputs(name, radius, distribution):
     """Two sequences of 300 points at this radius, with tangent vectors of about the length 1."""
-    row = ROWS[name]
+    row, radius = ROWS[name], radius / GROWTH.get(name, 1)
     inputs, is_ball = list(row.inputs_of(2, 300)), issubclass(row.space, PoincareBall)
     root = (1 / 0.7 if row.space is geoopt.Lorentz else 0.7) ** 0.5
     sets = iter(point_sets(distribution, radius, max(x.numel() for x in inputs), WIDTH))

@@ -183,7 +183,7 @@ class _Convolution(_Windows):
         windows = self.kernel_size, self.stride, self.padding, self.dilation
         if is_exporting():  # squares could overflow float16
             space = points[..., 1:]
-            return space, hypot(_window_sets(norm(space), *windows)[..., 0], kappa**-0.5)
+            return space, hypot(_window_sets(norm(space), *windows).squeeze(-1), kappa**-0.5)
         space, squares = apply(_SPLIT, points)
         return space, (_window_sums(squares, *windows).clamp_min(0) + 1 / kappa).sqrt()
 

@@ -271,7 +271,7 @@ def portable_centroids(sets: Tensor, weights: Tensor, kappa: float | Tensor) -> 
 
 def _centroids_formula(x: Tensor, kappa: float | Tensor, windows: Windows) -> Tensor:
     if is_exporting():
-        weights = windows.sets(torch.ones_like(x[..., :1]))[..., 0]
+        weights = windows.sets(torch.ones_like(x[..., :1])).squeeze(-1)
         return portable_centroids(windows.sets(x[..., 1:]), weights, kappa)
     return normalize(windows.sums(_wide(x, kappa)), kappa).to(x.dtype)
 
