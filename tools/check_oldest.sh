@@ -32,6 +32,6 @@ run_tests tests/python/bridges/test_torch*.py
 
 # Compilation and export: every row of the table, with a fixed curvature.
 with_pytorch 2.9.1 onnx==1.24.0 onnxscript==0.7.2 onnxruntime==1.32.0
-run_tests tests/python/bridges/test_torch_deployment.py -k "not learnable"
+run_tests tests/python/bridges/test_torch_{deployment,precision}.py -k "not learnable"
 
 exit $failed
