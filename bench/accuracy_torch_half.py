@@ -9,7 +9,7 @@ is the largest of a logit, relative to the largest logit. The radius is the larg
 that a layer returns.
 """
 
-# mypy: disable-error-code="import-not-found, import-untyped, misc"
+# mypy: disable-error-code="import-not-found, import-untyped, misc, untyped-decorator"
 
 import argparse
 import logging

@@ -60,7 +60,7 @@ def embedding_module(embedding: HierarchyEmbedding, *, freeze: bool = False) -> 
     """A layer with the points of an embedding, a copy; with `freeze` they are not trained."""
     check_flags(embedding_module, freeze=freeze)
     points = torch.from_dlpack(embedding.vectors).clone()
-    out = HyperbolicEmbedding(*points.shape, _weight=points, _freeze=freeze)
+    out: HyperbolicEmbedding = HyperbolicEmbedding(*points.shape, _weight=points, _freeze=freeze)
     kind, curvature = embedding.options["manifold"], embedding.curvature
     out.manifold = None
     if kind == "lorentz":

@@ -248,7 +248,8 @@ class Hyperboloid(_Space):
         norm = divisor(squared_norm)
         reach = norm.clamp_max(_LONGEST_STEP)
         ratio = sinh(reach) / norm
-        cosine = cosh(reach) + squared_norm.clamp_max(least_square(norm)) / 2  # where that is fixed
+        # Near 0 the norm is a constant, so the series' next term gives the second derivative.
+        cosine = cosh(reach) + squared_norm.clamp_max(least_square(norm)) / 2
         upward = (-reach).exp() + ratio * square / (norm + up.clamp_min(0))  # without cancellation
         total = total * torch.where(up > 1, upward, cosine - ratio * up)
         across = cosine * across + ratio * drift
