@@ -1,6 +1,7 @@
 """A row for each layer, loss and operation of spiraltorch.torch, with inputs of any size."""
 
 import inspect
+import re
 from collections.abc import Callable
 from typing import NamedTuple
 
@@ -55,7 +56,7 @@ class Model(torch.nn.Module):
                 value.detach().add_(torch.rand_like(value) / 5)
         self.train(row.is_training)
 
-    def forward(self, inputs):
+    def operands_of(self, inputs):
         operands = []
         for kind, x in zip(self.kinds, inputs, strict=True):
             if kind == "point":
@@ -64,9 +65,52 @@ class Model(torch.nn.Module):
                 first = operands[0]
                 x = torch.cat(((first[..., 1:] * x).sum(-1, keepdim=True) / first[..., :1], x), -1)
             operands.append(x)
-        result = self.part(*operands)
+        return operands
+
+    def forward(self, inputs):
+        result = self.part(*self.operands_of(inputs))
         results = result if isinstance(result, tuple) else (result,)
         return tuple(y for y in results if y is not None)
+
+
+class Function(torch.nn.Module):
+    def __init__(self, function):
+        super().__init__()
+        self.function = function
+
+    def forward(self, inputs):
+        return (self.function(*inputs),)
+
+
+def open_sizes(row, is_named=True):
+    """Named sizes make the export fail if it would hold for only some of their values. PyTorch's
+    own convolutions have conditions on the length, so that is left to the exporter."""
+    any_size = torch.export.Dim.DYNAMIC
+    sizes = {"b": torch.export.Dim("batch") if is_named else any_size, "l": any_size}
+    shapes = (
+        {i: sizes[axis] for i, axis in enumerate(axes) if axis in sizes} for _, axes in row.roles()
+    )
+    return (tuple(shapes),)
+
+
+def loss_of(results):
+    """A fixed combination of all results."""
+    parts = [y.flatten() for y in results if y.is_floating_point()]
+    return sum((y * torch.arange(1, len(y) + 1).square().sin().to(y)).sum() for y in parts)
+
+
+def as_function(model, inputs):
+    """The loss as a function of the trained parameters and the floating-point inputs; and these."""
+    trained = {name: p.detach() for name, p in model.named_parameters() if p.requires_grad}
+    floats = {i: x for i, x in enumerate(inputs) if x.is_floating_point()}
+
+    def loss(leaves, inputs):
+        parameters = dict(zip(trained, leaves, strict=False))
+        given = dict(zip(floats, leaves[len(trained) :], strict=True))
+        inputs = tuple(given.get(i, x) for i, x in enumerate(inputs))
+        return loss_of(torch.func.functional_call(model, parameters, (inputs,)))
+
+    return loss, [*trained.values(), *floats.values()]
 
 
 class Calling(torch.nn.Module):
@@ -91,6 +135,13 @@ def layer(name, inputs, *sizes, space=Lorentz, call=None, is_training=False, **o
 def function(call, inputs, space=Lorentz):
     """`call` gets the manifold and the operands."""
     return Row(lambda manifold: lambda *operands: call(manifold, *operands), inputs, space)
+
+
+def inference_head(inputs, space=Lorentz, **options):
+    def make(manifold):
+        return nn.HyperbolicHead(WIDTH, 3, manifold=manifold, **options).for_inference()
+
+    return Row(make, inputs, space)
 
 
 def embedding_layer(_):
@@ -126,6 +177,10 @@ LAYERS = {
     ),
     "HyperbolicHead transposed": layer(
         "HyperbolicHead", "numbers:4b", WIDTH, 3, call=lambda head, x: head(x.T)
+    ),
+    "HyperbolicHead for inference": inference_head("features:bl"),
+    "HyperbolicHead for inference unclipped": inference_head(
+        "features:b", PoincareBall, max_norm=None
     ),
     "LorentzActivation": layer("LorentzActivation", "point:bl"),
     "LorentzActivation gelu": layer("LorentzActivation", "point:bl", "gelu"),
@@ -237,3 +292,11 @@ def own_formulas_of_the_hyperboloid(space, x, v):
 ROWS = LAYERS | OPERATIONS
 ROWS["geoopt ball"] = function(own_formulas_of_the_ball, "point:bl point:bl", geoopt.PoincareBall)
 ROWS["geoopt hyperboloid"] = function(own_formulas_of_the_hyperboloid, TANGENT, geoopt.Lorentz)
+
+
+def table_of_guide(root):
+    """The cells of the table in "Deploying", row by row."""
+    guide = (root / "docs" / "pytorch.md").read_text(encoding="utf-8")
+    lines = re.search(r"^\| \| `torch.compile`.*?\n\n", guide, re.MULTILINE | re.DOTALL)[0]
+    rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in lines.strip().splitlines()]
+    return [rows[0], *rows[2:]]

@@ -11,12 +11,14 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
+from ..._flags import check_flags
+from .._elementary import dot, hypot, norm
 from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting, is_portable
 from ._fused import Fused, apply, matrix, run
 from ._layer import Layer, checked_size, kappa_of
 from ._linear import for_weight
-from ._points import LIFT, centroids, dot, lorentz_centroid, norm
+from ._points import LIFT, centroids, lorentz_centroid
 from ._precision import refuse_second_derivative
 
 Sizes = int | tuple[int, ...]
@@ -60,17 +62,35 @@ class _Windows(Layer):
         return f"kernel_size={self.kernel_size}, stride={self.stride}, padding={self.padding}"
 
 
+def _padded(grids: Tensor, padding: tuple[int, ...]) -> Tensor:
+    return functional.pad(grids, (0, 0, *(p for p in reversed(padding) for _ in "lr")))
+
+
+def _shifted(grids: Tensor, axis: int, size: int, stride: int, dilation: int) -> list[Tensor]:
+    """For each position in a window along this axis, the rows that all windows have there."""
+    span, before = dilation * (size - 1), (slice(None),) * axis
+    starts = range(0, span + 1, dilation)
+    return [grids[(*before, slice(i, i - span or None, stride))] for i in starts]
+
+
+def _window_sets(grids: Tensor, *windows: tuple[int, ...]) -> Tensor:
+    """Copies (…, window size, columns) of the rows of each window, for the windows' size, stride,
+    padding and dilation."""
+    sets = _padded(grids, windows[2]).unsqueeze(-2)
+    for axis, (size, stride, _, dilation) in enumerate(zip(*windows, strict=True), 1):
+        sets = torch.cat(_shifted(sets, axis, size, stride, dilation), -2)
+    return sets
+
+
 def _window_sums(grids: Tensor, *windows: tuple[int, ...]) -> Tensor:
     """For the windows' size, stride, padding and dilation. A convolution would take much longer."""
-    sums = functional.pad(grids, (0, 0, *(p for p in reversed(windows[2]) for _ in "lr")))
+    sums = _padded(grids, windows[2])
     for axis, (size, stride, _, dilation) in enumerate(zip(*windows, strict=True), 1):
-        span = dilation * (size - 1)
-        if is_portable():  # ONNX would gather each window, and vmap loop over the batch
-            starts, before = range(0, span + 1, dilation), (slice(None),) * axis
-            parts = [sums[(*before, slice(i, i - span or None, stride))] for i in starts]
+        if is_portable():  # vmap would loop over the batch
+            parts = _shifted(sums, axis, size, stride, dilation)
             sums = sum(parts[1:], parts[0])
         else:
-            sums = sums.unfold(axis, span + 1, stride)[..., ::dilation].sum(-1)
+            sums = sums.unfold(axis, dilation * (size - 1) + 1, stride)[..., ::dilation].sum(-1)
     return sums
 
 
@@ -132,6 +152,7 @@ class _Convolution(_Windows):
         dtype: Any = None,
     ) -> None:
         super().__init__(manifold, kernel_size, stride, padding, dilation)
+        check_flags(type(self), bias=bias)
         self.in_channels = checked_size(self._name, "in_channels", in_channels)
         self.out_channels = checked_size(self._name, "out_channels", out_channels)
         shape = out_channels, in_channels, *self.kernel_size
@@ -150,15 +171,21 @@ class _Convolution(_Windows):
 
     def forward(self, x: Tensor) -> Tensor:
         points, kappa = self._grids(x, self.in_channels), kappa_of(self.manifold)
-        space, squares = apply(_SPLIT, points)
-
-        # The time of a window's concatenation needs only the sum of its squared norms.
-        sums = _window_sums(squares, self.kernel_size, self.stride, self.padding, self.dilation)
-        time = (sums.clamp_min(0) + 1 / kappa).sqrt()
+        space, time = self._space_and_times(points, kappa)
         result = self._convolved(for_weight(space, self.weight), self.weight, self.bias)
         result, time = self._batched_like(x, result), self._batched_like(x, time)
         lifted: Tensor = apply(LIFT, result, kappa, time, self.time_weight, False)
         return lifted
+
+    def _space_and_times(self, points: Tensor, kappa: float | Tensor) -> tuple[Tensor, Tensor]:
+        """The points' spatial coordinates, and the time of each window's concatenation, which needs
+        only the norms in the window."""
+        windows = self.kernel_size, self.stride, self.padding, self.dilation
+        if is_exporting():  # squares could overflow float16
+            space = points[..., 1:]
+            return space, hypot(_window_sets(norm(space), *windows).squeeze(-1), kappa**-0.5)
+        space, squares = apply(_SPLIT, points)
+        return space, (_window_sums(squares, *windows).clamp_min(0) + 1 / kappa).sqrt()
 
     def _convolved(self, grids: Tensor, weight: Tensor, bias: Tensor | None = None) -> Tensor:
         convolve = functional.conv1d if self._axes == 1 else functional.conv2d
@@ -227,10 +254,11 @@ class _PoolWindows(NamedTuple):
     padding: tuple[int, ...]
 
     def sums(self, points: Tensor) -> Tensor:
-        if is_exporting():  # ONNX Runtime pools only float32
-            return _window_sums(points, *self, (1,) * len(self.size))
         pool = functional.avg_pool1d if len(self.size) == 1 else functional.avg_pool2d
         return pool(points.movedim(-1, 1), self.size, self.stride, self.padding).movedim(1, -1)
+
+    def sets(self, rows: Tensor) -> Tensor:
+        return _window_sets(rows, *self, (1,) * len(self.size))
 
     def members(self, shape: torch.Size) -> Tensor:
         grid = torch.arange(shape[1:-1].numel(), device="cpu").view(shape[1:-1])

@@ -14,13 +14,18 @@ from ..._core import DTypeError, InvalidArgument
 from .._curvature import CurvatureParameter, constant
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._mix_ups import is_native_manifold, native_manifold_message, not_a_tensor
 from .._modes import is_eager
 from .._operands import can_wait_for
 from ._fused import has_kernel, matrix, run
 
 HALF_TYPES = (torch.float16, torch.bfloat16)
-_DEFAULT = Lorentz()  # of compiled functions, because a compiler cannot construct one
 _TOLERANCE = 0.02  # of a point's distance from its manifold: a few roundings to bfloat16
+
+# The manifold of compiled functions, because a compiler cannot construct one. Its constructor would
+# wrap methods of PyTorch, which the import leaves alone.
+_DEFAULT = Lorentz.__new__(Lorentz)
+_DEFAULT._set_up_manifold(-1.0, learnable=False)
 
 
 def checked_size(name: str, argument: str, size: Any, least: int = 1) -> int:
@@ -52,6 +57,8 @@ def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifo
     if not isinstance(manifold, kinds):
         found = f"{type(manifold).__module__}.{type(manifold).__name__}"
         expected = " or ".join(f"spiraltorch.torch.{kind.__name__}" for kind in kinds)
+        if is_native_manifold(manifold):
+            raise TypeError(native_manifold_message(name, manifold, expected))
         raise TypeError(f"[{name}] manifold: got {found}, expected {expected}")
     return manifold
 
@@ -59,7 +66,7 @@ def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifo
 def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
     """x in float32 or float64, with at least this many axes."""
     if not isinstance(x, Tensor):
-        raise TypeError(f"[{name}] {argument}: got {type(x).__name__}, expected a torch.Tensor")
+        raise not_a_tensor(name, argument, x)
     if x.dtype not in (torch.float32, torch.float64, *HALF_TYPES):
         raise DTypeError(
             f"[{name}] {argument}: got {x.dtype}, expected a floating-point tensor (x.float())"

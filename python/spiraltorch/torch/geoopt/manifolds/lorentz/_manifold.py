@@ -9,6 +9,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from ....._flags import check_flags
 from .... import _manifolds
 from ...._curvature import constant
 from ...._formulas import is_readable
@@ -19,6 +20,7 @@ from .._scaling import ScalingRules
 
 def norm(u: Tensor, *, keepdim: bool = False, dim: int = -1) -> Tensor:
     """The length of tangent vectors; at least 10⁻⁴, as in geoopt."""
+    check_flags(norm, keepdim=keepdim)
     return _manifolds.minkowski(u, None, keepdim, dim).clamp_min(1e-8).sqrt()
 
 
@@ -93,6 +95,12 @@ class Lorentz(HyperboloidOperations, Hyperbolic, _manifolds.Lorentz):
 
     def _set_curvature(self, curvature: float, learnable: bool) -> None:
         self._store(torch.tensor(-1 / curvature), learnable)
+
+    def dist2(self, x: Tensor, y: Tensor, **options: Any) -> Any:
+        """The squared distance."""
+        if type(self).dist is not Lorentz.dist:
+            return self.dist(x, y, **options) ** 2
+        return self.dist(x, y, True, **options)  # it has a second derivative where x is y
 
     def random_normal(
         self, *size: Any, mean: Any = 0, std: Any = 1, dtype: Any = None, device: Any = None
