@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # ./test.sh          builds the library and the wheel in build/dev, as ./run.sh does, and runs the C++ tests,
 #                    the Python tests, the documented programs and the compatibility checks.
-# ./test.sh AREA...  builds and tests these areas alone; ./test.sh --help lists them.
+# ./test.sh AREA...  installs, builds and tests only what these areas need; ./test.sh --help lists them.
 # CONTRIBUTING.md lists the other checks of .ci/run, and MAINTAINING.md those of tools/long_checks.sh.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -15,9 +15,10 @@ if [[ ${1:-} =~ ^(-h|--help)$ ]]; then
 fi
 
 if [ $# -gt 0 ]; then
+  ensure_packages python3
   folders=$(python3 tools/areas.py folders "$@")
   files=$(python3 tools/areas.py files "$@")
-  prepare
+  prepare_areas "$@"
   # shellcheck disable=SC2046,SC2086 # these are several words
   build python_package $(for folder in $folders; do echo "$folder/all"; done)
   update_package

@@ -247,8 +247,9 @@ def build_module(name: str, version: str, programs: pathlib.Path) -> pathlib.Pat
 
 def pack(name: str, version: str, programs: pathlib.Path, out: pathlib.Path) -> pathlib.Path:
     """The wheel: the module, the Python files and what pyproject.toml says."""
+    sources = run("git", "ls-files", "python/spiraltorch").splitlines()  # fails before the build
     stage = build_module(name, version, programs)
-    for path in run("git", "ls-files", "python/spiraltorch").splitlines():
+    for path in sources:
         place = stage / pathlib.Path(path).relative_to("python")
         place.parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / path, place)

@@ -4,6 +4,7 @@
 # program in C++ does the job too. The oldest and the newest Python also run the tests.
 # macOS can't be run anywhere but on a Mac: its module is inspected.
 # Needs root, micromamba, Debian for its packages, and the configured build/dev of ./test.sh.
+# WINDOWS_BUILD and MAC_BUILD name the folders in which those wheels were built, if that is not build/wheels.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/dev_build.sh
@@ -99,7 +100,7 @@ unzip -qo "$dist"/spiraltorch_cpp-*-cp312-abi3-win_amd64.whl -d "$windows/Lib/si
 bash "$out/job.sh" "$wine" "$windows/python.exe" 2>&1 </dev/null | cat
 
 say "Windows' library, in a program of a stranger's, and its command"
-wheels=$PWD/build/wheels
+wheels=${WINDOWS_BUILD:-$PWD/build/wheels}
 bin=$wheels/bin/x86_64-windows-gnu
 PATH=$wheels/venv/bin:$PATH
 packages=$(python -c "import nanobind; print(nanobind.__path__[0])")
@@ -122,6 +123,7 @@ test -s "$out/scratch/mammals.st"
 
 say "The Mac's module: what it is linked to, and whether any name is missing"
 unzip -qo "$dist"/spiraltorch_cpp-*-cp312-abi3-macosx*.whl -d "$out/scratch/mac"
+wheels=${MAC_BUILD:-$PWD/build/wheels}
 module=$out/scratch/mac/spiraltorch/_core.abi3.so
 llvm-objdump --macho --private-headers "$module" | grep -E '/usr/lib/|minos|CODE_SIGNATURE'
 llvm-nm -u "$module" | awk '{ print $NF }' | sort -u >"$out/scratch/wanted"

@@ -7,6 +7,7 @@
 build_requirements="scikit-build-core==1.1.2 nanobind==3.1.0 wgpu==0.32.0"
 
 # doctest, WordNet's database, a software Vulkan adapter, an MPI, and a browser and Node.js for the view.
+# tools/areas.py says which area needs which of these packages.
 test_packages="doctest-dev wordnet-base mesa-vulkan-drivers libvulkan1 git pkg-config chromium chromium-driver
   nodejs libopenmpi-dev openmpi-bin"
 test_requirements="numpy==2.4.6 pyarrow==26.0.1 pytest==9.2.0 pytest-xdist==3.9.0
@@ -55,6 +56,22 @@ prepare_with() {
 
 # Installs what the tests need, and configures.
 prepare() { prepare_with "$build_packages $test_packages" "$build_requirements $test_requirements"; }
+
+# only_named NAMES LIST: the packages of the list that have one of these names, with their versions.
+only_named() {
+  local package
+  for package in $2; do
+    if [[ " $1 " = *" ${package%==*} "* ]]; then printf '%s ' "$package"; fi
+  done
+}
+
+# prepare_areas AREA...: installs only what the tests of these areas need, and configures.
+prepare_areas() {
+  local needs
+  needs=$(python3 tools/areas.py needs "$@")
+  prepare_with "$build_packages $(only_named "$needs" "$test_packages")" \
+    "$build_requirements $(only_named "$needs" "$test_requirements")"
+}
 
 # build TARGET...
 build() { cmake --build --preset dev --target "$@"; }

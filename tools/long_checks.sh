@@ -20,6 +20,7 @@ arm        ^src/(system|backend/cpu)/|/kernels?[./]|-inl\.hpp$|^tools/check_arm
 compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|^tools/check_compilers
 alone      ^cmake/|precompiled\.hpp$|^(src|python)/.*CMakeLists
 stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cpp/|^tests/consumer/
+workflow   ^\.github/|^tools/rehearse_workflow
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels|^tools/check_sdist
 released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures)
 bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(array|dlpack|tensor_exchange|torch_kernels)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
@@ -95,9 +96,25 @@ check_stack() {
   cpp_tests --test-dir build/stack -LE '^long-'
 }
 
+check_workflow() {
+  say "The shell steps of the workflow's jobs, each job in a fresh root"
+  ensure_packages git python3 python3-venv
+  # shellcheck disable=SC2046 # one word
+  ensure_venv build/venv $(only_named pyyaml "$test_requirements")
+  # shellcheck disable=SC2086 # none, or several words
+  "$python" tools/rehearse_workflow.py ${JOBS:-}
+}
+
 check_wheels() {
   say "The wheels of all systems, each where nothing of ours is installed"
   prepare
+  if [ "${REHEARSED:-}" = 1 ]; then
+    # The part `workflow` has built the wheels, and checked the source archive.
+    mkdir -p build/dist && cp build/workflow/artifacts/{wheels-*,sources}/* build/dist
+    WINDOWS_BUILD=$PWD/build/workflow/wheels-windows-x86_64/workspace/build/wheels \
+      MAC_BUILD=$PWD/build/workflow/wheels-macos-arm64/workspace/build/wheels tools/check_wheels.sh
+    return
+  fi
   tools/build_wheels.py
   tools/check_wheels.sh
   tools/check_sdist.sh

@@ -74,6 +74,7 @@ link_sources() {
 }
 
 # in_root FOLDER DEBIAN COMMAND...: in a root of that Debian below FOLDER, where this folder has the same path.
+# The root is made at the first call, and then reused.
 in_root() {
   root=$1/$2
   if [ ! -e "$root/ready" ]; then
@@ -85,5 +86,5 @@ in_root() {
   mkdir -p "$root$PWD"
   # shellcheck disable=SC2016 # the inner shell expands these
   unshare --mount --fork bash -c 'mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" &&
-    mount --bind "$PWD" "$0$PWD" && exec chroot "$0" "$@"' "$root" "${@:3}"
+    mount --rbind /sys "$0/sys" && mount --bind "$PWD" "$0$PWD" && exec chroot "$0" "$@"' "$root" "${@:3}"
 }
