@@ -103,7 +103,7 @@ int learn_table(LearnArguments& a) {
   }
   if (a.hierarchy) a.fit.hierarchy = read_hierarchy(*a.hierarchy, {});
   a.fit.update = a.update.has_value();
-  const Patience until_saved;
+  const GracefulInterrupt graceful;
   const PathReport report = [&] {
     const ProgressScope scope(shown_calls());
     if (!a.table.empty()) return classifier.fit_file(a.table, a.columns, a.fit);
@@ -209,7 +209,7 @@ int label_table(LabelArguments& a) {
   }
   check_out(a.out);
   const std::int64_t rows = [&] {
-    const Patience until_written;
+    const GracefulInterrupt graceful;
     const ProgressScope scope(shown_calls());
     return classifier.label_file(a.table, a.out, a.options);
   }();

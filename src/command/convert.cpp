@@ -39,7 +39,7 @@ int convert(const ConvertArguments& a) {
     return kDone;
   }
   {
-    const Patience until_written;
+    const GracefulInterrupt graceful;
     hierarchy.write(a.out, a.to, a.options);
   }
   const std::size_t edges = hierarchy.edges().size();

@@ -53,7 +53,7 @@ int export_points(const ExportArguments& a) {
   if (!is_table) warn_if_given(*a.command, "--guard-formulas", text("for ", format));
   if (format != "word2vec") warn_if_given(*a.command, "--space", text("for ", format));
   const HierarchyEmbedding embedding = load(a.embedding);
-  const Patience until_written;
+  const GracefulInterrupt graceful;
   if (is_table || format == "parquet" || format == "feather" || format == "word2vec") {
     if (format == "word2vec") {
       embedding.export_word2vec(a.out, a.space);

@@ -13,8 +13,8 @@
 namespace spiraltorch::command {
 namespace {
 
-std::atomic<int> patience{0};
-std::atomic<int> noted{0};         // how often Ctrl-C came while there was patience
+std::atomic<int> graceful_scopes{0};
+std::atomic<int> noted{0};         // how often Ctrl-C came within such a scope
 thread_local int answered = 0;     // of these, before the command of this thread began
 std::atomic<bool> ignored{false};  // as a job in the background has it
 std::atomic<bool> unsaved{false};
@@ -38,7 +38,7 @@ Taken& taken() {
 }
 
 void on_interrupt(int) {
-  if (patience.load() > 0) {
+  if (graceful_scopes.load() > 0) {
     ++noted;
   } else if (!ignored.load()) {
     const std::string_view line = unsaved.load() ? "spiraltorch: interrupted; nothing was saved\n"
@@ -56,7 +56,7 @@ void end_computation() {
 
 Interrupts::Interrupts(bool own_process) : own_process_(own_process), scope_(end_computation) {
   const std::lock_guard lock(mutex);
-  if (!own_process_) ++patience;
+  if (!own_process_) ++graceful_scopes;
   if (running++ == 0) {
     taken().broken_pipe.remember();
     taken().broken_pipe.take(nullptr);
@@ -74,12 +74,12 @@ Interrupts::~Interrupts() {
     taken().ctrl_c.give_back();
     taken().broken_pipe.give_back();
   }
-  if (!own_process_) --patience;
+  if (!own_process_) --graceful_scopes;
 }
 
-Patience::Patience() { ++patience; }
+GracefulInterrupt::GracefulInterrupt() { ++graceful_scopes; }
 
-Patience::~Patience() { --patience; }
+GracefulInterrupt::~GracefulInterrupt() { --graceful_scopes; }
 
 InterruptedWhen::InterruptedWhen(std::function<bool()> ready) : ready_(std::move(ready)) {
   is_ready = &ready_;

@@ -24,10 +24,10 @@ class Interrupts : NonCopyable {
 
 /// While it exists, Ctrl-C throws Interrupted instead of ending the process, so that files are
 /// complete or unchanged.
-class Patience : NonCopyable {
+class GracefulInterrupt : NonCopyable {
  public:
-  Patience();
-  ~Patience();
+  GracefulInterrupt();
+  ~GracefulInterrupt();
 };
 
 /// While it exists, Ctrl-C interrupts this thread only when `ready` returns true.

@@ -59,7 +59,7 @@ Training train(HierarchyEmbedding& embedding, const Hierarchy& hierarchy, bool r
                const std::function<void(std::int64_t)>& after) {
   Training out;
   Display display;
-  const Patience until_saved;
+  const GracefulInterrupt graceful;
   const auto each = [&](const EmbeddingProgress& p) {
     out.last = p;
     ++out.epochs;

@@ -39,7 +39,7 @@ void run_until_signal(Server& server) {
   sigterm.remember();
   const std::shared_ptr<void> restore(nullptr, [&sigterm](void*) { sigterm.give_back(); });
   sigterm.take([](int) { ++terminations; });
-  const Patience until_signal;
+  const GracefulInterrupt graceful;
   server.start();
   print(text("Serving on ", server.url(), '\n'));
   while (terminations == before && !is_interrupted()) {

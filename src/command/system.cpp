@@ -47,7 +47,7 @@ int wordnet(const WordnetArguments& a) {
   Hierarchy hierarchy = Hierarchy::wordnet_nouns(a.database);
   if (!a.subtree.empty()) hierarchy = hierarchy.subtree(a.subtree);
   {
-    const Patience until_written;
+    const GracefulInterrupt graceful;
     has_extension(a.out, kOtherFormats) ? hierarchy.write(a.out) : hierarchy.write_tsv(a.out);
   }
   const std::size_t edges = hierarchy.edges().size();

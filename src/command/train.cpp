@@ -100,7 +100,7 @@ bool requests_training(const CLI::App& command) {
   return out;
 }
 
-HierarchyEmbedding fresh(EmbedArguments& a) {
+HierarchyEmbedding new_embedding(EmbedArguments& a) {
   if (a.edges.empty()) throw Usage("edges is required");
   if (a.out.empty()) a.out = default_out(a.edges, kSafetensors, "\"spiraltorch.embedding/");
   a.saved.hierarchy = a.hierarchy.value_or(true);
@@ -128,8 +128,8 @@ HierarchyEmbedding fresh(EmbedArguments& a) {
   }
 }
 
-// The embedding to go on with; it keeps its options.
-HierarchyEmbedding stopped(EmbedArguments& a) {
+// Loads the checkpoint of --resume, which keeps its options.
+HierarchyEmbedding load_checkpoint(EmbedArguments& a) {
   std::string fixed;
   for (const CLI::Option* option : a.command->get_options()) {
     const std::string name = names_of(*option).empty() ? "" : names_of(*option).front();
@@ -164,10 +164,10 @@ Json results(const EmbedArguments& a, const Hierarchy& hierarchy,
           {"hierarchy", report_of(hierarchy)}};
 }
 
-// Ctrl-C ends the training and never takes what it has reached, however often it comes.
+// Ctrl-C ends the training. The embedding is then saved as it is, even if Ctrl-C is pressed again.
 Training train_and_save(const EmbedArguments& a, const Hierarchy& hierarchy,
                         HierarchyEmbedding& embedding) {
-  const Patience until_saved;
+  const GracefulInterrupt graceful;
   using Clock = std::chrono::steady_clock;
   const auto checkpoint = [&, saved = Clock::now()](std::int64_t epoch) mutable {
     const std::chrono::duration<double> since = Clock::now() - saved;
@@ -177,14 +177,14 @@ Training train_and_save(const EmbedArguments& a, const Hierarchy& hierarchy,
     saved = Clock::now();
   };
   const Training out = train(embedding, hierarchy, !a.resume.empty(), checkpoint);
-  const NoInterrupt again;
+  const NoInterrupt while_saving;
   embedding.save(a.out, a.saved);
   return out;
 }
 
-// The fewest dimensions that do nearly as well as the best; says so. A part of a large hierarchy
-// gets along with fewer than the whole: of WordNet's nouns, 2,000 want 3 dimensions and all
-// want 20. There it is tried whether more than the default would help.
+// Chooses and prints the smallest dimension that scores nearly as well as the best. A sample needs
+// fewer dimensions than the whole: 3 for 2,000 of WordNet's nouns, and 20 for all. So a large
+// hierarchy only compares the default with a larger dimension.
 std::int64_t chosen_dim(const EmbeddingOptions& options, const Hierarchy& hierarchy) {
   if (constructs(options)) {
     const ProgressScope scope(shown_calls());
@@ -212,10 +212,10 @@ std::int64_t chosen_dim(const EmbeddingOptions& options, const Hierarchy& hierar
   return dim;
 }
 
-// Reads the hierarchy and trains. Ctrl-C ends the command while there is nothing to save. From the
-// training's first line on, it is the training that ends, with a checkpoint.
+// Reads the hierarchy and trains. Ctrl-C ends the command at once while there is nothing to save.
+// After the first line of output about the training, it ends the training and saves a checkpoint.
 std::pair<Hierarchy, Training> read_and_train(EmbedArguments& a, HierarchyEmbedding& embedding) {
-  const Unsaved until_saved;
+  const Unsaved nothing_saved_yet;
   a.reading.options.lengths |= embedding.options().goal == "distances";
   Hierarchy hierarchy =
       a.edges.empty()
@@ -228,7 +228,7 @@ std::pair<Hierarchy, Training> read_and_train(EmbedArguments& a, HierarchyEmbedd
     a.options.dim = chosen_dim(a.options, hierarchy);
     embedding = HierarchyEmbedding(a.options);
   }
-  const Patience from_here;
+  const GracefulInterrupt graceful;
   if (!chooses) say_what_was_read(a.edges.empty() ? a.resume : a.edges, hierarchy);
   Training training = train_and_save(a, hierarchy, embedding);
   return {std::move(hierarchy), training};
@@ -252,13 +252,15 @@ void report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy, Jso
 }
 
 int embed(EmbedArguments& a, const FileArguments& files) {
-  HierarchyEmbedding embedding = a.resume.empty() ? fresh(a) : stopped(a);
+  HierarchyEmbedding embedding = a.resume.empty() ? new_embedding(a) : load_checkpoint(a);
   if (a.resume.empty() && a.command->count("--out") == 0) files.check(*a.command, a.out);
   check_out(a.out);
   const auto [hierarchy, training] = read_and_train(a, embedding);
   if (training.finished) check_interrupt();
-  std::optional<NoInterrupt> last_words;
-  if (training.interrupted) last_words.emplace();
+
+  // After Ctrl-C, the results and the command to resume are still printed.
+  std::optional<NoInterrupt> while_reporting;
+  if (training.interrupted) while_reporting.emplace();
   Json facts = results(a, hierarchy, embedding, training);
   if (!training.finished) {
     if (a.json) print_json(facts);
@@ -277,7 +279,7 @@ int embed(EmbedArguments& a, const FileArguments& files) {
       embedding.names().size(), " nodes in ", embedding.options().dim, " dimensions, ",
       exact ? text(*exact, " exact by construction, ") : text(embedding.epochs_done(), " epochs, "),
       fixed(training.seconds, 1), " s: ", printable(a.out), '\n'));
-  const auto tell = [&](const auto& result) {
+  const auto print_evaluation = [&](const auto& result) {
     check_interrupt();
     if (a.json) {
       facts.set("evaluation", figures(result));
@@ -286,9 +288,9 @@ int embed(EmbedArguments& a, const FileArguments& files) {
     }
   };
   if (a.evaluate && embedding.options().goal == "distances") {
-    tell(embedding.evaluate_distances(hierarchy));
+    print_evaluation(embedding.evaluate_distances(hierarchy));
   } else if (a.evaluate) {
-    tell(embedding.evaluate(hierarchy));
+    print_evaluation(embedding.evaluate(hierarchy));
   }
   if (a.report) report(embedding, hierarchy, a.json ? &facts : nullptr);
   if (a.json) print_json(facts);

@@ -73,7 +73,7 @@ int view(ViewArguments& a, const FileArguments& files) {
   if (!hierarchy) hierarchy = detail::default_hierarchy(*embedding);
   a.shown.beside = beside ? &*beside : nullptr;
   {
-    const Patience until_written;
+    const GracefulInterrupt graceful;
     if (drawn) {
       write_view(*hierarchy, a.out, a.shown);
     } else {

@@ -3,8 +3,8 @@
 import numpy as np
 
 
-def way(a, b, places, cost=None):
-    """Σ mass · squared distance of the best plan, by linear programming."""
+def transport_cost(a, b, points, cost=None):
+    """The optimal transport cost, by linear programming. `cost` is the squared distance by default."""
     from scipy.optimize import linprog
     from scipy.spatial.distance import cdist
 
@@ -14,13 +14,13 @@ def way(a, b, places, cost=None):
         sums[i, i * n : (i + 1) * n] = 1
         sums[n + i, i::n] = 1
     marginals = np.concatenate([a, b])
-    cost = cdist(places, places) ** 2 if cost is None else cost
+    cost = cdist(points, points) ** 2 if cost is None else cost
     return linprog(cost.ravel(), A_eq=sums[:-1], b_eq=marginals[:-1], method="highs").fun
 
 
-def least_energy(a, b, places):
-    """Of a barycenter on these cells: each pair of cells meets at the cell that is best for it."""
+def least_energy(a, b, points):
+    """The least energy of a barycenter on these cells, where each pair meets at its best cell."""
     from scipy.spatial.distance import cdist
 
-    squares = cdist(places, places) ** 2
-    return way(a, b, places, (squares[:, None] + squares[None]).min(2))
+    squares = cdist(points, points) ** 2
+    return transport_cost(a, b, points, (squares[:, None] + squares[None]).min(2))

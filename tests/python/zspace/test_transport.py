@@ -5,7 +5,7 @@ import re
 
 import numpy as np
 import pytest
-from transport_reference import least_energy, way
+from transport_reference import least_energy, transport_cost
 
 import spiraltorch as st
 from spiraltorch import Tensor
@@ -37,7 +37,7 @@ def test_transport_cost_equals_that_of_a_linear_program(seed, power):
     random = np.random.default_rng(seed)
     a, b = (random.random((5, 6)).astype("f4") ** power for _ in "ab")
     places = np.array([(i, j) for i in range(5) for j in range(6)], "f4")
-    want = way(a.ravel() / a.sum(dtype="f8"), b.ravel() / b.sum(dtype="f8"), places)
+    want = transport_cost(a.ravel() / a.sum(dtype="f8"), b.ravel() / b.sum(dtype="f8"), places)
     session = st.SpiralSession(device="cpu")
     on_grid = session.barycenter([Tensor.from_array(x) for x in (a, b)], [0, 1], mode="transport")
     assert on_grid.intermediates()[0].kl_energy == pytest.approx(want, rel=0.02)
@@ -51,7 +51,7 @@ def test_transport_cost_between_two_pairs_of_positions():
     ends = [Tensor(1, 4, [0.25] * 4), Tensor(1, 4, [0.1, 0.1, 0.4, 0.4])]
     session = st.SpiralSession(device="cpu")
     road = session.barycenter(ends, [0, 1], mode="transport", positions=places)
-    want = way(np.full(4, 0.25), np.array([0.1, 0.1, 0.4, 0.4]), places.tolist())
+    want = transport_cost(np.full(4, 0.25), np.array([0.1, 0.1, 0.4, 0.4]), places.tolist())
     assert road.intermediates()[0].kl_energy == pytest.approx(want, rel=1e-3)
 
 
@@ -178,9 +178,9 @@ def test_a_far_cell_does_not_blur_the_others(far_mass, seed):
     ends = [Tensor.from_array(x.astype("f4")) for x in (a, b)]
     session = st.SpiralSession(device="cpu")
     road = session.barycenter(ends, [0, 1], mode="transport", positions=places)
-    assert road.intermediates()[0].kl_energy == pytest.approx(way(a, b, places), rel=0.02)
+    assert road.intermediates()[0].kl_energy == pytest.approx(transport_cost(a, b, places), rel=0.02)
     middle = session.barycenter(ends, mode="transport", positions=places)
     density = np.asarray(middle.density)[0].astype("f8")
-    exact = sum(way(density / density.sum(), end, places) for end in (a, b))
+    exact = sum(transport_cost(density / density.sum(), end, places) for end in (a, b))
     assert middle.kl_energy == pytest.approx(least_energy(a, b, places), rel=0.02)
     assert middle.kl_energy == pytest.approx(exact, rel=0.05)

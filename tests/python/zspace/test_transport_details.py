@@ -5,7 +5,7 @@ import pickle
 
 import numpy as np
 import pytest
-from transport_reference import least_energy, way
+from transport_reference import least_energy, transport_cost
 
 import spiraltorch as st
 
@@ -38,7 +38,7 @@ def objective(result, densities, places, weights=None):
     found = shares(result["density"])
     found[found < 1e-9] = 0
     weights = weights or [1] * len(densities)
-    return np.dot(weights, [way(shares(d), found / found.sum(), places) for d in densities])
+    return np.dot(weights, [transport_cost(shares(d), found / found.sum(), places) for d in densities])
 
 
 @pytest.mark.parametrize("seed", range(3))
@@ -283,7 +283,7 @@ def test_palettes_on_a_grid_reach_the_linear_program():
     ends[0, :8], ends[1, 8:16] = random.random((2, 8)) + 0.1
     squares = ((places[:16, None] - places) ** 2).sum(-1)
     meeting = (squares[:8, None] + squares[8:]).min(2)
-    least = way(shares(ends[0, :8]), shares(ends[1, 8:16]), None, meeting)
+    least = transport_cost(shares(ends[0, :8]), shares(ends[1, 8:16]), None, meeting)
     assert solve(ends, positions=places)["kl_energy"] == pytest.approx(least, rel=1e-3)
 
 
