@@ -71,6 +71,8 @@ jobs:
       fail-fast: false
       matrix:
         part: ${{ fromJSON(needs.parts.outputs.list) }}
+        exclude:
+          - part: workflow # the rehearsal of this file
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
       - uses: actions/checkout@v7
@@ -100,6 +102,7 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates python3 python3-venv
       - uses: actions/checkout@v7
+      - run: git config --global --add safe.directory "$PWD"
       - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -162,7 +165,8 @@ jobs:
           name: sources
           path: build/dist/*.tar.gz
           if-no-files-found: error
-      - run: sudo apt-get install -y --no-install-recommends doxygen && pip install -r tools/site/requirements.txt
+      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends doxygen
+      - run: pip install -r tools/site/requirements.txt
       - run: mkdocs build # .ci/run has checked it with --strict
       - uses: actions/upload-pages-artifact@v5
         with:
