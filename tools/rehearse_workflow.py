@@ -167,6 +167,7 @@ class Job:
         shutil.rmtree(self.folder, ignore_errors=True)
         self.workspace.mkdir(parents=True)
         subprocess.run(["cp", "-a", image_of(self.system), self.root], check=True)
+        shutil.copy("/etc/hosts", self.root / "etc")  # as a container gets it
         if (mirror := os.environ.get("SPIRALTORCH_MIRROR", "")).startswith("file://"):
             copy_into(self.root, Path(mirror.removeprefix("file://")))
         give_to_runner(self.workspace)
@@ -278,7 +279,7 @@ def set_up_python(job: Job, inputs: Fields) -> None:
     create = ["micromamba", "create", "-y", "-q", "--always-copy", "-p", str(prefix)]
     subprocess.run([*create, "-c", "conda-forge", f"python={version}", "pip"], check=True)
     give_to_runner(prefix)
-    shutil.move(prefix, job.root / prefix.relative_to("/"))
+    os.renames(prefix, job.root / prefix.relative_to("/"))
     job.path = f"{prefix}/bin:{job.path}"
 
 

@@ -422,9 +422,12 @@ void bind_hierarchy(nb::module_& m) {
       .def("to_networkx", to_networkx,
            "A networkx.DiGraph with an edge from each child to its parent, as from_edges takes it.")
       .def_prop_ro(
-          "nodes", [](const Hierarchy& h) { return h.nodes(); }, "Names by id.")
-      .def_prop_ro("edges", edges_of, "(child id, parent id, weight) triples.")
-      .def_prop_ro("labels", labels_of, "By id, the label beside a name, else the name.")
+          "nodes", [](const Hierarchy& h) { return h.nodes(); },
+          "Names by id. Each access builds a new list, so store it before a loop.")
+      .def_prop_ro("edges", edges_of,
+                   "(child id, parent id, weight) triples, in a new list at each access.")
+      .def_prop_ro("labels", labels_of,
+                   "By id, the label beside a name, else the name, in a new list at each access.")
       .def("__contains__", contains, "name"_a.none())
       .def("__copy__", [](const Hierarchy& h) { return h; })
       .def(

@@ -176,10 +176,7 @@ void HierarchyBuilder::edge(std::string_view child, std::string_view parent, dou
 }
 
 void HierarchyBuilder::edge(std::int32_t child, std::int32_t parent, double weight) {
-  if (child == parent) {
-    ++out_.report_.self_edges;
-    return;
-  }
+  if (child == parent) return distinct_edge(child, parent, weight);
   const std::int64_t found = seen_.find(out_.edges_, child, parent);
   if (found >= 0) {
     ++out_.report_.duplicate_edges;
@@ -197,7 +194,7 @@ void HierarchyBuilder::edge(std::int32_t child, std::int32_t parent, double weig
 void HierarchyBuilder::distinct_edge(std::int32_t child, std::int32_t parent, double weight) {
   if (child == parent) {
     ++out_.report_.self_edges;
-    return;
+    return trace_.add_root(child);
   }
   if (out_.edges_.size() == std::numeric_limits<std::uint32_t>::max()) {
     fail(Errc::invalid_value, op_,
@@ -205,6 +202,17 @@ void HierarchyBuilder::distinct_edge(std::int32_t child, std::int32_t parent, do
   }
   grow_large(out_.edges_);
   out_.edges_.push_back({child, parent, weight});
+  trace_.add_edge();
+}
+
+void HierarchyBuilder::add_skipped(std::string_view reason, std::int64_t count) {
+  if (count <= 0) return;
+  for (auto& [known, sum] : out_.report_.skipped) {
+    if (known != reason) continue;
+    sum += count;
+    return;
+  }
+  out_.report_.skipped.emplace_back(reason, count);
 }
 
 Hierarchy HierarchyBuilder::finish() {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "hierarchy/name_table.hpp"
+#include "hierarchy/record_trace.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
@@ -134,8 +135,13 @@ class HierarchyBuilder {
   void add_further_texts(const HierarchyParts& parts, const std::vector<std::int32_t>& ids);
   /// Adds a warning to the report, from the arguments of `text`.
   void add_warning(const auto&... parts) { out_.report_.warnings.push_back(text(parts...)); }
+  /// Adds to the report's count of what was skipped for this reason.
+  void add_skipped(std::string_view reason, std::int64_t count);
   /// A node that is given without a parent.
-  void root(std::int32_t node) { roots_.push_back(node); }
+  void root(std::int32_t node) {
+    roots_.push_back(node);
+    trace_.add_root(node);
+  }
   /// Names that a hierarchy had already are taken as they are: older ones may have NULs.
   void trust_names() noexcept { trusted_ = true; }
   /// `empty_input` if nothing was added: no edge, and no node without a parent.
@@ -147,6 +153,8 @@ class HierarchyBuilder {
   [[nodiscard]] const std::vector<Edge>& edges() const noexcept { return out_.edges_; }
   [[nodiscard]] const std::vector<std::int32_t>& roots() const noexcept { return roots_; }
   [[nodiscard]] HierarchyReport& report() noexcept { return out_.report_; }
+  [[nodiscard]] RecordTrace& trace() noexcept { return trace_; }
+  [[nodiscard]] const RecordTrace& trace() const noexcept { return trace_; }
   [[nodiscard]] std::string_view op() const noexcept { return op_; }
 
  private:
@@ -155,6 +163,7 @@ class HierarchyBuilder {
   std::shared_ptr<NodeNames> names_;
   EdgeTable seen_;
   std::vector<std::int32_t> roots_;
+  RecordTrace trace_;
   bool trusted_ = false;
 };
 

@@ -119,6 +119,7 @@ class LineTable final : public Table {
       rest.remove_prefix(std::min(rest.size(), word.size() + 1));
       if (word.starts_with(kLabelPrefix)) {
         labels.push_back(word.substr(kLabelPrefix.size()));
+        if (!has_warned_) warn_of_joined_text(word);
       } else if (!word.empty()) {
         text_.append(text_.empty() ? "" : " ").append(word);
       }
@@ -127,8 +128,22 @@ class LineTable final : public Table {
     cells_ = {{text_}, {label_, labels.size() > 1 ? Cell::Kind::nested : Cell::Kind::text}};
   }
 
+  // In "__label__sport,goal match" the label includes the text's first word. "Food,_Drink" is one
+  // name whose blank was replaced.
+  void warn_of_joined_text(std::string_view word) {
+    const std::size_t sign = word.find_first_of(",;");
+    if (sign == std::string_view::npos || sign + 1 == word.size()) return;
+    const std::string_view after = word.substr(sign + 1);
+    if (after[0] == '-' || (after[0] == '_' && !after.starts_with(kLabelPrefix))) return;
+    has_warned_ = true;
+    warn(spiraltorch::text(op_, ": a label in fastText's format ends at a blank, so '", shown(word),
+                           "' in line ", lines_.number(), " is one label. If '", word[sign],
+                           "' ends the labels, replace it by a blank"));
+  }
+
   LineReader lines_;
   std::string text_, label_;
+  bool has_warned_ = false;
 };
 
 }  // namespace

@@ -5,5 +5,5 @@ target_sources(spiraltorch
           json_records.cpp layout_detector.cpp level_records.cpp levels_by_names.cpp
           levels_by_values.cpp multi_table.cpp node_labels.cpp node_rows.cpp non_tabular.cpp normalize_nodes.cpp
           omissions.cpp options.cpp pair_rows.cpp path_column.cpp rdf_statements.cpp
-          read.cpp reverse.cpp scheme_rows.cpp suggestions.cpp table_layout.cpp table_parts.cpp
+          read.cpp reverse.cpp rivals.cpp scheme_rows.cpp suggestions.cpp table_layout.cpp table_parts.cpp
           tree_names.cpp veto.cpp warnings.cpp)

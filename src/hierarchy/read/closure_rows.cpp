@@ -90,8 +90,7 @@ void keep_direct_edges(HierarchyBuilder& builder) {
   }
   direct.insert(direct.end(), stated.begin(), stated.end());
 
-  if (const auto dropped = std::ssize(builder.edges()) - std::ssize(direct); dropped > 0)
-    builder.report().skipped.emplace_back("indirect ancestors", dropped);
+  builder.add_skipped("indirect ancestors", std::ssize(builder.edges()) - std::ssize(direct));
   builder.replace_edges(std::move(direct));
 }
 

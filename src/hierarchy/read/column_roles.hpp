@@ -90,4 +90,9 @@ struct Relation {
 /// False for "-", "#", "—", which people write where there is nothing to name.
 [[nodiscard]] bool has_letter_or_digit(std::string_view text) noexcept;
 
+/// False for an empty cell, and for markers such as NULL, NA and "-".
+[[nodiscard]] inline bool holds_name(std::string_view text) noexcept {
+  return has_letter_or_digit(text) && !is_missing_level(text);
+}
+
 }  // namespace spiraltorch::read

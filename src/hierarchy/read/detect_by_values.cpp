@@ -179,16 +179,18 @@ void check_direction(const Evidence& e, const Link& link) {
 Match reject_one_column(const Evidence& e) {
   if (e.usable.size() > 1) return {};
   (void)reject_leader(e);
+  const bool is_text = e.sample.format() == "CSV";
+  const std::string_view other_format = is_text ? kOtherFormat : "";
   if (const std::string advice = suggest_options(e); !advice.empty()) {
     e.sample.fail_file(text("no hierarchy was found in its one column. Pass ", advice,
-                            "else add a column of parents"));
+                            "else add a column of parents", other_format));
   }
   const bool whole_lines = e.sample.delimiter() == 0 && e.sample.names().empty();
   e.sample.fail_file(
       text("the table has ",
            e.usable.empty() ? "no names" : text("one column, ", e.describe(e.usable[0])),
            ", but needs a column of children and one of parents",
-           whole_lines ? " (set the delimiter with delimiter= or --delimiter)" : ""));
+           whole_lines ? " (set the delimiter with delimiter= or --delimiter)" : "", other_format));
 }
 
 Match reject_one_record(const Evidence& e) {

@@ -3,6 +3,7 @@
 #include <tuple>
 
 #include "base/shown.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -174,6 +175,15 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children) 
           .share_of_parents = found};
 }
 
+// A column such as "Shortname", which labels a record better than its description does.
+std::optional<std::size_t> find_own_name(const Evidence& e) {
+  const Columns names = e.select_columns([&](std::size_t c) {
+    return io::is_listed("shortname fullname longname displayname", e.words[c].word) &&
+           e.is_filled(c);
+  });
+  return names.empty() ? std::nullopt : std::optional(names[0]);
+}
+
 }  // namespace
 
 std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
@@ -201,15 +211,19 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   return out;
 }
 
-Evidence::Evidence(io::TableHead& head, const ReadOptions& given)
+Evidence::Evidence(io::TableHead& head, const ReadOptions& given, const Columns& hidden)
     : Header(detect_header(head, given)), ColumnStats(head, skip), sample(head), options(given) {
   const Evidence& e = *this;
+  for (const std::size_t c : hidden) {
+    if (c < titles.size()) titles[c].clear();
+    words[c] = {};
+  }
 
   // Find the columns that can name nodes: no punctuation, counts or row index.
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     const bool names = words[c].known || (e[c].filled > 0 && !e[c].signs);
     const bool counts = e[c].numbers && (words[c].is_plural || counts_children(e, c));
-    if (names && !words[c].is_unrelated && !counts) usable.push_back(c);
+    if (names && !words[c].is_unrelated && !counts && !contains(hidden, c)) usable.push_back(c);
   }
   if (usable.size() > 2 && is_row_index(e, usable[0])) usable.erase(usable.begin());
   if (!options.columns.empty()) return;  // no rule has to compare columns
@@ -267,7 +281,8 @@ std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
     if (fit > most) best = c;
     most = std::max(most, fit);
   }
-  return best;
+  return best && words[*best].word.starts_with("desc") ? find_own_name(*this).value_or(*best)
+                                                       : best;
 }
 
 std::optional<std::size_t> Evidence::find_paired_label(std::size_t id) const {

@@ -26,7 +26,8 @@ struct Link {
 inline constexpr std::size_t kShortTable = 8;
 
 struct Evidence : Header, ColumnStats {
-  Evidence(io::TableHead& head, const ReadOptions& given);
+  /// The `hidden` columns have no title and are not usable.
+  Evidence(io::TableHead& head, const ReadOptions& given, const Columns& hidden = {});
 
   io::TableHead& sample;  ///< only its position changes, when a suggestion is tried
   const ReadOptions& options;

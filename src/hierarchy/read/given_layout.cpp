@@ -163,6 +163,21 @@ void apply_id(const Evidence& e, std::size_t id, TableLayout& layout) {
   mark_records(e, layout, true);
 }
 
+// The columns that may hold the child of a record that has none in the layout's column: those with
+// a child's title, and unused ones of the same kind that are filled only in such records.
+Columns find_other_children(const Evidence& e, const TableLayout& layout) {
+  if (layout.kind != LayoutKind::pairs || layout.has_children || e.titles.empty()) return {};
+  return e.select_columns([&](std::size_t c) {
+    if (c == layout.child || contains(layout.parents, c) || e.words[c].is_attribute) return false;
+    const auto has_both = [&](std::size_t r) {
+      return holds_name(e.value(r, c)) && holds_name(e.value(r, layout.child));
+    };
+    return e.states(c, Role::child) ||
+           (!layout.uses(c) && e[c].distinct > 1 && e.words[c].kind == e.words[layout.child].kind &&
+            !e.any_row(has_both));
+  });
+}
+
 }  // namespace
 
 TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
@@ -239,6 +254,7 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
     layout.given_definition = find_given_column(e, "definition", *options.definition);
   }
   find_concept_columns(options, layout);
+  layout.other_children = find_other_children(e, layout);
 }
 
 }  // namespace spiraltorch::read

@@ -208,10 +208,7 @@ class GraphRows {
       if (link.relation >= 0 && inverse[at(link.relation)]) std::swap(link.child, link.parent);
       link.oriented = link.relation >= 0 && known[at(link.relation)];
     }
-    if (left_out > 0) {
-      builder_.report().skipped.emplace_back("other relations",
-                                             static_cast<std::int64_t>(left_out));
-    }
+    builder_.add_skipped("other relations", static_cast<std::int64_t>(left_out));
   }
 
   // Edges of a drawn graph may point up or down. A relation such as "is a" decides; otherwise the
@@ -394,6 +391,8 @@ class GraphRows {
                                : tree.add(position, text, second_label, weights[at(node)]);
       }
     }
+    const std::int64_t declared = std::ranges::count(nodes_, true, &Node::exists);
+    builder_.report().records_without_node = declared - tree.size();  // repeated paths
 
     // Give the nodes unique names, and add their synonyms.
     const std::vector<std::int32_t> ids = tree.finish(builder_);

@@ -49,6 +49,11 @@ Rule match_closure;
 /// Warns of what a detected layout leaves out: levels, labels of codes, rows, and direct edges.
 void warn_of_omissions(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result);
 
+// rivals.cpp
+/// Warns if the title and the values of a detected parent column do not agree, and the titles of
+/// other columns give another hierarchy. Returns whether it did.
+bool warn_of_rival(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result);
+
 // veto.cpp
 [[nodiscard]] bool holds_booleans(const Evidence& e, std::size_t column);
 // Each of these says why a layout is no hierarchy, or returns an empty text
@@ -66,6 +71,8 @@ void warn_of_omissions(const Evidence& e, const TableLayout& layout, HierarchyBu
 /// FormatError for a column that may hold parents or something else.
 [[noreturn]] void refuse_link(const Evidence& e, const Link& link,
                               const char* other = "numbers of its own");
+/// The given options with all roles of a layout spelled out.
+[[nodiscard]] ReadOptions spell_out(const Evidence& e, const TableLayout& layout);
 /// The most explicit options under which the table has this layout.
 [[nodiscard]] ReadOptions repeating_options(const Evidence& e, const TableLayout& layout);
 

@@ -150,8 +150,7 @@ class JoinedTrees {
     report.duplicate_edges += parts.report.duplicate_edges;
     report.self_edges += parts.report.self_edges;
     report.records_without_node += parts.report.records_without_node;
-    report.skipped.insert(report.skipped.end(), parts.report.skipped.begin(),
-                          parts.report.skipped.end());
+    for (const auto& [reason, count] : parts.report.skipped) builder_.add_skipped(reason, count);
   }
 
   const char* op_;
@@ -190,8 +189,7 @@ std::string describe_files(const std::vector<TableFile>& files) {
 // Adds a table's labels to the existing nodes.
 void add_labels(const TableFile& file, const LabelColumns& columns, io::Table& table,
                 HierarchyBuilder& to) {
-  const std::int64_t unknown_ids = read_labels(table, columns, to.names());
-  if (unknown_ids > 0) to.report().skipped.emplace_back("names of no node", unknown_ids);
+  to.add_skipped("names of no node", read_labels(table, columns, to.names()));
   to.report().read_as += text(", ", columns.text, " of ", shown(file.name));
 }
 
@@ -215,7 +213,7 @@ void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& 
       add_labels(*file, columns, *file->open(options), to);
     }
   }
-  if (others > 0) to.report().skipped.emplace_back("tables without names", others);
+  to.add_skipped("tables without names", others);
 }
 
 // Rejects a file in a graph format, which is a whole hierarchy and cannot be one table of several.
@@ -267,7 +265,7 @@ std::optional<Hierarchy> read_taxonomy(const std::vector<TableFile>& files) {
   const LabelColumns labels{.id = 0, .label = 1, .kind = 3, .text = "labels and synonyms"};
   if (names != nullptr) add_labels(*names, labels, *names->open(dump), tree.builder());
   const auto others = std::ssize(files) - (names != nullptr ? 2 : 1);
-  if (others > 0) tree.builder().report().skipped.emplace_back("other files", others);
+  tree.builder().add_skipped("other files", others);
   return tree.finish();
 }
 

@@ -46,12 +46,8 @@ void CodeRows::take(const io::Table& record) {
   if (!is_data(record)) return;
   std::pair<std::string_view, std::string_view> node{names_(record, layout_.child), label(record)};
   if (record.size() == 1 && !layout_.label) node = split_code(node.first);
-  if (node.first.empty()) {
-    ++left_out_.empty;
-    return;
-  }
+  if (node.first.empty()) return;
   const std::int32_t code = builder_.node(node.first);
-  count_record(code);
   if (!definition(record).empty()) builder_.names().definitions.emplace(code, definition(record));
   if (layout_.has_statements()) take_statements(code, record);
   if (node.second.empty()) return;
@@ -66,6 +62,7 @@ HierarchyBuilder CodeRows::finish() {
   const CodeTree tree = find_code_tree(builder_.names().names());
   for (std::int32_t code = 0; code < std::ssize(tree.parents); ++code) {
     const std::int32_t parent = tree.parents[at(code)];
+    begin_record();
     parent == CodeTree::kRoot ? builder_.root(code) : builder_.distinct_edge(code, parent);
   }
   if (!tree.doubtful.empty()) {
@@ -93,10 +90,7 @@ HierarchyBuilder CodeRows::finish() {
 void DepthRows::take(const io::Table& record) {
   if (!is_data(record)) return;
   const std::string_view title = label(record), id = names_(record, layout_.child);
-  if (id.empty() && title.empty()) {
-    ++left_out_.empty;
-    return;
-  }
+  if (id.empty() && title.empty()) return;
   const auto depth = layout_.depth ? depth_of(stripped(record.text(*layout_.depth)))
                                    : indent_of(record.text(layout_.child));
   if (!depth) {
@@ -122,7 +116,7 @@ std::int32_t DepthRows::node(std::int32_t parent, std::string_view id, std::stri
 }
 
 void TreeRows::describe(std::int32_t node, const io::Table& record) {
-  count_record(node);
+  nodes_.mark_record(node);
   const std::string_view id = layout_.id ? names_(record, *layout_.id) : "";
   if (!id.empty() && !nodes_.set_id(node, id)) {
     record.refuse(text("the id '", shown(id), "' for a path that has another, or for two names"),
@@ -138,7 +132,10 @@ void TreeRows::describe(std::int32_t node, const io::Table& record) {
 HierarchyBuilder TreeRows::finish() {
   if (layout_.kind == TableLayout::Kind::levels) nodes_.merge_padding();
   const std::vector<std::int32_t> ids = nodes_.finish(builder_);
-  for (const Edge& e : further_edges_) builder_.edge(ids[at(e.child)], ids[at(e.parent)]);
+  for (const Edge& e : further_edges_) {
+    begin_record();
+    builder_.edge(ids[at(e.child)], ids[at(e.parent)]);
+  }
   NodeNames& names = builder_.names();
   for (const auto& [node, alias] : aliases_) names.add_alias(ids[at(node)], alias);
   for (const auto& [node, meaning] : definitions_)
@@ -148,13 +145,11 @@ HierarchyBuilder TreeRows::finish() {
 }
 
 void LevelRows::take(const io::Table& record) {
+  left_out_.titles += is_title_ ? 1 : 0;
   if (std::exchange(is_title_, false) || !is_data(record)) return;
   const bool has_path = layout_.kind == TableLayout::Kind::paths;
   const std::int32_t node = has_path ? follow_path(record) : follow_levels(record);
-  if (node == TreeNames::kNoParent) {
-    ++left_out_.empty;
-    return;
-  }
+  if (node == TreeNames::kNoParent) return;
   if (const std::string_view title = label(record); !title.empty()) nodes_.set_label(node, title);
   describe(node, record);
 }

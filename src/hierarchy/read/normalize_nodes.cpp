@@ -84,13 +84,19 @@ class NodeNormalizer {
     into_[at(node)] = into;
   }
 
+  // Counts records whose nodes are removed.
+  void skip_records(std::string_view reason, std::int64_t records) {
+    builder_.add_skipped(reason, records);
+    builder_.trace().removed += records;
+  }
+
   // The first record of a table without known words is a header if it alone is linked to nothing.
   void find_header() {
     check_interrupt();
     const std::vector<Edge>& edges = builder_.edges();
     if (is_title()) {
       move(0, kGone);
-      builder_.report().skipped.emplace_back(text("title ('", shown(name(0)), "')"), 1);
+      skip_records(text("title ('", shown(name(0)), "')"), 1);
     }
     if (edges.empty() || edges[0].child != 0 || edges[0].parent != 1 || lists_.contains(1)) return;
     if (has_digit(name(0)) && has_digit(name(1))) return;  // column titles rarely have digits
@@ -105,8 +111,7 @@ class NodeNormalizer {
     if (is_written_alike(builder_.names().names())) doubt_header(name(0), name(1));
     move(0, kGone);
     move(1, kGone);
-    builder_.report().skipped.emplace_back(
-        text("header ('", shown(name(0)), "', '", shown(name(1)), "')"), 1);
+    skip_records(text("header ('", shown(name(0)), "', '", shown(name(1)), "')"), 1);
   }
 
   void doubt_header(std::string_view first, std::string_view second) {
@@ -149,8 +154,7 @@ class NodeNormalizer {
     if (word < 0 || !is_no_parent_word(name(word))) return;
     move(word, kGone);
     const auto below = std::ranges::count(builder_.edges(), word, &Edge::parent);
-    builder_.report().skipped.emplace_back(text("parent '", shown(name(word)), "' (marks roots)"),
-                                           below);
+    builder_.add_skipped(text("parent '", shown(name(word)), "' (marks roots)"), below);
   }
 
   // Finds a root marker such as "NO_MANAGER" or "(blank)": the only parent that has no record and
@@ -248,7 +252,7 @@ class NodeNormalizer {
       move(node, kGone);
       ++dropped;
     }
-    if (dropped > 0) builder_.report().skipped.emplace_back("totals", dropped);
+    skip_records("totals", dropped);
   }
 
   // Whether a title is a subtotal of another node: "Europe Total" or "Total Europe" for "Europe".
@@ -416,7 +420,10 @@ class NodeNormalizer {
 
   // Copies edges and roots. A child whose parent was removed becomes a root.
   void copy_edges(const Ids& ids, HierarchyBuilder& out) const {
+    auto source = builder_.trace().edge_sources.begin();
     for (const Edge& e : builder_.edges()) {
+      if (*source != RecordTrace::Source::same_record) out.trace().source = *source;
+      ++source;
       if (lists_.empty() && ids[at(e.child)] != kGone && ids[at(e.parent)] != kGone) {
         out.edge(ids[at(e.child)], ids[at(e.parent)], e.weight);
         continue;
@@ -427,8 +434,13 @@ class NodeNormalizer {
         if (parents.empty()) out.root(child);
       }
     }
+
+    out.trace().source = RecordTrace::Source::implied;
     for (const std::int32_t root : builder_.roots()) {
       if (ids[at(root)] != kGone) out.root(ids[at(root)]);
+    }
+    for (const std::int32_t root : builder_.trace().roots) {
+      if (ids[at(root)] != kGone) out.trace().roots.push_back(ids[at(root)]);
     }
   }
 
@@ -449,6 +461,7 @@ class NodeNormalizer {
     report.self_edges += builder_.report().self_edges;
     report.skipped = std::move(builder_.report().skipped);
     report.warnings = std::move(builder_.report().warnings);
+    out.trace().removed = builder_.trace().removed;
     return out;
   }
 

@@ -135,8 +135,9 @@ class LevelSearch {
     for (std::size_t r = first_; r < e_.rows(); ++r) {
       std::string_view value = e_.value(r, column);
       if (is_top) value = value.substr(0, value.find(layout_.dialect.separator));
-      const bool is_empty = !has_letter_or_digit(value) || is_missing_level(value);
-      out.push_back(!is_empty ? values.intern(value) : fills && !out.empty() ? out.back() : -1);
+      out.push_back(holds_name(value)       ? values.intern(value)
+                    : fills && !out.empty() ? out.back()
+                                            : -1);
     }
     return out;
   }

@@ -7,7 +7,9 @@
 #include "base/index.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "hierarchy/read/column_roles.hpp"
+#include "hierarchy/read/header.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "io/number.hpp"
@@ -44,10 +46,12 @@ void Rows::other_width(const io::Table& record) {
   if (filled == width_ || (filled < width_ && cut)) return;
   const bool blank = record.size() == 1 && stripped(record.text(0)).empty();
   if (blank) return;
-  record.refuse(Errc::length_mismatch, spiraltorch::text(filled, " columns"),
-                spiraltorch::text(
-                    width_, filled > width_ ? " (a name that contains the delimiter must be quoted)"
-                                            : " (a root's parent is an empty cell)"));
+  record.refuse(
+      Errc::length_mismatch, spiraltorch::text(filled, " columns"),
+      spiraltorch::text(width_,
+                        filled > width_ ? " (a name that contains the delimiter must be quoted)"
+                                        : " (a root's parent is an empty cell)",
+                        layout_.given ? "" : kOtherFormat));
 }
 
 bool Rows::repeats_header(const io::Table& record) const {
@@ -81,16 +85,12 @@ std::string_view Rows::definition(const io::Table& record) const {
   return has_one ? stripped(record.text(*definition_)) : std::string_view{};
 }
 
-void Rows::count_record(std::int32_t node) {
-  if (at(node) >= has_record_.size()) has_record_.resize(2 * at(node) + 1);
-  left_out_.repeats += has_record_[at(node)] ? 1 : 0;
-  has_record_[at(node)] = true;
-}
-
 void PairRows::take(const io::Table& record) {
+  begin_record();
   if (layout_.kind == TableLayout::Kind::children) return family(record);
   check_width(record);
   if (layout_.every_key) check_keys(record);
+  if (!layout_.other_children.empty()) note_other_children(record);
   const std::string_view child = names_(record, layout_.child);
   if (child.empty()) {
     if (layout_.every_key) refuse_nameless(record);
@@ -103,7 +103,6 @@ void PairRows::take(const io::Table& record) {
   if (layout_.relation && !take_relation(record)) return;
   builder_.names().expect(record.text(layout_.parents[0]));
   const std::int32_t node = builder_.node(child);
-  if (layout_.own_records) count_record(node);
   describe(node, record);
   if (layout_.alias) {
     const std::string_view alias = names_(record, *layout_.alias);
@@ -113,14 +112,37 @@ void PairRows::take(const io::Table& record) {
   edges(record, node);
 }
 
-void PairRows::refuse_nameless(const io::Table& record) const {
-  constexpr std::string_view kGot = "an empty name", kExpected = "a child beside its parent";
-  if (record.missing(layout_.child)) record.refuse(kGot, kExpected, layout_.child);
-  record.refuse(Errc::invalid_value, kGot, kExpected, layout_.child);
+void PairRows::note_other_children(const io::Table& record) {
+  if (holds_name(cell_text(record, layout_.child))) return;
+  bool is_displaced = false;
+  for (const std::size_t column : layout_.other_children) {
+    if (!holds_name(cell_text(record, column))) continue;
+    displaced_to_.insert(column);
+    is_displaced = true;
+  }
+  displaced_ += is_displaced ? 1 : 0;
 }
 
-// If parents come first, a parent without children may be alone in its record.
+std::string PairRows::describe_other_children() const {
+  const Header header{.titles = layout_.titles};
+  std::vector<std::string> columns;
+  for (const std::size_t column : displaced_to_) columns.push_back(header.describe(column));
+  return text("in ", join(columns, " or "), " instead of ", header.describe(layout_.child),
+              ". To read all rows, merge these columns into one");
+}
+
+void PairRows::refuse_nameless(const io::Table& record) const {
+  constexpr std::string_view kGot = "an empty name";
+  std::string expected = "a child beside its parent";
+  if (displaced_ > 0) expected += ". Some children are " + describe_other_children();
+  if (record.missing(layout_.child)) record.refuse(kGot, expected, layout_.child);
+  record.refuse(Errc::invalid_value, kGot, expected, layout_.child);
+}
+
+// If parents come first, a parent without children may be alone in its record. If it has an edge,
+// such a record gives nothing.
 void PairRows::without_child(const io::Table& record) {
+  builder_.trace().source = RecordTrace::Source::implied;
   for (const std::size_t parent : layout_.parents) {
     const std::string_view name = names_(record, parent);
     if (name.empty()) continue;
@@ -129,7 +151,6 @@ void PairRows::without_child(const io::Table& record) {
     }
     return builder_.root(builder_.node(name));
   }
-  ++left_out_.empty;
 }
 
 void PairRows::check_keys(const io::Table& record) const {
@@ -203,10 +224,9 @@ std::vector<std::string> PairRows::listed(const io::Table& record, std::size_t c
 
 void PairRows::family(const io::Table& record) {
   const std::string_view name = names_(record, layout_.given ? layout_.child : 0);
-  if (name.empty() || repeats_header(record)) {
-    ++left_out_.empty;
-    return;
-  }
+  const bool is_header = repeats_header(record);
+  left_out_.headers += is_header ? 1 : 0;
+  if (name.empty() || is_header) return;
   const std::int32_t parent = builder_.node(name);
   describe(parent, record);
   for (std::size_t c = layout_.given ? layout_.child + 1 : 1; c < record.size(); ++c) {
@@ -299,6 +319,12 @@ void PairRows::check_texts(std::int32_t node, const io::Table& record) {
 }
 
 HierarchyBuilder PairRows::finish() {
+  if (displaced_ > 0) {
+    builder_.add_warning(displaced_,
+                         displaced_ == 1 ? " child was not read, because it is "
+                                         : " children were not read, because they are ",
+                         describe_other_children());
+  }
   if (!disagreeing_.empty()) {
     builder_.add_warning(
         "the rows of one id disagree, and were merged: ", shown_names(disagreeing_),

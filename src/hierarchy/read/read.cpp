@@ -26,6 +26,7 @@ void select_columns(io::Table& table, const TableLayout& layout) {
   std::vector<std::size_t> columns = layout.parents;
   columns.push_back(layout.child);
   columns.insert(columns.end(), layout.more_labels.begin(), layout.more_labels.end());
+  columns.insert(columns.end(), layout.other_children.begin(), layout.other_children.end());
   for (const auto& more :
        {layout.weight, layout.relation, layout.label, layout.parent_label, layout.alias,
         layout.definition(), layout.depth, layout.label_language, layout.definition_language}) {
@@ -35,23 +36,34 @@ void select_columns(io::Table& table, const TableLayout& layout) {
   table.only(columns);
 }
 
-void report_on(HierarchyReport& report, std::size_t skip, const io::Skipped& skipped,
-               const read::LeftOut& left_out) {
-  const auto note = [&](const char* what, std::int64_t count) {
-    if (count > 0) report.skipped.emplace_back(what, count);
-  };
-  note("comments", skipped.comments);
-  note("blank", skipped.blank + left_out.empty);
-  note("above the header", static_cast<std::int64_t>(skip) - 1);
-  note("repeated headers", left_out.headers);
-  note("levels marked as missing", left_out.levels);
-  note("other relations", left_out.relations);
-  for (const auto& [what, count] : skipped.others) note(what.c_str(), count);
-  report.records_without_node = left_out.empty + left_out.repeats + skipped.repeated_paths;
+// Reports what the format skipped, and the `skip` records up to the header.
+void report_skipped_lines(HierarchyBuilder& builder, const io::Skipped& skipped, std::size_t skip) {
+  builder.add_skipped("comments", skipped.comments);
+  builder.add_skipped("blank", skipped.blank);
+  builder.add_skipped("above the header", static_cast<std::int64_t>(skip) - 1);
+  for (const auto& [reason, count] : skipped.others) builder.add_skipped(reason, count);
+  builder.report().records_without_node += skipped.repeated_paths;
+}
+
+void report_left_out(HierarchyBuilder& builder, const read::LeftOut& left_out) {
+  builder.add_skipped("headers", left_out.titles);
+  builder.add_skipped("repeated headers", left_out.headers);
+  builder.add_skipped("levels marked as missing", left_out.levels);
+  builder.add_skipped("other relations", left_out.relations);
   if (left_out.weights == 0) return;
-  report.warnings.push_back(text(left_out.weights,
-                                 " cells of the column of weights hold no positive number; their "
-                                 "edges have weight 1"));
+  builder.add_warning(
+      left_out.weights,
+      " cells of the column of weights hold no positive number; their edges have weight 1");
+}
+
+// The records that gave nothing new, and are not counted as skipped.
+std::int64_t count_unused(std::int64_t records, const read::LeftOut& left_out,
+                          const HierarchyBuilder& builder) {
+  const RecordTrace& trace = builder.trace();
+  const std::int64_t skipped =
+      left_out.titles + left_out.headers + left_out.relations + trace.removed;
+  const std::int64_t used = trace.count_used(builder.names().size(), builder.edges());
+  return std::max<std::int64_t>(records - skipped - used, 0);
 }
 
 [[noreturn]] void fail_empty(const TableOrigin& origin, const std::string& advice = {}) {
@@ -100,12 +112,7 @@ void reverse_edges(HierarchyBuilder& builder) {
 
 // The usual warnings, with the advice about direction that suits this layout.
 void add_layout_warnings(HierarchyBuilder& builder, const TableLayout& layout) {
-  if (layout.ignores_reverse) {
-    builder.add_warning(
-        "reverse has no effect, because the parents come first already. To turn the edges round, "
-        "pass ",
-        read::options_to_turn(layout));
-  }
+  if (!layout.reverse_warning.empty()) builder.add_warning(layout.reverse_warning);
   if (layout.is_turned) {
     read::add_warnings(builder, kUndoReverse);
   } else if (read::has_parents_first(layout)) {
@@ -120,13 +127,16 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
   // Read the records, and normalize the names.
   Rows rows(table, layout, sample.op());
   sample.rewind(layout.skip);
+  std::int64_t records = 0;
   while (const io::Table* record = sample.next_in(table)) {
     check_interrupt();
     rows.take(*record);
+    ++records;
   }
   HierarchyBuilder builder =
       layout.is_verbatim ? rows.finish() : read::normalize_nodes(rows.finish(), layout);
   if (layout.is_verbatim) builder.names().clear_id_record();  // ids may be derived names
+  builder.report().records_without_node = count_unused(records, rows.left_out(), builder);
 
   // A table without edges is an error.
   if (builder.edges().empty() && !layout.given_relations.empty()) {
@@ -162,9 +172,8 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
 
   // Complete the report.
   builder.report().read_as = layout.text();
-  report_on(builder.report(), layout.skip, table.skipped(), rows.left_out());
-  if (!layout.own_records)
-    builder.report().records_without_node += builder.report().duplicate_edges;
+  report_skipped_lines(builder, table.skipped(), layout.skip);
+  report_left_out(builder, rows.left_out());
   read::record_ids(builder);
   add_layout_warnings(builder, layout);
   return builder;
@@ -175,7 +184,7 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
                             const ReadOptions& options) {
   HierarchyBuilder builder = read::read_graph_rows(origin.op, table, options);
   if (builder.edges().empty()) fail_empty(origin);
-  report_on(builder.report(), 0, table.skipped(), {});
+  report_skipped_lines(builder, table.skipped(), 0);
   if (table.node_names() == io::GraphTable::Names::paths) read::warn_of_stray_root(builder);
   if (!options.format && table.title().starts_with("paths,")) read::warn_of_rising_paths(builder);
   if (!options.format && table.may_be_paths()) {
@@ -212,7 +221,9 @@ HierarchyBuilder read_paths(const TableOrigin& origin, io::TableHead& sample, io
   const auto paths =
       io::open_path_cells({origin.op, origin.path, nullptr, {.code = origin.code}, title},
                           {layout.dialect, layout.alias.has_value(), next});
-  return read_graph(origin, *paths, options);
+  HierarchyBuilder builder = read_graph(origin, *paths, options);
+  report_skipped_lines(builder, rest.skipped(), layout.skip);
+  return builder;
 }
 
 // Adds the options that repeat the reading, now that the whole file has decided on the header.
@@ -231,11 +242,14 @@ void report_options(const read::Evidence& e, TableLayout layout, HierarchyReport
     report.options = read::repeating_options(e, layout);
   }
   report.unused_columns = layout.unused(e.sample.columns());
-  if (!layout.by_values) return;
-  report.warnings.push_back(
-      text("no column name says which columns hold the hierarchy, so they were chosen by their "
-           "values alone: check the result, and confirm it with ",
-           report.options.columns.empty() ? "columns=" : python_arguments(report.options)));
+}
+
+void warn_of_untitled_columns(HierarchyBuilder& builder) {
+  const ReadOptions& options = builder.report().options;
+  builder.add_warning(
+      "no column name says which columns hold the hierarchy, so they were chosen by their "
+      "values alone: check the result, and confirm it with ",
+      options.columns.empty() ? "columns=" : python_arguments(options));
 }
 
 Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
@@ -254,6 +268,8 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
                                  : read::read_rows(sample, table, read_by);
   report_options(evidence, layout, builder.report());
   if (options.layout || !options.columns.empty()) return builder.finish();
+  if (!read::warn_of_rival(evidence, layout, builder) && layout.by_values)
+    warn_of_untitled_columns(builder);
   read::warn_of_omissions(evidence, layout, builder);
   Hierarchy out = builder.finish();
   const std::string fault = read::find_shape_fault(evidence, layout, out);

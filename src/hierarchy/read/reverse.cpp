@@ -8,6 +8,7 @@
 #include "hierarchy/read/layout_rules.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
 namespace {
@@ -60,6 +61,30 @@ bool needs_turning(const Evidence& e, const TableLayout& layout) {
          e.is_nearly_key(layout.child);
 }
 
+// Whether two layouts of levels differ by more than their direction.
+bool are_reordered(const TableLayout& one, const TableLayout& other) {
+  return one.kind == TableLayout::Kind::levels && other.kind == one.kind &&
+         one.levels != other.levels &&
+         !std::equal(one.levels.begin(), one.levels.end(), other.levels.rbegin(),
+                     other.levels.rend());
+}
+
+// The warning for a `reverse` that does not turn the edges of `plain` round; otherwise empty.
+std::string describe_reversal(const Evidence& e, const TableLayout& plain,
+                              const TableLayout& reversed) {
+  const bool keeps_direction = has_parents_first(plain) && has_parents_first(reversed) &&
+                               std::ranges::any_of(e.words, &ColumnTitle::known);
+  if (!keeps_direction && !are_reordered(plain, reversed)) return {};
+  if (have_same_roles(plain, reversed)) {
+    return "reverse has no effect, because the parents come first already. To turn the edges "
+           "round, pass " +
+           options_to_turn(plain);
+  }
+  return text("reverse does not turn the edges round, but reads the columns in their order (",
+              reversed.text(), "). Leave it out for the usual reading (", plain.text(),
+              "). To turn that round, pass ", options_to_turn(plain));
+}
+
 }  // namespace
 
 bool has_parents_first(const TableLayout& layout) {
@@ -89,8 +114,8 @@ TableLayout detect_reversed_layout(const Evidence& e) {
     return layout;
   }
   TableLayout out = layout.has_children || layout.is_closure ? layout : detect_layout(e);
-  out.ignores_reverse = has_parents_first(layout) && has_parents_first(out) &&
-                        std::ranges::any_of(e.words, &ColumnTitle::known);
+  out.is_turned = out.kind == TableLayout::Kind::paths;  // no order of columns turns them
+  out.reverse_warning = describe_reversal(e, layout, out);
   return out;
 }
 
@@ -101,8 +126,10 @@ std::string options_to_turn(const TableLayout& layout) {
   for (const TableLayout::Level& level : layout.levels) columns.push_back(level.id);
   if (columns.empty()) columns = {layout.child, layout.parents[0]};
   if (layout.has_children) std::swap(columns[0], columns[1]);
-  return (layout.is_closure ? "layout='closure', " : "") + header.columns_option(columns) +
-         ", reverse=True";
+  const bool may_seem_weighted = columns.size() == 3;  // a third column of numbers
+  return text(layout.is_closure ? "layout='closure', " : "",
+              may_seem_weighted ? "layout='levels', " : "", header.columns_option(columns),
+              ", reverse=True");
 }
 
 }  // namespace spiraltorch::read

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,14 +17,14 @@
 
 namespace spiraltorch::read {
 
-/// The numbers of skipped records, by reason.
+/// The numbers of skipped records and cells, by reason. Records that give nothing for another
+/// reason need no count here: `RecordTrace` finds them.
 struct LeftOut {
   std::int64_t headers = 0;    ///< repeated headers within the data
-  std::int64_t empty = 0;      ///< without child and parent
+  std::int64_t titles = 0;     ///< a title above a column of paths
   std::int64_t relations = 0;  ///< of another kind than the one that is read
   std::int64_t weights = 0;    ///< invalid weights; their edges are still read
   std::int64_t levels = 0;     ///< cells such as NA, which mark a missing level
-  std::int64_t repeats = 0;    ///< read, but their node has an earlier record
 };
 
 /// The base of the row readers: it checks the records' width and skips repeated headers.
@@ -51,8 +52,8 @@ class Rows {
   /// The record's label, valid until the next call; empty without one.
   [[nodiscard]] std::string_view label(const io::Table& record);
   [[nodiscard]] std::string_view definition(const io::Table& record) const;
-  /// Counts a record as a repeat if its node had one before.
-  void count_record(std::int32_t node);
+  /// Attributes the next edges and roots to one more record.
+  void begin_record() noexcept { builder_.trace().source = RecordTrace::Source::new_record; }
   /// Reads the record's concept columns.
   void take_statements(std::int32_t node, const io::Table& record);
   /// Hands the statements to the builder, in which node i is `ids[i]`, or i if `ids` is empty.
@@ -71,7 +72,6 @@ class Rows {
   void other_width(const io::Table& record);
 
   std::string joined_label_;
-  std::vector<bool> has_record_;  // by node
 };
 
 /// The base of the readers of nodes that their position in a tree identifies.
@@ -113,6 +113,8 @@ class PairRows : public Rows {
 
   void check_keys(const io::Table& record) const;
   [[noreturn]] void refuse_nameless(const io::Table& record) const;
+  void note_other_children(const io::Table& record);
+  [[nodiscard]] std::string describe_other_children() const;
   void without_child(const io::Table& record);
   void edges(const io::Table& record, std::int32_t child);
   [[nodiscard]] std::vector<std::string> listed(const io::Table& record, std::size_t column);
@@ -131,6 +133,8 @@ class PairRows : public Rows {
   std::vector<std::int32_t> lines_;                  // node of each record
   std::vector<RecordHashes> hashes_;                 // by node
   std::vector<std::string> disagreeing_, untagged_;  // the names of records
+  std::int64_t displaced_ = 0;                       // records whose child is in another column
+  std::set<std::size_t> displaced_to_;               // these columns
 };
 
 /// Reads a path from each record: from a column of paths, and from one column for each level. Equal

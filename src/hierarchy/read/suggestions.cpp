@@ -1,7 +1,6 @@
 // The options that messages and reports spell out: suggestions for a table that is refused, each
 // tried on its first records, and the options that repeat a reading.
 #include <algorithm>
-#include <tuple>
 
 #include "base/json.hpp"
 #include "base/strings.hpp"
@@ -182,12 +181,6 @@ std::string suggest_layouts(const Evidence& e) {
   return out;
 }
 
-auto roles_of(const TableLayout& l) {
-  return std::tie(l.kind, l.child, l.parents, l.weight, l.relation, l.label, l.more_labels,
-                  l.parent_label, l.alias, l.id, l.depth, l.levels, l.relations, l.own_records,
-                  l.by_label, l.fill_down, l.padded, l.is_closure, l.prefix, l.has_children);
-}
-
 // The name of a layout and its columns, as `given_layout` takes them.
 std::pair<const char*, Columns> name_layout(const TableLayout& l) {
   Columns columns;
@@ -229,7 +222,8 @@ std::pair<const char*, Columns> name_layout(const TableLayout& l) {
           l.weight ? Columns{child, l.parents[0], *l.weight} : Columns{child, l.parents[0]}};
 }
 
-// The given options with all roles of a layout spelled out.
+}  // namespace
+
 ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
   const Header header{.skip = layout.skip, .titles = layout.titles};
   const bool has_titles = layout.skip > 0 || !e.sample.names().empty();
@@ -239,7 +233,7 @@ ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
   ReadOptions out = e.options;
   const auto [name, columns] = name_layout(layout);
   out.layout = name;
-  out.reverse = false;
+  out.reverse = layout.is_turned;
   out.columns.clear();
   out.level_labels.clear();
   for (const std::size_t c : columns) out.columns.push_back(column(c));
@@ -257,8 +251,6 @@ ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
   if (const auto definition = layout.definition()) out.definition = column(*definition);
   return out;
 }
-
-}  // namespace
 
 void refuse_table(const Evidence& e, const std::string& reason) {
   e.sample.fail_file(text("no hierarchy was found in ", e.describe_columns(), reason, ". Pass ",
@@ -292,8 +284,6 @@ std::string suggest_options(const Evidence& e) {
 }
 
 ReadOptions repeating_options(const Evidence& e, const TableLayout& layout) {
-  if (layout.is_turned) return e.options;
-
   // Given columns are read strictly, so odd weights and records without a child need a trial.
   const bool is_lenient =
       layout.kind == Kind::pairs && (layout.weight || e[layout.child].filled < e.rows());
@@ -302,8 +292,9 @@ ReadOptions repeating_options(const Evidence& e, const TableLayout& layout) {
   for (const ReadOptions& options : {spell_out(e, layout), named}) {
     try {
       if (detect_header(e.sample, options).skip != layout.skip) continue;
-      const TableLayout again = given_layout(e, options);
-      if (roles_of(again) != roles_of(layout)) continue;
+      const TableLayout again =
+          layout.is_turned ? detect_reversed_layout({e.sample, options}) : given_layout(e, options);
+      if (!have_same_roles(again, layout)) continue;
       if (is_lenient) (void)read_rows(e.sample, e.sample, again);
       return options;
     } catch (const Error&) {

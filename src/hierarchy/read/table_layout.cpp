@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 
 #include "base/small_letters.hpp"
 #include "base/strings.hpp"
@@ -15,6 +16,16 @@ std::string describe_unused(std::vector<std::string> columns) {
   columns.resize(columns.size() - more);
   return "columns not used: " + join(columns, ", ") +
          (more > 0 ? " and " + std::to_string(more) + " more" : "");
+}
+
+bool have_same_roles(const TableLayout& one, const TableLayout& other) {
+  const auto roles = [](const TableLayout& l) {
+    return std::tie(l.kind, l.child, l.parents, l.weight, l.relation, l.label, l.more_labels,
+                    l.parent_label, l.alias, l.id, l.depth, l.levels, l.relations, l.own_records,
+                    l.by_label, l.fill_down, l.padded, l.is_closure, l.prefix, l.has_children,
+                    l.is_turned);
+  };
+  return roles(one) == roles(other);
 }
 
 std::optional<std::size_t> TableLayout::definition() const {

@@ -49,7 +49,8 @@ struct TableLayout {
   std::optional<std::size_t> id{};  ///< the given name of a node that its position identifies
   std::optional<std::size_t> given_definition{};
   io::PathDialect dialect{};
-  std::vector<std::size_t> prefix{};  ///< the levels above the paths, from the root down
+  std::vector<std::size_t> prefix{};          ///< the levels above the paths, from the root down
+  std::vector<std::size_t> other_children{};  ///< not read, but may stand in for an empty `child`
 
   std::vector<ConceptColumn> concept_columns{};
   std::optional<std::size_t> label_language{}, definition_language{};  ///< columns of tags
@@ -60,7 +61,6 @@ struct TableLayout {
 
   bool has_children = false;      ///< `parents` holds the children of each record instead
   bool is_turned = false;         ///< the edges are turned round after they have been read
-  bool ignores_reverse = false;   ///< `reverse` was given, but the parents come first anyway
   bool direction_stated = false;  ///< titles say which name is the parent, whatever relations say
   int relations = 0;              ///< rank of the relations that are read; 0: all
   std::vector<std::string> given_relations{};  ///< relations to read instead, by name
@@ -78,6 +78,7 @@ struct TableLayout {
   bool by_values = false;       ///< no title supports the layout
   bool is_verbatim = false;     ///< no name is a marker or another spelling: see `match_node_table`
   std::string missing_level{};  ///< a marker such as NA, if it stands for levels that a path lacks
+  std::string reverse_warning{};  ///< what `reverse` did, if it did not turn the edges round
 
   /// The given column, or else "definition" or "description" beside pairs if it has no other role.
   [[nodiscard]] std::optional<std::size_t> definition() const;
@@ -90,6 +91,13 @@ struct TableLayout {
   /// "child 'id', parent 'parent_id', label 'name'".
   [[nodiscard]] std::string text() const;
 };
+
+/// Whether two layouts read the same columns in the same way.
+[[nodiscard]] bool have_same_roles(const TableLayout& one, const TableLayout& other);
+
+/// Ends an error about a text that may be no table at all.
+inline constexpr std::string_view kOtherFormat =
+    ". If this is no table, pass format= (--format), such as format='outline'";
 
 /// "columns not used: 'price', 'stock'".
 [[nodiscard]] std::string describe_unused(std::vector<std::string> columns);

@@ -13,8 +13,8 @@ namespace spiraltorch::read {
 
 std::int32_t TreeNames::add(std::int32_t parent, std::string_view text, std::string_view label,
                             double weight) {
-  nodes_.push_back(
-      {parent, texts_.intern(text), label.empty() ? -1 : texts_.intern(label), false, weight});
+  nodes_.push_back({parent, texts_.intern(text), label.empty() ? -1 : texts_.intern(label), false,
+                    false, weight});
   return static_cast<std::int32_t>(nodes_.size()) - 1;
 }
 
@@ -37,7 +37,7 @@ std::int32_t TreeNames::find(std::int32_t parent, std::string_view text) const {
 bool TreeNames::set_id(std::int32_t node, std::string_view id) {
   Node& n = nodes_[at(node)];
   if (n.has_id) return texts_[n.text] == id;
-  n = {n.parent, texts_.intern(id), n.label >= 0 ? n.label : n.text, true, n.weight};
+  n = {n.parent, texts_.intern(id), n.label >= 0 ? n.label : n.text, true, n.has_record, n.weight};
   id_labels_.resize(at(texts_.size()), -1);
   const std::int32_t former = std::exchange(id_labels_[at(n.text)], n.label);
   return former < 0 || former == n.label;
@@ -55,6 +55,7 @@ void TreeNames::merge_padding() {
     const bool again = n.text == nodes_[at(n.parent)].text && children[at(n.parent)] == 1;
     n.parent = into[at(n.parent)];
     if (again) into[i] = n.parent;
+    if (again && n.has_record) mark_record(n.parent);
   }
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     if (into[i] != static_cast<std::int32_t>(i)) nodes_[i].text = -1;
@@ -142,6 +143,8 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
   std::set<std::pair<std::int32_t, std::int32_t>> joined;  // the edges of ids with several paths
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     const Node& n = nodes_[i];
+    builder.trace().source =
+        n.has_record ? RecordTrace::Source::new_record : RecordTrace::Source::implied;
     if (n.text < 0) {
       ids[i] = ids[at(n.parent)];
     } else if (n.parent < 0) {

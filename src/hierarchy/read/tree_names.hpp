@@ -32,6 +32,8 @@ class TreeNames {
   /// Makes an id a node's name, and its text the label unless it has one. Nodes with the same id
   /// become one node. Returns false if the node has another id, or the id another label.
   [[nodiscard]] bool set_id(std::int32_t node, std::string_view id);
+  /// Notes that a record ends at this node, rather than only passing it.
+  void mark_record(std::int32_t node) { nodes_[static_cast<std::size_t>(node)].has_record = true; }
   /// Merges an only child into its parent if both have the same text, which is how tables pad short
   /// paths. Parents must precede their children.
   void merge_padding();
@@ -47,7 +49,8 @@ class TreeNames {
     std::int32_t text;   // index in texts_; -1 for a merged node
     std::int32_t label;  // in texts_, or -1
     bool has_id;         // whether `text` is an id
-    double weight;       // of the edge to its parent
+    bool has_record;
+    double weight;  // of the edge to its parent
   };
   [[nodiscard]] std::string join_path(std::int32_t node, std::size_t names) const;
   [[nodiscard]] std::string make_unique_name(const std::string& name, const NameTable& taken);

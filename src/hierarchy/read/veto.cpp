@@ -18,7 +18,7 @@ bool mostly(const Evidence& e, std::size_t column, const Predicate& holds) {
   std::size_t filled = 0, fitting = 0;
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const std::string_view value = e.value(r, column);
-    if (!has_letter_or_digit(value) || is_missing_level(value)) continue;
+    if (!holds_name(value)) continue;
     ++filled;
     fitting += holds(value) ? 1 : 0;
   }

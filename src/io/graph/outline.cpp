@@ -46,11 +46,22 @@ bool is_drawn_tree(const TextLines& lines) {
   std::size_t below = 0;
   bool drawn = false;
   for (const OutlineLine& line : names) {
-    if (line.name.find("\u2502") != kNone || line.name.find(" | ") != kNone) return false;
+    for (const string_view bar : {"\u2502", " | ", " \u00A6 "}) {
+      if (line.name.find(bar) != kNone) return false;
+    }
     below += line.depth > 0 ? 1 : 0;
     drawn = drawn || line.branch;
   }
   return drawn && 2 * below + 2 >= names.size();
+}
+
+// Whether a line in brackets that has no branch is a caption. It is a name if the root is written
+// so, or if other names have no branch either, as the files in Windows' `tree /F`.
+bool has_captions(const TextLines& lines) {
+  const OutlineLines names = read_outline(lines, {.kind = OutlineKind::drawn});
+  return !is_in_brackets(names[0].name) && std::ranges::all_of(names, [](const OutlineLine& line) {
+    return line.branch || line.depth == 0 || is_in_brackets(line.name);
+  });
 }
 
 // Whether equally many words stand in all lines: a table may be aligned so.
@@ -263,8 +274,10 @@ std::optional<OutlineDialect> outline_dialect(string_view head) {
   for (const string_view row : {"-+-", "\u2500\u252C\u2500"}) {
     if (lines[0].find(row) != kNone) return {};
   }
-  if (is_drawn_tree(lines))
-    return OutlineDialect{.kind = OutlineKind::drawn, .notes = has_notes(lines)};
+  if (is_drawn_tree(lines)) {
+    return OutlineDialect{
+        .kind = OutlineKind::drawn, .notes = has_notes(lines), .captions = has_captions(lines)};
+  }
   for (const char mark : {'#', '=', '*', '-'}) {
     if (has_headings(lines, mark)) {
       return OutlineDialect{.kind = OutlineKind::headings, .heading = mark, .ordered = true};
@@ -316,6 +329,9 @@ class OutlineTable final : public GraphTable {
         break;
       case OutlineLine::Kind::summary:
         leave_out("summary lines");
+        break;
+      case OutlineLine::Kind::caption:
+        leave_out("captions");
         break;
       case OutlineLine::Kind::text:
         if (dialect_.kind == OutlineKind::numbered) refuse("a line without a number", "'1.1 name'");

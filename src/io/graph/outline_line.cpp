@@ -245,6 +245,13 @@ std::size_t typed_line(string_view text, bool& branch) {
   return text[0] == '|' && goes_on ? 1 : 0;
 }
 
+// The size in bytes of "¦" or "ª" before a blank, which Windows' `tree` writes for "│"; else 0.
+std::size_t windows_line_size(string_view text) {
+  constexpr std::size_t kSize = 2;
+  if (!text.starts_with("\u00A6") && !text.starts_with("\u00AA")) return 0;
+  return text.size() == kSize || blank_size(text.substr(kSize)) > 0 ? kSize : 0;
+}
+
 // "│   ├── dog", "|   `-- dog", "+---dog".
 void read_drawn(OutlineLine& out, string_view line, const OutlineDialect& dialect) {
   constexpr string_view kDashes = "\u2500\u2501\u2550\u2574";
@@ -256,6 +263,8 @@ void read_drawn(OutlineLine& out, string_view line, const OutlineDialect& dialec
     } else if (is_drawn(line)) {
       size = 3;
       out.branch = out.branch || kDashes.find(line.substr(0, size)) != string_view::npos;
+    } else if (!out.branch && windows_line_size(line) > 0) {
+      size = windows_line_size(line);
     } else if (!out.branch) {
       size = width = typed_line(line, out.branch);
     }
@@ -270,6 +279,8 @@ void read_drawn(OutlineLine& out, string_view line, const OutlineDialect& dialec
   out.name = line;
   out.kind = line.empty() ? OutlineLine::Kind::text : OutlineLine::Kind::name;
   if (out.depth == 0 && is_tree_summary(line)) out.kind = OutlineLine::Kind::summary;
+  if (dialect.captions && !out.branch && is_in_brackets(line))
+    out.kind = OutlineLine::Kind::caption;
 }
 
 }  // namespace

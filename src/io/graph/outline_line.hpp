@@ -24,6 +24,7 @@ struct OutlineDialect {
   bool mindmap = false;   ///< a Mermaid mind map: "id((Dogs))" is Dogs
   bool hashes = false;    ///< "#dogs" is a name, not a comment
   bool notes = false;     ///< trailing comments are stripped: "dog  # barks"
+  bool captions = false;  ///< "[dev-dependencies]" without a branch is no name, as in `cargo tree`
   std::size_t tab = 0;    ///< the tab width; 0 if it may be 4 or 8
 };
 
@@ -35,6 +36,7 @@ struct OutlineLine {
     name,
     remark,
     summary,  ///< "3 directories, 5 files"
+    caption,  ///< "[dev-dependencies]"
     text      ///< prose between a document's headings and lists
   };
   Kind kind = Kind::text;
@@ -47,6 +49,10 @@ struct OutlineLine {
   bool listed = false;      ///< whether it has a list marker, including "- "
   bool branch = false;      ///< whether a box-drawing line leads to it
 };
+
+[[nodiscard]] inline bool is_in_brackets(std::string_view name) {
+  return name.starts_with('[') && name.ends_with(']');
+}
 
 /// Parses a line, which must not be blank.
 [[nodiscard]] OutlineLine outline_line(std::string_view line, const OutlineDialect& dialect);

@@ -90,6 +90,7 @@ class PathTable final : public GraphTable {
     if (names_.empty() && from_top) top_ = node(kNoParent, "/");
     std::int32_t last = from_top ? top_ : kNoParent;
     for (const std::string_view name : names_) last = node(last, name);
+    skipped_.blank += last < 0 ? 1 : 0;
     if (last < 0) return;
     if (dialect_.ids) take_id(last, numbered.id);
     has_record_.resize(known_.size());

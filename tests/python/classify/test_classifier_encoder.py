@@ -5,6 +5,7 @@ import gzip
 import json
 import pickle
 import random
+import warnings
 
 import numpy as np
 import pytest
@@ -244,6 +245,23 @@ def test_from_a_taxonomy_to_an_ngram_model(taxonomy, tmp_path, sentence_encoder)
     assert json.loads(done.out)["accuracy"] == 0.5
     assert "no such file" in run("predict", model, "absent.csv").err
     assert run("eval", "fast.safetensors", "test.csv", "--per-depth").code == 2
+
+
+@pytest.mark.parametrize("sign", ",;")
+def test_a_fasttext_label_that_is_joined_to_its_text_warns(tmp_path, sign):
+    rows = ("sport", "goal match"), ("sport", "late win"), ("food", "ripe pear")
+    joined = "".join(f"__label__{label}{sign}{text}\n" for label, text in rows)
+    (tmp_path / "joined.txt").write_text(joined)
+    with pytest.warns(RuntimeWarning, match=f"line 1 is one label. If '{sign}' ends") as said:
+        PathClassifier(multilabel=True).fit_file(tmp_path / "joined.txt")
+    assert len(said) == 1
+
+    (tmp_path / "apart.txt").write_text(joined.replace(sign, " ").replace("food", "food,_drink"))
+    classifier = PathClassifier()
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        classifier.fit_file(tmp_path / "apart.txt")
+    assert sorted(classifier.classes) == [("food,_drink",), ("sport",)]
 
 
 def test_fasttext_files_on_the_command_line(tmp_path, monkeypatch):

@@ -110,6 +110,31 @@ TEST_CASE("what tree and its like draw") {
   CHECK(h.report().skipped.back() == std::pair<std::string, std::int64_t>{"summary lines", 1});
 }
 
+TEST_CASE("the other vertical lines of Windows' tree") {
+  for (const std::string bar : {"¦", "ª"}) {
+    const std::string text = "Folder PATH listing\nanimal\n+---mammal\n" + bar + "   " + bar +
+                             "   dog\n" + bar + "       cat\n" + bar + "\n\\---bird\n";
+    CAPTURE(text);
+    CHECK(edges(text) == kPets);
+  }
+  CHECK(edges("a\n+---b\n        ªx\n") == Edges{{"b", "a"}, {"ªx", "b"}});
+}
+
+TEST_CASE("the captions of cargo tree are counted, and are no nodes") {
+  const std::string text =
+      "animal\n[build-dependencies]\n└── mammal\n    ├── dog\n    [build-dependencies]\n"
+      "    └── cat\n[dev-dependencies]\n└── bird\n";
+  CHECK(edges(text) == kPets);
+  CHECK(formats::Hierarchy::read_text(text).report().skipped ==
+        std::vector<std::pair<std::string, std::int64_t>>{{"captions", 3}});
+
+  // Elsewhere a name may stand in brackets.
+  CHECK(edges("a\n└── [id]\n") == Edges{{"[id]", "a"}});
+  CHECK(edges("[a]\n└── b\n[c]\n└── d\n") == Edges{{"b", "[a]"}, {"d", "[c]"}});
+  CHECK(edges("a\n\\---b\n        [c]\n        d\n") ==
+        Edges{{"[c]", "b"}, {"b", "a"}, {"d", "b"}});
+}
+
 TEST_CASE("numbers of sections build the tree") {
   const auto h = formats::Hierarchy::read_text(
       "1 Animals\n1.1 Mammals\n1.1.1 Dogs\n1.1.2 Sea lions\n1.2 Birds\n2 Plants\n");

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "spiraltorch/hierarchy/hierarchy.hpp"
+
+namespace spiraltorch {
+
+/// Traces the edges and roots of a hierarchy that is being read back to the records of its table.
+/// The reader counts all other records, so none can be lost without a count.
+struct RecordTrace {
+  enum class Source : std::uint8_t {
+    implied,     ///< no record of its own gives it, as with the upper levels of a path
+    new_record,  ///< a record that has given no edge so far
+    same_record  ///< the record that gave the previous edge
+  };
+
+  Source source = Source::implied;     ///< of what is added next
+  std::vector<Source> edge_sources{};  ///< by edge
+  std::vector<std::int32_t> roots{};   ///< the nodes that a record gives without a parent
+  std::int64_t removed = 0;            ///< records that were read, and then skipped after all
+
+  void add_edge() {
+    edge_sources.push_back(source);
+    if (source == Source::new_record) source = Source::same_record;
+  }
+  void add_root(std::int32_t node) {
+    if (source != Source::implied) roots.push_back(node);
+  }
+
+  /// The number of records that were the first to give an edge, a root, or a node without edges.
+  [[nodiscard]] std::int64_t count_used(std::int64_t nodes, const std::vector<Edge>& edges) const;
+};
+
+}  // namespace spiraltorch
