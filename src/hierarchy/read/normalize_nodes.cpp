@@ -462,6 +462,7 @@ class NodeNormalizer {
     report.skipped = std::move(builder_.report().skipped);
     report.warnings = std::move(builder_.report().warnings);
     out.trace().removed = builder_.trace().removed;
+    out.trace().has_lone_parents = builder_.trace().has_lone_parents;
     return out;
   }
 

@@ -149,6 +149,7 @@ void PairRows::without_child(const io::Table& record) {
     if (layout_.given || parent > layout_.child) {
       refuse_nameless(record);
     }
+    builder_.trace().has_lone_parents = true;
     return builder_.root(builder_.node(name));
   }
 }

@@ -227,7 +227,8 @@ HierarchyBuilder read_paths(const TableOrigin& origin, io::TableHead& sample, io
 }
 
 // Adds the options that repeat the reading, now that the whole file has decided on the header.
-void report_options(const read::Evidence& e, TableLayout layout, HierarchyReport& report) {
+void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilder& builder) {
+  HierarchyReport& report = builder.report();
   const auto has_skipped = [&report](std::string_view what) {
     return std::ranges::any_of(report.skipped, [=](auto& s) { return s.first.starts_with(what); });
   };
@@ -240,6 +241,9 @@ void report_options(const read::Evidence& e, TableLayout layout, HierarchyReport
     report.options = read::repeating_options({e.sample, titled}, layout);
   } else {
     report.options = read::repeating_options(e, layout);
+  }
+  if (builder.trace().has_lone_parents && !report.options.columns.empty()) {
+    report.options = e.options;  // given columns refuse such a record, even beyond the first ones
   }
   report.unused_columns = layout.unused(e.sample.columns());
 }
@@ -266,7 +270,7 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
   HierarchyBuilder builder = is_paths && !has_roles
                                  ? read_paths(origin, sample, table, layout, options)
                                  : read::read_rows(sample, table, read_by);
-  report_options(evidence, layout, builder.report());
+  report_options(evidence, layout, builder);
   if (options.layout || !options.columns.empty()) return builder.finish();
   if (!read::warn_of_rival(evidence, layout, builder) && layout.by_values)
     warn_of_untitled_columns(builder);

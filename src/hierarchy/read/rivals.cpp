@@ -20,8 +20,13 @@ Edge unturned(Edge edge, const TableLayout& layout) {
   return edge;
 }
 
-// Whether at least half of the parents have a record of their own, in the whole table.
-bool parents_have_records(const TableLayout& layout, const HierarchyBuilder& result) {
+// Whether at least half of the parents have a record of their own, in the whole table. Two columns
+// that repeat the same few values, such as Yes and No, name no records.
+bool parents_have_records(const Evidence& e, const TableLayout& layout,
+                          const HierarchyBuilder& result) {
+  if (!e.is_nearly_key(layout.child) && e[layout.child].distinct <= e[layout.parents[0]].distinct)
+    return false;
+
   std::vector<bool> has_record(at(result.names().size()), false), is_parent(has_record);
   for (const std::int32_t root : result.trace().roots) has_record[at(root)] = true;
   for (const Edge& edge : result.edges()) {
@@ -53,8 +58,10 @@ TableLayout detect_rival(const Evidence& e, TableLayout layout) {
   Columns hidden;
   do {
     hidden.insert(hidden.end(), layout.parents.begin(), layout.parents.end());
-    for (const std::size_t c : e.parents) {  // "parent name" beside "parent id"
-      if (e.is_one_to_one(c, layout.parents[0])) hidden.push_back(c);
+    const std::size_t parent = layout.parents[0];
+    for (const std::size_t c : e.usable) {  // "parent name" beside "parent id"
+      const bool is_twin = contains(e.parents, c) || e.find_label(parent) == c;
+      if (is_twin && e.is_one_to_one(c, parent)) hidden.push_back(c);
     }
     layout = detect_layout(Evidence(e.sample, e.options, hidden));
   } while (layout.kind == TableLayout::Kind::pairs && !is_titled(e, layout));
@@ -87,19 +94,21 @@ std::string find_rival_options(const Evidence& e, const TableLayout& layout,
       !has_other_edges(read_rows(e.sample, e.sample, rival), layout, result))
     return {};
   return python_arguments(spell_out(plain, rival));
-} catch (const FormatError&) {
+} catch (const Error&) {
   return {};
 }
 
 }  // namespace
 
 bool warn_of_rival(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
-  if (layout.kind != TableLayout::Kind::pairs || layout.has_children || e.titles.empty() ||
-      layout.unused(e.sample.columns()).empty())
+  if (layout.kind != TableLayout::Kind::pairs || layout.has_children || e.titles.empty())
     return false;
   const std::size_t parent = layout.parents[0];
-  const bool has_title = e.words[parent].role == Role::parent;
-  if (has_title && parents_have_records(layout, result)) return false;
+  const Role role = e.words[parent].role;
+  const bool has_title = role == Role::parent,
+             has_records = parents_have_records(e, layout, result);
+  if (has_title && has_records) return false;
+  if (role == Role::level && !has_records) return false;  // it was read as the level that it is
   const std::string rival = find_rival_options(e, layout, result);
   if (rival.empty()) return false;
 

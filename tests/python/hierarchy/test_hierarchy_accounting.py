@@ -136,7 +136,7 @@ DETECTED = {
     "lists of children": "id,name,children / a,A,b|c / b,B,d / c,C, / d,D, / d,D,!",
     "totals": "region,country,sales / EU,DE,1 / EU,FR,2 / EU,Total,3! / AS,JP,4 / AS,Total,4!",
     "padding": "level1,level2,level3 / A,B,C / A,B,D / A,E, / A,E,E! / F,G,H",
-    "shared part": "level,part,description / 0,P1,Bike / 1,P2,Wheel / 2,P3,Spoke / 1,P4,Trailer / "
+    "shared part": "level,part no,name / 0,P1,Bike / 1,P2,Wheel / 2,P3,Spoke / 1,P4,Trailer / "
     "2,P2,Wheel / 3,P3,Spoke!",
     "two forms of a letter": "child,parent / \u00e9,a / b,a / e\u0301,a! / c,b",
     "above the header": "Our shop,! / child,parent / a, / b,a / c,a",
@@ -186,7 +186,7 @@ def merged(records, nothing=""):
         ("parent_product_id child_material_id child_component_id", "NULL"),
         ("Parent Child Component", ""),
         ("parent_id material_id component_id", ""),
-        ("manager child_a child_b", "-"),
+        ("parent child_a child_b", "-"),
     ],
 )
 def test_children_in_a_second_column_are_reported(tmp_path, titles, nothing):

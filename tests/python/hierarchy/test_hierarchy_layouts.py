@@ -308,7 +308,8 @@ def test_blanks_before_children_are_no_indentation(read, names):
 
 
 def test_a_level_beside_parents_or_groups_is_no_depth(read):
-    h = read("supplier,tier,customer\nAcme,1,Ford\nBolt,2,Acme\nZip,1,Ford\nNut,2,Acme\n")
+    with pytest.warns(RuntimeWarning, match="For the other, pass layout='depth'"):
+        h = read("supplier,tier,customer\nAcme,1,Ford\nBolt,2,Acme\nZip,1,Ford\nNut,2,Acme\n")
     assert parents(h) == {"Acme": "Ford", "Bolt": "Acme", "Zip": "Ford", "Nut": "Acme"}
     staff = [(f"{d} person {i}", n, d) for d in ("Sales", "IT") for i, n in enumerate("1222333")]
     h = read([("name", "level", "department"), *staff])

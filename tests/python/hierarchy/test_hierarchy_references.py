@@ -120,6 +120,7 @@ REFERENCES = {
 }
 
 
+@pytest.mark.filterwarnings("ignore:the parents were taken from .* by its values alone")
 @pytest.mark.parametrize("table", REFERENCES)
 def test_the_column_that_refers_to_other_records_holds_the_parents(tmp_path, table):
     assert sorted(read(tmp_path, table).edges_by_name()) == sorted(REFERENCES[table])

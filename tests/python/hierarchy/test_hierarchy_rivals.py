@@ -14,7 +14,7 @@ pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")
 
 @pytest.fixture
 def read(tmp_path):
-    def read(columns, **options):
+    def read(columns, /, **options):
         """`columns` maps each title to its cells."""
         rows = [columns, *zip(*columns.values(), strict=True)]
         (tmp_path / "t.csv").write_text("".join(",".join(map(str, row)) + "\n" for row in rows))
@@ -49,7 +49,7 @@ FLAGS = ["No", "Yes", "Yes"] * 8
 # Tables that titles alone read, and their edges.
 TITLED = {
     "levels": (
-        {"account": NAMES, "category": TOPS, "subcategory": GROUPS},
+        {"name": NAMES, "category": TOPS, "subcategory": GROUPS},
         path_edges(TOPS, GROUPS, NAMES),
     ),
     "levels with records": (
@@ -100,9 +100,10 @@ def test_paths_are_a_rival_too(read):
     assert edges(read(columns, **advice(warning)[1])) == path_edges(TOPS, GROUPS, NAMES)
 
 
-def test_another_flag_is_no_rival(read):
+@pytest.mark.parametrize("title", ["Reports to Board", "active"])
+def test_another_flag_is_neither_a_rival_nor_a_record(read, title):
     titled, wanted = TITLED["levels"]
-    columns = titled | {"Reports to Regulator": FLAGS, "Reports to Board": ["Yes"] * 5 + ["No"] * 19}
+    columns = titled | {"Reports to Regulator": FLAGS, title: ["Yes"] * 5 + ["No"] * 19}
     (warning,) = read(columns).report()["warnings"]
     assert edges(read(columns, **advice(warning)[1])) == wanted
 
@@ -131,7 +132,7 @@ def test_parents_may_have_their_records_beyond_the_first_thousand(read):
     assert read(columns).report()["warnings"] == []
 
 
-@pytest.mark.parametrize("order", itertools.permutations(range(3)), ids=str)
+@pytest.mark.parametrize("order", list(itertools.permutations(range(3))), ids=str)
 @pytest.mark.parametrize("leaves", [NAMES, [str(500 + i) for i in range(COUNT)]], ids=["a", "1"])
 def test_reverse_turns_levels_round_or_says_what_it_did(read, order, leaves):
     levels = [TOPS, GROUPS, leaves]
