@@ -85,7 +85,9 @@ def hierarchy_of(edges: Matrix, labels: list[str]) -> st.Hierarchy:
     rows = [*zip(children, map(str, parents), strict=True), *((root, "") for root in roots)]
     with tempfile.TemporaryDirectory() as folder:
         path = pathlib.Path(folder, "shown.json")
-        path.write_text(json.dumps([{"id": str(c), "parent": p, "name": labels[c]} for c, p in rows]))
+        path.write_text(
+            json.dumps([{"id": str(c), "parent": p, "name": labels[c]} for c, p in rows])
+        )
         return st.Hierarchy.read(path)
 
 
@@ -163,7 +165,9 @@ def main() -> None:
             for method, score in measure(edges, hierarchy.labels, seed):
                 results[method].append(score)
 
-        print(f"{path.name}: {len(hierarchy)} nodes, {len(choose_hidden(edges, 0)[0])} hidden edges")
+        print(
+            f"{path.name}: {len(hierarchy)} nodes, {len(choose_hidden(edges, 0)[0])} hidden edges"
+        )
         for method, scores in results.items():
             print(f"  {method:34}{np.mean(scores):.3f} ± {np.std(scores):.3f}", flush=True)
 

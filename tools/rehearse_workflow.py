@@ -38,7 +38,9 @@ ARTIFACTS = OUT / "artifacts"
 # programs of GitHub's image that the jobs use.
 DEBIANS = {"debian:12": "bookworm", "ubuntu-24.04": "trixie"}
 RUNNER_PACKAGES = "ca-certificates cmake g++ git jq make ninja-build pkg-config python3 sudo"
-RUNNER = "1001"  # the id of GitHub's user, who owns the workspace. In a container, steps run as root
+RUNNER = (
+    "1001"  # the id of GitHub's user, who owns the workspace. In a container, steps run as root
+)
 
 # The entries of the job `long` are the other long checks, so one shows that its steps work.
 DEFAULT_VALUES = {"long": "headers"}
@@ -76,7 +78,9 @@ def tag_context() -> Fields:
     """What GitHub knows after the push of a new tag, and the outputs of the jobs that have run."""
     version = re.findall(r"spiraltorch VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
     event = {"before": "0" * 40, "pull_request": {"base": {"sha": ""}}}
-    outputs = {path.parent.name: json.loads(path.read_text()) for path in OUT.glob("*/outputs.json")}
+    outputs = {
+        path.parent.name: json.loads(path.read_text()) for path in OUT.glob("*/outputs.json")
+    }
     return {
         "github": {"ref_type": "tag", "ref_name": f"v{version}", "event": event},
         "needs": {job: {"outputs": values} for job, values in outputs.items()},
@@ -103,7 +107,7 @@ def system_of(job: Fields, context: Fields) -> str:
 
 
 def is_github_only(step: Fields) -> bool:
-    """An action without a stand-in, or a step that would publish or change this machine's kernel."""
+    """An action without a stand-in, or a step that would publish or change the kernel."""
     if "uses" in step:
         return step["uses"].split("@")[0] not in STAND_INS
     return "github.token" in str(step.get("env")) or "/proc/sys/" in step["run"]
@@ -130,7 +134,8 @@ def image_of(system: str) -> Path:
     commands = ["apt-get clean", "rm -rf /var/lib/apt/lists/*"]
     if system.startswith("ubuntu"):
         commands[:0] = [
-            f"apt-get update -qq && apt-get install -y -qq --no-install-recommends {RUNNER_PACKAGES}",
+            "apt-get update -qq",
+            f"apt-get install -y -qq --no-install-recommends {RUNNER_PACKAGES}",
             f"useradd --create-home --uid {RUNNER} runner",
             "echo 'runner ALL=(ALL) NOPASSWD:ALL' >/etc/sudoers.d/runner",
         ]
@@ -153,7 +158,7 @@ class Job:
 
     def __init__(self, name: str, fields: Fields, context: Fields, limit: float | None) -> None:
         self.fields, self.limit = fields, limit
-        self.context = context | {"steps": {}}
+        self.context: Fields = context | {"steps": {}}
         self.folder = OUT / name
         self.workspace = self.folder / "workspace"
         self.log = self.folder / "log"
@@ -204,7 +209,11 @@ class Job:
         is_container = "container" in self.fields
         given = self.fields.get("env", {}) | step.get("env", {})
         environment = {
-            **{name: value for name, value in os.environ.items() if NETWORK_SETTINGS.fullmatch(name)},
+            **{
+                name: value
+                for name, value in os.environ.items()
+                if NETWORK_SETTINGS.fullmatch(name)
+            },
             "PATH": self.path,
             "HOME": "/root" if is_container else "/home/runner",
             "CI": "true",
@@ -215,7 +224,11 @@ class Job:
         shell = ["sh", "-e"] if is_container else ["bash", "-e"]
         if step.get("shell", self.fields.get("defaults", {}).get("run", {}).get("shell")):
             shell = ["bash", "-eo", "pipefail"]
-        user = [] if is_container else ["setpriv", "--reuid", RUNNER, "--regid", RUNNER, "--init-groups"]
+        user = (
+            []
+            if is_container
+            else ["setpriv", "--reuid", RUNNER, "--regid", RUNNER, "--init-groups"]
+        )
         variables = [f"{name}={value}" for name, value in environment.items()]
         script = expand(step["run"], self.context)
         return [*user, "env", "-i", "-C", str(self.workspace), *variables, *shell, "-c", script]
@@ -296,7 +309,9 @@ def download_artifact(job: Job, inputs: Fields) -> None:
     wanted = inputs.get("name") or inputs["pattern"]
     for pattern in wanted.strip("{}").split(","):
         if not (artifacts := list(ARTIFACTS.glob(pattern))):
-            raise FileNotFoundError(f"no artifact {pattern}: rehearse the job that uploads it first")
+            raise FileNotFoundError(
+                f"no artifact {pattern}: rehearse the job that uploads it first"
+            )
         for artifact in artifacts:
             shutil.copytree(artifact, job.workspace / inputs["path"], dirs_exist_ok=True)
 

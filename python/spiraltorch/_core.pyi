@@ -6967,15 +6967,17 @@ class Hierarchy:
 
     @property
     def nodes(self) -> list[str]:
-        """Names by id."""
+        """Names by id. Each access builds a new list, so store it before a loop."""
 
     @property
     def edges(self) -> list[tuple[int, int, float]]:
-        """(child id, parent id, weight) triples."""
+        """(child id, parent id, weight) triples, in a new list at each access."""
 
     @property
     def labels(self) -> list[str]:
-        """By id, the label beside a name, else the name."""
+        """
+        By id, the label beside a name, else the name, in a new list at each access.
+        """
 
     def __contains__(self, name: object | None) -> bool: ...
 

@@ -4,7 +4,7 @@ import numpy as np
 
 
 def transport_cost(a, b, points, cost=None):
-    """The optimal transport cost, by linear programming. `cost` is the squared distance by default."""
+    """The optimal transport cost, by linear programming. The default is the squared distance."""
     from scipy.optimize import linprog
     from scipy.spatial.distance import cdist
 

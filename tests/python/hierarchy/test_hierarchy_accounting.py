@@ -165,7 +165,9 @@ def test_the_counts_of_several_files_are_added(tmp_path):
 def bill(titles, rows=24, nothing="", is_other=lambda i: i % 4 == 3):
     """A bill of materials whose rows have their child in one of two columns, and its edges."""
     edges = [(f"X{i}", f"P{i % 6}") for i in range(rows)]
-    cells = [(p, *((nothing, c) if is_other(i) else (c, nothing))) for i, (c, p) in enumerate(edges)]
+    cells = [
+        (p, *((nothing, c) if is_other(i) else (c, nothing))) for i, (c, p) in enumerate(edges)
+    ]
     return [dict(zip(titles.split(), row, strict=True)) for row in cells], set(edges)
 
 

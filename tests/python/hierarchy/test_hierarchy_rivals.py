@@ -28,7 +28,8 @@ def edges(hierarchy):
 
 
 def path_edges(*levels):
-    return {edge for above, below in itertools.pairwise(levels) for edge in zip(below, above)}
+    pairs = itertools.pairwise(levels)
+    return {edge for above, below in pairs for edge in zip(below, above, strict=True)}
 
 
 def advice(warning):

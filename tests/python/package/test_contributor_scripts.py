@@ -17,7 +17,9 @@ FIXTURES = {"chromium": "browser", "mesa-vulkan-drivers": "wgpu"}
 
 
 def dev_build(command):
-    return subprocess.check_output(["bash", "-c", f". tools/dev_build.sh; {command}"], cwd=ROOT, text=True).split()
+    return subprocess.check_output(
+        ["bash", "-c", f". tools/dev_build.sh; {command}"], cwd=ROOT, text=True
+    ).split()
 
 
 @pytest.fixture(scope="module")
@@ -36,7 +38,9 @@ def test_an_area_installs_what_its_tests_use(packages, area):
         if package in FIXTURES:
             return re.search(rf"def test_\w+\([^)]*\b{FIXTURES[package]}\b", sources)
         module = MODULES.get(package, package.replace("-", "_"))
-        return re.search(rf'(^ *import |^ *from |importorskip\(")({module})\b', sources, re.MULTILINE)
+        return re.search(
+            rf'(^ *import |^ *from |importorskip\(")({module})\b', sources, re.MULTILINE
+        )
 
     sources = sources_of(area)
     assert set(filter(is_used, packages)) <= set(AREAS["needs_of"](area)) <= set(packages)
@@ -62,9 +66,13 @@ def test_the_rehearsal_can_evaluate_each_step_that_it_runs():
     for name, job, context in entries():
         for step in job["steps"]:
             if REHEARSAL["is_github_only"](step):
-                left_to_github.add((name, (step.get("uses") or step["run"]).split()[0].split("@")[0]))
+                left_to_github.add(
+                    (name, (step.get("uses") or step["run"]).split()[0].split("@")[0])
+                )
                 continue
-            assert isinstance(REHEARSAL["evaluate"](step.get("if", "github.ref_type == 'tag'"), context), bool)
+            assert isinstance(
+                REHEARSAL["evaluate"](step.get("if", "github.ref_type == 'tag'"), context), bool
+            )
             for text in (job.get("env", {}) | step.get("env", {}) | step.get("with", {})).values():
                 assert "${{" not in REHEARSAL["expand"](text, context)
 

@@ -178,7 +178,9 @@ def test_a_far_cell_does_not_blur_the_others(far_mass, seed):
     ends = [Tensor.from_array(x.astype("f4")) for x in (a, b)]
     session = st.SpiralSession(device="cpu")
     road = session.barycenter(ends, [0, 1], mode="transport", positions=places)
-    assert road.intermediates()[0].kl_energy == pytest.approx(transport_cost(a, b, places), rel=0.02)
+    assert road.intermediates()[0].kl_energy == pytest.approx(
+        transport_cost(a, b, places), rel=0.02
+    )
     middle = session.barycenter(ends, mode="transport", positions=places)
     density = np.asarray(middle.density)[0].astype("f8")
     exact = sum(transport_cost(density / density.sum(), end, places) for end in (a, b))

@@ -38,7 +38,9 @@ def objective(result, densities, places, weights=None):
     found = shares(result["density"])
     found[found < 1e-9] = 0
     weights = weights or [1] * len(densities)
-    return np.dot(weights, [transport_cost(shares(d), found / found.sum(), places) for d in densities])
+    return np.dot(
+        weights, [transport_cost(shares(d), found / found.sum(), places) for d in densities]
+    )
 
 
 @pytest.mark.parametrize("seed", range(3))
