@@ -34,9 +34,9 @@ ROOT = Path(__file__).resolve().parent.parent
 OUT = ROOT / "build" / "workflow"
 ARTIFACTS = OUT / "artifacts"
 
-# The Debian of each system. Ubuntu 24.04 derives from Debian 13, which stands in for it with those
-# programs of GitHub's image that the jobs use.
-DEBIANS = {"debian:12": "bookworm", "ubuntu-24.04": "trixie"}
+# The release of Debian for each system. Ubuntu 24.04 derives from Debian 13, which stands in for
+# it, with those programs of GitHub's image that the jobs use.
+RELEASES = {"debian:12": "bookworm", "ubuntu-24.04": "trixie"}
 RUNNER_PACKAGES = "ca-certificates cmake g++ git jq make ninja-build pkg-config python3 sudo"
 RUNNER = (
     "1001"  # the id of GitHub's user, who owns the workspace. In a container, steps run as root
@@ -126,7 +126,7 @@ def in_root(folder: Path, debian: str, *command: str) -> list[str]:
 def image_of(system: str) -> Path:
     """A root that is made once and only copied. Like the real images, it has no package lists."""
     folder = OUT / "images" / system.replace(":", "-")
-    debian = DEBIANS[system]
+    debian = RELEASES[system]
     if (folder / "ready").exists():
         return folder / debian
 
@@ -163,7 +163,7 @@ class Job:
         self.workspace = self.folder / "workspace"
         self.log = self.folder / "log"
         self.system = system_of(fields, context)
-        self.root = self.folder / DEBIANS[self.system]
+        self.root = self.folder / RELEASES[self.system]
         self.path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
         self.was_stopped = False
 
@@ -328,7 +328,7 @@ STAND_INS: dict[str, Callable[[Job, Fields], None]] = {
 
 def rehearse(name: str, fields: Fields, context: Fields, limit: float | None) -> list[str]:
     """Prints each step of one entry, and returns the lines of its summary."""
-    if (system := system_of(fields, context)) not in DEBIANS:
+    if (system := system_of(fields, context)) not in RELEASES:
         return [f"{GITHUB_ONLY:12}{name}: it runs on {system}"]
 
     began = time.monotonic()
