@@ -6,6 +6,7 @@
 
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/readers.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -74,15 +75,21 @@ std::string describe_reversal(const Evidence& e, const TableLayout& plain,
                               const TableLayout& reversed) {
   const bool keeps_direction = has_parents_first(plain) && has_parents_first(reversed) &&
                                std::ranges::any_of(e.words, &ColumnTitle::known);
-  if (!keeps_direction && !are_reordered(plain, reversed)) return {};
+  if (plain.given || (!keeps_direction && !are_reordered(plain, reversed))) return {};
   if (have_same_roles(plain, reversed)) {
     return "reverse has no effect, because the parents come first already. To turn the edges "
            "round, pass " +
            options_to_turn(plain);
   }
-  return text("reverse does not turn the edges round, but reads the columns in their order (",
-              reversed.text(), "). Leave it out for the usual reading (", plain.text(),
-              "). To turn that round, pass ", options_to_turn(plain));
+
+  // No option turns levels that do not nest.
+  TableLayout turned = plain;
+  turned.is_turned = true;
+  const ReadOptions options = repeating_options(e, turned);
+  return text(
+      "reverse does not turn the edges round, but reads the columns in their order (",
+      reversed.text(), "). Leave it out for the usual reading (", plain.text(), ")",
+      options.columns.empty() ? "" : ". To turn that round, pass " + python_arguments(options));
 }
 
 }  // namespace

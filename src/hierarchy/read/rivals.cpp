@@ -41,8 +41,10 @@ bool parents_have_records(const Evidence& e, const TableLayout& layout,
   return with_record >= without_record;
 }
 
-// Whether titles support a layout. Yes and No are no parents, whatever their title.
+// Whether titles support a layout. Yes and No are no parents, whatever their title, and codes under
+// a title such as "source" are one end of an edge.
 bool is_titled(const Evidence& e, const TableLayout& layout) {
+  if (layout.kind == TableLayout::Kind::codes) return e.words[layout.child].role != Role::child;
   if (layout.kind != TableLayout::Kind::pairs) {
     const auto names_groups = [&](const auto& level) { return e.words[level.id].is_thing; };
     return !layout.by_values || std::ranges::any_of(layout.levels, names_groups);
@@ -112,12 +114,13 @@ bool warn_of_rival(const Evidence& e, const TableLayout& layout, HierarchyBuilde
   const std::string rival = find_rival_options(e, layout, result);
   if (rival.empty()) return false;
 
+  // A reading with rows that lack their child may have no options that repeat it.
   const ReadOptions& own = result.report().options;
-  result.add_warning(
-      "the parents were taken from ", e.describe(parent), " by ",
-      has_title ? "its title" : "its values",
-      " alone, and the titles of other columns give another hierarchy. To keep this one, pass ",
-      python_arguments(own.layout ? own : spell_out(e, layout)), ". For the other, pass ", rival);
+  const std::string keep = own.layout ? ". To keep this one, pass " + python_arguments(own) : "";
+  result.add_warning("the parents were taken from ", e.describe(parent), " by ",
+                     has_title ? "its title" : "its values",
+                     " alone, and the titles of other columns give another hierarchy", keep,
+                     ". For the other, pass ", rival);
   return true;
 }
 

@@ -290,6 +290,7 @@ ReadOptions repeating_options(const Evidence& e, const TableLayout& layout) {
   ReadOptions named = e.options;  // for roles that no option names, such as a second parent
   if (layout.kind == Kind::pairs && named.columns.empty()) named.layout = "edges";
   for (const ReadOptions& options : {spell_out(e, layout), named}) {
+    if (layout.is_turned && options.columns.empty()) continue;  // it would be detected again
     try {
       if (detect_header(e.sample, options).skip != layout.skip) continue;
       const TableLayout again =

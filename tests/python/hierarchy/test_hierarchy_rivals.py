@@ -116,8 +116,15 @@ def test_another_flag_is_neither_a_rival_nor_a_record(read, title):
         {"name": NAMES, "parent": GROUPS, "price": range(100, 100 + COUNT)},
         {"id": IDS, "parent_id": [f"G{i % 4}" for i in range(COUNT)], "parent_name": GROUPS},
         {"name": NAMES, "parent": GROUPS, "category": GROUPS},
+        {"source": ["a", "a-1", "a-2", "a-1-1", "a-1-2", "b", "b-1"], "target": GROUPS[:7]},
     ],
-    ids=["title and values agree", "no rival", "the parents' labels", "the same hierarchy"],
+    ids=[
+        "title and values agree",
+        "no rival",
+        "the parents' labels",
+        "the same hierarchy",
+        "codes",
+    ],
 )
 def test_a_parent_column_without_doubt_is_quiet(read, columns):
     assert read(columns).report()["warnings"] == []
@@ -149,6 +156,20 @@ def test_reverse_turns_levels_round_or_says_what_it_did(read, order, leaves):
         assert ("no effect" in warning) == (edges(hierarchy) == plain)
         assert "no effect" in warning or hierarchy.report()["read_as"] in warning
         assert edges(read(columns, **advice(warning)[0])) == turned
+
+
+def test_the_advice_to_turn_levels_keeps_their_labels(read):
+    columns, plain = TITLED["levels with records"]
+    (warning, *_) = read(columns, reverse=True).report()["warnings"]
+    assert edges(read(columns, **advice(warning)[0])) == {edge[::-1] for edge in plain}
+
+
+@pytest.mark.parametrize("options", [{}, {"layout": "levels"}])
+def test_levels_that_do_not_nest_get_no_advice_to_turn_them(read, options):
+    columns = {"level3": ["Small", "Large", "Other"] * 8, "level1": TOPS, "level2": GROUPS}
+    (warning, *_) = read(columns, reverse=True, **options).report()["warnings"]
+    assert "'level3', 'level1', 'level2'" in warning
+    assert advice(warning) == []
 
 
 @pytest.mark.parametrize("repeats", [1, 3])
