@@ -38,7 +38,7 @@ MOST_HIDDEN = 500
 
 def read(path: pathlib.Path) -> st.Hierarchy:
     if path.suffix == ".sqlite":
-        processes: st.Hierarchy = gene_ontology.load(path)
+        processes: st.Hierarchy = gene_ontology.load(path)  # type: ignore[no-untyped-call]
         return processes
     if "-ontology-" not in path.name:
         return st.Hierarchy.read(path)

@@ -24,7 +24,8 @@ ALWAYS = "doctest-dev pytest pytest-xdist numpy"
 VULKAN = "mesa-vulkan-drivers libvulkan1"  # a software adapter for WebGPU
 BROWSER = "chromium chromium-driver"
 MPI = "libopenmpi-dev openmpi-bin pkg-config"
-TABLES = "pandas polars pyarrow openpyxl pyyaml"
+PANDAS = "pandas pyarrow"  # its frames are passed as Arrow streams
+TABLES = f"{PANDAS} polars openpyxl pyyaml"
 ENCODER = "huggingface_hub tokenizers safetensors"
 
 AREAS = {
@@ -55,22 +56,22 @@ AREAS = {
     "embed": Area(
         "embed",
         modules="embed embed_queries embed_training",
-        needs=f"{VULKAN} networkx nodejs pandas safetensors scikit-learn wordnet-base",
+        needs=f"{VULKAN} {PANDAS} networkx nodejs safetensors scikit-learn wordnet-base",
     ),
     "search": Area("search"),
-    "view": Area("view", modules="view", needs=f"{BROWSER} pandas"),
-    "semantic": Area("semantic", needs=f"{ENCODER} {VULKAN} pandas pyyaml scikit-learn"),
+    "view": Area("view", modules="view", needs=f"{BROWSER} {PANDAS}"),
+    "semantic": Area("semantic", needs=f"{ENCODER} {VULKAN} {PANDAS} pyyaml scikit-learn"),
     "classify": Area("classify", needs=f"{ENCODER} {TABLES} scikit-learn"),
     "serve": Area(
         "serve",
         others="src/command",
-        needs=f"{BROWSER} jsonschema networkx pandas prometheus-client reconciler schemathesis",
+        needs=f"{BROWSER} {PANDAS} jsonschema networkx prometheus-client reconciler schemathesis",
     ),
     "command": Area("command", modules="cli", needs=f"{VULKAN} pyarrow"),
-    "dist": Area("dist", needs=MPI),
+    "dist": Area("dist", needs=f"{MPI} pyarrow"),
     "gpu": Area("gpu rtc wgpu", modules="wgpu wgpu_errors", needs=VULKAN),
     "bridges": Area("", needs=f"{VULKAN} {TABLES} hiclass safetensors scikit-learn"),
-    "random": Area("", others="tests/fuzz", needs="pyarrow"),
+    "random": Area("", others="tests/fuzz", needs=f"{TABLES} networkx"),
     "docs": Area(
         "",
         modules="examples snippets",

@@ -29,6 +29,7 @@ def packages():
 
 def sources_of(area):
     paths = [ROOT / name for name in AREAS["files_of"](area)]
+    paths += [ROOT / "tests" / "ranks"] if area == "dist" else []
     return "".join(f.read_text() for p in paths for f in (p.glob("*.py") if p.is_dir() else [p]))
 
 
