@@ -12,10 +12,7 @@ import os
 import pathlib
 import resource
 import sys
-import time
 import warnings
-from collections.abc import Callable
-from typing import Any
 
 os.environ.update(SPIRALTORCH_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1", OMP_NUM_THREADS="1")
 
@@ -23,15 +20,11 @@ import numpy as np
 import ot  # type: ignore[import-not-found]
 from scipy.linalg import sqrtm  # type: ignore[import-untyped]
 from sklearn.datasets import load_digits, load_sample_images  # type: ignore[import-untyped]
+from timing import timed
 
 import spiraltorch as st
 
 Array = np.typing.NDArray[np.float64]
-
-
-def timed(call: Callable[..., Any], *arguments: Any) -> tuple[Any, float]:
-    start = time.process_time()
-    return call(*arguments), time.process_time() - start
 
 
 def ours(densities: Array, positions: Array | None = None) -> Array:
@@ -71,8 +64,8 @@ def compare_images() -> None:
         for side in (64, 128, 256):
             images = make(side)
             images /= images.sum((1, 2), keepdims=True)
-            mine, seconds = timed(ours, images[:3])
-            theirs, peer = timed(ot.bregman.convolutional_barycenter2d_debiased, images[:3], 0.004)
+            seconds, mine = timed(ours, images[:3])
+            peer, theirs = timed(ot.bregman.convolutional_barycenter2d_debiased, images[:3], 0.004)
             errors = [np.abs(found - images[3]).sum() for found in (mine, theirs)]
             print(
                 f"| {make.__name__}, {side}² | {errors[0]:.3f} | {seconds:.3f} | {errors[1]:.3f} "
@@ -104,12 +97,12 @@ def compare_centred() -> None:
     cases = {"ten digits": digits(), "shapes, 64²": shapes(64), "shapes, 128²": shapes(128)}
     for name, images in cases.items():
         images /= images.sum((1, 2), keepdims=True)
-        _, seconds = timed(ours, images)
-        _, peer = timed(ot.bregman.convolutional_barycenter2d_debiased, images, 0.004)
+        seconds, _ = timed(ours, images)
+        peer, _ = timed(ot.bregman.convolutional_barycenter2d_debiased, images, 0.004)
         result = st.z_space_barycenter(list(images), mode="transport", progress=False)
         trace = st.SpiralSession(device="cpu").trace(images[0])
-        _, gradient = timed(lambda t, b: t.with_barycenter(b).objective_gradient(), trace, result)
-        _, energy = timed(result.get, "kl_energy")
+        gradient, _ = timed(lambda t, b: t.with_barycenter(b).objective_gradient(), trace, result)
+        energy, _ = timed(result.get, "kl_energy")
         print(
             f"| {name} | {seconds:.3f} | {peer:.2f} | {peer / seconds:.1f} | {energy:.2f} "
             f"| {gradient:.4f} |"
@@ -131,7 +124,7 @@ def time_hard_cases() -> None:
         "two 128² images of white noise": (random.random((2, 128, 128)), None),
     }
     for name, arguments in cases.items():
-        print(f"{name}: {timed(ours, *arguments)[1]:.2f} s", flush=True)
+        print(f"{name}: {timed(ours, *arguments)[0]:.2f} s", flush=True)
 
 
 def histograms(bins: int) -> tuple[Array, Array]:
@@ -152,15 +145,15 @@ def excess(density: Array, ends: Array, costs: Array) -> float:
 
 
 def compare_colours() -> None:
-    _, seconds = timed(ours, *histograms(32))
+    seconds, _ = timed(ours, *histograms(32))
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
     print(f"32³ colours: {seconds:.1f} s; the whole process peaked at {peak:.0f} MB")
     print("| two histograms | above the optimum | seconds | POT's | POT's seconds | × |")
     for bins in (8, 12):
         ends, colours = histograms(bins)
         costs = ot.dist(colours)
-        mine, seconds = timed(ours, ends, colours)
-        theirs, peer = timed(ot.bregman.barycenter, ends.T, costs, 0.002)
+        seconds, mine = timed(ours, ends, colours)
+        peer, theirs = timed(ot.bregman.barycenter, ends.T, costs, 0.002)
         print(
             f"| {bins}³ colours | {excess(mine, ends, costs):.3f}% | {seconds:.3f} "
             f"| {excess(theirs, ends, costs):.3f}% | {peer:.2f} | {peer / seconds:.0f} |",

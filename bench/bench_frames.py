@@ -22,6 +22,7 @@ from typing import Any
 
 import numpy as np
 import pandas as pd
+from timing import timed
 
 from spiraltorch import Hierarchy, PathClassifier
 
@@ -33,12 +34,6 @@ WITH RECURSIVE closure(ancestor, descendant, distance) AS (
   SELECT parent, descendant, distance + 1 FROM closure JOIN edges ON id = ancestor
   WHERE parent IS NOT NULL)
 SELECT * FROM closure"""
-
-
-def timed(call: Callable[[], Any], clock: Callable[[], float]) -> tuple[float, Any]:
-    start = clock()
-    result = call()
-    return clock() - start, result
 
 
 def random_edges(nodes: int) -> pd.DataFrame:
@@ -95,11 +90,11 @@ def added_memory(call: Callable[[], Any]) -> float:
 
 
 def compare(name: str, own: Callable[[], Any], peers: dict[str, Callable[[], Any]]) -> None:
-    seconds, table = timed(own, time.process_time)
+    seconds, table = timed(own)
     print(f"{name}: {len(table):,} rows in {seconds:.2f} s")
     expected = pd.util.hash_pandas_object(table, index=False).sum()
     for peer, call in peers.items():
-        other, result = timed(call, time.process_time)
+        other, result = timed(call)
         result = result[table.columns].astype(table.dtypes)
         assert pd.util.hash_pandas_object(result, index=False).sum() == expected
         print(f"  {peer}: {other:.2f} s, {other / seconds:.1f} times as long")
@@ -128,7 +123,7 @@ def tables(nodes: int, folder: pathlib.Path) -> None:
     compare(
         "closure", lambda: h.to_pandas("closure"), {"DuckDB": lambda: database.sql(CLOSURE).df()}
     )
-    alone, _ = timed(lambda: database.sql(f"CREATE TABLE c AS {CLOSURE}"), time.process_time)
+    alone, _ = timed(lambda: database.sql(f"CREATE TABLE c AS {CLOSURE}"))
     print(f"  DuckDB into a table of its own: {alone:.2f} s")
 
 
@@ -163,7 +158,7 @@ def on_spark(model: PathClassifier, source: str, out: str) -> float:
             batches, "id long, path string, confidence double"
         )
         rows.write.parquet(out)  # starts the workers
-        return timed(lambda: rows.write.parquet(out, mode="overwrite"), time.perf_counter)[0]
+        return timed(lambda: rows.write.parquet(out, mode="overwrite"), clock=time.perf_counter)[0]
 
 
 def on_dask(model: PathClassifier, source: str, out: str) -> float:
@@ -175,7 +170,7 @@ def on_dask(model: PathClassifier, source: str, out: str) -> float:
         meta = {"id": "int64", "path": "str", "confidence": "float64"}
         rows = dd.read_parquet(source).map_partitions(classify, shared, meta=meta)
         rows.to_parquet(out, write_index=False)
-        return timed(lambda: rows.to_parquet(out, write_index=False), time.perf_counter)[0]
+        return timed(lambda: rows.to_parquet(out, write_index=False), clock=time.perf_counter)[0]
 
 
 def clusters(rows: int, folder: pathlib.Path) -> None:
@@ -183,7 +178,7 @@ def clusters(rows: int, folder: pathlib.Path) -> None:
     (source := folder / "products").mkdir()
     for i, positions in enumerate(np.array_split(range(rows), 8)):
         table.iloc[positions].to_parquet(source / f"{i}.parquet", index=False)
-    seconds, expected = timed(lambda: classify(table, model), time.perf_counter)
+    seconds, expected = timed(lambda: classify(table, model), clock=time.perf_counter)
     print(f"model: {len(pickle.dumps(model)) / 1e6:.0f} MB")
     print(f"one thread, in memory: {rows / seconds:,.0f} rows/s")
     for run in (on_dask, on_spark):

@@ -12,23 +12,16 @@ import argparse
 import gc
 import pathlib
 import tempfile
-import time
-from collections.abc import Callable
 from typing import Any
 
 import networkx as nx
 import numpy as np
 import rustworkx as rx
+from timing import timed
 
 from spiraltorch.hierarchy import Hierarchy
 
 PAIRS, PEER_PAIRS = 500_000, 2000
-
-
-def timed(call: Callable[[], Any]) -> tuple[float, Any]:
-    start = time.process_time()
-    result = call()
-    return time.process_time() - start, result
 
 
 def pairwise(h: Hierarchy) -> None:

@@ -15,9 +15,7 @@ import json
 import random
 import resource
 import tempfile
-import time
 from collections import defaultdict
-from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -25,6 +23,7 @@ from typing import Any
 import numpy as np
 from sklearn.feature_extraction.text import TfidfVectorizer
 from sklearn.preprocessing import normalize
+from timing import least_times, mean_time, timed
 
 import spiraltorch as st
 from spiraltorch.semantic import SemanticIndex, SentenceEncoder
@@ -162,12 +161,6 @@ def audit(folder: Path, encoder: SentenceEncoder) -> None:
         report(f"audit google, recall of {'near' if near else 'far'} moves in the top 2%", cells)
 
 
-def cpu_seconds(work: Callable[[], object]) -> float:
-    start = time.process_time()
-    work()
-    return time.process_time() - start
-
-
 def speed(folder: Path, encoder: SentenceEncoder) -> None:
     """One thread each. ONNX Runtime gets batches of 64 texts of one length, so without padding."""
     import onnxruntime
@@ -201,7 +194,7 @@ def speed(folder: Path, encoder: SentenceEncoder) -> None:
     st.set_num_threads(1)
     for kind, batch_size, some in (("single", 1, names[::10]), ("batched", 64, names)):
         runs = [partial(run, some, batch_size) for run in (with_onnx, with_ours)]
-        onnx, ours = len(some) / np.min([list(map(cpu_seconds, runs)) for _ in range(3)], axis=0)
+        onnx, ours = (len(some) / seconds for seconds in least_times(runs, 3))
         cells = {
             "ONNX Runtime": f"{onnx:.0f}",
             "ours": f"{ours:.0f}",
@@ -228,15 +221,14 @@ def scale(folder: Path, encoder: SentenceEncoder) -> None:
             for row in rows
         ]
     )
-    start = time.process_time()
-    index = SemanticIndex(large, encoder)
-    seconds = {"encode": time.process_time() - start}
+    encoding, index = timed(SemanticIndex, large, encoder)
+    seconds = {"encode": encoding}
     queries = [row["name"] for row in rows[:1000]]
-    seconds["search 1,000"] = cpu_seconds(lambda: index.search(queries))
-    seconds["first suggestion"] = cpu_seconds(lambda: index.suggest_parents(queries[0]))
-    seconds["suggest 1,000"] = cpu_seconds(lambda: index.suggest_parents(queries))
-    seconds["match"] = cpu_seconds(lambda: index.match(index))
-    seconds["audit"] = cpu_seconds(index.audit)
+    seconds["search 1,000"] = mean_time(lambda: index.search(queries))
+    seconds["first suggestion"] = mean_time(lambda: index.suggest_parents(queries[0]))
+    seconds["suggest 1,000"] = mean_time(lambda: index.suggest_parents(queries))
+    seconds["match"] = mean_time(lambda: index.match(index))
+    seconds["audit"] = mean_time(index.audit)
     cells = {key: f"{value:.1f}" for key, value in seconds.items()}
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
     report(f"{len(large)} nodes, CPU seconds", cells | {"peak MiB": f"{peak:.0f}"})
