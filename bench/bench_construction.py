@@ -15,9 +15,11 @@ import random
 import resource
 import time
 import warnings
+from functools import partial
 
 import bench_extend
 import numpy as np
+from timing import least_times
 
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 from spiraltorch.search import Index
@@ -81,13 +83,12 @@ def search(source: str, dim: int) -> None:
     hierarchy = load(source)
     names = random.Random(0).choices(hierarchy.nodes, k=20_000)
     indexes = {method: Index(hierarchy.embed(dim, method=method)) for method in ("auto", "train")}
-    times: dict[str, list[float]] = {method: [] for method in indexes}
-    for _ in range(7):
-        for method, index in indexes.items():
-            began = time.process_time()
-            index.nearest(names, 10)
-            times[method].append((time.process_time() - began) / len(names) * 1e6)
-    print(f"{source}:", ", ".join(f"{method} {min(t):.1f} CPU µs" for method, t in times.items()))
+    times = least_times([partial(index.nearest, names, 10) for index in indexes.values()], 7)
+    cells = (
+        f"{method} {seconds / len(names) * 1e6:.1f} CPU µs"
+        for method, seconds in zip(indexes, times, strict=True)
+    )
+    print(f"{source}:", ", ".join(cells))
 
 
 def links(source: str, dim: int) -> None:

@@ -9,15 +9,15 @@ from __future__ import annotations
 
 import importlib
 import importlib.util
-import itertools
 import multiprocessing
 import tempfile
-import time
 from collections.abc import Callable, Iterable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import numpy as np
+from timing import least_times
 
 from spiraltorch import dataset
 
@@ -63,6 +63,11 @@ CASES: dict[str, Callable[[Path], Iterable[Any]]] = {
 }
 
 
+def epoch(name: str, folder: Path) -> None:
+    for _ in CASES[name](folder):
+        pass
+
+
 def peak_megabytes() -> float:
     lines = Path("/proc/self/status").read_text(encoding="utf-8").splitlines()
     return next(int(line.split()[1]) for line in lines if line.startswith("VmHWM")) / 1000
@@ -73,8 +78,7 @@ def added_memory(name: str, folder: Path) -> float:
     if name.startswith("Parquet"):
         importlib.import_module("pyarrow.dataset")
     before = peak_megabytes()
-    for _ in CASES[name](folder):
-        pass
+    epoch(name, folder)
     return peak_megabytes() - before
 
 
@@ -83,19 +87,14 @@ def main() -> None:
         folder = Path(temporary)
         write(folder)
         names = [name for name in CASES if "Parquet" not in name or (folder / "parquet").exists()]
-        best = dict.fromkeys(names, float("inf"))
-        for _, name in itertools.product(range(ROUNDS), names):
-            start = time.process_time()
-            for _batch in CASES[name](folder):
-                pass
-            best[name] = min(best[name], (time.process_time() - start) / ROWS)
+        times = least_times([partial(epoch, name, folder) for name in names], ROUNDS)
 
-        for name in names:
+        for name, seconds in zip(names, times, strict=True):
             with multiprocessing.get_context("spawn").Pool(1) as pool:
                 memory = pool.apply(added_memory, (name, folder))
             print(
-                f"{name:32} {1e-6 / best[name]:6.2f} million rows a second, "
-                f"{best[name] / best[names[0]]:5.1f} times the first, {memory:4.0f} MB",
+                f"{name:32} {1e-6 * ROWS / seconds:6.2f} million rows a second, "
+                f"{seconds / times[0]:5.1f} times the first, {memory:4.0f} MB",
                 flush=True,
             )
 

@@ -12,6 +12,9 @@ import os
 import pathlib
 import statistics
 import time
+from functools import partial
+
+from timing import interleaved_times
 
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 
@@ -22,11 +25,8 @@ def compare(path: str, modes: list[str], counts: list[int], runs: int) -> None:
         (mode, threads): HierarchyEmbedding(objective="focused", mode=mode, threads=threads)
         for mode, threads in itertools.product(modes, counts)
     }
-    times: dict[tuple[str, int], list[float]] = {case: [] for case in cases}
-    for _, (case, embedding) in itertools.product(range(runs), cases.items()):
-        began = time.perf_counter()
-        embedding.fit(hierarchy)
-        times[case].append(time.perf_counter() - began)
+    fits = [partial(embedding.fit, hierarchy) for embedding in cases.values()]
+    times = dict(zip(cases, interleaved_times(fits, runs, clock=time.perf_counter), strict=True))
     for (mode, threads), embedding in cases.items():
         own = times[mode, threads]
         median = statistics.median(own)

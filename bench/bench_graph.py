@@ -29,6 +29,7 @@ import numpy as np
 import scipy.sparse
 from graph_sets import Graph
 from plain_baselines import link_baselines, mean_scores
+from timing import median_times
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -134,13 +135,7 @@ class Training:
 
 def milliseconds(steps: Sequence[Callable[[], object]], rounds: int, device: str) -> list[float]:
     clock = time.process_time if device == "cpu" else time.perf_counter
-    times = np.zeros((rounds + 3, len(steps)))
-    for row in times:
-        for i, step in enumerate(steps):
-            start = clock()
-            step()
-            row[i] = clock() - start
-    return list(1e3 * np.median(times[3:], axis=0))
+    return [1e3 * seconds for seconds in median_times(steps, rounds, warm_up=3, clock=clock)]
 
 
 def compare_epochs(graphs: dict[str, Graph], device: str, torch_device: str) -> None:

@@ -7,23 +7,22 @@ Times are process time, the best of rounds that take turns.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 import jax
 import numpy as np
+from timing import least_times
 
 from spiraltorch.jax import PoincareBall
 
 
 def compare(name: str, mapped: Callable[..., Any], batched: Callable[..., Any], *data: Any) -> None:
-    functions, best = (jax.jit(mapped), jax.jit(batched)), [float("inf")] * 2
-    for _ in range(30):
-        for i, function in enumerate(functions):
-            start = time.process_time()
-            function(*data).block_until_ready()
-            best[i] = min(best[i], time.process_time() - start)
+    def run(function: Callable[..., Any]) -> None:
+        function(*data).block_until_ready()
+
+    best = least_times([partial(run, jax.jit(function)) for function in (mapped, batched)], 30)
     print(f"{name:32} {1e3 * best[0]:8.3f} ms, {best[0] / best[1]:5.2f} times the batch's time")
 
 

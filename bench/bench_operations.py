@@ -16,6 +16,7 @@ from typing import Any
 import geoopt
 import numpy as np
 import torch
+from timing import least_times
 from torch.nn import functional
 
 import spiraltorch as st
@@ -146,13 +147,6 @@ def steps(name: str, shape: tuple[int, int]) -> list[Run]:
     ]
 
 
-def seconds(run: Run, repeats: int, clock: Callable[[], float]) -> float:
-    start = clock()
-    for _ in range(repeats):
-        run()
-    return (clock() - start) / repeats
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("names", nargs="*", default=[*OPERATIONS, *OPTIMISERS])
@@ -174,8 +168,7 @@ def main() -> None:
             else:
                 runs = list(map(both_passes, OPERATIONS[name], operands[shape]))
             repeats = 20 if shape[0] < 1000 else 1
-            times = [[seconds(run, repeats, clock) for run in runs] for _ in range(options.rounds)]
-            ours, theirs = np.min(times, axis=0)
+            ours, theirs = least_times(runs, options.rounds, repeats=repeats, clock=clock)
             ratios.append(theirs / ours)
             cells.append(f"{ours * 1e6:8.0f} {ratios[-1]:6.2f}{' <' if ratios[-1] < 0.9 else '  '}")
         print(f"{name:14}", *cells, flush=True)

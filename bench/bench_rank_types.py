@@ -9,27 +9,17 @@ random ones, each repeated so that it stays in the cache.
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable
 from functools import partial
 from typing import Any
 
 import torch
+from timing import least_times
 
 import spiraltorch as st
 from spiraltorch.torch import topk
 
 SHAPES = [(32, 50_257, 50), (1, 50_257, 50), (4096, 256, 8), (16, 1_000_000, 2048)]
-
-
-def best_times(*calls: Callable[[], object], rounds: int = 9) -> list[float]:
-    best = [float("inf")] * len(calls)
-    for _ in range(rounds):
-        for i, call in enumerate(calls):
-            start = time.process_time()
-            call()
-            best[i] = min(best[i], time.process_time() - start)
-    return best
+ROUNDS = 9
 
 
 def native(x: Any, k: int) -> object:
@@ -43,7 +33,8 @@ def main() -> None:
     for rows, cols, k in SHAPES:
         for dtype in (torch.float32, torch.float16, torch.bfloat16):
             x = torch.randn(rows, cols).to(dtype)
-            peer, own, bridged = best_times(*(partial(f, x, k) for f in (torch.topk, native, topk)))
+            calls = [partial(f, x, k) for f in (torch.topk, native, topk)]
+            peer, own, bridged = least_times(calls, ROUNDS)
             print(
                 f"{rows:>5} x {cols:<8} k={k:<5} {dtype!s:15} torch.topk {1e3 * peer:8.3f} ms, "
                 f"native {peer / own:4.1f}x, through PyTorch {peer / bridged:4.1f}x"
@@ -52,7 +43,7 @@ def main() -> None:
     for rows, cols, k in [(1, 1_000_000, 10), (32, 50_257, 10), *SHAPES]:
         random = torch.randn(rows, cols)
         both = (st.Tensor.from_array(x) for x in (random, random.sort().values))
-        usual, ascending = (best_times(partial(st.topk, x, k))[0] for x in both)
+        usual, ascending = (least_times([partial(st.topk, x, k)], ROUNDS)[0] for x in both)
         print(f"{rows:>5} x {cols:<8} k={k:<5} ascending / random {ascending / usual:4.1f}")
 
 

@@ -20,6 +20,7 @@ from collections.abc import Callable
 
 import numpy as np
 import numpy.typing as npt
+from timing import least_times
 
 import spiraltorch as st
 
@@ -91,12 +92,9 @@ def measure(encoder: st.TextEncoder, names: list[str], labels: Labels, dim: int)
 
 def rate(encoder: st.TextEncoder, names: list[str], dim: int) -> float:
     """Texts a second, the best of five calls."""
-    texts, best = names * 10, 0.0
-    for _ in range(5):
-        start = time.perf_counter()
-        encoder.encode_rows(texts, dim)
-        best = max(best, len(texts) / (time.perf_counter() - start))
-    return best
+    texts = names * 10
+    (seconds,) = least_times([lambda: encoder.encode_rows(texts, dim)], 5, clock=time.perf_counter)
+    return len(texts) / seconds
 
 
 Make = Callable[[list[str]], st.TextEncoder]

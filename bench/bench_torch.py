@@ -10,7 +10,6 @@ is geoopt's time divided by ours.
 import argparse
 import math
 import statistics
-import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any
@@ -18,6 +17,7 @@ from typing import Any
 import geoopt
 import torch
 from geoopt.manifolds.lorentz.math import lorentz_to_poincare, poincare_to_lorentz
+from timing import mean_time
 
 import spiraltorch as st
 import spiraltorch.torch as hyperbolic
@@ -41,10 +41,7 @@ def medians(*runs: Callable[[], None], repeats: int, rounds: int) -> list[float]
     for _ in range(rounds):
         for run, own in zip(runs, times, strict=True):
             run()  # warm
-            start = time.process_time()
-            for _ in range(repeats):
-                run()
-            own.append((time.process_time() - start) / repeats)
+            own.append(mean_time(run, repeats))
     return [statistics.median(own) * 1e6 for own in times]
 
 

@@ -21,6 +21,7 @@ from typing import Any
 
 import bench_transformer
 import torch
+from timing import least_times
 
 import spiraltorch as st
 import spiraltorch.torch as hyperbolic
@@ -148,12 +149,8 @@ def geoopt(options: argparse.Namespace) -> None:
 
 
 def texts_per_second(encode: Callable[[list[str]], Any], texts: list[str]) -> float:
-    seconds = []
-    for _ in range(3):
-        start = time.perf_counter()
-        encode(texts)
-        seconds.append(time.perf_counter() - start)
-    return len(texts) / min(seconds)
+    (seconds,) = least_times([lambda: encode(texts)], 3, clock=time.perf_counter)
+    return len(texts) / seconds
 
 
 def write_random_minilm(folder: pathlib.Path, names: list[str]) -> None:

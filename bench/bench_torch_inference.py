@@ -9,23 +9,14 @@ the largest difference of the logits of `for_inference()` from the head's.
 # mypy: disable-error-code="import-not-found, misc"
 
 import argparse
-from collections.abc import Callable
+from functools import partial
 
 import torch
-from bench_torch_price import milliseconds
-from torch import Tensor
+from timing import least_times
 
 from spiraltorch.torch import nn
 
 CALLS = 20  # in a round, so that the clock's own time does not count
-
-
-def repeated(module: torch.nn.Module, x: Tensor) -> Callable[[], None]:
-    def calls() -> None:
-        for _ in range(CALLS):
-            module(x)
-
-    return calls
 
 
 def main() -> None:
@@ -47,10 +38,11 @@ def main() -> None:
     print("| rows | Linear, µs | head | for_inference() | error |\n|--:|--:|--:|--:|--:|")
     for rows in 1, 8, 64:
         x = torch.randn(rows, options.features)
-        linear, *ours = milliseconds([repeated(module, x) for module in modules], options.rounds)
+        calls = [partial(module, x) for module in modules]
+        linear, *ours = least_times(calls, options.rounds, repeats=CALLS)
         ratios = " | ".join(f"{time / linear:.2f}" for time in ours)
         error = (modules[2](x) - head(x)).abs().max()
-        print(f"| {rows} | {1e3 * linear / CALLS:.0f} | {ratios} | {error:.0e} |", flush=True)
+        print(f"| {rows} | {1e6 * linear:.0f} | {ratios} | {error:.0e} |", flush=True)
 
 
 if __name__ == "__main__":

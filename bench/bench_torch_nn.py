@@ -13,13 +13,13 @@ from __future__ import annotations
 import argparse
 import functools
 import pathlib
-import statistics
 import sys
 import time
 import warnings
 from typing import TYPE_CHECKING, Any
 
 import torch
+from timing import median_times
 from torch import Tensor
 from torch.nn import functional
 
@@ -139,17 +139,13 @@ def compare(title: str, functions: dict[str, Callable[[], Tensor]], leaves: list
             torch.cuda.synchronize()
 
     clock = time.perf_counter if is_cuda else time.process_time
-    times: dict[str, list[float]] = {name: [] for name in functions}
-    for _ in range(12 if is_cuda else 6):
-        for name, own in times.items():
-            start = clock()
-            step(name)
-            own.append(clock() - start)
+    steps = [functools.partial(step, name) for name in functions]
+    times = median_times(steps, 11 if is_cuda else 5, warm_up=1, clock=clock)
 
     print(title)
-    for name, own in times.items():
+    for name, seconds in zip(functions, times, strict=True):
         memory = megabytes(functools.partial(step, name), is_cuda)
-        print(f"  {name:32}{statistics.median(own[1:]) * 1e3:9.2f} ms{memory:9.0f} MB", flush=True)
+        print(f"  {name:32}{seconds * 1e3:9.2f} ms{memory:9.0f} MB", flush=True)
 
 
 def block(options: Any) -> bool:

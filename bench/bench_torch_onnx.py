@@ -21,7 +21,7 @@ from typing import Any
 
 import torch
 import torch_twins
-from bench_torch_price import milliseconds
+from timing import least_times
 from torch import Tensor
 
 from spiraltorch.torch import nn
@@ -94,7 +94,7 @@ def as_after_training(model: torch.nn.Module, inputs: Tensor) -> torch.nn.Module
 def print_profile(program: Any, x: Tensor) -> None:
     with tempfile.TemporaryDirectory() as folder:
         session, rounds = session_of(program, f"{folder}/profile"), 30
-        milliseconds([call_of(session, x)], rounds)
+        least_times([call_of(session, x)], rounds)
         events = json.loads(pathlib.Path(session.end_profiling()).read_text(encoding="utf-8"))
     by_node, by_kind = collections.defaultdict(list), collections.defaultdict(list)
     for event in events:
@@ -120,7 +120,8 @@ def print_times(options: argparse.Namespace) -> None:
         ]
         sessions, x = [session_of(program) for program in programs], inputs(3)
         error = (torch.from_numpy(call_of(sessions[1], x)()) - models[1](x)).abs().max()
-        twin, ours = milliseconds([call_of(one, x[:1]) for one in sessions], options.rounds)
+        calls = [call_of(one, x[:1]) for one in sessions]
+        twin, ours = (1e3 * seconds for seconds in least_times(calls, options.rounds))
         print(f"| {name} | {twin:.2f} | {ours:.2f} | {ours / twin:.2f} | {error:.0e} |", flush=True)
         if options.profile:
             print_profile(programs[1], x[:1])

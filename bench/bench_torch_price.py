@@ -13,12 +13,12 @@ compiled  the time of both sides under torch.compile. With conda-forge's PyTorch
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
 
 import argparse
-import time
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
 import torch
 import torch_twins
+from timing import least_times
 from torch import Tensor
 from torch.utils._python_dispatch import TorchDispatchMode
 from torch.utils._pytree import tree_leaves
@@ -115,25 +115,15 @@ def work_of(case: Case, is_hyperbolic: bool) -> tuple[int, int, int]:
     return work.kernels, work.bytes >> 20, sum(x.nbytes() for x in saved.values()) >> 20
 
 
-def milliseconds(steps: list[Callable[[], None]], rounds: int) -> list[float]:
-    best = [float("inf")] * len(steps)
-    for _ in range(rounds):
-        for i, step in enumerate(steps):
-            start = time.process_time()
-            step()
-            best[i] = min(best[i], 1e3 * (time.process_time() - start))
-    return best
-
-
 def print_times(cases: dict[str, Case], part: str, options: argparse.Namespace) -> None:
     print(f"| {part} | Euclidean, ms | hyperbolic, ms | ratio |\n|---|--:|--:|--:|")
     for name, case in cases.items():
         steps = [step_of(case, is_hyperbolic, part) for is_hyperbolic in (False, True)]
-        twin, ours = milliseconds(steps, options.rounds)
+        twin, ours = (1e3 * seconds for seconds in least_times(steps, options.rounds))
         print(f"| {name} | {twin:.1f} | {ours:.1f} | {ours / twin:.2f} |", flush=True)
         if options.profile:
             with torch.profiler.profile() as profile:
-                milliseconds(steps[1:], 10)
+                least_times(steps[1:], 10)
             print(profile.key_averages().table("self_cpu_time_total", row_limit=14))
 
 
