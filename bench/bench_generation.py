@@ -22,6 +22,7 @@ from typing import Any
 
 import torch  # type: ignore[import-not-found]
 import transformers  # type: ignore[import-not-found]
+from timing import mean_time, median_times
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -95,9 +96,7 @@ class Theirs:
 
 
 def milliseconds(call: Callable[[], object]) -> float:
-    start = time.perf_counter()
-    call()
-    return 1e3 * (time.perf_counter() - start)
+    return 1e3 * mean_time(call, clock=time.perf_counter)
 
 
 def time_case(sides: tuple[Ours, Theirs], sequences: int, length: int, turns: int) -> list[float]:
@@ -147,9 +146,8 @@ def compare_speed(sides: tuple[Ours, Theirs], name: str, device: str, turns: int
 
 
 def print_speedup(what: str, calls: list[Callable[[], object]], turns: int) -> None:
-    times = [[milliseconds(call) for call in calls] for _ in range(turns)]
-    ours, theirs = map(statistics.median, zip(*times, strict=True))
-    print(f"{what}: {ours:.2f} ms, {theirs / ours:.2f} times the peer's speed", flush=True)
+    ours, theirs = median_times(calls, turns, clock=time.perf_counter)
+    print(f"{what}: {1e3 * ours:.2f} ms, {theirs / ours:.2f} times the peer's speed", flush=True)
 
 
 def compare_forks(sides: tuple[Ours, Theirs], name: str, device: str, turns: int) -> None:

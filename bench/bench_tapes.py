@@ -7,13 +7,14 @@ models are those of the examples, on WordNet's mammals; their scores are means o
 """
 
 import argparse
+import functools
 import pathlib
 import statistics
 import sys
 import time
-from collections.abc import Callable
 
 import numpy as np
+from timing import least_times
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -26,19 +27,11 @@ Batches = list[tuple[st.Tensor, st.Tensor]]
 SEEDS = range(3)
 
 
-def epoch_of(model: nn.Module, trainer: st.ModuleTrainer, batches: Batches) -> Callable[[], float]:
-    """Returns a function that times an epoch, in seconds for each batch."""
-
-    def run() -> float:
-        start = time.perf_counter()
-        trainer.train_epoch(model, nn.MeanSquaredError(), batches)
-        return (time.perf_counter() - start) / len(batches)
-
-    return run
-
-
-def least_times(*runs: Callable[[], float]) -> list[float]:
-    return [min(times) for times in zip(*([run() for run in runs] for _ in range(5)), strict=True)]
+def step_times(batches: Batches, *sides: tuple[nn.Module, st.ModuleTrainer]) -> list[float]:
+    """Returns each side's seconds for a batch, in the fastest of five epochs."""
+    loss = nn.MeanSquaredError()
+    epochs = [functools.partial(trainer.train_epoch, net, loss, batches) for net, trainer in sides]
+    return [each / len(batches) for each in least_times(epochs, 5, clock=time.perf_counter)]
 
 
 def compare_tables(session: st.SpiralSession, rows: int) -> None:
@@ -47,7 +40,7 @@ def compare_tables(session: st.SpiralSession, rows: int) -> None:
     batches = [(st.Tensor(batch), st.Tensor(32, 32) + 0.1) for batch in ids]
     for kind in nn.Embedding, nn.PoincareEmbedding:
         models = session.prepare_module(kind(rows, 32)), kind(rows, 32)
-        tape, plain = least_times(*(epoch_of(m, session.trainer(), batches) for m in models))
+        tape, plain = step_times(batches, *((model, session.trainer()) for model in models))
         print(f"{kind.__name__}: {1e3 * tape:.3f} ms a step, {tape / plain:.2f} times SGD's")
 
 
@@ -68,9 +61,7 @@ def compare_recommenders(session: st.SpiralSession, count: int) -> None:
         batches = [(st.Tensor(batch), st.Tensor(random.random((size, 1)))) for batch in pairs]
         first, second = session.prepare_module(Recommender(users, items)), Recommender(users, items)
         adam = session.trainer(optim.Adam(second.parameters(), lazy=True))
-        tape, lazy = least_times(
-            epoch_of(first, session.trainer(), batches), epoch_of(second, adam, batches)
-        )
+        tape, lazy = step_times(batches, (first, session.trainer()), (second, adam))
         print(
             f"{users} users, {items} items, batches of {size}: {tape / lazy:.2f} times lazy Adam's"
         )

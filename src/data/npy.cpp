@@ -346,7 +346,7 @@ data::ElementSource data::raw_integers(const char* op, const std::string& path,
       return elements_of(std::make_shared<Array>(path, op, RawType{code}));
     }
   }
-  fail(Errc::invalid_argument, op,
+  fail(Errc::invalid_value, op,
        text("dtype: got '", dtype, "', expected an integer type such as 'uint16' or 'int32'"));
 }
 
