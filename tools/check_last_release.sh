@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=tools/dev_build.sh
 . tools/dev_build.sh
 
-release=84835b90 # 0.5.0
+release=0c994ba1 # 0.6.0
 here=$PWD
 old=$here/build/last_release
 failed=0
@@ -42,8 +42,6 @@ old_tests() {
 }
 mkdir build/plugin && cp "$here/tools/last_release_failures.py" build/plugin
 export PYTHONPATH=$old/build/plugin
-# For the runs of pytest that the ranks start, which lack the plug-in.
-export PYTEST_ADDOPTS="-W 'ignore:[load] the embedding is unfinished'"
 
 say "Its tests of ./test.sh, but for those that build its own sources"
 SPIRALTORCH_TEST_FAKES=$here/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \
@@ -52,7 +50,8 @@ SPIRALTORCH_TEST_FAKES=$here/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \
 say "Its tests of the bridges to PyTorch and JAX"
 export OMP_NUM_THREADS=1
 old_tests "$here/build/torchenv/bin/python" \
-  tests/python/test_{torch*,jax,docstrings,exchange,everyday_gradients,foreign_arrays}.py "$@"
+  tests/python/{bridges/test_{torch*,jax},docs/test_docstrings,test_exchange}.py \
+  tests/python/tensor/test_{everyday_gradients,foreign_arrays}.py --tier test "$@"
 old_tests "$here/build/torchenv/bin/python" tests/python/test_snippets.py \
   -k "a_page and (gpu.md or integrations.md or pytorch.md)"
 exit $failed

@@ -2113,9 +2113,9 @@ class Hypergrad:
         Takes a Riemannian gradient step of the weights in place, then one step towards all targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of the way to their mean. Empties the buffer and drops the targets. The step is never bounded: to train a model in your own loop, call `ModuleTrainer.apply_step`.
         """
 
-    def __getstate__(self) -> tuple[float, float, float, float, OpenTopos, Tensor, bool, list[list[Tensor]]]: ...
+    def __getstate__(self) -> tuple[float, float, float, float, OpenTopos, Tensor, tuple[bool, bool, bool], list[list[Tensor]]]: ...
 
-    def __setstate__(self, arg: tuple[float, float, float, float, OpenTopos, spiraltorch.typing.TensorLike, bool, Sequence[Sequence[spiraltorch.typing.TensorLike]]], /) -> None: ...
+    def __setstate__(self, arg: tuple[float, float, float, float, OpenTopos, spiraltorch.typing.TensorLike, tuple[bool, bool, bool], Sequence[Sequence[spiraltorch.typing.TensorLike]]], /) -> None: ...
 
     def __copy__(self) -> Hypergrad: ...
 
@@ -3216,7 +3216,10 @@ class Module:
     def forward(self, *args: Any, **kwargs: Any) -> Tensor:
         """The map."""
 
+    @overload
     def __call__(self: HasForward[P, T_co], *args: P.args, **kwargs: P.kwargs) -> T_co: ...
+    @overload
+    def __call__(self: HasForward[..., T_co], *args: Any, cache: KVCache | None, **kwargs: Any) -> T_co: ...
 
     def train(self, mode: bool = True) -> Self:
         """Sets the mode here and below; returns the module."""
@@ -3377,6 +3380,8 @@ class SiLU(Module):
 
     def __init__(self) -> None: ...
 
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
 class Softmax(Module):
     """Softmax over each row, so `dim` is 1 or -1."""
 
@@ -3423,6 +3428,8 @@ class RMSNorm(Module):
 
     @property
     def weight(self) -> Parameter | None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class Embedding(Module):
     """
@@ -4101,6 +4108,8 @@ class GatedFeedForward(Module):
     """
 
     def __init__(self, dim: int, dim_feedforward: int, *, activation: str = 'silu', dropout: float = 0.0, bias: bool = True) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class TransformerBlock(Module):
     """
@@ -5737,7 +5746,7 @@ def from_jsonl(path: spiraltorch.typing.AnyPath, input: str = 'input', target: s
 def from_npy(inputs: spiraltorch.typing.AnyPath, targets: spiraltorch.typing.AnyPath) -> DataLoader:
     """Two .npy files, read on demand; axes after the first are flattened."""
 
-def from_tokens(tokens: spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPath, seq_len: int, stride: int | None = None) -> DataLoader:
+def from_tokens(tokens: spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPath, seq_len: int, stride: int | None = None, *, dtype: object | None = None) -> DataLoader:
     """
     Windows over a long sequence of tokens, for language models.
 
@@ -5746,13 +5755,17 @@ def from_tokens(tokens: spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPa
 
     Parameters
     ----------
-    tokens : Tensor, array, list, or the path of a .npy file
-        One row or column. Of a file, only the windows are read.
+    tokens : Tensor, array, list, or the path of a file
+        One row or column. Of a file, only the windows are read. An array is copied, a
+        `numpy.memmap` too, so give the path of a large file.
     seq_len : int
         The tokens of a window.
     stride : int, optional
         The distance between the starts of windows; `seq_len` by default. Windows that overlap
         share targets, so validate on other tokens, and not on a `holdout` of the windows.
+    dtype : str or NumPy type, optional
+        The type of the little-endian integers in a file without a header, such as "uint16".
+        Without it, the file must be a .npy file.
     """
 
 def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEncoder, targets: Iterable[Tensor | float] | None = None, width: int | None = None) -> DataLoader:

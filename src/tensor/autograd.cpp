@@ -376,7 +376,8 @@ class Pass : NonCopyable {
   Numbers numbers_;
   std::vector<std::optional<Tensor>> at_node_;
   std::vector<GradientPath> paths_;  // of each node's gradient
-  std::vector<bool> is_behind_hyperbolic_;  // whether a node was computed from such a layer's result
+  std::vector<bool>
+      is_behind_hyperbolic_;  // whether a node was computed from such a layer's result
   std::map<const GraphNode*, std::vector<std::optional<Tensor>>> at_results_;  // by joint node
   Numbers leaf_numbers_;
   std::vector<detail::FoundGradient> leaves_;

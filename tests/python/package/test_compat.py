@@ -28,6 +28,8 @@ from conftest import skip_without
         ("check_api.py", "--include", "include", "--api", "tests/compat/0.5.0/api.json"),
         ("0.6.0/files.py",),
         ("check_api.py", "--include", "include", "--api", "tests/compat/0.6.0/api.json"),
+        ("0.7.0/files.py",),
+        ("check_api.py", "--include", "include", "--api", "tests/compat/0.7.0/api.json"),
         ("check_signatures.py", "--include", "include"),
     ],
     ids=[
@@ -35,7 +37,7 @@ from conftest import skip_without
         *("071f44b1-files", "071f44b1-api", "92e4bbac-files", "92e4bbac-api"),
         *("88310570-files", "88310570-api", "fa39b4c3-files", "fa39b4c3-api"),
         *("0.4.0-files", "0.4.0-pickles", "0.4.0-api", "0.5.0-files", "0.5.0-api"),
-        *("0.6.0-files", "0.6.0-api", "signatures"),
+        *("0.6.0-files", "0.6.0-api", "0.7.0-files", "0.7.0-api", "signatures"),
     ],
 )
 def test_released_api_still_works(root, check):

@@ -129,9 +129,7 @@ def expected_values(make, loss, y, rate, bound=None):
 
     if bound is None:
         factors = [
-            shortening(p, rate, name)
-            for name, part in parts.items()
-            for p in part.parameters()
+            shortening(p, rate, name) for name, part in parts.items() for p in part.parameters()
         ]
         assert min(factors) < 0.5
     else:
