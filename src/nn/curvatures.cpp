@@ -28,6 +28,7 @@ struct FixedSpace {
   double curvature;
   bool is_lorentz = false;
   std::string_view argument = "curvature";
+  bool is_trained = false;  ///< then only the kind of space is fixed
 
   [[nodiscard]] std::string name() const {
     return text(is_lorentz ? "the hyperboloid" : "the ball", " of curvature ", curvature);
@@ -74,13 +75,21 @@ LayerSpaces spaces_of(const Module& layer) {
   return {.output = space_if<PoincareEmbedding>(layer)};
 }
 
-// A trained curvature counts with its present value.
-std::optional<FixedSpace> output_space(const Module& layer) {
-  if (const auto* ball = find_type<const LearnableBall>(&layer)) {
-    return FixedSpace{ball->frozen().curvature()};
+template <class Layer>
+std::optional<FixedSpace> learnable_space_if(const Module& module, bool is_lorentz) {
+  const auto* layer = find_type<const Layer>(&module);
+  if (layer == nullptr) {
+    return std::nullopt;
   }
-  if (const auto* hyperboloid = find_type<const LearnableLorentz>(&layer)) {
-    return FixedSpace{hyperboloid->frozen().curvature(), true};
+  return FixedSpace{.curvature = layer->frozen().curvature(),
+                    .is_lorentz = is_lorentz,
+                    .is_trained = layer->log_curvature().requires_grad()};
+}
+
+std::optional<FixedSpace> output_space(const Module& layer) {
+  for (const auto& space : {learnable_space_if<LearnableBall>(layer, false),
+                            learnable_space_if<LearnableLorentz>(layer, true)}) {
+    if (space) return space;
   }
   return spaces_of(layer).output;
 }
@@ -151,7 +160,8 @@ void warn_of_other_space(const Module& first, const Module& second, std::size_t 
     return;
   }
   const bool is_same_model = given->is_lorentz == taken->is_lorentz;
-  if (is_same_model && curvatures_match(given->curvature, taken->curvature)) {
+  if (is_same_model &&
+      (given->is_trained || curvatures_match(given->curvature, taken->curvature))) {
     return;
   }
   warn(text("[Sequential] layer ", position, ", ", class_of_layer(target), ", takes points of ",

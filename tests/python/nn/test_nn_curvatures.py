@@ -127,3 +127,17 @@ def test_neighbours_of_different_models_get_a_warning():
     with pytest.warns(RuntimeWarning, match="of the hyperboloid .* of the ball .* to_lorentz"):
         nn.Sequential(projector(-1.0), LORENTZ[1](-1.0))
     nn.Sequential(projector(-1.0, inverse=True), projector(-0.5))  # through the tangent space
+
+
+def test_a_learnable_space_must_be_of_the_next_layers_kind():
+    with pytest.warns(RuntimeWarning, match="convert them with to_lorentz"):
+        nn.Sequential(nn.LearnableBall(), nn.LorentzMLR(DIM, DIM))
+
+
+def test_a_learnable_curvature_is_compared_only_if_it_is_frozen():
+    """Training changes it, and the copy of a trained model is built anew."""
+    ball = nn.LearnableBall(-0.1)
+    nn.Sequential(ball, nn.PoincareMLR(DIM, DIM))
+    ball.log_curvature.requires_grad_(False)
+    with pytest.warns(RuntimeWarning, match="set its argument `curvature`"):
+        nn.Sequential(ball, nn.PoincareMLR(DIM, DIM))
