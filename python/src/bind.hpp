@@ -21,7 +21,6 @@
 #include <vector>
 
 #include "interpreter_lock.hpp"
-#include "named_list.hpp"
 #include "signatures.hpp"
 #include "tensor_argument.hpp"
 

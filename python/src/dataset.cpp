@@ -214,6 +214,11 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
   c.def(
       "shuffle",
       [](const PyDataLoader& d, GivenInteger seed, GivenInteger window) {
+        if (seed.ptr() == Py_False) {
+          st::warn(
+              "[shuffle] seed: got False, which is the seed 0. To keep the order, leave out "
+              "shuffle");
+        }
         std::optional<std::int64_t> size;
         if (!window.is_none()) size = integer("shuffle", "window", window);
         return with(d, d.loader.shuffle(word("shuffle", "seed", seed), size));

@@ -22,6 +22,14 @@ std::string repr_of(const EmbeddingGuess& prediction) {
                   ", first=", names, ")");
 }
 
+// Queries take the node "7" as the number 7 too.
+bool has_name_or_pair(const EmbeddingGuess& prediction, Given<"object"> item) {
+  const bool is_name = nb::isinstance<nb::str>(item) || PyIndex_Check(item.ptr()) != 0;
+  const nb::object all = is_name ? nb::cast(prediction.names()) : nb::cast(prediction.nodes);
+  const nb::object wanted = is_name ? nb::object(nb::str(item)) : nb::borrow(item);
+  return nb::cast<bool>(all.attr("__contains__")(wanted));
+}
+
 void bind_pickles(nb::class_<EmbeddingGuess>& prediction) {
   bind_state(prediction, &EmbeddingGuess::question, &EmbeddingGuess::of, &EmbeddingGuess::nodes,
              &EmbeddingGuess::labels, &EmbeddingGuess::in_hierarchy, &EmbeddingGuess::missing,
@@ -58,12 +66,8 @@ void bind_predicted_nodes(nb::module_& m) {
           .def_prop_ro("names", &EmbeddingGuess::names, "The names alone.")
           .def_prop_ro("best", &EmbeddingGuess::best, "The first name; None if nothing was found.")
           .def("__len__", &EmbeddingGuess::size)
-          .def(
-              "__contains__",
-              [](const EmbeddingGuess& g, Given<"object"> item) {
-                return nb::cast<bool>(nb::cast(g.nodes).attr("__contains__")(item));
-              },
-              "item"_a.none(), "Whether `item` is one of the names, or one of the pairs.")
+          .def("__contains__", has_name_or_pair, "item"_a.none(),
+               "Whether `item` is one of the names, or one of the pairs.")
           .def("__iter__",
                [](const EmbeddingGuess& g)
                    -> nb::typed<nb::iterator, nb::typed<nb::tuple, nb::str, nb::float_>> {

@@ -66,7 +66,7 @@ void bind_neighbours(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       [](const HierarchyEmbedding& e, const NodeArgument& name, std::int64_t k,
          bool labels) -> ScoredNames {
         const HierarchyEmbedding now(e);
-        nb::list out = named_list();
+        nb::list out;
         for (const auto& [other, distance] :
              unlocked([&, node = name.text("nearest")] { return now.nearest(node, k); })) {
           out.append(nb::make_tuple(

@@ -162,7 +162,7 @@ ScoredNames most_similar(const Of& of, const NodeArgument& node, std::int64_t k,
   } else if (!among.is_none()) {
     options.among = names_in("most_similar", among);
   }
-  nb::list out = named_list();
+  nb::list out;
   for (const auto& [name, score] : unlocked(
            [&, name = node.text("most_similar")] { return h->most_similar(name, k, options); })) {
     out.append(nb::make_tuple(labelled_name(name, h->label(h->index(name))), score));
@@ -214,7 +214,7 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
       "resolve",
       [](const Hierarchy& h, const NodeArgument& text) -> Result<"list[tuple[str, str]]"> {
         constexpr std::array kKinds{"id", "label", "synonym", "path"};
-        nb::list out = named_list();
+        nb::list out;
         for (const auto& [node, kind] :
              unlocked([&, name = text.text("resolve")] { return h.resolve(name); })) {
           out.append(
@@ -294,7 +294,7 @@ void bind_concepts(nb::class_<Hierarchy>& c) {
       "schemes and other statements.");
   c.def(
       "schemes", [](const Hierarchy& h) -> Result<"list[spiraltorch.hierarchy.Concept]"> {
-        nb::list out = named_list();
+        nb::list out;
         for (const st::Concept& scheme : unlocked([&] { return h.schemes(); }))
           out.append(python_concept(scheme));
         return out;

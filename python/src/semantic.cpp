@@ -53,7 +53,7 @@ nb::object node_or_none(const Hierarchy& h, const std::string& name) {
 }
 
 ScoredNames scored(const Hierarchy& h, const st::RankedNodes& nodes) {
-  nb::list out = named_list();
+  nb::list out;
   for (const auto& [name, score] : nodes) out.append(nb::make_tuple(node_or_none(h, name), score));
   return {out};
 }
@@ -161,7 +161,7 @@ Result<"spiraltorch.semantic.Audit"> audit_of(const SemanticIndex& index, std::i
   const st::HierarchyAudit audit = unlocked([&] { return index.audit(k); });
   if (!view.is_none()) unlocked([&] { st::write_view(h, page, {.marks = audit.marks(h)}); });
   const nb::object module = semantic_module();
-  nb::list suspects = named_list(), duplicates;
+  nb::list suspects, duplicates;
   for (const auto& [node, parent, better, score] : audit.suspects) {
     suspects.append(module.attr("Suspect")(node_or_none(h, node), node_or_none(h, parent),
                                            node_or_none(h, better), score));

@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <cmath>
+#include <limits>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
@@ -137,6 +139,18 @@ void bind_constructors(nb::class_<Tensor>& c) {
                "Tensors beside each other.");
 }
 
+// Anything but a number is looked for among the rows.
+bool has_element(nb::handle_t<Tensor> self, Given<"object"> element) {
+  double number = 0;
+  if (nb::isinstance<Tensor>(element) || !nb::try_cast(element, number)) {
+    return nb::cast<bool>(nb::list(nb::iter(self)).attr("__contains__")(element));
+  }
+  const std::vector<float> values = nb::cast<const Tensor&>(self).data();
+  const bool is_in_range = !(std::abs(number) > std::numeric_limits<float>::max());
+  return (is_in_range || std::isinf(number)) &&
+         std::ranges::find(values, static_cast<float>(number)) != values.end();
+}
+
 void bind_facts(nb::class_<Tensor>& c) {
   c.def_prop_ro(
       "device", [](const Tensor& t) { return st::to_text(t.device()); }, "Where the tensor lives.");
@@ -160,6 +174,7 @@ void bind_facts(nb::class_<Tensor>& c) {
   c.def("__int__", [](const Tensor& t) { return nb::int_(nb::float_(t.item())); });
   c.def("__bool__", [](const Tensor& t) { return t.item() != 0.0; });
   c.def("__iter__", iterate_rows);
+  c.def("__contains__", has_element, "element"_a.none(), "Whether any element equals a number.");
   c.def("sum_axis0", &Tensor::sum_axis0, "Column sums as a list.");
   c.def("squared_l2_norm", &Tensor::squared_l2_norm, Unlocked(), "Sum of squares as a number.");
   c.def("allclose", &Tensor::allclose, "other"_a, "rtol"_a = 1e-5, "atol"_a = 1e-8,

@@ -52,7 +52,7 @@ Result<"list[list[tuple[str | int, float]]]"> choices_of(const Prediction& predi
   const auto all = unlocked([&] { return prediction.top(count); });
   nb::list out;
   for (const auto& row : all) {
-    nb::list choices = named_list();
+    nb::list choices;
     for (const st::Choice& choice : row) {
       const nb::object label =
           prediction.names().empty() ? nb::cast(choice.class_number) : nb::cast(choice.label);

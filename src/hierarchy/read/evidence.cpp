@@ -175,7 +175,7 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children) 
           .share_of_parents = found};
 }
 
-// A column such as "Shortname", which labels a record better than its description does.
+// A column such as "Shortname", which labels a record better than a description in HTML does.
 std::optional<std::size_t> find_own_name(const Evidence& e) {
   const Columns names = e.select_columns([&](std::size_t c) {
     return io::is_listed("shortname fullname longname displayname", e.words[c].word) &&
@@ -281,8 +281,8 @@ std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
     if (fit > most) best = c;
     most = std::max(most, fit);
   }
-  return best && words[*best].word.starts_with("desc") ? find_own_name(*this).value_or(*best)
-                                                       : best;
+  const auto is_html = [&](std::size_t row) { return value(row, *best).starts_with('<'); };
+  return best && any_row(is_html) ? find_own_name(*this).value_or(*best) : best;
 }
 
 std::optional<std::size_t> Evidence::find_paired_label(std::size_t id) const {

@@ -164,7 +164,7 @@ void apply_id(const Evidence& e, std::size_t id, TableLayout& layout) {
 }
 
 // The columns that may hold the child of a record that has none in the layout's column: those with
-// a child's title, and unused ones of the same kind that are filled only in such records.
+// a child's title, and unused ones that are filled only in such records and hold no remarks.
 Columns find_other_children(const Evidence& e, const TableLayout& layout) {
   if (layout.kind != LayoutKind::pairs || layout.has_children || e.titles.empty()) return {};
   return e.select_columns([&](std::size_t c) {
@@ -172,9 +172,10 @@ Columns find_other_children(const Evidence& e, const TableLayout& layout) {
     const auto has_both = [&](std::size_t r) {
       return holds_name(e.value(r, c)) && holds_name(e.value(r, layout.child));
     };
+    const bool has_remarks = io::is_listed(
+        "comment comments note notes remark remarks description status", e.words[c].word);
     return e.states(c, Role::child) ||
-           (!layout.uses(c) && e[c].distinct > 1 && e.words[c].kind == e.words[layout.child].kind &&
-            !e.any_row(has_both));
+           (!layout.uses(c) && e[c].distinct > 1 && !has_remarks && !e.any_row(has_both));
   });
 }
 

@@ -76,16 +76,16 @@ std::string describe_reversal(const Evidence& e, const TableLayout& plain,
   const bool keeps_direction = has_parents_first(plain) && has_parents_first(reversed) &&
                                std::ranges::any_of(e.words, &ColumnTitle::known);
   if (plain.given || (!keeps_direction && !are_reordered(plain, reversed))) return {};
-  if (have_same_roles(plain, reversed)) {
-    return "reverse has no effect, because the parents come first already. To turn the edges "
-           "round, pass " +
-           options_to_turn(plain);
-  }
 
   // No option turns levels that do not nest.
   TableLayout turned = plain;
   turned.is_turned = true;
   const ReadOptions options = repeating_options(e, turned);
+  if (have_same_roles(plain, reversed)) {
+    return "reverse has no effect, because the parents come first already. To turn the edges "
+           "round, pass " +
+           (options.level_labels.empty() ? options_to_turn(plain) : python_arguments(options));
+  }
   return text(
       "reverse does not turn the edges round, but reads the columns in their order (",
       reversed.text(), "). Leave it out for the usual reading (", plain.text(), ")",

@@ -41,6 +41,14 @@ bool parents_have_records(const Evidence& e, const TableLayout& layout,
   return with_record >= without_record;
 }
 
+// "Manager email", which names a manager's record as an id would.
+bool is_address_of_parent(const ColumnTitle& title) {
+  constexpr std::string_view kAddress = "email";
+  const std::string_view word = title.word;
+  return word.ends_with(kAddress) &&
+         parse_title(word.substr(0, word.size() - kAddress.size())).role == Role::parent;
+}
+
 // Whether titles support a layout. Yes and No are no parents, whatever their title, and codes under
 // a title such as "source" are one end of an edge.
 bool is_titled(const Evidence& e, const TableLayout& layout) {
@@ -107,9 +115,9 @@ bool warn_of_rival(const Evidence& e, const TableLayout& layout, HierarchyBuilde
     return false;
   const std::size_t parent = layout.parents[0];
   const Role role = e.words[parent].role;
-  const bool has_title = role == Role::parent,
-             has_records = parents_have_records(e, layout, result);
-  if (has_title && has_records) return false;
+  const bool has_title = role == Role::parent || is_address_of_parent(e.words[parent]);
+  const bool has_records = parents_have_records(e, layout, result);
+  if (has_title && (has_records || e.states(layout.child, Role::child))) return false;
   if (role == Role::level && !has_records) return false;  // it was read as the level that it is
   const std::string rival = find_rival_options(e, layout, result);
   if (rival.empty()) return false;

@@ -55,15 +55,6 @@ bool is_drawn_tree(const TextLines& lines) {
   return drawn && 2 * below + 2 >= names.size();
 }
 
-// Whether a line in brackets that has no branch is a caption. It is a name if the root is written
-// so, or if other names have no branch either, as the files in Windows' `tree /F`.
-bool has_captions(const TextLines& lines) {
-  const OutlineLines names = read_outline(lines, {.kind = OutlineKind::drawn});
-  return !is_in_brackets(names[0].name) && std::ranges::all_of(names, [](const OutlineLine& line) {
-    return line.branch || line.depth == 0 || is_in_brackets(line.name);
-  });
-}
-
 // Whether equally many words stand in all lines: a table may be aligned so.
 bool have_equal_words(const TextLines& lines) {
   const auto words = [](string_view line) { return count_cells(line, ' ', true); };
@@ -276,7 +267,7 @@ std::optional<OutlineDialect> outline_dialect(string_view head) {
   }
   if (is_drawn_tree(lines)) {
     return OutlineDialect{
-        .kind = OutlineKind::drawn, .notes = has_notes(lines), .captions = has_captions(lines)};
+        .kind = OutlineKind::drawn, .notes = has_notes(lines)};
   }
   for (const char mark : {'#', '=', '*', '-'}) {
     if (has_headings(lines, mark)) {

@@ -279,8 +279,7 @@ void read_drawn(OutlineLine& out, string_view line, const OutlineDialect& dialec
   out.name = line;
   out.kind = line.empty() ? OutlineLine::Kind::text : OutlineLine::Kind::name;
   if (out.depth == 0 && is_tree_summary(line)) out.kind = OutlineLine::Kind::summary;
-  if (dialect.captions && !out.branch && is_in_brackets(line))
-    out.kind = OutlineLine::Kind::caption;
+  if (!out.branch && is_cargo_caption(line)) out.kind = OutlineLine::Kind::caption;
 }
 
 }  // namespace

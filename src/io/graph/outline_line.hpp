@@ -24,7 +24,6 @@ struct OutlineDialect {
   bool mindmap = false;   ///< a Mermaid mind map: "id((Dogs))" is Dogs
   bool hashes = false;    ///< "#dogs" is a name, not a comment
   bool notes = false;     ///< trailing comments are stripped: "dog  # barks"
-  bool captions = false;  ///< "[dev-dependencies]" without a branch is no name, as in `cargo tree`
   std::size_t tab = 0;    ///< the tab width; 0 if it may be 4 or 8
 };
 
@@ -50,8 +49,8 @@ struct OutlineLine {
   bool branch = false;      ///< whether a box-drawing line leads to it
 };
 
-[[nodiscard]] inline bool is_in_brackets(std::string_view name) {
-  return name.starts_with('[') && name.ends_with(']');
+[[nodiscard]] inline bool is_cargo_caption(std::string_view name) {
+  return name == "[build-dependencies]" || name == "[dev-dependencies]";
 }
 
 /// Parses a line, which must not be blank.

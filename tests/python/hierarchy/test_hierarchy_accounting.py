@@ -233,6 +233,7 @@ def test_a_refusal_of_such_rows_gives_the_same_advice(tmp_path):
     [
         "parent,child / Food,Fruit / Toys, / Food,Nuts",
         "parent,child,notes / Food,Fruit, / Toys,,none yet / Games,,sold out / Food,Nuts,",
+        "parent,child,comment / Food,Fruit, / Toys,,none yet / Games,,sold out / Food,Nuts,",
     ],
 )
 def test_a_parent_without_children_is_a_quiet_root(tmp_path, rows):

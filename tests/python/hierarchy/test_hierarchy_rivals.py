@@ -191,6 +191,30 @@ def test_a_name_labels_a_record_before_its_description(read, ids, title):
         "Description": ["<p>All</p>", "<p>Can read</p>", "<p>Can write</p>"],
     }
     assert edges(read(columns)) == {("Reading", "Skills"), ("Writing", "Skills")}
+    columns["Description"] = ["All", "Can read", "Can write"]
+    assert edges(read(columns)) == {("Can read", "All"), ("Can write", "All")}
+
+
+@pytest.mark.parametrize("title", ["Manager Email", "supervisor_email", "Reports To Email"])
+def test_a_managers_address_has_the_title_of_a_parent(read, title):
+    emails = [f"user{i}@example.org" for i in range(COUNT)]
+    managers = ["", *(emails[i // 3] for i in range(COUNT - 1))]
+    columns = {"name": NAMES, "department": TOPS, "team": GROUPS, "email": emails, title: managers}
+    hierarchy = read(columns)
+    assert hierarchy.num_edges == COUNT - 1 and hierarchy.report()["warnings"] == []
+
+
+def test_a_titled_child_and_parent_have_no_rival(read):
+    columns = {"child": NAMES, "parent": TOPS, "city": ["Nice", "Nice", "Oslo"] * 8}
+    assert read(columns).report()["warnings"] == []
+
+
+def test_the_advice_to_turn_levels_keeps_their_codes_and_names(read):
+    codes = [[10 + i // 4 for i in range(COUNT)], range(500, 500 + COUNT)]
+    lands = [f"Land {code}" for code in codes[0]]
+    columns = {"l1_code": codes[0], "l1_name": lands, "l2_code": codes[1], "l2_name": NAMES}
+    (warning, *_) = read(columns, reverse=True).report()["warnings"]
+    assert edges(read(columns, **advice(warning)[0])) == path_edges(NAMES, lands)
 
 
 @pytest.mark.parametrize(

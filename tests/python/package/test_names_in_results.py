@@ -1,21 +1,17 @@
 """`name in result` is true for each result whose items have names.
 
 The stubs say which results can be iterated. One whose items are more than numbers, strings or
-tensors needs an example in `NAMED`, or a reason in `UNNAMED`. A binding that returns a
-`std::vector` of records with a `name`, or of pairs of a name and a value, needs no code for it;
-one that fills a list itself starts from `named_list()`.
+tensors needs an example in `NAMED`, or a reason in `UNNAMED`. A result that was released as a plain
+list stays one, because `torch.load`, PyYAML and `marshal` refuse subclasses of `list`.
 """
 
 import ast
-import copy
-import json
+import marshal
 import pathlib
-import pickle
 import re
 import types
 
 import pytest
-import yaml
 
 import spiraltorch as st
 from spiraltorch import _core as core
@@ -23,41 +19,22 @@ from spiraltorch import nn
 
 SIMPLE = r"str|int|float|complex|bool|Tensor|ComplexTensor|IndexTensor|Parameter|Module|Any"
 EDGES = [("dog", "mammal"), ("cat", "mammal"), ("mammal", "animal"), ("fish", "animal")]
-THESAURUS = """@prefix skos: <http://www.w3.org/2004/02/skos/core#> .
-<urn:animals> a skos:ConceptScheme . <urn:dog> skos:broader <urn:mammal> ."""
 
 NAMED = {
     "EmbeddingGuess": lambda o: o.embedding.ancestors("dog"),
-    "EmbeddingGuess.nodes": lambda o: o.embedding.ancestors("dog").nodes,
-    "EmbeddingGuess.__getitem__": lambda o: o.embedding.ancestors("dog")[:1],
-    "EmbeddingReport.branches": lambda o: o.trained.report().branches,
-    "EmbeddingReport.worst_nodes": lambda o: o.trained.report().worst_nodes,
-    "Hierarchy.most_similar": lambda o: o.tree.most_similar("dog"),
-    "Hierarchy.resolve": lambda o: o.tree.resolve("dog"),
-    "Hierarchy.schemes": lambda o: o.thesaurus.schemes(),
     "HierarchyEmbedding": lambda o: o.embedding,
-    "HierarchyEmbedding.ancestors_guess": lambda o: o.trained.ancestors_guess("40"),
-    "HierarchyEmbedding.most_similar": lambda o: o.embedding.most_similar("dog"),
-    "HierarchyEmbedding.nearest": lambda o: o.embedding.nearest("dog"),
-    "HierarchyMapping": lambda o: o.index.match(o.tree),
-    "HierarchyMapping.__getitem__": lambda o: o.index.match(o.tree)["dog"],
-    "Index.nearest": lambda o: core.Index(o.embedding).nearest("dog"),
-    "Index.within": lambda o: core.Index(o.embedding).within("dog", 99.0),
-    "Module.named_buffers": lambda o: nn.PoincareBatchNorm(2).named_buffers(),
-    "Module.named_parameters": lambda o: nn.Linear(2, 2).named_parameters(),
+    "HierarchyMapping": lambda o: st.SemanticIndex(o.tree).match(o.tree),
     "ParamGroup": lambda o: st.optim.SGD(nn.Linear(2, 2).parameters()).param_groups[0],
-    "PathClassifier.why": lambda o: o.classifier.why("a barking dog"),
-    "Prediction.top": lambda o: o.model.predict(o.rows).top()[0],
     "RankPlan": lambda o: st.plan_topk(2, 2, 1),
-    "SemanticIndex.audit": lambda o: o.misplaced.audit().suspects,
-    "SemanticIndex.search": lambda o: o.index.search("dog"),
-    "SemanticIndex.suggest_parents": lambda o: o.index.suggest_parents(["big dog"])[0],
-    "ShardedEmbedding.nearest": lambda o: o.sharded.nearest("dog"),
-    "ShardedEmbedding.nearest_many": lambda o: o.sharded.nearest_many(["dog"])[0],
-    "Table.columns": lambda o: st.dataset.from_table(o.rows, "kind").columns,
-    "TableEncoding.columns": lambda o: o.model.encoding.columns,
 }
 UNNAMED = {
+    "a plain list, in which `in` finds whole items": """EmbeddingGuess.nodes
+        EmbeddingGuess.__getitem__ EmbeddingReport.branches EmbeddingReport.worst_nodes
+        Hierarchy.most_similar Hierarchy.resolve Hierarchy.schemes HierarchyEmbedding.nearest
+        HierarchyEmbedding.ancestors_guess HierarchyEmbedding.most_similar
+        HierarchyMapping.__getitem__ Index.nearest Index.within Module.named_buffers
+        Module.named_parameters PathClassifier.why Prediction.top ShardedEmbedding.nearest
+        ShardedEmbedding.nearest_many Table.columns TableEncoding.columns""",
     "numbers, tensors or layers": """BandEnergy Canvas ComplexTensor DataIterator DataLoader
         IndexTensor Parameter Mask ModuleList RankResult Sequential Tensor SoT3DPlan.polyline
         Hierarchy.edges SoT3DPlan.reflection_points SparseMatrix.sample_neighbors""",
@@ -70,7 +47,6 @@ UNNAMED = {
         PathClassifier.top""",
     "a mapping's, as of a dict": "HierarchyMapping.items ParamGroup.items RankPlan.items",
 }
-UNTYPED = {"SemanticIndex.audit", "SemanticIndex.search", "SemanticIndex.suggest_parents"}
 
 
 def has_compound_items(function):
@@ -94,36 +70,14 @@ def iterable_results():
 
 
 @pytest.fixture(scope="module")
-def objects(tmp_path_factory):
-    folder, tree = tmp_path_factory.mktemp("names"), st.Hierarchy.from_edges(EDGES)
-    (folder / "animals.ttl").write_text(THESAURUS)
-    tree.write(folder / "edges.csv")
-    sharded = core.ShardedEmbedding(core.ShardedHierarchy.read(folder / "edges.csv"), epochs=1)
-    sharded.fit()
-    classifier = st.PathClassifier(dim=32)
-    classifier.fit(["barking dog", "purring cat"] * 4, ["dog", "cat"] * 4)
-    rows = [{"size": i, "kind": "ab"[i % 2]} for i in range(12)]
-    tools = [
-        (f"{kind} {tool}", tool) for tool in ("saw", "drill") for kind in ("big", "old", "red")
-    ]
-    tools += [("saw", "tool"), ("drill", "tool"), ("small drill", "saw")]
-    return types.SimpleNamespace(
-        tree=tree,
-        thesaurus=st.Hierarchy.read(folder / "animals.ttl"),
-        embedding=tree.embed(),
-        trained=st.Hierarchy.from_edges([(i, i // 2) for i in range(2, 60)]).embed(2, epochs=1),
-        index=st.SemanticIndex(tree),
-        misplaced=st.SemanticIndex(st.Hierarchy.from_edges(tools)),
-        sharded=sharded,
-        classifier=classifier,
-        rows=rows,
-        model=st.fit_table(rows, "kind", epochs=1).model,
-    )
+def objects():
+    tree = st.Hierarchy.from_edges(EDGES)
+    return types.SimpleNamespace(tree=tree, embedding=tree.embed())
 
 
 def test_each_iterable_result_is_known():
     known = {*NAMED, *" ".join(UNNAMED.values()).split()}
-    assert iterable_results() | UNTYPED == known, "add the new ones to NAMED or UNNAMED"
+    assert iterable_results() == known, "add the new ones to NAMED or UNNAMED"
 
 
 @pytest.mark.parametrize("name", NAMED)
@@ -137,15 +91,9 @@ def test_a_result_contains_the_names_of_its_items(name, objects):
     assert "no such name" not in result
 
 
-def test_such_a_list_remains_a_list(objects):
-    found = objects.embedding.nearest("dog")
-    plain = list(found)
-    assert isinstance(found, list) and found == plain and repr(found) == repr(plain)
-    assert json.dumps(found) == json.dumps(plain) and copy.deepcopy(found) == plain
-    assert b"spiraltorch" not in pickle.dumps(found) and pickle.loads(pickle.dumps(found)) == plain
-    assert yaml.safe_dump(found) == yaml.safe_dump(plain)
-    assert plain[0][0] in found[:1] and plain[1][0] not in found[:1]
-    assert None not in found and (plain[0][0], -1.0) not in found
+def test_lists_of_pairs_remain_plain_lists(objects):
+    for found in objects.embedding.nearest("dog"), objects.tree.most_similar("dog"):
+        assert marshal.loads(marshal.dumps(found)) == found and "cat" in dict(found)
 
 
 def test_a_node_that_is_named_by_a_number_is_found_by_that_number():

@@ -99,3 +99,13 @@ def test_a_call_that_does_not_fit_shows_our_parameters():
     usage = r"Call it as Linear\(input_dim, output_dim, name='linear', \*, bias=True"
     with pytest.raises(TypeError, match=f"'name' must be str, not bool. {usage}"):
         nn.Linear(4, 2, False)
+
+
+def test_in_finds_an_element():
+    assert all(number in X for number in (5, 5.0, np.float32(6))) and 0.1 in st.Tensor([[0.1]])
+    assert not any(other in X for other in (3, 1e300, float("nan"), None, "5"))
+
+
+def test_shuffle_warns_of_false():
+    with pytest.warns(RuntimeWarning, match="got False, which is the seed 0"):
+        st.dataset.from_tensors(X, X).shuffle(False)

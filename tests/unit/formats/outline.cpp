@@ -130,6 +130,7 @@ TEST_CASE("the captions of cargo tree are counted, and are no nodes") {
 
   // Elsewhere a name may stand in brackets.
   CHECK(edges("a\n└── [id]\n") == Edges{{"[id]", "a"}});
+  CHECK(edges("a\n└── b\n[c]\n└── d\n") == Edges{{"b", "a"}, {"d", "[c]"}});
   CHECK(edges("[a]\n└── b\n[c]\n└── d\n") == Edges{{"b", "[a]"}, {"d", "[c]"}});
   CHECK(edges("a\n\\---b\n        [c]\n        d\n") ==
         Edges{{"[c]", "b"}, {"b", "a"}, {"d", "b"}});
