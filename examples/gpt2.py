@@ -8,9 +8,10 @@ name on the Hugging Face Hub, or a folder with config.json, model.safetensors an
 
 import itertools
 import json
-import pathlib
 import sys
 from collections.abc import Iterator
+
+from model_files import load_tokenizer, model_file
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -25,14 +26,6 @@ GPT2 = {
     "scale_attn_weights": True,
     "scale_attn_by_inverse_layer_idx": False,
 }
-
-
-def model_file(model: str, name: str) -> pathlib.Path:
-    if pathlib.Path(model).is_dir():
-        return pathlib.Path(model, name)
-    from huggingface_hub import hf_hub_download
-
-    return pathlib.Path(hf_hub_download(model, name))
 
 
 def load_gpt2(model: str) -> nn.Sequential:
@@ -77,11 +70,7 @@ def generate(net: nn.Module, prompt: list[int], temperature: float = 0.8) -> Ite
 
 
 def main(prompt: str, model: str = "distilbert/distilgpt2", count: str = "40") -> None:
-    from tokenizers import Tokenizer
-
-    tokenizer = Tokenizer.from_file(str(model_file(model, "tokenizer.json")))
-    if hasattr(tokenizer, "compile"):  # from version 1.0 on, only a compiled one encodes
-        tokenizer = tokenizer.compile()
+    tokenizer = load_tokenizer(model)
     config = json.loads(model_file(model, "config.json").read_text(encoding="utf-8"))
     ids, shown = tokenizer.encode(prompt).ids, ""
     room = config["n_positions"] + 1 - len(ids)  # the last token needs no position

@@ -7,9 +7,10 @@ name on the Hugging Face Hub, or a folder with config.json, model.safetensors an
 """
 
 import json
-import os
 import sys
 from typing import Any
+
+from model_files import load_tokenizer, model_file
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -20,23 +21,15 @@ PARTS += [[f"mlp.{part}_proj"] for part in ("gate", "up", "down")]
 PARTS += [["input_layernorm"], ["post_attention_layernorm"]]
 NEEDED = {"model_type": "llama", "hidden_act": "silu", "rope_type": "default", "mlp_bias": False}
 NEEDED |= {"attention_bias": False, "rope_interleaved": False, "partial_rotary_factor": 1}
+NEEDED |= {"type": "default", "is_causal": True, "rope_scaling": None, "quantization_config": None}
 BLOCK = {"activation": "silu", "gated": True, "norm": "rms", "norm_first": True, "bias": False}
-
-
-def model_file(model: str, name: str) -> str:
-    if os.path.isdir(model):
-        return os.path.join(model, name)
-    from huggingface_hub import hf_hub_download
-
-    return hf_hub_download(model, name)
 
 
 def read_config(model: str) -> dict[str, Any]:
     with open(model_file(model, "config.json"), encoding="utf-8") as file:
         config: dict[str, Any] = {"rope_theta": 10000} | json.load(file)
     config |= config.get("rope_parameters") or {}
-    width = config["hidden_size"] // config["num_attention_heads"]
-    needed = NEEDED | {"head_dim": width, "rope_scaling": None, "quantization_config": None}
+    needed = NEEDED | {"head_dim": config["hidden_size"] // config["num_attention_heads"]}
     if other := {key: config[key] for key in needed if config.get(key) not in (None, needed[key])}:
         raise ValueError(f"{model} has {other}, which this program would compute wrongly")
     return config
@@ -62,18 +55,16 @@ def load_llama(model: str) -> nn.Sequential:
     for i in range(config["num_hidden_layers"]):
         block = nn.TransformerBlock(dim, heads, config["intermediate_size"], **options)
         net.append(filled(block, f"model.layers.{i}.", PARTS))
-    if not config.get("tie_word_embeddings"):
+
+    has_head = "lm_head.weight" in st.load_safetensors_header(path).shapes
+    if has_head or not config.get("tie_word_embeddings"):
         tokens = filled(nn.Embedding(config["vocab_size"], dim), "", [["lm_head"]])
     norm = filled(nn.RMSNorm(dim, eps), "model.", [["norm"]])
     return nn.Sequential(*net, norm, nn.TiedLinear(tokens))
 
 
 def main(text: str, model: str = "HuggingFaceTB/SmolLM2-135M-Instruct", count: str = "200") -> None:
-    from tokenizers import Tokenizer
-
-    tokenizer = Tokenizer.from_file(model_file(model, "tokenizer.json"))
-    if hasattr(tokenizer, "compile"):  # from version 1.0 on, only a compiled one encodes
-        tokenizer = tokenizer.compile()
+    tokenizer = load_tokenizer(model)
     config, (*body, head) = read_config(model), load_llama(model)
     ends = config["eos_token_id"]
     ends = ends if isinstance(ends, list) else [ends]

@@ -5,13 +5,15 @@ It needs what `llama.py` needs.
     python examples/llama_finetune.py TEXT_FILE FOLDER [HuggingFaceTB/SmolLM2-135M-Instruct] [steps]
 """
 
+import contextlib
 import itertools
 import json
 import pathlib
 import shutil
 import sys
 
-from llama import PARTS, load_llama, model_file, read_config
+from llama import PARTS, load_llama, read_config
+from model_files import load_tokenizer, model_file
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -39,8 +41,9 @@ def save_llama(net: nn.Module, model: str, folder: pathlib.Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     shapes = {name: header.shapes[name] for name in tensors}
     st.save_safetensors(tensors, folder / "model.safetensors", {"format": "pt"}, shapes=shapes)
-    config = json.loads(pathlib.Path(model_file(model, "config.json")).read_bytes())
+    config = json.loads(model_file(model, "config.json").read_bytes())
     config |= {"dtype": "float32", "torch_dtype": "float32"}
+    config["tie_word_embeddings"] = "lm_head.weight" not in tensors
     (folder / "config.json").write_text(json.dumps(config, indent=2), encoding="utf-8")
 
 
@@ -58,15 +61,16 @@ def fine_tune(net: nn.Module, tokens: list[int], steps: int) -> None:
 def main(
     path: str, folder: str, model: str = "HuggingFaceTB/SmolLM2-135M-Instruct", steps: str = "20"
 ) -> None:
-    from tokenizers import Tokenizer
-
-    tokenizer = Tokenizer.from_file(model_file(model, "tokenizer.json"))
-    if hasattr(tokenizer, "compile"):  # from version 1.0 on, only a compiled one encodes
-        tokenizer = tokenizer.compile()
+    if pathlib.Path(folder).resolve() == pathlib.Path(model).resolve():
+        sys.exit(f"{folder} holds the original model: give another folder for the tuned one.")
+    tokenizer = load_tokenizer(model)
     net, text = load_llama(model), pathlib.Path(path).read_text(encoding="utf-8")
     fine_tune(net, tokenizer.encode(text).ids, int(steps))
     save_llama(net, model, pathlib.Path(folder))
     shutil.copyfile(model_file(model, "tokenizer.json"), pathlib.Path(folder, "tokenizer.json"))
+    with contextlib.suppress(FileNotFoundError):  # it has the chat template, if there is one
+        name = "tokenizer_config.json"
+        shutil.copyfile(model_file(model, name), pathlib.Path(folder, name))
 
 
 if __name__ == "__main__":

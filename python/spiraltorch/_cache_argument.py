@@ -46,3 +46,12 @@ def call_with_cache(
             if given is None or given is parameter.empty:
                 kwargs = kwargs | {"cache": cache}
     return forward(*args, **kwargs)
+
+
+def call_function_with_cache(function: Callable[..., Any], x: object, cache: object) -> Any:
+    """The same for the function of a `Lambda`. A compiled function may have no signature."""
+    try:
+        _parameters(function)
+    except (TypeError, ValueError):
+        return function(x)
+    return call_with_cache(function, cache, (x,), {})

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ._core import Module, Tensor
+from ._core import KVCache, Module, Tensor
 
 TYPE_CHECKING = False  # as typing has it, which takes a while to import
 if TYPE_CHECKING:
@@ -39,6 +39,13 @@ def _is_pytorch_module(function: object) -> bool:
     return any(kind.__module__ == "torch.nn.modules.module" for kind in type(function).__mro__)
 
 
+def _with_cache(function: Callable[[Tensor], Tensor], x: Tensor, cache: KVCache) -> Tensor:
+    from ._cache_argument import call_function_with_cache
+
+    result: Tensor = call_function_with_cache(function, x, cache)
+    return result
+
+
 class Lambda(Module):
     """A function of a tensor as a layer. `Sequential` and `Residual` wrap functions in it.
 
@@ -71,10 +78,11 @@ class Lambda(Module):
         """The function that the layer calls."""
         return self._stored.function
 
-    def forward(self, input: TensorLike) -> Tensor:
-        """Returns the function's result for `input`."""
+    def forward(self, input: TensorLike, *, cache: KVCache | None = None) -> Tensor:
+        """Returns the function's result for `input`. A function that names `cache` gets it."""
+        x = input if isinstance(input, Tensor) else Tensor(input)
         try:
-            return self.function(input if isinstance(input, Tensor) else Tensor(input))
+            return self.function(x) if cache is None else _with_cache(self.function, x, cache)
         except TypeError as error:
             if not _is_pytorch_module(self.function):
                 raise

@@ -182,7 +182,7 @@ std::string dtype_name(nb::handle dtype) {
 
 PyDataLoader from_tokens(Given<"spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPath"> tokens,
                          std::int64_t seq_len, std::optional<std::int64_t> stride,
-                         Given<"object"> dtype) {
+                         Given<"typing.Any"> dtype) {
   const bool is_path = nb::isinstance<nb::str>(tokens) || nb::isinstance<nb::bytes>(tokens) ||
                        nb::hasattr(tokens, "__fspath__");
   if (!dtype.is_none()) {

@@ -1,6 +1,8 @@
 #include <nanobind/stl/unique_ptr.h>
 
 #include <algorithm>
+#include <spiraltorch/base/error.hpp>
+#include <spiraltorch/base/text.hpp>
 #include <spiraltorch/nn/transformer.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
 
@@ -99,10 +101,34 @@ void truncate_cache(st::KVCache& cache, GivenLengths given) {
   cache.truncate(lengths);
 }
 
-void select_sequences(st::KVCache& cache, Given<"spiraltorch.typing.RowNumbers"> given) {
-  const bool is_empty = nb::isinstance<nb::list>(given) && nb::len(given) == 0;
-  const auto indices =
-      is_empty ? std::vector<std::int64_t>() : index_tensor_of("select", "indices", given).data();
+// The sequences that a row or column of Booleans chooses, or nothing for other values.
+std::optional<std::vector<std::int64_t>> chosen_by_mask(nb::handle given, std::size_t count) {
+  const nb::object values = nb::hasattr(given, "tolist") ? given.attr("tolist")() : nb::borrow(given);
+  if (!nb::isinstance<nb::list>(values) && !nb::isinstance<nb::tuple>(values)) {
+    return std::nullopt;
+  }
+  nb::list flags;
+  for (const nb::handle item : values) {
+    nb::isinstance<nb::list>(item) ? flags.extend(item) : flags.append(item);
+  }
+
+  std::vector<std::int64_t> chosen;
+  for (std::size_t i = 0; i < flags.size(); ++i) {
+    if (!nb::isinstance<nb::bool_>(flags[i])) return std::nullopt;
+    if (nb::cast<bool>(flags[i])) chosen.push_back(static_cast<std::int64_t>(i));
+  }
+  if (flags.size() != count && flags.size() != 0) {
+    st::fail(st::Errc::length_mismatch, "select",
+             st::text("indices: got a mask of ", flags.size(), ", expected one Boolean for each of ",
+                      count, " sequences"));
+  }
+  return chosen;
+}
+
+void select_sequences(st::KVCache& cache,
+                      Given<"spiraltorch.typing.RowNumbers | Mask"> given) {
+  const auto chosen = chosen_by_mask(given, cache.lengths().size());
+  const auto indices = chosen ? *chosen : index_tensor_of("select", "indices", given).data();
   const Unlock unlock;
   cache.select(indices);
 }
@@ -128,7 +154,7 @@ void bind_cache(nb::module_& m) {
            "sequence, or is the most that any keeps.")
       .def("select", select_sequences, "indices"_a,
            "Keeps the sequences that `indices` lists, in that order. A repeated index forks its "
-           "sequence, and one that is left out ends it.")
+           "sequence, and one that is left out ends it. Booleans are a mask.")
       .def("__repr__", &st::KVCache::repr);
 }
 

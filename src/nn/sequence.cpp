@@ -48,6 +48,14 @@ void refuse_cache(std::string_view op) {
           "it needs the earlier tokens, which a cache does not hold: use LastTokenPooling");
 }
 
+// A cache that serves only a layer of positions counts tokens, and needs no attention.
+void allow_own_cache(const Module& layer) {
+  detail::KVCacheState* cache = detail::KVCacheState::current();
+  if (cache != nullptr && cache->tokens.module == &layer) {
+    cache->needs_attention = false;
+  }
+}
+
 }  // namespace
 
 Tensor SequenceModule::operator()(const Tensor& input, const Sequences& lengths) {
@@ -73,6 +81,7 @@ LearnedPositions::LearnedPositions(std::int64_t max_len, std::int64_t dim, std::
 }
 
 Tensor LearnedPositions::forward(const Tensor& input) {
+  allow_own_cache(*this);
   return add_positions("LearnedPositions", input, weight_);
 }
 
@@ -92,6 +101,7 @@ SinusoidalPositions::SinusoidalPositions(std::int64_t max_len, std::int64_t dim)
 }
 
 Tensor SinusoidalPositions::forward(const Tensor& input) {
+  allow_own_cache(*this);
   const Tensor table = named_buffers().at(0).second;
   return add_positions("SinusoidalPositions", input, table.to(input.device()));
 }
@@ -106,6 +116,7 @@ RotaryPositions::RotaryPositions(std::int64_t head_dim, double base)
 }
 
 Tensor RotaryPositions::forward(const Tensor& input) {
+  allow_own_cache(*this);
   if (input.cols() == 0 || input.cols() % head_dim_ != 0) {
     fail(Errc::shape_mismatch, "RotaryPositions",
          text("cannot divide ", input.cols(), " columns into heads of ", head_dim_));

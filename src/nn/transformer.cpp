@@ -134,9 +134,10 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
     return Tensor::cat_cols({project(key, dim, key_dim), project(value, dim + key_dim, key_dim)});
   };
   detail::KVCacheState* cache = detail::KVCacheState::current();
-  const Tensor kv = cache != nullptr
-                        ? cache->projected(instance_number(), key, value, keys_and_values)
-                        : keys_and_values();
+  detail::Projection by{instance_number(), in_->weight().impl()->storage->changes};
+  by.changes += in_->bias() ? in_->bias()->impl()->storage->changes.load() : 0;
+  const Tensor kv =
+      cache != nullptr ? cache->projected(by, key, value, keys_and_values) : keys_and_values();
 
   const ops::AttentionOptions options{
       .heads = heads_, .causal = causal_, .key_lengths = keys, .kv_heads = options_.kv_heads};

@@ -128,6 +128,7 @@ void KVCacheState::begin(const void* module, std::uint64_t instance) {
   angles = {};
   next_owner = 0;
   has_positions_ = has_cross_attention = false;
+  needs_attention = true;
   calls_ = cross_calls_ = 0;
 }
 
@@ -138,7 +139,7 @@ void KVCacheState::commit() {
 
   // Cross-attention alone needs no earlier tokens, unless it lies between layers that count them.
   const bool is_used = calls_ > 0 || (has_cross_attention && !has_positions_);
-  if (!is_used && !std::exchange(has_warned_, true)) {
+  if (!is_used && needs_attention && !std::exchange(has_warned_, true)) {
     warn(
         "[KVCache] no self-attention took part in this call, so later calls will not see its "
         "tokens. Compute attention with `attention(q, k, v, causal=True)` or a layer of `nn`, or "
@@ -251,7 +252,7 @@ std::pair<Tensor, IndexTensor> KVCacheState::append(const Tensor& qkv, std::int6
   return {layer, *offsets_};
 }
 
-Tensor KVCacheState::projected(std::uint64_t layer, const Tensor& key, const Tensor& value,
+Tensor KVCacheState::projected(Projection by, const Tensor& key, const Tensor& value,
                                const std::function<Tensor()>& project) {
   if (grad_enabled()) {  // the caller wants a graph, which must not outlive this step
     return project();
@@ -259,13 +260,13 @@ Tensor KVCacheState::projected(std::uint64_t layer, const Tensor& key, const Ten
   tokens.memories.resize(std::max(tokens.memories.size(), cross_calls_ + 1));
   CachedTokens::Memory& memory = tokens.memories[cross_calls_++];
   const bool has_one_source = value.is_same(key);
-  if (memory.owner == layer && equals_snapshot(key, memory.key) &&
+  if (memory.by == by && equals_snapshot(key, memory.key) &&
       ((has_one_source && memory.value.is_same(memory.key)) ||
        equals_snapshot(value, memory.value))) {
     return memory.kv;
   }
   const Tensor of_key = reshaped(key, key.shape());
-  memory = {of_key, has_one_source ? of_key : reshaped(value, value.shape()), project(), layer};
+  memory = {of_key, has_one_source ? of_key : reshaped(value, value.shape()), project(), by};
   return memory.kv;
 }
 

@@ -18,6 +18,13 @@ class KVCache;
 
 namespace spiraltorch::detail {
 
+/// Tells whether a layer would project the same keys in the same way as before.
+struct Projection {
+  std::uint64_t layer = 0;    ///< its instance number
+  std::uint64_t changes = 0;  ///< of its weights and biases
+  bool operator==(const Projection&) const = default;
+};
+
 /// What a cache holds between its steps.
 struct CachedTokens {
   /// The keys and values of one call of self-attention, side by side.
@@ -29,7 +36,7 @@ struct CachedTokens {
   struct Memory {
     Tensor key, value;  ///< as they were given
     Tensor kv;
-    std::uint64_t owner = 0;
+    Projection by{};
   };
 
   const void* module = nullptr;       ///< never dereferenced
@@ -69,8 +76,8 @@ class KVCacheState {
   [[nodiscard]] std::pair<Tensor, IndexTensor> append(const Tensor& qkv, std::int64_t cols,
                                                       const Sequences& added);
   /// Returns what `project` makes of the keys and values of the step's next cross-attention. It is
-  /// called only if these or the layer differ from the last step's.
-  [[nodiscard]] Tensor projected(std::uint64_t layer, const Tensor& key, const Tensor& value,
+  /// called only if these or the projection differ from the last step's.
+  [[nodiscard]] Tensor projected(Projection by, const Tensor& key, const Tensor& value,
                                  const std::function<Tensor()>& project);
 
   KVCache& cache;
@@ -87,6 +94,7 @@ class KVCacheState {
   Angles angles;                 ///< of the last rotary positions
   std::uint64_t next_owner = 0;  ///< a layer sets its instance number before it attends
   bool has_cross_attention = false;
+  bool needs_attention = true;  ///< false if the cache serves only a layer of positions
 
  private:
   [[nodiscard]] Tensor& next_layer(std::int64_t cols, DeviceId device);

@@ -573,6 +573,7 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
   }
   if (target.impl()->requires_grad && recording) refuse("a tracked leaf outside no_grad");
   detail::unshare(target);
+  target.impl()->storage->changes.fetch_add(1, std::memory_order_relaxed);
   if (target.impl()->space && target.impl()->sink == nullptr) {
     detail::watch_space(target);  // for the other handles of its memory
     target.impl()->space.reset();

@@ -28,6 +28,7 @@ struct Storage {
   std::atomic<int> kept{0};                ///< live graph nodes that read it in their backward pass
   std::atomic<int> writers{0};             ///< those outside the library who may write it unseen
   std::atomic<bool> always_copied{false};  ///< by graphs, whatever its size
+  std::atomic<std::uint64_t> changes{0};   ///< the library's changes in place so far
   std::weak_ptr<TensorImpl>
       result;                     ///< the recorded operation's result that lies here, if one does
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
