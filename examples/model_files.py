@@ -15,7 +15,7 @@ def model_file(model: str, name: str) -> pathlib.Path:
 
 
 def load_tokenizer(model: str) -> Any:
-    """Returns the model's tokenizer, without the truncation or padding that its file may ask for."""
+    """Returns the model's tokenizer, without any truncation or padding that its file asks for."""
     from tokenizers import Tokenizer
 
     settings = json.loads(model_file(model, "tokenizer.json").read_bytes())

@@ -261,6 +261,9 @@ class Tensor:
 
     def __iter__(self) -> Iterator[Tensor]: ...
 
+    def __contains__(self, element: object | None) -> bool:
+        """Whether any element equals a number."""
+
     def sum_axis0(self) -> list[float]:
         """Column sums as a list."""
 
@@ -4017,9 +4020,9 @@ class KVCache:
         Keeps only the first tokens of each sequence. `lengths` has a number for each sequence, or is the most that any keeps.
         """
 
-    def select(self, indices: spiraltorch.typing.RowNumbers) -> None:
+    def select(self, indices: spiraltorch.typing.RowNumbers | Mask) -> None:
         """
-        Keeps the sequences that `indices` lists, in that order. A repeated index forks its sequence, and one that is left out ends it.
+        Keeps the sequences that `indices` lists, in that order. A repeated index forks its sequence, and one that is left out ends it. Booleans are a mask.
         """
 
     def __repr__(self) -> str: ...
@@ -5746,7 +5749,7 @@ def from_jsonl(path: spiraltorch.typing.AnyPath, input: str = 'input', target: s
 def from_npy(inputs: spiraltorch.typing.AnyPath, targets: spiraltorch.typing.AnyPath) -> DataLoader:
     """Two .npy files, read on demand; axes after the first are flattened."""
 
-def from_tokens(tokens: spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPath, seq_len: int, stride: int | None = None, *, dtype: object | None = None) -> DataLoader:
+def from_tokens(tokens: spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPath, seq_len: int, stride: int | None = None, *, dtype: Any | None = None) -> DataLoader:
     """
     Windows over a long sequence of tokens, for language models.
 

@@ -103,7 +103,8 @@ void truncate_cache(st::KVCache& cache, GivenLengths given) {
 
 // The sequences that a row or column of Booleans chooses, or nothing for other values.
 std::optional<std::vector<std::int64_t>> chosen_by_mask(nb::handle given, std::size_t count) {
-  const nb::object values = nb::hasattr(given, "tolist") ? given.attr("tolist")() : nb::borrow(given);
+  const nb::object values =
+      nb::hasattr(given, "tolist") ? given.attr("tolist")() : nb::borrow(given);
   if (!nb::isinstance<nb::list>(values) && !nb::isinstance<nb::tuple>(values)) {
     return std::nullopt;
   }
@@ -119,14 +120,13 @@ std::optional<std::vector<std::int64_t>> chosen_by_mask(nb::handle given, std::s
   }
   if (flags.size() != count && flags.size() != 0) {
     st::fail(st::Errc::length_mismatch, "select",
-             st::text("indices: got a mask of ", flags.size(), ", expected one Boolean for each of ",
-                      count, " sequences"));
+             st::text("indices: got a mask of ", flags.size(),
+                      ", expected one Boolean for each of ", count, " sequences"));
   }
   return chosen;
 }
 
-void select_sequences(st::KVCache& cache,
-                      Given<"spiraltorch.typing.RowNumbers | Mask"> given) {
+void select_sequences(st::KVCache& cache, Given<"spiraltorch.typing.RowNumbers | Mask"> given) {
   const auto chosen = chosen_by_mask(given, cache.lengths().size());
   const auto indices = chosen ? *chosen : index_tensor_of("select", "indices", given).data();
   const Unlock unlock;

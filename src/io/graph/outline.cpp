@@ -266,8 +266,7 @@ std::optional<OutlineDialect> outline_dialect(string_view head) {
     if (lines[0].find(row) != kNone) return {};
   }
   if (is_drawn_tree(lines)) {
-    return OutlineDialect{
-        .kind = OutlineKind::drawn, .notes = has_notes(lines)};
+    return OutlineDialect{.kind = OutlineKind::drawn, .notes = has_notes(lines)};
   }
   for (const char mark : {'#', '=', '*', '-'}) {
     if (has_headings(lines, mark)) {

@@ -188,6 +188,7 @@ def test_pooled_rows_keep_the_places_of_their_sequences():
         (lambda cache: cache.truncate([1, 3]), st.InvalidArgument, "length of sequence 1"),
         (lambda cache: cache.truncate(-1), st.InvalidArgument, "length of sequence 0"),
         (lambda cache: cache.select([0, 2]), st.OutOfRange, "one of the cache's 2"),
+        (lambda cache: cache.select([True]), st.Error, "one Boolean for each of 2"),
     ],
 )
 def test_an_operation_that_does_not_fit_changes_nothing(call, error, message):
@@ -207,6 +208,42 @@ def test_operations_are_refused_during_a_call(operation):
     cache = nn.KVCache()
     with pytest.raises(st.InvalidArgument, match="the cache is in use"):
         nn.Sequential(block(), lambda x: operation(cache))(st.Tensor(1, DIM), cache=cache)
+
+
+@pytest.mark.parametrize(
+    "mask",
+    [[True, False, True], np.array([True, False, True]), st.Tensor(3, 1, [4, 0, 5]).ne(0)],
+    ids=["list", "array", "Mask"],
+)
+def test_booleans_select_as_a_mask(mask):
+    model, cache = nn.Sequential(nn.Embedding(TOKENS, DIM), block()), nn.KVCache()
+    texts = check_step(model, cache, [[], [], []], [3, 2, 4])
+    cache.select(mask)
+    assert cache.lengths == [3, 4]
+    check_step(model, cache, texts[::2], [1, 1])
+
+
+def test_a_function_that_names_the_cache_gets_the_active_one():
+    def noting(x, cache=None):
+        seen.append(cache)
+        return x
+
+    seen, cache = [], nn.KVCache()
+    model = nn.Sequential(block(), noting, abs)
+    model(st.Tensor(1, DIM), cache=cache)
+    model(st.Tensor(1, DIM))
+    assert seen[0] is cache and seen[1:] == [None]
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("positions", [nn.LearnedPositions, nn.SinusoidalPositions])
+def test_each_part_of_a_model_may_have_its_own_cache(positions):
+    parts, caches = [positions(MOST, DIM), block()], [nn.KVCache(), nn.KVCache()]
+    x = st.Tensor.randn(4, DIM, seed=1)
+    whole = nn.Sequential(*parts)(x).detach()
+    for row in range(4):
+        found = parts[1](parts[0](x[row : row + 1], cache=caches[0]), cache=caches[1])
+        assert found.allclose(whole[row : row + 1], atol=1e-5)
 
 
 def passes_everything_on(forward):
@@ -304,6 +341,9 @@ CHANGES = {
     "the key in place": lambda model: model.key.add_scaled_inplace(model.key.clone(), 1.0),
     "through an array": lambda model: np.asarray(model.key).__imul__(2),
     "another value": lambda model: setattr(model, "value", model.key * 2),
+    "the weights": lambda model: model.cross.load_state_dict(
+        {name: value * 2 for name, value in model.cross.state_dict().items()}
+    ),
     "fewer rows": lambda model: [setattr(model, name, model.key[:3]) for name in ("key", "value")],
 }
 
@@ -311,14 +351,13 @@ CHANGES = {
 @pytest.mark.filterwarnings("error")
 @pytest.mark.parametrize("change", CHANGES)
 @pytest.mark.parametrize("rows", [5, 400])
-def test_cross_attention_projects_again_only_if_its_keys_change(rows, change):
+def test_cross_attention_projects_again_only_if_its_keys_or_weights_change(rows, change):
     model, cache, x = Decoder(rows, kv_heads=1), nn.KVCache(), st.Tensor.randn(1, DIM, seed=2)
     first = model(x, cache=cache)
     assert first.allclose(model(x).detach(), atol=1e-6)
 
-    # Other weights of the keys and values show whether these are projected again.
-    with st.no_grad():
-        model.cross.parameters()[0][:, DIM:] *= 3
+    # The library does not see this change of the weights, so it shows any further projection.
+    np.asarray(model.cross.parameters()[0].detach())[:, DIM:] *= 3
     assert model(x, cache=cache).tolist() == model(x, cache=cache.copy()).tolist() == first.tolist()
     CHANGES[change](model)
     assert model(x, cache=cache).allclose(model(x).detach(), atol=1e-6)

@@ -18,6 +18,11 @@ LLAMA |= {"max_position_embeddings": 8, "rms_norm_eps": 1e-5}
 pytestmark = pytest.mark.filterwarnings("ignore:.*no self-attention took part")
 
 
+@pytest.fixture(autouse=True)
+def importable_examples(root, monkeypatch):
+    monkeypatch.syspath_prepend(root / "examples")
+
+
 def run(root, folder, name, successors, prompt="ab", count=20, **changes):
     """Token i is followed by successors[i]. GPT-2's tied head only allows one for all."""
     eye, head = st.Tensor.eye(SIZE), st.Tensor.eye(SIZE).index_select(successors) * 99
@@ -34,6 +39,9 @@ def run(root, folder, name, successors, prompt="ab", count=20, **changes):
     level = {"type": "ByteLevel", "add_prefix_space": False, "trim_offsets": True}
     words = {"type": "BPE", "vocab": VOCABULARY, "merges": []}
     parts = {"version": "1.0", "model": words, "pre_tokenizer": level, "decoder": level}
+
+    # Published files may ask for a truncation, which the examples must not apply to a prompt.
+    parts["truncation"] = {"max_length": 1, "strategy": "LongestFirst", "stride": 0}
     (folder / "tokenizer.json").write_text(json.dumps(parts))
     runpy.run_path(root / "examples" / f"{name}.py")["main"](prompt, str(folder), str(count))
 
@@ -69,6 +77,8 @@ def test_a_prompt_that_does_not_fit_is_refused(root, tmp_path, name, prompt):
         ("llama", {"model_type": "qwen2"}),
         ("llama", {"attention_bias": True}),
         ("llama", {"head_dim": 2}),
+        ("llama", {"is_causal": False}),
+        ("llama", {"rope_parameters": {"type": "linear"}}),
         ("llama", {"rope_scaling": {"rope_type": "llama3"}}),
         ("llama", {"rope_parameters": {"rope_type": "linear"}}),
     ],
@@ -76,3 +86,8 @@ def test_a_prompt_that_does_not_fit_is_refused(root, tmp_path, name, prompt):
 def test_a_model_that_would_be_computed_wrongly_is_refused(root, tmp_path, name, change):
     with pytest.raises(ValueError, match=r"no GPT-2|would compute wrongly"):
         run(root, tmp_path, name, [2] * SIZE, **change)
+
+
+def test_a_stored_head_is_used_even_if_the_configuration_ties_it(root, tmp_path, capsys):
+    run(root, tmp_path, "llama", [2] * SIZE, count=2, tie_word_embeddings=True)
+    assert capsys.readouterr().out == "cc\n"
