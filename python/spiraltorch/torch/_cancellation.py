@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import torch
 from torch import Tensor
+from torch.nn import functional
 
 from ._elementary import dot, hypot, norm, norm_of_square
 from ._modes import is_exporting
@@ -74,7 +75,8 @@ def centroid(space: Tensor, weights: Tensor) -> Tensor:
     T − ⟨m, axis⟩, which is a mean of positive numbers. Sums are matrix products, which runtimes
     accumulate in at least float32.
     """
-    largest = weights.detach().amax(-1, keepdim=True)[..., None]
+    padded = functional.pad(weights.detach(), (0, 1))  # a set without points has no maximum
+    largest = padded.amax(-1, keepdim=True)[..., None]
     is_empty = largest == 0
     row = weights[..., None, :] / largest.masked_fill(is_empty, 1) * _WEIGHT_UNIT
     total = row.sum(-1, keepdim=True).masked_fill(is_empty, 1)

@@ -107,11 +107,21 @@ def test_its_state_is_all_that_it_computes_from(max_norms):
     assert_close(fast.half()(x), head(x), rtol=0.01, atol=0.1)
 
 
-def test_it_refuses_the_state_of_a_head_or_of_the_other_kind():
+def test_it_refuses_the_state_of_a_head():
     head = trained()
-    for state in head.state_dict(), trained(max_norm=None).for_inference().state_dict():
-        with pytest.raises(RuntimeError, match="Missing key"):
-            head.for_inference().load_state_dict(state)
+    with pytest.raises(RuntimeError, match="Missing key"):
+        head.for_inference().load_state_dict(head.state_dict())
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("max_norms", [(1.0, None), (None, 1.0)])
+def test_it_copies_nothing_from_the_state_of_the_other_kind(max_norms, strict):
+    fast, other = (trained(max_norm=max_norm).for_inference() for max_norm in max_norms)
+    x = features()
+    before = fast(x)
+    with pytest.raises(RuntimeError, match="of the other kind"):
+        fast.load_state_dict(other.state_dict(), strict=strict)
+    assert torch.equal(fast(x), before)
 
 
 def test_a_buffer_of_a_wrong_shape_is_refused():

@@ -182,6 +182,23 @@ def test_a_long_sequence_is_attended_in_float16():
     assert_right(block, (nn.add_time(torch.randn(1, 2048, 32)),), in_float16, 0.02)
 
 
+@LONG
+@pytest.mark.skipif(not HAS_OPENVINO, reason="OpenVINO is not installed")
+@pytest.mark.parametrize("is_causal", [False, True])
+def test_openvino_compiles_attention_of_fixed_sizes(is_causal):
+    block = nn.LorentzTransformerEncoderLayer(64, 4, 128).eval().requires_grad_(False)
+    x = nn.add_time(torch.randn(2, 16, 64) / 8)
+    assert_right(lambda x: block(x, is_causal=is_causal), (x,), in_openvino, 1e-4)
+
+
+@LONG
+def test_the_exported_centroid_of_no_points_is_the_origin():
+    model, x = Function(nn.lorentz_centroid).eval(), nn.add_time(torch.randn(2, 5, 3))
+    graph = graph_of(model, (x,), (({1: torch.export.Dim.DYNAMIC},),))
+    (found,) = without_float64(graph)((x[:, :0].contiguous(),))
+    assert found.tolist() == [[1, 0, 0, 0]] * 2
+
+
 SPREAD = ("LorentzActivation", "LorentzAvgPool2d", "LorentzBatchNorm", "LorentzConv2d")
 SPREAD += ("LorentzGlobalAvgPool2d", "LorentzLayerNorm", "LorentzLinear", "LorentzResidual")
 

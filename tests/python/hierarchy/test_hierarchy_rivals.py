@@ -201,7 +201,7 @@ def test_a_managers_address_has_the_title_of_a_parent(read, title):
     managers = ["", *(emails[i // 3] for i in range(COUNT - 1))]
     columns = {"name": NAMES, "department": TOPS, "team": GROUPS, "email": emails, title: managers}
     hierarchy = read(columns)
-    assert hierarchy.num_edges == COUNT - 1 and hierarchy.report()["warnings"] == []
+    assert len(edges(hierarchy)) == COUNT - 1 and hierarchy.report()["warnings"] == []
 
 
 def test_a_titled_child_and_parent_have_no_rival(read):

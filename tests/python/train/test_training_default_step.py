@@ -164,7 +164,7 @@ def test_every_way_of_writing_takes_the_step_of_the_rule(layer, task):
                 check_step(parts, before, expected)
 
 
-@pytest.mark.parametrize("last", [lambda x: x * 3, st.Tensor.softmax])
+@pytest.mark.parametrize("last", [lambda x: x * 3, lambda x: (x / 30).softmax()])
 def test_the_last_function_may_belong_to_the_model_or_to_the_loss(last):
     make, loss = LAYERS["PoincareMLR"], nn.MeanAbsoluteError()
     session, found = st.SpiralSession(device="cpu"), []

@@ -138,7 +138,8 @@ def test_a_step_reads_no_other_row(name):
     for _ in range(2):
         accumulate(model)
         st.ModuleTrainer().apply_step(model)
-        st.ModuleTrainer().apply_step(model)  # without a gradient
+        with pytest.warns(RuntimeWarning, match="no parameter of the module has a gradient"):
+            st.ModuleTrainer().apply_step(model)
     assert model.weight[5].tolist() != TABLES[name]().weight[5].tolist()
 
 

@@ -24,7 +24,7 @@ from ..._flags import check_flags
 from .._elementary import norm
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
-from .._modes import is_exporting, is_portable, is_transforming
+from .._modes import is_exporting, is_exporting_to_onnx, is_portable, is_transforming
 from .._operands import can_wait_for
 from ._layer import (
     Layer,
@@ -137,7 +137,9 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
         typed = options._replace(kappa=kappa, mask=mask)
         queries, keys = _query_and_key_rows(q.to(dtype), k.to(dtype), typed)
         sums = _weighted_sums(queries, keys, lift(v.to(dtype), typed.kappa, is_private=True), typed)
-        if not is_finite:  # PyTorch's kernel takes a row of NaN scores for a masked one
+        # PyTorch's kernel takes a row of NaN scores for a masked one. ONNX's softmax does not, and
+        # OpenVINO crashes on this sum directly after attention of fixed sizes.
+        if not is_finite and not (mask is None and is_exporting_to_onnx()):
             of_query, of_first_key = queries[..., :1], keys[:, :1, :, :1].sum(1, keepdim=True)
             sums = sums + 0 * (of_query + of_first_key).detach()
         return normalize(sums, typed.kappa).to(result_type).contiguous()

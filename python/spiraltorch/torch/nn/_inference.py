@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import torch
 from torch import Tensor
 from torch.nn import functional
@@ -46,6 +48,29 @@ class InferenceHead(torch.nn.Module):
         for name, buffer in {"normals": normals, **others}.items():
             self.register_buffer(name, buffer)
         self.eval()
+
+    def _load_from_state_dict(
+        self,
+        state: Any,
+        prefix: str,
+        metadata: Any,
+        strict: bool,
+        missing: list[str],
+        unexpected: list[str],
+        errors: list[str],
+    ) -> None:
+        """The other kind's state is an error also with `strict=False`, and nothing is copied."""
+        is_clipped = prefix + "largest_radius" in state
+        if prefix + "normals" not in state or is_clipped == (self.largest_radius is not None):
+            super()._load_from_state_dict(
+                state, prefix, metadata, strict, missing, unexpected, errors
+            )
+            return
+        stored = "a number as max_norm" if is_clipped else "max_norm=None"
+        errors.append(
+            f"[InferenceHead] {prefix + 'normals'!r} belongs to a head with {stored}, but this one "
+            "is of the other kind: call for_inference on a head that is made as the saved one"
+        )
 
     def forward(self, x: Tensor) -> Tensor:
         """Maps features x (…, in_features) to logits (…, out_features)."""
