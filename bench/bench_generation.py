@@ -29,9 +29,8 @@ from spiraltorch import nn
 
 EXAMPLES = str(pathlib.Path(__file__).resolve().parents[1] / "examples")
 sys.path.append(EXAMPLES)
-from gpt2 import load_gpt2  # noqa: E402
+from gpt2 import load_gpt2, model_file  # noqa: E402
 from llama import load_llama  # noqa: E402
-from model_files import model_file  # noqa: E402
 
 PARTS = ["speed", "forks", "cross", "memory", "greedy"]
 NAMES = {"gpt2": "distilbert/distilgpt2", "llama": "HuggingFaceTB/SmolLM2-135M-Instruct"}

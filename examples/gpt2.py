@@ -8,10 +8,9 @@ name on the Hugging Face Hub, or a folder with config.json, model.safetensors an
 
 import itertools
 import json
+import pathlib
 import sys
 from collections.abc import Iterator
-
-from model_files import load_tokenizer, model_file
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -26,6 +25,14 @@ GPT2 = {
     "scale_attn_weights": True,
     "scale_attn_by_inverse_layer_idx": False,
 }
+
+
+def model_file(model: str, name: str) -> pathlib.Path:
+    if pathlib.Path(model).is_dir():
+        return pathlib.Path(model, name)
+    from huggingface_hub import hf_hub_download
+
+    return pathlib.Path(hf_hub_download(model, name))
 
 
 def load_gpt2(model: str) -> nn.Sequential:
@@ -70,7 +77,12 @@ def generate(net: nn.Module, prompt: list[int], temperature: float = 0.8) -> Ite
 
 
 def main(prompt: str, model: str = "distilbert/distilgpt2", count: str = "40") -> None:
-    tokenizer = load_tokenizer(model)
+    from tokenizers import Tokenizer
+
+    settings = json.loads(model_file(model, "tokenizer.json").read_bytes())
+    tokenizer = Tokenizer.from_str(json.dumps(settings | {"truncation": None, "padding": None}))
+    if hasattr(tokenizer, "compile"):  # from version 1.0 on, only a compiled one encodes
+        tokenizer = tokenizer.compile()
     config = json.loads(model_file(model, "config.json").read_text(encoding="utf-8"))
     ids, shown = tokenizer.encode(prompt).ids, ""
     room = config["n_positions"] + 1 - len(ids)  # the last token needs no position

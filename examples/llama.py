@@ -8,9 +8,11 @@ name on the Hugging Face Hub, or a folder with config.json, model.safetensors an
 
 import json
 import sys
+from pathlib import Path
 from typing import Any
 
-from model_files import load_tokenizer, model_file
+from huggingface_hub import hf_hub_download
+from tokenizers import Tokenizer
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -25,10 +27,13 @@ NEEDED |= {"type": "default", "is_causal": True, "rope_scaling": None, "quantiza
 BLOCK = {"activation": "silu", "gated": True, "norm": "rms", "norm_first": True, "bias": False}
 
 
+def model_file(model: str, name: str) -> Path:
+    return Path(model, name) if Path(model).is_dir() else Path(hf_hub_download(model, name))
+
+
 def read_config(model: str) -> dict[str, Any]:
-    with open(model_file(model, "config.json"), encoding="utf-8") as file:
-        config: dict[str, Any] = {"rope_theta": 10000} | json.load(file)
-    config |= config.get("rope_parameters") or {}
+    config: dict[str, Any] = json.loads(model_file(model, "config.json").read_bytes())
+    config = {"rope_theta": 10000} | config | (config.get("rope_parameters") or {})
     needed = NEEDED | {"head_dim": config["hidden_size"] // config["num_attention_heads"]}
     if other := {key: config[key] for key in needed if config.get(key) not in (None, needed[key])}:
         raise ValueError(f"{model} has {other}, which this program would compute wrongly")
@@ -64,7 +69,11 @@ def load_llama(model: str) -> nn.Sequential:
 
 
 def main(text: str, model: str = "HuggingFaceTB/SmolLM2-135M-Instruct", count: str = "200") -> None:
-    tokenizer = load_tokenizer(model)
+    settings = json.loads(model_file(model, "tokenizer.json").read_bytes())
+    tokenizer = Tokenizer.from_str(json.dumps(settings | {"truncation": None, "padding": None}))
+    if hasattr(tokenizer, "compile"):  # from version 1.0 on, only a compiled one encodes
+        tokenizer = tokenizer.compile()
+
     config, (*body, head) = read_config(model), load_llama(model)
     ends = config["eos_token_id"]
     ends = ends if isinstance(ends, list) else [ends]

@@ -12,8 +12,8 @@ import pathlib
 import shutil
 import sys
 
-from llama import PARTS, load_llama, read_config
-from model_files import load_tokenizer, model_file
+from llama import PARTS, load_llama, model_file, read_config
+from tokenizers import Tokenizer
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -63,7 +63,12 @@ def main(
 ) -> None:
     if pathlib.Path(folder).resolve() == pathlib.Path(model).resolve():
         sys.exit(f"{folder} holds the original model: give another folder for the tuned one.")
-    tokenizer = load_tokenizer(model)
+
+    settings = json.loads(model_file(model, "tokenizer.json").read_bytes())
+    tokenizer = Tokenizer.from_str(json.dumps(settings | {"truncation": None, "padding": None}))
+    if hasattr(tokenizer, "compile"):  # from version 1.0 on, only a compiled one encodes
+        tokenizer = tokenizer.compile()
+
     net, text = load_llama(model), pathlib.Path(path).read_text(encoding="utf-8")
     fine_tune(net, tokenizer.encode(text).ids, int(steps))
     save_llama(net, model, pathlib.Path(folder))

@@ -41,7 +41,7 @@ AREAS = {
     "nn": Area(
         "nn optim",
         modules="nn optim state_files",
-        needs=f"{VULKAN} networkx safetensors scikit-learn tokenizers",
+        needs=f"{ENCODER} {VULKAN} networkx scikit-learn",
     ),
     "data": Area(
         "data", modules="dataset dataset_arrow dataset_files", needs=f"{TABLES} scikit-learn"

@@ -12,8 +12,7 @@ transformers = pytest.importorskip("transformers")
 
 
 @pytest.mark.parametrize("has_head", [True, False])
-def test_logits_and_greedy_tokens_are_those_of_transformers(root, tmp_path, monkeypatch, has_head):
-    monkeypatch.syspath_prepend(root / "examples")
+def test_logits_and_greedy_tokens_are_those_of_transformers(root, tmp_path, has_head):
     torch.manual_seed(0)
     sizes = {"vocab_size": 97, "n_embd": 48, "n_layer": 2, "n_head": 3, "n_positions": 80}
     peer = transformers.GPT2LMHeadModel(transformers.GPT2Config(**sizes)).eval()

@@ -18,11 +18,6 @@ LLAMA |= {"max_position_embeddings": 8, "rms_norm_eps": 1e-5}
 pytestmark = pytest.mark.filterwarnings("ignore:.*no self-attention took part")
 
 
-@pytest.fixture(autouse=True)
-def importable_examples(root, monkeypatch):
-    monkeypatch.syspath_prepend(root / "examples")
-
-
 def run(root, folder, name, successors, prompt="ab", count=20, **changes):
     """Token i is followed by successors[i]. GPT-2's tied head only allows one for all."""
     eye, head = st.Tensor.eye(SIZE), st.Tensor.eye(SIZE).index_select(successors) * 99
