@@ -172,14 +172,16 @@ def compare_cross_attention(device: str, turns: int) -> None:
         torch.randn(2, 1, heads, keys, 64, device=device),
     )
 
+    def ours() -> None:
+        layer(query, memory, memory, cache=cache)[0, 0]
+
     def theirs() -> None:
         q = to_query(x).view(1, heads, 1, -1)
         mixed = torch.nn.functional.scaled_dot_product_attention(q, k, v)
         to_output(mixed.reshape(1, dim))[0, 0].item()
 
     for threads in thread_counts(device):
-        calls = [lambda: layer(query, memory, memory, cache=cache)[0, 0], theirs]
-        print_speedup(f"cross-attention, {threads} threads", calls, 30 * turns)
+        print_speedup(f"cross-attention, {threads} threads", [ours, theirs], 30 * turns)
 
 
 def measure_memory(model: str) -> None:

@@ -45,7 +45,7 @@ export PYTHONPATH=$old/build/plugin
 
 say "Its tests of ./test.sh, but for those that build its own sources"
 SPIRALTORCH_TEST_FAKES=$here/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \
-  old_tests "$python" --tier test tests/python --ignore tests/python/test_headers.py "$@"
+  old_tests "$python" --tier test tests/python --ignore tests/python/package/test_headers.py "$@"
 
 say "Its tests of the bridges to PyTorch and JAX"
 export OMP_NUM_THREADS=1

@@ -10,9 +10,13 @@ from fnmatch import fnmatchcase
 
 import pytest
 
+RIVAL_READING = r"the parents were taken from .* give another hierarchy"
+
 # A test that gets a new warning runs on without it. The patterns match the beginning of a message.
 NEW_WARNINGS = {
     "test_golden.py::*": r".resonate. the input lies outside the ball",
+    "test_hierarchy_layouts.py::test_a_level_beside_parents_or_groups_*": RIVAL_READING,
+    "test_hierarchy_references.py::test_the_column_that_refers_to_other_records_*": RIVAL_READING,
 }
 
 Errors = tuple[type[BaseException], ...]
@@ -25,6 +29,34 @@ DEFAULT_STEP = "corrected result: the default step depended on the value of the 
 # Each of these must fail in an assertion, or an inventory for lack of an entry.
 FAILURES = {
     "test_array_arguments.py::test_every_argument_has_a_case": NEW_NAMES,
+    **{
+        f"test_array_arguments.py::test_arrays_and_lists_give_equal_results?{name}?": NEW_NAMES
+        for name in (
+            "GatedFeedForward.forward",
+            "RMSNorm.forward",
+            "RotaryPositions.forward",
+            "SiLU.forward",
+            "positions",
+        )
+    },
+    "test_gpu_launches.py::test_every_operation_and_layer_has_a_case*": NEW_NAMES,
+    "test_kernels_page.py::test_every_operation_has_one_row": NEW_NAMES,
+    "test_package.py::test_stubs_are_current": NEW_NAMES,
+    "test_round_trips.py::test_every_class_that_is_stored_has_an_example": NEW_NAMES,
+    "test_training_defaults.py::test_every_layer_has_a_model": NEW_NAMES,
+    "test_package.py::test_the_wheel_declares_no_dependency_and_its_version": (
+        "inventory of names: the version is new"
+    ),
+    "test_copies.py::test_uncopyable_objects_explain_the_refusal": (
+        "lifted refusal: a schedule can be pickled"
+    ),
+    "test_training_default_step.py::test_every_way_of_writing_takes_the_step_of_*": DEFAULT_STEP,
+    "test_training_default_step.py::test_lower_rates_may_take_steps_of_*": DEFAULT_STEP,
+    "test_training_default_step.py::test_a_schedule_shortens_bounded_steps": DEFAULT_STEP,
+    "test_training_default_step.py::test_ignored_rows_do_not_change_the_step": DEFAULT_STEP,
+    # A checkpoint with tapes trains on by the new step, and its next loss is 0.1% lower.
+    "test_compat.py::test_released_api_still_works?0.5.0-files?": DEFAULT_STEP,
+    "test_torch_compat.py::test_released_bridges_still_work?0.5.0-files?": DEFAULT_STEP,
 }
 
 

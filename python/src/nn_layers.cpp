@@ -197,8 +197,9 @@ void bind_regularisers(nb::module_& m) {
       .def_prop_ro("bias", &LayerNorm::bias);
   using st::nn::RMSNorm;
   nb::class_<RMSNorm, Module>(m, "RMSNorm", nb::is_final(),
-                              "Divides each row by √(mean(x²) + eps), and if `affine` multiplies "
-                              "it by a weight. `eps` is by default the machine epsilon of float32.")
+                              "Divides each row of `dim` columns by √(mean(x²) + eps), and if "
+                              "`affine` multiplies it by a weight, which is stored under `name`. "
+                              "`eps` is by default the machine epsilon of float32.")
       .def(
           "__init__",
           [](RMSNorm* self, std::int64_t dim, std::optional<double> eps, std::string name,
@@ -280,8 +281,10 @@ void bind_embeddings(nb::module_& m) {
       "row's L indices are concatenated.";
   nb::class_<Embedding, Module>(
       m, "Embedding", nb::is_final(),
-      "Rows of a table by number. They start as normal numbers with the standard "
-      "deviation `std`; a table that a `TiedLinear` shares needs about 0.02.")
+      "Rows of a table by number.\n\n"
+      "The table has `count` rows of `dim` columns, and is stored under `name`. Its values start "
+      "as normal numbers with the standard deviation `std`; a table that a `TiedLinear` shares "
+      "needs about 0.02.")
       .def(nb::init<std::int64_t, std::int64_t, std::string, double>(), "count"_a, "dim"_a,
            "name"_a = "embedding", nb::kw_only(), "std"_a = 1.0, Unlocked())
       .def("forward", look_up<Embedding>, "input"_a, kForward)

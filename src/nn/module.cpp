@@ -117,7 +117,7 @@ Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
   }
   const bool is_steep = detail::steep_results() != steep_results;
   const auto is_matrix = [](const Parameter& p) { return p.requires_grad() && p.rows() > 1; };
-  path |= {is_steep, is_steep, std::ranges::any_of(parameters(), is_matrix)};
+  path.merge({is_steep, is_steep, std::ranges::any_of(parameters(), is_matrix)});
 
   const auto gradient = leaf.grad();
   Tensor out =

@@ -23,7 +23,7 @@ class State final : public detail::GradientSink {
   [[nodiscard]] Check begin() const override {
     return [target = tape, next = std::make_shared<Hypergrad>(*tape)](const auto& contribution) {
       GradientPath path = detail::TapeRows::pending_path(*next);
-      next->set_gradient_path(path |= contribution.path);
+      next->set_gradient_path(path.merge(contribution.path));
       if (contribution.dense) {
         next->accumulate_wave(*contribution.dense);
       }

@@ -335,7 +335,7 @@ class Pass : NonCopyable {
     steep_result_count += node.mark.is_steep ? 1 : 0;
     const std::size_t number = numbers_.of(&node);
     GradientPath to_leaves = paths_[number];
-    to_leaves |= node.mark;
+    to_leaves.merge(node.mark);
     GradientPath to_nodes = to_leaves;
     to_nodes.is_hidden |= std::ranges::any_of(node.edges, leads_to_weight_matrix);
     to_leaves.has_hyperbolic_layer |= is_behind_hyperbolic_[number];
@@ -343,9 +343,9 @@ class Pass : NonCopyable {
     for (std::size_t i = 0; i < node.edges.size(); ++i) {
       const GraphEdge& edge = node.edges[i];
       if (edge.node != nullptr) {
-        paths_[numbers_.of(edge.node.get())] |= to_nodes;
+        paths_[numbers_.of(edge.node.get())].merge(to_nodes);
       } else if (edge.leaf != nullptr && needed[i]) {
-        at_leaf(edge.leaf).path |= to_leaves;
+        at_leaf(edge.leaf).path.merge(to_leaves);
       }
     }
   }
@@ -475,7 +475,7 @@ void detail::add_outside_writer(const Tensor& x) {
 
 Tensor detail::marked(Tensor result, GradientPath path) {
   if (result.impl()->node != nullptr) {
-    result.impl()->node->mark |= path;
+    result.impl()->node->mark.merge(path);
   }
   return result;
 }

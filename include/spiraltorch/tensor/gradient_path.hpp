@@ -10,7 +10,7 @@ struct GradientPath {
   bool is_hidden = false;             ///< it came through a later layer with a weight matrix
 
   /// Makes this the path of the sum of both gradients.
-  constexpr GradientPath& operator|=(const GradientPath& other) noexcept {
+  constexpr GradientPath& merge(const GradientPath& other) noexcept {
     has_hyperbolic_layer |= other.has_hyperbolic_layer;
     is_steep |= other.is_steep;
     is_hidden |= other.is_hidden;

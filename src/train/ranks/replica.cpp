@@ -190,7 +190,7 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
   for (Packet& from : all) {
     for (Entry& entry : entries_) {
       entry.is_present |= from.take<bool>();
-      entry.path |= from.take<GradientPath>();
+      entry.path.merge(from.take<GradientPath>());
     }
   }
   tables_.sum(all);
@@ -226,7 +226,7 @@ Tensor Buckets::pack(const Bucket& bucket) {
       sum = sum.defined() ? sum + brought_to(part, device) : brought_to(part, device);
     };
     if (const auto& tape = entry.parameter.tape()) {
-      entry.path |= detail::TapeRows::pending_path(*tape);
+      entry.path.merge(detail::TapeRows::pending_path(*tape));
     }
     if (entry.gradient.defined()) add(std::exchange(entry.gradient, {}));
     if (const auto earlier = entry.parameter.grad()) add(earlier->scale(share_));

@@ -82,7 +82,7 @@ void Tables::sum(Packets& all) {
     bool is_dense = false;
     GradientPath path;
     for (Packet& from : all) {
-      path |= from.take<GradientPath>();
+      path.merge(from.take<GradientPath>());
       const auto form = from.take<GradientForm>();
       is_dense = is_dense || form == GradientForm::dense;
       if (form == GradientForm::rows) {
