@@ -48,7 +48,7 @@ Tensor copied_on_gpu(const Tensor& kv, std::int64_t count, std::span<const std::
         rows, IndexTensor::from_values(chosen, 1, {sequences.begin(), sequences.end()},
                                        ElementType::i32, kv.device()));
   }
-  const Tensor out = Tensor::empty(chosen * capacity, kv.cols(), kv.device());
+  Tensor out = Tensor::empty(chosen * capacity, kv.cols(), kv.device());
   ops::put(rows, with_rows(chosen, out), {0, 1, chosen}, {0, 1, rows.cols()});
   return out;
 }
@@ -60,7 +60,7 @@ Tensor copied_tokens(const Tensor& kv, const std::vector<std::int64_t>& lengths,
   if (!kv.device().is_cpu()) {
     return copied_on_gpu(kv, std::ssize(lengths), sequences, capacity);
   }
-  const Tensor out = Tensor::empty(std::ssize(sequences) * capacity, kv.cols(), kv.device());
+  Tensor out = Tensor::empty(std::ssize(sequences) * capacity, kv.cols(), kv.device());
   const auto bytes = [&](std::int64_t rows) {
     return static_cast<std::size_t>(rows * kv.cols()) * sizeof(float);
   };
