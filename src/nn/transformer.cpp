@@ -10,6 +10,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
+#include "spiraltorch/tensor/detail.hpp"
 
 namespace spiraltorch::nn {
 namespace {
