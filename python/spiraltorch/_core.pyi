@@ -3424,7 +3424,7 @@ class LayerNorm(Module):
 
 class RMSNorm(Module):
     """
-    Divides each row by √(mean(x²) + eps), and if `affine` multiplies it by a weight. `eps` is by default the machine epsilon of float32.
+    Divides each row of `dim` columns by √(mean(x²) + eps), and if `affine` multiplies it by a weight, which is stored under `name`. `eps` is by default the machine epsilon of float32.
     """
 
     def __init__(self, dim: int, eps: float | None = None, name: str = 'rms_norm', *, affine: bool = True) -> None: ...
@@ -3436,7 +3436,9 @@ class RMSNorm(Module):
 
 class Embedding(Module):
     """
-    Rows of a table by number. They start as normal numbers with the standard deviation `std`; a table that a `TiedLinear` shares needs about 0.02.
+    Rows of a table by number.
+
+    The table has `count` rows of `dim` columns, and is stored under `name`. Its values start as normal numbers with the standard deviation `std`; a table that a `TiedLinear` shares needs about 0.02.
     """
 
     def __init__(self, count: int, dim: int, name: str = 'embedding', *, std: float = 1.0) -> None: ...

@@ -279,6 +279,7 @@ def test_unused_memory_goes_back(device):
 
     x = st.Tensor.ones(4096, 4096).to(device)
     kept = x * 2
+    assert kept.max().item() == 2  # waits for a GPU, whose pending work would add to the memory
     del x, kept
     before = resident()
     st.free_unused_memory(device)
