@@ -10,13 +10,12 @@ from fnmatch import fnmatchcase
 
 import pytest
 
-RIVAL_READING = r"the parents were taken from .* give another hierarchy"
-
 # A test that gets a new warning runs on without it. The patterns match the beginning of a message.
 NEW_WARNINGS = {
     "test_golden.py::*": r".resonate. the input lies outside the ball",
-    "test_hierarchy_layouts.py::test_a_level_beside_parents_or_groups_*": RIVAL_READING,
-    "test_hierarchy_references.py::test_the_column_that_refers_to_other_records_*": RIVAL_READING,
+    "test_hierarchy_references.py::test_the_column_that_refers_to_other_records_*": (
+        r"the parents were taken from .* give another hierarchy"
+    ),
 }
 
 Errors = tuple[type[BaseException], ...]
@@ -25,8 +24,10 @@ LACKING_ENTRIES: Errors = KeyError, TypeError
 
 NEW_NAMES = "inventory of names: its table lacks the new ones"
 DEFAULT_STEP = "corrected result: the default step depended on the value of the loss"
+FATAL_WARNING = "new warning, which the test's module turns into an error"
+OTHER_ERRORS: dict[str, Errors] = {NEW_NAMES: LACKING_ENTRIES, FATAL_WARNING: (RuntimeWarning,)}
 
-# Each of these must fail in an assertion, or an inventory for lack of an entry.
+# Each of these must fail in an assertion, or with one of the other errors of its reason.
 FAILURES = {
     "test_array_arguments.py::test_every_argument_has_a_case": NEW_NAMES,
     **{
@@ -47,6 +48,7 @@ FAILURES = {
     "test_package.py::test_the_wheel_declares_no_dependency_and_its_version": (
         "inventory of names: the version is new"
     ),
+    "test_hierarchy_layouts.py::test_a_level_beside_parents_or_groups_*": FATAL_WARNING,
     "test_copies.py::test_uncopyable_objects_explain_the_refusal": (
         "lifted refusal: a schedule can be pickled"
     ),
@@ -68,7 +70,7 @@ def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
                 item.add_marker(pytest.mark.filterwarnings(f"ignore:{message}"))
         for tests, reason in FAILURES.items():
             if fnmatchcase(name, tests):
-                raises = FAILED_ASSERTIONS + (LACKING_ENTRIES if reason == NEW_NAMES else ())
+                raises = FAILED_ASSERTIONS + OTHER_ERRORS.get(reason, ())
                 item.add_marker(pytest.mark.xfail(reason=reason, raises=raises, strict=True))
 
 
