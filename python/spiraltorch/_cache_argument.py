@@ -30,11 +30,14 @@ def takes_cache(forward: Forward) -> bool:
     return any(p.name == "cache" or p.kind is p.VAR_KEYWORD for p in _parameters(forward))
 
 
-def call_with_cache(
-    forward: Forward, cache: object, args: tuple[Any, ...], kwargs: dict[str, Any]
-) -> object:
-    """Calls `forward`, and gives `cache` to a parameter of that name that is missing or None."""
-    for position, parameter in enumerate(_parameters(forward)):
+def _with_cache(
+    parameters: list[inspect.Parameter],
+    cache: object,
+    args: tuple[Any, ...],
+    kwargs: dict[str, Any],
+) -> tuple[tuple[Any, ...], dict[str, Any]]:
+    """The arguments, with `cache` for a parameter of that name that is missing or None."""
+    for position, parameter in enumerate(parameters):
         if parameter.name != "cache":
             continue
         is_positional = parameter.kind <= parameter.POSITIONAL_OR_KEYWORD
@@ -45,13 +48,22 @@ def call_with_cache(
             given = kwargs.get("cache", parameter.default)
             if given is None or given is parameter.empty:
                 kwargs = kwargs | {"cache": cache}
+    return args, kwargs
+
+
+def call_with_cache(
+    forward: Forward, cache: object, args: tuple[Any, ...], kwargs: dict[str, Any]
+) -> object:
+    """Calls `forward`, and gives it `cache` if it names that parameter."""
+    args, kwargs = _with_cache(_parameters(forward), cache, args, kwargs)
     return forward(*args, **kwargs)
 
 
 def call_function_with_cache(function: Callable[..., Any], x: object, cache: object) -> Any:
     """The same for the function of a `Lambda`. A compiled function may have no signature."""
     try:
-        _parameters(function)
+        parameters = _parameters(function)
     except (TypeError, ValueError):
         return function(x)
-    return call_with_cache(function, cache, (x,), {})
+    args, kwargs = _with_cache(parameters, cache, (x,), {})
+    return function(*args, **kwargs)

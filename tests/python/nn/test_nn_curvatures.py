@@ -135,7 +135,7 @@ def test_a_learnable_space_must_be_of_the_next_layers_kind():
 
 
 def test_a_learnable_curvature_is_compared_only_if_it_is_frozen():
-    """Training changes it, and the copy of a trained model is built anew."""
+    """Training changes it, and the copy of a trained model is built again."""
     ball = nn.LearnableBall(-0.1)
     nn.Sequential(ball, nn.PoincareMLR(DIM, DIM))
     ball.log_curvature.requires_grad_(False)
