@@ -445,6 +445,43 @@ def test_a_copy_of_an_averaged_model_follows_by_itself(copied):
     assert (first.n_averaged, second.n_averaged) == (0, 1)
 
 
+# Each case runs in a fork, so that no earlier block has wrapped the method.
+FIRST_BLOCKS = """
+import os, pickle, sys, warnings
+from torch.optim.swa_utils import AveragedModel
+own = AveragedModel.update_parameters
+from spiraltorch.torch import nn
+assert AveragedModel.update_parameters is own
+warnings.simplefilter("ignore")
+new, old, state = pickle.load(sys.stdin.buffer)
+
+def made():
+    return nn.LorentzTransformerEncoderLayer(8, 2, 16)
+
+def loaded():
+    block = made()
+    block.load_state_dict(state)
+    return block
+
+for first in (made, lambda: pickle.loads(new)):
+    for second in (loaded, lambda: pickle.loads(old)):
+        if os.fork() == 0:
+            average = AveragedModel(first())
+            update = average.update_parameters
+            update(second())
+            os._exit(0 if average.module.residual1.mode == "centroid" else 1)
+        assert os.wait()[1] == 0, (first, second)
+"""
+
+
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="it needs fork")
+def test_an_average_follows_from_the_first_block_of_a_process_on():
+    new, old = nn.LorentzTransformerEncoderLayer(8, 2, 16), block_and_average()[0]
+    stored = pickle.dumps((pickle.dumps(new), pickle.dumps(old), dict(old.state_dict())))
+    command = [sys.executable, "-c", FIRST_BLOCKS]
+    assert subprocess.run(command, input=stored, check=False).returncode == 0
+
+
 def test_every_buffer_of_a_block_is_in_its_state():
     block = nn.LorentzTransformerEncoderLayer(8, 2, 16)
     assert dict(block.named_buffers()).keys() <= block.state_dict().keys()

@@ -153,6 +153,11 @@ class BlockResidual(LorentzResidual):
         self._initial_weight = initial_weight
         self._set_mode("sum")
         self.reset_parameters()
+        _let_averages_follow()
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        _let_averages_follow()
+        super().__setstate__(state)
 
     def reset_parameters(self) -> None:
         torch.nn.init.constant_(self.weight, self._initial_weight)
@@ -173,7 +178,6 @@ class BlockResidual(LorentzResidual):
         for mode, name in _WEIGHT_NAMES.items():
             if prefix + name in state and mode != self.mode:
                 self._set_mode(mode)
-                _let_averages_follow()
                 warnings.warn(
                     f"this state changes a transformer block's residual connections to a {mode}. "
                     "Load it also into existing copies of the model, such as those of other "
@@ -189,7 +193,7 @@ def _residuals(model: torch.nn.Module) -> list[BlockResidual]:
 
 @functools.cache
 def _let_averages_follow() -> None:
-    """Makes `AveragedModel.update_parameters` copy the modes too, from the first changed one on.
+    """Makes `AveragedModel.update_parameters` copy the modes too, from the first block on.
 
     It copies only tensors, and a buffer for the mode would have no key in stored states.
     """
