@@ -431,7 +431,7 @@ def test_an_epoch_resumes_at_its_next_sample_with_another_batch_size(comm, folde
 def test_the_tape_of_a_table_sends_only_its_rows(comm):
     net, trainer, loss, data = with_the_tape_of_a_large_table()
     trainer.distribute(comm)
-    trainer.train_epoch(net, loss, data.batched(8 * dist.world_size()))
+    trainer.train_epoch(net, loss, data.batched(8))
     assert trainer.traffic.bytes_sent / trainer.step < 0.1 * 4 * net[0].weight.rows * 3
 
 
