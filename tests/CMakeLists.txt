@@ -12,8 +12,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_L
   list(APPEND test_options -Wno-array-bounds -Wno-stringop-overflow)
 endif()
 
-# These programs leave the computing to the library, and compile in half the time at -O0. The others compute
-# references of their own and have -O1. A precompiled header serves one level.
+# These programs leave the computing to the library, and compile in half the time at -O0, also under
+# sanitizers. The others compute references of their own and have -O1. A precompiled header serves one level.
 set(unoptimised_tests base command data formats hierarchy nn ops optim session sot tensor train view)
 list(TRANSFORM unoptimised_tests PREPEND unit_)
 foreach(level IN ITEMS 0 1)
@@ -21,7 +21,7 @@ foreach(level IN ITEMS 0 1)
   add_library(${main} OBJECT support/main.cpp)
   target_link_libraries(${main} PUBLIC spiraltorch::spiraltorch)
   target_include_directories(${main} SYSTEM PUBLIC ${SPIRALTORCH_DOCTEST_INCLUDE})
-  target_compile_options(${main} PUBLIC $<$<CONFIG:Release>:-O${level}> ${test_options})
+  target_compile_options(${main} PUBLIC $<$<OR:$<CONFIG:Release>,$<EQUAL:${level},0>>:-O${level}> ${test_options})
   target_compile_definitions(${main} PUBLIC
     DOCTEST_CONFIG_SUPER_FAST_ASSERTS DOCTEST_CONFIG_NO_TRY_CATCH_IN_ASSERTS)
   target_precompile_headers(${main} PRIVATE support/precompiled.hpp)

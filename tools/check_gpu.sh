@@ -26,8 +26,9 @@ FAKE_GPU_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=hip SPIRALTOR
 FAKE_GPU_TEXTS=$texts FAKE_GPU_VENDOR=hip build/dev/tests/unit/rtc/unit_rtc -ns -tc='*of another library'
 nvrtc_of() { find "$1" -name 'libnvrtc.so.*' | head -n 1; }
 check=(build/cuda13/bin/python tools/check_kernels.py "$texts")
-"${check[@]}" --hiprtc libamdhip64.so.5 --nvrtc "$(nvrtc_of build/cuda13)"
-"${check[@]}" --hiprtc build/rocm/lib/libhiprtc.so.6 --nvrtc "$(nvrtc_of build/cuda12)"
+"${check[@]}" --hiprtc build/rocm/lib/libhiprtc.so.6 --nvrtc "$(nvrtc_of build/cuda13)"
+# Where tools/long_checks.sh checks only a change or a release, the older compilers get a sample.
+"${check[@]}" --hiprtc libamdhip64.so.5 --nvrtc "$(nvrtc_of build/cuda12)" ${SINCE:+--every 15}
 "${check[@]}" --nvrtc "$(nvrtc_of build/cuda11)" --every 15  # the oldest that serves
 
 # Kernels that use warps run on NVIDIA GPUs alone, from sm_80 on.

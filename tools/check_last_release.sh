@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 # shellcheck source=tools/dev_build.sh
 . tools/dev_build.sh
 
-release=0c994ba1 # 0.6.0
+release=6e953520 # 0.7.0
 here=$PWD
 old=$here/build/last_release
 failed=0

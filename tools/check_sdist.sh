@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the source archive into build/dist, checks its metadata, and installs it as a user would: pip compiles a wheel
-# from it, which must run the contract's programs. SPIRALTORCH_MIRROR is as for tools/build_wheels.py.
+# from it, which must run the programs of examples/session. SPIRALTORCH_MIRROR is as for tools/build_wheels.py.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh

@@ -3,6 +3,8 @@
 # they promise, in fresh roots of Debian 12 and 13, on 64-bit ARM under QEMU and on Windows under Wine, where a
 # program in C++ does the job too. The oldest and the newest Python also run the tests.
 # macOS can't be run anywhere but on a Mac: its module is inspected.
+#
+# tools/check_wheels.sh [TARGET...]: targets of tools/build_wheels.py, by default all.
 # Needs root, micromamba, Debian for its packages, and the configured build/dev of ./test.sh.
 # WINDOWS_BUILD and MAC_BUILD name the folders in which those wheels were built, if that is not build/wheels.
 set -euo pipefail
@@ -48,91 +50,102 @@ PROGRAM
 "$@" daemons.py
 JOB
 
-say "Each Python that conda-forge has, from the wheel alone"
-for version in "${pythons[@]}"; do
-  environment=$out/python-$version
-  [ -d "$environment" ] || micromamba create -y -q -p "$environment" -c conda-forge "python=$version" pip
-  "$environment/bin/python" -m pip install -q --no-index --force-reinstall --find-links "$dist" spiraltorch-cpp
-  "$environment/bin/python" -c "
+check_linux_x86_64() {
+  say "Each Python that conda-forge has, from the wheel alone"
+  for version in "${pythons[@]}"; do
+    environment=$out/python-$version
+    [ -d "$environment" ] || micromamba create -y -q -p "$environment" -c conda-forge "python=$version" pip
+    "$environment/bin/python" -m pip install -q --no-index --force-reinstall --find-links "$dist" spiraltorch-cpp
+    "$environment/bin/python" -c "
 import spiraltorch._core as core, sys
 wanted = '.abi3.so' if sys.version_info >= (3, 12) else f'.cpython-3{sys.version_info[1]}-x86_64-linux-gnu.so'
 assert core.__file__.endswith(wanted), core.__file__"
-  bash "$out/job.sh" "$environment/bin/python"
-done
-
-for version in "${pythons[0]}" "${pythons[-1]}"; do
-  say "The tests of ./test.sh on Python $version"
-  environment=$out/tests-$version
-  [ -d "$environment" ] || micromamba create -y -q -p "$environment" -c conda-forge "python=$version" pip
-  # Where a pinned version has no wheel for this Python, another serves, and may deprecate what tests use.
-  for pinned in $test_requirements; do
-    "$environment/bin/python" -m pip install -q --only-binary=:all: "$pinned" 2>/dev/null ||
-      "$environment/bin/python" -m pip install -q --prefer-binary "${pinned%==*}"
+    bash "$out/job.sh" "$environment/bin/python"
   done
-  "$environment/bin/python" -m pip install -q --no-index --force-reinstall --find-links "$dist" spiraltorch-cpp
-  SPIRALTORCH_TEST_RELEASE_WHEEL=1 python=$environment/bin/python python_tests --tier test tests/python \
-    --max-worker-restart 0 -W default::DeprecationWarning -W default::FutureWarning
-done
 
-for release in bookworm trixie; do
-  say "A fresh root of Debian's $release"
-  # shellcheck disable=SC2016 # the inner shell expands these
-  in_root "$out" "$release" bash -c 'set -e
-    apt-get install -y -qq --no-install-recommends python3-venv >/dev/null
-    python3 -m venv /tmp/venv
-    /tmp/venv/bin/pip install -q --no-index --force-reinstall --find-links "$1" spiraltorch-cpp
-    bash "$2" /tmp/venv/bin/python' - "$dist" "$out/job.sh"
-done
+  for version in "${pythons[0]}" "${pythons[-1]}"; do
+    say "The tests of ./test.sh on Python $version"
+    environment=$out/tests-$version
+    [ -d "$environment" ] || micromamba create -y -q -p "$environment" -c conda-forge "python=$version" pip
+    # Where a pinned version has no wheel for this Python, another serves, and may deprecate what tests use.
+    for pinned in $test_requirements; do
+      "$environment/bin/python" -m pip install -q --only-binary=:all: "$pinned" 2>/dev/null ||
+        "$environment/bin/python" -m pip install -q --prefer-binary "${pinned%==*}"
+    done
+    "$environment/bin/python" -m pip install -q --no-index --force-reinstall --find-links "$dist" spiraltorch-cpp
+    SPIRALTORCH_TEST_RELEASE_WHEEL=1 python=$environment/bin/python python_tests --tier test tests/python \
+      --max-worker-restart 0 -W default::DeprecationWarning -W default::FutureWarning
+  done
 
-say "64-bit ARM under QEMU"
-arm=$out/arm
-[ -d "$arm" ] || CONDA_OVERRIDE_GLIBC=2.28 micromamba create -y -q --platform linux-aarch64 -p "$arm" -c conda-forge python=3.12
-unzip -qo "$dist"/spiraltorch_cpp-*-cp312-abi3-manylinux*aarch64.whl -d "$arm/lib/python3.12/site-packages"
-bash "$out/job.sh" qemu-aarch64-static -L /usr/aarch64-linux-gnu "$arm/bin/python3.12"
+  for release in bookworm trixie; do
+    say "A fresh root of Debian's $release"
+    # shellcheck disable=SC2016 # the inner shell expands these
+    in_root "$out" "$release" bash -c 'set -e
+      apt-get install -y -qq --no-install-recommends python3-venv >/dev/null
+      python3 -m venv /tmp/venv
+      /tmp/venv/bin/pip install -q --no-index --force-reinstall --find-links "$1" spiraltorch-cpp
+      bash "$2" /tmp/venv/bin/python' - "$dist" "$out/job.sh"
+  done
+}
 
-say "Windows under Wine"
-export WINEPREFIX=$out/wine WINEDEBUG=-all
-wine=/usr/lib/wine/wine64
-windows=$out/windows
-[ -d "$windows" ] || micromamba create -y -q --platform win-64 -p "$windows" -c conda-forge python=3.12
-unzip -qo "$dist"/spiraltorch_cpp-*-cp312-abi3-win_amd64.whl -d "$windows/Lib/site-packages"
-# Wine's programs take pipes alone for their standard streams.
-bash "$out/job.sh" "$wine" "$windows/python.exe" 2>&1 </dev/null | cat
+check_linux_aarch64() {
+  say "64-bit ARM under QEMU"
+  arm=$out/arm
+  [ -d "$arm" ] || CONDA_OVERRIDE_GLIBC=2.28 micromamba create -y -q --platform linux-aarch64 -p "$arm" -c conda-forge python=3.12
+  unzip -qo "$dist"/spiraltorch_cpp-*-cp312-abi3-manylinux*aarch64.whl -d "$arm/lib/python3.12/site-packages"
+  bash "$out/job.sh" qemu-aarch64-static -L /usr/aarch64-linux-gnu "$arm/bin/python3.12"
+}
 
-say "Windows' library, in a program of a stranger's, and its command"
-wheels=${WINDOWS_BUILD:-$PWD/build/wheels}
-bin=$wheels/bin/x86_64-windows-gnu
-PATH=$wheels/venv/bin:$PATH
-packages=$(python -c "import nanobind; print(nanobind.__path__[0])")
-PYTHONPATH=$(dirname "$packages") cmake -DSPIRALTORCH_INSTALL=ON "$wheels/windows-x86_64" >"$out/log"
-cmake --build "$wheels/windows-x86_64"
-cmake --install "$wheels/windows-x86_64" --prefix "$out/prefix" >"$out/log"
-cmake -S tests/consumer/find_package -B "$out/program" -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_SYSTEM_NAME=Windows \
-  -DCMAKE_CXX_COMPILER="$bin/c++" -DCMAKE_AR="$bin/ar" -DCMAKE_RANLIB="$bin/ranlib" -DCMAKE_RC_COMPILER="$bin/windres" \
-  -DCMAKE_CXX_STANDARD=20 -DCMAKE_PREFIX_PATH="$out/prefix" >"$out/log"
-cmake --build "$out/program"
-{
-  "$wine" "$out/program/app.exe"
-  cd "$out/scratch"
-  "$wine" "$out/prefix/bin/spiraltorch.exe" embed "$(winepath -w ../../../../data/wordnet_mammals.tsv)" --dim 5 \
-    --out mammals.st --eval
-  "$wine" "$out/prefix/bin/spiraltorch.exe" nearest mammals.st dog.n.01 -k 3
-  cd - >/dev/null
-} 2>&1 </dev/null | cat
-test -s "$out/scratch/mammals.st"
+check_windows_x86_64() {
+  say "Windows under Wine"
+  export WINEPREFIX=$out/wine WINEDEBUG=-all
+  wine=/usr/lib/wine/wine64
+  windows=$out/windows
+  [ -d "$windows" ] || micromamba create -y -q --platform win-64 -p "$windows" -c conda-forge python=3.12
+  unzip -qo "$dist"/spiraltorch_cpp-*-cp312-abi3-win_amd64.whl -d "$windows/Lib/site-packages"
+  # Wine's programs take pipes alone for their standard streams.
+  bash "$out/job.sh" "$wine" "$windows/python.exe" 2>&1 </dev/null | cat
 
-say "The Mac's module: what it is linked to, and whether any name is missing"
-unzip -qo "$dist"/spiraltorch_cpp-*-cp312-abi3-macosx*.whl -d "$out/scratch/mac"
-wheels=${MAC_BUILD:-$PWD/build/wheels}
-module=$out/scratch/mac/spiraltorch/_core.abi3.so
-llvm-objdump --macho --private-headers "$module" | grep -E '/usr/lib/|minos|CODE_SIGNATURE'
-llvm-nm -u "$module" | awk '{ print $NF }' | sort -u >"$out/scratch/wanted"
-system=$(python -c "import ziglang; print(ziglang.__path__[0])")/lib/libc/darwin/libSystem.tbd
-{
-  llvm-nm -g --defined-only "$wheels"/python/osx-arm64-3.12/lib/libpython3.12.dylib | awk '{ print $NF }'
-  # shellcheck disable=SC2016 # names may have a dollar sign
-  cat "$system" "$wheels/stubs/libiconv.tbd" | grep -oE '[_$A-Za-z0-9.]+'
-} | sort -u >"$out/scratch/there"
-missing=$(comm -23 "$out/scratch/wanted" "$out/scratch/there")
-[ -z "$missing" ] || { echo "missing: $missing" && exit 1; }
-echo "none of $(wc -l <"$out/scratch/wanted") is"
+  say "Windows' library, in a program of a stranger's, and its command"
+  wheels=${WINDOWS_BUILD:-$PWD/build/wheels}
+  bin=$wheels/bin/x86_64-windows-gnu
+  PATH=$wheels/venv/bin:$PATH
+  packages=$(python -c "import nanobind; print(nanobind.__path__[0])")
+  PYTHONPATH=$(dirname "$packages") cmake -DSPIRALTORCH_INSTALL=ON "$wheels/windows-x86_64" >"$out/log"
+  cmake --build "$wheels/windows-x86_64"
+  cmake --install "$wheels/windows-x86_64" --prefix "$out/prefix" >"$out/log"
+  cmake -S tests/consumer/find_package -B "$out/program" -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_SYSTEM_NAME=Windows \
+    -DCMAKE_CXX_COMPILER="$bin/c++" -DCMAKE_AR="$bin/ar" -DCMAKE_RANLIB="$bin/ranlib" -DCMAKE_RC_COMPILER="$bin/windres" \
+    -DCMAKE_CXX_STANDARD=20 -DCMAKE_PREFIX_PATH="$out/prefix" >"$out/log"
+  cmake --build "$out/program"
+  {
+    "$wine" "$out/program/app.exe"
+    cd "$out/scratch"
+    "$wine" "$out/prefix/bin/spiraltorch.exe" embed "$(winepath -w ../../../../data/wordnet_mammals.tsv)" --dim 5 \
+      --out mammals.st --eval
+    "$wine" "$out/prefix/bin/spiraltorch.exe" nearest mammals.st dog.n.01 -k 3
+    cd - >/dev/null
+  } 2>&1 </dev/null | cat
+  test -s "$out/scratch/mammals.st"
+}
+
+check_macos_arm64() {
+  say "The Mac's module: what it is linked to, and whether any name is missing"
+  unzip -qo "$dist"/spiraltorch_cpp-*-cp312-abi3-macosx*.whl -d "$out/scratch/mac"
+  wheels=${MAC_BUILD:-$PWD/build/wheels}
+  module=$out/scratch/mac/spiraltorch/_core.abi3.so
+  llvm-objdump --macho --private-headers "$module" | grep -E '/usr/lib/|minos|CODE_SIGNATURE'
+  llvm-nm -u "$module" | awk '{ print $NF }' | sort -u >"$out/scratch/wanted"
+  system=$("$wheels/venv/bin/python" -c "import ziglang; print(ziglang.__path__[0])")/lib/libc/darwin/libSystem.tbd
+  {
+    llvm-nm -g --defined-only "$wheels"/python/osx-arm64-3.12/lib/libpython3.12.dylib | awk '{ print $NF }'
+    # shellcheck disable=SC2016 # names may have a dollar sign
+    cat "$system" "$wheels/stubs/libiconv.tbd" | grep -oE '[_$A-Za-z0-9.]+'
+  } | sort -u >"$out/scratch/there"
+  missing=$(comm -23 "$out/scratch/wanted" "$out/scratch/there")
+  [ -z "$missing" ] || { echo "missing: $missing" && exit 1; }
+  echo "none of $(wc -l <"$out/scratch/wanted") is"
+}
+
+[ $# -gt 0 ] || set -- linux-x86_64 linux-aarch64 windows-x86_64 macos-arm64
+for target; do "check_${target//-/_}"; done

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Checks that take too long for every change. MAINTAINING.md says what each part does.
 #
-# tools/long_checks.sh [--list] PART...           these parts; without any, all, which takes hours
-# tools/long_checks.sh [--list] --changed [BASE]  those that the changes since BASE touch, uncommitted ones too.
-#                                                 BASE is the branch's upstream by default, else main
+# tools/long_checks.sh [--list] [PART...]            these parts in full; without any, all but workflow, which takes hours
+# tools/long_checks.sh [--list] --changed [BASE]     those that the changes since BASE touch, uncommitted ones too.
+#                                                    BASE is the branch's upstream by default, else main
+# tools/long_checks.sh [--list] --release [PART...]  those that a release needs, or these parts as for a release
+# With --changed and --release, and with SINCE=BASE in the environment, some parts check only what the changes can affect.
 # --list prints the parts and runs none. Each part installs and builds what it needs, and reuses its last build.
 # One that fails does not stop the others. Each adds a line to build/long_checks.log.
 set -euo pipefail
@@ -12,18 +14,16 @@ export SPIRALTORCH_TEST_ALL=1
 # shellcheck source=tools/dev_build.sh
 . tools/dev_build.sh
 
-# Each part, and the paths for whose changes --changed picks it.
+# Each part, and the paths for whose changes --changed and --release pick it.
 table='lint       ^\.clang-tidy|^tools/check_new_files
 headers    ^include/
-benchmarks ^bench/.*(pp|txt)$|^include/
 arm        ^src/(system|backend/cpu)/|/kernels?[./]|-inl\.hpp$|^tools/check_arm
 compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|^tools/check_compilers
-alone      ^cmake/|precompiled\.hpp$|^(src|python)/.*CMakeLists
+alone      \.(cpp|hpp)$|^tools/changed_objects
 stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cpp/|^tests/consumer/
 workflow   ^\.github/|^tools/rehearse_workflow
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels|^tools/check_sdist
 released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures)
-bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(array|dlpack|tensor_exchange|torch_kernels)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
 deployment ^python/spiraltorch/torch/|torch_(deployment|precision)|accuracy_torch_half|^tools/check_libraries
 oldest     ^python/spiraltorch/torch/|torch_versions|^python/spiraltorch/(jax|sklearn|_columnar)|^tools/check_(oldest|least_versions)
 browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webdriver|screenshot_view)
@@ -37,6 +37,14 @@ ontologies ^src/(io/graph|hierarchy|semantic|embed/files)/
 clusters   ^docs/data-frames|^python/spiraltorch/_(columnar|copies)|^src/classify/answers|^src/hierarchy/write/|test_clusters
 openrefine ^src/serve/|test_serve_(openrefine|standards)
 mutations  ^tools/check_tests'
+
+# Every release runs these, and first: no other check looks for data races, leaves the toolkit out or mutates files for long.
+release_parts="threads stack fuzz"
+
+changed_paths() { git diff --name-only --no-renames --merge-base "$SINCE" -- && git ls-files --others --exclude-standard; }
+
+# is_affected PATTERN: whether the run is a full one, or a changed path matches.
+is_affected() { [ -z "${SINCE:-}" ] || grep -qE "$1" <<<"$(changed_paths)"; }
 
 # The tests that are marked as this part's: in CTest by the label long-PART, in Python by tier("PART").
 cpp_tier() { cpp_tests --test-dir build/dev -L "^long-$1\$"; }
@@ -53,12 +61,6 @@ check_headers() {
   say "Each public header alone"
   prepare
   build all_verify_interface_header_sets
-}
-
-check_benchmarks() {
-  say "The benchmarks compile"
-  prepare
-  build bench/all
 }
 
 check_arm() {
@@ -79,12 +81,15 @@ check_compilers() {
 }
 
 check_alone() {
-  say "Each source alone, without precompiled headers: it includes what it uses"
+  say "Each source alone, also of the benchmarks, without precompiled headers: it includes what it uses"
   prepare
   cmake --preset dev -B build/alone -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG= \
     -DSPIRALTORCH_UNITS=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON -DSPIRALTORCH_NATIVE=ON \
     -DSPIRALTORCH_BUILD_BENCH=ON -DSPIRALTORCH_BUILD_PYTHON=ON "${options[@]}" "${checks[@]}"
-  cmake --build build/alone -- -k 0
+  local objects=all
+  if [ -n "${SINCE:-}" ]; then objects=$("$python" tools/changed_objects.py build/alone "$SINCE"); fi
+  # shellcheck disable=SC2086 # these are several words
+  [ -z "$objects" ] || cmake --build build/alone --target $objects -- -k 0
 }
 
 check_stack() {
@@ -93,7 +98,8 @@ check_stack() {
   cmake --preset dev -B build/stack -DSPIRALTORCH_TOOLKIT=OFF -DSPIRALTORCH_NATIVE=ON \
     -DCMAKE_COMPILE_WARNING_AS_ERROR=ON -DPython_EXECUTABLE="$python"
   cmake --build build/stack
-  cpp_tests --test-dir build/stack -LE '^long-'
+  # The tests on a software adapter spend most of their time compiling kernels, which the toolkit does not change.
+  cpp_tests --test-dir build/stack -LE '^long-' ${SINCE:+-E '^unit_gpu|\.wgpu$'}
 }
 
 check_workflow() {
@@ -102,11 +108,20 @@ check_workflow() {
   # shellcheck disable=SC2046 # one word
   ensure_venv build/venv $(only_named pyyaml "$test_requirements")
   # shellcheck disable=SC2086 # none, or several words
-  "$python" tools/rehearse_workflow.py ${JOBS:-}
+  "$python" tools/rehearse_workflow.py ${JOBS:-${SINCE:+--changed $SINCE}}
+}
+
+# The systems whose wheels to build. That for x86-64 Linux has the compiler and the C++ library of the others.
+wheel_targets() {
+  local packaging='^cmake/|^pyproject|^tools/build_wheels'
+  echo linux-x86_64
+  if is_affected "$packaging"; then echo linux-aarch64; fi
+  if is_affected "$packaging|^src/.*macos"; then echo macos-arm64; fi
+  if is_affected "$packaging|^src/.*windows"; then echo windows-x86_64; fi
 }
 
 check_wheels() {
-  say "The wheels of all systems, each where nothing of ours is installed"
+  say "The wheels, each where nothing of ours is installed"
   prepare
   if [ "${REHEARSED:-}" = 1 ]; then
     # The part `workflow` has built the wheels, and checked the source archive.
@@ -115,9 +130,15 @@ check_wheels() {
       MAC_BUILD=$PWD/build/workflow/wheels-macos-arm64/workspace/build/wheels tools/check_wheels.sh
     return
   fi
-  tools/build_wheels.py
-  tools/check_wheels.sh
-  tools/check_sdist.sh
+
+  # The bindings are compiled for Python 3.10 and 3.11 on one system. A tag builds all twelve wheels.
+  local targets
+  targets=$(wheel_targets)
+  # shellcheck disable=SC2046 # one word a line
+  tools/build_wheels.py --only $(sed '/^linux-x86_64$/!s/$/:3.12/' <<<"$targets")
+  # shellcheck disable=SC2086
+  tools/check_wheels.sh $targets
+  if is_affected '^pyproject|^cmake/'; then tools/check_sdist.sh; fi
 }
 
 check_released() {
@@ -126,13 +147,6 @@ check_released() {
   build all
   install_wheel
   tools/check_last_release.sh
-}
-
-check_bridges() {
-  say "The bridges to PyTorch and JAX"
-  prepare
-  install_wheel
-  tools/check_libraries.sh
 }
 
 check_deployment() {
@@ -178,10 +192,12 @@ check_threads() {
 }
 
 check_fuzz() {
-  say "Readers against mutated files under the sanitizers, for ten minutes"
+  say "Readers against mutated files under the sanitizers, for ten CPU minutes"
   sanitized asan fuzz_readers
   cd build
-  asan/tests/fuzz/fuzz_readers --seconds 600 --seed "$RANDOM"
+  local cores seed=$RANDOM
+  cores=$(nproc)
+  seq "$seed" $((seed + cores - 1)) | xargs -t -n 1 -P 0 asan/tests/fuzz/fuzz_readers --seconds $((600 / cores)) --seed
 }
 
 check_gpu() {
@@ -259,23 +275,39 @@ check_mutations() {
   "$python" tools/check_tests.py
 }
 
+# changed_parts [PATTERN]: those that the changed paths pick, but for the paths that match.
 changed_parts() {
-  base=${1:-$(git rev-parse -q --verify '@{upstream}' 2>/dev/null || git rev-parse -q --verify main || echo HEAD)}
-  paths=$(git diff --name-only --no-renames --merge-base "$base" -- && git ls-files --others --exclude-standard) || return
+  paths=$(changed_paths | sed -E "\\#${1:-^$}#d") || return
   while read -r part pattern; do
     if grep -qE "$pattern" <<<"$paths"; then echo "$part"; fi
   done <<<"$table"
 }
 
+# named_parts PART...: with the present names for former ones.
+named_parts() { printf '%s\n' "$@" | sed 's/^cards$/gpu/; s/^lines$/mutations/; s/^benchmarks$/alone/'; }
+
 only_list=false
 if [ "${1:-}" = --list ]; then only_list=true && shift; fi
 all=$(cut -d' ' -f1 <<<"$table" | xargs)
 case ${1:-} in
-  -h | --help) sed -n '2,8s/^# \?//p' tools/long_checks.sh && echo "Parts: $all" && exit ;;
-  --changed) parts=$(changed_parts "${2:-}") ;;
-  "") parts=$all ;;
-  *) parts=$(printf '%s\n' "$@" | sed 's/^cards$/gpu/; s/^lines$/mutations/') ;; # their former names
+  -h | --help) sed -n '2,10s/^# \?//p' tools/long_checks.sh && echo "Parts: $all" && exit ;;
+  --changed)
+    export SINCE=${2:-$(git rev-parse -q --verify '@{upstream}' 2>/dev/null || git rev-parse -q --verify main || echo HEAD)}
+    COMPILERS=${COMPILERS:-clang++-14}
+    parts=$(changed_parts)
+    ;;
+  --release)
+    SINCE=$(sed -n 's/^release=\([^ ]*\).*/\1/p' tools/check_last_release.sh)
+    export SINCE
+    COMPILERS=${COMPILERS:-clang++-14 clang++-19 g++-14}
+    touched=$(changed_parts '^tools/check_') # a release does not contain the scripts that check it
+    parts=$(xargs -n 1 <<<"$release_parts $touched" | awk '!seen[$0]++')
+    if [ $# -gt 1 ]; then parts=$(named_parts "${@:2}"); fi
+    ;;
+  "") parts=${all/ workflow/} ;;
+  *) parts=$(named_parts "$@") ;;
 esac
+if [ -n "${SINCE:-}" ]; then changed_paths >/dev/null; fi # an unknown commit must not look as if nothing had changed
 for part in $parts; do
   if [[ " $all " != *" $part "* ]]; then
     echo "got the part '$part', expected some of: $all" >&2
@@ -297,9 +329,10 @@ for part in $parts; do
   set -e
   result=pass
   if [ $status != 0 ]; then result=FAIL failed=1; fi
-  summary+=$(echo "$part $result $((SECONDS - began)) $commit" | tee -a build/long_checks.log)$'\n'
+  since=$(git rev-parse --short "${SINCE:-}" 2>/dev/null || echo -)
+  summary+=$(echo "$part $result $((SECONDS - began)) $commit $since" | tee -a build/long_checks.log)$'\n'
 done
 [ ! -e build/venv/bin/spiraltorch ] || link_sources "$python" # some parts leave the wheel as it is
 echo
-echo "part result seconds commit $summary" | xargs printf '%-11s %-7s %-8s %s\n'
+echo "part result seconds commit since $summary" | xargs printf '%-11s %-7s %-8s %-15s %s\n'
 exit $failed

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """Rehearses .github/workflows/ci.yml on this machine, as for the tag of the present version.
 
-    tools/rehearse_workflow.py [--limit SECONDS] [JOB[:VALUE] ...]
+    tools/rehearse_workflow.py [--limit SECONDS] [--changed BASE | JOB[:VALUE] ...]
 
 Each job runs its shell steps in order, in a fresh root of its system, with a checkout of HEAD that
 another user owns. VALUE selects entries of the job's matrix, as in `wheels:macos-arm64`. Without a
-job, all run, which takes hours. Nothing is published: the summary names the steps that only GitHub
-can run. Logs, workspaces and artifacts are in build/workflow. Needs root, micromamba and PyYAML.
+job, all run, which takes hours. With --changed, those run that differ from BASE's. Nothing is
+published: the summary names the steps that only GitHub can run. Logs, workspaces and artifacts are
+in build/workflow. Needs root, micromamba and PyYAML.
 """
 
 # mypy: disable-error-code="import-untyped"
@@ -33,6 +34,7 @@ Fields = dict[str, Any]  # of a job, a step or a context
 ROOT = Path(__file__).resolve().parent.parent
 OUT = ROOT / "build" / "workflow"
 ARTIFACTS = OUT / "artifacts"
+WORKFLOW = ".github/workflows/ci.yml"
 
 # The release of Debian for each system. Ubuntu 24.04 derives from Debian 13, which stands in for
 # it, with those programs of GitHub's image that the jobs use.
@@ -88,11 +90,19 @@ def tag_context() -> Fields:
 
 
 def matrix_entries(job: Fields, context: Fields) -> list[Fields]:
-    matrix = dict(job.get("strategy", {}).get("matrix", {}))
-    excluded = matrix.pop("exclude", [])
+    matrix = job.get("strategy", {}).get("matrix", {})
     axes = [axis if isinstance(axis, list) else expand(axis, context) for axis in matrix.values()]
-    entries = [dict(zip(matrix, values, strict=True)) for values in itertools.product(*axes)]
-    return [entry for entry in entries if entry not in excluded]
+    return [dict(zip(matrix, values, strict=True)) for values in itertools.product(*axes)]
+
+
+def changed_jobs(jobs: Fields, earlier: Fields) -> list[str]:
+    """Those that differ from the earlier ones, and those whose outputs or artifacts they need."""
+    wanted = {name for name in jobs if jobs[name] != earlier.get(name)}
+    for name in reversed(jobs):  # a job stands below those that it needs
+        if name in wanted:
+            needs = jobs[name].get("needs", [])
+            wanted |= ({needs} if isinstance(needs, str) else set(needs)) - {"test"}  # it has none
+    return [name for name in jobs if name in wanted]
 
 
 def values_of(entry: Fields) -> list[str]:
@@ -346,11 +356,17 @@ def rehearse(name: str, fields: Fields, context: Fields, limit: float | None) ->
 
 
 def main() -> None:
-    jobs = yaml.safe_load((ROOT / ".github" / "workflows" / "ci.yml").read_text())["jobs"]
+    jobs = yaml.safe_load((ROOT / WORKFLOW).read_text())["jobs"]
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("jobs", nargs="*", default=list(jobs), metavar="JOB[:VALUE]")
     parser.add_argument("--limit", type=float, help="stop a step after so many seconds, and go on")
+    parser.add_argument("--changed", metavar="BASE", help="the jobs that differ from this commit's")
     arguments = parser.parse_args()
+    if arguments.changed:
+        text = subprocess.check_output(["git", "show", f"{arguments.changed}:{WORKFLOW}"], cwd=ROOT)
+        changed = changed_jobs(jobs, yaml.safe_load(text)["jobs"])
+        arguments.jobs = [job for job in arguments.jobs if job.partition(":")[0] in changed]
+        print("Jobs to rehearse:", *arguments.jobs or ["none"], flush=True)
     if unknown := [job for job in arguments.jobs if job.partition(":")[0] not in jobs]:
         parser.error(f"got the job {unknown[0]!r}, expected one of: {' '.join(jobs)}")
     if os.geteuid() != 0 or shutil.which("micromamba") is None:

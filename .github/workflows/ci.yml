@@ -1,5 +1,5 @@
 # Every change runs .ci/run, and each week and a manual run the long checks. A tag or a manual run builds the wheels, the source
-# archive and the site, and runs the contract's programs with each wheel. A tag then publishes all of them.
+# archive and the site, and runs the programs of examples/session with each wheel. A tag then publishes all of them.
 name: CI
 
 on:
@@ -71,13 +71,18 @@ jobs:
       fail-fast: false
       matrix:
         part: ${{ fromJSON(needs.parts.outputs.list) }}
-        exclude:
-          - part: workflow # the rehearsal of this file
+    env:
+      CCACHE_DIR: /ccache
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates ccache zstd
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
+      - uses: actions/cache/restore@v5 # that of `test`: most parts need its build/dev
+        with:
+          path: /ccache
+          key: ccache-${{ github.sha }}
+          restore-keys: ccache-
       - run: git config --global --add safe.directory "$PWD"
       - uses: mamba-org/setup-micromamba@v3
         with:

@@ -366,17 +366,23 @@ def test_long_checks_are_picked_by_what_changed(root, clone):
     pathlib.Path("docs/page.md").write_text("changed")
     assert picked("--changed") == set()
     pathlib.Path("src/dist/group.cpp").write_text("changed")
-    assert picked("--changed") == {"ranks", "threads", "sanitizers", "compilers", "released"}
+    assert picked("--changed") == {
+        *["ranks", "threads", "sanitizers", "compilers", "alone", "released"]
+    }
     clone("commit", "-qam", "second")
     write("python/spiraltorch/torch/untracked.py")
-    assert picked("--changed") == {"bridges", "deployment", "oldest", "released"}
-    assert picked("--changed", "HEAD~") > {"bridges", "ranks"}
+    assert picked("--changed") >= {"deployment", "oldest", "released"}
+    assert "ranks" not in picked("--changed")
+    assert picked("--changed", "HEAD~") > {"deployment", "ranks"}
+    untracked = picked("--changed")
     clone("switch", "-qc", "topic"), clone("add", "."), clone("commit", "-qm", "third")
-    assert picked("--changed") == {"bridges", "deployment", "oldest", "released"}
+    assert picked("--changed") == untracked
     for arguments in ["--changed", "no-such-commit"], ["no-such-part"]:
         with pytest.raises(subprocess.CalledProcessError):
             picked(*arguments)
     manual = (root / "MAINTAINING.md").read_text()
-    assert all(f"| `{part}` |" in manual for part in picked())
+    assert "workflow" not in picked()
+    parts = picked() | picked("workflow")
+    assert all(f"| `{part}` |" in manual for part in parts)
     script = (root / "tools" / "long_checks.sh").read_text()
-    assert picked() == set(re.findall(r"^check_(\w+)\(\)", script, re.MULTILINE))
+    assert parts == set(re.findall(r"^check_(\w+)\(\)", script, re.MULTILINE))

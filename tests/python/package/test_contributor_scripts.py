@@ -56,7 +56,7 @@ def test_the_area_rank_installs_no_browser_mpi_or_node():
 
 def entries():
     context = REHEARSAL["tag_context"]()
-    context["needs"] = {"parts": {"outputs": {"list": '["threads", "workflow"]'}}}
+    context["needs"] = {"parts": {"outputs": {"list": '["threads"]'}}}
     for name, job in JOBS.items():
         for entry in REHEARSAL["matrix_entries"](job, context):
             yield name, job, context | {"matrix": entry}
@@ -79,6 +79,7 @@ def test_the_rehearsal_can_evaluate_each_step_that_it_runs():
 
     assert left_to_github == {
         ("test", "actions/cache"),
+        ("long", "actions/cache/restore"),
         ("long", "echo"),
         ("pypi", "pypa/gh-action-pypi-publish"),
         ("release", "gh"),
@@ -89,6 +90,20 @@ def test_the_rehearsal_can_evaluate_each_step_that_it_runs():
 def test_the_rehearsal_expands_the_matrices():
     names = [name for name, _, _ in entries()]
     assert [names.count(name) for name in ("test", "long", "wheels", "installed")] == [1, 1, 4, 12]
+
+
+@pytest.mark.parametrize(
+    ("changed", "expected"),
+    [
+        ("nothing", []),
+        ("test", ["test"]),
+        ("long", ["parts", "long"]),
+        ("installed", ["wheels", "installed"]),
+        ("site", ["wheels", "installed", "sources", "pypi", "site"]),
+    ],
+)
+def test_the_rehearsal_of_a_changed_job_has_those_whose_results_it_needs(changed, expected):
+    assert REHEARSAL["changed_jobs"](JOBS, JOBS | {changed: {}}) == expected
 
 
 def test_a_job_in_a_container_trusts_its_checkout():

@@ -1,0 +1,139 @@
+"""The long checks of a change or a release do what those changes need, and no more."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+
+import pytest
+from conftest import ROOT
+
+# The scripts that build and test only say how they were called.
+STAND_INS = ["build_wheels.py", "check_wheels.sh", "check_sdist.sh", "check_compilers.sh"]
+SILENCED = ["say", "prepare", "current_package", "cpp_tests", "python_tests"]
+
+
+class Checkout:
+    def __init__(self, folder):
+        self.folder = folder
+        self.run("git", "init", "-q", "-b", "main")
+
+    def run(self, *command):
+        own = {key: value for key, value in os.environ.items() if key not in ("SINCE", "COMPILERS")}
+        return subprocess.check_output(command, cwd=self.folder, env=own, text=True)
+
+    def write(self, name, text="changed\n"):
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def commit(self):
+        self.run("git", "add", ".")
+        self.run("git", "-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "-qm", "a")
+
+
+@pytest.fixture
+def checkout(tmp_path):
+    """A repository whose last release is its only commit."""
+    checkout = Checkout(tmp_path.resolve())
+    checkout.write(".gitignore", "build\n")
+    checkout.write("tools/dev_build.sh", "".join(f"{name}() {{ :; }}\n" for name in SILENCED))
+    checkout.write("build/long_checks.log", "")
+    checkout.write("tools/check_last_release.sh", "release=v1 # 0.1.0\n")
+    shutil.copy(ROOT / "tools" / "long_checks.sh", tmp_path / "tools")
+    for name in STAND_INS:
+        checkout.write(f"tools/{name}", f'#!/bin/sh\necho called {name} "$@"\n').chmod(0o755)
+    checkout.commit()
+    checkout.run("git", "tag", "v1")
+    return checkout
+
+
+def calls(checkout, *arguments):
+    lines = checkout.run("tools/long_checks.sh", *arguments).splitlines()
+    return [line.removeprefix("called ") for line in lines if line.startswith("called ")]
+
+
+def test_a_release_needs_three_parts_first_and_those_that_its_changes_touch(checkout):
+    def needed(*parts):
+        return checkout.run("tools/long_checks.sh", "--list", "--release", *parts).split()
+
+    assert needed() == ["threads", "stack", "fuzz"]
+    checkout.write("src/serve/page.txt")
+    checkout.write("tools/check_gpu.sh")
+    checkout.commit()
+    assert needed() == ["threads", "stack", "fuzz", "browser", "lengths", "openrefine"]
+    assert needed("gpu", "benchmarks") == ["gpu", "alone"]
+
+    checkout.write("tools/check_last_release.sh", "release=unknown\n")
+    with pytest.raises(subprocess.CalledProcessError):
+        needed("gpu")
+
+
+def test_a_change_takes_one_compiler_a_release_three_and_a_full_run_all(checkout):
+    checkout.write("tests/programs/new.txt")
+    assert calls(checkout, "--changed") == ["check_compilers.sh clang++-14"]
+    three = "check_compilers.sh clang++-14 clang++-19 g++-14"
+    assert calls(checkout, "--release", "compilers") == [three]
+    assert calls(checkout, "compilers") == ["check_compilers.sh"]
+
+
+ALL_WHEELS = [
+    "build_wheels.py --only linux-x86_64 linux-aarch64:3.12 macos-arm64:3.12 windows-x86_64:3.12",
+    "check_wheels.sh linux-x86_64 linux-aarch64 macos-arm64 windows-x86_64",
+    "check_sdist.sh",
+]
+
+
+@pytest.mark.parametrize(
+    ("changed", "expected"),
+    [
+        ("CMakeLists.txt", ["build_wheels.py --only linux-x86_64", "check_wheels.sh linux-x86_64"]),
+        (
+            "src/system/windows/files.cpp",
+            [
+                "build_wheels.py --only linux-x86_64 windows-x86_64:3.12",
+                "check_wheels.sh linux-x86_64 windows-x86_64",
+            ],
+        ),
+        ("pyproject.toml", ALL_WHEELS),
+    ],
+)
+def test_a_release_builds_the_wheels_whose_files_changed(checkout, changed, expected):
+    checkout.write(changed)
+    assert calls(checkout, "--release", "wheels") == expected
+    assert calls(checkout, "wheels") == ALL_WHEELS
+
+
+HEADER = "include/spiraltorch/ops/sum.hpp"
+SOURCES = {
+    "src/nn/user.cpp": '#include "spiraltorch/ops/sum.hpp"\n#include "nn/own.hpp"\n',
+    "src/ops/sum.cpp": '#include "spiraltorch/ops/sum.hpp"\n',
+    "src/ops/other.cpp": "#include <vector>\n",
+    "bench/bench.cpp": "",
+}
+
+
+@pytest.mark.parametrize(
+    ("changed", "text", "expected"),
+    [
+        ("docs/page.md", "", ""),
+        ("src/ops/other.cpp", "", "src/ops/other.cpp"),
+        ("src/nn/own.hpp", "int own();", "src/nn/user.cpp"),
+        (HEADER, "#include <span>\nint sum();\n", "bench/bench.cpp src/ops/sum.cpp"),
+        (HEADER, "int sum();\n", "bench/bench.cpp src/nn/user.cpp src/ops/sum.cpp"),
+    ],
+)
+def test_alone_compiles_the_sources_that_may_lack_an_include(checkout, changed, text, expected):
+    checkout.write(HEADER, "#include <span>\n")
+    entries = [
+        {"file": str(checkout.write(name, content)), "command": f"c++ -o {name}.o -c {name}"}
+        for name, content in SOURCES.items()
+    ]
+    checkout.write("build/compile_commands.json", json.dumps(entries))
+    checkout.commit()
+
+    checkout.write(changed, text)
+    printed = checkout.run(sys.executable, ROOT / "tools" / "changed_objects.py", "build", "HEAD")
+    assert printed.split() == [f"{source}.o" for source in expected.split()]
