@@ -2,68 +2,88 @@
 
 from __future__ import annotations
 
-import functools
+import contextlib
 import inspect
+import weakref
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NamedTuple
 
 Forward = Callable[..., object]
 
 
-@functools.lru_cache(maxsize=256)
-def _parameters_of(function: Forward) -> dict[str, inspect.Parameter]:
-    """Those of a decorator that names `cache` itself, and else those of what it wraps."""
+class CacheParameter(NamedTuple):
+    """What a signature says about `cache`. It refers to no default value, which may be a model."""
+
+    is_accepted: bool = False  # as a keyword, also through **kwargs
+    position: int | None = None  # among the positional arguments
+    is_keyword: bool = False  # a parameter of this name can be given by keyword
+    has_own_default: bool = False  # one other than None
+
+    def call(
+        self, forward: Forward, cache: object, args: tuple[Any, ...], kwargs: dict[str, Any]
+    ) -> Any:
+        """Calls `forward`, with `cache` for a parameter of that name that is missing or None."""
+        if self.position is not None and self.position < len(args):
+            if args[self.position] is None:
+                args = (*args[: self.position], cache, *args[self.position + 1 :])
+        elif self.is_keyword:
+            is_given = kwargs["cache"] is not None if "cache" in kwargs else self.has_own_default
+            if not is_given:
+                kwargs = kwargs | {"cache": cache}
+        return forward(*args, **kwargs)
+
+
+def _inspect(function: Forward, is_method: bool) -> CacheParameter:
+    """Reads the signature of a decorator that names `cache` itself, and else of what it wraps."""
     own = inspect.signature(function, follow_wrapped=False).parameters
-    return dict(own if "cache" in own else inspect.signature(function).parameters)
+    parameters = list((own if "cache" in own else inspect.signature(function).parameters).values())
+    if is_method and parameters and parameters[0].kind is not inspect.Parameter.VAR_POSITIONAL:
+        del parameters[0]
+
+    for position, p in enumerate(parameters):
+        if p.name == "cache":
+            return CacheParameter(
+                is_accepted=True,
+                position=position if p.kind <= p.POSITIONAL_OR_KEYWORD else None,
+                is_keyword=p.kind in (p.POSITIONAL_OR_KEYWORD, p.KEYWORD_ONLY),
+                has_own_default=p.default is not None and p.default is not p.empty,
+            )
+    return CacheParameter(is_accepted=any(p.kind is p.VAR_KEYWORD for p in parameters))
 
 
-def _parameters(forward: Forward) -> list[inspect.Parameter]:
-    """Only the functions of methods are cached, since other callables may hold a model."""
-    if inspect.ismethod(forward) and inspect.isfunction(forward.__func__):
-        found = list(_parameters_of(forward.__func__).values())
-        return found[1:] if found and found[0].kind is not found[0].VAR_POSITIONAL else found
-    return list(_parameters_of.__wrapped__(forward).values())
+# By a callable's identity, for as long as it lives: it need not be hashable, and may hold a model.
+_known: dict[tuple[int, bool], tuple[weakref.ref[Forward], CacheParameter]] = {}
+
+
+def _cache_parameter(forward: Forward) -> CacheParameter:
+    """Inspects each callable once. The methods of one class share their function."""
+    function = forward.__func__ if inspect.ismethod(forward) else forward
+    key = id(function), function is not forward
+    if (entry := _known.get(key)) is not None and entry[0]() is function:
+        return entry[1]
+
+    found = _inspect(function, is_method=key[1])
+    forget = _known.pop
+    with contextlib.suppress(TypeError):  # its class may allow no weak references
+        _known[key] = weakref.ref(function, lambda _: forget(key, None)), found
+    return found
 
 
 def takes_cache(forward: Forward) -> bool:
     """Whether a call may have the keyword `cache`."""
-    return any(p.name == "cache" or p.kind is p.VAR_KEYWORD for p in _parameters(forward))
-
-
-def _with_cache(
-    parameters: list[inspect.Parameter],
-    cache: object,
-    args: tuple[Any, ...],
-    kwargs: dict[str, Any],
-) -> tuple[tuple[Any, ...], dict[str, Any]]:
-    """The arguments, with `cache` for a parameter of that name that is missing or None."""
-    for position, parameter in enumerate(parameters):
-        if parameter.name != "cache":
-            continue
-        is_positional = parameter.kind <= parameter.POSITIONAL_OR_KEYWORD
-        if is_positional and position < len(args):
-            if args[position] is None:
-                args = (*args[:position], cache, *args[position + 1 :])
-        elif parameter.kind in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY):
-            given = kwargs.get("cache", parameter.default)
-            if given is None or given is parameter.empty:
-                kwargs = kwargs | {"cache": cache}
-    return args, kwargs
+    return _cache_parameter(forward).is_accepted
 
 
 def call_with_cache(
     forward: Forward, cache: object, args: tuple[Any, ...], kwargs: dict[str, Any]
 ) -> object:
     """Calls `forward`, and gives it `cache` if it names that parameter."""
-    args, kwargs = _with_cache(_parameters(forward), cache, args, kwargs)
-    return forward(*args, **kwargs)
+    return _cache_parameter(forward).call(forward, cache, args, kwargs)
 
 
-def call_function_with_cache(function: Callable[..., Any], x: object, cache: object) -> Any:
-    """The same for the function of a `Lambda`. A compiled function may have no signature."""
+def cache_parameter_of_function(function: Forward) -> CacheParameter:
+    """For the function of a `Lambda`. A compiled function may have no signature."""
     try:
-        parameters = _parameters(function)
+        return _cache_parameter(function)
     except (TypeError, ValueError):
-        return function(x)
-    args, kwargs = _with_cache(parameters, cache, (x,), {})
-    return function(*args, **kwargs)
+        return CacheParameter()

@@ -8,6 +8,7 @@ TYPE_CHECKING = False  # as typing has it, which takes a while to import
 if TYPE_CHECKING:
     from collections.abc import Callable
 
+    from ._cache_argument import CacheParameter
     from .typing import TensorLike
 
 
@@ -16,6 +17,16 @@ class _Stored:
 
     def __init__(self, function: Callable[[Tensor], Tensor]) -> None:
         self.function = function
+        self._cache_parameter: CacheParameter | None = None
+
+    def call_with_cache(self, x: Tensor, cache: KVCache) -> Tensor:
+        """Gives the function `cache` if it names that parameter, which the first call finds out."""
+        if self._cache_parameter is None:
+            from ._cache_argument import cache_parameter_of_function
+
+            self._cache_parameter = cache_parameter_of_function(self.function)
+        result: Tensor = self._cache_parameter.call(self.function, cache, (x,), {})
+        return result
 
     def __reduce__(self) -> tuple[Callable[..., _Stored], tuple[object, ...]]:
         function = self.function
@@ -37,13 +48,6 @@ def _find_function(owner: object, name: str) -> _Stored:
 
 def _is_pytorch_module(function: object) -> bool:
     return any(kind.__module__ == "torch.nn.modules.module" for kind in type(function).__mro__)
-
-
-def _with_cache(function: Callable[[Tensor], Tensor], x: Tensor, cache: KVCache) -> Tensor:
-    from ._cache_argument import call_function_with_cache
-
-    result: Tensor = call_function_with_cache(function, x, cache)
-    return result
 
 
 class Lambda(Module):
@@ -82,7 +86,7 @@ class Lambda(Module):
         """Returns the function's result for `input`. A function that names `cache` gets it."""
         x = input if isinstance(input, Tensor) else Tensor(input)
         try:
-            return self.function(x) if cache is None else _with_cache(self.function, x, cache)
+            return self.function(x) if cache is None else self._stored.call_with_cache(x, cache)
         except TypeError as error:
             if not _is_pytorch_module(self.function):
                 raise

@@ -2,7 +2,10 @@
 
 import copy
 import functools
+import gc
+import inspect
 import warnings
+import weakref
 
 import numpy as np
 import pytest
@@ -370,3 +373,33 @@ def test_cross_attention_keeps_the_keys_of_a_sequence_that_waits():
     model([[1], [2], [3]], cache=cache)
     found, whole = model([[4], [0], [6]], cache=cache), model([[1, 4], [2, 5], [3, 6]]).detach()
     assert found[::2].allclose(whole[1::4], atol=1e-5)
+
+
+def test_a_signature_is_inspected_once_and_keeps_nothing_alive(monkeypatch):
+    class Scaling:
+        __hash__ = None
+
+        def __call__(self, x, cache=None):
+            assert cache is not None
+            return 2 * x
+
+    class Own(nn.Module):
+        def forward(self, x, cache=None):
+            assert cache is not None
+            return x
+
+    replaced = Own()
+    replaced.forward = functools.partial(Own.forward, replaced)
+    functions = [lambda x: x.relu(), abs, st.Tensor.tanh, Scaling()]
+    model = nn.Sequential(nn.TransformerBlock(4, 2, causal=True), *functions, Own(), replaced)
+    cache, token, calls = nn.KVCache(), st.Tensor.ones(1, 4), []
+    model(token, cache=cache)
+    monkeypatch.setattr(inspect, "signature", lambda *arguments, **_: calls.append(arguments))
+    model(token, cache=cache)
+    monkeypatch.undo()
+    assert calls == []
+
+    alive = [weakref.ref(functions[-1]), weakref.ref(replaced.forward)]
+    del model, functions, replaced
+    gc.collect()
+    assert [each() for each in alive] == [None, None]
