@@ -49,6 +49,7 @@
 #include "spiraltorch/nn/regularise.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/nn/skip_init.hpp"
 #include "spiraltorch/nn/transformer.hpp"
 #include "spiraltorch/nn/zspace_projector.hpp"
 #include "spiraltorch/ops/attention.hpp"

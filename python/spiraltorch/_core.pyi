@@ -3230,6 +3230,11 @@ class Module:
     def eval(self) -> Self:
         """train(False)."""
 
+    def requires_grad_(self, requires_grad: bool = True) -> Self:
+        """
+        Sets whether the parameters here and below are trained; False freezes them. Returns the module.
+        """
+
     def backward(self, input: spiraltorch.typing.TensorLike, grad_output: spiraltorch.typing.TensorLike) -> Tensor:
         """
         Forward, then the vector-Jacobian product: accumulates the parameters' gradients, returns the input's.
@@ -3290,6 +3295,35 @@ class Module:
 
     def metadata(self) -> dict[str, str]:
         """The module's own texts by key, a copy."""
+
+class skip_init:
+    """
+    A context manager in which built-in layers skip the initialisation of their parameters.
+
+    Their weights and biases take no memory, and no random numbers are drawn. Buffers are created as
+    usual, and so are parameters whose values you give, such as a learnable curvature. It applies to
+    the calling thread.
+
+    A parameter gets its values from `load`, `load_state_dict`, a trainer's `resume`, or a write of
+    all its elements, such as `copy_`. Until then, whatever needs its values raises `InvalidArgument`.
+
+    Examples
+    --------
+    >>> from spiraltorch import nn
+    >>> state = nn.Linear(4, 2).state_dict()
+    >>> with nn.skip_init():
+    ...     layer = nn.Linear(4, 2)
+    >>> layer.load_state_dict(state)
+    LoadReport(all names fit)
+    """
+
+    def __init__(self) -> None: ...
+
+    def __enter__(self) -> None: ...
+
+    def __exit__(self, *exc_info: object) -> None: ...
+
+    def __repr__(self) -> str: ...
 
 class Linear(Module):
     """Y = XW + b; W is input_dim × output_dim."""

@@ -61,6 +61,7 @@ from ._core import (
     entailment_energy,
     fermi_dirac,
     positions,
+    skip_init,
 )
 from ._functions_as_layers import Lambda
 
@@ -131,4 +132,5 @@ __all__ = [
     "entailment_energy",
     "fermi_dirac",
     "positions",
+    "skip_init",
 ]

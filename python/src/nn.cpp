@@ -4,10 +4,13 @@
 #include <nanobind/trampoline.h>
 
 #include <algorithm>
+#include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/nn/skip_init.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
 #include <string>
+#include <vector>
 
 #include "arrays.hpp"
 #include "nn_collections.hpp"
@@ -368,6 +371,15 @@ void bind_module_class(nb::module_& m) {
         return nb::borrow(self);
       },
       "train(False).");
+  c.def(
+      "requires_grad_",
+      [](nb::handle self, bool requires_grad) -> SelfResult {
+        nb::cast<Module&>(self).requires_grad_(requires_grad);
+        return nb::borrow(self);
+      },
+      "requires_grad"_a = true,
+      "Sets whether the parameters here and below are trained; False freezes them. Returns the "
+      "module.");
   c.def("backward", &Module::backward, "input"_a, "grad_output"_a, Unlocked(),
         "Forward, then the vector-Jacobian product: accumulates the parameters' gradients, returns "
         "the input's.");
@@ -376,6 +388,44 @@ void bind_module_class(nb::module_& m) {
     return own == nullptr ? module.repr() : own->own_repr();
   });
   bind_parts(c);
+}
+
+constexpr const char* kSkipInitDoc =
+    R"(A context manager in which built-in layers skip the initialisation of their parameters.
+
+Their weights and biases take no memory, and no random numbers are drawn. Buffers are created as
+usual, and so are parameters whose values you give, such as a learnable curvature. It applies to
+the calling thread.
+
+A parameter gets its values from `load`, `load_state_dict`, a trainer's `resume`, or a write of
+all its elements, such as `copy_`. Until then, whatever needs its values raises `InvalidArgument`.
+
+Examples
+--------
+>>> from spiraltorch import nn
+>>> state = nn.Linear(4, 2).state_dict()
+>>> with nn.skip_init():
+...     layer = nn.Linear(4, 2)
+>>> layer.load_state_dict(state)
+LoadReport(all names fit))";
+
+// One scope for each `with` block that is open on the object.
+struct SkipInitBlocks {
+  std::vector<std::shared_ptr<st::nn::SkipInit>> open;
+};
+
+void bind_skip_init(nb::module_& m) {
+  nb::class_<SkipInitBlocks>(m, "skip_init", kSkipInitDoc)
+      .def(nb::init<>())
+      .def("__enter__",
+           [](SkipInitBlocks& self) { self.open.push_back(std::make_shared<st::nn::SkipInit>()); })
+      .def(
+          "__exit__",
+          [](SkipInitBlocks& self, const nb::args& /*exc_info*/) {
+            if (!self.open.empty()) self.open.pop_back();
+          },
+          nb::sig("def __exit__(self, *exc_info: object) -> None"))
+      .def("__repr__", [](const SkipInitBlocks&) { return "skip_init()"; });
 }
 
 }  // namespace
@@ -436,4 +486,5 @@ void bind_nn(nb::module_& m) {
       .def_ro("unexpected", &LoadReport::unexpected, "Given names that are not the module's.")
       .def("__repr__", &LoadReport::repr);
   bind_module_class(m);
+  bind_skip_init(m);
 }

@@ -1,6 +1,7 @@
 #include <cstring>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
+#include <spiraltorch/runtime/placeholder.hpp>
 #include <spiraltorch/tensor/detail.hpp>
 #include <spiraltorch/tensor/exchange.hpp>
 #include <spiraltorch/tensor/tensor.hpp>
@@ -30,6 +31,9 @@ struct Export {
 };
 
 int get_buffer(const Tensor& t, PyObject* self, Py_buffer* view, int flags) {
+  if (st::detail::is_placeholder(*t.buffer())) {  // no exception may leave this function
+    return refuse_buffer(view, "the parameter has no values: load it, or do without skip_init");
+  }
   st::detail::pin(t);
   void* data = st::host_view(*t.buffer());
   if (data == nullptr) return refuse_buffer(view, "the tensor does not live in host memory");

@@ -276,10 +276,12 @@ SafetensorsFile parse_safetensors(std::string_view op, const std::string& path,
 }
 
 SafetensorsFile map_safetensors(std::string_view op, const std::string& path) {
-  if (StreamPath::input(path) != nullptr || !system::MappedFile::lets_replace()) {
+  if (StreamPath::input(path) != nullptr || path.find('\0') != std::string::npos ||
+      !system::MappedFile::lets_replace()) {
     return read_safetensors(op, path);
   }
-  const int number = system::open_to_read(path);
+  // A pipe must not be opened twice.
+  const int number = system::is_device(path) ? -1 : system::open_to_read(path);
   if (number < 0) return read_safetensors(op, path);  // which says what is wrong
   const auto facts = system::facts_of(number);
   system::MappedFile map;

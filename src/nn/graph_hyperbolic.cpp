@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "nn/init.hpp"
+#include "ops/launch.hpp"
 #include "ops/sparse_composed.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -52,7 +53,7 @@ HyperbolicGraphLayer::HyperbolicGraphLayer(const char* type, Shape weight, AnyBa
       ball_(std::move(ball)),
       options_(std::move(options)) {
   check_dropout(type, "dropout", options_.dropout);
-  if (!options_.euclidean_input) {
+  if (!options_.euclidean_input && !ops::is_placeholder(this->weight())) {
     Tensor values = this->weight().detach();
     values.copy_(near_identity(values.clone(), 1.0));
   }

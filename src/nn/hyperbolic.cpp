@@ -61,7 +61,7 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
                             options.gain)) {
   register_parameter(name_ + "::weight", weight_);
   if (!options.bias) return;
-  bias_.emplace(Tensor(1, output_dim), ball_);
+  bias_.emplace(constant_weight(1, output_dim, 0.0), ball_);
   register_parameter(name_ + "::bias", *bias_);
 }
 
@@ -89,7 +89,7 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
       name_(std::move(name)),
       options_(options),
       weight_(head_weight("PoincareMLR", {dim, classes}, options.gain, options.logit_scale)),
-      offset_(Tensor(1, classes)) {
+      offset_(constant_weight(1, classes, 0.0)) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::offset", offset_);
 }
@@ -115,7 +115,7 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
       options_(options),
       weight_(near_identity(uniform_weight("PoincareFC", input_dim, output_dim, options.gain, 0.5),
                             options.gain / 2)),
-      offset_(Tensor(1, output_dim)) {
+      offset_(constant_weight(1, output_dim, 0.0)) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::offset", offset_);
 }
@@ -145,8 +145,8 @@ PoincareBatchNorm::PoincareBatchNorm(std::int64_t dim, double curvature, std::st
     : ball_(curvature, options.rim),
       name_(std::move(name)),
       options_(options),
-      weight_(Tensor::ones(1, 1)),
-      bias_(Tensor(1, checked_dim(dim, options)), ball_) {
+      weight_(constant_weight(1, 1, 1.0)),
+      bias_(constant_weight(1, checked_dim(dim, options), 0.0), ball_) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::bias", bias_);
   register_buffer("running_mean", Tensor(1, dim));

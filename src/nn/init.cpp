@@ -1,36 +1,53 @@
 #include "nn/init.hpp"
 
 #include <cmath>
+#include <utility>
 #include <vector>
 
 #include "base/process_limits.hpp"
+#include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/skip_init.hpp"
 
 namespace spiraltorch::nn {
+namespace {
+
+thread_local bool skips_init = false;
+
+Tensor skipped_weight(std::int64_t rows, std::int64_t cols) {
+  check_shape("init", rows, cols);
+  return ops::placeholder({rows, cols}, default_device());
+}
+
+}  // namespace
+
+SkipInit::SkipInit() noexcept : before_(std::exchange(skips_init, true)) {}
+SkipInit::~SkipInit() { skips_init = before_; }
+
+Tensor constant_weight(std::int64_t rows, std::int64_t cols, double value) {
+  return skips_init ? skipped_weight(rows, cols) : Tensor::full(rows, cols, value);
+}
 
 Tensor symmetric(std::int64_t rows, std::int64_t cols, double bound) {
+  if (skips_init) return skipped_weight(rows, cols);
   check_shape("init", rows, cols);
-  constexpr std::int64_t kBytes = 2 * sizeof(float);  // the values and their tensor
+  constexpr std::int64_t kBytes = 2 * sizeof(float);  // the values and their parameter
   if (const std::int64_t most = usable_memory() / kBytes; rows * cols > most) {
     fail(Errc::out_of_memory, "init",
          text("shape: got ", to_text(Shape{rows, cols}), ", expected at most ", most,
               " elements, which memory holds"));
   }
-  const auto count = static_cast<std::uint64_t>(rows * cols);
-  std::vector<float> values(count);
-  const PhiloxState start = reserve_random_words(count);
-  for (std::uint64_t i = 0; i < count; i += 4) {
+
+  // A uniform number is exactly (k + 2²³)·2⁻²⁴.
+  Tensor out = Tensor::rand(rows, cols, {}, kOnHost);
+  auto* values = static_cast<float*>(host_view(*out.buffer()));
+  for (std::int64_t i = 0, count = rows * cols; i < count; ++i) {
     if (i % 65536 == 0) check_interrupt();
-    const PhiloxBlock words = philox_block(start.seed, start.block + i / 4);
-    for (std::uint64_t j = i; j < std::min(count, i + 4); ++j) {
-      const double k = static_cast<double>(words[j - i] >> 8) - 0x1p23;
-      values[j] = static_cast<float>(bound * (k * 0x1p-23));
-    }
+    values[i] = static_cast<float>(bound * (2.0 * values[i] - 1.0));
   }
-  return {rows, cols, std::span<const float>(values)};
+  return default_device().is_cpu() ? out : out.to(default_device());
 }
 
 Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out, double gain,
@@ -43,6 +60,7 @@ Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out, do
 
 Tensor normal_weight(std::string_view op, Shape shape, double deviation) {
   check_positive(op, "std", deviation);
+  if (skips_init) return skipped_weight(shape.rows, shape.cols);
   Tensor out = Tensor::randn(shape.rows, shape.cols);
   if (deviation != 1.0) {
     out *= deviation;
@@ -60,7 +78,7 @@ Tensor head_weight(std::string_view op, Shape shape, double gain, double logit_s
 }
 
 Tensor near_identity(const Tensor& random, double scale) {
-  if (random.rows() != random.cols()) return random;
+  if (random.rows() != random.cols() || ops::is_placeholder(random)) return random;
   std::vector<float> values = random.data();
   for (float& value : values) value *= 0.1F;
   for (std::int64_t i = 0; i < random.rows(); ++i) {

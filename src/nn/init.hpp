@@ -9,6 +9,11 @@
 
 namespace spiraltorch::nn {
 
+// Layers take all their first values from these functions, which give placeholders inside a
+// `SkipInit`.
+
+/// A weight or a bias whose elements are all equal.
+[[nodiscard]] Tensor constant_weight(std::int64_t rows, std::int64_t cols, double value);
 /// (rows, cols) symmetric about 0 within `bound`: fl32(bound·k·2⁻²³), k from the words of one
 /// request to the process-wide generator, row-major.
 [[nodiscard]] Tensor symmetric(std::int64_t rows, std::int64_t cols, double bound);

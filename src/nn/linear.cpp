@@ -14,7 +14,7 @@ Tensor initial_weight(std::int64_t in, std::int64_t out, const LinearOptions& op
   check_size("Linear", "input_dim", in);
   check_size("Linear", "output_dim", out);
   check_positive("Linear", "gain", options.gain);
-  if (options.init == Init::zeros) return {in, out};
+  if (options.init == Init::zeros) return constant_weight(in, out, 0.0);
   const auto fan = static_cast<double>(in);
   const double bound = options.init == Init::kaiming
                            ? options.gain / std::sqrt(fan)
@@ -33,7 +33,7 @@ Linear::Linear(std::int64_t input_dim, std::int64_t output_dim, std::string name
   if (!options.bias) return;
   bias_.emplace(options.init == Init::kaiming
                     ? symmetric(1, output_dim, 1.0 / std::sqrt(static_cast<double>(input_dim)))
-                    : Tensor(1, output_dim));
+                    : constant_weight(1, output_dim, 0.0));
   register_parameter(name_ + "::bias", *bias_);
 }
 

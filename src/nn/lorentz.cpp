@@ -4,6 +4,7 @@
 
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
+#include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/linear.hpp"
@@ -27,7 +28,8 @@ void check_points(std::string_view op, const Tensor& input, const Tensor& weight
 Tensor lorentz_weight(std::int64_t in, std::int64_t out, double gain) {
   check_size("LorentzLinear", "input size", in);
   check_shape("LorentzLinear", in, 1);
-  const Tensor random = uniform_weight("LorentzLinear", in + 1, out, gain);
+  Tensor random = uniform_weight("LorentzLinear", in + 1, out, gain);
+  if (ops::is_placeholder(random)) return random;
   return Tensor::cat_rows({Tensor(1, out), near_identity(random.slice({.start = 1}, {}), gain)});
 }
 
@@ -40,7 +42,9 @@ LorentzLinear::LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, do
       gain_(options.gain),
       weight_(lorentz_weight(input_dim, output_dim, options.gain)) {
   register_parameter(name_ + "::weight", weight_);
-  if (options.bias) bias_ = register_parameter(name_ + "::bias", Parameter(Tensor(1, output_dim)));
+  if (options.bias) {
+    bias_ = register_parameter(name_ + "::bias", Parameter(constant_weight(1, output_dim, 0.0)));
+  }
 }
 
 Tensor LorentzLinear::forward(const Tensor& input) {
@@ -67,7 +71,7 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
       name_(std::move(name)),
       options_(options),
       weight_(head_weight("LorentzMLR", {dim, classes}, options.gain, options.logit_scale)),
-      offset_(Tensor(1, classes)) {
+      offset_(constant_weight(1, classes, 0.0)) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::offset", offset_);
 }

@@ -102,6 +102,10 @@ void Module::zero_grad() {
   for (Parameter& parameter : parameters()) parameter.zero_grad();
 }
 
+void Module::requires_grad_(bool requires_grad) {
+  for (Parameter& parameter : parameters()) parameter.requires_grad_(requires_grad);
+}
+
 Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
   const Recording recording;
   Tensor leaf = input.detach();

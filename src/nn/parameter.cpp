@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -60,6 +61,7 @@ class State final : public detail::GradientSink {
 State& state_of(const Tensor& x) { return static_cast<State&>(*x.impl()->sink); }
 
 Tensor own_copy(const Tensor& tensor, const Manifold& manifold) {
+  if (ops::is_placeholder(tensor)) return ops::placeholder(tensor.shape(), tensor.device());
   const NoGrad guard;
   detail::warn_of_other_manifold("Parameter", tensor, manifold);
   if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold))
@@ -110,7 +112,8 @@ void Parameter::move_to(DeviceId device) {
   if (this->device() == device) return;
   check_inplace("move_to", *this);
   detail::make_gradient_dense(*this);
-  const Tensor moved = detach().to(device);
+  const Tensor moved =
+      ops::is_placeholder(*this) ? ops::placeholder(shape(), device) : detach().to(device);
   std::optional<Tensor> gradient;
   if (impl()->grad) gradient = impl()->grad->to(device);
   impl()->storage = moved.impl()->storage;
@@ -119,7 +122,10 @@ void Parameter::move_to(DeviceId device) {
 }
 
 std::string Parameter::repr() const {
-  return text("Parameter(", Tensor::repr(), ", ", to_text(manifold()), ")");
+  const std::string values = ops::is_placeholder(*this)
+                                 ? text("<not loaded, shape ", to_text(shape()), ">")
+                                 : Tensor::repr();
+  return text("Parameter(", values, ", ", to_text(manifold()), ")");
 }
 
 }  // namespace spiraltorch::nn

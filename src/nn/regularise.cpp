@@ -48,10 +48,10 @@ LayerNorm::LayerNorm(std::int64_t dim, double eps, std::string name, LayerNormOp
   check_size("LayerNorm", "dim", dim);
   check_positive("LayerNorm", "eps", eps);
   if (!options.affine) return;
-  weight_.emplace(Tensor::ones(1, dim));
+  weight_.emplace(constant_weight(1, dim, 1.0));
   register_parameter(name_ + "::weight", *weight_);
   if (!options.bias) return;
-  bias_.emplace(Tensor(1, dim));
+  bias_.emplace(constant_weight(1, dim, 0.0));
   register_parameter(name_ + "::bias", *bias_);
 }
 
@@ -79,7 +79,7 @@ RMSNorm::RMSNorm(std::int64_t dim, std::optional<double> eps, std::string name,
   check_size("RMSNorm", "dim", dim);
   check_positive("RMSNorm", "eps", eps.value_or(1.0));
   if (options.affine) {
-    weight_ = register_parameter(name_ + "::weight", Parameter(Tensor::ones(1, dim)));
+    weight_ = register_parameter(name_ + "::weight", Parameter(constant_weight(1, dim, 1.0)));
   }
 }
 

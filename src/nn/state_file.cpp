@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -25,6 +27,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/exchange.hpp"
+#include "system/mapped_file.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -175,6 +178,53 @@ std::vector<std::string> names_below(std::string_view op, std::string_view prefi
             names.empty() ? "the names, of which there is none" : shown_names(names)));
 }
 
+// Whether the loaded tensors are the caller's, or were read for this call alone.
+enum class Source : std::uint8_t { shared, temporary };
+
+LoadReport load_state(const Module& module, const StateDict& state, bool strict,
+                      std::string_view prefix, Source source) {
+  constexpr std::string_view kName = "load_state_dict";
+  const NoGrad guard;
+  std::map<std::string_view, const Tensor*> given;
+  std::vector<std::string> names;
+  for (const auto& [name, value] : state) {
+    names.push_back(name);
+    if (!name.starts_with(prefix)) continue;
+    if (given.emplace(std::string_view(name).substr(prefix.size()), &value).second) continue;
+    fail(Errc::invalid_value, kName,
+         text("names: got '", name, "' twice, expected each name once"));
+  }
+  LoadReport left =
+      compare_names(kName, "names", OwnNames(module), names_below(kName, prefix, names), strict);
+
+  // A parameter without memory gets it here, so that nothing can fail after the first change.
+  std::vector<std::pair<Tensor, Tensor>> changes;
+  for (const auto& [name, parameter] : module.named_parameters()) {
+    const auto found = given.find(name);
+    if (found == given.end()) continue;
+    const Tensor value = checked_value(name, parameter, *found->second);
+    const bool needs_copy = ops::is_placeholder(parameter) && source == Source::shared;
+    changes.emplace_back(parameter, needs_copy ? value.clone() : value);
+  }
+  for (const auto& [name, buffer] : module.named_buffers()) {
+    const auto found = given.find(name);
+    if (found == given.end()) continue;
+    check_same_shape(kName, name, found->second->shape(), buffer.shape());
+    check_inplace(kName, buffer);
+    changes.emplace_back(buffer, found->second->detach().to(buffer.device()));
+  }
+
+  const NoInterrupt whole;
+  for (auto& [own, value] : changes) {
+    if (ops::is_placeholder(own)) {
+      own.impl()->storage->buffer = value.buffer();
+    } else {
+      own.copy_(value);
+    }
+  }
+  return left;
+}
+
 // Stores a state as a safetensors file.
 
 constexpr const char* kManifolds = "manifolds";
@@ -283,6 +333,7 @@ StateDict Module::state_dict() const {
   const NoGrad guard;
   StateDict out;
   for (const auto& [name, parameter] : named_parameters()) {
+    ops::check_loaded("state_dict", name, parameter);
     out.emplace_back(name, parameter.clone());
   }
   for (const auto& [name, buffer] : named_buffers()) out.emplace_back(name, buffer.clone());
@@ -290,35 +341,7 @@ StateDict Module::state_dict() const {
 }
 
 LoadReport Module::load_state_dict(const StateDict& state, bool strict, std::string_view prefix) {
-  constexpr std::string_view kName = "load_state_dict";
-  const NoGrad guard;
-  std::map<std::string_view, const Tensor*> given;
-  std::vector<std::string> names;
-  for (const auto& [name, value] : state) {
-    names.push_back(name);
-    if (!name.starts_with(prefix)) continue;
-    if (given.emplace(std::string_view(name).substr(prefix.size()), &value).second) continue;
-    fail(Errc::invalid_value, kName,
-         text("names: got '", name, "' twice, expected each name once"));
-  }
-  LoadReport left =
-      compare_names(kName, "names", OwnNames(*this), names_below(kName, prefix, names), strict);
-  std::vector<std::pair<Tensor, Tensor>> changes;
-  for (const auto& [name, parameter] : named_parameters()) {
-    const auto found = given.find(name);
-    if (found == given.end()) continue;
-    changes.emplace_back(parameter, checked_value(name, parameter, *found->second));
-  }
-  for (const auto& [name, buffer] : named_buffers()) {
-    const auto found = given.find(name);
-    if (found == given.end()) continue;
-    check_same_shape(kName, name, found->second->shape(), buffer.shape());
-    check_inplace(kName, buffer);
-    changes.emplace_back(buffer, found->second->detach().to(buffer.device()));
-  }
-  const NoInterrupt whole;
-  for (auto& [own, value] : changes) own.copy_(value);
-  return left;
+  return load_state(*this, state, strict, prefix, Source::shared);
 }
 
 void write_state_file(std::string_view op, const std::string& path, std::string_view kind,
@@ -335,6 +358,7 @@ void write_state_file(std::string_view op, const std::string& path, std::string_
   std::vector<SafetensorsEntry> entries;
   std::vector<std::shared_ptr<const float>> kept;
   for (const auto& [name, tensor] : file.tensors) {
+    ops::check_loaded(op, name, tensor);
     kept.push_back(tensor.host());
     const std::span values(kept.back().get(), static_cast<std::size_t>(tensor.size()));
     entries.push_back({name, "F32", {tensor.rows(), tensor.cols()}, std::as_bytes(values)});
@@ -445,7 +469,7 @@ LoadReport Module::load(std::istream& in, bool strict, bool cast, std::string_vi
 
 LoadReport Module::load(const std::string& path, bool strict, bool cast, std::string_view prefix) {
   const NoGrad guard;
-  const SafetensorsFile raw = read_safetensors("load", path);
+  const SafetensorsFile raw = map_safetensors("load", path);
   const auto has = [&](const char* key, std::string_view value) {
     const auto found = raw.metadata.find(key);
     return found != raw.metadata.end() && found->second == value;
@@ -466,11 +490,16 @@ LoadReport Module::load(const std::string& path, bool strict, bool cast, std::st
   for (const SafetensorsEntry& entry : raw.entries) {
     if (!entry.name.starts_with(scope)) continue;
     const std::string name = entry.name.substr(scope.size());
-    if (!foreign.contains(name)) state.emplace_back(name, tensor_of("load", entry, cast));
+    if (foreign.contains(name)) continue;
+    check_interrupt();
+    state.emplace_back(name, tensor_of("load", entry, cast));
+    if (raw.mapped != nullptr) {  // so that the file does not stay in memory beside its tensors
+      static_cast<const system::MappedFile*>(raw.mapped.get())->forget();
+    }
   }
   const MetadataByPlace texts =
       json_in<MetadataByPlace>("load", path, raw.metadata, kModules, "texts by module and key");
-  if (!state.empty()) (void)load_state_dict(state, strict);
+  if (!state.empty()) (void)load_state(*this, state, strict, {}, Source::temporary);
   set_metadata_of(*this, texts, prefix);
   return left;
 }

@@ -4,11 +4,14 @@
 #include <array>
 #include <cmath>
 #include <limits>
+#include <vector>
 
 #include "base/type.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "zspace/scatter.hpp"
 
@@ -79,7 +82,27 @@ Tensor ZSpaceProjector::forward(const Tensor& input) {
                         std::max(topos_.max_volume(), row_fits ? input.size() : 0));
   guard.guard_tensor("ZSpaceProjector", input);
   if (!options_.inverse) return project(input);
+  warn_of_clipped_rows(input);
   return PoincareBall(curvature()).logmap0(input) / options_.scale;
+}
+
+void ZSpaceProjector::warn_of_clipped_rows(const Tensor& points) const {
+  if (has_warned_->load() || points.size() == 0) return;
+
+  // A clipped row is at the rim, up to the rounding of its coordinates.
+  const double radius = PoincareBall(curvature()).radius();
+  const double least = radius * kBallMax / kBallSlack;
+  const std::vector<float> norms = points.detach().norm(Axis::cols).data();
+  const auto clipped = std::ranges::count_if(norms, [least](float norm) { return norm >= least; });
+  if (clipped == 0 || has_warned_->exchange(true)) return;
+
+  const double longest = radius * std::atanh(kBallMax) / options_.scale;
+  warn(text("[ZSpaceProjector] ", clipped, " of ", points.rows(),
+            " rows are on the boundary of the ball, where their lengths are lost: with scale=",
+            options_.scale, ", the inverse returns no row longer than ",
+            static_cast<float>(longest),
+            ". Normalise the rows before they enter the ball, as RMSNorm does, or lower the scale "
+            "of both projectors"));
 }
 
 Tensor ZSpaceProjector::project(const Tensor& x) const {

@@ -8,6 +8,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/runtime/placeholder.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
 // The members of Tensor that change it. Each checks the rules of the gradient graph first, is
@@ -22,6 +23,7 @@ using Gradients = std::vector<std::optional<Tensor>>;
 // Whether two tensors have memory in common, which may be that of one foreign array.
 bool overlaps(const Tensor& a, const Tensor& b) {
   if (a.buffer() == b.buffer()) return true;
+  if (ops::is_placeholder(a)) return false;
   const void* of_a = host_view(*a.buffer());
   const void* of_b = host_view(*b.buffer());
   if (of_a == nullptr || of_b == nullptr) return false;
@@ -47,7 +49,32 @@ void check_repeats_to(std::string_view op, Shape value, Shape target) {
        text("value: got ", to_text(value), ", expected one that repeats to ", to_text(target)));
 }
 
+// Precedes a write of all elements, whose source must have values.
+void give_memory(const Tensor& target) {
+  if (ops::is_placeholder(target)) {
+    target.impl()->storage->buffer = Buffer::allocate(target.device(), target.buffer()->bytes());
+  }
+}
+
 }  // namespace
+
+Tensor ops::placeholder(Shape shape, DeviceId device) {
+  const auto impl = std::make_shared<detail::TensorImpl>();
+  impl->shape = shape;
+  impl->storage = std::make_shared<detail::Storage>();
+  impl->storage->buffer =
+      detail::placeholder_buffer(device, static_cast<std::size_t>(shape.size()) * sizeof(float));
+  impl->storage->pinned = true;  // or a reshaped tensor would share it without reading it
+  return Tensor(impl);
+}
+
+bool ops::is_placeholder(const Tensor& x) noexcept { return detail::is_placeholder(*x.buffer()); }
+
+void ops::check_loaded(std::string_view op, std::string_view name, const Tensor& x) {
+  if (is_placeholder(x)) {
+    detail::refuse_placeholder(op, text("the parameter '", name, "'"));
+  }
+}
 
 void Tensor::add_scaled_inplace(const Tensor& o, double scale) {
   check_change("add_scaled_inplace", *this, Extent::part);
@@ -96,9 +123,11 @@ void Tensor::copy_(const Tensor& o) {
   check_change("copy_", *this, Extent::whole);
   check_same_device("copy_", {this, &o});
   check_same_shape("copy_", "other", o.shape(), shape());
+  detail::check_has_values("copy_", *o.buffer());
   const Tensor source = apart_from(*this, o);
   const bool recorded = has_history(*this, &o);
   const NoInterrupt whole;
+  give_memory(*this);
   copy_bytes(*source.buffer(), 0, *buffer(), 0, static_cast<std::size_t>(size()) * sizeof(float));
   if (!recorded) return;
   record_change(*this, "copy_", {o},
@@ -108,6 +137,7 @@ void Tensor::copy_(const Tensor& o) {
 void Tensor::fill_(double value) {
   check_change("fill_", *this, Extent::whole);
   const NoInterrupt whole;
+  give_memory(*this);
   ops::run(OpId::fill, {}, operand_of(*this), {value});
   if (has_history(*this, nullptr)) record_change(*this, "fill_", {}, {});
 }
@@ -138,8 +168,10 @@ void Tensor::assign(Slice rows, Slice cols, const Tensor& value) {
   check_same_device("assign", {this, &value});
   check_repeats_to("assign", value.shape(), {r.length, k.length});
   if (r.length == 0 || k.length == 0) return;
+  detail::check_has_values("assign", *value.buffer());
   const bool recorded = has_history(*this, &value);
   const NoInterrupt all;
+  if (whole) give_memory(*this);
   ops::put(apart_from(*this, value), *this, r, k);
   if (!recorded) return;
   const auto by_value = [r, k, part = value.shape()](const Tensor& gradient) {

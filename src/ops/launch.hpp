@@ -5,6 +5,7 @@
 #include <initializer_list>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "runtime/calls/call.hpp"
@@ -67,6 +68,13 @@ template <class Call>
 
 /// Zeros in the shape of some tensor, which may have an axis of 0.
 [[nodiscard]] Tensor zeros(Shape shape, DeviceId device);
+
+/// A tensor without memory and values. A write of all its elements gives it both, and every other
+/// use of them throws.
+[[nodiscard]] Tensor placeholder(Shape shape, DeviceId device);
+[[nodiscard]] bool is_placeholder(const Tensor& x) noexcept;
+/// Throws `invalid_value` for such a tensor, which the message calls a parameter of this name.
+void check_loaded(std::string_view op, std::string_view name, const Tensor& x);
 
 /// Sums a gradient of a broadcast result back to an operand's shape.
 [[nodiscard]] Tensor sum_to_shape(const Tensor& gradient, Shape shape);

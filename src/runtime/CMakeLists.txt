@@ -11,5 +11,5 @@ target_sources(spiraltorch
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/backend.hpp ${inc}/buffer.hpp ${inc}/kernel.hpp ${inc}/library.hpp
                ${inc}/layer_detail.hpp ${inc}/lorentz_op.hpp ${inc}/op_id.hpp ${inc}/parallel.hpp
-               ${inc}/precision.hpp ${inc}/probe.hpp ${inc}/stream.hpp)
+               ${inc}/placeholder.hpp ${inc}/precision.hpp ${inc}/probe.hpp ${inc}/stream.hpp)
 target_include_directories(spiraltorch PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

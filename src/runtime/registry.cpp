@@ -10,6 +10,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
+#include "spiraltorch/runtime/placeholder.hpp"
 
 namespace spiraltorch {
 #include "builtin_backends.inc"
@@ -24,10 +25,15 @@ std::atomic<bool>& strict_slot() {
   return strict;
 }
 
+// Also refuses operands without values.
 DeviceId common_device(OpId op, const KernelArgs& args) {
   const KernelOperand* first = nullptr;
   for (const auto operands : {args.in, args.out}) {
     for (const KernelOperand& x : operands) {
+      if (detail::is_placeholder(*x.buffer)) {
+        detail::refuse_placeholder(op_info(op).name,
+                                   text("a parameter of shape ", to_text(Shape{x.rows, x.cols})));
+      }
       if (first == nullptr) first = &x;
       if (x.buffer->device() == first->buffer->device()) continue;
       fail(Errc::device, op_info(op).name,

@@ -73,6 +73,8 @@ class SPIRALTORCH_API Module {
   void eval() { train(false); }
   [[nodiscard]] bool training() const noexcept { return training_; }
   void zero_grad();
+  /// Sets whether the parameters here and below are trained. With false they are frozen.
+  void requires_grad_(bool requires_grad = true);
   /// A positive number that no other module of this process has or had.
   [[nodiscard]] std::uint64_t instance_number() const noexcept { return instance_number_; }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -41,7 +42,8 @@ struct ProjectorOptions {
   /// Rows are multiplied by it before the map. After a `LayerNorm` of D columns, 1/√D keeps them
   /// away from the boundary.
   double scale = 1.0;
-  /// Whether `forward` maps points of the ball back instead: logmap0(x)/scale.
+  /// Whether `forward` maps points of the ball back instead: logmap0(x)/scale. The layer warns once
+  /// if it gets rows on the boundary, whose lengths were lost on the way into the ball.
   bool inverse = false;
 };
 
@@ -84,9 +86,11 @@ class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
 
  private:
   [[nodiscard]] Tensor project(const Tensor& x) const;
+  void warn_of_clipped_rows(const Tensor& points) const;
   OpenTopos topos_;
   detail::Kept<const TextEncoder> encoder_;
   ProjectorOptions options_;
+  std::shared_ptr<std::atomic<bool>> has_warned_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 }  // namespace spiraltorch

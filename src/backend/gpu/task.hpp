@@ -13,6 +13,7 @@
 #include "base/non_copyable.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
+#include "spiraltorch/runtime/placeholder.hpp"
 
 namespace spiraltorch::gpu {
 
@@ -31,7 +32,10 @@ inline void set_kernel(KernelTable& table, OpId op, Kernel kernel) {
   return Device::get(any.buffer->device(), "launch");
 }
 
-[[nodiscard]] inline Block& block_of(const Buffer& x) { return *static_cast<Block*>(x.native()); }
+[[nodiscard]] inline Block& block_of(const Buffer& x) {
+  spiraltorch::detail::check_has_values("read", x);  // for those who come without a launch
+  return *static_cast<Block*>(x.native());
+}
 [[nodiscard]] inline Block& block_of(const KernelOperand& x) { return block_of(*x.buffer); }
 
 /// Whether memory reaches to the end of the operand's last four elements. Another library's need

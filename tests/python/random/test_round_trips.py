@@ -44,7 +44,7 @@ OTHERWISE = {"ShardedEmbedding", "PathReport"}
 # Objects with state or resources. All others are plain data.
 NOT_PICKLED = """CallProgress Communicator DataIterator FitState KVCache Metric
 ModuleTrainer ParamGroup ProgressScope Scope Server ShardedEmbedding ShardedHierarchy
-SpiralDifferentialTrace SpiralSession Table TableFit TextEncoder _ProgressLine"""
+SpiralDifferentialTrace SpiralSession Table TableFit TextEncoder _ProgressLine skip_init"""
 
 
 def test_every_plain_result_can_be_pickled():

@@ -5,6 +5,7 @@
 #include "spiraltorch/nn/module_list.hpp"
 #include "spiraltorch/nn/regularise.hpp"
 #include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/nn/skip_init.hpp"
 #include "support.hpp"
 #include "temporary.hpp"
 
@@ -125,4 +126,32 @@ TEST_CASE("gradients of the newer losses by central differences") {
   check_gradient([&] { return Huber(0.5).forward(p, t); }, {p});
   check_gradient([&] { return BinaryCrossEntropy().forward(p, t); }, {p});
   check_gradient([&] { return CrossEntropy({1, 2, 0.5, 1}, 0.1).forward(p, t.softmax()); }, {p});
+}
+
+TEST_CASE("a layer that skipped its initialisation computes only what was loaded") {
+  const TemporaryFolder folder;
+  const Tensor x(1, 2, {1, 2});
+  Linear saved(2, 1);
+  saved.load_state_dict({{"linear::weight", Tensor(2, 1, {3, 4})}, {"linear::bias", x.sum()}});
+  saved.save(folder.file("layer"));
+
+  const auto skipped = [] {
+    const SkipInit skip;
+    return Linear(2, 1);
+  };
+  Linear layer = skipped();
+  check_fails(Errc::invalid_value, {"(2, 1)", "SkipInit"}, [&] { (void)layer(x); });
+  check_fails(Errc::invalid_value, {"no values"}, [&] { (void)layer.weight().span(); });
+  layer.weight().detach().fill_(1);
+  check_fails(Errc::invalid_value, {"linear::bias"}, [&] { layer.save(folder.file("other")); });
+  layer.load(folder.file("layer"));
+  CHECK(layer(x).item() == 1 * 3 + 2 * 4 + 3);
+}
+
+TEST_CASE("requires_grad_ freezes and thaws the parameters below a module") {
+  Scaled net(2.0F);
+  net.requires_grad_(false);
+  CHECK_FALSE(net(Tensor(1, 2)).requires_grad());
+  net.requires_grad_();
+  for (const Parameter& parameter : net.parameters()) CHECK(parameter.requires_grad());
 }

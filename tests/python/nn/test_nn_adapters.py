@@ -1,0 +1,79 @@
+"""Frozen models, and hyperbolic adapters inside them."""
+
+import math
+
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn, optim
+
+DIM = 8
+
+
+def projectors(scale, curvature=-1.0):
+    ball = st.OpenTopos(curvature), st.LanguageWaveEncoder(curvature, 0.5)
+    return [nn.ZSpaceProjector(*ball, scale, inverse=inverse) for inverse in (False, True)]
+
+
+def make_adapter():
+    there, back = projectors(DIM**-0.5)
+    ends = nn.RMSNorm(DIM), nn.Linear(DIM, DIM, init="zeros")
+    return nn.Residual(nn.Sequential(ends[0], there, nn.PoincareLinear(DIM, DIM), back, ends[1]))
+
+
+class Own(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.scale = nn.Parameter(st.Tensor.ones(1, DIM))
+        self.layers = nn.ModuleList([nn.Linear(DIM, DIM), nn.LearnableBall()])
+
+
+@pytest.mark.parametrize("make", [Own, make_adapter, lambda: nn.TransformerBlock(DIM, 2)])
+def test_requires_grad_reaches_every_parameter_and_returns_the_module(make):
+    module = make()
+    assert module.requires_grad_(False) is module
+    assert {p.requires_grad for p in module.parameters()} == {False}
+    assert {p.requires_grad for p in module.requires_grad_().parameters()} == {True}
+    module.requires_grad_(requires_grad=False)
+    assert not module.parameters()[0].requires_grad
+
+
+def test_an_adapter_starts_as_the_model_trains_alone_and_resumes_from_its_own_file(tmp_path):
+    before, after = (nn.Linear(DIM, DIM, gain=1e3).requires_grad_(False) for _ in range(2))
+    x, frozen = st.Tensor.randn(5, DIM), before.weight.tolist()
+
+    def start():
+        adapter = make_adapter()
+        return adapter, st.ModuleTrainer(optimizer=optim.AdamW(adapter.parameters()))
+
+    def train(adapter, trainer):
+        nn.MeanSquaredError()(after(adapter(before(x))), x).backward()
+        trainer.apply_step(adapter)
+        return after(adapter(before(x))).tolist()
+
+    adapter, trainer = start()
+    assert after(adapter(before(x))).tolist() == after(before(x)).tolist()
+    assert train(adapter, trainer) != after(before(x)).tolist()
+    assert (before.weight.tolist(), after.weight.grad) == (frozen, None)
+
+    trainer.checkpoint(tmp_path / "run", adapter)
+    resumed, other = start()
+    other.resume(tmp_path / "run", resumed)
+    assert train(resumed, other) == train(adapter, trainer)
+
+
+@pytest.mark.parametrize(("scale", "curvature"), [(1.0, -1.0), (0.05, -1.0), (0.5, -4.0)])
+def test_an_inverse_projector_warns_once_of_rows_that_were_clipped(scale, curvature):
+    """The ball ends at tanh(√κ·scale·‖x‖) = 1 − 10⁻⁵."""
+    longest = math.atanh(1 - 1e-5) / math.sqrt(-curvature) / scale
+    there, back = projectors(scale, curvature)
+    rows = st.Tensor.randn(50, 576, seed=0)
+    rows = rows / rows.norm(dim=1) * longest
+    assert back(there(0.97 * rows)).allclose(0.97 * rows, rtol=1e-2)
+
+    mixed = st.Tensor.cat_rows([0.5 * rows[:2], 1.01 * rows, 100 * rows])
+    message = f"100 of 102 rows .* scale={scale:g}, .* longer than {str(longest)[:4]}"
+    with pytest.warns(RuntimeWarning, match=message) as seen:
+        for _ in range(2):
+            back(there(mixed))
+    assert len(seen) == 1
