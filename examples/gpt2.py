@@ -3,6 +3,9 @@
 It needs `pip install tokenizers huggingface_hub`, and neither PyTorch nor NumPy. The model is a
 name on the Hugging Face Hub, or a folder with config.json, model.safetensors and tokenizer.json.
 
+It runs models whose `model_type` is "gpt2", with GPT-2's own settings and one file of weights, such
+as DistilGPT-2 and GPT-2. It refuses shards and other architectures.
+
     python examples/gpt2.py "The hyperbolic plane is" [distilbert/distilgpt2] [tokens]
 """
 
@@ -11,6 +14,7 @@ import json
 import pathlib
 import sys
 from collections.abc import Iterator
+from typing import Any
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -27,45 +31,59 @@ GPT2 = {
 }
 
 
-def model_file(model: str, name: str) -> pathlib.Path:
+def find_file(model: str, name: str) -> pathlib.Path | None:
     if pathlib.Path(model).is_dir():
-        return pathlib.Path(model, name)
-    from huggingface_hub import hf_hub_download
+        return pathlib.Path(model, name) if pathlib.Path(model, name).exists() else None
+    from huggingface_hub import errors, hf_hub_download
 
-    return pathlib.Path(hf_hub_download(model, name))
+    try:
+        return pathlib.Path(hf_hub_download(model, name))
+    except errors.EntryNotFoundError:
+        return None
+
+
+def model_file(model: str, name: str) -> pathlib.Path:
+    if path := find_file(model, name):
+        return path
+    if find_file(model, f"{name}.index.json"):
+        raise ValueError(f"{model} is split into shards, but this program reads only one {name}")
+    raise FileNotFoundError(f"{model} has no {name}, or it could not be downloaded")
+
+
+def read_config(model: str) -> dict[str, Any]:
+    config: dict[str, Any] = json.loads(model_file(model, "config.json").read_bytes())
+    if other := {key: config[key] for key in GPT2 if config.get(key, GPT2[key]) != GPT2[key]}:
+        raise ValueError(f"{model} is no GPT-2 such as distilbert/distilgpt2: it has {other}")
+    return config
 
 
 def load_gpt2(model: str) -> nn.Sequential:
     """Returns a model that gives the logits of each sequence's next token."""
-    config = json.loads(model_file(model, "config.json").read_text(encoding="utf-8"))
-    path, dim = model_file(model, "model.safetensors"), config["n_embd"]
-    if any(config.get(key, value) != value for key, value in GPT2.items()):
-        raise ValueError(f"{model} is no GPT-2: expected {GPT2}")
+    config, path = read_config(model), model_file(model, "model.safetensors")
+    has_head = "transformer.wte.weight" in st.load_safetensors_header(path).shapes
 
-    def filled(layer: nn.Module, prefix: str, names: list[str]) -> nn.Module:
-        """Reads one layer at a time, so that the weights are never in memory twice."""
-        try:
-            stored = st.load_safetensors(path, prefix=f"transformer.{prefix}.")
-        except st.InvalidArgument:  # the file of a model without its head
-            stored = st.load_safetensors(path, prefix=f"{prefix}.")
+    def filled(layer: Any, prefix: str, names: list[str]) -> Any:
+        """Reads one layer at a time, so that the model is never in memory twice."""
+        stored = st.load_safetensors(path, prefix=f"{'transformer.' if has_head else ''}{prefix}.")
         own = [name for name, _ in layer.named_parameters()]
-        layer.load_state_dict({a: stored.pop(b) for a, b in zip(own, names, strict=True)})
-        stored.clear()
-        st.free_unused_memory("cpu")
+        layer.load_state_dict({a: stored[b] for a, b in zip(own, names, strict=True)})
         return layer
 
-    tokens = nn.Embedding(config["vocab_size"], dim)
-    net = nn.Sequential(filled(tokens, "wte", ["weight"]))
-    net.append(filled(nn.LearnedPositions(config["n_positions"], dim), "wpe", ["weight"]))
     names = [f"{part}.{kind}" for part in PARTS for kind in ("weight", "bias")]
-    heads, hidden = config["n_head"], config.get("n_inner")
-    for i in range(config["n_layer"]):
-        block = nn.TransformerBlock(
-            dim, heads, hidden, activation="gelu_tanh", norm_first=True, causal=True
-        )
-        net.append(filled(block, f"h.{i}", names))
-    norm = filled(nn.LayerNorm(dim), "ln_f", ["weight", "bias"])
-    return nn.Sequential(*net, nn.LastTokenPooling(), norm, nn.TiedLinear(tokens))
+    dim, heads, hidden = config["n_embd"], config["n_head"], config.get("n_inner")
+    with nn.skip_init():
+        tokens = filled(nn.Embedding(config["vocab_size"], dim), "wte", ["weight"])
+        layers = [
+            tokens,
+            filled(nn.LearnedPositions(config["n_positions"], dim), "wpe", ["weight"]),
+        ]
+        for i in range(config["n_layer"]):
+            block = nn.TransformerBlock(
+                dim, heads, hidden, activation="gelu_tanh", norm_first=True, causal=True
+            )
+            layers.append(filled(block, f"h.{i}", names))
+        norm = filled(nn.LayerNorm(dim), "ln_f", ["weight", "bias"])
+    return nn.Sequential(*layers, nn.LastTokenPooling(), norm, nn.TiedLinear(tokens))
 
 
 def generate(net: nn.Module, prompt: list[int], temperature: float = 0.8) -> Iterator[int]:
@@ -79,11 +97,11 @@ def generate(net: nn.Module, prompt: list[int], temperature: float = 0.8) -> Ite
 def main(prompt: str, model: str = "distilbert/distilgpt2", count: str = "40") -> None:
     from tokenizers import Tokenizer
 
+    config = read_config(model)
     settings = json.loads(model_file(model, "tokenizer.json").read_bytes())
     tokenizer = Tokenizer.from_str(json.dumps(settings | {"truncation": None, "padding": None}))
     if hasattr(tokenizer, "compile"):  # from version 1.0 on, only a compiled one encodes
         tokenizer = tokenizer.compile()
-    config = json.loads(model_file(model, "config.json").read_text(encoding="utf-8"))
     ids, shown = tokenizer.encode(prompt).ids, ""
     room = config["n_positions"] + 1 - len(ids)  # the last token needs no position
     if not ids or room < 1:
@@ -101,4 +119,7 @@ def main(prompt: str, model: str = "distilbert/distilgpt2", count: str = "40") -
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:] or ["The hyperbolic plane is"])
+    try:
+        main(*sys.argv[1:] or ["The hyperbolic plane is"])
+    except (ValueError, FileNotFoundError) as error:
+        sys.exit(str(error))

@@ -1,24 +1,26 @@
 """Fine-tunes a Llama-style model on a text, and saves it as a folder that transformers loads.
 
-It needs what `llama.py` needs.
+It needs what `llama.py` needs, and takes the same models. The folder keeps the tokenizer, the chat
+template and the configuration of the generation.
 
     python examples/llama_finetune.py TEXT_FILE FOLDER [HuggingFaceTB/SmolLM2-135M-Instruct] [steps]
 """
 
-import contextlib
 import itertools
 import json
 import pathlib
 import shutil
 import sys
 
-from llama import PARTS, load_llama, model_file, read_config
+from llama import PARTS, find_file, load_llama, model_file, read_config
 from tokenizers import Tokenizer
 
 import spiraltorch as st
 from spiraltorch import nn
 
 WINDOW = 64
+UNCHANGED_FILES = ["tokenizer.json", "tokenizer_config.json", "special_tokens_map.json"]
+UNCHANGED_FILES += ["chat_template.jinja", "generation_config.json"]
 
 
 def published_names(layers: int) -> list[list[str]]:
@@ -64,21 +66,23 @@ def main(
     if pathlib.Path(folder).resolve() == pathlib.Path(model).resolve():
         sys.exit(f"{folder} holds the original model: give another folder for the tuned one.")
 
+    net, text = load_llama(model), pathlib.Path(path).read_text(encoding="utf-8")
     settings = json.loads(model_file(model, "tokenizer.json").read_bytes())
     tokenizer = Tokenizer.from_str(json.dumps(settings | {"truncation": None, "padding": None}))
     if hasattr(tokenizer, "compile"):  # from version 1.0 on, only a compiled one encodes
         tokenizer = tokenizer.compile()
 
-    net, text = load_llama(model), pathlib.Path(path).read_text(encoding="utf-8")
     fine_tune(net, tokenizer.encode(text).ids, int(steps))
     save_llama(net, model, pathlib.Path(folder))
-    shutil.copyfile(model_file(model, "tokenizer.json"), pathlib.Path(folder, "tokenizer.json"))
-    with contextlib.suppress(FileNotFoundError):  # it has the chat template, if there is one
-        name = "tokenizer_config.json"
-        shutil.copyfile(model_file(model, name), pathlib.Path(folder, name))
+    for name in UNCHANGED_FILES:
+        if source := find_file(model, name):
+            shutil.copyfile(source, pathlib.Path(folder, name))
 
 
 if __name__ == "__main__":
     if not 3 <= len(sys.argv) <= 5:
         sys.exit(__doc__)
-    main(*sys.argv[1:])
+    try:
+        main(*sys.argv[1:])
+    except (ValueError, FileNotFoundError) as error:
+        sys.exit(str(error))

@@ -86,3 +86,38 @@ def test_a_model_that_would_be_computed_wrongly_is_refused(root, tmp_path, name,
 def test_a_stored_head_is_used_even_if_the_configuration_ties_it(root, tmp_path, capsys):
     run(root, tmp_path, "llama", [2] * SIZE, count=2, tie_word_embeddings=True)
     assert capsys.readouterr().out == "cc\n"
+
+
+@pytest.mark.parametrize(("name", "other"), [("gpt2", "llama"), ("llama", "gpt2")])
+def test_another_architecture_is_named_before_its_sizes_are_read(root, tmp_path, name, other):
+    config = {"gpt2": GPT2, "llama": LLAMA}[other] | {"model_type": other}
+    (tmp_path / "config.json").write_text(json.dumps(config))
+    with pytest.raises(ValueError, match=f"'model_type': '{other}'"):
+        runpy.run_path(root / "examples" / f"{name}.py")["main"]("ab", str(tmp_path))
+
+
+@pytest.mark.parametrize("name", ["gpt2", "llama"])
+def test_shards_and_missing_weights_are_named(root, tmp_path, name):
+    run(root, tmp_path, name, [2] * SIZE)
+    load = runpy.run_path(root / "examples" / f"{name}.py")[f"load_{name}"]
+    (tmp_path / "model.safetensors").rename(tmp_path / "model-00001-of-00001.safetensors")
+    with pytest.raises(FileNotFoundError, match=r"has no model\.safetensors"):
+        load(str(tmp_path))
+
+    (tmp_path / "model.safetensors.index.json").write_text("{}")
+    with pytest.raises(ValueError, match="split into shards"):
+        load(str(tmp_path))
+
+
+def test_a_tuned_folder_keeps_the_files_that_the_model_has(root, tmp_path, monkeypatch):
+    run(root, tmp_path, "llama", [2] * SIZE)
+    kept = {"chat_template.jinja": "{{ messages }}", "generation_config.json": '{"top_k": 3}'}
+    for name, content in (kept | {"text": "abc" * 50}).items():
+        (tmp_path / name).write_text(content)
+
+    monkeypatch.syspath_prepend(root / "examples")
+    tune = runpy.run_path(root / "examples" / "llama_finetune.py")["main"]
+    tune(str(tmp_path / "text"), str(tmp_path / "tuned"), str(tmp_path), "1")
+    assert {name: (tmp_path / "tuned" / name).read_text() for name in kept} == kept
+    names = {path.name for path in (tmp_path / "tuned").iterdir()}
+    assert names == {*kept, "config.json", "model.safetensors", "tokenizer.json"}
