@@ -1,17 +1,20 @@
 """Default tapes beside default Adam, for every hyperbolic layer on public tables.
 
-    python bench/bench_default_step.py [FOLDER]
+    python bench/bench_default_step.py [FOLDER] [--earlier FILE...]
+    python bench/bench_default_step.py [FOLDER] --save FILE
 
 FOLDER has the tables of R's package mlbench (Leisch and Dimitriadou), by default where Debian's
-r-cran-mlbench puts them. It needs scikit-learn, pandas and rdata. Columns are standardised. So are
-the regressions' targets, which a second table leaves raw and multiplies by 1,000. A score is the
-held-out accuracy or R² after 20 epochs, as a mean of three seeds.
+r-cran-mlbench puts them. It needs scikit-learn, pandas and rdata. Columns and the regressions'
+targets are standardised, or else left raw. A score is the held-out accuracy or R² after 20 epochs,
+cut at -1, as a mean of three seeds. `--save` stores the tapes' scores, also with an earlier
+release, and `--earlier` compares with them.
 """
 
+import argparse
+import json
 import pathlib
-import sys
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 import numpy as np
 import pandas as pd  # type: ignore[import-untyped]
@@ -22,13 +25,14 @@ import spiraltorch as st
 from spiraltorch import nn
 
 Array = np.typing.NDArray[np.float32]
+Scores = np.typing.NDArray[np.float64]
 MOST_ROWS, HIDDEN, EPOCHS, SEEDS = 1600, 16, 20, range(3)
-# The file and the target of each table. The default step was chosen on those with an asterisk.
+# The file and the target of each table.
 CLASSIFICATION = {
-    "Letter Recognition*": ("LetterRecognition", "lettr"),
-    "Satellite*": ("Satellite", "classes"),
-    "Vehicle*": ("Vehicle", "Class"),
-    "Glass*": ("Glass", "Type"),
+    "Letter Recognition": ("LetterRecognition", "lettr"),
+    "Satellite": ("Satellite", "classes"),
+    "Vehicle": ("Vehicle", "Class"),
+    "Glass": ("Glass", "Type"),
     "Vowel": ("Vowel", "Class"),
     "DNA": ("DNA", "Class"),
     "Pima": ("PimaIndiansDiabetes", "diabetes"),
@@ -36,9 +40,9 @@ CLASSIFICATION = {
     "Ionosphere": ("Ionosphere", "Class"),
 }
 REGRESSION = {
-    "Boston housing*": ("BostonHousing", "medv"),
-    "Boston crime*": ("BostonHousing", "crim"),
-    "diabetes*": ("diabetes", "target"),
+    "Boston housing": ("BostonHousing", "medv"),
+    "Boston crime": ("BostonHousing", "crim"),
+    "diabetes": ("diabetes", "target"),
     "Ozone": ("Ozone", "V4"),
     "Servo": ("Servo", "Class"),
     "Pima insulin": ("PimaIndiansDiabetes2", "insulin"),
@@ -73,6 +77,18 @@ def through_ball(dim: int) -> list[nn.Module]:
     return [ball(dim**-0.5), nn.PoincareLinear(dim, HIDDEN), ball(inverse=True)]
 
 
+def in_middle(dim: int, is_mlr: bool) -> list[nn.Module]:
+    """A hyperbolic layer behind a trained one, with 32 Euclidean outputs."""
+    front = [nn.Linear(dim, HIDDEN), ball()]
+    if is_mlr:
+        return [*front, nn.PoincareMLR(HIDDEN, 32)]
+    return [*front, nn.PoincareLinear(HIDDEN, 32), ball(inverse=True)]
+
+
+def tail(outputs: int) -> list[nn.Module]:
+    return [nn.Linear(32, 32), nn.ReLU(), nn.Linear(32, 32), nn.ReLU(), nn.Linear(32, outputs)]
+
+
 MODELS: dict[str, Callable[[int, int], list[nn.Module]]] = {
     "PoincareMLR": in_ball,
     "MLP, PoincareMLR": lambda d, k: [*body(d), ball(), nn.PoincareMLR(HIDDEN, k)],
@@ -94,11 +110,17 @@ MODELS: dict[str, Callable[[int, int], list[nn.Module]]] = {
     ),
     "PoincareLinear, Linear": lambda d, k: [*through_ball(d), nn.Linear(HIDDEN, k)],
     "PoincareLinear, MLP": lambda d, k: [*through_ball(d), *body(HIDDEN), nn.Linear(HIDDEN, k)],
+    "Linear, PoincareMLR, Linear": lambda d, k: [*in_middle(d, True), nn.Linear(32, k)],
+    "Linear, PoincareMLR, MLP": lambda d, k: [*in_middle(d, True), *tail(k)],
+    "Linear, PoincareLinear, Linear": lambda d, k: [*in_middle(d, False), nn.Linear(32, k)],
+    "Linear, PoincareLinear, MLP": lambda d, k: [*in_middle(d, False), *tail(k)],
 }
+ENDS_IN_LINEAR = np.array([name.endswith((", Linear", ", MLP")) for name in MODELS])
+SETTINGS = "standardised", "raw inputs", "raw targets", "targets × 1,000"
 
 
 def read_table(folder: pathlib.Path, name: str) -> tuple[Array, Array]:
-    """Returns shuffled rows with standardised columns, and their classes or numbers."""
+    """Returns shuffled rows, and their classes or numbers."""
     file, target = (CLASSIFICATION | REGRESSION)[name]
     if file == "diabetes":
         frame = load_diabetes(as_frame=True).frame
@@ -107,7 +129,7 @@ def read_table(folder: pathlib.Path, name: str) -> tuple[Array, Array]:
     frame = frame.dropna(subset=target).sample(frac=1, random_state=0)[:MOST_ROWS]
     y = frame.pop(target)
     x = pd.get_dummies(frame, drop_first=True).astype(float)
-    x = ((x - x.mean()) / x.std()).fillna(0)
+    x = x.fillna(x.mean())
     return x.to_numpy("f4"), (y if name in REGRESSION else y.cat.codes).to_numpy("f4")
 
 
@@ -132,6 +154,7 @@ def score(name: str, x: Array, y: Array, outputs: int, seed: int, way: str) -> f
     batches = st.dataset.from_tensors(x[:rows], y[:rows]).shuffle(seed).batched(32)
     loss = nn.CrossEntropy() if outputs > 1 else nn.MeanSquaredError()
     with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", ".*(root mean square|on the boundary)")
         warnings.filterwarnings("error", ".*diverges")
         try:
             if way != "own loop":
@@ -145,44 +168,98 @@ def score(name: str, x: Array, y: Array, outputs: int, seed: int, way: str) -> f
     return held_out_score(np.asarray(st.predict(model, x[n:]).outputs), y[n:])
 
 
-def scores(x: Array, y: Array, outputs: int, way: str) -> np.typing.NDArray[np.float64]:
+def scores(x: Array, y: Array, outputs: int, way: str) -> Scores:
     """Returns a row for each model, and a column for each seed."""
     return np.array([[score(name, x, y, outputs, seed, way) for seed in SEEDS] for name in MODELS])
 
 
-def compare(table: str, x: Array, y: Array) -> None:
+def cut_means(found: Scores) -> Scores:
+    """The means over the seeds, in which one failure counts as -1."""
+    return np.asarray(np.maximum(found, -1).mean(axis=-1))
+
+
+def tasks(folder: pathlib.Path, setting: str) -> Iterator[tuple[str, Array, Array, int]]:
+    """Yields the name, the rows, the targets and the number of outputs of each table."""
+    for table in REGRESSION if "targets" in setting else CLASSIFICATION | REGRESSION:
+        x, y = read_table(folder, table)
+        if setting != "raw inputs":
+            x = (x - x.mean(axis=0)) / np.maximum(x.std(axis=0, ddof=1), 1e-12)
+        if table in REGRESSION and "targets" not in setting:
+            y = (y - y.mean()) / y.std()
+        outputs = 1 if table in REGRESSION else int(y.max()) + 1
+        yield table, x, y * 1000 if "1,000" in setting else y, outputs
+
+
+def compare_with_adam(folder: pathlib.Path, of_tapes: dict[str, Scores]) -> None:
     """Prints the means over all models, and the model with which tapes do worst beside Adam."""
-    n, outputs = len(y) * 3 // 4, 1 if table in REGRESSION else int(y.max()) + 1
-    y = (y - y.mean()) / y.std() if outputs == 1 else y
-    usual = [y[:n].mean()] if outputs == 1 else np.bincount(y[:n].astype(int)).tolist()
-    baseline = held_out_score(np.tile(usual, (len(y) - n, 1)), y[n:])
-    adam, tapes, own = (scores(x, y, outputs, way) for way in ("Adam", "trainer", "own loop"))
-    lead = tapes.mean(axis=1) - adam.mean(axis=1)
-    print(
-        f"| {table} | {baseline:.2f} | {adam.mean():.2f} | {tapes.mean():.2f} | {own.mean():.2f} "
-        f"| {lead.min():+.3f}, {list(MODELS)[lead.argmin()]} | {np.isinf([tapes, own]).sum()} |",
-        flush=True,
-    )
+    print("| table | majority or mean | Adam | tapes | less Adam, at worst | own loop differs by |")
+    print("|---|--:|--:|--:|---|--:|")
+    leads = []
+    for table, x, y, outputs in tasks(folder, "standardised"):
+        n = len(y) * 3 // 4
+        usual = [y[:n].mean()] if outputs == 1 else np.bincount(y[:n].astype(int)).tolist()
+        baseline = held_out_score(np.tile(usual, (len(y) - n, 1)), y[n:])
+        adam, tapes = cut_means(scores(x, y, outputs, "Adam")), cut_means(of_tapes[table])
+        own = [score(name, x, y, outputs, SEEDS[0], "own loop") for name in MODELS]
+        leads.append(lead := tapes - adam)
+        print(
+            f"| {table} | {baseline:.2f} | {adam.mean():.2f} | {tapes.mean():.2f} "
+            f"| {lead.min():+.3f}, {list(MODELS)[lead.argmin()]} "
+            f"| {np.abs(own - of_tapes[table][:, 0]).max():.4f} |",
+            flush=True,
+        )
+    print(f"{np.sum(np.array(leads) < -0.02)} of {np.size(leads)} are more than 0.02 below Adam.")
 
 
-def compare_scales(table: str, x: Array, y: Array) -> None:
-    """Prints the means of the models with a hyperbolic head, and of the last two."""
-    found = [scores(x, y * scale, 1, "trainer") for scale in (1, 1000)]
-    cells = [f"{part.mean():.2f}" for each in found for part in (each[:-2], each[-2:])]
-    print(f"| {table} | {' | '.join(cells)} | {np.isinf(found).sum()} |", flush=True)
+def print_settings(found: dict[str, dict[str, Scores]]) -> None:
+    print("\n| data | hyperbolic last layer | `Linear` last | diverged |\n|---|--:|--:|--:|")
+    for setting, tables in found.items():
+        runs = np.array(list(tables.values()))
+        means = cut_means(runs).mean(axis=0)
+        hyperbolic, linear = means[~ENDS_IN_LINEAR].mean(), means[ENDS_IN_LINEAR].mean()
+        print(f"| {setting} | {hyperbolic:.2f} | {linear:.2f} | {np.isinf(runs).sum()} |")
+
+
+def compare_with_earlier(found: dict[str, dict[str, Scores]], path: pathlib.Path) -> None:
+    """Prints the change of each model's mean, and the tables whose mean is lower."""
+    stored = json.loads(path.read_text())
+    print(f"\nThe change since {path.stem}:")
+    for setting, tables in found.items():
+        before = np.array([stored[setting][table] for table in tables])
+        change = cut_means(np.array(list(tables.values()))) - cut_means(before)
+        by_model = zip(MODELS, change.mean(axis=0), strict=True)
+        by_table = zip(tables, change.mean(axis=1), strict=True)
+        print(f"{setting}: {change.mean():+.3f}, from {cut_means(before).mean():.3f}")
+        print("  models:", "; ".join(f"{name} {value:+.3f}" for name, value in by_model))
+        print(
+            "  lower:", "; ".join(f"{name} {value:+.3f}" for name, value in by_table if value < 0)
+        )
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    default_folder = "/usr/lib/R/site-library/mlbench/data"
+    parser.add_argument("folder", nargs="?", type=pathlib.Path, default=default_folder)
+    parser.add_argument("--save", type=pathlib.Path)
+    parser.add_argument("--earlier", nargs="+", type=pathlib.Path, default=[])
+    options = parser.parse_args()
+
+    st.set_num_threads(1)
+    found = {
+        setting: {
+            table: scores(x, y, outputs, "trainer")
+            for table, x, y, outputs in tasks(options.folder, setting)
+        }
+        for setting in SETTINGS
+    }
+    if options.save:
+        options.save.write_text(json.dumps(found, default=np.ndarray.tolist))
+    else:
+        compare_with_adam(options.folder, found["standardised"])
+    print_settings(found)
+    for path in options.earlier:
+        compare_with_earlier(found, path)
 
 
 if __name__ == "__main__":
-    st.set_num_threads(1)
-    tables = pathlib.Path(*sys.argv[1:] or ["/usr/lib/R/site-library/mlbench/data"])
-    print("| table | majority or mean | Adam | tapes | own loop | less Adam, at worst | diverged |")
-    print("|---|--:|--:|--:|--:|---|--:|")
-    for title in CLASSIFICATION | REGRESSION:
-        compare(title, *read_table(tables, title))
-
-    print(
-        "\n| raw targets | hyperbolic head | `Linear` last | × 1,000 | `Linear` last | diverged |"
-    )
-    print("|---|--:|--:|--:|--:|--:|")
-    for title in REGRESSION:
-        compare_scales(title, *read_table(tables, title))
+    main()

@@ -2091,6 +2091,14 @@ class Hypergrad:
     def set_learning_rate(self, rate: float) -> None:
         """Sets the step size, which may be 0."""
 
+    def step_count(self) -> int:
+        """
+        The number of steps that this tape has taken. The bound of the default step falls with it.
+        """
+
+    def set_step_count(self, count: int) -> None:
+        """Replaces that number."""
+
     def accumulate_wave(self, tensor: spiraltorch.typing.TensorLike) -> None:
         """Adds a Euclidean differential."""
 
@@ -2116,8 +2124,12 @@ class Hypergrad:
         Takes a Riemannian gradient step of the weights in place, then one step towards all targets, whose order does not matter: n targets together cover 1 - (1 - rate)**n of the way to their mean. Empties the buffer and drops the targets. The step is never bounded: to train a model in your own loop, call `ModuleTrainer.apply_step`.
         """
 
-    def __getstate__(self) -> tuple[float, float, float, float, OpenTopos, Tensor, tuple[bool, bool, bool], list[list[Tensor]]]: ...
+    def __getstate__(self) -> tuple[float, float, float, float, OpenTopos, Tensor, tuple[bool, bool, bool], list[list[Tensor]], int]: ...
 
+    @overload
+    def __setstate__(self, arg: tuple[float, float, float, float, OpenTopos, spiraltorch.typing.TensorLike, tuple[bool, bool, bool], Sequence[Sequence[spiraltorch.typing.TensorLike]], int], /) -> None: ...
+
+    @overload
     def __setstate__(self, arg: tuple[float, float, float, float, OpenTopos, spiraltorch.typing.TensorLike, tuple[bool, bool, bool], Sequence[Sequence[spiraltorch.typing.TensorLike]]], /) -> None: ...
 
     def __copy__(self) -> Hypergrad: ...
@@ -5807,9 +5819,9 @@ def from_tokens(tokens: spiraltorch.typing.TensorLike | spiraltorch.typing.AnyPa
         Without it, the file must be a .npy file.
     """
 
-def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEncoder, targets: Iterable[Tensor | float] | None = None, width: int | None = None) -> DataLoader:
+def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEncoder, targets: spiraltorch.typing.TensorLike | Iterable[Tensor | float] | None = None, width: int | None = None) -> DataLoader:
     """
-    Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless given. The width is the encoder's own, else twice the longest text's.
+    Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless given, as rows like those of from_tensors, or as a tensor for each text. The width is the encoder's own, else twice the longest text's.
     """
 
 def from_arrow(source: spiraltorch.typing.SupportsArrowStream | spiraltorch.typing.AnyPath | Callable[[], Any] | Any, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns) -> DataLoader:

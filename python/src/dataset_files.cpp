@@ -12,6 +12,7 @@
 #include "dataset.hpp"
 #include "objects.hpp"
 #include "rank.hpp"
+#include "train_rows.hpp"
 
 using st::Tensor;
 using st::dataset::BadRows;
@@ -49,11 +50,26 @@ PyDataLoader from_csv(GivenPath path, GivenColumns inputs, GivenColumns targets,
   return {st::dataset::from_csv(file, x, y, options)};
 }
 
-// Tensors, or numbers as (1, 1).
-std::optional<std::vector<Tensor>> targets_of(nb::handle targets) {
-  if (targets.is_none()) return {};
+bool is_list_of_tensors_or_numbers(nb::handle object) {
+  if (PySequence_Check(object.ptr()) == 0 || nb::hasattr(object, "shape")) {
+    return false;
+  }
+  return nb::len(object) == 0 || nb::isinstance<Tensor>(object[0]) || !is_array_like(object[0]);
+}
+
+// A row for each text, as `from_tensors` takes them, or else a tensor or a number for each.
+std::optional<std::vector<Tensor>> targets_of(nb::handle given) {
+  if (given.is_none()) return {};
+  const nb::object targets = without_arrow(given);
   std::vector<Tensor> out;
-  for (nb::handle item : nb::cast<nb::iterable>(without_arrow(targets))) {
+  if (is_array_like(targets) && !is_list_of_tensors_or_numbers(targets)) {
+    const Tensor rows = samples_in("from_text", targets);
+    for (std::int64_t i = 0; i < rows.rows(); ++i) {
+      out.push_back(rows.slice({i, i + 1}, {}));
+    }
+    return out;
+  }
+  for (nb::handle item : nb::cast<nb::iterable>(targets)) {
     const bool is_tensor = nb::isinstance<Tensor>(item);
     out.push_back(is_tensor ? nb::cast<Tensor>(item)
                             : Tensor::full(1, 1, number("from_text", item)));
@@ -67,7 +83,8 @@ std::string text_of(nb::handle text) {
 }
 
 using GivenTextsOrFile = Given<"spiraltorch.typing.AnyPath | collections.abc.Iterable[str]">;
-using GivenTargets = Given<"collections.abc.Iterable[Tensor | float]">;
+using GivenTargets =
+    Given<"spiraltorch.typing.TensorLike | collections.abc.Iterable[Tensor | float]">;
 
 PyDataLoader from_text(GivenTextsOrFile texts, const st::TextEncoder& encoder, GivenTargets targets,
                        GivenInteger width) {
@@ -245,7 +262,8 @@ void bind_dataset_files(nb::module_& m) {
   m.def("from_text", from_text, "texts"_a, "encoder"_a, "targets"_a = nb::none(),
         "width"_a = nb::none(),
         "Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless "
-        "given. The width is the encoder's own, else twice the longest text's.");
+        "given, as rows like those of from_tensors, or as a tensor for each text. The width is the "
+        "encoder's own, else twice the longest text's.");
   m.def("from_arrow", from_arrow, "source"_a, "inputs"_a, "targets"_a,
         "`inputs` and `targets` are columns, by name or index, of numbers, bool, or lists of equal "
         "length. The source is any "

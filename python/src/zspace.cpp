@@ -220,12 +220,13 @@ void bind_ngram_encoder(nb::module_& m) {
 }
 
 // Curvature, rim (1 on the hyperboloid), base rate, rate, guard, gradient, the three flags of its
-// path, and the stages of each target.
+// path, the stages of each target, and the count of steps, which pickles of 0.7.0 lack.
 using PathFlags = std::tuple<bool, bool, bool>;
+template <class... Count>
 using TapeState = std::tuple<double, double, double, double, st::OpenTopos, st::Tensor, PathFlags,
-                             std::vector<std::vector<st::Tensor>>>;
+                             std::vector<std::vector<st::Tensor>>, Count...>;
 
-TapeState tape_state(const st::Hypergrad& given) {
+TapeState<std::int64_t> tape_state(const st::Hypergrad& given) {
   const st::Hypergrad tape = given;  // whose gradient of few rows stays one
   const st::GradientPath path = tape.gradient_path();
   return {tape.curvature(),
@@ -233,13 +234,14 @@ TapeState tape_state(const st::Hypergrad& given) {
           tape.base_rate(),
           tape.learning_rate(),
           tape.topos(),
-          tape.buffer().to(st::DeviceId{}).clone(),
+          tape.buffer().to(st::DeviceId{}),
           PathFlags{path.has_hyperbolic_layer, path.is_steep, path.is_hidden},
-          tape.targets()};
+          tape.targets(),
+          tape.step_count()};
 }
 
-void set_tape_state(st::Hypergrad& self, const TapeState& state) {
-  const auto& [curvature, rim, base_rate, rate, topos, gradient, path, targets] = state;
+void set_tape_state(st::Hypergrad& self, const TapeState<std::int64_t>& state) {
+  const auto& [curvature, rim, base_rate, rate, topos, gradient, path, targets, count] = state;
   const auto [rows, cols] = gradient.shape();
   st::Hypergrad tape = curvature == 0.0 ? st::Hypergrad::euclidean(1.0, rows, cols, topos)
                                         : st::Hypergrad(curvature, 1.0, rows, cols, topos);
@@ -248,6 +250,7 @@ void set_tape_state(st::Hypergrad& self, const TapeState& state) {
                : tape.set_ball(st::PoincareBall(curvature, rim));
   }
   tape.schedule_rate(base_rate, rate);
+  tape.set_step_count(count);
 
   // A tape without a gradient follows the first one to its device.
   if (gradient.abs().max().item() != 0) {
@@ -285,6 +288,10 @@ void bind_tape(nb::module_& m) {
            "Multiplies the step size.")
       .def("set_learning_rate", &Hypergrad::set_learning_rate, "rate"_a,
            "Sets the step size, which may be 0.")
+      .def("step_count", &Hypergrad::step_count,
+           "The number of steps that this tape has taken. The bound of the default step falls with "
+           "it.")
+      .def("set_step_count", &Hypergrad::set_step_count, "count"_a, "Replaces that number.")
       .def("accumulate_wave", &Hypergrad::accumulate_wave, "tensor"_a,
            "Adds a Euclidean differential.")
       .def("accumulate_complex_wave", &Hypergrad::accumulate_complex_wave, "wave"_a,
@@ -318,6 +325,10 @@ void bind_tape(nb::module_& m) {
            "bounded: to train a model in your own loop, call `ModuleTrainer.apply_step`.")
       .def("__getstate__", tape_state)
       .def("__setstate__", set_tape_state)
+      .def("__setstate__",
+           [](Hypergrad& self, const TapeState<>& state) {
+             set_tape_state(self, std::tuple_cat(state, std::tuple<std::int64_t>(0)));
+           })
       .def("__copy__", [](const Hypergrad& tape) { return tape; })
       .def(
           "__deepcopy__", [](const Hypergrad& tape, GivenMemo) { return tape; }, "memo"_a)

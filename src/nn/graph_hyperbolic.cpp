@@ -103,9 +103,11 @@ Tensor HyperbolicGraphLayer::transform(const Tensor& input, const Tensor* matrix
   // Aggregate and activate in the tangent space at the origin, which all balls share.
   Tensor tangent = aggregate(unit, h, adjacency);
   if (options_.relu) tangent = tangent.relu();
-  if (!options_.output_ball) return detail::marked_steep(from.from_unit(unit.expmap0(tangent)));
+  if (!options_.output_ball)
+    return detail::marked_hyperbolic(from.from_unit(unit.expmap0(tangent)));
   const BallUnits to(*options_.output_ball);
-  return detail::marked_steep(to.from_unit(to.unit().expmap0(to.to_unit(from.from_unit(tangent)))));
+  return detail::marked_hyperbolic(
+      to.from_unit(to.unit().expmap0(to.to_unit(from.from_unit(tangent)))));
 }
 
 std::string HyperbolicGraphLayer::repr() const {

@@ -68,7 +68,7 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
 Tensor PoincareLinear::forward(const Tensor& input) {
   check_columns("PoincareLinear", input, weight_.rows());
   check_same_device("PoincareLinear", {&input, &weight_});
-  return detail::marked_steep(
+  return detail::marked_hyperbolic(
       geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr));
 }
 
@@ -98,7 +98,8 @@ Tensor PoincareMLR::forward(const Tensor& input) {
   check_columns("PoincareMLR", input, weight_.rows());
   check_same_device("PoincareMLR", {&input, &weight_});
   const Tensor logits = geometry::hyperplane_logits(ball_, input, weight_, offset_);
-  return detail::marked_steep(options_.logit_scale == 1.0 ? logits : logits * options_.logit_scale);
+  return detail::marked_hyperbolic(options_.logit_scale == 1.0 ? logits
+                                                               : logits * options_.logit_scale);
 }
 
 std::string PoincareMLR::repr() const {
@@ -127,11 +128,12 @@ Tensor PoincareFC::forward(const Tensor& input) {
   const Tensor planes = offset_ * (2.0 / radius);
   // A GPU would have to wait for this test, and its kernel is quick.
   if (!input.device().is_cpu() || !(planes.detach().abs().max().item() <= kNearPlanes)) {
-    return detail::marked_steep(
+    return detail::marked_hyperbolic(
         point_at(geometry::hyperplane_logits(ball_, input, weight_, offset_) / radius, ball_));
   }
   const Tensor points = ball_.to_lorentz(input) / radius;
-  return detail::marked_steep(point_at(hyperplane_distances(points, weight_, planes) * 2.0, ball_));
+  return detail::marked_hyperbolic(
+      point_at(hyperplane_distances(points, weight_, planes) * 2.0, ball_));
 }
 
 std::string PoincareFC::repr() const {
@@ -187,7 +189,7 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
   const Tensor eps = Tensor::full(1, 1, options_.eps, {.device = input.device()});
   const Tensor factor = ops::div(weight_, ops::sqrt(ops::add(variance, eps)));
   const Tensor vectors = ball_.parallel_transport(mean, bias_, ball_.logmap(mean, input));
-  return detail::marked_steep(ball_.expmap(bias_, ops::mul(vectors, factor)));
+  return detail::marked_hyperbolic(ball_.expmap(bias_, ops::mul(vectors, factor)));
 }
 
 std::string PoincareBatchNorm::repr() const {

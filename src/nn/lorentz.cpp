@@ -51,7 +51,7 @@ Tensor LorentzLinear::forward(const Tensor& input) {
   check_points("LorentzLinear", input, weight_, weight_.rows() - 1);
   const Tensor space =
       ops::linear(hyperboloid_.project(input), weight_, bias_ ? &*bias_ : nullptr, false);
-  return detail::marked_steep(hyperboloid_.project(hyperboloid_.lift(space)));
+  return detail::marked_hyperbolic(hyperboloid_.project(hyperboloid_.lift(space)));
 }
 
 std::vector<Parameter*> LorentzLinear::kept_parameters() {
@@ -79,7 +79,7 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
 Tensor LorentzMLR::forward(const Tensor& input) {
   check_points("LorentzMLR", input, weight_, weight_.rows());
   const double radius = hyperboloid_.radius();
-  return detail::marked_steep(
+  return detail::marked_hyperbolic(
       hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *
       (radius * options_.logit_scale));
 }

@@ -114,14 +114,13 @@ Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
   check_same_shape("backward", "grad_output", grad_output.shape(), output.shape());
 
   // In a chain of such calls, the tapes learn of the later layers as they would in one pass.
-  const std::uint64_t steep_results = detail::steep_results();
+  const std::uint64_t before = detail::hyperbolic_results();
   GradientPath path = grad_output.impl()->path;
   if (output.requires_grad()) {
-    detail::marked(output, path).backward(grad_output.detach());
+    (path.has_hyperbolic_layer ? detail::marked_hyperbolic(output) : output)
+        .backward(grad_output.detach());
   }
-  const bool is_steep = detail::steep_results() != steep_results;
-  const auto is_matrix = [](const Parameter& p) { return p.requires_grad() && p.rows() > 1; };
-  path.merge({is_steep, is_steep, std::ranges::any_of(parameters(), is_matrix)});
+  path.has_hyperbolic_layer |= detail::hyperbolic_results() != before;
 
   const auto gradient = leaf.grad();
   Tensor out =

@@ -20,18 +20,20 @@ class State final : public detail::GradientSink {
 
   [[nodiscard]] bool takes() const override { return tape != nullptr; }
 
-  // The tape's checks run on a copy, whose buffer is its own.
   [[nodiscard]] Check begin() const override {
-    return [target = tape, next = std::make_shared<Hypergrad>(*tape)](const auto& contribution) {
-      GradientPath path = detail::TapeRows::pending_path(*next);
-      next->set_gradient_path(path.merge(contribution.path));
+    using detail::TapeRows;
+    return [target = tape, before = TapeRows::held(*tape)](const auto& contribution) {
+      detail::TapeGradient next = before;
+      next.path = before.is_blank ? GradientPath{} : before.path;
+      next.path.merge(contribution.path);
       if (contribution.dense) {
-        next->accumulate_wave(*contribution.dense);
+        target->topos().guard_tensor("wave", *contribution.dense);
+        next = TapeRows::sum(*target, next, *contribution.dense);
       }
       if (!contribution.rows.empty()) {
-        detail::TapeRows::accumulate(*next, contribution.rows);
+        next = TapeRows::sum(*target, next, contribution.rows);
       }
-      return [target, next] { *target = *next; };
+      return [target, next = std::move(next)] { TapeRows::hold(*target, next); };
     };
   }
 

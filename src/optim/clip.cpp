@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cmath>
+#include <cstdint>
 #include <map>
 #include <vector>
 
@@ -10,10 +11,12 @@
 #include "optim/gradient.hpp"
 #include "optim/hyperboloid.hpp"
 #include "runtime/calls/optim.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "tensor/leaf_gradients.hpp"
 
 namespace spiraltorch::optim {
 namespace {
@@ -62,6 +65,29 @@ std::vector<double> squares_of(const std::vector<Term>& terms) {
   return sums;
 }
 
+// Whether a parameter's dense gradient has no handle but the stored one and this.
+bool is_unshared(const Tensor& gradient) {
+  const auto& storage = gradient.impl()->storage;
+  return gradient.impl().use_count() == 2 && storage.use_count() == 1 &&
+         gradient.buffer().use_count() == 1 && storage->writers == 0;
+}
+
+// Another thread may have taken a handle since it was found unshared.
+void scale_gradient(nn::Parameter& p, double factor) {
+  const detail::GradientLock lock;
+  const auto gradient = gradient_of(p);
+  if (!gradient) {
+    return;
+  }
+  if (!is_unshared(*gradient)) {
+    return p.set_grad(gradient->scale(factor));
+  }
+  const Tensor by = Tensor::full(1, 1, factor, {.requires_grad = false, .device = p.device()});
+  const KernelOperand values = detail::operand_of(*gradient);
+  const std::array in{values, detail::operand_of(by, gradient->shape())};
+  launch(OpId::mul, {.in = in, .out = {&values, 1}, .scalars = {}, .ints = {}});
+}
+
 }  // namespace
 
 double gradient_norm(List<nn::Parameter> parameters) { return gradient_norm(parameters, {}).norm; }
@@ -103,6 +129,9 @@ double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm) {
   if (norm <= max_norm) return norm;
   const NoGrad guard;
   const double factor = max_norm / norm;
+
+  // Copies come first, so that a lack of memory changes nothing.
+  std::map<std::uintptr_t, nn::Parameter*> unshared;  // each once, however often it is listed
   std::vector<std::pair<nn::Parameter*, Tensor>> scaled;
   std::vector<std::pair<nn::Parameter*, detail::RowGradient>> scaled_rows;
   for (nn::Parameter& p : parameters) {
@@ -110,9 +139,16 @@ double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm) {
       if (rows->empty()) continue;
       scaled_rows.emplace_back(&p, detail::RowGradient{rows->rows, rows->values.scale(factor)});
     } else if (const auto gradient = gradient_of(p)) {
-      scaled.emplace_back(&p, gradient->scale(factor));
+      if (is_unshared(*gradient)) {
+        unshared.emplace(p.identity(), &p);
+      } else {
+        scaled.emplace_back(&p, gradient->scale(factor));
+      }
     }
   }
+
+  const NoInterrupt whole;
+  for (const auto& [identity, p] : unshared) scale_gradient(*p, factor);
   for (auto& [p, gradient] : scaled) p->set_grad(gradient);
   for (auto& [p, gradient] : scaled_rows) detail::set_row_gradient(*p, std::move(gradient));
   return norm;

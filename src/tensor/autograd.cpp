@@ -87,7 +87,7 @@ struct GraphNode : NonCopyable {
   std::vector<SavedForeignMemory> foreign_memory;  // of those saved that others may write
   std::optional<Tensor> as_recorded;     // the result, where others may write its memory unseen
   std::atomic<bool> overwritten{false};  // the result, through another handle of its memory
-  GradientPath mark;                     // see `marked`
+  bool is_hyperbolic = false;            // see `marked_hyperbolic`
   static constexpr int kFreed = 1;
   static constexpr int kReader = 2;
   std::atomic<int> state{0};
@@ -101,7 +101,7 @@ using detail::GraphEdge;
 using detail::GraphNode;
 
 thread_local bool recording = true;
-thread_local std::uint64_t steep_result_count = 0;
+thread_local std::uint64_t hyperbolic_result_count = 0;
 
 void check_defined(std::string_view op, const Tensor& x) {
   require(x.defined(), Errc::empty_input, op,
@@ -169,11 +169,6 @@ void check_gradient(const GraphNode& node, const std::vector<std::optional<Tenso
        text(what, ": got device ", to_text(part->device()), ", expected ", to_text(edge.device)));
 }
 
-// A parameter of one row is a bias or a scale.
-bool leads_to_weight_matrix(const GraphEdge& edge) {
-  return edge.leaf != nullptr && edge.leaf->sink != nullptr && edge.shape.rows > 1;
-}
-
 // Gradients found by one backward pass, added to the leaves only when all of it succeeded.
 class Pass : NonCopyable {
  public:
@@ -181,7 +176,7 @@ class Pass : NonCopyable {
     try {
       find_order(root);
       at_node_.resize(order_.size());
-      paths_.resize(order_.size());
+      sides_.resize(order_.size());
       find_nodes_behind_hyperbolic_layers();
       at_node_[numbers_.of(root)] = std::move(gradient);
     } catch (...) {
@@ -250,6 +245,11 @@ class Pass : NonCopyable {
   void free_after() { frees_ = true; }
 
  private:
+  // Whether a node's result goes into a hyperbolic layer, and whether it comes from one.
+  struct Sides {
+    bool is_before = false, is_behind = false;
+  };
+
   // Nodes reachable from `root`, every node before the nodes of its inputs.
   void find_order(GraphNode* root) {
     std::vector<std::pair<GraphNode*, std::size_t>> stack;
@@ -319,33 +319,29 @@ class Pass : NonCopyable {
   }
 
   void find_nodes_behind_hyperbolic_layers() {
-    is_behind_hyperbolic_.resize(order_.size());
-    const auto is_steep = [](const GraphNode* node) { return node->mark.is_steep; };
+    const auto is_hyperbolic = [](const GraphNode* node) { return node->is_hyperbolic; };
     const auto is_behind = [this](const GraphEdge& edge) {
-      return edge.node != nullptr && is_behind_hyperbolic_[numbers_.of(edge.node.get())];
+      return edge.node != nullptr && sides_[numbers_.of(edge.node.get())].is_behind;
     };
-    for (auto node = std::find_if(order_.rbegin(), order_.rend(), is_steep); node != order_.rend();
-         ++node) {
-      is_behind_hyperbolic_[numbers_.of(*node)] =
-          is_steep(*node) || std::ranges::any_of((*node)->edges, is_behind);
+    for (auto node = std::find_if(order_.rbegin(), order_.rend(), is_hyperbolic);
+         node != order_.rend(); ++node) {
+      sides_[numbers_.of(*node)].is_behind =
+          is_hyperbolic(*node) || std::ranges::any_of((*node)->edges, is_behind);
     }
   }
 
   void pass_path_on(const GraphNode& node, const std::vector<bool>& needed) {
-    steep_result_count += node.mark.is_steep ? 1 : 0;
-    const std::size_t number = numbers_.of(&node);
-    GradientPath to_leaves = paths_[number];
-    to_leaves.merge(node.mark);
-    GradientPath to_nodes = to_leaves;
-    to_nodes.is_hidden |= std::ranges::any_of(node.edges, leads_to_weight_matrix);
-    to_leaves.has_hyperbolic_layer |= is_behind_hyperbolic_[number];
-
+    const Sides sides = sides_[numbers_.of(&node)];
+    if (!sides.is_before && !sides.is_behind) {
+      return;
+    }
+    hyperbolic_result_count += node.is_hyperbolic ? 1 : 0;
     for (std::size_t i = 0; i < node.edges.size(); ++i) {
       const GraphEdge& edge = node.edges[i];
       if (edge.node != nullptr) {
-        paths_[numbers_.of(edge.node.get())].merge(to_nodes);
+        sides_[numbers_.of(edge.node.get())].is_before |= sides.is_before || node.is_hyperbolic;
       } else if (edge.leaf != nullptr && needed[i]) {
-        at_leaf(edge.leaf).path.merge(to_leaves);
+        at_leaf(edge.leaf).path.has_hyperbolic_layer = true;
       }
     }
   }
@@ -375,9 +371,7 @@ class Pass : NonCopyable {
   bool frees_ = false;
   Numbers numbers_;
   std::vector<std::optional<Tensor>> at_node_;
-  std::vector<GradientPath> paths_;  // of each node's gradient
-  std::vector<bool>
-      is_behind_hyperbolic_;  // whether a node was computed from such a layer's result
+  std::vector<Sides> sides_;
   std::map<const GraphNode*, std::vector<std::optional<Tensor>>> at_results_;  // by joint node
   Numbers leaf_numbers_;
   std::vector<detail::FoundGradient> leaves_;
@@ -473,18 +467,14 @@ void detail::add_outside_writer(const Tensor& x) {
   if (!result->node->as_recorded) remember(Tensor(result));
 }
 
-Tensor detail::marked(Tensor result, GradientPath path) {
+Tensor detail::marked_hyperbolic(Tensor result) {
   if (result.impl()->node != nullptr) {
-    result.impl()->node->mark.merge(path);
+    result.impl()->node->is_hyperbolic = true;
   }
   return result;
 }
 
-Tensor detail::marked_steep(Tensor result) {
-  return marked(std::move(result), {.has_hyperbolic_layer = true, .is_steep = true});
-}
-
-std::uint64_t detail::steep_results() noexcept { return steep_result_count; }
+std::uint64_t detail::hyperbolic_results() noexcept { return hyperbolic_result_count; }
 
 bool grad_enabled() noexcept { return recording; }
 void set_grad_enabled(bool enabled) noexcept { recording = enabled; }

@@ -6,27 +6,23 @@
 #include <utility>
 
 #include "base/per_process.hpp"
-#include "spiraltorch/base/interrupt.hpp"
 
 namespace spiraltorch::detail {
 namespace {
 
-// Held for a few words alone: sums are made outside of it, and made again where another thread was
-// quicker.
-struct GradientLock {
-  std::mutex mutex;
-  bool survives_fork() { return is_free_after_fork(mutex); }
+struct GradientMutex {
+  std::recursive_mutex mutex;
+  bool survives_fork() { return std::unique_lock(mutex, std::try_to_lock).owns_lock(); }
 };
-std::mutex& gradient_mutex() { return PerProcess<GradientLock>::get().mutex; }
 
 // A leaf's next gradient, after all that can fail.
 class Contribution {
  public:
-  explicit Contribution(const FoundGradient& found) : leaf_(found.leaf.get()) {
+  explicit Contribution(const FoundGradient& found) : leaf_(found.leaf.get()), path_(found.path) {
     if (has_sink(*leaf_)) {
       GradientSink::Check check;
       {
-        const std::lock_guard lock(gradient_mutex());
+        const GradientLock lock;
         stores_ = leaf_->sink->stores;
         check = leaf_->sink->begin();
       }
@@ -69,6 +65,7 @@ class Contribution {
       ++leaf_->sink->stores;
       return sink_();
     }
+    leaf_->path = before_.dense || before_.rows != nullptr ? path_.merge(leaf_->path) : path_;
     std::swap(leaf_->grad, next_.dense);
     std::swap(leaf_->row_grad, next_.rows);
   }
@@ -85,6 +82,7 @@ class Contribution {
   }
 
   TensorImpl* leaf_;
+  GradientPath path_;
   StoredGradient before_, next_;
   std::function<void()> sink_;
   std::uint64_t stores_ = 0;
@@ -92,45 +90,44 @@ class Contribution {
 
 }  // namespace
 
+GradientLock::GradientLock() : lock_(PerProcess<GradientMutex>::get().mutex) {}
+
 StoredGradient stored_gradient(const TensorImpl& leaf) {
-  const std::lock_guard lock(gradient_mutex());
+  const GradientLock lock;
   return {leaf.grad, leaf.row_grad};
 }
 
 void store_gradient(TensorImpl& leaf, StoredGradient gradient) {
-  const std::lock_guard lock(gradient_mutex());
+  const GradientLock lock;
   std::swap(leaf.grad, gradient.dense);  // what was there goes with the caller's, after the lock
   std::swap(leaf.row_grad, gradient.rows);
 }
 
 Tensor sink_gradient(const TensorImpl& leaf) {
-  const NoInterrupt locked;
-  const std::lock_guard lock(gradient_mutex());
+  const GradientLock lock;
   return leaf.sink->gradient();
 }
 
 void assign_to_sink(TensorImpl& leaf, const std::optional<Tensor>& gradient) {
-  const NoInterrupt locked;
-  const std::lock_guard lock(gradient_mutex());
+  const GradientLock lock;
   leaf.sink->assign(gradient);
   ++leaf.sink->stores;
 }
 
 std::shared_ptr<const RowGradient> sink_rows(const TensorImpl& leaf) {
-  const std::lock_guard lock(gradient_mutex());
+  const GradientLock lock;
   return leaf.sink->rows();
 }
 
 void assign_rows_to_sink(TensorImpl& leaf, const RowGradient& gradient) {
-  const NoInterrupt locked;
-  const std::lock_guard lock(gradient_mutex());
+  const GradientLock lock;
   leaf.sink->assign_rows(gradient);
   ++leaf.sink->stores;
 }
 
 void replace_gradient(TensorImpl& leaf, const std::shared_ptr<const RowGradient>& rows,
                       Tensor dense) {
-  const std::lock_guard lock(gradient_mutex());
+  const GradientLock lock;
   if (leaf.row_grad != rows) return;
   leaf.grad = std::move(dense);
   leaf.row_grad.reset();
@@ -148,8 +145,7 @@ void add_to_leaves(std::span<const FoundGradient> found) {
     std::vector<Contribution> all;
     all.reserve(found.size());
     for (const FoundGradient& one : found) all.emplace_back(one);
-    const NoInterrupt locked;
-    const std::lock_guard lock(gradient_mutex());
+    const GradientLock lock;
     if (!std::all_of(all.begin(), all.end(), [](const auto& c) { return c.is_current(); })) {
       continue;
     }

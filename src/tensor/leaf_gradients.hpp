@@ -1,15 +1,28 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <vector>
 
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/row_gradient.hpp"
 
 /// Thread-safe accumulation of gradients in leaf tensors.
 namespace spiraltorch::detail {
+
+/// Holds the reentrant lock of all gradients, in leaves and in tapes. Sums are made outside of it,
+/// and made again where another thread was quicker.
+class GradientLock {
+ public:
+  [[nodiscard]] GradientLock();
+
+ private:
+  NoInterrupt uninterrupted_;
+  std::lock_guard<std::recursive_mutex> lock_;
+};
 
 /// A leaf's gradient as it is stored: dense, as sparse rows, or absent.
 struct StoredGradient {

@@ -114,6 +114,34 @@ std::string advice_on_loss(double first, double now, bool is_bounded) {
                          : ", lower the learning rate, or set the trainer's clip_norm");
 }
 
+std::string advice_on_tapes(std::string_view op, const nn::Module& module) {
+  std::vector<std::string> names;
+  for (const auto& [name, parameter] : module.named_parameters()) {
+    if (parameter.requires_grad() && parameter.tape() == nullptr) {
+      names.push_back(name);
+    }
+  }
+  return text("[", op, "] the model has a hyperbolic layer, but no tape for ", listed(names),
+              ". Steps without a tape are unbounded, and can ruin it. Call a session's "
+              "prepare_module, also on a copy of a prepared model, or use an optimizer");
+}
+
+void TargetScale::add(const Tensor& target) {
+  squares_ += target.detach().squared_l2_norm();
+  count_ += static_cast<double>(target.size());
+}
+
+std::string TargetScale::advice(std::string_view op) const {
+  constexpr double kLargestScale = 100.0;
+  if (!(squares_ > kLargestScale * kLargestScale * count_)) {
+    return {};
+  }
+  return text("[", op, "] the targets have a root mean square of ",
+              std::round(std::sqrt(squares_ / count_)),
+              ", which a model with a hyperbolic layer may not reach. Standardise them: subtract "
+              "their mean, and divide by their standard deviation");
+}
+
 void ClassCounts::add(const Tensor& target) {
   constexpr float kMostClasses = 4096;
   if (target.cols() != 1 || target.device() != DeviceId{}) return;

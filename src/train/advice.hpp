@@ -29,6 +29,21 @@ namespace spiraltorch::train {
 /// shorter at a lower rate, and `clip_norm` would turn the bound off.
 [[nodiscard]] std::string advice_on_loss(double first, double now, bool is_bounded);
 
+/// Warns that parameters of a hyperbolic model have no tapes, and so take unbounded steps.
+[[nodiscard]] std::string advice_on_tapes(std::string_view op, const nn::Module& module);
+
+/// The root mean square of a hyperbolic model's regression targets.
+class TargetScale {
+ public:
+  void add(const Tensor& target);
+  /// Warns of targets that are too large for such a model.
+  [[nodiscard]] std::string advice(std::string_view op) const;
+
+ private:
+  double squares_ = 0.0;
+  double count_ = 0.0;
+};
+
 /// How often each class occurs in targets of one column.
 class ClassCounts {
  public:

@@ -1,7 +1,8 @@
 // A checkpoint is a state file of kind "checkpoint": tensors model/<name>, tape/<name>,
 // optim/<slot>/<name>, best/<name>, other/<name> of parameters that only the optimiser has, and the
-// metadata `trainer`. A tape with targets adds target/<number>/<stage>/<name>. Several ranks add
-// residual/<rank>/<name> and the metadata `generators`.
+// metadata `trainer`. An empty tape has no tensor. A tape with targets adds
+// target/<number>/<stage>/<name>. Several ranks add residual/<rank>/<name> and the metadata
+// `generators`.
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -32,6 +33,9 @@ namespace {
 using train::CheckpointFacts;
 
 constexpr const char* kKind = "checkpoint";
+// Of path/<name>, whose first entry is 1 for the gradient of a hyperbolic model. The others are
+// unused.
+constexpr Shape kPathShape{1, 3};
 
 nn::ModulePtr module_for(std::string_view op, const nn::ModulePtr& given,
                          const nn::ModulePtr& last) {
@@ -112,20 +116,44 @@ optim::OptimizerState optimizer_state(Reader& reader, const CheckpointFacts& fac
   return state;
 }
 
+struct StoredTape {
+  std::shared_ptr<Hypergrad> tape;
+  double rate;
+  std::int64_t step_count;
+  std::optional<Tensor> gradient{};
+  GradientPath path{};
+};
+
 // What resume will write, gathered and checked before anything changes.
 struct Changes {
   std::vector<std::pair<nn::Parameter, Tensor>> values{};
   std::vector<std::pair<Tensor, Tensor>> buffers{};
-  std::vector<std::pair<std::shared_ptr<Hypergrad>, Tensor>> tapes{};
+  std::vector<StoredTape> tapes{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, std::vector<BarycenterIntermediate>>> targets{};
-  std::vector<std::pair<std::shared_ptr<Hypergrad>, double>> rates{};
-  std::vector<std::pair<std::shared_ptr<Hypergrad>, GradientPath>> paths{};
   std::optional<optim::OptimizerState> optimizer{};
   nn::StateDict best{};
 };
 
 std::string target_name(std::size_t number, std::size_t stage, const std::string& name) {
   return text("target/", number, '/', stage, '/', name);
+}
+
+void store_tape(const std::string& name, const Hypergrad& tape, nn::StateFile& file,
+                CheckpointFacts& facts) {
+  const detail::TapeValues values = detail::TapeRows::values(tape);
+  facts.tape_rates.emplace(name, values.learning_rate);
+  facts.tape_steps.emplace(name, values.step_count);
+  if (!values.gradient.is_blank) {
+    file.tensors.emplace_back("tape/" + name, detail::TapeRows::whole(tape, values.gradient));
+    if (values.gradient.path.has_hyperbolic_layer) {
+      file.tensors.emplace_back("path/" + name, Tensor::eye(kPathShape.rows, kPathShape.cols));
+    }
+  }
+  for (std::size_t i = 0; i < values.ways.size(); ++i) {
+    for (std::size_t k = 0; k < values.ways[i].size(); ++k) {
+      file.tensors.emplace_back(target_name(i, k, name), values.ways[i][k]);
+    }
+  }
 }
 
 void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::string& name,
@@ -141,13 +169,15 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
                                           : "no tape, expected one as in the checkpoint"));
   }
   if (parameter.tape() == nullptr) return;
-  changes.rates.emplace_back(parameter.tape(), rate->second);
-  changes.tapes.emplace_back(parameter.tape(),
-                             reader.take("tape/" + name, parameter.shape()).to(parameter.device()));
-  const Tensor path =
-      reader.has("path/" + name) ? reader.take("path/" + name, {1, 3}) : Tensor(1, 3);
-  changes.paths.emplace_back(
-      parameter.tape(), GradientPath{path.at(0, 0) != 0, path.at(0, 1) != 0, path.at(0, 2) != 0});
+
+  StoredTape stored{parameter.tape(), rate->second, facts.tape_steps.at(name)};
+  if (reader.has("tape/" + name)) {
+    stored.gradient = reader.take("tape/" + name, parameter.shape()).to(parameter.device());
+  }
+  if (reader.has("path/" + name)) {
+    stored.path.has_hyperbolic_layer = reader.take("path/" + name, kPathShape).at(0, 0) != 0;
+  }
+  changes.tapes.push_back(std::move(stored));
   for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
     auto& stages = changes.targets.emplace_back(parameter.tape(), 0).second;
     while (reader.has(target_name(i, stages.size(), name))) {
@@ -225,11 +255,13 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
     parameter.copy_(value);
   }
   for (auto [buffer, value] : changes.buffers) buffer.copy_(value);
-  for (const auto& [tape, buffer] : changes.tapes) {
+  for (const auto& [tape, rate, step_count, gradient, path] : changes.tapes) {
     tape->reset();
-    if (buffer.squared_l2_norm() > 0) tape->accumulate_wave(buffer);
+    if (gradient && gradient->squared_l2_norm() > 0) tape->accumulate_wave(*gradient);
+    tape->set_gradient_path(path);
+    tape->set_step_count(step_count);
+    tape->schedule_rate(facts.scheduler ? tape->base_rate() : rate, rate);
   }
-  for (const auto& [tape, path] : changes.paths) tape->set_gradient_path(path);
   for (const auto& [tape, stages] : changes.targets) tape->accumulate_barycenter_path(stages);
   // Rates are those in force, which may have been set since the schedule's last step.
   if (facts.scheduler && changes.optimizer) {
@@ -237,9 +269,6 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
       const double base = state.options.optimizer->base_rate(i);
       state.options.optimizer->schedule_rate(i, base, facts.group_rates[i]);
     }
-  }
-  for (const auto& [tape, rate] : changes.rates) {
-    tape->schedule_rate(facts.scheduler ? tape->base_rate() : rate, rate);
   }
   *state.fallback_rate = facts.fallback_rate;
   set_rng_state(facts.generator);
@@ -289,24 +318,10 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   const bool resumed = state_->to_finish.has_value();  // and its place not taken up yet
   if (!facts.position.in_epoch && !resumed && where) facts.position.loader_epoch = where->epoch();
   facts.fallback_rate = *state_->fallback_rate;
+  facts.has_roundtable = state_->has_roundtable;
   for (const auto& [name, parameter] : named) {
     file.tensors.emplace_back("model/" + name, parameter);
-    if (parameter.tape() == nullptr) continue;
-    file.tensors.emplace_back("tape/" + name, detail::TapeRows::whole(*parameter.tape()));
-    const GradientPath way = detail::TapeRows::pending_path(*parameter.tape());
-    if (way.has_hyperbolic_layer || way.is_hidden) {
-      const auto number = [](bool flag) { return flag ? 1.0F : 0.0F; };
-      const std::vector flags{number(way.has_hyperbolic_layer), number(way.is_steep),
-                              number(way.is_hidden)};
-      file.tensors.emplace_back("path/" + name, Tensor(1, 3, flags));
-    }
-    const auto& targets = parameter.tape()->targets();
-    for (std::size_t i = 0; i < targets.size(); ++i) {
-      for (std::size_t k = 0; k < targets[i].size(); ++k) {
-        file.tensors.emplace_back(target_name(i, k, name), targets[i][k]);
-      }
-    }
-    facts.tape_rates.emplace(name, parameter.tape()->learning_rate());
+    if (parameter.tape() != nullptr) store_tape(name, *parameter.tape(), file, facts);
   }
   for (const auto& [name, buffer] : module->named_buffers()) {
     file.tensors.emplace_back("model/" + name, buffer);
@@ -363,6 +378,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   state_->ranks.residuals = std::move(own.residuals);
   state_->epoch = facts.epoch;
   state_->step = facts.step;
+  state_->has_roundtable = facts.has_roundtable;
   state_->position = facts.position;
   state_->fit.reset();
   if (facts.fit) {

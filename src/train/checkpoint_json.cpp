@@ -5,6 +5,7 @@
 #include "base/json_fields.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -104,6 +105,16 @@ CheckpointFacts facts_of(const Json& j) {
   f.fallback_rate = rates.at("fallback").get<double>();
   f.group_rates = rates.at("groups").get<std::vector<double>>();
   f.tape_rates = rates.at("tapes").get<std::map<std::string, double>>();
+  // Earlier releases stored neither the tapes' counts nor the use of a roundtable.
+  for (const auto& [name, rate] : f.tape_rates) {
+    const auto count =
+        j.contains("tape_steps") ? j.at("tape_steps").at(name).get<std::int64_t>() : f.step;
+    if (count < 0 || count > detail::kMostTapeSteps) {
+      throw JsonError("a tape's count of steps that is out of range");
+    }
+    f.tape_steps.emplace(name, count);
+  }
+  f.has_roundtable = j.value<bool>("roundtable", f.position.sums.energy.has_value());
   FactReader::read(j.at("optimizer_step"), f.optimizer_step);
   FactReader::read(j.at("scheduler"), f.scheduler);
   FactReader::read(j.at("fit"), f.fit);
@@ -126,6 +137,8 @@ std::string to_json(const CheckpointFacts& f) {
            {"optimizer_step", FactWriter::json_of(f.optimizer_step)},
            {"scheduler", FactWriter::json_of(f.scheduler)},
            {"fit", FactWriter::json_of(f.fit)}};
+  if (!f.tape_steps.empty()) out.set("tape_steps", f.tape_steps);
+  if (f.has_roundtable) out.set("roundtable", true);
   if (f.position.of_other_ranks != 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
   if (f.position.dealt_to_others != 0)
     out.set("batches_dealt_to_others", f.position.dealt_to_others);

@@ -21,7 +21,9 @@ struct CheckpointFacts {
   PhiloxState generator{};
   Position position{};
   double fallback_rate = 0.0;
-  std::map<std::string, double> tape_rates{};  ///< by parameter
+  std::map<std::string, double> tape_rates{};        ///< by parameter
+  std::map<std::string, std::int64_t> tape_steps{};  ///< of the same parameters
+  bool has_roundtable = false;
   std::vector<double> group_rates{};
   std::optional<std::int64_t> optimizer_step{};
   std::optional<optim::SchedulerState> scheduler{};

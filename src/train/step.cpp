@@ -64,10 +64,10 @@ nn::LossResult Step::loss_at(const Tensor& output, const Batch& batch) const {
 
 Step::Work Step::with_loss(const Batch& batch, std::int64_t index, const Tensor& output) const {
   // A hyperbolic layer may belong to the loss, which has a backward pass of its own.
-  const std::uint64_t before = detail::steep_results();
+  const std::uint64_t before = detail::hyperbolic_results();
   nn::LossResult at = loss_at(output, batch);
-  const bool is_steep = detail::steep_results() != before;
-  return {batch, index, is_steep ? detail::marked_steep(output) : output, std::move(at)};
+  const bool is_hyperbolic = detail::hyperbolic_results() != before;
+  return {batch, index, is_hyperbolic ? detail::marked_hyperbolic(output) : output, std::move(at)};
 }
 
 Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
@@ -141,11 +141,13 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   const NoInterrupt whole;  // or not at all
   const Tensor input = brought_to(batch.input, device_);
   Tensor output = module_.forward(input);
+  const bool is_regression = output.shape() == batch.target.shape();
   Batch here = beside(output, input, batch);
   select_tokens(loss_, output, here);
   const Work work = with_loss(here, index, output);
   StepResult result;
   result.rows = batch.input.rows();
+  result.is_regression = is_regression;
   result.mass = divisor_of(loss_, here);
   // Tapes look at gradients in the backward pass, and schedules before it.
   const bool on_host = output.device() == DeviceId{} || schedule_ != nullptr || update_.has_tapes();
@@ -160,6 +162,7 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     if (!batch.input.defined()) return Forward{};
     const Tensor input = brought_to(batch.input, device_);
     Forward out{.output = module_.forward(input), .result = {.rows = input.rows()}};
+    out.result.is_regression = out.output.shape() == batch.target.shape();
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);
     Work work = with_loss(out.batch, index, out.output);

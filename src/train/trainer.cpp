@@ -184,6 +184,12 @@ void ModuleTrainer::State::advise(const std::string& message) {
   if (!message.empty() && told.insert(message).second) warn(message);
 }
 
+void ModuleTrainer::State::advise_on_tapes(std::string_view op, const train::StepResult& result) {
+  if (result.lacks_tapes && told.insert("tapes").second) {
+    warn(train::advice_on_tapes(op, *module));
+  }
+}
+
 train::Flag ModuleTrainer::State::begin(std::string_view op) {
   require(!in_epoch, Errc::invalid_value, op, train::kAmidEpoch);
   return train::Flag(in_epoch);
@@ -242,9 +248,10 @@ NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Re
   return next;
 }
 
-double ModuleTrainer::State::take_steps(train::Step& work, std::span<const Batch> batches,
-                                        const train::EpochHooks& hooks) {
-  double last_loss = 0.0;
+train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
+                                                   std::span<const Batch> batches,
+                                                   const train::EpochHooks& hooks) {
+  train::StepResult last;
   while (!batches.empty()) {
     const double rate = learning_rate();  // before a scheduler's step
     for (train::StepResult& result : work.run(batches, position.sums.batches, hooks.metrics)) {
@@ -254,14 +261,17 @@ double ModuleTrainer::State::take_steps(train::Step& work, std::span<const Batch
       position.dealt_to_others += result.dealt_to_others;
       ++step;
       LongCall::step();
-      last_loss = result.loss;
+      last = result;
       was_bounded = result.is_bounded;
       if (!first_loss) first_loss = result.loss;
       if (hooks.classes != nullptr) hooks.classes->add(batches.front().target);
+      if (target_scale && result.is_hyperbolic && result.is_regression) {
+        target_scale->add(batches.front().target);
+      }
       batches = batches.subspan(1);
     }
   }
-  return last_loss;
+  return last;
 }
 
 bool ModuleTrainer::State::run_epoch(const nn::ModulePtr& trained, const nn::Loss& loss,
@@ -286,26 +296,38 @@ std::int64_t ModuleTrainer::State::steps_of(const EpochSource& source, std::int6
   return group ? train::Share(*group, source, ranks.options.shard).steps_of(batches) : batches;
 }
 
+void ModuleTrainer::State::advise_on_epoch(std::string_view op, const nn::ModulePtr& trained,
+                                           const nn::Loss& loss, const EpochSource& source,
+                                           const RoundtableSchedule* schedule) {
+  advise(nn::doubtful(*trained, loss));
+  if (module == trained && !to_finish && loader && source.loader() &&
+      data::repeats_shuffle(*loader, *source.loader())) {
+    advise(
+        text('[', op,
+             "] this epoch repeats the last one's shuffled order, because each new loader starts "
+             "at epoch 0: call shuffle, batched and prefetch once, before the loop"));
+  }
+  if (to_finish && has_roundtable && schedule == nullptr) {
+    advise(text('[', op,
+                "] the resumed run had a roundtable schedule, and this epoch has none. A "
+                "checkpoint does not store the schedule: pass it again"));
+  }
+  for (const auto& parameter : trained->parameters()) {
+    if (parameter.tape() == nullptr || parameter.tape()->targets().empty()) continue;
+    advise(text('[', op,
+                "] training clears the tapes, so a target to approach is dropped: call the tape's "
+                "apply first"));
+  }
+}
+
 bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::Loss& loss,
                                        const EpochSource& source,
                                        const RoundtableSchedule* schedule,
                                        const train::EpochHooks& hooks, train::Replica* replica) {
   std::string untrained = train::advice_on_parameters(hooks.op, *trained, options.optimizer.get());
-  advise(nn::doubtful(*trained, loss));
-  if (module == trained && !to_finish && loader && source.loader() &&
-      data::repeats_shuffle(*loader, *source.loader())) {
-    advise(
-        text('[', hooks.op,
-             "] this epoch repeats the last one's shuffled order, because each new loader starts "
-             "at epoch 0: call shuffle, batched and prefetch once, before the loop"));
-  }
+  advise_on_epoch(hooks.op, trained, loss, source, schedule);
+  has_roundtable = schedule != nullptr;
   trained->train();
-  for (const auto& parameter : trained->parameters()) {
-    if (parameter.tape() == nullptr || parameter.tape()->targets().empty()) continue;
-    advise(text('[', hooks.op,
-                "] training clears the tapes, so a target to approach is dropped: call the tape's "
-                "apply first"));
-  }
   adopt(hooks.op, trained);
   const InterruptScope interruptible(interrupt_check);
   train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));
@@ -324,10 +346,11 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
     while (whole) {
       const auto batches = pass.draw();
       if (batches.empty()) break;
-      const double last_loss = take_steps(work, batches, hooks);
+      const train::StepResult last = take_steps(work, batches, hooks);
       sums.seconds = before + watch.seconds();
       advise(std::exchange(untrained, {}));  // the first batch refuses another network's optimiser
-      whole = !hooks.after_batch || hooks.after_batch(last_loss, std::ssize(batches));
+      advise_on_tapes(hooks.op, last);
+      whole = !hooks.after_batch || hooks.after_batch(last.loss, std::ssize(batches));
       if (interrupt_check) interrupt_check();
       check_interrupt();
     }
@@ -345,6 +368,9 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   publish_stats();
   train::require_batches(hooks.op, sums);
   if (whole && work.trains_module()) advise(train::advice_on_gradient(hooks.op, *last_stats));
+  if (const auto scale = std::exchange(target_scale, std::nullopt)) {
+    advise(scale->advice(hooks.op));
+  }
   return whole;
 }
 
@@ -453,6 +479,7 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
         "backward() on a loss of this module first";
   }
   state_->advise(untrained);
+  state_->advise_on_tapes(kOp, result);
   return result.norm;
 }
 

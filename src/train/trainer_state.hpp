@@ -184,8 +184,11 @@ struct ModuleTrainer::State {
   bool in_epoch = false;               ///< while an epoch runs, validation included
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
   bool was_bounded = false;            ///< whether the last step was a bounded default step
-  std::set<std::string> told{};        ///< warnings of this trainer
-  std::int64_t single_epochs = 0;      ///< by `train_epoch`
+  bool has_roundtable = false;         ///< whether the last epoch had a schedule
+  /// Gathered until the trainer's first epoch ends.
+  std::optional<train::TargetScale> target_scale{train::TargetScale()};
+  std::set<std::string> told{};    ///< warnings of this trainer
+  std::int64_t single_epochs = 0;  ///< by `train_epoch`
   std::vector<std::shared_ptr<Hypergrad>> scheduled_tapes{};
   std::vector<optim::RateHandle> scheduled{};  ///< theirs, then the fallback rate
 
@@ -219,6 +222,8 @@ struct ModuleTrainer::State {
                      const train::EvalHooks& hooks);
   /// Warns of it unless this trainer has; an empty text says nothing.
   void advise(const std::string& message);
+  /// Warns once if the step lacked tapes.
+  void advise_on_tapes(std::string_view op, const train::StepResult& result);
   /// Of a schedule that only `fit` would step.
   void advise_on_steps();
   /// Of rates that are all 0.
@@ -229,9 +234,12 @@ struct ModuleTrainer::State {
   bool run_batches(const nn::ModulePtr& module, const nn::Loss& loss, const EpochSource& source,
                    const RoundtableSchedule* schedule, const train::EpochHooks& hooks,
                    train::Replica* replica);
-  /// Trains on them and counts them. Returns the last loss.
-  double take_steps(train::Step& work, std::span<const Batch> batches,
-                    const train::EpochHooks& hooks);
+  /// Warns of mistakes that are known before the first batch.
+  void advise_on_epoch(std::string_view op, const nn::ModulePtr& trained, const nn::Loss& loss,
+                       const EpochSource& source, const RoundtableSchedule* schedule);
+  /// Trains on them and counts them. Returns the last result.
+  train::StepResult take_steps(train::Step& work, std::span<const Batch> batches,
+                               const train::EpochHooks& hooks);
 };
 
 }  // namespace spiraltorch

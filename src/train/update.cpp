@@ -11,11 +11,21 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/clip.hpp"
 #include "spiraltorch/tensor/row_gradient.hpp"
+#include "tensor/leaf_gradients.hpp"
 #include "train/advice.hpp"
 #include "zspace/tape_rows.hpp"
 #include "zspace/tape_step.hpp"
 
 namespace spiraltorch::train {
+
+GradientPath pending_path(const nn::Parameter& parameter) {
+  if (const auto& tape = parameter.tape()) {
+    return detail::TapeRows::pending_path(*tape);
+  }
+  const detail::GradientLock lock;
+  const detail::TensorImpl& leaf = *parameter.impl();
+  return leaf.grad || leaf.row_grad != nullptr ? leaf.path : GradientPath{};
+}
 
 Update::Update(std::string_view op, const nn::Module& module, const TrainerOptions& options,
                std::shared_ptr<const double> fallback_rate)
@@ -32,22 +42,33 @@ Update::Update(std::string_view op, const nn::Module& module, const TrainerOptio
   has_frozen_hyperbolic_layer_ =
       parameters_.size() < named_.size() && nn::has_frozen_hyperbolic_layer(module);
   if (options.optimizer != nullptr) {
-    std::set<std::uintptr_t> known;
-    for (const auto& parameter : parameters_) known.insert(parameter.identity());
-    const auto is_known = [&](const nn::Parameter& p) { return known.contains(p.identity()); };
-    const auto own = options.optimizer->parameters();
-    foreign_ = !std::ranges::all_of(own, is_known);
-    reaches_ = known.empty() || std::ranges::any_of(own, is_known);
+    add_foreign_parameters();
   } else if (!plain.empty()) {
     fallback_ = std::make_unique<optim::SGD>(std::move(plain), optim::SgdOptions{});
   }
 }
 
+// The optimiser updates them too, so they are measured and clipped with the module's.
+void Update::add_foreign_parameters() {
+  std::set<std::uintptr_t> known;
+  for (const auto& parameter : parameters_) known.insert(parameter.identity());
+  reaches_ = known.empty();
+  const auto own = options_.optimizer->parameters();
+  for (std::size_t i = 0; i < own.size(); ++i) {
+    const bool is_known = known.contains(own[i].identity());
+    reaches_ = reaches_ || is_known;
+    foreign_ = foreign_ || !is_known;
+    if (!is_known && own[i].requires_grad()) {
+      parameters_.push_back(own[i]);
+      foreign_named_.emplace_back(text("#", i), own[i]);
+    }
+  }
+}
+
 // The parts of a model may have had backward passes of their own, and a frozen layer has none.
 bool Update::is_of_hyperbolic_model() const {
-  return has_frozen_hyperbolic_layer_ || std::ranges::any_of(on_tape_, [](const auto& parameter) {
-           const auto& tape = parameter.tape();
-           return tape != nullptr && detail::TapeRows::pending_path(*tape).has_hyperbolic_layer;
+  return has_frozen_hyperbolic_layer_ || std::ranges::any_of(parameters_, [](const auto& p) {
+           return pending_path(p).has_hyperbolic_layer;
          });
 }
 
@@ -69,9 +90,11 @@ optim::Optimizer* Update::optimizer() const {
 }
 
 std::string Update::bad_gradient() const {
-  for (const auto& [name, parameter] : named_) {
-    const auto grad = parameter.grad();
-    if (grad && ops::first_non_finite(*grad) >= 0) return text("the gradient of '", name, "'");
+  for (const auto* named : {&named_, &foreign_named_}) {
+    for (const auto& [name, parameter] : *named) {
+      const auto grad = parameter.requires_grad() ? parameter.grad() : std::nullopt;
+      if (grad && ops::first_non_finite(*grad) >= 0) return text("the gradient of '", name, "'");
+    }
   }
   return "no parameter";
 }
@@ -93,11 +116,12 @@ void Update::apply(StepResult& result) {
     check_reached();
   }
 
+  result.is_hyperbolic = is_of_hyperbolic_model();
   if (options_.optimizer == nullptr) {
-    result.is_bounded = is_of_hyperbolic_model() && !options_.clip_norm;
+    const bool is_default_step = result.is_hyperbolic && !options_.clip_norm;
+    result.is_bounded = is_default_step && has_tapes();
+    result.lacks_tapes = is_default_step && fallback_ != nullptr;
     step_tapes(result.is_bounded);
-  } else if (foreign_) {
-    options_.optimizer->step();  // looks at gradients that the norm left out
   } else {
     options_.optimizer->step_finite();
   }

@@ -14,6 +14,9 @@
 
 namespace spiraltorch::train {
 
+/// The path of the gradient that a parameter has now, in its tape or in itself.
+[[nodiscard]] GradientPath pending_path(const nn::Parameter& parameter);
+
 /// Updates a module whose parts stay what they are meanwhile.
 class Update {
  public:
@@ -22,7 +25,7 @@ class Update {
          std::shared_ptr<const double> fallback_rate);
 
   [[nodiscard]] const nn::NamedParameters& named() const noexcept { return named_; }
-  /// The module's parameters that require gradients.
+  /// The parameters that require gradients: the module's, then the optimiser's others.
   [[nodiscard]] const std::vector<nn::Parameter>& parameters() const noexcept {
     return parameters_;
   }
@@ -31,7 +34,7 @@ class Update {
   [[nodiscard]] bool trains_module() const noexcept { return !parameters_.empty() && !foreign_; }
   /// The trainer's optimiser, or else the SGD of the parameters without a tape, or null.
   [[nodiscard]] optim::Optimizer* optimizer() const;
-  /// Whether any parameter of the module has a gradient.
+  /// Whether any of the parameters has a gradient.
   [[nodiscard]] bool has_gradient() const;
   /// Names the first parameter whose gradient is not finite.
   [[nodiscard]] std::string bad_gradient() const;
@@ -45,6 +48,7 @@ class Update {
   void clear();
 
  private:
+  void add_foreign_parameters();
   [[nodiscard]] bool is_of_hyperbolic_model() const;
   void step_tapes(bool is_bounded);
   /// `invalid_value` where the optimizer has nothing that has a gradient.
@@ -54,6 +58,7 @@ class Update {
   const TrainerOptions& options_;
   std::shared_ptr<const double> fallback_rate_;
   nn::NamedParameters named_;
+  nn::NamedParameters foreign_named_;  ///< by their positions in the optimiser
   std::vector<nn::Parameter> parameters_;
   std::vector<nn::Parameter> on_tape_;
   bool has_frozen_hyperbolic_layer_ = false;

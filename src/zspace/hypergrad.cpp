@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/checks.hpp"
 #include "runtime/calls/ball.hpp"
 #include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -17,12 +18,16 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
+#include "tensor/leaf_gradients.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/tape_rows.hpp"
 #include "zspace/tape_step.hpp"
 
 namespace spiraltorch {
 namespace {
+
+using detail::GradientLock;
+using detail::TapeRows;
 
 // In mean legs: enough for rounding, too little to cut a corner that anyone would see.
 constexpr double kRoom = 0.1;
@@ -145,13 +150,9 @@ Hypergrad::Hypergrad(double curvature, double learning_rate, std::int64_t rows, 
                 {rows, cols}) {}
 
 Hypergrad::Hypergrad(double curvature, double learning_rate, const OpenTopos& topos, Shape shape)
-    : curvature_(curvature),
-      learning_rate_(learning_rate),
-      base_rate_(learning_rate),
-      topos_(topos),
-      shape_(shape),
-      buffer_(shape.rows, shape.cols) {
+    : curvature_(curvature), topos_(topos), shape_(shape) {
   check_positive("Hypergrad", "learning_rate", learning_rate);
+  state_.learning_rate = state_.base_rate = learning_rate;
 }
 
 Hypergrad Hypergrad::euclidean(double learning_rate, std::int64_t rows, std::int64_t cols,
@@ -182,54 +183,73 @@ void Hypergrad::set_hyperboloid(const Lorentz& hyperboloid) {
     fail(Errc::curvature_mismatch, "set_hyperboloid",
          text("hyperboloid: got curvature ", hyperboloid.curvature(), ", expected ", curvature_));
   }
-  require(ways_.empty(), Errc::unsupported, "set_hyperboloid", kBallOnly);
+  require(TapeRows::values(*this).ways.empty(), Errc::unsupported, "set_hyperboloid", kBallOnly);
   on_hyperboloid_ = true;
 }
 
 std::string Hypergrad::repr() const {
-  return text("Hypergrad(curvature=", curvature_, ", learning_rate=", learning_rate_,
+  return text("Hypergrad(curvature=", curvature_, ", learning_rate=", learning_rate(),
               ", rows=", shape().rows, ", cols=", shape().cols, ")");
 }
 
-// The buffer is replaced and never written, so that copies of a tape are independent.
+double Hypergrad::learning_rate() const noexcept {
+  const GradientLock lock;
+  return state_.learning_rate;
+}
+
+double Hypergrad::base_rate() const noexcept {
+  const GradientLock lock;
+  return state_.base_rate;
+}
+
+GradientPath Hypergrad::gradient_path() const noexcept {
+  const GradientLock lock;
+  return state_.gradient.path;
+}
+
+void Hypergrad::set_gradient_path(GradientPath path) noexcept {
+  const GradientLock lock;
+  state_.gradient.path = path;
+}
+
+std::int64_t Hypergrad::step_count() const noexcept {
+  const GradientLock lock;
+  return state_.step_count;
+}
+
+void Hypergrad::set_step_count(std::int64_t count) {
+  check_count("set_step_count", "count", count, 0, detail::kMostTapeSteps);
+  const GradientLock lock;
+  state_.step_count = count;
+}
+
 void Hypergrad::reset() {
-  if (rows_ != nullptr) {
-    rows_ = detail::TapeRows::none(*this, rows_->values.device());
-  } else if (!is_blank_) {
-    buffer_ = zeros_on(buffer_.device());
-  }
-  is_blank_ = true;
-  has_home_ = false;
-  ways_.clear();
+  const GradientLock lock;
+  state_.gradient = TapeRows::blank(*this, state_.gradient.device);
+  state_.ways.clear();
 }
 
 void Hypergrad::replace_buffer(const Tensor& differential) {
-  Hypergrad next = *this;
-  next.buffer_ = zeros_on(differential.device());
-  next.rows_.reset();
-  next.has_home_ = false;
-  next.accumulate_wave(differential);
-  *this = std::move(next);
-}
-
-Tensor Hypergrad::whole() const {
-  if (rows_ == nullptr) {
-    return buffer_;
-  }
-  return detail::dense_gradient({rows_.get(), 1}, shape_, rows_->values.device());
+  check_same_shape("accumulate_wave", "wave", differential.shape(), shape());
+  topos_.guard_tensor("wave", differential);
+  TapeRows::hold(*this, TapeRows::sum(*this, {.path = gradient_path()}, differential));
 }
 
 const Tensor& Hypergrad::buffer() const noexcept {
+  const GradientLock lock;
+  state_.is_referenced = true;
   try {
-    return detail::TapeRows::dense(*this);
+    (void)TapeRows::dense(*this);
   } catch (...) {
-    return buffer_;  // undefined, so that any use of it throws
+    return state_.gradient.buffer;  // undefined, so that any use of it throws
   }
+  return state_.gradient.buffer;
 }
 
 std::vector<float> Hypergrad::gradient() const {
-  std::vector<float> out = whole().data();
-  for (const std::vector<Tensor>& stages : ways_) {
+  const detail::TapeValues values = TapeRows::values(*this);
+  std::vector<float> out = TapeRows::whole(*this, values.gradient).data();
+  for (const std::vector<Tensor>& stages : values.ways) {
     const auto last = stages.back().data();
     const auto first = stages.size() == 1 ? std::vector<float>(last.size()) : stages.front().data();
     for (std::size_t i = 0; i < out.size(); ++i) {
@@ -242,47 +262,27 @@ std::vector<float> Hypergrad::gradient() const {
 
 void Hypergrad::scale_learning_rate(double factor) {
   check_positive("scale_learning_rate", "factor", factor);
-  check_positive("scale_learning_rate", "learning rate", learning_rate_ * factor);
-  learning_rate_ *= factor;
-  base_rate_ = learning_rate_;
+  const double rate = learning_rate() * factor;
+  check_positive("scale_learning_rate", "learning rate", rate);
+  set_learning_rate(rate);
 }
 
-void Hypergrad::set_learning_rate(double rate) {
+void Hypergrad::set_learning_rate(double rate) { schedule_rate(rate, rate); }
+
+void Hypergrad::schedule_rate(double base, double rate) {
   if (!(rate >= 0) || !std::isfinite(rate)) {
     fail(Errc::invalid_value, "set_learning_rate",
          text("rate: got ", rate, ", expected a finite number >= 0"));
   }
-  learning_rate_ = rate;
-  base_rate_ = rate;
-}
-
-void Hypergrad::schedule_rate(double base, double rate) {
-  set_learning_rate(rate);
-  base_rate_ = base;
-}
-
-Tensor Hypergrad::zeros_on(DeviceId device) const {
-  return {shape().rows, shape().cols, {.requires_grad = false, .device = device}};
-}
-
-// Without a home the buffer is zero or made of texts, and follows the first tensor that is given.
-void Hypergrad::add(const Tensor& differential) {
-  const NoGrad guard;
-  Tensor sum = differential.detach();
-  if (!is_blank_) {
-    sum = (has_home_ ? whole() : whole().to(differential.device())).add(sum);
-  }
-  // Finite terms: a sum may overflow, which the guard cuts, but is never NaN.
-  buffer_ = topos_.rewrite("gradient", sum);
-  rows_.reset();
-  is_blank_ = false;
-  has_home_ = true;
+  const GradientLock lock;
+  state_.learning_rate = rate;
+  state_.base_rate = base;
 }
 
 void Hypergrad::accumulate_wave(const Tensor& tensor) {
   check_same_shape("accumulate_wave", "wave", tensor.shape(), shape());
   topos_.guard_tensor("wave", tensor);
-  add(tensor);
+  TapeRows::hold(*this, TapeRows::sum(*this, TapeRows::held(*this), tensor));
 }
 
 void Hypergrad::accumulate_complex_wave(const ComplexTensor& wave) {
@@ -308,7 +308,8 @@ void Hypergrad::accumulate_pair(const Tensor& prediction, const Tensor& target) 
     restricted.assign({}, {.start = 0, .stop = used}, goal.slice({}, {.start = 0, .stop = used}));
     goal = restricted.reshape(shape().rows, shape().cols);
   }
-  add(prediction.detach().sub(goal));
+  const Tensor difference = prediction.detach().sub(goal);
+  TapeRows::hold(*this, TapeRows::sum(*this, TapeRows::held(*this), difference));
 }
 
 void Hypergrad::accumulate_barycenter_path(List<BarycenterIntermediate> intermediates) {
@@ -332,7 +333,12 @@ void Hypergrad::accumulate_barycenter_path(List<BarycenterIntermediate> intermed
                 ", so the weights approach another point: choose a curvature nearer to 0"));
     }
   }
-  ways_.push_back(std::move(stages));
+  add_target(std::move(stages));
+}
+
+void Hypergrad::add_target(std::vector<Tensor> stages) {
+  const GradientLock lock;
+  state_.ways.push_back(std::move(stages));
 }
 
 Tensor Hypergrad::point_of(std::string_view op, const TextEncoder& encoder,
@@ -352,13 +358,15 @@ Tensor Hypergrad::point_of(std::string_view op, const TextEncoder& encoder,
 
 void Hypergrad::absorb_text(const TextEncoder& encoder, std::string_view text) {
   const Tensor point = point_of("absorb_text", encoder, text);
-  const bool had_home = has_home_;
-  accumulate_wave(point.to(whole().device()));
-  has_home_ = had_home;
+  topos_.guard_tensor("wave", point);
+  const detail::TapeGradient before = TapeRows::held(*this);
+  detail::TapeGradient next = TapeRows::sum(*this, before, point.to(before.device));
+  next.has_home = before.has_home;
+  TapeRows::hold(*this, std::move(next));
 }
 
 void Hypergrad::approach_text(const TextEncoder& encoder, std::string_view text) {
-  ways_.push_back({point_of("approach_text", encoder, text)});
+  add_target({point_of("approach_text", encoder, text)});
 }
 
 Tensor Hypergrad::moved(const Tensor& points, const Tensor& gradient, double rate) const {
@@ -379,8 +387,11 @@ Tensor Hypergrad::moved(const Tensor& points, const Tensor& gradient, double rat
   return next;
 }
 
-Tensor Hypergrad::approaching(const Tensor& points) const {
-  return ways_.empty() ? points : approached_all(manifold(), points, ways_, learning_rate_);
+Tensor Hypergrad::approaching(const Tensor& points, const detail::TapeValues& values) const {
+  if (values.ways.empty()) {
+    return points;
+  }
+  return approached_all(manifold(), points, values.ways, values.learning_rate);
 }
 
 Tensor Hypergrad::stepped(const Tensor& weights) const {
@@ -389,13 +400,9 @@ Tensor Hypergrad::stepped(const Tensor& weights) const {
 
 void Hypergrad::take_step(Tensor& weights, const Tensor& next) {
   const NoGrad guard;
-  Hypergrad emptied = *this;
-  emptied.reset();
-  if (emptied.rows_ == nullptr && emptied.buffer_.device() != weights.device()) {
-    emptied.buffer_ = zeros_on(weights.device());
-  }
+  detail::TapeGradient emptied = TapeRows::blank(*this, weights.device());
   weights.copy_(next);
-  *this = std::move(emptied);
+  TapeRows::end_step(*this, std::move(emptied));
 }
 
 // In a curved space it also projects the rows that have no gradient.

@@ -1,69 +1,159 @@
 #include "zspace/tape_rows.hpp"
 
-#include <mutex>
 #include <utility>
 #include <vector>
 
-#include "base/per_process.hpp"
-#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/leaf_gradients.hpp"
 
 namespace spiraltorch::detail {
+namespace {
 
-std::shared_ptr<const RowGradient> TapeRows::none(const Hypergrad& tape, DeviceId device) {
-  return std::make_shared<const RowGradient>(
-      RowGradient{IndexTensor(), Tensor::empty(0, tape.shape_.cols, device)});
-}
-
-const Tensor& TapeRows::dense(const Hypergrad& tape) {
-  static ForkMutex readers;  // several threads may read one tape
-  const NoInterrupt locked;
-  const std::lock_guard lock(readers);
-  if (tape.rows_ != nullptr) {
-    tape.buffer_ = tape.whole();
-    tape.rows_.reset();
+TapeValues independent_copy(const TapeValues& source) {
+  TapeValues copy;
+  {
+    const GradientLock lock;
+    copy = source;
   }
-  tape.is_blank_ = false;
-  return tape.buffer_;
+
+  // A parameter's `grad` is a handle of the buffer, through which it may be written.
+  Tensor& buffer = copy.gradient.buffer;
+  buffer = copy.gradient.is_blank || !buffer.defined() ? Tensor() : buffer.detach().clone();
+  copy.is_referenced = false;
+  return copy;
 }
 
-void TapeRows::accumulate(Hypergrad& tape, std::span<const RowGradient> parts) {
+}  // namespace
+
+TapeState::TapeState(const TapeState& other) : TapeValues(independent_copy(other)) {}
+
+TapeState& TapeState::operator=(const TapeState& other) {
+  TapeState copy(other);
+  const GradientLock lock;
+  return *this = std::move(copy);
+}
+
+TapeValues TapeRows::values(const Hypergrad& tape) {
+  const GradientLock lock;
+  return static_cast<const TapeValues&>(tape.state_);
+}
+
+TapeGradient TapeRows::held(const Hypergrad& tape) {
+  const GradientLock lock;
+  return tape.state_.gradient;
+}
+
+void TapeRows::hold(Hypergrad& tape, TapeGradient gradient) {
+  const GradientLock lock;
+  std::swap(tape.state_.gradient, gradient);  // the former one is freed after the lock
+}
+
+std::shared_ptr<const RowGradient> TapeRows::of(const Hypergrad& tape) {
+  const GradientLock lock;
+  const TapeGradient& gradient = tape.state_.gradient;
+  if (!gradient.is_blank) {
+    return gradient.rows;
+  }
+  return std::make_shared<const RowGradient>(
+      RowGradient{IndexTensor(), Tensor::empty(0, tape.shape_.cols)});
+}
+
+bool TapeRows::is_blank(const Hypergrad& tape) {
+  const GradientLock lock;
+  return tape.state_.gradient.is_blank;
+}
+
+GradientPath TapeRows::pending_path(const Hypergrad& tape) {
+  const GradientLock lock;
+  return tape.state_.gradient.is_blank ? GradientPath{} : tape.state_.gradient.path;
+}
+
+Tensor TapeRows::whole(const Hypergrad& tape, const TapeGradient& gradient) {
+  if (gradient.buffer.defined()) {
+    return gradient.buffer;
+  }
+  const std::span<const RowGradient> parts(gradient.rows.get(), gradient.rows != nullptr ? 1 : 0);
+  return dense_gradient(parts, tape.shape_, gradient.device);
+}
+
+Tensor TapeRows::dense(const Hypergrad& tape) {
+  const GradientLock lock;
+  TapeGradient& gradient = tape.state_.gradient;
+  if (!gradient.buffer.defined()) {
+    gradient.buffer = whole(tape, gradient);
+    gradient.rows.reset();
+  }
+  gradient.is_blank = false;
+  return gradient.buffer;
+}
+
+TapeGradient TapeRows::blank(const Hypergrad& tape, DeviceId device) {
+  const GradientLock lock;
+  TapeGradient out{.device = device, .path = tape.state_.gradient.path};
+  if (tape.state_.is_referenced) {  // whoever kept that reference reads zeros
+    out.buffer = whole(tape, out);
+  }
+  return out;
+}
+
+// Without a home the gradient is zero or made of texts, and follows the first tensor that is given.
+TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
+                           const Tensor& differential) {
+  const NoGrad guard;
+  Tensor total = differential.detach();
+  if (!gradient.is_blank) {
+    const Tensor before = whole(tape, gradient);
+    total = (gradient.has_home ? before : before.to(total.device())).add(total);
+  }
+
+  // Finite terms: a sum may overflow, which the guard cuts, but is never NaN.
+  return {.buffer = tape.topos_.rewrite("gradient", total),
+          .device = total.device(),
+          .is_blank = false,
+          .has_home = true,
+          .path = gradient.path};
+}
+
+TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
+                           std::span<const RowGradient> parts) {
   const NoGrad guard;
   const DeviceId device = parts.front().values.device();
-  if (tape.rows_ == nullptr && !tape.is_blank_) {
-    return tape.accumulate_wave(dense_gradient(parts, tape.shape_, device));
+  if (gradient.rows == nullptr && !gradient.is_blank) {
+    const Tensor differential = dense_gradient(parts, tape.shape_, device);
+    tape.topos_.guard_tensor("wave", differential);
+    return sum(tape, gradient, differential);
   }
 
   std::vector<RowGradient> all(parts.begin(), parts.end());
-  if (!tape.is_blank_) {
-    all.insert(all.begin(), *tape.rows_);
+  if (!gradient.is_blank) {
+    all.insert(all.begin(), *gradient.rows);
   }
-  RowGradient sum = merged(all);
-  if (sum.empty()) {
-    return;
+  RowGradient total = merged(all);
+  if (total.empty()) {
+    return gradient;
   }
-  if (ops::first_non_finite(sum.values) >= 0) {  // the error names the row of the table
-    tape.topos_.guard_tensor("wave", dense_gradient({&sum, 1}, tape.shape_, device));
+  if (ops::first_non_finite(total.values) >= 0) {  // the error names the row of the table
+    tape.topos_.guard_tensor("wave", dense_gradient({&total, 1}, tape.shape_, device));
   }
-  sum.values = tape.topos_.rewrite("gradient", sum.values);
-
-  tape.rows_ = std::make_shared<const RowGradient>(std::move(sum));
-  tape.buffer_ = Tensor();
-  tape.is_blank_ = false;
-  tape.has_home_ = true;
+  total.values = tape.topos_.rewrite("gradient", total.values);
+  return {.rows = std::make_shared<const RowGradient>(std::move(total)),
+          .device = device,
+          .is_blank = false,
+          .has_home = true,
+          .path = gradient.path};
 }
 
 void TapeRows::replace(Hypergrad& tape, const RowGradient& gradient) {
-  Hypergrad next = tape;
-  next.buffer_ = Tensor();
-  next.rows_ = none(tape, gradient.values.device());
-  next.is_blank_ = true;
-  next.has_home_ = false;
-  if (!gradient.empty()) {
-    accumulate(next, {&gradient, 1});
-  }
-  tape = std::move(next);
+  const TapeGradient none = blank(tape, gradient.values.device());
+  hold(tape, gradient.empty() ? none : sum(tape, none, {&gradient, 1}));
+}
+
+void TapeRows::end_step(Hypergrad& tape, TapeGradient emptied) {
+  const GradientLock lock;
+  std::swap(tape.state_.gradient, emptied);
+  tape.state_.ways.clear();
+  ++tape.state_.step_count;
 }
 
 }  // namespace spiraltorch::detail

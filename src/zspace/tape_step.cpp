@@ -9,14 +9,18 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "zspace/checks.hpp"
+#include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::detail {
 namespace {
 
-// A step is long from this fraction of its parameter's size on. Smaller parameters, such as biases
-// that start at 0, count as having entries of the least size. Both were chosen on half of the
-// tables of bench/bench_default_step.py.
-constexpr double kLongStep = 0.01;
+// The constants of the default step, which docs/training.md describes. With a larger first bound,
+// ReLUs die on raw inputs in bench/bench_default_step.py. Small parameters, such as biases that
+// start at 0, count as having entries of the least size.
+constexpr double kShortStepGain = 10;
+constexpr double kFirstBound = 0.02;
+constexpr double kStepsToHalfBound = 30;
+constexpr double kLeastBound = 0.001;
 constexpr double kLeastEntry = 0.05;
 
 // The Riemannian length of each row's gradient, as a column.
@@ -33,9 +37,9 @@ Tensor gradient_lengths(const Manifold& manifold, const Tensor& points, const Te
   return gradient.norm(Axis::cols);
 }
 
-// The length of a step of the tape's base rate, in units of a long step. Only rows with a gradient
-// count, so it does not matter whether the tape holds the others. Points count as small wherever
-// they are, since their space looks the same everywhere.
+// The gradient's length as a fraction of the parameter's size. Only rows with a gradient count, so
+// it does not matter whether the tape holds the others. Points count as small wherever they are,
+// since their space looks the same everywhere.
 double relative_length(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
   const std::vector<float> lengths = gradient_lengths(tape.manifold(), points, gradient).data();
   const std::vector<float> sizes =
@@ -49,25 +53,15 @@ double relative_length(const Hypergrad& tape, const Tensor& points, const Tensor
     }
   }
   const double size = std::max(std::sqrt(squared_size), kLeastEntry * std::sqrt(entries));
-  return entries == 0 ? 0.0 : tape.base_rate() * std::sqrt(squared_length) / (kLongStep * size);
+  return entries == 0 ? 0.0 : std::sqrt(squared_length) / size;
 }
 
-// A soft form of adaptive gradient clipping (Brock et al. 2021).
-double shortening(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
-  const double length = relative_length(tape, points, gradient);
-  if (!(length > 1.0)) {
-    return 1.0;
-  }
-
-  // One long step takes points to where gradients are exponentially larger.
-  const GradientPath path = tape.gradient_path();
-  if (path.is_steep) {
-    return (1.0 + std::log(length)) / length;
-  }
-
-  // The output layer must grow quickly toward large targets. If hidden layers did so too, their
-  // growth would multiply, and ReLUs would die.
-  return (path.is_hidden ? 1.0 : std::sqrt(length)) / length;
+// A soft form of adaptive gradient clipping (Brock et al. 2021), whose bound falls over time.
+double default_step_factor(const TapeValues& values, double relative_gradient) {
+  const auto step = static_cast<double>(values.step_count + 1);
+  const double bound = std::max(kFirstBound / (1 + step / kStepsToHalfBound), kLeastBound);
+  const double length = kShortStepGain * values.base_rate * relative_gradient / bound;
+  return kShortStepGain * (length > 1.0 ? (1.0 + std::log(length)) / length : 1.0);
 }
 
 }  // namespace
@@ -79,17 +73,19 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
 
   // Rows without a gradient stay as they are, if they are known to lie on the manifold.
   const bool is_parameter = weights.impl()->sink != nullptr;
-  Tensor gradient;
-  const bool takes_rows = options.may_take_rows && is_parameter && tape.ways_.empty();
-  if (takes_rows && tape.is_blank_) {
+  const TapeValues values = TapeRows::values(tape);
+  const TapeGradient& held = values.gradient;
+  const bool takes_rows = options.may_take_rows && is_parameter && values.ways.empty();
+  if (takes_rows && held.is_blank) {
     rows_ = IndexTensor();
     return;
   }
-  if (takes_rows && tape.rows_ != nullptr) {
-    rows_ = tape.rows_->rows;
-    gradient = tape.rows_->values;
+  Tensor gradient;
+  if (takes_rows && held.rows != nullptr) {
+    rows_ = held.rows->rows;
+    gradient = held.rows->values;
   } else {
-    gradient = tape.has_home_ ? tape.whole() : tape.whole().to(weights.device());
+    gradient = TapeRows::whole(tape, held).to(held.has_home ? held.device : weights.device());
   }
   check_same_device("apply", {&weights, &gradient});
   check_inplace("apply", weights);
@@ -100,8 +96,10 @@ TapeStep::TapeStep(const Hypergrad& tape, const Tensor& weights, TapeStepOptions
     zspace::check_finite("apply", "weights", weights);
   }
 
-  const double factor = options.is_bounded ? shortening(tape, before_, gradient) : 1.0;
-  next_ = tape.approaching(tape.moved(before_, gradient, factor * tape.learning_rate()));
+  const double factor = options.is_bounded
+                            ? default_step_factor(values, relative_length(tape, before_, gradient))
+                            : 1.0;
+  next_ = tape.approaching(tape.moved(before_, gradient, factor * values.learning_rate), values);
   zspace::check_finite("apply", rows_ ? "updated rows" : "updated weights", next_);
 }
 
@@ -114,7 +112,7 @@ void TapeStep::take(Hypergrad& tape) {
   if (next_.defined()) {
     replace_rows(*rows_, before_, next_, weights_);
   }
-  tape.reset();
+  TapeRows::end_step(tape, TapeRows::blank(tape, weights_.device()));
 }
 
 }  // namespace spiraltorch::detail

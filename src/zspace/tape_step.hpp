@@ -9,7 +9,7 @@
 namespace spiraltorch::detail {
 
 struct TapeStepOptions {
-  bool is_bounded = false;    ///< whether a long step is shortened
+  bool is_bounded = false;    ///< whether it is the default step of a hyperbolic model
   bool may_take_rows = true;  ///< whether a gradient of few rows gives a step of only these
 };
 
@@ -21,7 +21,7 @@ class TapeStep {
 
   /// The new values of the rows that move.
   [[nodiscard]] const Tensor& next() const noexcept { return next_; }
-  /// Writes them into the weights, and empties the tape.
+  /// Writes them into the weights, empties the tape, and counts the step.
   void take(Hypergrad& tape);
 
  private:

@@ -132,6 +132,7 @@ def test_a_training_is_that_of_the_summed_batch(comm, make):
 
 @pytest.mark.parametrize("scale", [1, 100])
 @pytest.mark.parametrize("rows", [3, 4, 8])  # the first leave ranks without a batch
+@pytest.mark.filterwarnings("ignore:.*the targets have a root mean square")
 def test_the_default_step_is_that_of_one_rank(comm, scale, rows):
     def run(group, batch):
         session = st.SpiralSession(device="cpu", seed=0)
@@ -426,6 +427,24 @@ def test_an_epoch_resumes_at_its_next_sample_with_another_batch_size(comm, folde
     with pytest.raises(st.InvalidArgument, match="got 5, expected one that divides the 32 samples"):
         rows_trained(comm, 5, "32")
     comm.barrier()
+
+
+@pytest.mark.parametrize("make", [with_tapes, with_the_tape_of_a_large_table])
+def test_all_ranks_count_on_from_the_steps_of_rank_0(comm, make):
+    net, trainer, loss, data = make()
+    for parameter in net.parameters():
+        parameter.tape.set_step_count(7 + 100 * comm.rank)
+    trainer.distribute(comm)
+    trainer.train_epoch(net, loss, data.batched(8))
+    assert {parameter.tape.step_count() for parameter in net.parameters()} == {7 + trainer.step}
+
+
+def test_every_rank_warns_of_a_hyperbolic_model_without_tapes(comm):
+    """All but one have no batch."""
+    (net, _), trainer = plain(nn.PoincareLinear(8, 8)), st.ModuleTrainer()
+    trainer.distribute(comm)
+    with pytest.warns(RuntimeWarning, match="prepare_module"):
+        trainer.train_epoch(net, nn.CrossEntropy(), DATA.batched(131))
 
 
 def test_the_tape_of_a_table_sends_only_its_rows(comm):

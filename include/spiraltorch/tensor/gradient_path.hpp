@@ -1,13 +1,13 @@
-// What a backward pass tells a tape about the layers that lie between its parameter and the loss.
+// What a backward pass tells a tape about the model of its parameter.
 #pragma once
 
 namespace spiraltorch {
 
-/// The way of a gradient through a model. The default step of a tape depends on it.
+/// The way of a gradient through a model, which decides whether a tape takes the default step.
 struct GradientPath {
   bool has_hyperbolic_layer = false;  ///< there is one before or after the parameter
-  bool is_steep = false;              ///< the gradient itself came through a hyperbolic layer
-  bool is_hidden = false;             ///< it came through a later layer with a weight matrix
+  bool is_steep = false;              ///< deprecated: the library neither sets nor reads it
+  bool is_hidden = false;             ///< deprecated in the same way
 
   /// Makes this the path of the sum of both gradients.
   constexpr GradientPath& merge(const GradientPath& other) noexcept {

@@ -38,8 +38,8 @@ struct TrainerOptions {
 /// one backward pass, the gradient's norm over all parameters (clipped to clip_norm), then the
 /// update: the optimizer's if there is one; else each parameter's tape applies, and parameters
 /// without tape take an SGD step of the fallback rate on their manifold. With neither optimizer
-/// nor clip_norm, and a gradient that came through a hyperbolic layer, each tape shortens a step
-/// that is long for the size of its parameter (docs/training.md has the formula).
+/// nor clip_norm, each tape of a model with a hyperbolic layer takes the default step, which is
+/// bounded by the size of its parameter (docs/training.md has the formula).
 ///
 /// A loss, gradient or norm that is not finite is `non_finite` with the batch's number and the
 /// first bad parameter; any exception leaves parameters, optimizer and rates as before its batch

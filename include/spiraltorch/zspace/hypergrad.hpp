@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -24,6 +25,36 @@ namespace detail {
 struct RowGradient;
 struct TapeRows;
 class TapeStep;
+
+/// The gradient that a tape holds: a whole matrix, a few rows, or nothing.
+struct TapeGradient {
+  Tensor buffer{};
+  std::shared_ptr<const RowGradient> rows{};
+  DeviceId device = TensorOptions{}.device;  ///< of these, or of the zeros that stand for nothing
+  bool is_blank = true;                      ///< whether it is zero, and nobody has a handle of it
+  bool has_home = false;                     ///< whether a tensor that was given chose the device
+  GradientPath path{};
+};
+
+/// All of a tape that training changes. Every access takes the lock of all gradients.
+struct TapeValues {
+  double learning_rate = 0.0;
+  double base_rate = 0.0;
+  std::int64_t step_count = 0;
+  TapeGradient gradient{};
+  std::vector<std::vector<Tensor>> ways{};  ///< stages to approach one after the other
+  bool is_referenced = false;               ///< whether `Hypergrad::buffer` was called
+};
+
+/// These values as a member. A copy is taken under the lock, and owns its gradient.
+struct SPIRALTORCH_API TapeState : TapeValues {
+  TapeState() = default;
+  TapeState(const TapeState& other);
+  TapeState(TapeState&&) noexcept = default;
+  TapeState& operator=(const TapeState& other);
+  TapeState& operator=(TapeState&&) noexcept = default;
+  ~TapeState() = default;
+};
 }  // namespace detail
 
 /// The tape: a buffer of Euclidean differentials and a Riemannian gradient step in the Poincaré
@@ -37,8 +68,12 @@ class TapeStep;
 /// The buffer lives where the first tensor accumulated since the last `reset` or `apply` does;
 /// later ones must be there too (`device` otherwise). Texts and paths go where the weights are.
 ///
-/// If backward passes read few rows of a parameter, such as an embedding table, its tape holds only
-/// these rows, and a step costs as much as they do.
+/// The buffer is allocated with the first gradient, and freed by the step. If backward passes read
+/// few rows of a parameter, such as an embedding table, its tape holds only these rows, and a step
+/// costs as much as they do.
+///
+/// While one thread trains, others may read and copy the tape, and read its parameter's `grad`.
+/// Only the references that `buffer` and `targets` return are not guarded.
 ///
 /// @code
 ///   Hypergrad tape(-1.0, 0.05, 1, 2);
@@ -64,7 +99,7 @@ class SPIRALTORCH_API Hypergrad {
   /// Makes `apply` step on the hyperboloid, as the tape of a parameter on it does. Throws
   /// `curvature_mismatch` if its curvature is not the tape's.
   void set_hyperboloid(const Lorentz& hyperboloid);
-  [[nodiscard]] double learning_rate() const noexcept { return learning_rate_; }
+  [[nodiscard]] double learning_rate() const noexcept;
   [[nodiscard]] Shape shape() const noexcept { return shape_; }
   /// Flat row-major copy of the buffer. For a path to follow the difference of its ends is added,
   /// for a text that of the origin and its point: where the weights are, `apply` sees.
@@ -73,14 +108,20 @@ class SPIRALTORCH_API Hypergrad {
   /// gradient of few rows becomes the whole matrix; without the memory for that, the result is an
   /// undefined tensor.
   [[nodiscard]] const Tensor& buffer() const noexcept SPIRALTORCH_BOUND;
-  /// How that gradient came through the model, which decides how `ModuleTrainer` bounds the step.
-  /// It stays until a backward pass finds the tape empty, so it also holds for a gradient that is
-  /// assigned.
-  [[nodiscard]] GradientPath gradient_path() const noexcept { return gradient_path_; }
+  /// Whether that gradient is of a model with a hyperbolic layer, whose steps `ModuleTrainer`
+  /// bounds. It stays until a backward pass finds the tape empty, so it also holds for a gradient
+  /// that is assigned.
+  [[nodiscard]] GradientPath gradient_path() const noexcept;
   /// Replaces it, as a backward pass does.
-  void set_gradient_path(GradientPath path) noexcept { gradient_path_ = path; }
+  void set_gradient_path(GradientPath path) noexcept;
+  /// The number of steps that this tape has taken. The bound of the default step falls with it.
+  [[nodiscard]] std::int64_t step_count() const noexcept;
+  /// Replaces that number. Throws `invalid_value` unless it is between 0 and 2⁶².
+  void set_step_count(std::int64_t count);
   /// The paths and texts to approach, each as its stages.
-  [[nodiscard]] const std::vector<std::vector<Tensor>>& targets() const noexcept { return ways_; }
+  [[nodiscard]] const std::vector<std::vector<Tensor>>& targets() const noexcept {
+    return state_.ways;
+  }
   /// Accumulates this in place of what the buffer holds; paths and texts to approach stay.
   void replace_buffer(const Tensor& differential);
   [[nodiscard]] const OpenTopos& topos() const noexcept SPIRALTORCH_BOUND { return topos_; }
@@ -91,7 +132,7 @@ class SPIRALTORCH_API Hypergrad {
   /// Finite, >= 0: a schedule may end at 0.
   void set_learning_rate(double rate);
   /// The rate as it was given or set last, whatever schedules made of it.
-  [[nodiscard]] double base_rate() const noexcept { return base_rate_; }
+  [[nodiscard]] double base_rate() const noexcept;
   /// What a schedule does: the base stays apart from the rate.
   void schedule_rate(double base, double rate);
 
@@ -127,28 +168,18 @@ class SPIRALTORCH_API Hypergrad {
   friend struct detail::TapeRows;
   friend class detail::TapeStep;
   Hypergrad(double curvature, double learning_rate, const OpenTopos& topos, Shape shape);
-  void add(const Tensor& differential);
   [[nodiscard]] Tensor point_of(std::string_view op, const TextEncoder& encoder,
                                 std::string_view text) const;
-  [[nodiscard]] Tensor zeros_on(DeviceId device) const;
-  [[nodiscard]] Tensor whole() const;
+  void add_target(std::vector<Tensor> stages);
   [[nodiscard]] Tensor moved(const Tensor& points, const Tensor& gradient, double rate) const;
-  [[nodiscard]] Tensor approaching(const Tensor& points) const;
+  [[nodiscard]] Tensor approaching(const Tensor& points, const detail::TapeValues& values) const;
   double curvature_;
   double rim_ = kBallMax;
   bool on_hyperboloid_ = false;
-  double learning_rate_;
-  double base_rate_;
   OpenTopos topos_;
   Shape shape_;
-  // One of these two holds the gradient. `buffer()` turns the second into the first.
-  mutable Tensor buffer_;
-  mutable std::shared_ptr<const detail::RowGradient> rows_;
-  mutable bool is_blank_ = true;  // whether the gradient is zero, and nobody has a handle of it
-  GradientPath gradient_path_;
-  bool has_home_ = false;    // whether a tensor that was given says where the buffer lives
-  bool has_warned_ = false;  // of a target outside the ball
-  std::vector<std::vector<Tensor>> ways_;  // stages to approach one after the other
+  bool has_warned_ = false;          // of a target outside the ball
+  mutable detail::TapeState state_;  // reading the gradient turns its rows into a matrix
 };
 
 }  // namespace spiraltorch

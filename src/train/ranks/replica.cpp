@@ -14,8 +14,9 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/checksum.hpp"
 #include "tensor/early_gradients.hpp"
+#include "tensor/leaf_gradients.hpp"
 #include "train/batch.hpp"
-#include "zspace/tape_rows.hpp"
+#include "train/update.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -225,9 +226,7 @@ Tensor Buckets::pack(const Bucket& bucket) {
     const auto add = [&](const Tensor& part) {
       sum = sum.defined() ? sum + brought_to(part, device) : brought_to(part, device);
     };
-    if (const auto& tape = entry.parameter.tape()) {
-      entry.path.merge(detail::TapeRows::pending_path(*tape));
-    }
+    entry.path.merge(pending_path(entry.parameter));
     if (entry.gradient.defined()) add(std::exchange(entry.gradient, {}));
     if (const auto earlier = entry.parameter.grad()) add(earlier->scale(share_));
     if (const auto due = kept_.residuals.find(entry.name); due != kept_.residuals.end()) {
@@ -282,6 +281,8 @@ void Buckets::deliver(Bucket& bucket) {
     const Tensor gradient = piece_of(sum, entry.offset, entry.parameter);
     if (entry.parameter.tape() == nullptr) {
       entry.parameter.set_grad(gradient);
+      const detail::GradientLock lock;
+      entry.parameter.impl()->path = entry.path;
       continue;
     }
     entry.parameter.backward(gradient);
@@ -360,6 +361,21 @@ void Replica::synchronise(const nn::Loss* loss) const {
               to_text(gpu)));
   });
   take_first(all);
+  take_first_step_counts();
+}
+
+void Replica::take_first_step_counts() const {
+  Packet own;
+  for (const auto& [name, parameter] : parameters_) {
+    own.put(parameter.tape() != nullptr ? parameter.tape()->step_count() : std::int64_t{0});
+  }
+  Packets all = group_.gather(own);
+  for (const auto& [name, parameter] : parameters_) {
+    const auto count = all.front().take<std::int64_t>();
+    if (parameter.tape() != nullptr) {
+      parameter.tape()->set_step_count(count);
+    }
+  }
 }
 
 // After the first epoch parameters are equal, so only their checksums are exchanged.
@@ -461,6 +477,7 @@ StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metr
     if (is_sharded_ && r > 0 && one.rows > 0) ++sum.dealt_to_others;
   }
   sum.batches = group_.ranks();
+  sum.is_regression = own.result.is_regression;
   const auto& band = state_.ranks.options.compression;
   buckets_->sum(own.output, own.gradient, shares[static_cast<std::size_t>(group_.rank())],
                 band && state_.step >= band->warmup_steps);

@@ -92,8 +92,8 @@ class Replica {
  public:
   Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module);
 
-  /// Checks that module and trainer match those of the other ranks, and copies rank 0's parameters
-  /// and buffers. `loss` is null in a loop of the user's own.
+  /// Checks that module and trainer match those of the other ranks, and copies rank 0's parameters,
+  /// buffers and tapes' counts of steps. `loss` is null in a loop of the user's own.
   void synchronise(const nn::Loss* loss) const;
   /// A batch for each step of all ranks. Where this rank has none, its tensors are undefined.
   [[nodiscard]] NextBatch next_epoch(const EpochSource& source, std::int64_t done);
@@ -108,6 +108,7 @@ class Replica {
 
  private:
   void take_first(const nn::StateDict& tensors) const;
+  void take_first_step_counts() const;
   /// Updates the buckets after callbacks freeze or unfreeze parameters. Returns a line that
   /// describes which are trained.
   [[nodiscard]] std::string follow_freezing();

@@ -92,7 +92,8 @@ void Tables::sum(Packets& all) {
 
     table.tape()->set_gradient_path(path);
     if (is_dense) {
-      const Tensor total = brought_to(TapeRows::whole(*table.tape()), group_.memory()).clone();
+      const Tensor own = TapeRows::whole(*table.tape(), TapeRows::held(*table.tape()));
+      const Tensor total = brought_to(own, group_.memory()).clone();
       group_.reduce(total.buffer(), static_cast<std::size_t>(total.size()), distributed::Fold::sum);
       ranks_.traffic.bytes_sent += 8 * total.size() * (group_.ranks() - 1) / group_.ranks();
       group_.same([&] { table.set_grad(brought_to(total, table.device())); });

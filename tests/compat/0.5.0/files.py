@@ -28,6 +28,17 @@ def training():
     return net, session.trainer(), st.nn.CrossEntropy(), st.dataset.from_tensors(X, classes).shuffle(5).batched(4)
 
 
+def step_of_that_release(net: st.nn.Module, loss: st.Tensor) -> float:
+    """The default step has changed since, so the restored run continues with the former one."""
+    loss.backward()
+    st.optim.clip_grad_norm_(net.parameters(), max(1, loss.item()) ** 0.5)
+    for name, parameter in net.named_parameters():
+        if name.endswith("offset"):
+            parameter.grad = parameter.grad / 16
+        parameter.tape.apply(parameter)
+    return loss.item()
+
+
 def head(space: str):
     from spiraltorch.torch import Lorentz, PoincareBall, nn
 
@@ -117,8 +128,9 @@ def answer(path: pathlib.Path) -> object:
         return plain(st.Hierarchy.read(path).to_columns("concepts"))
     if group == "checkpoint":
         net, trainer, loss, loader = training()
-        trainer.resume(path, net)
-        return [trainer.epoch, trainer.train_epoch(net, loss, loader).average_loss]
+        trainer.resume(path, net, loader)
+        losses = [step_of_that_release(net, loss(net(x), y)) for x, y in loader]
+        return [trainer.epoch, sum(losses) / len(losses)]
     if path.suffix == ".json":
         import torch
 
@@ -152,11 +164,6 @@ def includes(got: object, expected: object) -> bool:
     return got == expected
 
 
-def trains_on_no_worse(got: object, expected: list) -> bool:
-    """Later releases bound the default step otherwise, so the next epoch's loss may be a little lower."""
-    return isinstance(got, list) and got[0] == expected[0] and 0.99 * expected[1] <= got[1] <= expected[1] + 1e-4
-
-
 def check() -> int:
     lacking = tuple(name for name in ("torch", "jax", "sklearn") if importlib.util.find_spec(name) is None)
     answers = {name: value for name, value in json.loads(ANSWERS.read_text()).items() if not name.startswith(lacking)}
@@ -166,8 +173,7 @@ def check() -> int:
             got = answer(FILES / name)
         except Exception as error:
             got = repr(error)
-        agrees = trains_on_no_worse if name.startswith("checkpoint") else includes
-        if not agrees(got, expected):
+        if not includes(got, expected):
             failures += 1
             print(f"{name}: got {got}, expected {expected}")
     print(f"{len(answers)} files of 0.5.0: {failures} failures")

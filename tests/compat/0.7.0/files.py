@@ -4,6 +4,7 @@ Exit 0 only if all hold. `--make` wrote the files and their answers, once.
 """
 
 import json
+import math
 import pathlib
 import pickle
 import runpy
@@ -31,6 +32,20 @@ def training():
     session = st.SpiralSession(device="cpu", seed=0)
     layers = nn.PoincareEmbedding(5, 3), nn.PoincareMLR(3, 3), nn.Linear(3, 3), nn.Linear(3, 2)
     return session.prepare_module(nn.Sequential(*layers)), session.trainer()
+
+
+def step_of_that_release(net: nn.Sequential) -> None:
+    """The default step has changed since, so the restored gradients take the former one."""
+    lengths = [lambda q: 1 + math.log(q)] * 2 + [lambda q: 1, math.sqrt]
+    for layer, length in zip(net, lengths, strict=True):
+        for parameter in layer.parameters():
+            gradient, size = parameter.grad, parameter.detach().norm().item()
+            if isinstance(parameter.manifold, st.PoincareBall):
+                gradient, size = gradient / parameter.manifold.conformal_factor(parameter.detach()), 0
+            entries = gradient.cols * sum(any(row) for row in gradient.tolist())
+            q = 0.05 * gradient.norm().item() / (0.01 * max(size, 0.05 * entries**0.5))
+            parameter.tape.scale_learning_rate(length(q) / q if q > 1 else 1)
+            parameter.tape.apply(parameter)
 
 
 def make() -> list[pathlib.Path]:
@@ -62,7 +77,7 @@ def answer(path: pathlib.Path) -> object:
     if group == "checkpoint":
         net, trainer = training()
         trainer.resume(path, net)
-        trainer.apply_step(net)
+        step_of_that_release(net)
         return plain(net.state_dict())
     if path.suffix == ".safetensors":
         stored = decoder()

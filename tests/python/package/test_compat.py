@@ -31,6 +31,7 @@ from conftest import skip_without
         ("0.7.0/files.py",),
         ("check_api.py", "--include", "include", "--api", "tests/compat/0.7.0/api.json"),
         ("check_signatures.py", "--include", "include"),
+        ("0.8.0/tapes.py",),
     ],
     ids=[
         *("997f6e4-files", "997f6e4-api", "997f6e4-program"),
@@ -38,6 +39,7 @@ from conftest import skip_without
         *("88310570-files", "88310570-api", "fa39b4c3-files", "fa39b4c3-api"),
         *("0.4.0-files", "0.4.0-pickles", "0.4.0-api", "0.5.0-files", "0.5.0-api"),
         *("0.6.0-files", "0.6.0-api", "0.7.0-files", "0.7.0-api", "signatures"),
+        "0.8.0-tapes",
     ],
 )
 def test_released_api_still_works(root, check):

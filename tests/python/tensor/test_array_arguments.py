@@ -209,6 +209,11 @@ CASES = {
     "PoincareEmbedding.from_pretrained": Case(lambda: st.nn.PoincareEmbedding, {"points": X}),
     "fermi_dirac": Case(lambda: st.nn, {"distance": T}),
     "from_tensors": Case(lambda: st.dataset, {"inputs": X, "targets": Y, "weights": T}),
+    "from_text": Case(
+        lambda: st.dataset,
+        {"targets": Y},
+        {"texts": ["tea"] * len(Y), "encoder": st.NgramEncoder(4)},
+    ),
     "RoundtableSchedule.split": Case(schedule, {"gradient": V}),
     "RoundtableSchedule.band_energy": Case(schedule, {"gradient": V}),
     "SpiralSession.__init__": Case(

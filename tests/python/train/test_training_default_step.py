@@ -1,4 +1,8 @@
-"""The default step depends on each tape's gradient, rate and parameter, and on nothing else."""
+"""The default step depends only on each tape's gradient, rate, parameter and count of steps."""
+
+import copy
+import pickle
+import warnings
 
 import numpy as np
 import pytest
@@ -58,6 +62,20 @@ class Attributes(nn.Module):
         return self.head(self.hidden(self.middle(self.body(x))))
 
 
+class Products(Attributes):
+    """Writes the last two layers as products, with weights that `form` computes."""
+
+    def __init__(self, parts, form):
+        super().__init__(parts, parts)
+        self.form = form
+
+    def forward(self, x):
+        x = self.middle(self.body(x))
+        for layer in self.hidden, self.head:
+            x = x @ self.form(layer.weight) + layer.bias
+        return x
+
+
 def with_unused_layers(parts):
     unused = {"first": nn.PoincareMLR(2, 2), "last": nn.Linear(2, 2)}
     return Attributes(parts | unused, ["first", *parts, "last"])
@@ -69,6 +87,8 @@ WAYS = {
     "reversed attributes": lambda parts: Attributes(parts, reversed(parts)),
     "nested": lambda parts: nn.Sequential(Attributes(parts, ["middle", "head", "body", "hidden"])),
     "unused layers": with_unused_layers,
+    "x @ weight.T": lambda parts: Products(parts, lambda weight: weight.T.clone().T),
+    "x @ (weight * 1)": lambda parts: Products(parts, lambda weight: weight * 1.0),
 }
 
 
@@ -108,18 +128,19 @@ def parameters_of(parts):
     return [pair for part in parts.values() for pair in part.named_parameters()]
 
 
-def shortening(parameter, rate, part):
+def step_factor(parameter, rate, step):
     """The manual's formula."""
     w, g = parameter.detach().numpy().astype(float), parameter.grad.numpy().astype(float)
     w, g = w[g.any(axis=1)], g[g.any(axis=1)]
     if isinstance(parameter.manifold, st.PoincareBall):
         w, g = 0 * w, g * (1 - (w * w).sum(axis=1, keepdims=True)) / 2
     size = max(np.linalg.norm(w), 0.05 * w.size**0.5)
-    q = rate * np.linalg.norm(g) / (0.01 * size) if w.size else 0
-    return 1 if q <= 1 else {"hidden": 1, "head": q**0.5}.get(part, 1 + np.log(q)) / q
+    bound = max(0.02 / (1 + step / 30), 0.001)
+    q = 10 * rate * np.linalg.norm(g) / (bound * size) if w.size else 0
+    return 10 if q <= 1 else 10 * (1 + np.log(q)) / q
 
 
-def expected_values(make, loss, y, rate, bound=None):
+def expected_values(make, loss, y, rate, bound=None, step=1):
     """The values after one step of Riemannian SGD, by the manual's rule unless `bound` is given."""
     parts = parts_of(make)
     loss(nn.Sequential(*parts.values())(X), y).backward()
@@ -128,10 +149,8 @@ def expected_values(make, loss, y, rate, bound=None):
     assert norm < st.SpiralSession().topos().saturation()  # where a tape's guard would act
 
     if bound is None:
-        factors = [
-            shortening(p, rate, name) for name, part in parts.items() for p in part.parameters()
-        ]
-        assert min(factors) < 0.5
+        factors = [step_factor(p, rate, step) for p in all_parameters]
+        assert min(factors) < 5
     else:
         assert norm > bound or bound == np.inf
         factors = [min(1, bound / norm)] * len(all_parameters)
@@ -346,6 +365,7 @@ def test_a_checkpoint_between_backward_and_the_step_keeps_the_bound(tmp_path):
     check_step(parts, values_of(first), expected_values(make, loss, CLASSES, 0.05))
 
 
+@pytest.mark.filterwarnings("ignore:.*the targets have a root mean square")
 def test_the_advice_on_a_diverging_default_step_names_only_the_data():
     session = st.SpiralSession(device="cpu", seed=0)
     model = session.prepare_module(in_ball(nn.PoincareMLR(DIM, DIM)))
@@ -378,7 +398,7 @@ def test_a_schedule_shortens_bounded_steps(loop):
     model.load_state_dict(start)
     scheduler.step()
     loop(trainer, model, loss, [(X, CLASSES)])
-    whole = expected_values(make, loss, CLASSES, 0.05) - before
+    whole = expected_values(make, loss, CLASSES, 0.05, step=2) - before
     check_step(parts, before, before + whole / 4)
 
 
@@ -392,6 +412,7 @@ def test_a_schedule_shortens_bounded_steps(loop):
     ],
 )
 @pytest.mark.parametrize("loop", LOOPS)
+@pytest.mark.filterwarnings("ignore:.*but no tape for")
 def test_other_steps_are_those_of_sgd(make, has_tapes, clip_norm, loop):
     parts, loss = parts_of(make), nn.CrossEntropy()
     model, before = with_unused_layers(parts), values_of(parts)
@@ -401,6 +422,144 @@ def test_other_steps_are_those_of_sgd(make, has_tapes, clip_norm, loop):
     loop(trainer, model, loss, [(X, CLASSES)])
     bound = clip_norm if clip_norm == 2 else np.inf
     check_step(parts, before, expected_values(make, loss, CLASSES, 0.05, bound))
+
+
+@pytest.mark.parametrize("count", [29, 300, 569, 10**9])
+def test_the_bound_falls_with_the_count_of_steps(count):
+    make, loss, session = LAYERS["PoincareFC"], nn.CrossEntropy(), st.SpiralSession(device="cpu")
+    parts = parts_of(make)
+    model, before = session.prepare_module(WAYS["Sequential"](parts)), values_of(parts)
+    for parameter in model.parameters():
+        parameter.tape.set_step_count(count)
+    session.trainer().train_epoch(model, loss, [(X, CLASSES)])
+    check_step(parts, before, expected_values(make, loss, CLASSES, 0.05, step=count + 1))
+    assert {parameter.tape.step_count() for parameter in model.parameters()} == {count + 1}
+
+
+def test_a_short_step_is_ten_plain_ones():
+    make, loss = LAYERS["PoincareMLR"], nn.CrossEntropy()
+    changes = []
+    for clip_norm in None, 1e30:
+        session, parts = st.SpiralSession(device="cpu", hyper_learning_rate=1e-5), parts_of(make)
+        model = session.prepare_module(WAYS["Sequential"](parts))
+        session.trainer(clip_norm=clip_norm).train_epoch(model, loss, [(X, CLASSES)])
+        changes.append(
+            parts["head"].bias.detach().numpy() - parts_of(make)["head"].bias.detach().numpy()
+        )
+    assert np.abs(changes[1]).min() > 0
+    np.testing.assert_allclose(changes[0], 10 * changes[1], rtol=0.05)
+
+
+def counts_of(model):
+    return [parameter.tape.step_count() for parameter in model.parameters()]
+
+
+def test_the_count_belongs_to_the_tape(tmp_path):
+    session, loss = st.SpiralSession(device="cpu"), nn.CrossEntropy()
+    whole, first, second = (
+        session.prepare_module(WAYS["Sequential"](parts_of(LAYERS["PoincareMLR"]))) for _ in "123"
+    )
+    session.trainer().train_epoch(whole, loss, [(X, CLASSES)] * 5)
+
+    # Neither a new trainer nor a checkpoint starts it again.
+    session.trainer().train_epoch(first, loss, [(X, CLASSES)] * 2)
+    own_loop(trainer := session.trainer(), first, loss, [(X, CLASSES)])
+    trainer.checkpoint(tmp_path / "checkpoint")
+    (trainer := session.trainer()).resume(tmp_path / "checkpoint", second)
+    assert trainer.step == 1 and set(counts_of(second)) == {3}
+    trainer.train_epoch(second, loss, [(X, CLASSES)] * 2)
+    assert [p.data() for p in second.parameters()] == [p.data() for p in whole.parameters()]
+
+    for copier in copy.copy, copy.deepcopy, lambda tape: pickle.loads(pickle.dumps(tape)):
+        assert copier(whole[0].weight.tape).step_count() == 5
+
+
+def test_a_tape_counts_the_steps_that_it_takes():
+    session = st.SpiralSession(device="cpu")
+    model = session.prepare_module(nn.Sequential(nn.Linear(DIM, DIM), nn.Linear(DIM, DIM)))
+    model[0].bias.requires_grad_(False)
+    session.trainer().train_epoch(model, nn.CrossEntropy(), [(X, CLASSES)] * 2)
+    model[1].bias.tape.apply(model[1].bias)
+    model.zero_grad()
+    with pytest.raises(st.InvalidArgument, match="finite"):
+        session.trainer().train_epoch(model, nn.MeanSquaredError(), [(X, X * float("inf"))])
+    assert counts_of(model) == [2, 0, 2, 3]
+    for bad in -1, 2**63 - 1:
+        with pytest.raises(st.InvalidArgument, match="count: got"):
+            model[0].bias.tape.set_step_count(bad)
+
+
+def warnings_of(action):
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        action()
+    return [str(warning.message) for warning in caught]
+
+
+def with_new_head(session, parts):
+    session.prepare_module(nn.Sequential(*list(parts.values())[:-1]))
+    return WAYS["Sequential"](parts)
+
+
+UNPREPARED = {
+    "never prepared": lambda session, parts: WAYS["attributes"](parts),
+    "a copy": lambda session, parts: copy.deepcopy(session.prepare_module(WAYS["nested"](parts))),
+    "a new head": with_new_head,
+}
+
+
+@pytest.mark.parametrize("loop", LOOPS)
+@pytest.mark.parametrize("way", UNPREPARED)
+@pytest.mark.parametrize("layer", LAYERS)
+def test_a_hyperbolic_model_without_tapes_warns_once(layer, way, loop):
+    session = st.SpiralSession(device="cpu", fallback_learning_rate=1e-5)
+    model, trainer = UNPREPARED[way](session, parts_of(LAYERS[layer])), session.trainer()
+    twice = [(X, CLASSES)] * 2
+    (message,) = warnings_of(lambda: [loop(trainer, model, nn.CrossEntropy(), twice) for _ in "12"])
+    assert "prepare_module" in message
+
+
+@pytest.mark.filterwarnings("error")
+def test_other_models_and_bounds_need_no_tapes():
+    hyperbolic, euclidean = (
+        WAYS["Sequential"](parts_of(m)) for m in (LAYERS["PoincareFC"], nn.Tanh)
+    )
+    for model, options in (
+        (euclidean, {}),
+        (hyperbolic, {"clip_norm": 1}),
+        (hyperbolic, {"optimizer": st.optim.Adam(hyperbolic.parameters())}),
+    ):
+        st.ModuleTrainer(**options).train_epoch(model, nn.CrossEntropy(), [(X, CLASSES)])
+
+
+@pytest.mark.parametrize("has_optimizer", [False, True])
+@pytest.mark.parametrize("form", LOSS_FORMS)
+@pytest.mark.parametrize(
+    ("make", "targets", "advice"),
+    [
+        (LAYERS["PoincareMLR"], [-110, 110], ["root mean square of 110"]),
+        (LAYERS["LorentzMLR"], [0, 200], ["root mean square of 141"]),
+        (LAYERS["PoincareMLR"], [140, 0], []),
+        (nn.Tanh, [200, 200], []),
+    ],
+)
+def test_large_targets_get_advice_once(make, targets, advice, form, has_optimizer):
+    session = st.SpiralSession(device="cpu", hyper_learning_rate=1e-4)
+    model = session.prepare_module(nn.Sequential(nn.Linear(DIM, DIM), make()))
+    trainer = session.trainer(st.optim.Adam(model.parameters()) if has_optimizer else None)
+    batches = [(X, st.Tensor.full(ROWS, DIM, value)) for value in targets]
+    found = warnings_of(lambda: trainer.fit(model, form(nn.Huber()), batches, 3, progress=False))
+    assert len(found) == len(advice)
+    assert all(
+        part in text and "Standardise" in text for part, text in zip(advice, found, strict=True)
+    )
+
+
+def test_the_numbers_of_classes_are_no_large_targets():
+    session = st.SpiralSession(device="cpu")
+    model = session.prepare_module(in_ball(nn.PoincareMLR(DIM, 500)))
+    batches = [(X, CLASSES + 400)]
+    assert not warnings_of(lambda: session.trainer().train_epoch(model, nn.CrossEntropy(), batches))
 
 
 def test_ignored_rows_do_not_change_the_step():
@@ -425,6 +584,7 @@ def test_ignored_rows_do_not_change_the_step():
         (10, True, nn.Huber()),
     ],
 )
+@pytest.mark.filterwarnings("ignore:.*the targets have a root mean square")
 def test_tapes_fit_a_regression_on_skewed_features(scale, has_linear_head, loss, seed):
     x = np.exp(0.7 * np.random.default_rng(seed).normal(size=(1000, 16))).astype("f4")
     x = (x - x.mean(0)) / x.std(0) / 4

@@ -180,5 +180,5 @@ def test_the_default_step_does_not_depend_on_the_rows_that_were_not_read(name):
         model = st.SpiralSession(device="cpu").prepare_module(nn.Sequential(table, head))
         st.ModuleTrainer().train_epoch(model, nn.CrossEntropy(), [([[1], [2]], [[1], [0]])] * 2)
         found.append(table.weight.detach().numpy()[:4])
-    assert 1e-3 < np.abs(found[0] - start().numpy()[:4]).max() < 0.1
+    assert 1e-3 < np.abs(found[0] - start().numpy()[:4]).max() < 0.3
     np.testing.assert_allclose(*found, atol=1e-6)

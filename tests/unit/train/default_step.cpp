@@ -60,9 +60,10 @@ TEST_CASE("the default step follows one rule for every order of attributes and k
     const auto expected_step = [](const nn::Parameter& start) {
       const double size = std::max(std::sqrt(start.detach().squared_l2_norm()),
                                    0.05 * std::sqrt(static_cast<double>(start.size())));
-      const double q = 0.05 * std::sqrt(start.grad()->squared_l2_norm()) / (0.01 * size);
+      const double bound = 0.02 / (1 + 1.0 / 30);
+      const double q = 0.5 * std::sqrt(start.grad()->squared_l2_norm()) / (bound * size);
       REQUIRE(q > 2);
-      return *start.grad() * (0.05 * (1 + std::log(q)) / q);
+      return *start.grad() * (0.5 * (1 + std::log(q)) / q);
     };
 
     for (const bool is_head_first : {false, true}) {
@@ -82,6 +83,7 @@ TEST_CASE("the default step follows one rule for every order of attributes and k
           const nn::Parameter start = plain.weight_and_offset()[i];
           const Tensor step = start.detach() - model->weight_and_offset()[i].detach();
           const Tensor expected = expected_step(start);
+          CHECK(model->weight_and_offset()[i].tape()->step_count() == 1);
           CHECK((step - expected).norm().item() < 1e-3 * expected.norm().item());
         }
       }
