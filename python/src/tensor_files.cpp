@@ -1,8 +1,11 @@
 // Binds safetensors files of several tensors.
 #include <nanobind/stl/map.h>
 
+#include <bit>
+#include <cstring>
 #include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/tensor/files.hpp>
+#include <utility>
 
 #include "arrays.hpp"
 #include "embed.hpp"
@@ -56,27 +59,65 @@ Returns
 SafetensorsHeader
     `save_safetensors` takes its `shapes` and `metadata`.)";
 
-// Only a tensor with an entry of at least 2^24 can have lost one of its source's integers.
-void warn_of_rounded_integers(const std::string& name, nb::handle source,
-                              const st::Tensor& tensor) {
-  if (nb::isinstance<st::Tensor>(source) || tensor.size() == 0 ||
-      !(tensor.abs().max().item() >= 0x1p24F)) {
-    return;
+// Returns the first integer of an array that float32 does not hold, as text.
+template <class Integer>
+std::optional<std::string> rounded_integer(const st::ArrayView& array) {
+  for (std::int64_t i = 0; i < array.rows; ++i) {
+    const auto* at = static_cast<const std::byte*>(array.data) + i * array.row_stride;
+    for (std::int64_t j = 0; j < array.cols; ++j, at += array.col_stride) {
+      Integer value = 0;
+      std::memcpy(&value, at, sizeof value);
+      const auto bits = static_cast<std::uint64_t>(value);
+      const std::uint64_t magnitude = std::cmp_less(value, 0) ? 0 - bits : bits;
+      if (std::countl_zero(magnitude) + std::countr_zero(magnitude) < 64 - 24) {
+        return st::text(value);
+      }
+    }
   }
+  return {};
+}
+
+// The same of nested lists, or of an object that converts to them.
+std::optional<std::string> rounded_integer_of_list(nb::handle source) {
   std::vector<nb::object> pending{nb::hasattr(source, "tolist") ? source.attr("tolist")()
                                                                 : nb::borrow(source)};
   while (!pending.empty()) {
     const nb::object item = std::move(pending.back());
     pending.pop_back();
     if (nb::isinstance<nb::list>(item) || nb::isinstance<nb::tuple>(item)) {
-      for (const nb::handle part : item) pending.push_back(nb::borrow(part));
+      for (const nb::handle part : item) {
+        if (PyFloat_Check(part.ptr()) == 0) pending.push_back(nb::borrow(part));
+      }
     } else if (nb::isinstance<nb::int_>(item) && !item.equal(nb::float_(nb::cast<float>(item)))) {
-      return st::warn(
-          st::text("[save_safetensors] tensor '", name, "': the integer ", nb::str(item).c_str(),
-                   " is rounded, since float32 is exact only up to 2^24. Write it with the "
-                   "safetensors package"));
+      return nb::str(item).c_str();
     }
   }
+  return {};
+}
+
+std::optional<std::string> rounded_integer_of(nb::handle source, const st::Tensor& tensor) {
+  using st::NumberType;
+  if (nb::isinstance<st::Tensor>(source) || tensor.size() == 0) return {};
+
+  // An array says what it holds, and is searched in its own memory.
+  nb::ndarray<nb::ro> array;
+  if (nb::try_cast(source, array, false)) {
+    const st::ArrayView view = layout_of("save_safetensors", array);
+    const bool is_narrow = view.type == NumberType::int32 || view.type == NumberType::uint32;
+    if (!is_narrow && view.type != NumberType::int64 && view.type != NumberType::uint64) return {};
+    if (array.device_type() == nb::device::cpu::value) {
+      return view.type == NumberType::int32    ? rounded_integer<std::int32_t>(view)
+             : view.type == NumberType::uint32 ? rounded_integer<std::uint32_t>(view)
+             : view.type == NumberType::int64  ? rounded_integer<std::int64_t>(view)
+                                               : rounded_integer<std::uint64_t>(view);
+    }
+  }
+
+  // Of other objects, only one with an entry of at least 2^24 can have lost an integer.
+  const nb::object type = nb::getattr(source, "dtype", nb::none());
+  const bool has_floats = nb::getattr(type, "kind", nb::none()).equal(nb::str("f"));
+  if (has_floats || !(tensor.abs().max().item() >= 0x1p24F)) return {};
+  return rounded_integer_of_list(source);
 }
 
 void save_tensors(Given<"collections.abc.Mapping[str, spiraltorch.typing.TensorLike]"> given,
@@ -94,7 +135,12 @@ void save_tensors(Given<"collections.abc.Mapping[str, spiraltorch.typing.TensorL
     if (!tensor || !nb::isinstance<nb::str>(name)) {
       throw nb::type_error(kExpected);
     }
-    warn_of_rounded_integers(nb::cast<std::string>(name), source, *tensor);
+    if (const auto integer = rounded_integer_of(source, *tensor)) {
+      st::warn(st::text("[save_safetensors] tensor '", nb::cast<std::string>(name),
+                        "': the integer ", *integer,
+                        " is rounded, since float32 is exact only up to 2^24. Write it with the "
+                        "safetensors package"));
+    }
     tensors.emplace(nb::cast<std::string>(name), *tensor);
   }
   const std::string file = path_of(path);

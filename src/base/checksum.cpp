@@ -1,5 +1,6 @@
 #include "base/checksum.hpp"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstring>
@@ -11,6 +12,8 @@ namespace {
 constexpr std::uint64_t kPrime1 = 0x9E3779B185EBCA87U, kPrime2 = 0xC2B2AE3D27D4EB4FU,
                         kPrime3 = 0x165667B19E3779F9U, kPrime4 = 0x85EBCA77C2B2AE63U,
                         kPrime5 = 0x27D4EB2F165667C5U;
+
+constexpr std::size_t kPrefetchedBytes = 4096;  // the hardware stops at the end of a page
 
 template <class T>
 std::uint64_t read(const std::byte* at) {
@@ -49,11 +52,11 @@ std::uint64_t checksum_of(std::span<const std::byte> bytes, std::uint64_t seed) 
   if (left < 32) return finished(seed + kPrime5 + bytes.size(), at, left);
   std::array<std::uint64_t, 4> lanes{seed + kPrime1 + kPrime2, seed + kPrime2, seed,
                                      seed - kPrime1};
-  for (; left >= 32; left -= 32) {
-    for (std::uint64_t& lane : lanes) {
-      lane = round(lane, read<std::uint64_t>(at));
-      at += 8;
-    }
+  for (; left >= 32; left -= 32, at += 32) {  // written out, so that the lanes stay in registers
+    __builtin_prefetch(at + std::min(left, kPrefetchedBytes));
+    lanes = {round(lanes[0], read<std::uint64_t>(at)), round(lanes[1], read<std::uint64_t>(at + 8)),
+             round(lanes[2], read<std::uint64_t>(at + 16)),
+             round(lanes[3], read<std::uint64_t>(at + 24))};
   }
   std::uint64_t sum = std::rotl(lanes[0], 1) + std::rotl(lanes[1], 7) + std::rotl(lanes[2], 12) +
                       std::rotl(lanes[3], 18);

@@ -5,17 +5,21 @@
 #include <fstream>
 #include <istream>
 #include <limits>
+#include <optional>
 #include <utility>
 
+#include "base/checksum.hpp"
 #include "base/json.hpp"
 #include "base/safetensors_types.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "base/verified_files.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/file_not_found.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/base/safetensors_header.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 #include "system/file.hpp"
@@ -34,12 +38,19 @@ bool is_too_long(std::uint64_t header, std::span<const std::byte> file) {
   return header > kMaxHeader && !start.substr(kPrefix).starts_with(kSealed);
 }
 
+bool is_long_metadata(const SafetensorsEntry& entry) {
+  return entry.dtype == "U8" && entry.name.starts_with(kLongMetadata);
+}
+
+enum class Wanted : std::uint8_t { tensors, header };
+
 class Parser {
  public:
-  Parser(std::string_view op, const std::string& path, std::span<const std::byte> bytes)
-      : op_(op), path_(path), bytes_(bytes) {}
+  Parser(std::string_view op, const std::string& path, std::span<const std::byte> bytes,
+         std::optional<system::FileStamp> stamp = {})
+      : op_(op), path_(path), bytes_(bytes), stamp_(stamp) {}
 
-  SafetensorsFile run() {
+  SafetensorsFile run(Wanted wanted = Wanted::tensors) {
     const Json header = parse(header_text());
     SafetensorsFile file;
     for (const JsonMember* member : header.sorted_items()) {
@@ -50,7 +61,9 @@ class Parser {
       }
     }
     check_layout(file.entries);
-    check_sum(file);
+    if (wanted == Wanted::tensors || std::ranges::any_of(file.entries, is_long_metadata)) {
+      check_sum(file);
+    }
     take_long_metadata(file);
     return file;
   }
@@ -75,7 +88,10 @@ class Parser {
     }
     data_ = bytes_.subspan(kPrefix + length);
     const std::string_view header(reinterpret_cast<const char*>(bytes_.data()) + kPrefix, length);
-    if (header.empty() || header.front() != '{') malformed("a header that does not start with {");
+    const std::size_t first = header.find_first_not_of(" \t\n\r");
+    if (first == std::string_view::npos || header[first] != '{') {
+      malformed("a header that does not start with {");
+    }
     if (const auto at = find_invalid_utf8(header)) {
       malformed(text("invalid UTF-8 at byte ", *at, " of the header"));
     }
@@ -93,6 +109,7 @@ class Parser {
   }
 
   SafetensorsMetadata metadata(const Json& value) const {
+    if (value.is_null()) return {};  // as MLX writes it
     if (!value.is_object()) malformed(kMetadata, "metadata that is not an object");
     SafetensorsMetadata out;
     for (const auto& [key, text] : value.items()) {
@@ -143,7 +160,6 @@ class Parser {
     const Json& dtype = field(name, value, "dtype");
     const Json& shape = field(name, value, "shape");
     const Json& offsets = field(name, value, "data_offsets");
-    if (value.size() != 3) malformed(name, "an extra field");
     const auto bits = dtype.is_string() ? bits_of_type(dtype.string()) : std::nullopt;
     if (!bits) malformed(name, text("an unknown dtype ", shown(dtype.dump())));
     out.dtype = dtype.string();
@@ -192,32 +208,34 @@ class Parser {
     for (std::size_t i = 0; i < begin.size(); ++i) others += begin[i] != kSealed[i] ? 1 : 0;
     if (others == 1) malformed("a checksum's name with one changed byte (the file is damaged)");
     if (others > 0) return;
-    const std::string sum = safetensors_checksum(start, file.entries);
-    const std::string& written = file.metadata.at(kSafetensorsChecksum);
-    if (sum == written) return;
-    throw FormatError(
-        op_, text("file '", path_, "': got contents with the checksum ", sum, ", expected ",
-                  shown(written), ", which they had when they were saved (the file is damaged)"));
+
+    const auto verify = [&] {
+      const std::string sum = safetensors_checksum(start, file.entries);
+      const std::string& written = file.metadata.at(kSafetensorsChecksum);
+      if (sum == written) return;
+      throw FormatError(
+          op_, text("file '", path_, "': got contents with the checksum ", sum, ", expected ",
+                    shown(written), ", which they had when they were saved (the file is damaged)"));
+    };
+    stamp_ ? verify_once(*stamp_, checksum_of(start, 0), verify) : verify();
   }
 
   void take_long_metadata(SafetensorsFile& file) const {
-    const auto is_metadata = [](const SafetensorsEntry& e) {
-      return e.dtype == "U8" && e.name.starts_with(kLongMetadata);
-    };
     for (const SafetensorsEntry& e : file.entries) {
-      if (!is_metadata(e)) continue;
+      if (!is_long_metadata(e)) continue;
       const std::string_view value(reinterpret_cast<const char*>(e.bytes.data()), e.bytes.size());
       if (find_invalid_utf8(value)) malformed(e.name, "invalid UTF-8");
       if (!file.metadata.emplace(e.name.substr(kLongMetadata.size()), value).second) {
         malformed(e.name, "a metadata value that the header has too");
       }
     }
-    std::erase_if(file.entries, is_metadata);
+    std::erase_if(file.entries, is_long_metadata);
   }
 
   std::string_view op_;
   const std::string& path_;
   std::span<const std::byte> bytes_;
+  std::optional<system::FileStamp> stamp_;
   std::span<const std::byte> data_{};
 };
 
@@ -265,6 +283,26 @@ std::vector<std::byte> one_file(std::string_view op, std::istream& in) {
   return bytes;
 }
 
+// Reads what cannot be mapped, which also says what is wrong with a path.
+SafetensorsFile map_or_read(std::string_view op, const std::string& path, Wanted wanted) {
+  const bool is_file = StreamPath::input(path) == nullptr && path.find('\0') == std::string::npos &&
+                       !system::is_device(path);  // a pipe must not be opened twice
+  const int opened = is_file ? system::open_to_read(path) : -1;
+  if (opened < 0) return read_safetensors(op, path);
+  const auto stamp = system::stamp_of(opened);
+  const auto facts = system::facts_of(opened);
+  system::MappedFile map;
+  if (facts && facts->is_regular && facts->size > 0) map = {opened, facts->size};
+  (void)system::close(opened);
+  if (map.data() == nullptr) return read_safetensors(op, path);
+
+  const auto mapped = std::make_shared<const system::MappedFile>(std::move(map));
+  SafetensorsFile file =
+      Parser(op, path, std::as_bytes(std::span(mapped->data(), mapped->size())), stamp).run(wanted);
+  file.mapped = mapped;
+  return file;
+}
+
 }  // namespace
 
 SafetensorsFile parse_safetensors(std::string_view op, const std::string& path,
@@ -276,23 +314,14 @@ SafetensorsFile parse_safetensors(std::string_view op, const std::string& path,
 }
 
 SafetensorsFile map_safetensors(std::string_view op, const std::string& path) {
-  if (StreamPath::input(path) != nullptr || path.find('\0') != std::string::npos ||
-      !system::MappedFile::lets_replace()) {
-    return read_safetensors(op, path);
-  }
-  // A pipe must not be opened twice.
-  const int number = system::is_device(path) ? -1 : system::open_to_read(path);
-  if (number < 0) return read_safetensors(op, path);  // which says what is wrong
-  const auto facts = system::facts_of(number);
-  system::MappedFile map;
-  if (facts && facts->is_regular && facts->size > 0) map = {number, facts->size};
-  (void)system::close(number);
-  if (map.data() == nullptr) return read_safetensors(op, path);
-  const auto mapped = std::make_shared<const system::MappedFile>(std::move(map));
-  SafetensorsFile file =
-      Parser(op, path, std::as_bytes(std::span(mapped->data(), mapped->size()))).run();
-  file.mapped = mapped;
-  return file;
+  return system::MappedFile::lets_replace() ? map_or_read(op, path, Wanted::tensors)
+                                            : read_safetensors(op, path);
+}
+
+SafetensorsFile detail::read_safetensors_header(std::string_view op, const std::string& path) {
+  SafetensorsFile file = map_or_read(op, path, Wanted::header);
+  for (SafetensorsEntry& entry : file.entries) entry.bytes = {};
+  return {.metadata = std::move(file.metadata), .entries = std::move(file.entries)};
 }
 
 SafetensorsFile read_safetensors(const std::string& path) {

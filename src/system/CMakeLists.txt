@@ -1,5 +1,5 @@
 # The only room that speaks to the operating system: one half for each.
-set(parts encoding.cpp file.cpp machine.cpp mapped_file.cpp process.cpp shared_library.cpp signal.cpp socket.cpp)
+set(parts encoding.cpp file.cpp machine.cpp mapped_file.cpp pages.cpp process.cpp shared_library.cpp signal.cpp socket.cpp)
 set(own file.cpp machine.cpp process.cpp shared_library.cpp)
 if(WIN32)
   list(TRANSFORM parts PREPEND windows/)

@@ -16,6 +16,8 @@ bool copy_access_list(const char* former, int file) {
          ::fsetxattr(file, kList, list.data(), list.size(), 0) == 0;
 }
 
+timespec status_change_of(const struct stat& status) { return status.st_ctim; }
+
 int extend(int file, std::uint64_t bytes) {
   return ::posix_fallocate(file, 0, static_cast<off_t>(bytes));
 }

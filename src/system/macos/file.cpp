@@ -16,6 +16,8 @@ bool copy_access_list(const char* former, int file) {
   return done;
 }
 
+timespec status_change_of(const struct stat& status) { return status.st_ctimespec; }
+
 int extend(int file, std::uint64_t bytes) {
   const off_t former = ::lseek(file, 0, SEEK_END);
   (void)::lseek(file, 0, SEEK_SET);

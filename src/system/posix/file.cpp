@@ -83,6 +83,15 @@ std::array<std::uint64_t, 2> identity_of(const std::string& path) {
   return {found.st_ino, static_cast<std::uint64_t>(found.st_ctime)};
 }
 
+std::optional<FileStamp> stamp_of(int file) {
+  struct stat found {};
+  if (::fstat(file, &found) != 0) return {};
+  const timespec changed = status_change_of(found);
+  return FileStamp{static_cast<std::uint64_t>(found.st_dev), found.st_ino,
+                   static_cast<std::uint64_t>(found.st_size),
+                   std::int64_t{changed.tv_sec} * 1'000'000'000 + changed.tv_nsec};
+}
+
 void give_rights(int file, const std::string& former_path, const FileFacts& former) {
   // Only root gives files away; for others the owner is the same, or changes.
   if (::fchown(file, former.user, former.group) != 0) {

@@ -151,6 +151,8 @@ std::array<std::uint64_t, 2> identity_of(const std::string& path) {
   return {found.nFileIndexHigh, found.nFileIndexLow};
 }
 
+std::optional<FileStamp> stamp_of(int /*file*/) { return {}; }
+
 // The former file's own list of users; what it inherits, the new one has from the same folder.
 void give_rights(int file, const std::string& former_path, const FileFacts&) {
   constexpr SECURITY_INFORMATION kUsers = DACL_SECURITY_INFORMATION;

@@ -3,11 +3,14 @@
 #include <doctest/doctest.h>
 
 #include <array>
+#include <chrono>
 #include <cstring>
 #include <string>
 
+#include "base/verified_files.hpp"
 #include "check_error.hpp"
 #include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/safetensors_header.hpp"
 #include "temporary.hpp"
 
 using namespace spiraltorch;
@@ -75,4 +78,37 @@ TEST_CASE("a checksum that metadata ask for is made anew on writing and compared
     check_error(Errc::io, [&] { (void)parse_safetensors("test", "f", bytes); });
     bytes[at] ^= std::byte{1};
   }
+}
+
+TEST_CASE("a header is read without the checksum, and gives no access to the values") {
+  const TemporaryFolder folder;
+  const std::array<float, 3> values{1, 2, 3};
+  std::vector<std::byte> bytes =
+      pack_safetensors("test", {{"x", "F32", {3}, std::as_bytes(std::span(values))}},
+                       {{"a", "b"}, {kSafetensorsChecksum, ""}});
+  bytes.back() ^= std::byte{1};
+  const std::string path = folder.file("damaged");
+  write_file("test", path, std::array{std::span<const std::byte>(bytes)});
+
+  const SafetensorsFile header = detail::read_safetensors_header("test", path);
+  CHECK(header.metadata.at("a") == "b");
+  CHECK(header.entries.at(0).shape == std::vector<std::int64_t>{3});
+  CHECK(header.entries.at(0).bytes.empty());
+  check_fails(Errc::io, {"damaged"}, [&] { (void)map_safetensors("test", path); });
+}
+
+TEST_CASE("a file is verified once, unless a change might not have altered its stamp") {
+  const auto verifications = [](std::int64_t changed, std::uint64_t header) {
+    int count = 0;
+    for (int i = 0; i < 3; ++i) verify_once({.changed = changed}, header, [&] { ++count; });
+    return count;
+  };
+  CHECK(verifications(1, 7) == 1);
+  CHECK(verifications(1, 7) == 0);
+  CHECK(verifications(2, 7) == 1);
+  CHECK(verifications(1, 8) == 1);
+
+  // Whole seconds are from a file system that may count in steps of two.
+  const auto now = std::chrono::ceil<std::chrono::seconds>(std::chrono::system_clock::now());
+  CHECK(verifications(std::chrono::nanoseconds(now.time_since_epoch()).count(), 7) == 3);
 }

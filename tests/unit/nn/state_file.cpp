@@ -86,6 +86,10 @@ TEST_CASE("golden malformed files are refused, naming file and reason") {
     const std::string raw = decoded(bad.at("base64").string());
     CAPTURE(bad.at("name").get<std::string>());
     const auto bytes = std::as_bytes(std::span(raw));
+    if (bad.at("name").string() == "leading_space") {  // which the format's package accepts
+      CHECK(parse_safetensors("load", "path", {bytes.begin(), bytes.end()}).entries.size() == 1);
+      continue;
+    }
     try {
       (void)parse_safetensors("load", "the/path", {bytes.begin(), bytes.end()});
       FAIL_CHECK("nothing thrown");
