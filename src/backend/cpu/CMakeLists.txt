@@ -23,6 +23,7 @@ target_sources(spiraltorch PRIVATE
   mlr.cpp
   norm.cpp
   optim.cpp
+  page_cache.cpp
   pair_distances.cpp
   rank.cpp
   rank_radix.cpp
@@ -41,6 +42,7 @@ spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)
 spiraltorch_kernels(attention simd/attention.cpp)
 spiraltorch_kernels(few_rows simd/few_rows.cpp)
+spiraltorch_kernels(random simd/random.cpp)
 spiraltorch_kernels(ranks simd/embed_ranks.cpp)
 spiraltorch_kernels(rows simd/mlr.cpp simd/loss.cpp)
 spiraltorch_kernels(row_groups simd/rows.cpp simd/wide_functions.cpp)

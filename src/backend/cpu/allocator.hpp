@@ -7,10 +7,9 @@
 
 namespace spiraltorch::cpu {
 
-/// Memory aligned to 64 bytes. Blocks of a MiB and more are kept for reuse after release (up to a
-/// quarter of what this process may use) and ask for huge pages: fresh pages cost more than most
-/// elementwise kernels. Throws `out_of_memory`; sizes beyond that memory are refused before
-/// anything is touched.
+/// Memory aligned to 64 bytes. Released blocks are cached, since fresh pages cost more than most
+/// elementwise kernels; the peak of the memory in use bounds the cache (`PageCache`). Throws
+/// `out_of_memory`; sizes beyond what this process may use are refused before anything is touched.
 [[nodiscard]] void* allocate(std::size_t bytes);
 void release(void* memory, std::size_t bytes) noexcept;
 /// Gives kept blocks back to the system; returns how many bytes.

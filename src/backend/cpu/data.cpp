@@ -4,7 +4,9 @@
 
 #include "backend/cpu/copy_rows.hpp"
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/simd/random.hpp"
 #include "backend/cpu/simd/rows.hpp"
+#include "runtime/calls/normal_numbers.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -19,7 +21,8 @@ void fill(const KernelArgs& args) {
   });
 }
 
-// Tiles, so that both sides use whole cache lines.
+// Tiles, so that both sides use whole cache lines. The next tile's lines of the result are too far
+// apart for the hardware to prefetch them.
 void transpose(const KernelArgs& args) {
   constexpr std::int64_t kTile = 16;
   const KernelOperand& x = args.in[0];
@@ -31,6 +34,9 @@ void transpose(const KernelArgs& args) {
                [&](std::int64_t begin, std::int64_t end) {
                  for (std::int64_t i = begin * kTile; i < end * kTile; i += kTile) {
                    for (std::int64_t j = 0; j < x.cols; j += kTile) {
+                     for (std::int64_t c = j + kTile; c < std::min(x.cols, j + 2 * kTile); ++c) {
+                       __builtin_prefetch(out + c * x.rows + i, 1, 2);
+                     }
                      turn(in + i * x.cols + j, x.cols, std::min(kTile, x.rows - i),
                           std::min(kTile, x.cols - j), out + j * x.rows + i, x.rows);
                    }
@@ -108,19 +114,19 @@ void complex_join(const KernelArgs& args) {
   });
 }
 
+// Threads take whole blocks of the stream.
+void draw(decltype(RandomTable::uniform) kernel, PhiloxState first, std::span<float> out) {
+  const std::int64_t n = std::ssize(out);
+  parallel_for((n + 3) / 4, kParallelGrain / 8, [&](std::int64_t begin, std::int64_t end) {
+    kernel({first.seed, first.block + static_cast<std::uint64_t>(begin)}, out.data() + 4 * begin,
+           std::min(n, 4 * end) - 4 * begin);
+  });
+}
+
 void philox_uniform(const KernelArgs& args) {
   const auto call = read_call<PhiloxUniformCall>(args);
-  auto* out = data<float>(args.out[0]);
-  const std::int64_t n = args.out[0].size();
-  parallel_for((n + 3) / 4, kParallelGrain / 16, [&](std::int64_t begin, std::int64_t end) {
-    for (std::int64_t b = begin; b < end; ++b) {
-      const auto words = philox_block(call.seed, call.block + static_cast<std::uint64_t>(b));
-      const std::int64_t count = std::min<std::int64_t>(4, n - 4 * b);
-      for (std::int64_t i = 0; i < count; ++i) {
-        out[4 * b + i] = uniform_from_word(words[static_cast<std::size_t>(i)]);
-      }
-    }
-  });
+  draw(random_table().uniform, {call.seed, call.block},
+       {data<float>(args.out[0]), static_cast<std::size_t>(args.out[0].size())});
 }
 
 }  // namespace
@@ -133,6 +139,9 @@ void register_data(KernelTable& table) {
   set_kernel(table, OpId::complex_plane, complex_plane);
   set_kernel(table, OpId::complex_join, complex_join);
   set_kernel(table, OpId::philox_uniform, philox_uniform);
+  offer_of<DrawNormals>(DeviceType::cpu) = [](PhiloxState first, std::span<float> out) {
+    draw(random_table().normal, first, out);
+  };
 }
 
 }  // namespace spiraltorch::cpu

@@ -1,0 +1,126 @@
+#include "backend/cpu/page_cache.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <new>
+
+#include "system/pages.hpp"
+
+namespace spiraltorch::cpu {
+namespace {
+
+// Pages come and go in this unit, so that huge pages stay whole.
+constexpr std::size_t kChunk = std::size_t{2} << 20;
+
+std::size_t rounded_up(std::size_t bytes, std::size_t unit) {
+  return (bytes + unit - 1) / unit * unit;
+}
+
+}  // namespace
+
+void* PageCache::allocate(std::size_t bytes) {
+  const std::size_t size = rounded_up(bytes, system::page_bytes());
+  auto fit = by_size_.lower_bound({size, nullptr});
+  const bool is_miss = fit == by_size_.end();
+  if (is_miss) {
+    const std::size_t whole = rounded_up(size, kChunk);
+    auto* fresh = static_cast<std::byte*>(system::map_pages(whole, kChunk));
+    if (fresh == nullptr) {
+      return nullptr;
+    }
+    mapped_ += whole;
+    merge({whole, fresh});
+    fit = by_size_.lower_bound({size, nullptr});
+    if (fit == by_size_.end()) {
+      return nullptr;
+    }
+  }
+
+  // Systems tend to map new pages below the last ones, so the rest of a range stays at its low end.
+  const Range range = *fit;
+  erase(range);
+  insert({range.size - size, range.begin});
+  used_ += size;
+  const bool is_growing = used_ > peak_;
+  peak_ = std::max(peak_, used_);
+
+  // A job that grows has outgrown its free ranges. One that does not will repeat its requests, so
+  // it may keep more: pages that it gave back would fault again in every step.
+  if (is_miss) {
+    const std::size_t spare = std::max(is_growing ? peak_ / 8 : peak_ / 2, 4 * kChunk);
+    shrink_to(peak_ + spare - used_, kChunk);
+  }
+  return range.end() - size;
+}
+
+void PageCache::release(void* memory, std::size_t bytes) noexcept {
+  const std::size_t size = rounded_up(bytes, system::page_bytes());
+  used_ -= std::min(used_, size);  // after a fork, the block may be from the parent's cache
+  merge({size, static_cast<std::byte*>(memory)});
+  shrink_to(most_cached_, kChunk);
+}
+
+std::size_t PageCache::trim() noexcept {
+  const std::size_t before = cached_;
+  shrink_to(0, system::page_bytes());
+  peak_ = used_;
+  return before - cached_;
+}
+
+void PageCache::insert(Range range) noexcept {
+  if (range.size == 0) {
+    return;
+  }
+  try {
+    by_address_.emplace(range.begin, range.size);
+    by_size_.insert(range);
+    cached_ += range.size;
+  } catch (const std::bad_alloc&) {  // without memory for the note, the pages go back
+    by_address_.erase(range.begin);
+    (void)system::unmap_pages(range.begin, range.size);
+  }
+}
+
+void PageCache::erase(Range range) noexcept {
+  by_address_.erase(range.begin);
+  by_size_.erase(range);
+  cached_ -= range.size;
+}
+
+void PageCache::merge(Range range) noexcept {
+  if (const auto next = by_address_.find(range.end()); next != by_address_.end()) {
+    range.size += next->second;
+    erase({next->second, next->first});
+  }
+  if (const auto after = by_address_.lower_bound(range.begin); after != by_address_.begin()) {
+    const Range previous{std::prev(after)->second, std::prev(after)->first};
+    if (previous.end() == range.begin) {
+      erase(previous);
+      range = {previous.size + range.size, previous.begin};
+    }
+  }
+  insert(range);
+}
+
+// Unmaps whole aligned units, from the smallest ranges on, until at most `most` bytes are cached.
+void PageCache::shrink_to(std::size_t most, std::size_t unit) noexcept {
+  for (Range range{unit, nullptr}; cached_ > most;) {
+    const auto next = by_size_.upper_bound(range);
+    if (next == by_size_.end()) {
+      return;
+    }
+    range = *next;
+    const auto address = reinterpret_cast<std::uintptr_t>(range.begin);
+    const std::size_t before = rounded_up(address, unit) - address;
+    const std::size_t size =
+        std::min((range.size - before) / unit * unit, rounded_up(cached_ - most, unit));
+    if (size > 0 && system::unmap_pages(range.begin + before, size)) {
+      erase(range);
+      insert({before, range.begin});
+      insert({range.size - before - size, range.begin + before + size});
+    }
+  }
+}
+
+}  // namespace spiraltorch::cpu

@@ -1,0 +1,14 @@
+// Normal random numbers, which the CPU draws for all devices.
+#pragma once
+
+#include <span>
+
+#include "runtime/offer.hpp"
+#include "spiraltorch/base/philox.hpp"
+
+namespace spiraltorch {
+
+/// For `offer_of`: writes `normals_from_words` of the stream from `first` on, rounded to float32.
+using DrawNormals = void (*)(PhiloxState first, std::span<float> out);
+
+}  // namespace spiraltorch
