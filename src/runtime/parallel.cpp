@@ -30,6 +30,9 @@ constexpr int kMaxThreads = 1024;
 // Looks at a flag this often before it sleeps: about 30 µs, a few times what a wake-up costs, so
 // that loops of short parallel regions do not pay for one each.
 constexpr int kSpins = 1500;
+// Waits up to this long are common between the products of a decoder's token. A thread that slept
+// begins the next region late, and then the others fall asleep waiting for it.
+constexpr std::chrono::microseconds kShortWait(250);
 // How often workers let the caller look whether it is interrupted, and see themselves that it was.
 constexpr std::chrono::milliseconds kBetweenRings(25);
 thread_local bool inside_task = false;
@@ -75,14 +78,26 @@ void pause() {
 #endif
 }
 
-// Returns once `value` differs from `old`.
+// Returns once `value` differs from `old`. A thread spins through a short wait if its last one was
+// short too, which is rare where threads have to share their cores.
 template <class T>
 void wait_for_change(std::atomic<T>& value, T old) {
-  for (int i = 0; i < kSpins; ++i) {
-    if (value.load() != old) return;
-    pause();
+  const auto changes_within = [&](int spins) {
+    for (int i = 0; i < spins; ++i) {
+      if (value.load() != old) return true;
+      pause();
+    }
+    return false;
+  };
+  if (changes_within(kSpins)) return;
+
+  thread_local bool was_short = false;
+  const auto end = std::chrono::steady_clock::now() + kShortWait;
+  while (was_short && std::chrono::steady_clock::now() < end) {
+    if (changes_within(kSpins / 10)) return;
   }
   value.wait(old);
+  was_short = std::chrono::steady_clock::now() < end;
 }
 
 // Workers and the caller claim tasks one by one, so a worker that has lost its core holds nobody

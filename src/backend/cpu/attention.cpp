@@ -1,6 +1,8 @@
 #include "backend/cpu/simd/attention.hpp"
 
 #include <algorithm>
+#include <cmath>
+#include <vector>
 
 #include "backend/cpu/allocator.hpp"
 #include "backend/cpu/cpu.hpp"
@@ -11,7 +13,8 @@
 namespace spiraltorch::cpu {
 namespace {
 
-constexpr std::int64_t kAttentionRows = 64;  // query rows per task
+constexpr std::int64_t kAttentionRows = 64;     // query rows per task
+constexpr std::int64_t kSingleQueryKeys = 128;  // keys per task at most, for a single query
 
 // The operands of either form of the kernels.
 class AttentionOperands {
@@ -66,21 +69,80 @@ class AttentionOperands {
   bool backward_, has_own_keys_;
 };
 
-// One query for each sequence, as in decoding. The keys' heads are divided only to occupy the
-// threads.
+// Weights the results of a sequence's blocks of keys by their shares of the softmax, in order.
+void join_blocks(const AttentionOperands& x, std::int64_t sequence, std::int64_t blocks,
+                 const float* results, const SoftmaxTotal* totals) {
+  const std::int64_t heads = x.call.heads;
+  AttentionHead h = x.head(sequence, 0);
+  for (std::int64_t number = 0; number < heads; ++number, h.out += h.width) {
+    float& log_sum = h.log_sums[number * x.out.rows];
+    if (blocks == 1) {  // it has written the result itself
+      log_sum = totals[number].top + std::log(totals[number].sum);
+      continue;
+    }
+
+    float top = totals[number].top, sum = 0.0F;
+    for (std::int64_t b = 1; b < blocks; ++b) top = std::max(top, totals[b * heads + number].top);
+
+    std::fill_n(h.out, h.width, 0.0F);
+    for (std::int64_t b = 0; b < blocks; ++b) {
+      const SoftmaxTotal total = totals[b * heads + number];
+      const float weight = total.sum * std::exp(total.top - top);
+      const float* result = results + b * h.dim + number * h.width;
+      for (std::int64_t c = 0; c < h.width; ++c) h.out[c] += weight * result[c];
+      sum += weight;
+    }
+    for (std::int64_t c = 0; c < h.width; ++c) h.out[c] /= sum;
+    log_sum = top + std::log(sum);
+  }
+}
+
+// One query for each sequence, as in decoding. A task reads a block of whole rows of the cache, and
+// the blocks depend on the number of keys alone. The keys' heads are divided only where there are
+// fewer blocks than threads.
 void attend_single_queries(const AttentionOperands& x) {
-  const std::int64_t heads = x.call.heads / x.sharing, work = x.head(0, 0).keys * x.out.cols;
+  std::vector<std::int64_t> first_blocks{0};
+  std::int64_t work = 0;
+  for (std::int64_t s = 0; s < x.sequences; ++s) {
+    const std::int64_t keys = x.head(s, 0).keys;
+    first_blocks.push_back(first_blocks.back() + (keys + kSingleQueryKeys - 1) / kSingleQueryKeys);
+    work += keys * x.out.cols;
+  }
+  const std::int64_t* const starts = first_blocks.data();
+  const std::int64_t blocks = first_blocks.back(), key_heads = x.call.heads / x.sharing;
   const std::int64_t groups = std::clamp<std::int64_t>(
-      std::min(thread_count() / x.sequences, work / kParallelGrain), 1, heads);
-  const std::int64_t grain = std::max<std::int64_t>(1, kParallelGrain / work);
-  parallel_for(x.sequences * groups, grain, [&](std::int64_t begin, std::int64_t end) {
-    for (std::int64_t task = begin; task < end; ++task) {
-      const std::int64_t first = heads * (task % groups) / groups;
-      const std::int64_t count = (heads * (task % groups + 1) / groups - first) * x.sharing;
-      AttentionHead head = x.head(task / groups, first * x.sharing);
-      const Temporary scratch(count * one_query_scratch(head.keys));
-      head.scratch = scratch.get();
-      attention_table().one_query(head, count, x.out.rows);
+      std::min<std::int64_t>(thread_count(), work / kParallelGrain) / blocks, 1, key_heads);
+
+  const Temporary results(blocks * x.out.cols);
+  std::vector<SoftmaxTotal> totals(static_cast<std::size_t>(blocks * x.call.heads));
+  const auto attend_block = [&](std::int64_t block, std::int64_t group) {
+    const std::int64_t s = std::upper_bound(starts, starts + x.sequences, block) - starts - 1;
+    const std::int64_t first = key_heads * group / groups * x.sharing;
+    const std::int64_t count = key_heads * (group + 1) / groups * x.sharing - first;
+    AttentionHead head = x.head(s, first);
+    const std::int64_t own = block - starts[s], all = starts[s + 1] - starts[s];
+    const std::int64_t first_key = head.keys * own / all;
+    const Temporary scratch(count * one_query_scratch(kSingleQueryKeys));
+    head.keys = head.keys * (own + 1) / all - first_key;
+    head.k += first_key * head.k_stride;
+    if (all > 1) head.out = results.get() + block * head.dim + first * head.width;
+    head.scratch = scratch.get();
+    attention_table().one_query(head, count, totals.data() + block * x.call.heads + first);
+  };
+  const std::int64_t tasks = blocks * groups;
+  parallel_blocks(tasks, std::max<std::int64_t>(1, kParallelGrain * tasks / work),
+                  [&](std::int64_t, std::int64_t begin, std::int64_t end) {
+                    for (std::int64_t task = begin; task < end; ++task) {
+                      attend_block(task / groups, task % groups);
+                    }
+                  });
+
+  const std::int64_t grain =
+      std::max<std::int64_t>(1, kParallelGrain * x.sequences / blocks / x.out.cols);
+  parallel_for(x.sequences, grain, [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t s = begin; s < end; ++s) {
+      join_blocks(x, s, starts[s + 1] - starts[s], results.get() + starts[s] * x.out.cols,
+                  totals.data() + starts[s] * x.call.heads);
     }
   });
 }

@@ -64,10 +64,11 @@ constexpr std::int64_t kBlockRows = 144;   // rows of a per packed block: 147 KB
 constexpr std::int64_t kBlockCols = 3072;  // columns of b packed at a time: 3 MB, shared
 constexpr std::int64_t kPlainWork = 96 * 96 * 96;  // below this packing costs more than it gains
 constexpr std::int64_t kPlainDepth = 256;
-constexpr std::int64_t kThreadWork = 1 << 21;   // multiplications worth waking a thread
-constexpr std::int64_t kStripWork = 1 << 20;    // the same where no thread waits for another
-constexpr std::int64_t kStripFloats = 3 << 14;  // of b: 192 KB
-constexpr std::int64_t kStripRows = 2048;       // of a task
+constexpr std::int64_t kThreadWork = 1 << 21;       // multiplications worth waking a thread
+constexpr std::int64_t kStripWork = 1 << 20;        // the same where no thread waits for another
+constexpr std::int64_t kStripFloats = 3 << 14;      // of b: 192 KB
+constexpr std::int64_t kWideStripFloats = 1 << 17;  // 512 KB: AVX-512 comes with larger caches
+constexpr std::int64_t kStripRows = 2048;           // of a task
 
 constexpr std::int64_t kFewRows = 16;              // that multiply faster than b can be packed
 constexpr std::int64_t kStreamedFloats = 1 << 18;  // of b: 1 MB, beyond the second-level cache
@@ -181,7 +182,21 @@ void multiply_plain(const Product& p) {
   });
 }
 
-// One packed block of rows times the packed columns.
+// Rows of a tile that walks along a strip of b: half of them where wide tiles can be used.
+std::int64_t rows_along(const GemmTable& table, std::int64_t cols) {
+  return table.wide_tile != nullptr && cols >= 2 * table.tile_cols ? table.tile_rows / 2
+                                                                   : table.tile_rows;
+}
+
+// Multiplies the next panel of a strip, or two of them, and returns their columns.
+std::int64_t multiply_next(const GemmTable& table, const MicroTile& tile, std::int64_t cols_left) {
+  const bool is_wide = rows_along(table, cols_left) < table.tile_rows;
+  (is_wide ? table.wide_tile : table.tile)(tile);
+  return (is_wide ? 2 : 1) * table.tile_cols;
+}
+
+// One packed block of rows times the packed columns. A narrow tile's panel of b stays in the
+// first-level cache. With wide tiles their rows do, and a strip of b stays in the second.
 void multiply_block(const Product& p, const float* packed_b, std::int64_t i0, std::int64_t rows,
                     const std::int64_t (&at)[4]) {
   const auto [j0, cols, k0, depth] = at;
@@ -192,13 +207,19 @@ void multiply_block(const Product& p, const float* packed_b, std::int64_t i0, st
   table.pack_a(
       {p.a.data + i0 * p.a.row_stride + k0 * p.a.col_stride, p.a.row_stride, p.a.col_stride}, rows,
       depth, packed_a);
-  for (std::int64_t j = 0; j < cols; j += nr) {
-    for (std::int64_t i = 0; i < rows; i += mr) {
-      MicroTile tile = tile_at(p, i0 + i, j0 + j, std::min(mr, rows - i), nr, k0, depth);
-      tile.a = packed_a + i * depth;
-      tile.a_k_stride = mr;
-      tile.b = packed_b + j * depth;
-      table.tile(tile);
+  const std::int64_t step = rows_along(table, cols);
+  const std::int64_t strips = (cols * depth + kWideStripFloats - 1) / kWideStripFloats;
+  const std::int64_t width = step < mr ? round_up((cols + strips - 1) / strips, 2 * nr) : nr;
+  for (std::int64_t first = 0; first < cols; first += width) {
+    const std::int64_t end = std::min(cols, first + width);
+    for (std::int64_t i = 0; i < rows; i += step) {
+      for (std::int64_t j = first; j < end;) {
+        MicroTile tile = tile_at(p, i0 + i, j0 + j, std::min(step, rows - i), nr, k0, depth);
+        tile.a = packed_a + (i - i % mr) * depth + i % mr;
+        tile.a_k_stride = mr;
+        tile.b = packed_b + j * depth;
+        j += multiply_next(table, tile, end - j);
+      }
     }
   }
 }
@@ -243,13 +264,13 @@ void multiply_packed(const Product& p) {
 void multiply_strip(const Product& p, std::int64_t i0, std::int64_t i1, std::int64_t j0,
                     std::int64_t cols) {
   const GemmTable& table = gemm_table();
-  const std::int64_t mr = table.tile_rows, nr = table.tile_cols, most = depth_of(p.k);
+  const std::int64_t mr = rows_along(table, cols), nr = table.tile_cols, most = depth_of(p.k);
   const std::int64_t stride = p.a.row_stride;
   const bool copies = stride % 1024 == 0;  // such rows share the sets of the first-level cache
   for (std::int64_t k0 = 0; k0 < p.k; k0 += most) {
     check_interrupt();
-    float* own = own_scratch().get((mr + round_up(cols, nr)) * most);
-    float* packed = own + mr * most;
+    float* packed = own_scratch().get((mr + round_up(cols, nr)) * most);
+    float* own = packed + round_up(cols, nr) * most;
     const std::int64_t depth = std::min(most, p.k - k0);
     table.pack_b(
         {p.b.data + k0 * p.b.row_stride + j0 * p.b.col_stride, p.b.row_stride, p.b.col_stride},
@@ -259,14 +280,14 @@ void multiply_strip(const Product& p, std::int64_t i0, std::int64_t i1, std::int
       const float* a = p.a.data + i * stride + k0;
       for (std::int64_t r = 0; copies && r < rows; ++r)
         std::copy_n(a + r * stride, depth, own + r * most);
-      for (std::int64_t j = 0, ahead = rows; j < cols; j += nr, ++ahead) {
+      for (std::int64_t j = 0, ahead = rows; j < cols; ++ahead) {
         MicroTile tile = tile_at(p, i, j0 + j, rows, nr, k0, depth);
         tile.a = copies ? own : a;
         tile.a_row_stride = copies ? most : stride;
         tile.b = packed + j * depth;
         // Each tile prefetches one of the next rows.
         tile.ahead = ahead < std::min(i1 - i, rows + mr) ? a + ahead * stride : tile.a;
-        table.tile(tile);
+        j += multiply_next(table, tile, cols - j);
       }
     }
   }
@@ -274,10 +295,12 @@ void multiply_strip(const Product& p, std::int64_t i0, std::int64_t i1, std::int
 
 // Threads share nothing that is packed, and so never wait for each other.
 void multiply_strips(const Product& p) {
-  const std::int64_t mr = gemm_table().tile_rows, nr = gemm_table().tile_cols;
+  const GemmTable& table = gemm_table();
+  const std::int64_t mr = rows_along(table, p.n), nr = table.tile_cols * (table.tile_rows / mr);
+  const std::int64_t room = table.wide_tile != nullptr ? kWideStripFloats : kStripFloats;
   const auto threads = std::clamp<std::int64_t>(p.m * p.n * p.k / kStripWork, 1, thread_count());
   const std::int64_t across = (p.n + nr - 1) / nr, down = (p.m + mr - 1) / mr;  // tiles
-  const std::int64_t fewest = (across * nr * depth_of(p.k) + kStripFloats - 1) / kStripFloats;
+  const std::int64_t fewest = (across * nr * depth_of(p.k) + room - 1) / room;
   // As many tasks for each thread: by strips where these stay wide, else by rows.
   const bool wide = across >= 4 * threads;
   const std::int64_t strips = wide ? std::min(across, round_up(fewest, threads)) : fewest;
@@ -336,17 +359,26 @@ void multiply_narrow_rows(const Product& p, std::array<std::int64_t, 2> rows,
   const std::int64_t mr = table.tile_rows, nr = table.tile_cols, most = depth_of(p.k);
   const auto [i0, i1] = rows;
   const auto [k_begin, k_end] = terms;
-  float* packed = own_scratch().get((k_end - k_begin) * nr);
-  table.pack_b({p.b.data + k_begin * p.b.row_stride, p.b.row_stride, p.b.col_stride},
-               k_end - k_begin, p.n, packed);
 
-  for (std::int64_t i = i0; i < i1; i += mr) {
+  // Adjacent rows of whole vectors are a panel as they lie.
+  const float* panel = p.b.data + k_begin * p.b.row_stride;
+  const bool in_place = p.b.col_stride == 1 && p.b.row_stride == p.n && p.n % (nr / 2) == 0;
+  const std::int64_t width = in_place ? p.n : nr;
+  if (!in_place) {
+    float* packed = own_scratch().get((k_end - k_begin) * nr);
+    table.pack_b({panel, p.b.row_stride, p.b.col_stride}, k_end - k_begin, p.n, packed);
+    panel = packed;
+  }
+
+  for (std::int64_t i = i0, count = 0; i < i1; i += count) {
+    count = next_rows(i1 - i, mr);
     for (std::int64_t k0 = k_begin; k0 < k_end; k0 += most) {
-      MicroTile tile = tile_at(p, i, 0, std::min(mr, i1 - i), nr, k0, std::min(most, k_end - k0));
+      MicroTile tile = tile_at(p, i, 0, count, nr, k0, std::min(most, k_end - k0));
       tile.a = p.a.data + i * p.a.row_stride + k0 * p.a.col_stride;
       tile.a_row_stride = p.a.row_stride;
       tile.a_k_stride = p.a.col_stride;
-      tile.b = packed + (k0 - k_begin) * nr;
+      tile.b = panel + (k0 - k_begin) * width;
+      tile.b_k_stride = width;
       if (i + 3 * mr <= p.m) {
         const bool by_rows = p.a.col_stride == 1;
         tile.ahead = by_rows ? p.a.data + (i + mr) * p.a.row_stride + k0 * mr : tile.a + 2 * mr;
@@ -384,40 +416,87 @@ void finish(const Product& p) {
   }
 }
 
-// Columns [j0, j1) of a product of a few rows. The passes are those of the other products, so b as
-// it lies gives their bits.
-void multiply_few_rows_strip(const Product& p, std::int64_t j0, std::int64_t j1) {
+// The columns [j0, j1) of a product of a few rows, and one pass of its terms from k0 on.
+struct FewRowsPart {
+  std::int64_t j0, j1, k0;
+  float* sums;  // of column j0
+  std::int64_t sums_stride;
+};
+
+// The passes are those of the other products, so b as it lies gives their bits.
+std::int64_t few_rows_depth(const Product& p) {
   constexpr std::int64_t kLongestPass = 16384;  // the rounding error grows with a pass's terms
+  return p.b.col_stride != 1 ? kLongestPass : depth_of(p.k);
+}
+
+// So that rows of sums use other sets of the cache.
+std::int64_t stride_of_sums(std::int64_t cols) { return round_up(cols, 32) + 16; }
+
+void sum_part(const Product& p, const FewRowsPart& part) {
   const bool is_transposed = p.b.col_stride != 1;
-  const std::int64_t cols = j1 - j0, most = is_transposed ? kLongestPass : depth_of(p.k);
-  const std::int64_t stride = round_up(cols, 32) + 16;  // so that rows use other sets of the cache
-  float* sums = own_scratch().get(p.m * stride);
-  for (std::int64_t k0 = 0; k0 < p.k; k0 += most) {
-    (is_transposed ? few_rows_table().by_columns : few_rows_table().by_rows)(
-        {p.a.data + k0, p.a.row_stride, p.b.data + k0 * p.b.row_stride + j0 * p.b.col_stride,
-         is_transposed ? p.b.col_stride : p.b.row_stride, p.m, cols, std::min(most, p.k - k0), sums,
-         stride});
-    for (std::int64_t i = 0; i < p.m; ++i) {
-      const float* from = sums + i * stride;
-      float* to = p.c + i * p.n + j0;
-      if (p.accumulate || k0 > 0) {
-        std::transform(from, from + cols, to, to, std::plus());
-      } else {
-        std::copy_n(from, cols, to);
-      }
+  (is_transposed ? few_rows_table().by_columns : few_rows_table().by_rows)(
+      {p.a.data + part.k0, p.a.row_stride,
+       p.b.data + part.k0 * p.b.row_stride + part.j0 * p.b.col_stride,
+       is_transposed ? p.b.col_stride : p.b.row_stride, p.m, part.j1 - part.j0,
+       std::min(few_rows_depth(p), p.k - part.k0), part.sums, part.sums_stride});
+}
+
+void add_part(const Product& p, const FewRowsPart& part) {
+  for (std::int64_t i = 0; i < p.m; ++i) {
+    const float* from = part.sums + i * part.sums_stride;
+    float* to = p.c + i * p.n + part.j0;
+    if (p.accumulate || part.k0 > 0) {
+      std::transform(from, from + (part.j1 - part.j0), to, to, std::plus());
+    } else {
+      std::copy_n(from, part.j1 - part.j0, to);
     }
   }
 }
 
-// Threads take equally many strips of columns, each as wide as its sums allow.
+// Threads take whole passes, which read b without gaps, and the caller adds their sums in order.
+// Only the passes that are left after equally many for each thread are divided by columns.
+void multiply_few_rows_by_passes(const Product& p, std::int64_t strips, std::int64_t threads) {
+  const std::int64_t depth = few_rows_depth(p), passes = (p.k + depth - 1) / depth;
+  const std::int64_t whole = passes - passes % threads, stride = stride_of_sums(p.n);
+  const std::int64_t pieces = round_up(strips, threads / std::gcd(threads, passes - whole));
+  const std::int64_t tasks = whole * strips + (passes - whole) * pieces;
+  const Temporary sums(passes * p.m * stride);
+  parallel_blocks(tasks, 1, [&](std::int64_t task, std::int64_t, std::int64_t) {
+    const bool is_whole = task < whole * strips;
+    const std::int64_t count = is_whole ? strips : pieces;
+    const std::int64_t number = is_whole ? task : task - whole * strips + whole * pieces;
+    const std::int64_t pass = number / count, width = round_up((p.n + count - 1) / count, 32);
+    if (const std::int64_t j0 = number % count * width; j0 < p.n) {
+      float* own = sums.get() + pass * p.m * stride + j0;
+      sum_part(p, {j0, std::min(p.n, j0 + width), pass * depth, own, stride});
+    }
+  });
+  for (std::int64_t pass = 0; pass < passes; ++pass) {
+    add_part(p, {0, p.n, pass * depth, sums.get() + pass * p.m * stride, stride});
+  }
+}
+
+// Strips of columns are as wide as their sums allow. Where there are enough for all threads, or b
+// is transposed, a thread takes all passes of a strip.
 void multiply_few_rows(const Product& p) {
   const std::int64_t widest = std::clamp<std::int64_t>(kFewRowsSums / p.m, 512, kBlockCols);
   const auto threads =
       std::clamp<std::int64_t>(p.n * p.k / (kStreamedFloats / 2), 1, thread_count());
-  const std::int64_t strips = round_up((p.n + widest - 1) / widest, threads);
-  parallel_blocks(
-      p.n, round_up((p.n + strips - 1) / strips, 32),
-      [&](std::int64_t, std::int64_t j0, std::int64_t j1) { multiply_few_rows_strip(p, j0, j1); });
+  const std::int64_t fewest = (p.n + widest - 1) / widest, strips = round_up(fewest, threads);
+  if (p.b.col_stride == 1 && threads > 1 && fewest < threads) {
+    multiply_few_rows_by_passes(p, fewest, threads);
+    return finish(p);
+  }
+
+  const std::int64_t width = round_up((p.n + strips - 1) / strips, 32);
+  parallel_blocks(p.n, width, [&](std::int64_t, std::int64_t j0, std::int64_t j1) {
+    const std::int64_t stride = stride_of_sums(j1 - j0);
+    for (std::int64_t k0 = 0; k0 < p.k; k0 += few_rows_depth(p)) {
+      const FewRowsPart part{j0, j1, k0, own_scratch().get(p.m * stride), stride};
+      sum_part(p, part);
+      add_part(p, part);
+    }
+  });
   finish(p);
 }
 
@@ -435,7 +514,7 @@ void multiply_any(const Product& p) {
   // Rows that lie a power of two apart share a set of the first-level cache, which holds eight.
   const bool crowds = std::max(p.a.row_stride, p.a.col_stride) % 512 == 0;
   if (p.n <= gemm_table().tile_cols && !crowds) return multiply_narrow(p);
-  if (p.a.col_stride == 1 && gemm_table().tile_rows < 8) return multiply_strips(p);
+  if (p.a.col_stride == 1) return multiply_strips(p);
   multiply_packed(p);
 }
 

@@ -13,7 +13,8 @@ bool is_only_reserved(void* base) {
   if (::VirtualQuery(base, &first, sizeof first) == 0 || first.State != MEM_RESERVE) {
     return false;
   }
-  return ::VirtualQuery(static_cast<std::byte*>(base) + first.RegionSize, &next, sizeof next) == 0 ||
+  return ::VirtualQuery(static_cast<std::byte*>(base) + first.RegionSize, &next, sizeof next) ==
+             0 ||
          next.State == MEM_FREE || next.AllocationBase != base;
 }
 

@@ -89,6 +89,36 @@ TEST_CASE("products of several strips, passes and parts of rows") {
   check_product(20, 50, 1024, false, false, false);  // rows that are copied
 }
 
+TEST_CASE("products of wide tiles, with narrow ones beside them, and of whole vectors") {
+  check_product(31, 700, 448, true, false, true);  // two strips of a packed block
+  for (const std::int64_t n : {8, 16, 32}) check_product(16, n, 7000, false, false, false);
+}
+
+TEST_CASE("few rows have the bits of many, however threads divide the passes") {
+  const auto product = [](const Matrix& a, std::int64_t rows, const Matrix& b, const Matrix& bias) {
+    std::vector<float> c(static_cast<std::size_t>(rows * b.cols), 0.5F);
+    cpu::multiply({cpu::view_of(a.values.data(), a.cols, false),
+                   cpu::view_of(b.values.data(), b.cols, false), c.data(), rows, b.cols, a.cols,
+                   true, bias.values.data(), true});
+    return c;
+  };
+  if (std::getenv("SPIRALTORCH_BLAS") != nullptr) return;
+  for (const auto& [k, n] : {std::pair{440, 1501}, {576, 1536}, {3072, 260}, {2000, 130}}) {
+    const Matrix a = random_matrix(17, k, 1), b = random_matrix(k, n, 2);
+    const Matrix bias = random_matrix(1, n, 3);
+    kernel_test::each_level([&] {
+      const std::vector<float> many = product(a, 17, b, bias);
+      for (const int threads : {1, 2, 3, 5}) {
+        set_thread_count(threads);
+        for (const std::int64_t rows : {1, 7}) {
+          const std::vector<float> few = product(a, rows, b, bias);
+          CHECK(std::equal(few.begin(), few.end(), many.begin()));
+        }
+      }
+    });
+  }
+}
+
 TEST_CASE("a matrix that is packed once gives the products of the plain one") {
   for (const std::int64_t m : {1, 8, 13, 301}) {
     for (const auto& shape : {std::pair{5, 3}, {384, 96}, {901, 71}}) {

@@ -287,8 +287,8 @@ HWY_INLINE void add_multiples(float* sum, const float* weights, const KeyRows& r
   }
 }
 
-// Turns whole vectors of scores into their softmax, and returns the log of their exponentials' sum.
-float normalise(float* scores, std::int64_t count) {
+// Turns whole vectors of scores into their softmax.
+SoftmaxTotal normalise(float* scores, std::int64_t count) {
   const D d;
   V top = hn::Set(d, kNever), sum = hn::Zero(d);
   for (std::int64_t j = 0; j < count; j += kLanes) {
@@ -304,10 +304,10 @@ float normalise(float* scores, std::int64_t count) {
   for (std::int64_t j = 0; j < count; j += kLanes) {
     hn::Store(hn::Div(hn::Load(d, scores + j), sum), d, scores + j);
   }
-  return hn::GetLane(hn::Add(top, safe_log(d, sum)));
+  return {hn::GetLane(top), hn::GetLane(sum)};
 }
 
-void one_query(const AttentionHead& first, std::int64_t heads, std::int64_t sums_stride) {
+void one_query(const AttentionHead& first, std::int64_t heads, SoftmaxTotal* totals) {
   const AttentionHead h = first;  // a copy: stores of vectors could be to anything else
   const std::int64_t line = one_query_scratch(h.keys), sharing = h.dim / h.key_dim;
   const float scale = scale_of(h);
@@ -324,7 +324,7 @@ void one_query(const AttentionHead& first, std::int64_t heads, std::int64_t sums
   }
   for (std::int64_t i = 0; i < heads; ++i) {
     std::fill(h.scratch + i * line + h.keys, h.scratch + (i + 1) * line, kNever);
-    h.log_sums[i * sums_stride] = normalise(h.scratch + i * line, line);
+    totals[i] = normalise(h.scratch + i * line, line);
   }
 
   // The weighted values.

@@ -36,14 +36,19 @@ inline constexpr std::int64_t kAttentionQueries = 32;  ///< at most, per step: t
   return (keys + kAttentionQueries - 1) / kAttentionQueries * kAttentionQueries;
 }
 
+/// The exponentials of some scores add up to sum·exp(top).
+struct SoftmaxTotal {
+  float top, sum;
+};
+
 struct AttentionTable {
   /// Writes out and log_sums of the queries from `begin` to `end`.
   void (*forward)(const AttentionHead& head, std::int64_t begin, std::int64_t end);
   /// Writes the gradient by q, and adds to those by k and v.
   void (*backward)(const AttentionHead& head);
-  /// `forward` for a single query and `heads` heads from this one on, whose log sums are
-  /// `sums_stride` apart. They are all the heads of some keys, which it reads in one piece.
-  void (*one_query)(const AttentionHead& first, std::int64_t heads, std::int64_t sums_stride);
+  /// Writes out for a single query and `heads` heads from this one on, and each head's `totals`.
+  /// They are all the heads of some keys, which it reads in one piece.
+  void (*one_query)(const AttentionHead& first, std::int64_t heads, SoftmaxTotal* totals);
   /// `rotate_halves` of one row's first `cols` columns.
   void (*rotate)(const float* x, const float* cos, const float* sin, std::int64_t half,
                  std::int64_t cols, float* out);

@@ -48,7 +48,26 @@ HWY_INLINE Lanes st_div(Lanes a, Lanes b) { return hn::Div(a.v, b.v); }
 HWY_INLINE Lanes st_abs(Lanes a) { return hn::Abs(a.v); }
 HWY_INLINE Lanes st_exp(Lanes a) { return safe_exp(D(), a.v); }
 HWY_INLINE Lanes st_log(Lanes a) { return safe_log(D(), a.v); }
-HWY_INLINE Lanes st_tanh(Lanes a) { return safe_tanh(D(), a.v); }
+
+// tanh |x| = m/(m + 2) with m = e^2|x| − 1 = 2ⁿ·(e^2r − 1) + (2ⁿ − 1), where |x| = n·ln(2)/2 + r.
+HWY_INLINE Lanes st_tanh(Lanes x) {
+  const Lanes a = select(st_abs(x), 10.0, st_abs(x) > 10.0);  // 1 from there on; a NaN stays
+
+  // Adding this rounds to an integer, and leaves the exponent field of 2ⁿ in the lowest bits.
+  constexpr double kShift = 0x1.8p23 + 127;
+  const Lanes shifted = fma(a, 2.885390081777927, kShift), n = shifted - kShift;
+  const hn::RebindToUnsigned<D> bits;
+  const Lanes power = hn::BitCast(D(), hn::ShiftLeft<23>(hn::BitCast(bits, shifted.v)));
+  const Lanes r = fma(n, 1.0609722e-4, fma(n, -0.3466796875, a));
+
+  // Taylor's series of (e^2r − 1)/2, and half of m.
+  Lanes sum = fma(4.0 / 315, r, 2.0 / 45);
+  for (const double c : {2.0 / 15, 1.0 / 3, 2.0 / 3, 1.0}) {
+    sum = fma(sum, r, c);
+  }
+  const Lanes half = fma(fma(sum, r * r, r), power, fma(power, 0.5, -0.5));
+  return hn::CopySignToAbs((half / (half + 1.0)).v, x.v);
+}
 
 // Φ from erfc(z) = t·exp(-z² + P(t)), t = 1/(1 + z/2), for z = |x|/√2 within 1.2e-7 relatively:
 // Press et al., Numerical Recipes in C, 2nd ed., 6.2.

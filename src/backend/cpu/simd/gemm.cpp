@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <utility>
 
 #include "backend/cpu/simd/level.hpp"
@@ -44,7 +45,7 @@ HWY_INLINE void store_whole(const MicroTile& tile, const V (&acc)[rows][vectors]
   const MicroTile t = tile;  // a copy: stores of vectors could be to anything else
   const D d;
   const V zero = hn::Zero(d);
-  HWY_UNROLL(2)
+  HWY_UNROLL(4)
   for (std::int64_t v = 0; v < vectors; ++v) {
     const V bias = t.bias == nullptr ? zero : hn::LoadU(d, t.bias + v * kLanes);
     float* c = t.c + v * kLanes;
@@ -108,7 +109,7 @@ HWY_INLINE void store_tile(const MicroTile& t, const V (&acc)[rows][vectors]) {
   HWY_ALIGN float sums[rows * kWidth];
   HWY_UNROLL(12)
   for (std::int64_t i = 0; i < rows; ++i) {
-    HWY_UNROLL(2)
+    HWY_UNROLL(4)
     for (std::int64_t v = 0; v < vectors; ++v) {
       hn::Store(acc[i][v], D(), sums + i * kWidth + v * kLanes);
     }
@@ -126,7 +127,7 @@ void tile_of(const MicroTile& t) {
   V acc[rows][vectors];  // in registers only if every loop over it is unrolled early
   HWY_UNROLL(12)
   for (std::int64_t i = 0; i < rows; ++i) {
-    HWY_UNROLL(2)
+    HWY_UNROLL(4)
     for (std::int64_t v = 0; v < vectors; ++v) acc[i][v] = hn::Zero(d);
   }
   constexpr std::int64_t kThirds = lie == Rows::adjacent ? 1 : (rows + 2) / 3;
@@ -142,12 +143,12 @@ void tile_of(const MicroTile& t) {
   for (std::int64_t k = t.k; k > 0; --k, ahead += ahead_stride) {
     V right[vectors];
     __builtin_prefetch(ahead);
-    HWY_UNROLL(2)
+    HWY_UNROLL(4)
     for (std::int64_t v = 0; v < vectors; ++v) right[v] = hn::LoadU(d, b + v * kLanes);
     HWY_UNROLL(12)
     for (std::int64_t i = 0; i < rows; ++i) {
       const V x = hn::Set(d, lie == Rows::adjacent ? a[0][i] : a[i / 3][i % 3 * stride]);
-      HWY_UNROLL(2)
+      HWY_UNROLL(4)
       for (std::int64_t v = 0; v < vectors; ++v) acc[i][v] = hn::MulAdd(x, right[v], acc[i][v]);
     }
     for (std::int64_t i = 0; i < kThirds; ++i) a[i] += k_stride;
@@ -172,6 +173,57 @@ void tile(const MicroTile& t) {
   }
   return (narrow ? kTiles<1, Rows::strided> : kTiles<2, Rows::strided>)[i](t);
 }
+
+#if HWY_TARGET == HWY_AVX3
+// The hardware prefetches both panels better by itself.
+template <std::int64_t rows>
+void wide_tile_of(const MicroTile& t) {
+  const D d;
+  V acc[rows][4];
+  HWY_UNROLL(24)
+  for (std::int64_t n = 0; n < rows * 4; ++n) {
+    acc[n / 4][n % 4] = hn::Zero(d);
+    __builtin_prefetch(t.c + n / 4 * t.c_stride + n % 4 * kLanes);
+  }
+
+  const std::int64_t stride = t.a_row_stride, k_stride = t.a_k_stride;
+  const float* a[2] = {t.a, t.a + 3 * stride};
+  const float* b[2] = {t.b, t.b + t.k * kNr};
+  const float* ahead = t.ahead == nullptr ? t.a : t.ahead;
+  const std::int64_t ahead_stride = t.ahead_stride;
+  HWY_UNROLL(4)
+  for (std::int64_t k = t.k; k > 0; --k, ahead += ahead_stride) {
+    __builtin_prefetch(ahead, 0, 2);
+    V right[4];
+    HWY_UNROLL(4)
+    for (std::int64_t v = 0; v < 4; ++v) {
+      right[v] = hn::LoadU(d, b[v / 2] + v % 2 * kLanes);
+    }
+    HWY_UNROLL(6)
+    for (std::int64_t i = 0; i < rows; ++i) {
+      const V x = hn::Set(d, a[i / 3][i % 3 * stride]);
+      HWY_UNROLL(4)
+      for (std::int64_t v = 0; v < 4; ++v) {
+        acc[i][v] = hn::MulAdd(x, right[v], acc[i][v]);
+      }
+    }
+    for (std::int64_t i = 0; i < 2; ++i) {
+      a[i] += k_stride;
+      b[i] += kNr;
+    }
+  }
+  t.accumulate ? store_whole<rows, 4, true>(t, acc) : store_whole<rows, 4, false>(t, acc);
+}
+
+void wide_tile(const MicroTile& t) {
+  constexpr std::array<Tile, kMr / 2> kByRows{wide_tile_of<1>, wide_tile_of<2>, wide_tile_of<3>,
+                                              wide_tile_of<4>, wide_tile_of<5>, wide_tile_of<6>};
+  kByRows[static_cast<std::size_t>(t.rows - 1)](t);
+}
+constexpr Tile kWideTile = wide_tile;
+#else
+constexpr Tile kWideTile = nullptr;
+#endif
 
 // out[kk·width + i] = from[i·stride + kk] for i < count, kk < k: a panel from lines that lie along
 // k. Four by four through registers, the rest one by one.
@@ -225,17 +277,27 @@ void pack_across(const float* from, std::int64_t stride, std::int64_t count, std
 }
 
 void pack_a(const MatrixView& a, std::int64_t rows, std::int64_t k, float* out) {
-  for (std::int64_t p = 0; p < rows; p += kMr, out += k * kMr) {
-    const std::int64_t valid = std::min(kMr, rows - p);
-    const float* from = a.data + p * a.row_stride;
-    if (a.col_stride == 1) {
-      pack_lines<kMr>(from, a.row_stride, valid, k, out);
-    } else if (valid == kMr) {
-      pack_across<kMr>(from, a.col_stride, kMr, k, out);
-    } else {
-      pack_across<kMr>(from, a.col_stride, valid, k, out);
+  if (a.col_stride == 1) {
+    for (std::int64_t p = 0; p < rows; p += kMr) {
+      pack_lines<kMr>(a.data + p * a.row_stride, a.row_stride, std::min(kMr, rows - p), k,
+                      out + p * k);
+    }
+    return;
+  }
+
+  // A transposed matrix is read in the order of its memory, a few of its lines side by side.
+  const std::int64_t whole = rows / kMr * kMr, stride = a.col_stride;
+  const float* data = a.data;
+  for (std::int64_t k0 = 0; k0 < k; k0 += kPackedRows) {
+    const std::int64_t end = std::min(k, k0 + kPackedRows);
+    for (std::int64_t p = 0; p < whole; p += kMr) {
+      for (std::int64_t kk = k0; kk < end; ++kk) {
+        __builtin_prefetch(data + (kk + kPackedRows) * stride + p);
+        std::memcpy(out + p * k + kk * kMr, data + kk * stride + p, kMr * sizeof(float));
+      }
     }
   }
+  if (whole < rows) pack_across<kMr>(data + whole, stride, rows - whole, k, out + whole * k);
 }
 
 // A row's valid columns, zeros behind them; `room` floats may be read.
@@ -280,7 +342,7 @@ void pack_b(const MatrixView& b, std::int64_t k, std::int64_t cols, float* out) 
 }
 
 }  // namespace
-const GemmTable kGemm{kMr, kNr, tile, pack_a, pack_b};
+const GemmTable kGemm{kMr, kNr, tile, pack_a, pack_b, kWideTile};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

@@ -42,6 +42,9 @@ struct GemmTable {
   void (*pack_a)(const MatrixView& a, std::int64_t rows, std::int64_t k, float* out);
   /// k×cols of op(b) in panels of NR columns, zero-padded: panel p, then k, then column.
   void (*pack_b)(const MatrixView& b, std::int64_t k, std::int64_t cols, float* out);
+  /// `tile` for at most MR/2 rows and two whole panels of b, the second right after the first, with
+  /// the same results. It loads less for each product. Null without 32 vector registers.
+  void (*wide_tile)(const MicroTile& tile);
 };
 
 [[nodiscard]] const GemmTable& gemm_table();
