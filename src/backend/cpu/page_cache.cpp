@@ -49,7 +49,7 @@ void* PageCache::allocate(std::size_t bytes) {
   // it may keep more: pages that it gave back would fault again in every step.
   if (is_miss) {
     const std::size_t spare = std::max(is_growing ? peak_ / 8 : peak_ / 2, 4 * kChunk);
-    shrink_to(peak_ + spare - used_, kChunk);
+    shrink(peak_ + spare - used_);
   }
   return range.end() - size;
 }
@@ -58,8 +58,9 @@ void PageCache::release(void* memory, std::size_t bytes) noexcept {
   const std::size_t size = rounded_up(bytes, system::page_bytes());
   used_ -= std::min(used_, size);  // after a fork, the block may be from the parent's cache
   merge({size, static_cast<std::byte*>(memory)});
-  shrink_to(most_cached_, kChunk);
 }
+
+void PageCache::shrink(std::size_t most) noexcept { shrink_to(most, kChunk); }
 
 std::size_t PageCache::trim() noexcept {
   const std::size_t before = cached_;

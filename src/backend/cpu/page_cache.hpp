@@ -14,15 +14,15 @@ namespace spiraltorch::cpu {
 /// thread-safe.
 class PageCache {
  public:
-  /// `most_cached` limits the free pages, whatever the peak was.
-  explicit PageCache(std::size_t most_cached) : most_cached_(most_cached) {}
-
   /// Returns null if the system refuses.
   [[nodiscard]] void* allocate(std::size_t bytes);
   void release(void* memory, std::size_t bytes) noexcept;
+  /// Gives free pages back to the system until about `most` bytes are cached.
+  void shrink(std::size_t most) noexcept;
   /// Gives all free pages back to the system, forgets the peak, and returns their bytes.
   std::size_t trim() noexcept;
 
+  [[nodiscard]] std::size_t cached() const noexcept { return cached_; }
   [[nodiscard]] std::size_t held() const noexcept { return used_ + cached_; }
   /// The bytes that were ever taken from the system.
   [[nodiscard]] std::size_t mapped() const noexcept { return mapped_; }
@@ -42,7 +42,6 @@ class PageCache {
   void merge(Range range) noexcept;
   void shrink_to(std::size_t most, std::size_t unit) noexcept;
 
-  std::size_t most_cached_;
   std::map<std::byte*, std::size_t> by_address_;
   std::set<Range> by_size_;
   std::size_t used_ = 0, cached_ = 0, peak_ = 0, mapped_ = 0;

@@ -25,6 +25,12 @@ TEST_CASE("released blocks of ever new sizes are kept up to a quarter of the mem
   }
   CHECK(released > whole / 2);
   CHECK(cpu::trim() <= whole / 4);
+
+  // The same after a peak that would allow more.
+  std::vector<void*> blocks(6);
+  for (void*& block : blocks) block = cpu::allocate(whole / 16);
+  for (void* block : blocks) cpu::release(block, whole / 16);
+  CHECK(cpu::trim() <= whole / 4);
 }
 
 namespace {
@@ -56,7 +62,7 @@ TEST_CASE("batches of any length need about the memory of the longest") {
     const std::size_t most_used =
         1024 * (std::accumulate(widths.begin(), widths.end(), widths.back()));
 
-    cpu::PageCache cache(1024 * kMiB);
+    cpu::PageCache cache;
     for (int step = 0; step < 30; ++step) {
       take_step(cache, widths, 64 + draw() % 961);
       REQUIRE(cache.held() <= most_used * 3 / 2 + 8 * kMiB);
@@ -74,13 +80,14 @@ TEST_CASE("batches of any length need about the memory of the longest") {
 
 TEST_CASE("blocks keep their contents while others are cut, merged and given back") {
   std::mt19937 draw(0);
-  cpu::PageCache cache(4 * kMiB);
+  cpu::PageCache cache;
   std::vector<std::span<unsigned char>> blocks(12);
   const auto release = [&](std::size_t i) {
     if (blocks[i].empty()) return;
     REQUIRE((blocks[i].front() == i && blocks[i][blocks[i].size() / 2] == i));
     REQUIRE(blocks[i].back() == i);
     cache.release(blocks[i].data(), blocks[i].size());
+    cache.shrink(4 * kMiB);
   };
   for (int turn = 0; turn < 300; ++turn) {
     const std::size_t i = draw() % blocks.size(), bytes = 1 + draw() % (kMiB << (turn % 3));
