@@ -1,6 +1,7 @@
 // Fused CPU kernels of hyperbolic layers, for bindings to other tensor libraries.
 #pragma once
 
+#include <array>
 #include <cstdint>
 
 #include "spiraltorch/base/api.hpp"
@@ -8,48 +9,161 @@
 /// Not part of the stable API: the caller checks all shapes and allocates all results. A point of
 /// the hyperboloid of curvature −`kappa` has its time first, which only `are_on_hyperboloid` reads.
 /// No result depends on the number of threads.
+///
+/// A kernel whose name ends in `_gradient` returns the gradient by log `kappa`. The gradient by an
+/// input's spatial coordinates may have one more column, the time's, which it sets to 0.
 namespace spiraltorch::detail {
 
 /// A matrix whose rows are contiguous.
-struct FloatRows {
-  float* data = nullptr;
+template <class T>
+struct Rows {
+  T* data = nullptr;
   std::int64_t rows = 0;
   std::int64_t cols = 0;
   std::int64_t stride = 0;
 
-  [[nodiscard]] float* row(std::int64_t i) const { return data + i * stride; }
+  [[nodiscard]] T* row(std::int64_t i) const { return data + i * stride; }
+  /// The last columns: the spatial coordinates, with or without a time before them.
+  [[nodiscard]] Rows last(std::int64_t count) const {
+    return {data + (cols - count), rows, count, stride};
+  }
   /// Of points, the columns after the time.
-  [[nodiscard]] FloatRows space() const { return {data + 1, rows, cols - 1, stride}; }
+  [[nodiscard]] Rows space() const { return last(cols - 1); }
+};
+using FloatRows = Rows<float>;
+
+/// The gradients of a layer that has a scalar weight.
+struct ScalarGradients {
+  double by_log_kappa = 0.0;
+  double by_weight = 0.0;
 };
 
-/// The points whose spatial coordinates are `space`, plus the outer product of `column` and `row`
-/// if these are given, and then rectified if `relu` is set.
+// Layers that treat each point by itself
+
+/// The points whose spatial coordinates are `space`, plus `bias` and the outer product of `column`
+/// and `row` if these are given, and then rectified if `relu` is set.
 struct LiftCall {
   FloatRows space;
   double kappa = 1.0;
   bool relu = false;
+  const float* bias = nullptr;
   const float* column = nullptr;
   const float* row = nullptr;
 };
 
-/// The logits scale[c]·gains[r]·asinh(products[r, c]·slope[c] + time[r]·shift[c]).
-struct LogitsCall {
-  FloatRows products;
-  const float* time = nullptr;
-  const float* gains = nullptr;
-  const float* slope = nullptr;
-  const float* shift = nullptr;
-  const float* scale = nullptr;
+/// Each is needed if the call has that operand.
+struct LiftGradients {
+  FloatRows by_space;
+  float* by_bias = nullptr;
+  float* by_column = nullptr;
+  float* by_row = nullptr;
 };
 
-/// With g = arriving·gains and the derivative a′ of the asinh a:
-struct LogitsGradients {
-  FloatRows weighted;         ///< g·a′·factor[c]
-  const float* factor;        ///< an input
-  float* by_time;             ///< Σ g·a′·shift·scale over the classes
-  float* by_gains;            ///< Σ arriving·a·scale over the classes
-  float* by_scale;            ///< Σ g·a over the rows
-  float* weighted_with_time;  ///< Σ weighted·time over the rows
+/// The points whose spatial coordinates are the layer norm of `space`.
+struct LayerNormCall {
+  FloatRows space;
+  double kappa = 1.0;
+  double eps = 0.0;
+  const float* weight = nullptr;  ///< may be null, like `bias`
+  const float* bias = nullptr;
+};
+
+/// The exponential map at the origin, of features whose norm is clipped to `max_norm`.
+struct ExpmapCall {
+  FloatRows features;
+  double kappa = 1.0;
+  double max_norm = 1.0;
+  double rim = 0.0;  ///< of the ball, or 0 for the hyperboloid
+};
+
+/// Points from the spatial coordinates (sequences, tokens, heads) of attention's operands. Their
+/// time is multiplied by `time_factor`, and their other coordinates by `space_factor`.
+struct AttentionCall {
+  FloatRows space;
+  double kappa = 1.0;
+  double time_factor = 1.0;
+  double space_factor = 1.0;
+  std::int64_t heads = 1;
+  std::int64_t tokens = 1;
+  bool subtracts_first = false;  ///< the point of the first token from those of all tokens
+};
+
+struct RowLayerKernels {
+  /// Whether each time is within this fraction of the one that the other coordinates imply.
+  bool (*are_on_hyperboloid)(FloatRows points, double kappa, double tolerance);
+  /// NaN if a row has one.
+  double (*largest_norm)(FloatRows rows);
+  void (*lift)(const LiftCall& call, FloatRows points);
+  double (*lift_gradient)(const LiftCall& call, FloatRows arriving, const LiftGradients& out);
+  void (*layer_norm)(const LayerNormCall& call, FloatRows points);
+  double (*layer_norm_gradient)(const LayerNormCall& call, FloatRows arriving, FloatRows by_space,
+                                float* by_weight, float* by_bias);
+  void (*expmap)(const ExpmapCall& call, FloatRows points);
+  double (*expmap_gradient)(const ExpmapCall& call, FloatRows arriving, FloatRows by_features);
+  void (*attention_rows)(const AttentionCall& call, FloatRows result);
+  /// `by_weight` is the gradient by a gain g, if the factors are −g and g.
+  ScalarGradients (*attention_rows_gradient)(const AttentionCall& call, FloatRows arriving,
+                                             FloatRows by_space);
+};
+
+// Layers of signed distances from hyperplanes
+
+/// How a row of the input, whose norm is n, stands for a point at curvature −1.
+enum class RowMap : std::uint8_t {
+  linear,   ///< the point's spatial coordinates are √κ·`unit` times the row
+  ball,     ///< the row is a point of the ball, which is clipped at the rim `limit`
+  clipped,  ///< the point has the radius √κ·`unit`·min(n, `limit`), as in `HyperbolicHead`
+};
+
+/// The doubles for each row and for each hyperplane in which these kernels pass results on.
+inline constexpr std::int64_t kHyperplaneNotes = 4;
+
+/// A logit is a point's signed distance from a hyperplane, times the norm of the hyperplane's
+/// normal and `gain`·κ^`gain_power`. With `RowMap::clipped` it is also multiplied by the row's root
+/// mean square or 1, whichever is more, and divided by the typical distance of a clipped point.
+struct HyperplaneCall {
+  double kappa = 1.0;
+  RowMap map = RowMap::linear;
+  double unit = 1.0;
+  double limit = 0.0;
+  double offset_unit = 1.0;  ///< a hyperplane is √κ·`offset_unit`·offset from the origin
+  double gain = 1.0;
+  double gain_power = 0.0;
+  const float* offsets = nullptr;  ///< null for hyperplanes through the origin
+  double* notes = nullptr;
+};
+
+/// The matrices in the type of the product, which is double where float would lose digits.
+template <class T>
+struct HyperplaneMatrices {
+  Rows<T> x;
+  Rows<T> normals;
+  Rows<T> products;  ///< x·normalsᵀ, which the forward pass replaces by the distances
+};
+
+/// The gradient by x is `by_x` + weighted·normals, and that by the normals `by_normals` +
+/// weightedᵀ·x. Those that are null are not written.
+template <class T>
+struct HyperplaneGradients {
+  Rows<T> weighted;
+  Rows<T> by_x;
+  Rows<T> by_normals;
+  float* by_offsets = nullptr;
+};
+
+template <class T>
+struct LogitKernels {
+  void (*logits)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows logits);
+  double (*logits_gradient)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in,
+                            FloatRows arriving, const HyperplaneGradients<T>& out);
+};
+
+/// The points of the ball that have these signed distances from the coordinate hyperplanes, at
+/// curvature −1 (Shimizu et al. 2021).
+struct BallPointCall {
+  FloatRows distances;  ///< which the forward pass replaces by their sinh
+  double kappa = 1.0;
+  double rim = 0.0;
 };
 
 /// The logits scale[c]·gain·asinh(products[r, c]·factor + time·shift[c]) of a classifier of
@@ -67,21 +181,50 @@ struct HeadCall {
   double largest_radius = 0.0;
 };
 
-struct RowLayerKernels {
-  /// Whether each time is within this fraction of the one that the other coordinates imply.
-  bool (*are_on_hyperboloid)(FloatRows points, double kappa, double tolerance);
-  void (*lift)(const LiftCall& call, FloatRows points);
-  /// Returns the gradient by `kappa`. The last two are needed if the call has a `column`.
-  double (*lift_gradient)(const LiftCall& call, FloatRows arriving, FloatRows by_space,
-                          float* by_column, float* by_row);
-  /// Copies the spatial coordinates, and sums their squares.
-  void (*split)(FloatRows points, FloatRows space, float* squares);
-  void (*split_gradient)(FloatRows space, FloatRows by_space, const float* by_squares,
-                         FloatRows by_points);
-  void (*logits)(const LogitsCall& call, FloatRows logits);
-  void (*logits_gradient)(const LogitsCall& call, FloatRows arriving, const LogitsGradients& out);
+struct HyperplaneLayerKernels {
+  /// Comes first, and begins the notes. Returns the largest product of a point's time and the cosh
+  /// of a hyperplane's distance from the origin, to which rounding errors are proportional.
+  double (*describe)(const HyperplaneCall& call, FloatRows x, std::int64_t hyperplanes);
+  LogitKernels<float> narrow;
+  LogitKernels<double> wide;
+  void (*ball_point)(const BallPointCall& call, FloatRows points);
+  double (*ball_point_gradient)(const BallPointCall& call, FloatRows arriving,
+                                FloatRows by_distances);
   /// Replaces the products by the logits.
   void (*head)(const HeadCall& call, FloatRows products);
+};
+
+// Layers that combine several points
+
+/// The windows along one axis of a grid, as in a convolution.
+struct WindowAxis {
+  std::int64_t length = 1;  ///< of the grid
+  std::int64_t size = 1;
+  std::int64_t stride = 1;
+  std::int64_t padding = 0;
+  std::int64_t dilation = 1;
+
+  [[nodiscard]] std::int64_t count() const {
+    return (length + 2 * padding - dilation * (size - 1) - 1) / stride + 1;
+  }
+};
+
+/// The same windows in each of several grids of points, which follow each other row by row.
+struct WindowCall {
+  FloatRows points;
+  double kappa = 1.0;
+  std::array<WindowAxis, 2> axes;
+};
+
+/// The points whose spatial coordinates are `scale` times x + weight·y, or times those of the
+/// centroid with the weights 1 and `weight`.
+struct ResidualCall {
+  FloatRows x;
+  FloatRows y;
+  double kappa = 1.0;
+  double weight = 1.0;
+  double scale = 1.0;
+  bool is_centroid = false;
 };
 
 /// The doubles for each point in which batch normalisation passes results to its gradient.
@@ -95,37 +238,42 @@ struct BatchNormCall {
   const float* bias = nullptr;
   double eps = 0.0;
   bool is_training = true;
-  /// The centroid's spatial coordinates at curvature −1, the mean squared distance from it, and a
-  /// number for the gradient. They are written in training; otherwise the first two are read.
-  double* statistics = nullptr;
-  double* notes = nullptr;
+  double* notes = nullptr;  ///< for each point, and then as many as a point has columns, plus 1
 };
 
-struct BatchNormGradients {
-  double by_kappa = 0.0;
-  double by_weight = 0.0;
-};
-
-/// The centroids (Law et al. 2019) of the same windows in each of several grids, in double.
-struct CentroidCall {
-  FloatRows points;  ///< grid after grid
-  double kappa = 1.0;
-  std::int64_t grids = 1;
-  const std::int64_t* members = nullptr;  ///< (windows, window_size) rows of a grid; −1 is none
-  std::int64_t window_size = 1;
+/// The spatial coordinates of a centroid and a mean squared distance. In training, batch
+/// normalisation moves them toward those of the batch, and otherwise it uses them.
+struct RunningStatistics {
+  float* mean = nullptr;
+  float* variance = nullptr;
+  double momentum = 0.0;
 };
 
 struct PoolingLayerKernels {
-  void (*batch_norm)(const BatchNormCall& call, FloatRows result);
-  BatchNormGradients (*batch_norm_gradient)(const BatchNormCall& call, FloatRows arriving,
-                                            FloatRows by_points, float* by_bias);
-  void (*centroids)(const CentroidCall& call, FloatRows result);
-  /// Returns the gradient by `kappa`.
-  double (*centroids_gradient)(const CentroidCall& call, FloatRows arriving, FloatRows by_points);
+  void (*batch_norm)(const BatchNormCall& call, const RunningStatistics& running, FloatRows result);
+  ScalarGradients (*batch_norm_gradient)(const BatchNormCall& call, FloatRows arriving,
+                                         FloatRows by_points, float* by_bias);
+  /// The centroids (Law et al. 2019) of the windows, in double. `weights` is null, or has a number
+  /// for each point.
+  void (*centroids)(const WindowCall& call, const float* weights, FloatRows result);
+  double (*centroids_gradient)(const WindowCall& call, const float* weights, FloatRows arriving,
+                               FloatRows by_points, float* by_weights);
+  /// Copies the spatial coordinates, and finds the time of each window's concatenation.
+  void (*split)(const WindowCall& call, FloatRows space, float* times);
+  /// `by_space` and `by_points` may both be null.
+  double (*split_gradient)(const WindowCall& call, const float* times, const float* by_times,
+                           FloatRows by_space, FloatRows by_points);
+  void (*residual)(const ResidualCall& call, FloatRows points);
+  ScalarGradients (*residual_gradient)(const ResidualCall& call, FloatRows arriving, FloatRows by_x,
+                                       FloatRows by_y);
+  /// Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin.
+  void (*normalize)(FloatRows sums, double kappa, FloatRows points);
+  double (*normalize_gradient)(FloatRows sums, double kappa, FloatRows arriving, FloatRows by_sums);
 };
 
 /// The kernels of the current instruction set.
 [[nodiscard]] SPIRALTORCH_API const RowLayerKernels& row_layer_kernels();
+[[nodiscard]] SPIRALTORCH_API const HyperplaneLayerKernels& hyperplane_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const PoolingLayerKernels& pooling_layer_kernels();
 
 }  // namespace spiraltorch::detail

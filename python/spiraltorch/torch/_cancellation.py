@@ -12,7 +12,7 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
-from ._elementary import dot, hypot, norm, norm_of_square
+from ._elementary import SQUARE_UNIT, asinh_of, dot, norm, scaled_squares
 from ._modes import is_exporting
 
 # The inverse spacings of grids. Inner products of slices on these grids are exact in the type,
@@ -21,7 +21,7 @@ _FLOAT64_GRIDS = (2.0**24,)
 _FLOAT32_GRIDS = (2.0**11, 2.0**19, 2.0**27)
 _LEAST_SQUARED_CHORD = 1e-21  # above the rounding errors that remain in float64
 
-# Of the largest weight. In float16, sums then stay finite while the times add up to 8 million.
+# Of the largest weight. In float16, the sum of the weights then stays finite for 16 million points.
 _WEIGHT_UNIT = 2.0**-8
 
 
@@ -40,16 +40,23 @@ def _factors(x: Tensor, grids: tuple[float, ...]) -> list[tuple[Tensor, Tensor]]
     return [(torch.cat(left, -1), torch.cat(right[::-1], -1)) for left, right in pairs]
 
 
-def chords(p: Tensor, q: Tensor) -> Tensor:
-    """The Euclidean distances of all rows of p from all rows of q, in the unit ball.
+def distances_in_ball(p: Tensor, of_p: Tensor, q: Tensor, of_q: Tensor) -> Tensor:
+    """The distances of all rows of p from all rows of q, which have the gaps 1 − ‖·‖².
 
-    ONNX lacks `cdist`, and differences would take memory for each pair and coordinate.
+    ONNX lacks `cdist`, and differences would take memory for each pair and coordinate. Two more
+    columns add the squared norms inside the matrix products.
     """
     grids = _FLOAT32_GRIDS if is_exporting() else _FLOAT64_GRIDS
-    pairs = zip(_factors(p, grids), _factors(q, grids), strict=True)
-    terms = [dot(a, b) + dot(c, d).mT - (2 * a) @ d.mT for (a, b), (c, d) in pairs]
-    squares = sum(terms[1:], terms[0])
-    return norm_of_square(squares.masked_fill(squares < _LEAST_SQUARED_CHORD, 0))
+    terms = []
+    for (a, b), (c, d) in zip(_factors(p, grids), _factors(q, grids), strict=True):
+        left = torch.cat((-2 * a, dot(a, b), torch.ones_like(of_p)), -1)
+        terms.append(left @ torch.cat((d, torch.ones_like(of_q), dot(c, d)), -1).mT)
+    squared_chords = sum(terms[1:], terms[0])
+
+    is_zero = squared_chords < _LEAST_SQUARED_CHORD
+    square = squared_chords.clamp_min(_LEAST_SQUARED_CHORD) * (1 / of_p) * (1 / of_q).mT
+    halves = asinh_of(square.sqrt(), (square + 1).sqrt()) if is_exporting() else square.sqrt().asinh()
+    return (2 * halves).masked_fill(is_zero, 0)
 
 
 def axis_of(space: Tensor) -> Tensor:
@@ -61,34 +68,34 @@ def axis_of(space: Tensor) -> Tensor:
 
 def time_and_lag(along: Tensor, across: Tensor) -> tuple[Tensor, Tensor]:
     """The times t of points with these parts along and across an axis, and t − `along`."""
-    least_time = hypot(across, 1.0)
-    time = hypot(along, least_time)
+    least_time = norm(functional.pad(across, (0, 1), value=1.0))
+    time = norm(torch.cat(torch.broadcast_tensors(along, least_time), -1))
     small_lag = least_time * (least_time / (time + along.abs()))
     return time, torch.where(along > 0, small_lag, time - along)
 
 
-def centroid(space: Tensor, weights: Tensor) -> Tensor:
-    """The spatial coordinates (…, n) of centroids, from those of sets (…, points, n) and from
-    weights (…, points) that are not negative. Without any weight it is the origin.
+def centroid(space: Tensor, weights: Tensor | None, axis: int = -1) -> Tensor:
+    """The spatial coordinates (…, n) of centroids, from those of sets (…, points, n), or with
+    `axis=1` of sets (batch, n, points). Weights (…, points) are not negative, and without any
+    weight the centroid is the origin.
 
-    The mean (T, m) is divided by the root of T² − ‖m‖². Along the axis of m, that has the factor
-    T − ⟨m, axis⟩, which is a mean of positive numbers. Sums are matrix products, which runtimes
-    accumulate in at least float32.
+    With the mean time T and the mean k of space/time, weighted by the times, the squared Minkowski
+    norm of the mean point is T times the mean of (1 + ‖space − time·k‖²)/time. Means are matrix
+    products, which runtimes accumulate in at least float32.
     """
+    time = (scaled_squares(space, SQUARE_UNIT, axis) + SQUARE_UNIT**2).sqrt()
+    weights = torch.ones_like(time.squeeze(axis)) if weights is None else weights
     padded = functional.pad(weights.detach(), (0, 1))  # a set without points has no maximum
     largest = padded.amax(-1, keepdim=True)[..., None]
     is_empty = largest == 0
     row = weights[..., None, :] / largest.masked_fill(is_empty, 1) * _WEIGHT_UNIT
-    total = row.sum(-1, keepdim=True).masked_fill(is_empty, 1)
-    mean = row @ space / total
+    row = row / row.sum(-1, keepdim=True).masked_fill(is_empty, 1)
 
-    # The root for the part of m along the axis, as a product of two roots.
-    axis = axis_of(mean)
-    along = space @ axis.mT
-    time, lag = time_and_lag(along, space - along * axis)
-    factors = (row @ torch.cat((time + along, lag), -1) / total).masked_fill(is_empty, 1).sqrt()
-    root = factors[..., :1] * factors[..., 1:]
+    def mean(x: Tensor) -> Tensor:
+        return row @ x if axis == -1 else x @ row.mT
 
-    # The rest of m is 0, or else m is so short that this term is at least ½.
-    rest = (mean - dot(mean, axis) * axis) / root
-    return (mean / root / (1 - dot(rest, rest)).clamp_min(0.25).sqrt()).squeeze(-2)
+    mass = mean(time).masked_fill(is_empty, 1)
+    klein = mean(space) / mass
+    deviations = scaled_squares(space - klein * time, SQUARE_UNIT, axis) + SQUARE_UNIT**2
+    spread = mean(deviations / time).masked_fill(is_empty, 1)
+    return (klein * (mass.sqrt() / spread.sqrt() * SQUARE_UNIT)).flatten(-2)

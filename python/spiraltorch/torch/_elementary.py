@@ -1,16 +1,23 @@
-"""Norms that have second derivatives at 0 and do not overflow, and hyperbolic functions that can be
-exported in float64, where ONNX Runtime has only tanh."""
+"""Norms that have second derivatives at 0 and do not overflow, and hyperbolic functions.
+
+An export composes those of exp, log and tanh. ONNX Runtime has no others in float64, and in float32
+it takes many times as long for them.
+"""
 
 # mypy: disable-error-code="import-not-found, misc"
 
 from __future__ import annotations
+
+from contextlib import nullcontext
 
 import torch
 from torch import Tensor
 
 from ._modes import is_exporting, is_transforming
 
-_ASINH_SERIES_LIMIT = 0.03  # here the series has 13 digits, and the logarithm 5 in float32
+# An export squares coordinates in this unit. A squared time then is a normal number in float16 from
+# the origin to radius 9.7.
+SQUARE_UNIT = 2.0**-5
 
 
 def dot(x: Tensor, y: Tensor) -> Tensor:
@@ -32,13 +39,31 @@ def norm(x: Tensor) -> Tensor:
     return result
 
 
+def mixed(x: Tensor, matrix: Tensor, axis: int = -1) -> Tensor:
+    """The product of a matrix with the vectors of x along its last axis, or along axis 1."""
+    if axis == -1:
+        return x @ matrix.T
+    product: Tensor = (matrix @ x.flatten(2)).unflatten(2, x.shape[2:])
+    return product
+
+
+def scaled_squares(x: Tensor, unit: float | Tensor, axis: int = -1) -> Tensor:
+    """‖unit·x‖² for an export, as a matrix product. The axis is kept."""
+    scaled = x * unit
+    return mixed(scaled * scaled, x.new_ones(1, x.shape[axis]), axis)
+
+
 def hypot(x: Tensor, y: float | Tensor) -> Tensor:
-    """√(‖x‖² + y²) for a positive y. An export has no squares, which overflow float16 from 256 on,
-    but norms, which runtimes accumulate in at least float32."""
+    """√(‖x‖² + y²) for one positive number y."""
     if not is_exporting():
         return (dot(x, x) + y * y).sqrt()
-    length = x if x.shape[-1] == 1 else norm(x)
-    return norm(torch.cat((length, torch.ones_like(length) * y), -1))
+    unit = SQUARE_UNIT / y
+    with torch.autocast(x.device.type, enabled=False) if _has_autocast(x) else nullcontext():
+        return (scaled_squares(x, unit) + SQUARE_UNIT**2).sqrt() / unit
+
+
+def _has_autocast(x: Tensor) -> bool:
+    return not x.is_meta and bool(torch.is_autocast_enabled(x.device.type))
 
 
 def least_square(x: Tensor) -> float:
@@ -53,26 +78,34 @@ def divisor(square: Tensor) -> Tensor:
     return square.clamp_min(least_square(square)).sqrt()
 
 
-def _is_composed(x: Tensor) -> bool:
-    return x.dtype is torch.float64 and is_exporting()
-
-
 def cosh(x: Tensor) -> Tensor:
-    return (x.exp() + (-x).exp()) / 2 if _is_composed(x) else x.cosh()
+    return (x.exp() + (-x).exp()) / 2 if is_exporting() else x.cosh()
 
 
 def sinh(x: Tensor) -> Tensor:
-    return x.tanh() * cosh(x) if _is_composed(x) else x.sinh()
+    return x.tanh() * cosh(x) if is_exporting() else x.sinh()
+
+
+def asinh_of(sine: Tensor, cosine: Tensor, unit: Tensor | None = None) -> Tensor:
+    """For an export: r ≥ 0 from its sinh and cosh, which may both be multiplied by `unit`."""
+    growth = sine + cosine
+    return _refined((growth if unit is None else growth / unit).log(), sine / cosine)
+
+
+def _refined(rough: Tensor, tanh: Tensor) -> Tensor:
+    """The logarithm of a number near 1 has lost digits, which the exact tanh restores."""
+    return rough + (tanh - rough.tanh())
 
 
 def asinh(x: Tensor) -> Tensor:
-    if not _is_composed(x):
+    if not is_exporting():
         return x.asinh()
-    size, square = x.abs(), x * x
-    by_logarithm = (size + (square + 1).sqrt()).log() * x.sign()
-    by_series = x - x * square * (280 - square * (126 - square * 75)) / 1680
-    return torch.where(size < _ASINH_SERIES_LIMIT, by_series, by_logarithm)
+    size = x.abs()
+    inverse = (size + 1).reciprocal()  # in this unit no square overflows
+    scaled = x * inverse
+    cosine = (scaled * scaled + inverse * inverse).sqrt() / inverse
+    return _refined((size + cosine).log() * x.sign(), x / cosine)
 
 
 def atanh(x: Tensor) -> Tensor:
-    return asinh(x / ((1 - x) * (1 + x)).sqrt()) if _is_composed(x) else x.atanh()
+    return asinh(x / ((1 - x) * (1 + x)).sqrt()) if is_exporting() else x.atanh()

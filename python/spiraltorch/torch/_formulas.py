@@ -14,10 +14,11 @@ import torch
 from torch import Tensor
 
 from .._core import InvalidArgument, PoincareBall
-from ._cancellation import axis_of, centroid, chords
+from ._cancellation import axis_of, centroid, distances_in_ball
 from ._curvature import rescaled
 from ._elementary import asinh, atanh, cosh, divisor, dot, hypot, least_square, norm_of_square, sinh
 from ._modes import is_eager, is_exporting, is_portable
+from ._recomputation import with_second_derivative
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -53,13 +54,6 @@ def _sinh_ratio(square: Tensor) -> Tensor:
     """sinh(n)/n from n², with its second derivative at 0. It stays finite."""
     norm = square.clamp_min(_SERIES_LIMIT).sqrt()
     return torch.where(square < _SERIES_LIMIT, 1 + square / 6, sinh(norm.clamp_max(300)) / norm)
-
-
-def _chords(p: Tensor, q: Tensor) -> Tensor:
-    """The Euclidean distances of all rows of p from all rows of q, in the unit ball."""
-    if is_portable():
-        return chords(p, q)
-    return torch.cdist(p, q, compute_mode="donot_use_mm_for_euclid_dist")
 
 
 def _gap(x: Tensor) -> Tensor:
@@ -113,7 +107,11 @@ class _Space:
 
     def dist_matrix(self, x: Tensor, y: Tensor) -> Tensor:
         (p, of_p), (q, of_q) = self._in_ball(x), self._in_ball(y)
-        return 2 * asinh(_chords(p, q) / (of_p * of_q.mT).sqrt())
+        if is_portable():
+            return distances_in_ball(p, of_p, q, of_q)
+        chords = torch.cdist(p, q, compute_mode="donot_use_mm_for_euclid_dist")
+        distances = 2 * asinh(chords / (of_p * of_q.mT).sqrt())
+        return with_second_derivative(distances, distances_in_ball, p, of_p, q, of_q)
 
     def conformal_factor(self, x: Tensor) -> Tensor:
         return 2 / self._in_ball(x)[1]

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import itertools
 import operator
 from typing import TYPE_CHECKING, Any
 
@@ -22,6 +21,7 @@ from ._curvature_gradient import curvature_gradient, radial_parts
 from ._formulas import by_formula
 from ._native import call, dense, gpu_of
 from ._operands import layout_of
+from ._recomputation import gradients_by_formula
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -129,31 +129,6 @@ def _with_curvature_gradient(
     ]
 
 
-def _differentiable_gradients(operation: Call, inputs: Sequence[Any], arriving: Any) -> list[Any]:
-    """By the curvature and the operands. Views keep inputs apart that depend on each other."""
-    is_tracked = [isinstance(x, torch.Tensor) and x.requires_grad for x in inputs]
-    views = [x.view_as(x) if tracked else x for x, tracked in zip(inputs, is_tracked, strict=True)]
-    result = by_formula(operation[0], operation[1], views[0], views[1:])
-    wanted = list(itertools.compress(views, is_tracked))
-    found = iter(torch.autograd.grad(result, wanted, arriving, create_graph=True))
-    return [next(found) if tracked else None for tracked in is_tracked]
-
-
-class _Gradients(torch.autograd.Function):
-    """The backward pass, where PyTorch records it for a second derivative."""
-
-    @staticmethod
-    def forward(ctx: Any, make: Any, *inputs: Any) -> Any:
-        return make()
-
-    @staticmethod
-    def backward(ctx: Any, *arriving: Any) -> Any:
-        raise Unsupported(
-            "[spiraltorch.torch] second derivative: got a gradient of a gradient, expected first "
-            "derivatives: leave out create_graph, or write this operation in PyTorch's own"
-        )
-
-
 class _Apply(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, operation: Call, curvature: Any, *operands: torch.Tensor) -> torch.Tensor:
@@ -175,19 +150,19 @@ class _Apply(torch.autograd.Function):
         if forward_ad._current_level >= 0:
             _refuse_tangents(operation[0], "gradient", arriving)
 
-        def make() -> tuple[torch.Tensor | None, ...]:
-            (result, version), ctx.result = ctx.result or (None, 0), None
-            result = result if result is not None and result._version == version else None
-            if not ctx.needs_input_grad[1]:
-                return None, *gradients(operation, given, wanted, arriving, result)
-            slope, *found = _with_curvature_gradient(operation, given, wanted, arriving, result)
-            return torch.full_like(curvature, slope), *found
+        (result, version), ctx.result = ctx.result or (None, 0), None
+        if torch.is_grad_enabled():
 
-        if not torch.is_grad_enabled():
-            return None, *make()
-        if arriving.dtype is torch.float64:
-            return None, *_differentiable_gradients(operation, (curvature, *operands), arriving)
-        return None, *_Gradients.apply(make, arriving, curvature, *operands)
+            def formula(own_curvature: Any, *own: torch.Tensor) -> torch.Tensor:
+                return by_formula(*operation[:2], own_curvature, own).to(arriving.dtype)
+
+            return None, *gradients_by_formula(formula, (curvature, *operands), arriving)
+
+        result = result if result is not None and result._version == version else None
+        if not ctx.needs_input_grad[1]:
+            return None, None, *gradients(operation, given, wanted, arriving, result)
+        slope, *found = _with_curvature_gradient(operation, given, wanted, arriving, result)
+        return None, torch.full_like(curvature, slope), *found
 
 
 # Without the wrapper for `torch.func`, which never gets here. It costs as much as a small kernel.

@@ -12,7 +12,7 @@ from __future__ import annotations
 import contextlib
 import math
 import warnings
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
 from torch import Tensor
@@ -26,6 +26,9 @@ from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
 from .._modes import is_exporting, is_exporting_to_onnx, is_portable, is_transforming
 from .._operands import can_wait_for
+from .._recomputation import with_second_derivative
+from ._centroids import normalize
+from ._fused import Fused, apply, empty_like, has_kernel, run
 from ._layer import (
     Layer,
     checked_fraction,
@@ -33,19 +36,23 @@ from ._layer import (
     checked_points,
     checked_positive,
     checked_size,
-    kappa_of,
     last_sizes,
 )
+from ._lift import lift, lift_formula
 from ._linear import Projection, for_weight
-from ._points import lift, normalize
+from ._powers import curvature_of
 from ._precision import (
     can_branch,
+    cast,
     checked_compute_dtype,
     in_branch,
     largest,
     widest_type,
     without_autocast,
 )
+
+if TYPE_CHECKING:
+    from ._powers import Curvature
 
 # Bounds on `_amplification`, up to which gradients have an error of less than about 0.1%.
 _FLOAT32_LIMIT = 2e3
@@ -57,7 +64,7 @@ _HAS_SAFE_SOFTMAX = torch.__version__ >= "2.5"
 
 class _Options(NamedTuple):
     gain: Tensor  # 2/temperature
-    kappa: float | Tensor
+    curvature: Curvature
     mask: Tensor | None  # added to the scores
     dropout: float
     is_causal: bool
@@ -71,27 +78,70 @@ def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Any:
 
     The result is a number if the host may wait for it, and NaN if an operand has one.
     """
-    kappa, numbers = options.kappa, [largest(norm(x.detach())) for x in (q, k, v)]
-    numbers += [x.detach() for x in (options.gain, kappa) if isinstance(x, Tensor)]
-    values: Any = numbers
-    if can_wait_for(q):  # one transfer from a GPU, and no further operations
-        values = torch.stack([x.to(q.device) for x in numbers]).tolist()
-    kappa = values[4] if isinstance(kappa, Tensor) else kappa
+    curvature = options.curvature
+    values: Any
+    if curvature.value is not None and has_kernel(q, k, v):
+        values = [*(run("largest_norm", x) for x in (q, k, v)), options.gain.item(), curvature.value]
+    else:
+        kappa = curvature.kappa
+        with torch.no_grad():
+            values = [*(largest(norm(x)) for x in (q, k, v)), options.gain, kappa]
+            if can_wait_for(q):  # one transfer from a GPU, and no further operations
+                tensors = [x if x.device == q.device else x.to(q.device) for x in values if isinstance(x, Tensor)]
+                values = [*torch.stack(tensors).tolist(), kappa]
+            else:
+                values = [x.detach() if isinstance(x, Tensor) else x for x in values]
+    kappa = values[4]
     of_q, of_k, of_v = ((x * x * kappa + 1) ** 0.5 for x in values[:3])
     gain = abs(values[3]) / kappa
     scores, weights = gain * of_q * of_k, of_v * of_v * (1 + gain * of_v)
     return (scores + weights + abs(scores - weights)) / 2  # their maximum
 
 
-def _query_and_key_rows(q: Tensor, k: Tensor, options: _Options) -> tuple[Tensor, Tensor]:
+def _query_and_key_rows(
+    curvature: Curvature, q: Tensor, k: Tensor, gain: Tensor
+) -> tuple[Tensor, Tensor]:
     """Rows whose Euclidean products are the scores, up to a constant for each query.
 
     The first key is subtracted from all. The softmax ignores that, and what the keys have in common
     no longer magnifies its rounding errors.
     """
     signs = functional.pad(q.new_ones(q.shape[-1]), (1, 0), value=-1.0)
-    queries, keys = (lift(x, options.kappa, is_private=True) for x in (q, k))
-    return queries * (signs * options.gain.to(q.dtype)), keys - keys[:, :1]
+    queries, keys = (lift_formula(curvature, x, is_private=True) for x in (q, k))
+    return queries * (signs * cast(gain, q.dtype)), keys - keys[:, :1]
+
+
+def _rows_formula(
+    curvature: Curvature, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _: None
+) -> tuple[Tensor, Tensor, Tensor]:
+    return *_query_and_key_rows(curvature, q, k, gain), lift_formula(curvature, v, is_private=True)
+
+
+def _rows_calls(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor) -> list[Any]:
+    factor, heads = gain.item(), q.shape[2]
+    return [
+        (q, kappa, -factor, factor, heads, q.shape[1], False),
+        (k, kappa, 1.0, 1.0, heads, k.shape[1], True),
+        (v, kappa, 1.0, 1.0, heads, v.shape[1], False),
+    ]
+
+
+def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _: None) -> Any:
+    results = tuple(x.new_empty((*x.shape[:-1], x.shape[-1] + 1)) for x in (q, k, v))
+    for call, result in zip(_rows_calls(kappa, q, k, v, gain), results, strict=True):
+        run("attention_rows", call, result)
+    return results, ()
+
+
+def _rows_backward(arriving: tuple[Tensor, ...], kappa: float, *operands: Any) -> Any:
+    calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
+    parts = [run("attention_rows_gradient", *each) for each in zip(calls, arriving, found, strict=True)]
+    by_gain = torch.full_like(operands[3], parts[0][1])
+    return sum(part[0] for part in parts), *found, by_gain
+
+
+_ROWS = Fused(_rows_formula, _rows_forward, _rows_backward)
+"""The queries, keys and values for PyTorch's attention, from spatial coordinates and the gain."""
 
 
 def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
@@ -106,16 +156,20 @@ def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor
         is_blind = mask.isneginf().all(-1, keepdim=True)
         mask = mask.masked_fill(is_blind, 0)
 
-    # The fused kernels have no rules for vmap and jvp.
-    kernels = sdpa_kernel(SDPBackend.MATH) if is_transforming() else contextlib.nullcontext()
-    with kernels, without_autocast(q):
-        sums = functional.scaled_dot_product_attention(
-            *(x.transpose(1, 2) for x in (q, k, v)),
-            attn_mask=None if mask is None else mask.to(q.dtype),
-            dropout_p=options.dropout,
-            is_causal=options.is_causal,
-            scale=1.0,
-        )
+    def attend(q: Tensor, k: Tensor, v: Tensor, mask: Any, is_fused: bool = False) -> Tensor:
+        kernels = contextlib.nullcontext() if is_fused else sdpa_kernel(SDPBackend.MATH)
+        with kernels, without_autocast(q):
+            return functional.scaled_dot_product_attention(
+                q, k, v, mask, dropout, is_causal=is_causal, scale=1.0
+            )
+
+    # The fused kernels have no rules for vmap and jvp, and no second derivative. A recomputation
+    # would drop other weights.
+    dropout, is_causal = options.dropout, options.is_causal
+    inputs = *(x.transpose(1, 2) for x in (q, k, v)), None if mask is None else cast(mask, q.dtype)
+    sums = attend(*inputs, not is_transforming())
+    if dropout == 0:
+        sums = with_second_derivative(sums, attend, *inputs)
     sums = sums if is_blind is None else sums.masked_fill(is_blind, 0)
     return (sums if sums.shape[-1] == width else sums[..., :width]).transpose(1, 2)
 
@@ -133,16 +187,15 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
     def compute(
         dtype: torch.dtype, q: Tensor = q, k: Tensor = k, v: Tensor = v, mask: Any = options.mask
     ) -> Tensor:
-        kappa = options.kappa.to(dtype) if isinstance(options.kappa, Tensor) else options.kappa
-        typed = options._replace(kappa=kappa, mask=mask)
-        queries, keys = _query_and_key_rows(q.to(dtype), k.to(dtype), typed)
-        sums = _weighted_sums(queries, keys, lift(v.to(dtype), typed.kappa, is_private=True), typed)
+        operands = cast(q, dtype), cast(k, dtype), cast(v, dtype), options.gain, None
+        queries, keys, values = apply(_ROWS, options.curvature, *operands)
+        sums = _weighted_sums(queries, keys, values, options._replace(mask=mask))
         # PyTorch's kernel takes a row of NaN scores for a masked one. ONNX's softmax does not, and
         # OpenVINO crashes on this sum directly after attention of fixed sizes.
         if not is_finite and not (mask is None and is_exporting_to_onnx()):
             of_query, of_first_key = queries[..., :1], keys[:, :1, :, :1].sum(1, keepdim=True)
             sums = sums + 0 * (of_query + of_first_key).detach()
-        return normalize(sums, typed.kappa).to(result_type).contiguous()
+        return cast(normalize(sums, options.curvature), result_type).contiguous()
 
     if fixed_type is not None:
         return compute(fixed_type)
@@ -182,7 +235,7 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
 def _weights(q: Tensor, k: Tensor, options: _Options) -> Tensor:
     """(batch, heads, queries, keys), before dropout. A query that sees no key has zeros."""
     wide = widest_type(q)
-    queries, keys = _query_and_key_rows(q.to(wide), k.to(wide), options)
+    queries, keys = _query_and_key_rows(options.curvature, q.to(wide), k.to(wide), options.gain)
     scores = torch.einsum("bqhc,bkhc->bhqk", queries, keys)
     scores = scores + (_future(q.shape[1], k.shape[1], q) if options.is_causal else 0)
     scores = scores if options.mask is None else scores + options.mask
@@ -318,7 +371,7 @@ def lorentz_attention(
             attn_mask = attn_mask + _future(query.shape[-2], key.shape[-2], query)
     options = _Options(
         gain=_gain(name, temperature, scale, query),
-        kappa=kappa_of(space),
+        curvature=curvature_of(space),
         mask=attn_mask,
         dropout=checked_fraction(name, "dropout_p", dropout_p),
         is_causal=is_causal and attn_mask is None,
@@ -431,18 +484,18 @@ class LorentzMultiheadAttention(Layer):
             average_attn_weights=average_attn_weights,
             is_causal=is_causal,
         )
-        sequences, kappa = self._sequences(query, key, value), kappa_of(self.manifold)
+        sequences, curvature = self._sequences(query, key, value), curvature_of(self.manifold)
         space, weights = self._space(
-            sequences, kappa, key_padding_mask, attn_mask, is_causal, need_weights=need_weights
+            sequences, curvature, key_padding_mask, attn_mask, is_causal, need_weights=need_weights
         )
         if weights is not None and average_attn_weights:
             weights = weights.mean(-3)
-        return lift(space, kappa), weights
+        return lift(space, curvature), weights
 
     def _space(
         self,
         sequences: tuple[Tensor, ...],
-        kappa: float | Tensor,
+        curvature: Curvature,
         key_padding_mask: Tensor | None,
         attn_mask: Tensor | None,
         is_causal: bool,
@@ -457,8 +510,8 @@ class LorentzMultiheadAttention(Layer):
         if is_causal and mask is not None:
             mask = mask + _future(query.shape[-2], key.shape[-2], query)
         options = _Options(
-            gain=2 / self.temperature.to(query.dtype),
-            kappa=kappa,
+            gain=2 / cast(self.temperature, query.dtype),
+            curvature=curvature,
             mask=mask,
             dropout=self.dropout if self.training else 0.0,
             is_causal=is_causal and mask is None,
@@ -471,7 +524,7 @@ class LorentzMultiheadAttention(Layer):
         # `flatten` would fix the batch size of an export whose example has one sequence.
         heads = heads.reshape(q.shape[0], q.shape[1], self.num_heads * (self.head_dim + 1))
         space = self.out_proj(for_weight(heads, self.out_proj.weight))
-        space = space.reshape(*query.shape[:-1], self.embed_dim)
+        space = space if query.ndim == 3 else space.reshape(*query.shape[:-1], self.embed_dim)
         space = space if self.batch_first else space.movedim(-2, 0)
         if not need_weights:
             return space, None
@@ -491,7 +544,7 @@ class LorentzMultiheadAttention(Layer):
 
     def _heads(self, projection: torch.nn.Linear, x: Tensor) -> Tensor:
         """Spatial coordinates (batch, tokens, heads, head_dim)."""
-        space: Tensor = projection(for_weight(x, projection.weight)).to(x.dtype)
+        space = cast(projection(for_weight(x, projection.weight)), x.dtype)
         return space.reshape(math.prod(x.shape[:-2]), x.shape[-2], self.num_heads, self.head_dim)
 
     def _mask(self, query: Tensor, key: Tensor, padding: Any, attn_mask: Any) -> Tensor | None:

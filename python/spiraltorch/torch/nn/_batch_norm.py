@@ -4,8 +4,8 @@ At curvature −1 let (t, s) be a point, (m₀, m) the centroid and (b₀, b) th
 point is c = s − αm with α = t − s·m/(1 + m₀), at the distance r with cosh r = tm₀ − s·m. Scaling r
 to ρ multiplies c by f = sinh ρ/sinh r, and the translation to the target adds βb with
 β = cosh ρ + f c·b/(1 + b₀). So a result is fs − fαm + βb, and needs only three products of its row.
-They cancel far from the origin, and are therefore float64. The portable path has another form for
-given statistics, which takes one more pass, but does not cancel and is smooth at the centroid.
+They cancel far from the origin, and are therefore float64. An export with given statistics has
+another form, which does not cancel.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
@@ -18,16 +18,18 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
-from .._cancellation import time_and_lag
-from .._elementary import asinh, cosh, divisor, dot, hypot, norm, sinh
-from .._formulas import LEAST_NORM
+from .._elementary import cosh, divisor, dot, norm, sinh
 from .._modes import is_eager, is_exporting, is_portable
-from ._fused import Fused, core, gradient_like, matrix, number, run
-from ._points import normalize, time_and_space, times
-from ._precision import refuse_second_derivative, widened, widest_type, without_autocast
+from .._recomputation import gradients_by_formula, needs_formula
+from . import _exported
+from ._fused import Fused, core, empty_like, has_kernel, is_by_hand, matrix, run
+from ._powers import times
+from ._precision import cast, widened, widest_type, without_autocast
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+    from ._powers import Curvature
 
 _FARTHEST = 30.0  # of a normalised point from the bias, so that its squared norm stays finite
 _LEAST_EXCESS = 1e-30  # of cosh r − 1
@@ -37,266 +39,307 @@ class Statistics(NamedTuple):
     """What a batch norm does about them."""
 
     eps: float
-    given: tuple[Tensor, Tensor] | None  # the mean's spatial coordinates and the variance
-    over_processes: Callable[[Tensor], Tensor]
-    found: list[Tensor]  # receives those of the batch, with the mean at curvature −1
+    mean: Tensor  # copies of the running statistics, which a call in training updates
+    variance: Tensor
+    momentum: float | None  # None in evaluation
+    over_processes: Callable[[Tensor], Tensor] | None  # the sum, if they share the statistics
 
 
-class _Batch:
-    """The passes over the rows, as operations that a compiler fuses."""
+class _Terms(NamedTuple):
+    """What the forward pass finds, at curvature −1."""
 
-    def __init__(self, points: Tensor) -> None:
-        self.dtype, self.wide = points.dtype, points[:, 1:].to(widest_type(points))
-
-    def moments(self) -> Any:
-        """The squared norms of the spatial coordinates, and their sum."""
-        return dot(self.wide, self.wide), self.wide.sum(0)
-
-    def products(self, vectors: Tensor, squares: Tensor) -> Any:
-        return dot(self.wide, vectors[0]), dot(self.wide, vectors[1])
-
-    def combination(self, time: Tensor, factors: Tensor, *terms: Tensor) -> Any:
-        """Points from a multiple of each row, two columns of weights and their two vectors."""
-        first, second, vectors = terms
-        space = self.wide * factors + first * vectors[0] + second * vectors[1]
-        return torch.cat((time, space), -1).to(self.dtype)
-
-
-class _PortableBatch(_Batch):
-    """The same by matrix products, because nothing may fuse the operations on elements."""
-
-    def products(self, vectors: Tensor, squares: Tensor) -> Any:
-        return (self.wide @ vectors.T).split(1, -1)
-
-    def combination(self, time: Tensor, factors: Tensor, *terms: Tensor) -> Any:
-        space = torch.addmm(self.wide * factors, torch.cat(terms[:2], -1), terms[2])
-        return torch.cat((time, space), -1).to(self.dtype)
-
-
-class _EagerBatch(_Batch):
-    """The same in few passes. The backward passes of the products and of the combination leave
-    their parts of the batch's gradient in `parts`. That of the moments runs last and adds them."""
-
-    def __init__(self, points: Tensor) -> None:
-        super().__init__(points.detach())
-        self.points, self.space = points, points.detach()[:, 1:]
-        self.parts: dict[str, tuple[Tensor, Tensor]] = {}
-
-    def moments(self) -> Any:
-        return _Moments.apply(self.points, self.wide, self.parts)
-
-    def products(self, vectors: Tensor, squares: Tensor) -> Any:
-        return _Products.apply(self.wide, vectors, squares, self.parts).split(1, -1)
-
-    def combination(self, time: Tensor, factors: Tensor, *terms: Tensor) -> Any:
-        weights = torch.cat(terms[:2], -1)
-        parts = self.parts if self.points.requires_grad else None  # nothing else would empty it
-        return _Combination.apply(self.space, time, factors, weights, terms[2], parts)
+    # Of the batch
+    vectors: Tensor  # m and b
+    vector_times: Tensor  # m₀ and b₀
+    leans: Tensor  # 1/(1 + m₀) and 1/(1 + b₀)
+    overlap: Tensor  # m·b
+    inverse_total: Any  # what scales the sum of the points to the centroid
+    count: Any
+    variance: Tensor
+    inverse_deviation: Tensor
+    stretch: Tensor  # ρ/r
+    # Of each point
+    space: Tensor
+    squares: Tensor
+    time: Tensor
+    with_mean: Tensor  # s·m
+    with_target: Tensor  # s·b
+    centred_with_target: Tensor  # c·b
+    excess: Tensor  # cosh r − 1
+    sine: Tensor  # sinh r
+    radius: Tensor
+    cosine: Tensor  # cosh ρ
+    factor: Tensor
+    alpha: Tensor
+    along: Tensor  # f c·b
+    weights: Tensor  # −fα and β
 
 
-class _Moments(torch.autograd.Function):
-    @staticmethod
-    def forward(ctx: Any, points: Tensor, wide: Tensor, parts: Any) -> tuple[Tensor, Tensor]:
-        ctx.parts = parts
-        ctx.save_for_backward(points)
-        return norm(wide).square(), wide.sum(0)
-
-    @staticmethod
-    def backward(ctx: Any, by_squares: Tensor, by_total: Tensor) -> Any:
-        refuse_second_derivative()
-        (points,) = ctx.saved_tensors
-        dtype = points.dtype
-        arriving, factors = ctx.parts.pop("combination")
-        by_products, vectors = ctx.parts.pop("products")
-
-        # These terms are as large as the coordinates, and round as these do.
-        by_products, factors, by_squares = (x.to(dtype) for x in (by_products, factors, by_squares))
-        vectors, by_total = (functional.pad(x, (1, 0)).to(dtype) for x in (vectors, by_total))
-        found = torch.addcmul(by_total, by_products[:, :1], vectors[0])
-        found.addcmul_(by_products[:, 1:], vectors[1]).addcmul_(points, by_squares, value=2)
-        found.addcmul_(arriving, factors)[:, 0].zero_()
-        return found, None, None
+def _summed(x: Tensor, statistics: Statistics) -> Tensor:
+    return x if statistics.over_processes is None else statistics.over_processes(x)
 
 
-class _Products(torch.autograd.Function):
-    @staticmethod
-    def forward(ctx: Any, wide: Tensor, vectors: Tensor, squares: Tensor, parts: Any) -> Tensor:
-        ctx.parts = parts  # `squares` only makes the moments wait for this backward pass
-        ctx.save_for_backward(wide, vectors)
-        return wide @ vectors.T
-
-    @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
-        wide, vectors = ctx.saved_tensors
-        if ctx.needs_input_grad[2]:
-            ctx.parts["products"] = arriving, vectors.detach()
-        with without_autocast(wide):
-            return None, arriving.T @ wide, None, None
+def _products(rows: Tensor, vectors: Tensor) -> Any:
+    """With each of two vectors. A compiler fuses sums, but no matrix product."""
+    if is_eager() or is_portable():
+        return functional.linear(vectors, rows).unbind()
+    return (rows * vectors[0]).sum(-1), (rows * vectors[1]).sum(-1)
 
 
-class _Combination(torch.autograd.Function):
-    @staticmethod
-    def forward(ctx: Any, space: Tensor, time: Tensor, *operands: Any) -> Tensor:
-        factors, weights, vectors, ctx.parts = operands
-        ctx.save_for_backward(space, factors, weights, vectors)
-        points = space.new_empty(len(space), space.shape[1] + 1)
-        torch.addcmul(weights @ vectors, space, factors, out=points[:, 1:])
-        points[:, :1] = time
-        return points
-
-    @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
-        refuse_second_derivative()
-        space, factors, weights, vectors = ctx.saved_tensors
-        if ctx.parts is not None:
-            ctx.parts["combination"] = arriving, factors.detach()
-        by_time, by_space = time_and_space(arriving.to(vectors.dtype))
-        by_factors = dot(arriving[:, 1:], space).to(vectors.dtype)
-        with without_autocast(space):
-            return None, by_time, by_factors, by_space @ vectors.T, weights.T @ by_space, None
+def _inverse_length(time: Tensor, space: Tensor, least: float) -> Tensor:
+    """What scales a sum of points onto the hyperboloid. Only rounding takes it below `least`."""
+    if is_exporting():  # in float16 squares could overflow
+        length = norm(space)[0]
+        return ((time - length).clamp_min(least / time).sqrt() * (time + length).sqrt()).reciprocal()
+    return (time * time - space @ space).clamp_min(least).rsqrt()
 
 
-def _with_given_statistics(
-    x: Tensor, mean: Tensor, stretch: Tensor, shift: Tensor
-) -> tuple[Tensor, Tensor]:
-    """The times and spatial coordinates of the results, from rows x of spatial coordinates, at
-    curvature −1. `stretch` multiplies the distances from the mean, and `shift` is the bias."""
-    # Split the points at the mean's axis. Centring changes only the part along it.
-    length = norm(mean)
-    axis = mean / length.masked_fill(length == 0, 1)
-    falloff = 1 / (hypot(mean, 1.0) + length)
-    along = x @ axis[:, None]
-    across = torch.addmm(x, along, -axis[None])
-    time, lag = time_and_lag(along, across)
-    along, cosine = along * falloff - lag * length, time * falloff + lag * length
+def _terms(
+    space: Tensor, kappa: Any, weight: Tensor, target: Tensor, mean: Any, statistics: Statistics
+) -> _Terms:
+    """Of the rows of spatial coordinates. `mean` is None in training."""
+    is_recorded = torch.is_grad_enabled() or not is_eager()
+    squares = (space * space).sum(-1) if is_recorded else norm(space)[:, 0].square_()
+    time = (squares + 1).sqrt()
 
-    # Scale the distances r. tanh r stands for sinh r, whose square could overflow in float16.
-    sideways = (norm(across) if is_exporting() else across) / cosine
-    squared_tanh = (along / cosine).square() + dot(sideways, sideways)
-    tanh = divisor(squared_tanh)
-    rate = stretch * asinh(tanh * cosine) / tanh
-    scaled = divisor(rate * squared_tanh * rate)
-    reach = scaled.clamp_max(_FARTHEST)
-    rate = rate * (sinh(reach) / scaled)  # sinh ρ/tanh r
-    factor, cosine = rate / cosine, 1 + rate * squared_tanh * (rate / (1 + cosh(reach)))
+    # The centroid.
+    is_training, inverse_total, count = mean is None, None, None
+    if is_training:
+        total_time, total = _summed(time.sum(), statistics), _summed(space.sum(0), statistics)
+        inverse_total = _inverse_length(total_time, total, 1.0)
+        mean = total * inverse_total
+    vectors = torch.stack((mean, target))
+    vector_squares = (vectors * vectors).sum(-1)
+    vector_times = (vector_squares + 1).sqrt()
+    leans = (vector_times + 1).reciprocal()
+    (mean_lean, target_lean), overlap = leans.unbind(), mean @ target
 
-    # Translate the points to the target.
-    distance = divisor(dot(shift, shift))
-    target = shift * (sinh(distance) / distance)
-    target_time = hypot(target, 1.0)
-    with_target = factor * (across @ target[:, None] + along * dot(axis, target))
-    weights = torch.cat((factor * along, cosine + with_target / (target_time + 1)), -1)
-    space = torch.addmm(across * factor, weights, torch.stack((axis, target)))
-    return cosine * target_time + with_target, space
+    # Distances from it. From t − 1 and m₀ − 1, small ones keep their digits.
+    with_mean, with_target = _products(space, vectors)
+    mean_excess = torch.addcmul(with_mean, vector_squares[0], mean_lean, value=-1)
+    excess = squares / (time + 1) * vector_times[0] - mean_excess
+    least_excess = excess.clamp_min(_LEAST_EXCESS)
+    sine = (least_excess * (least_excess + 2)).sqrt()
+    radius = (least_excess + sine).log1p()
+    if is_training:
+        is_known = is_eager() and statistics.over_processes is None
+        count = len(radius) if is_known else _summed(torch.ones_like(radius).sum(), statistics)
+        variance = _summed(radius @ radius, statistics) / (count * kappa)
+    else:
+        variance = cast(statistics.variance, space.dtype).reshape(())
+
+    # Scale them, and translate the points. At the centroid the factor is a constant, so the cosh
+    # takes its second derivative from the excess.
+    inverse_deviation = (variance + statistics.eps).rsqrt()
+    stretch = weight * inverse_deviation
+    scaled = (radius * stretch).clamp(-_FARTHEST, _FARTHEST)
+    factor, cosine = sinh(scaled) / sine, cosh(scaled)
+    if is_recorded:
+        cosine = cosine + factor.detach().square() * (excess - excess.detach()) * (
+            excess < _LEAST_EXCESS
+        )
+    alpha = torch.addcmul(time, with_mean, mean_lean, value=-1)
+    centred_with_target = torch.addcmul(with_target, alpha, overlap, value=-1)
+    along = factor * centred_with_target
+    weights = torch.stack((-factor * alpha, torch.addcmul(cosine, along, target_lean)), -1)
+    return _Terms(
+        *(vectors, vector_times, leans, overlap, inverse_total, count, variance, inverse_deviation),
+        *(stretch, space, squares, time, with_mean, with_target, centred_with_target, least_excess),
+        *(sine, radius, cosine, factor, alpha, along, weights),
+    )
 
 
-def _portable_evaluation(
-    points: Tensor, kappa: float | Tensor, weight: Tensor, bias: Tensor, statistics: Any
-) -> Tensor:
-    x = points.reshape(-1, points.shape[-1])[:, 1:].to(widest_type(points))
-    mean, variance, weight, bias = (y.to(x.dtype) for y in (*statistics.given, weight, bias))
-    root, stretch = widened(kappa, x) ** 0.5, weight * (variance + statistics.eps).rsqrt()
+def _new_times(terms: _Terms) -> Tensor:
+    return torch.addcmul(terms.along, terms.cosine, terms.vector_times[1])
+
+
+def _normalized(points: Tensor, root: Any, *others: Any) -> tuple[Tensor, Tensor, Tensor]:
+    """The results, and the batch's mean at curvature −1 and its variance."""
     with without_autocast(points):
-        parts = _with_given_statistics(times(x, root), mean * root, stretch, bias * root)
-    return times(torch.cat(parts, -1), 1 / root).to(points.dtype).reshape(points.shape)
+        terms = _terms(times(widened(points[:, 1:]), root), root * root, *others)
+        space, weights, vectors = terms.space * terms.factor[:, None], terms.weights, terms.vectors
+        if is_eager() or is_portable():
+            space = torch.addmm(space, weights, vectors)
+        else:
+            space = space + weights[:, :1] * vectors[0] + weights[:, 1:] * vectors[1]
+    results = times(torch.cat((_new_times(terms)[:, None], space), -1), 1 / root)
+    return cast(results, points.dtype), vectors[0].detach(), terms.variance.detach()
+
+
+class _Normalized(torch.autograd.Function):
+    """`_normalized` in few passes over the batch, and in half as many calls."""
+
+    @staticmethod
+    def forward(ctx: Any, points: Tensor, root: Any, *others: Any) -> tuple[Tensor, ...]:
+        x = points[:, 1:]
+        with without_autocast(points):
+            terms = _terms(times(widened(x), root), root * root, *others)
+            shifts = terms.weights @ times(terms.vectors, 1 / root)
+        results = empty_like(points)
+        torch.addcmul(shifts, x, terms.factor[:, None], out=results[:, 1:])
+        results[:, 0] = times(_new_times(terms), 1 / root)
+
+        values = points, root, *others, *terms
+        ctx.constants = [None if isinstance(y, Tensor) else y for y in values]
+        ctx.save_for_backward(*(y if isinstance(y, Tensor) else None for y in values))
+        found = terms.vectors[0].clone(), terms.variance.detach()
+        ctx.mark_non_differentiable(*found)
+        ctx.set_materialize_grads(False)
+        return results, *found
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor | None, *_: None) -> Any:
+        values = [y if x is None else x for x, y in zip(ctx.saved_tensors, ctx.constants, strict=True)]
+        inputs, terms = values[:6], _Terms(*values[6:])
+        if arriving is None:
+            return (None,) * len(inputs)
+        if needs_formula(arriving):
+            return gradients_by_formula(lambda *own: _normalized(*own)[0], inputs, arriving)
+        with without_autocast(arriving):
+            return _gradients(arriving, inputs, terms, ctx.needs_input_grad)
+
+
+def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> tuple[Any, ...]:
+    """By the inputs of `_Normalized`. Until the end they are √κ times too large."""
+    points, root, _, _, given_mean, statistics = inputs
+    (mean, target), (mean_time, target_time) = n.vectors.unbind(), n.vector_times.unbind()
+    mean_lean, target_lean = n.leans.unbind()
+    wide = widened(arriving)
+    g_time, g_space = wide[:, 0], wide[:, 1:]
+    g_mean, g_target = _products(g_space, n.vectors)
+    g_point = times(widened((arriving[:, 1:] * points[:, 1:]).sum(-1)), root)
+
+    # Back through the translation and the scaling. The stretch depends on the distances.
+    g_centred = torch.addcmul(g_point, n.alpha, g_mean, value=-1)
+    by_along = torch.addcmul(g_time, g_target, target_lean)
+    by_factor = torch.addcmul(g_centred, n.centred_with_target, by_along)
+    through_cosine = torch.addcmul(g_target, g_time, target_time) * n.factor * n.sine
+    by_scaled = through_cosine.addcdiv_(by_factor * n.cosine, n.sine)
+    by_scaled.masked_fill_(n.radius > _FARTHEST / n.stretch.abs(), 0)
+    by_weight = by_scaled @ n.radius * n.inverse_deviation
+    by_radius, by_log_variance = by_scaled * n.stretch, None
+    if given_mean is None:
+        by_variance = by_weight * n.stretch * n.inverse_deviation  # times −½
+        by_log_variance = by_variance * n.variance
+        by_radius.addcmul_(n.radius, _summed(by_variance, statistics) / (-n.count * root * root))
+
+    # Back through the centring, to the three products of each row.
+    by_excess = by_radius.addcdiv_(by_factor * n.factor * (n.excess + 1), n.sine, value=-1) / n.sine
+    by_excess.masked_fill_(n.excess <= _LEAST_EXCESS, 0)
+    against_alpha = torch.addcmul(g_mean, by_along, n.overlap) * n.factor
+    by_time = by_excess * mean_time - against_alpha
+    by_products = torch.stack((against_alpha * mean_lean - by_excess, by_along * n.factor))
+    by_with_mean, by_with_target = by_products.unbind()
+
+    # The centroid and the target, with their times and their product.
+    by_mean, by_target = torch.addmm(n.weights.T @ g_space, by_products, n.space).unbind()
+    against_overlap = by_with_target @ n.alpha
+    by_mean_time = by_excess @ n.time - against_alpha @ n.with_mean * mean_lean.square()
+    by_target_time = g_time @ n.cosine - g_target @ n.along * target_lean.square()
+    by_mean.addcmul_(target, against_overlap, value=-1).addcmul_(mean, by_mean_time / mean_time)
+    by_target.addcmul_(mean, against_overlap, value=-1).addcmul_(target, by_target_time / target_time)
+    by_total = torch.zeros_like(by_mean) if given_mean is not None else None
+    if by_total is None:
+        by_mean = _summed(by_mean, statistics) * n.inverse_total
+        along = by_mean @ mean
+        by_total, by_time = torch.addcmul(by_mean, mean, along), by_time - along * mean_time
+    rate = by_time / n.time
+
+    # Lengths are multiplied by √κ, so the gradient by log √κ sums their products with theirs.
+    by_root = None
+    if wanted[1]:
+        with_points = rate @ n.squares + by_with_mean @ n.with_mean + by_with_target @ n.with_target
+        with_results = g_target @ n.weights[:, 1] + g_time @ _new_times(n)
+        by_root = with_points + n.factor @ (g_point - g_centred) - with_results
+        if by_log_variance is not None:
+            by_root = by_root + by_total @ n.space.sum(0) + by_log_variance
+        by_root = by_root / (root * root)
+
+    # These terms are as large as the coordinates, and round as these do.
+    by_points = None
+    if wanted[0]:
+        of_rows = torch.stack((by_with_mean, by_with_target, times(rate, root), n.factor))
+        of_mean, of_target, of_point, of_arriving = cast(of_rows, points.dtype)[..., None].unbind()
+        rows = functional.pad(torch.stack((by_total, mean, target)), (1, 0))
+        constant, mean_row, target_row = cast(rows, points.dtype).unbind()
+        by_points = torch.addcmul(constant, of_mean, mean_row).addcmul_(of_target, target_row)
+        by_points.addcmul_(points, of_point).addcmul_(arriving, of_arriving)[:, 0].zero_()
+    by_given = times(by_mean, 1 / root) if wanted[4] else None
+    return by_points, by_root, times(by_weight, 1 / root), times(by_target, 1 / root), by_given, None
+
+
+def _update(statistics: Statistics, mean: Tensor, variance: Tensor, curvature: Curvature) -> None:
+    """Moves the running mean to its weighted centroid with the batch's."""
+    share: Any = statistics.momentum
+    both = torch.stack((times(cast(statistics.mean, mean.dtype), curvature.root), mean))
+    old_time, new_time = ((both * both).sum(-1) + 1).sqrt().unbind()
+    total = torch.lerp(*both.unbind(), share)
+    factor = _inverse_length(old_time.lerp(new_time, share), total, 0.5)
+    statistics.mean.copy_(total * times(factor, curvature.radius))
+    statistics.variance.lerp_(cast(variance, statistics.variance.dtype), share)
 
 
 def _formula(
-    points: Tensor, kappa: float | Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
+    curvature: Curvature, points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
 ) -> Tensor:
-    if statistics.given is not None and is_portable():
-        return _portable_evaluation(points, kappa, weight, bias, statistics)
-    with without_autocast(points):
-        kind = _EagerBatch if is_eager() else _PortableBatch if is_portable() else _Batch
-        batch = kind(points.reshape(-1, points.shape[-1]))
-        x, (own_squares, total) = batch.wide, batch.moments()
-        kappa = widened(kappa, x)
-        root, squares = kappa**0.5, times(own_squares, kappa)
-        time = (squares + 1).sqrt()
+    is_training = statistics.momentum is not None
+    if is_exporting() and not is_training:
+        stretch = widened(weight) * (widened(statistics.variance) + statistics.eps).rsqrt()
+        with without_autocast(points):
+            return _exported.batch_norm(points, statistics.mean, stretch, bias, curvature)
 
-        # The centroid, and the target to which it moves.
-        if statistics.given is None:
-            total = statistics.over_processes(torch.cat((time.sum(0), times(total, root))))
-            mean = normalize(total, 1.0)[1:]
-        else:
-            mean = statistics.given[0].to(x.dtype) * root
-        shift = times(bias.to(x.dtype), root)
-        distance = norm(shift).clamp_min(LEAST_NORM)
-        target, target_time = shift * (sinh(distance) / distance), cosh(distance)
-        vectors = torch.stack((mean, target))
-        with_mean, with_target = batch.products(times(vectors, root), own_squares)
+    # The target, and in evaluation the centroid, at curvature −1.
+    dtype = widest_type(points)
+    shift = cast(bias, dtype)
+    curvature = curvature.like(shift)
+    shift = times(shift, curvature.root)
+    distance = divisor(dot(shift, shift))
+    target = shift * (sinh(distance) / distance)
+    mean = None if is_training else times(cast(statistics.mean, dtype), curvature.root)
 
-        # Distances from the centroid. From t − 1 and m₀ − 1, small ones keep their digits.
-        mean_square = dot(mean, mean)
-        mean_time = (mean_square + 1).sqrt()
-        excess = squares / (time + 1) * mean_time + mean_square / (mean_time + 1) - with_mean
-        excess = excess.clamp_min(_LEAST_EXCESS)
-        sine = (excess * (excess + 2)).sqrt()
-        radius = (excess + sine).log1p()
-        if statistics.given is None:
-            own = torch.cat((radius.square().sum(0), torch.ones_like(radius).sum(0)))
-            sums = statistics.over_processes(own)
-            variance = sums[:1] / (sums[1:] * kappa)
-            statistics.found.extend((mean.detach(), variance.detach()))
-        else:
-            variance = statistics.given[1].to(x.dtype)
-
-        # Scale them, and translate the points.
-        stretch = weight.to(x.dtype) * (variance + statistics.eps).rsqrt()
-        scaled = (radius * stretch).clamp(-_FARTHEST, _FARTHEST)
-        cosine, factor = cosh(scaled), sinh(scaled) / sine
-        alpha = torch.addcmul(time, with_mean, -1 / (mean_time + 1))
-        along = factor * torch.addcmul(with_target, alpha, -dot(mean, target))
-        new_time = times(torch.addcmul(along, cosine, target_time), 1 / root)
-        beta = torch.addcmul(cosine, along, 1 / (target_time + 1))
-        vectors = times(torch.stack((-mean, target)), 1 / root)
-        result: Tensor = batch.combination(new_time, factor, factor * alpha, beta, vectors)
-        return result.reshape(points.shape)
+    function = _Normalized.apply if is_eager() and is_by_hand() else _normalized
+    inputs = matrix(points), curvature.root, cast(weight, dtype).reshape(()), target, mean, statistics
+    results, mean, variance = function(*inputs)
+    if is_training:
+        with torch.no_grad(), without_autocast(points):
+            _update(statistics, mean, variance, curvature.with_source(curvature.source))
+    return results if points.ndim == 2 else results.reshape(points.shape)
 
 
-def _call(points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, *rest: Any) -> tuple[Any, ...]:
-    statistics, *memory = rest
-    settings = statistics.eps, statistics.given is None
-    return matrix(points), number(kappa), weight.item(), bias.contiguous(), *settings, *memory
+# The kernels
+
+
+def _call(kappa: float, points: Tensor, weight: Tensor, bias: Tensor, *others: Any) -> Any:
+    statistics, notes = others
+    is_training = statistics.momentum is not None
+    return points, kappa, weight.item(), bias, statistics.eps, is_training, notes
 
 
 def _forward(
-    points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, statistics: Statistics
+    kappa: float, points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics
 ) -> Any:
-    result, width = points.new_empty(points.shape), points.shape[-1]
-    numbers = points.new_zeros(width + 1, dtype=torch.float64)
-    notes = numbers.new_empty(points.numel() // width, core._layer_batch_norm_notes)
-    mean, variance = numbers[:-2], numbers[-2:-1]
-    if statistics.given is None:
-        statistics.found.extend((mean, variance))
-    else:
-        mean.copy_(statistics.given[0]).mul_(number(kappa) ** 0.5)
-        variance.copy_(statistics.given[1])
-    run(
-        "batch_norm", _call(points, kappa, weight, bias, statistics, numbers, notes), matrix(result)
-    )
-    return result, (numbers, notes)
+    result, width = empty_like(points), points.shape[-1]
+    size = points.numel() // width * core._layer_batch_norm_notes + width + 1
+    notes = points.new_empty((size,), dtype=torch.float64)
+    running = statistics.mean, statistics.variance, statistics.momentum or 0.0
+    run("batch_norm", _call(kappa, points, weight, bias, statistics, notes), running, result)
+    return result, (notes,)
 
 
 def _backward(
-    arriving: Tensor, points: Tensor, kappa: Any, weight: Tensor, bias: Tensor, *rest: Any
+    arriving: Tensor, kappa: float, points: Tensor, weight: Tensor, bias: Tensor, *others: Any
 ) -> Any:
-    by_points, by_bias = points.new_empty(points.shape), bias.new_empty(bias.shape)
-    call = _call(points, kappa, weight, bias, *rest)
-    by_kappa, by_weight = run(
-        "batch_norm_gradient", call, matrix(arriving), matrix(by_points), by_bias
-    )
-    return (
-        by_points,
-        gradient_like(kappa, by_kappa),
-        gradient_like(weight, by_weight),
-        by_bias,
-        None,
-    )
+    by_points, by_bias = empty_like(points), empty_like(bias)
+    call = _call(kappa, points, weight, bias, *others)
+    by_log_kappa, by_weight = run("batch_norm_gradient", call, arriving, by_points, by_bias)
+    return by_log_kappa, by_points, torch.full_like(weight, by_weight), by_bias
 
 
-def _fits(points: Tensor, _: Any, weight: Tensor, bias: Tensor, __: Statistics) -> bool:
-    return bool(weight.numel() == 1 and bias.shape == (points.shape[-1] - 1,))
+def _fits(points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics) -> bool:
+    if statistics.over_processes is not None or not has_kernel(statistics.mean, statistics.variance):
+        return False
+    has_scalars = weight.numel() == statistics.variance.numel() == 1
+    return bool(has_scalars and bias.shape == statistics.mean.shape == (points.shape[-1] - 1,))
 
 
 BATCH_NORM = Fused(_formula, _forward, _backward, _fits)

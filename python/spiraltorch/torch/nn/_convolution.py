@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor
@@ -12,14 +12,21 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from ..._flags import check_flags
-from .._elementary import dot, hypot, norm
+from .._elementary import dot, norm
 from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting, is_portable
-from ._fused import Fused, apply, matrix, run
-from ._layer import Layer, checked_size, kappa_of
+from .._recomputation import needs_formula
+from . import _exported
+from ._centroids import Windows, centroids
+from ._fused import Fused, apply, empty_like, is_autocast_off, is_by_hand, run
+from ._layer import Layer, checked_size
+from ._lift import lift_formula, time_and_space
 from ._linear import for_weight
-from ._points import LIFT, centroids, lorentz_centroid
-from ._precision import refuse_second_derivative
+from ._powers import curvature_of
+from ._precision import cast, without_autocast
+
+if TYPE_CHECKING:
+    from ._powers import Curvature
 
 Sizes = int | tuple[int, ...]
 
@@ -53,87 +60,140 @@ class _Windows(Layer):
             raise InvalidArgument(
                 f"[{self._name}] x: got a grid of {tuple(grid)} points, expected at least {least}"
             )
-        return x[None].flatten(0, -2 - self._axes)
+        return x if x.ndim == self._axes + 2 else x[None].flatten(0, -2 - self._axes)
+
+    def _windows(self) -> Windows:
+        return Windows(self.kernel_size, self.stride, self.padding, self.dilation)
 
     def _batched_like(self, x: Tensor, grids: Tensor) -> Tensor:
+        if x.ndim == grids.ndim:
+            return grids
         return grids.reshape(*x.shape[: -1 - self._axes], *grids.shape[1:])
 
     def extra_repr(self) -> str:
         return f"kernel_size={self.kernel_size}, stride={self.stride}, padding={self.padding}"
 
 
-def _padded(grids: Tensor, padding: tuple[int, ...]) -> Tensor:
-    return functional.pad(grids, (0, 0, *(p for p in reversed(padding) for _ in "lr")))
-
-
-def _shifted(grids: Tensor, axis: int, size: int, stride: int, dilation: int) -> list[Tensor]:
-    """For each position in a window along this axis, the rows that all windows have there."""
-    span, before = dilation * (size - 1), (slice(None),) * axis
-    starts = range(0, span + 1, dilation)
-    return [grids[(*before, slice(i, i - span or None, stride))] for i in starts]
-
-
-def _window_sets(grids: Tensor, *windows: tuple[int, ...]) -> Tensor:
-    """Copies (…, window size, columns) of the rows of each window, for the windows' size, stride,
-    padding and dilation."""
-    sets = _padded(grids, windows[2]).unsqueeze(-2)
-    for axis, (size, stride, _, dilation) in enumerate(zip(*windows, strict=True), 1):
-        sets = torch.cat(_shifted(sets, axis, size, stride, dilation), -2)
-    return sets
-
-
-def _window_sums(grids: Tensor, *windows: tuple[int, ...]) -> Tensor:
-    """For the windows' size, stride, padding and dilation. A convolution would take much longer."""
-    sums = _padded(grids, windows[2])
+def _window_sums(grids: Tensor, windows: Windows) -> Tensor:
+    """Of one number for each point. A convolution would take much longer."""
+    sums = grids
+    if any(windows.padding):
+        sums = functional.pad(grids, (0, 0, *(p for p in reversed(windows.padding) for _ in "lr")))
     for axis, (size, stride, _, dilation) in enumerate(zip(*windows, strict=True), 1):
         if is_portable():  # vmap would loop over the batch
-            parts = _shifted(sums, axis, size, stride, dilation)
+            parts = list(_exported.shifted(sums, axis, size, stride, dilation))
             sums = sum(parts[1:], parts[0])
-        else:
-            sums = sums.unfold(axis, dilation * (size - 1) + 1, stride)[..., ::dilation].sum(-1)
+        elif size > 1 or stride > 1:
+            parts = sums.unfold(axis, dilation * (size - 1) + 1, stride)
+            sums = (parts if dilation == 1 else parts[..., ::dilation]).sum(-1)
     return sums
 
 
-def _split_formula(points: Tensor) -> Any:
-    """The spatial coordinates and their squared norms."""
-    if is_eager():
-        return _Split.apply(points)
-    space = points[..., 1:]
-    return space, dot(space, space)
-
-
 class _Split(torch.autograd.Function):
+    """The spatial coordinates and their squared norms."""
+
     @staticmethod
     def forward(ctx: Any, points: Tensor) -> tuple[Tensor, Tensor]:
         ctx.save_for_backward(points)
-        return points[..., 1:], norm(points[..., 1:]).square()
+        space = points[..., 1:]
+        return space, norm(space).square()
 
     @staticmethod
     def backward(ctx: Any, by_space: Tensor, by_squares: Tensor) -> Tensor:
-        refuse_second_derivative()
         (points,) = ctx.saved_tensors
         space = points[..., 1:]
-        if not torch._C._has_storage(by_space):  # batched gradients take no `out`
+        if needs_formula(by_space) or needs_formula(by_squares):  # then there is no `out`
             return functional.pad(torch.addcmul(by_space, space, by_squares, value=2), (1, 0))
         found = by_space.new_empty(points.shape)
-        torch.addcmul(by_space, space, by_squares, value=2, out=found[..., 1:])
-        found[..., 0].zero_()
+        by_time, rest = time_and_space(found)
+        torch.addcmul(by_space, space, by_squares, value=2, out=rest)
+        by_time.zero_()
         return found
 
 
-def _split_forward(points: Tensor) -> Any:
-    space, squares = (points.new_empty(*points.shape[:-1], n) for n in (points.shape[-1] - 1, 1))
-    run("split", matrix(points), matrix(space), squares)
-    return (space, squares), ()
+class _AddOuter(torch.autograd.Function):
+    """`addcmul`, whose backward pass would write two tensors of the size of x."""
+
+    @staticmethod
+    def forward(ctx: Any, x: Tensor, column: Tensor, row: Tensor) -> Tensor:
+        ctx.save_for_backward(column, row)
+        return torch.addcmul(x, column, row)
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        column, row = (cast(x, arriving.dtype) for x in ctx.saved_tensors)
+        if torch.compiler.is_compiling():  # it fuses these
+            return arriving, dot(arriving, row), (arriving * column).sum_to_size(row.shape)
+        with without_autocast(arriving):
+            by_row = column.reshape(-1) @ arriving.reshape(-1, len(row))
+            return arriving, arriving @ row[:, None], by_row
 
 
-def _split_backward(by_space: Tensor, by_squares: Tensor, points: Tensor) -> Any:
-    by_points, space = points.new_empty(points.shape), matrix(points)[:, 1:]
-    run("split_gradient", space, matrix(by_space), by_squares.contiguous(), matrix(by_points))
-    return (by_points,)
+def _convolved(space: Tensor, weight: Tensor, bias: Tensor | None, windows: Windows) -> Tensor:
+    """With channels first."""
+    convolve = functional.conv1d if len(windows.size) == 1 else functional.conv2d
+    result: Tensor = convolve(for_weight(space, weight), weight, bias, *windows[1:])
+    return result
 
 
-_SPLIT = Fused(_split_formula, _split_forward, _split_backward)
+def _formula(curvature: Curvature, points: Tensor, weight: Tensor, *others: Any) -> Tensor:
+    """The time of a window's concatenation needs only the norms in the window."""
+    bias, time_weight, windows = others
+    if is_exporting():
+        space = _exported.space_of(points, 1)[0]
+        column = time_weight.view(-1, *[1] * len(windows.size))
+        with_times = _exported.window_times(space, windows, curvature) * column
+        return _exported.points_of(_convolved(space, weight, bias, windows) + with_times, 1, curvature)
+
+    if is_eager() and is_by_hand():
+        space, squares = _Split.apply(points)
+    else:
+        space, squares = points[..., 1:], dot(points[..., 1:], points[..., 1:])
+    time = (_window_sums(squares, windows) + curvature.like(points).power(-1)).sqrt()
+    space = _convolved(space.movedim(-1, 1), weight, bias, windows).movedim(1, -1)
+    add_outer = _AddOuter.apply if is_by_hand() else torch.addcmul
+    return lift_formula(curvature, add_outer(space, time, time_weight))
+
+
+def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
+    bias, time_weight, windows = others
+    shape, counts = points.shape, windows.counts(points)
+    space = points.new_empty((*shape[:-1], shape[-1] - 1))
+    time = points.new_empty((shape[0], *counts))
+    run("split", (points, kappa, *windows.axes(points)), space, time)
+
+    space = space.movedim(-1, 1)
+    products = _convolved(space, weight, None, windows).movedim(1, -1).contiguous()
+    result = points.new_empty((shape[0], *counts, weight.shape[0] + 1))
+    run("lift", (products, kappa, False, bias, time, time_weight), result)
+    return result, (space, time, products)
+
+
+def _backward(arriving: Tensor, kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
+    bias, time_weight, windows, space, time, products = others
+    out = empty_like(products), empty_like(bias), empty_like(time), empty_like(time_weight)
+    call = products, kappa, False, bias, time, time_weight
+    by_log_kappa = run("lift_gradient", call, arriving, out)
+    by_products, by_bias, by_time, by_time_weight = out
+
+    wanted, zeros = [points.requires_grad, weight.requires_grad, False], [0] * len(windows.size)
+    by_space, by_weight, _ = torch.ops.aten.convolution_backward.default(
+        by_products.movedim(-1, 1), space, weight, None, *windows[1:], False, zeros, 1, wanted
+    )
+    by_points = empty_like(points) if wanted[0] else None
+    by_space = by_space.movedim(1, -1) if wanted[0] else None
+    call = points, kappa, *windows.axes(points)
+    by_log_kappa += run("split_gradient", call, (time, by_time, by_space, by_points))
+    return by_log_kappa, by_points, by_weight if wanted[1] else None, by_bias, by_time_weight
+
+
+def _fits(points: Tensor, weight: Tensor, bias: Any, time_weight: Tensor, windows: Windows) -> bool:
+    shape = weight.shape
+    has_vectors = time_weight.shape == shape[:1] and (bias is None or bias.shape == shape[:1])
+    return shape[2:] == windows.size and has_vectors and is_autocast_off()
+
+
+_CONVOLUTION = Fused(_formula, _forward, _backward, _fits)
 
 
 class _Convolution(_Windows):
@@ -170,27 +230,10 @@ class _Convolution(_Windows):
             torch.nn.init.zeros_(self.bias)
 
     def forward(self, x: Tensor) -> Tensor:
-        points, kappa = self._grids(x, self.in_channels), kappa_of(self.manifold)
-        space, time = self._space_and_times(points, kappa)
-        result = self._convolved(for_weight(space, self.weight), self.weight, self.bias)
-        result, time = self._batched_like(x, result), self._batched_like(x, time)
-        lifted: Tensor = apply(LIFT, result, kappa, time, self.time_weight, False)
-        return lifted
-
-    def _space_and_times(self, points: Tensor, kappa: float | Tensor) -> tuple[Tensor, Tensor]:
-        """The points' spatial coordinates, and the time of each window's concatenation, which needs
-        only the norms in the window."""
-        windows = self.kernel_size, self.stride, self.padding, self.dilation
-        if is_exporting():  # squares could overflow float16
-            space = points[..., 1:]
-            return space, hypot(_window_sets(norm(space), *windows).squeeze(-1), kappa**-0.5)
-        space, squares = apply(_SPLIT, points)
-        return space, (_window_sums(squares, *windows).clamp_min(0) + 1 / kappa).sqrt()
-
-    def _convolved(self, grids: Tensor, weight: Tensor, bias: Tensor | None = None) -> Tensor:
-        convolve = functional.conv1d if self._axes == 1 else functional.conv2d
-        options = self.stride, self.padding, self.dilation
-        return convolve(grids.movedim(-1, 1), weight, bias, *options).movedim(1, -1)
+        points, curvature = self._grids(x, self.in_channels), curvature_of(self.manifold)
+        parameters = self.weight, self.bias, self.time_weight
+        result = apply(_CONVOLUTION, curvature, points, *parameters, self._windows())
+        return self._batched_like(x, result)
 
     def extra_repr(self) -> str:
         return f"{self.in_channels}, {self.out_channels}, {super().extra_repr()}"
@@ -246,28 +289,6 @@ class LorentzConv1d(_Convolution):
     _axes = 1
 
 
-class _PoolWindows(NamedTuple):
-    """The `Windows` of grids with one batch axis."""
-
-    size: tuple[int, ...]
-    stride: tuple[int, ...]
-    padding: tuple[int, ...]
-
-    def sums(self, points: Tensor) -> Tensor:
-        pool = functional.avg_pool1d if len(self.size) == 1 else functional.avg_pool2d
-        return pool(points.movedim(-1, 1), self.size, self.stride, self.padding).movedim(1, -1)
-
-    def sets(self, rows: Tensor) -> Tensor:
-        return _window_sets(rows, *self, (1,) * len(self.size))
-
-    def members(self, shape: torch.Size) -> Tensor:
-        grid = torch.arange(shape[1:-1].numel(), device="cpu").view(shape[1:-1])
-        grid = functional.pad(grid, [p for p in reversed(self.padding) for _ in "lr"], value=-1)
-        for axis, (size, stride) in enumerate(zip(self.size, self.stride, strict=True)):
-            grid = grid.unfold(axis, size, stride)
-        return grid.flatten(len(self.size)).contiguous()
-
-
 class _AveragePool(_Windows):
     def __init__(
         self,
@@ -285,8 +306,8 @@ class _AveragePool(_Windows):
             )
 
     def forward(self, x: Tensor) -> Tensor:
-        windows = _PoolWindows(self.kernel_size, self.stride, self.padding)
-        return self._batched_like(x, centroids(self._grids(x), kappa_of(self.manifold), windows))
+        result = centroids(self._grids(x), curvature_of(self.manifold), self._windows())
+        return self._batched_like(x, result)
 
 
 class LorentzAvgPool2d(_AveragePool):
@@ -345,5 +366,7 @@ class LorentzGlobalAvgPool2d(Layer):
         super().__init__(manifold, Lorentz)
 
     def forward(self, x: Tensor) -> Tensor:
-        points = self._points("x", x, axes=3).flatten(-3, -2)
-        return lorentz_centroid(points, manifold=self.manifold)
+        points, curvature = self._points("x", x, axes=3), curvature_of(self.manifold)
+        if is_exporting():
+            return _exported.centroids(points, None, curvature, axes=2)
+        return centroids(points.flatten(-3, -2), curvature)

@@ -11,13 +11,14 @@ from torch import Tensor
 
 from ..._core import InvalidArgument, Unsupported
 from ..._flags import check_flags
-from .._elementary import asinh, cosh, least_square, norm, sinh
+from .._elementary import norm
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from ._hyperplanes import FARTHEST, FLOAT32_LIMIT, Rows, _Hyperplanes
+from ._hyperplanes import _Hyperplanes
 from ._inference import InferenceHead, checked_features
-from ._layer import check_curvature_is_loaded, checked_positive, checked_size, is_plain, kappa_of
-from ._points import squared_norm
-from ._precision import largest, widest_type
+from ._layer import check_curvature_is_loaded, checked_positive, checked_size, is_plain
+from ._logits import CLIPPED, FLOAT32_LIMIT, LINEAR, Settings, largest_radius, offsets_and_gain
+from ._powers import curvature_of
+from ._precision import largest, widened
 
 _UNCLIPPED_WEIGHT = "unclipped_weight"
 
@@ -137,56 +138,21 @@ class HyperbolicHead(_Hyperplanes):
         is_clipped = self._weight_key() == "weight"
         return float(self.in_features**-0.5 / (2 if is_clipped else 1))
 
-    def _offset_unit(self) -> float:
-        # With the unit 1, a step of the offset would move a logit as far as steps of all weights.
-        unit = 1 if self.max_norm is None else super()._offset_unit()
-        return float(unit * self.in_features**-0.5)
-
     def _checked_input(self, x: Tensor) -> Tensor:
         x = checked_features(self._name, x, self.in_features)
         check_curvature_is_loaded(self._name, x, self.manifold)
         return x
 
-    def _radii(self, lengths: Tensor, max_norm: float) -> Tensor:
-        """At curvature −1, of the points of features with these norms."""
-        unit = self._metric_at_origin() * kappa_of(self.manifold) ** 0.5
-        radii: Tensor = (lengths.clamp_max(max_norm) * unit).clamp_max(FARTHEST)
-        return radii
-
-    def _largest_time(self, x: Tensor) -> Tensor:
-        length = largest(norm(x))
+    def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
+        # With the unit 1, a step of the offset would move a logit as far as steps of all weights.
+        unit, precision = self.in_features**-0.5, self.compute_dtype
         if self.max_norm is None:
-            return (
-                (length.square() * kappa_of(self.manifold) / self.in_features + 1).sqrt().detach()
-            )
-        return self._radii(length, self.max_norm).cosh().detach()
-
-    def _unclipped_gain(self) -> float:
-        return float(self.in_features**0.5 / self._metric_at_origin())
-
-    def _unclipped_rows(self, x: Tensor) -> Rows:
-        scale = kappa_of(self.manifold) / self.in_features
-        time = (squared_norm(x) * scale + 1).sqrt()
-        return Rows(x, scale**0.5, time, torch.full_like(time, self._unclipped_gain()))
-
-    def _typical_logit(self, largest_radius: Tensor) -> Tensor:
-        """Of a clipped point. A random direction has about the cosine 1/√in_features with it."""
-        distance = asinh(sinh(largest_radius) * self.in_features**-0.5)
-        return distance * (self._metric_at_origin() * self._unit())
-
-    def _rows(self, x: Tensor, dtype: torch.dtype) -> Rows:
-        x, max_norm = x.to(dtype), self.max_norm
-        if max_norm is None:
-            return self._unclipped_rows(x)
-        lengths = norm(x).to(widest_type(x))
-        lengths = lengths.clamp_min(least_square(lengths) ** 0.5)
-        radii = self._radii(lengths, max_norm)
-        typical_logit = self._typical_logit(self._radii(lengths.new_full((), max_norm), max_norm))
-        gains = (lengths * self.in_features**-0.5).clamp_min(1) / typical_logit
-        return Rows(x, sinh(radii) / lengths, cosh(radii), gains)
+            return Settings(LINEAR, unit, 0.0, unit, 1 / unit, -0.5, precision)
+        metric = 2.0 if isinstance(manifold, PoincareBall) else 1.0  # at the origin
+        return Settings(CLIPPED, metric, self.max_norm, metric * unit, 1.0, 0.0, precision)
 
     def for_inference(self) -> torch.nn.Module:
-        """A copy of this head for serving, which is several times as fast for a few rows.
+        """A copy of this head for serving, which is faster for a few rows.
 
         What depends only on the weights and the curvature is computed once. The copy has no
         parameters and shares nothing with the head, so call this method again after training or
@@ -213,18 +179,14 @@ class HyperbolicHead(_Hyperplanes):
 
     def _precomputed(self, weight: Tensor) -> InferenceHead:
         check_curvature_is_loaded(self._name, weight, self.manifold)
-        wide = weight.to(widest_type(weight))
-        offsets, gain = self._offsets_and_gain(wide.dtype)
-        root = wide.new_ones(()) * kappa_of(self.manifold) ** 0.5
+        wide, curvature = widened(weight), curvature_of(self.manifold)
+        settings = self._settings(self.manifold, weight.dtype)
+        offsets, gain = offsets_and_gain(wide, self.offset, curvature, settings)
 
-        # How features become points, and the factor of the logits that does not depend on them.
-        if self.max_norm is None:
-            unit, radius = root * self.in_features**-0.5, None
-            gain = gain * self._unclipped_gain()
-        else:
-            unit = root * self._metric_at_origin()
-            radius = self._radii(wide.new_full((), self.max_norm), self.max_norm)
-            gain = gain / self._typical_logit(radius)
+        # How features become points.
+        one = wide.new_ones(())
+        unit = one * curvature.like(wide).root * settings.unit
+        radius = None if self.max_norm is None else one * largest_radius(wide, curvature, settings)
 
         # The type in which the head would compute the logits of its farthest points.
         result_type = torch.promote_types(weight.dtype, torch.float32)

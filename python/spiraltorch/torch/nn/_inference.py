@@ -12,7 +12,7 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from .._elementary import asinh, hypot, least_square, norm, sinh
-from ._fused import has_kernel, matrix, run
+from ._fused import has_kernel, run
 from ._layer import checked_tensor
 from ._precision import without_autocast
 
@@ -86,8 +86,7 @@ class InferenceHead(torch.nn.Module):
         """Replaces the products by the logits."""
         radius, products = self.largest_radius, products.contiguous()
         clipping = (False, 0.0) if radius is None else (True, radius.item())
-        call = matrix(x), shifts.contiguous(), scales.contiguous(), self.unit.item(), *clipping
-        run("head", call, matrix(products))
+        run("head", (x, shifts, scales, self.unit.item(), *clipping), products)
         return products
 
     def _by_formula(self, x: Tensor) -> Tensor:

@@ -11,15 +11,16 @@ import torch
 from torch import Tensor
 
 from ..._core import DTypeError, InvalidArgument
-from .._curvature import CurvatureParameter, constant
+from .._curvature import CurvatureParameter
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import is_native_manifold, native_manifold_message, not_a_tensor
 from .._modes import is_eager
 from .._operands import can_wait_for
-from ._fused import has_kernel, matrix, run
+from ._fused import has_kernel, run
+from ._powers import curvature_of
+from ._precision import HALF_TYPES
 
-HALF_TYPES = (torch.float16, torch.bfloat16)
 _TOLERANCE = 0.02  # of a point's distance from its manifold: a few roundings to bfloat16
 
 # The manifold of compiled functions, because a compiler cannot construct one. Its constructor would
@@ -97,16 +98,6 @@ def check_broadcast(name: str, x: Tensor, y: Tensor) -> None:
         )
 
 
-def kappa_of(manifold: Manifold) -> float | Tensor:
-    """κ, the negated curvature: a number, unless PyTorch has to follow it."""
-    curvature = manifold._curvature()
-    value = constant(curvature)
-    if value is not None:
-        return -value
-    kappa = -torch.as_tensor(curvature).reshape(())
-    return kappa.float() if kappa.dtype in HALF_TYPES else kappa
-
-
 def _is_learnable(manifold: Manifold) -> bool:
     """Whether the curvature is trained, or was before it was frozen."""
     if any(p.requires_grad or type(p) is not CurvatureParameter for p in manifold.parameters()):
@@ -121,6 +112,18 @@ def check_curvature_is_loaded(name: str, x: Tensor, manifold: Manifold) -> None:
             f"[{name}] manifold: got a learnable curvature on the meta device, expected a value: "
             "load it, and when offloading a model, keep its manifolds on a real device"
         )
+
+
+def _passes_kernel(x: Tensor, manifold: Manifold) -> bool:
+    """Whether a kernel finds that these are points of the manifold, as it does for most inputs."""
+    if not has_kernel(x):
+        return False
+    kappa = curvature_of(manifold).value
+    if kappa is None:
+        return False
+    if isinstance(manifold, PoincareBall):
+        return bool(run("largest_norm", x) ** 2 * kappa <= (1 + _TOLERANCE) ** 2)
+    return bool(x.shape[-1] > 1 and run("check", x, kappa, _TOLERANCE))
 
 
 def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) -> Tensor:
@@ -140,9 +143,7 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
             )
         return points
 
-    # Most inputs pass one of these two tests, which have the fewest operations.
-    if has_kernel(x) and run("check", matrix(x), radius**-2, _TOLERANCE):
-        return points
+    # Most inputs pass this test, which has the fewest operations.
     time, norm = x[..., 0], torch.linalg.vector_norm(x[..., 1:], dim=-1)
     expected = torch.hypot(norm, norm.new_full((), radius))
     if not x.numel() or all(abs(r.item() - 1) <= _TOLERANCE for r in (time / expected).aminmax()):
@@ -164,7 +165,12 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
 
 def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1) -> Tensor:
     """Points for a function. Their values are checked where that needs no wait for a GPU."""
-    points = checked_tensor(name, argument, x, axes)
+    return _checked_values(name, argument, checked_tensor(name, argument, x, axes), manifold)
+
+
+def _checked_values(name: str, argument: str, points: Tensor, manifold: Manifold) -> Tensor:
+    if _passes_kernel(points, manifold):
+        return points
     if points.shape[-1] < 1 + isinstance(manifold, Lorentz):
         raise InvalidArgument(
             f"[{name}] {argument}: got shape {tuple(points.shape)}, expected at least one spatial "
@@ -195,7 +201,8 @@ class Layer(Loadable):
     def _points(self, argument: str, x: Any, dim: int | None = None, axes: int = 1) -> Tensor:
         """An input with `dim` spatial coordinates, in float32 or float64. On a GPU its values are
         checked in the first call only, because the host has to wait for them."""
-        has_time = isinstance(self.manifold, Lorentz)
+        manifold = self.manifold
+        has_time = isinstance(manifold, Lorentz)
         x = checked_tensor(self._name, argument, x, axes)
         if dim is not None and x.shape[-1] != dim + has_time:
             parts = f" (time and {dim} of space)" if has_time else ""
@@ -203,8 +210,8 @@ class Layer(Loadable):
                 f"[{self._name}] {argument}: got shape {tuple(x.shape)}, expected "
                 f"{dim + has_time} coordinates{parts} along the last axis"
             )
-        points = checked_points(self._name, argument, x, self.manifold, axes)
+        points = _checked_values(self._name, argument, x, manifold)
         if not points.is_cpu and can_wait_for(points) and argument not in self._checked_arguments:
-            points = on_manifold(self._name, argument, points, self.manifold)
+            points = on_manifold(self._name, argument, points, manifold)
             self._checked_arguments.add(argument)
         return points

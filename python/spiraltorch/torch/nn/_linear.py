@@ -8,20 +8,72 @@ from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor
+from torch.nn import functional
 
 from ..._flags import check_flags
 from .._loading import Loadable
 from .._manifolds import Lorentz
-from ._layer import HALF_TYPES, Layer, checked_size, kappa_of
-from ._points import lift
+from ._fused import Fused, apply, empty_like, is_autocast_off, matrix, run
+from ._layer import Layer, checked_size, is_plain
+from ._lift import lift, lift_formula
+from ._powers import curvature_of
+from ._precision import HALF_TYPES
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+    from ._powers import Curvature
 
 
 def for_weight(x: Tensor, weight: Tensor) -> Tensor:
     """Points are at least float32, also between layers whose weights are in half precision."""
     return x.to(weight.dtype) if weight.dtype in HALF_TYPES else x
+
+
+def is_relu(activation: Any) -> bool:
+    """Whether the kernels' rectifier may take the place of this activation."""
+    is_function = activation is functional.relu or activation is torch.relu
+    return is_function or is_plain(activation, torch.nn.ReLU)
+
+
+def _formula(
+    curvature: Curvature, x: Tensor, weight: Tensor, bias: Tensor | None, options: tuple[bool, bool]
+) -> Tensor:
+    rectifies, is_private = options
+    space = functional.linear(for_weight(x, weight), weight, bias)
+    return lift_formula(curvature, space.relu() if rectifies else space, is_private)
+
+
+def _forward(
+    kappa: float, x: Tensor, weight: Tensor, bias: Tensor | None, options: tuple[bool, bool]
+) -> Any:
+    products = functional.linear(matrix(x), weight)
+    points = x.new_empty((*x.shape[:-1], weight.shape[0] + 1))
+    run("lift", (products, kappa, options[0], bias, None, None), points)
+    return points, (products,)
+
+
+def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
+    bias, options, products = others
+    by_products, by_bias = empty_like(products), empty_like(bias)
+    call, out = (products, kappa, options[0], bias, None, None), (by_products, by_bias, None, None)
+    by_log_kappa = run("lift_gradient", call, arriving, out)
+    by_x = by_weight = None
+    if x.requires_grad:
+        by_x = torch.mm(by_products, weight)
+        by_x = by_x if x.ndim == 2 else by_x.view(x.shape)
+    if weight.requires_grad:
+        by_weight = torch.mm(by_products.t(), matrix(x))
+    return by_log_kappa, by_x, by_weight, by_bias
+
+
+def _fits(x: Tensor, weight: Tensor, bias: Tensor | None, _: Any) -> bool:
+    has_bias = bias is None or bias.shape == weight.shape[:1]
+    return weight.ndim == 2 and has_bias and is_autocast_off()
+
+
+LINEAR = Fused(_formula, _forward, _backward, _fits)
+"""Of points, the weight, the bias or None, and whether the result is rectified and is private."""
 
 
 def _initialize(weight: Tensor, bias: Tensor | None, width: int) -> None:
@@ -100,11 +152,17 @@ class LorentzLinear(Layer):
             self.weight.detach().mul_(0.1).diagonal(1).add_(1)
 
     def forward(self, x: Tensor) -> Tensor:
-        return lift(self._space(self._points("x", x, self.in_features)), kappa_of(self.manifold))
+        x, curvature = self._points("x", x, self.in_features), curvature_of(self.manifold)
+        activation = self.activation
+        if activation is not None and not is_relu(activation):
+            return lift(self._space(x), curvature)
+        options = activation is not None, False
+        points: Tensor = apply(LINEAR, curvature, x, self.weight, self.bias, options)
+        return points
 
     def _space(self, x: Tensor) -> Tensor:
         """The spatial coordinates of the result, for checked points."""
-        space = torch.nn.functional.linear(for_weight(x, self.weight), self.weight, self.bias)
+        space = functional.linear(for_weight(x, self.weight), self.weight, self.bias)
         return space if self.activation is None else self.activation(space)
 
     def extra_repr(self) -> str:

@@ -1,4 +1,4 @@
-"""Logits that are signed distances from hyperplanes.
+"""Logits that are signed distances from hyperplanes, and the points of the ball that have them.
 
 At curvature −1 the point (t, s) of the hyperboloid has the distance asinh(⟨s, ẑ⟩ cosh a − t sinh a)
 from the hyperplane with the normal z that is a from the origin. Its logit is that distance times
@@ -9,113 +9,146 @@ from the hyperplane with the normal z that is a from the origin. Its logit is th
 
 from __future__ import annotations
 
-from typing import Any
+import math
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
 from torch import Tensor
+from torch.nn import functional
 
-from .._elementary import asinh, cosh, dot, norm, sinh
-from .._modes import is_eager, is_portable
-from ._fused import Fused, matrix, run
-from ._precision import refuse_second_derivative, without_autocast
+from .._elementary import asinh, cosh, divisor, dot, hypot, norm, sinh
+from .._modes import is_eager, is_exporting, is_portable
+from .._operands import can_wait_for
+from .._recomputation import gradients_by_formula, needs_formula
+from ._fused import Fused, core, empty_like, is_by_hand, matrix, run
+from ._lift import squared_norm, time_and_space, time_of
+from ._powers import times
+from ._precision import (
+    can_branch,
+    cast,
+    in_sufficient_precision,
+    largest,
+    widest_type,
+    without_autocast,
+)
+
+if TYPE_CHECKING:
+    from ._powers import Curvature
+
+# Both terms under the asinh are as large as t·cosh a. Up to here float32 leaves their difference
+# an error of 3e-5.
+FLOAT32_LIMIT = 500.0
+FARTHEST = 35.0  # a distance beyond any rim, whose sinh still has a square in float32
+
+# How a row stands for a point at curvature −1; `RowMap` in layer_detail.hpp describes each.
+LINEAR, BALL, CLIPPED = range(3)
 
 
-def _lengths(z: Tensor) -> tuple[Tensor, Tensor]:
-    """The norms of the normals, and their inverses or 0."""
-    length = norm(z)[:, 0]
-    return length, length.reciprocal().masked_fill(length == 0, 0)
+class Settings(NamedTuple):
+    """The first six are the members of the kernels' `HyperplaneCall`."""
+
+    map: int
+    unit: float
+    limit: float
+    offset_unit: float
+    gain: float
+    gain_power: float
+    compute_dtype: torch.dtype | None
+    has_time: bool = False  # whether the input has, before the coordinates that are read
+    rim: float | None = None  # if set, the result is the point of the ball that has the logits
 
 
-def _by_hyperplanes(
-    sums: tuple[Tensor, Tensor, Tensor], z: Tensor, a: Tensor, gain: Tensor, length: Tensor
-) -> tuple[Tensor, Tensor, Tensor]:
-    """The gradients by z, a and gain, from three sums over the points. With g the gradient by the
-    asinh's argument times cosh a/‖z‖, they are Σ g·s, which also moves a normal of 0, Σ g·t, and
-    the gradient by gain·‖z‖."""
-    by_z, with_time, by_scale = sums
-    along, by_log_scale = dot(by_z, z)[:, 0], by_scale * length * gain
-    radial = ((by_log_scale - along) / length / length).masked_fill(length == 0, 0)
-    by_a = along * a.tanh() - length * with_time
-    return by_z.addcmul_(z, radial[:, None]), by_a, (by_scale * length).sum()
+# The formula: rows, hyperplanes, and the logits of both
+
+
+def _radii(lengths: Tensor, root: Any, settings: Settings) -> Tensor:
+    """Of the points of clipped features with these norms."""
+    if isinstance(root, Tensor):
+        return (lengths.clamp_max(settings.limit) * (root * settings.unit)).clamp_max(FARTHEST)
+    unit = root * settings.unit
+    return times(lengths.clamp_max(min(settings.limit, FARTHEST / unit)), unit)
+
+
+def spatial_coordinates(x: Tensor, curvature: Curvature, settings: Settings) -> tuple[Tensor, Any]:
+    """Those of the rows' points, and the factor of each row's logits or None."""
+    curvature = curvature.like(x)
+    if settings.map == LINEAR:
+        return times(x, _product(curvature.root, settings.unit)), None
+    if settings.map == BALL:
+        return x * ball_factors(x, curvature, settings.limit), None
+
+    # In float16 squares could overflow. Under the root, the constant gives 0 a derivative.
+    lengths = norm(x).clamp_min(2.0**-12) if is_exporting() else divisor(squared_norm(x))
+    gains = (lengths * x.shape[-1] ** -0.5).clamp_min(1)
+    return x * (sinh(_radii(lengths, curvature.root, settings)) / lengths), gains
+
+
+def ball_factors(x: Tensor, curvature: Curvature, rim: float) -> Tensor:
+    """What turns points of the ball into spatial coordinates at curvature −1."""
+    square, most = times(squared_norm(x), curvature.kappa), rim**2
+    clipping = square.clamp_min(most).rsqrt() * _product(curvature.root, 2 * rim)
+    factors: Tensor = clipping / (1 - square.clamp_max(most))
+    return factors
+
+
+def _product(x: float | Tensor, factor: float) -> Any:
+    return times(x, factor) if isinstance(x, Tensor) else x * factor
+
+
+def largest_radius(like: Tensor, curvature: Curvature, settings: Settings) -> Any:
+    """That of a clipped point. Only an eager call can compute it as a number."""
+    root = curvature.like(like).root
+    if isinstance(root, Tensor) or not is_eager():
+        return _radii(like.new_full((), settings.limit), root, settings)
+    return min(settings.limit * settings.unit * root, FARTHEST)
+
+
+def offsets_and_gain(
+    weight: Tensor, offset: Tensor | None, curvature: Curvature, settings: Settings
+) -> tuple[Tensor, Any]:
+    """The hyperplanes' distances from the origin at curvature −1, and the factor of all logits, in
+    the type of the weight."""
+    curvature, count = curvature.like(weight), weight.shape[0]
+    offset = weight.new_zeros(count) if offset is None else cast(offset, weight.dtype)
+    if offset.shape != weight.shape[:1]:
+        offset = offset.expand(count)  # one for all classes, or an error
+    gain = _product(curvature.power(settings.gain_power), settings.gain)
+
+    # A random direction has about the cosine 1/√in_features with a clipped point.
+    if settings.map == CLIPPED:
+        radius, cosine = largest_radius(weight, curvature, settings), weight.shape[1] ** -0.5
+        is_tensor = isinstance(radius, Tensor)
+        gain /= asinh(sinh(radius) * cosine) if is_tensor else math.asinh(math.sinh(radius) * cosine)
+    return times(offset, _product(curvature.root, settings.offset_unit)), gain
+
+
+def _lengths_or_1(z: Tensor) -> Tensor:
+    """With the length 1, a normal of 0 has a gradient."""
+    squares = dot(z, z)[:, 0]
+    return squares.masked_fill(squares == 0, 1).sqrt()
+
+
+def _sines(s: Tensor, z: Tensor, a: Tensor) -> Tensor:
+    """The sinh of the distances. Only this part can lose digits."""
+    shifts = (-sinh(a)).masked_fill(dot(z, z)[:, 0] == 0, 0)
+    planes = torch.cat((z * (cosh(a) / _lengths_or_1(z))[:, None], shifts[:, None]), -1)
+    with without_autocast(s):
+        return torch.cat((s, hypot(s, 1.0)), -1) @ planes.T
 
 
 def _asinh(u: Tensor) -> Tensor:
+    """Without a gradient."""
     if not u.is_cpu:
         return u.asinh()
     # Several times as fast as torch.asinh on a CPU.
     size = u.abs()
-    root = torch.addcmul(u.new_ones(()), u, u).sqrt_()
+    root = (u * u).add_(1).sqrt_()
     return root.add_(size).mul_(size).mul_(2).log1p_().mul_(0.5).copysign_(u)
 
 
-class _Logits(torch.autograd.Function):
-    """Whatever concerns only a point or only a hyperplane is applied to the factors of the matrix
-    products, which are much smaller than the logits."""
-
-    @staticmethod
-    def forward(ctx: Any, *operands: Any) -> Tensor:
-        s, t, z, a, gain, gains, dtype = operands
-        length, inverse = _lengths(z)
-        points = torch.cat((s, t), -1)
-        with without_autocast(s):
-            u = points @ torch.cat((z * (a.cosh() * inverse)[:, None], -a.sinh()[:, None]), -1).T
-        distances = _asinh(u)
-        ctx.save_for_backward(points, z, a, gain, gains, length, distances)
-        logits = torch.mul(distances, length * gain, out=u.new_empty(u.shape, dtype=dtype))
-        return logits if gains is None else logits.mul_(gains)
-
-    @staticmethod
-    def backward(ctx: Any, arriving: Tensor) -> Any:
-        refuse_second_derivative()
-        points, z, a, gain, gains, length, distances = ctx.saved_tensors
-        factor = (gain * a.cosh())[:, None]
-        with without_autocast(points):
-            with_distances = arriving * distances
-            by_gains = None if gains is None else with_distances @ (length * gain)[:, None]
-            gains = torch.ones_like(points[:, :1]) if gains is None else gains
-            by_scale = (gains.T @ with_distances)[0]
-
-            by_u = arriving / distances.cosh()
-            by_s = by_t = None
-            if ctx.needs_input_grad[0] or ctx.needs_input_grad[1]:
-                planes = torch.cat((z * factor, (-gain * length * a.sinh())[:, None]), -1)
-                by_s, by_t = (by_u @ planes).mul_(gains).split_with_sizes((z.shape[1], 1), -1)
-            sums = by_u.T @ (points * gains)
-        with_space, with_time = sums[:, :-1] * factor, (sums[:, -1:] * factor)[:, 0]
-        by_planes = _by_hyperplanes((with_space, with_time, by_scale), z, a, gain, length)
-        return by_s, by_t, *by_planes, by_gains, None
-
-
-def _call(t: Tensor, a: Tensor, gain: Tensor, gains: Any, products: Tensor, length: Tensor) -> Any:
-    gains = t.new_ones(len(t)) if gains is None else gains.contiguous()
-    slope = (a.cosh() / length).masked_fill_(length == 0, 0)
-    return products, t.contiguous(), gains, slope, -a.sinh(), length * gain
-
-
-def _forward(s: Tensor, t: Tensor, z: Tensor, a: Tensor, gain: Tensor, gains: Any, _: Any) -> Any:
-    with without_autocast(s):
-        saved = matrix(s @ z.T), norm(z)[:, 0]
-    logits = s.new_empty(len(s), len(z))
-    run("logits", _call(t, a, gain, gains, *saved), logits)
-    return logits, saved
-
-
-def _backward(arriving: Tensor, *operands: Any) -> Any:
-    s, t, z, a, gain, gains, _, products, length = operands
-    weighted, by_t, by_gains = (x.new_empty(x.shape) for x in (products, t, t))
-    by_scale, with_time = a.new_empty(2, len(a))
-    out = weighted, gain * a.cosh(), by_t, by_gains, by_scale, with_time
-    run("logits_gradient", _call(t, a, gain, gains, products, length), matrix(arriving), out)
-    with without_autocast(s):
-        by_s, with_space = weighted @ z if s.requires_grad else None, weighted.T @ s
-    by_planes = _by_hyperplanes((with_space, with_time, by_scale), z, a, gain, length)
-    return by_s, by_t, *by_planes, None if gains is None else by_gains, None
-
-
-# For the portable path, and for a compiler, which fuses the operations on elements.
-
-
 class _Asinh(torch.autograd.Function):
+    """For a compiler, which fuses the operations on elements."""
+
     @staticmethod
     def forward(ctx: Any, u: Tensor) -> Tensor:
         ctx.save_for_backward(u)
@@ -127,35 +160,191 @@ class _Asinh(torch.autograd.Function):
         return arriving * (u * u + 1).rsqrt()
 
 
-def _lengths_or_1(z: Tensor) -> Tensor:
-    """With the length 1, a normal of 0 has a gradient."""
-    squares = dot(z, z)[:, 0]
-    return squares.masked_fill(squares == 0, 1).sqrt()
-
-
-def sines(s: Tensor, t: Tensor, z: Tensor, a: Tensor) -> Tensor:
-    """The sinh of the distances. Only this part can lose digits."""
-    shifts = (-sinh(a)).masked_fill(dot(z, z)[:, 0] == 0, 0)
-    planes = torch.cat((z * (cosh(a) / _lengths_or_1(z))[:, None], shifts[:, None]), -1)
-    with without_autocast(s):
-        return torch.cat((s, t), -1) @ planes.T
-
-
-def logits_of(u: Tensor, z: Tensor, gain: Tensor, gains: Tensor | None) -> Tensor:
-    """From the result of `sines`."""
-    most = torch.finfo(u.dtype).max ** 0.5 / 4  # its square stays finite
-    distances = asinh(u) if is_portable() else _Asinh.apply(u.clamp(-most, most))
-    logits: Tensor = distances * (_lengths_or_1(z) * gain)
+def _logits_of(u: Tensor, z: Tensor, gain: Any, gains: Tensor | None) -> Tensor:
+    """From the result of `_sines`."""
+    if is_eager() or is_portable():
+        distances = asinh(u)
+    else:
+        most = torch.finfo(u.dtype).max ** 0.5 / 4  # its square stays finite
+        distances = _Asinh.apply(u.clamp(-most, most))
+    logits: Tensor = distances * times(_lengths_or_1(z), gain)
     return logits if gains is None else logits * gains
 
 
-def _formula(*operands: Any) -> Any:
-    if is_eager():
-        return _Logits.apply(*operands)
-    s, t, z, a, gain, gains, dtype = operands
-    return logits_of(sines(s, t, z, a), z, gain, gains).to(dtype)
+def _logits(s: Tensor, z: Tensor, a: Tensor, gain: Any, gains: Tensor | None) -> Tensor:
+    return _logits_of(_sines(s, z, a), z, gain, gains)
 
 
-LOGITS = Fused(_formula, _forward, _backward)
-"""Of s (points, n), t (points, 1), z (classes, n), a (classes), gain, gains (points, 1) or None,
-and the type of the logits."""
+class _Logits(torch.autograd.Function):
+    """`_logits`. Whatever concerns only a point or only a hyperplane is applied to the factors of
+    the matrix products, which are much smaller than the logits."""
+
+    @staticmethod
+    def forward(ctx: Any, s: Tensor, z: Tensor, a: Tensor, gain: Any, gains: Any) -> Tensor:
+        length, column = norm(z), a[:, None]
+        cosine, shift = column.cosh(), column.sinh().neg_()
+        inverse = length.reciprocal().nan_to_num_(nan=math.nan, posinf=0)
+        points = torch.cat((time_of(norm(s)), s), -1)
+        with without_autocast(s):
+            planes = torch.cat((shift, z * (cosine * inverse)), -1)
+            distances = _asinh(functional.linear(points, planes))
+
+        scale = times(length, gain)
+        ctx.gain = None if isinstance(gain, Tensor) else gain
+        inputs = s, z, a, gain if ctx.gain is None else None, gains
+        ctx.save_for_backward(*inputs, points, distances, length, inverse, cosine, shift, scale)
+        logits = distances * scale.T
+        return logits if gains is None else logits.mul_(gains)
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        s, z, a, gain, gains, points, distances, *of_planes = ctx.saved_tensors
+        length, inverse, cosine, shift, scale = of_planes
+        gain = ctx.gain or gain
+        if needs_formula(arriving):
+            return gradients_by_formula(_logits, (s, z, a, gain, gains), arriving)
+
+        # Sums over the hyperplanes for each point, and over the points for each hyperplane.
+        by_s = by_gains = None
+        slope = times(cosine, gain)
+        with without_autocast(s):
+            with_distances, by_u = arriving * distances, arriving / distances.cosh()
+            if ctx.needs_input_grad[4]:
+                by_gains = with_distances @ scale
+            if ctx.needs_input_grad[0]:
+                by_points = by_u @ torch.cat((shift * scale, z * slope), -1)
+                by_time, by_space = time_and_space(_scaled(by_points, gains))
+                by_s = torch.addcmul(by_space, s, by_time / points[:, :1])
+            if gains is None:
+                by_scale = with_distances.sum(0)[:, None]
+            else:
+                by_scale = with_distances.T @ gains
+            with_time, with_space = time_and_space(by_u.T @ _scaled(points, gains))
+
+        # The normal's direction and length, the offset and the gain.
+        along = dot(with_space, z)
+        radial = torch.addcmul(times(by_scale, gain), along * inverse, slope, value=-1) * inverse
+        by_z = (with_space * slope).addcmul_(z, radial)
+        by_a = torch.addcmul(times(along, gain) * shift, with_time * cosine, scale).neg_()
+        by_gain = (by_scale * length).sum() if ctx.needs_input_grad[3] else None
+        return by_s, by_z, by_a[:, 0], by_gain, by_gains
+
+
+def _scaled(x: Tensor, gains: Tensor | None) -> Tensor:
+    return x if gains is None else x * gains
+
+
+def _ball_point(distances: Tensor, rim: float) -> Tensor:
+    """The point of the unit ball with these signed distances from the coordinate hyperplanes. Their
+    sinh are its spatial coordinates on the hyperboloid."""
+    # Of a point beyond the rim only the direction counts, which a common shift keeps.
+    values = distances.detach()
+    excess = (values.abs().amax(-1, keepdim=True) - FARTHEST).relu()
+    space = sinh(distances - values.clamp(-excess, excess))
+
+    # The norm in the ball is √((t − 1)/(t + 1)), so `clipping` is 1 up to the rim's time.
+    time = hypot(space, 1.0) if is_exporting() else (squared_norm(space) + 1).sqrt()
+    beyond = (time - 1).clamp_min(2 * rim**2 / (1 - rim**2))
+    clipping = (2 * rim**2 / beyond + rim**2).sqrt()
+    point: Tensor = space * (clipping / (time + 1))
+    return point
+
+
+def _is_ill_conditioned(space: Tensor, offsets: Tensor) -> Tensor:
+    with torch.no_grad():
+        return time_of(largest(norm(space))) * largest(offsets.abs()).cosh() > FLOAT32_LIMIT
+
+
+def _formula(
+    curvature: Curvature, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
+) -> Tensor:
+    result_type = torch.promote_types(x.dtype, weight.dtype) if x.dtype != weight.dtype else x.dtype
+    rows = matrix(x)[:, 1:] if settings.has_time else matrix(x)
+
+    def operands(dtype: torch.dtype) -> tuple[Any, ...]:
+        space, gains = spatial_coordinates(cast(rows, dtype), curvature, settings)
+        z = cast(weight, dtype)
+        return space, z, *offsets_and_gain(z, offset, curvature, settings), gains
+
+    def compute(given: tuple[Any, ...]) -> Tensor:
+        result = _Logits.apply(*given) if is_eager() and is_by_hand() else _logits(*given)
+        if settings.rim is not None:
+            result = times(_ball_point(result, settings.rim), curvature.like(result).radius)
+        return cast(result, result_type)
+
+    if settings.compute_dtype is not None or result_type is torch.float64:
+        result = compute(operands(settings.compute_dtype or result_type))
+    elif not (can_wait_for(x) or can_branch()):
+        result = compute(operands(widest_type(x)))
+    else:
+        narrow = operands(torch.float32)
+        is_far = _is_ill_conditioned(narrow[0], narrow[2])
+        if is_eager():
+            result = compute(operands(widest_type(x)) if is_far.item() else narrow)
+        elif settings.rim is None:
+            # A branch's backward pass repeats what it reads, and a product's reads no result.
+            u = in_sufficient_precision(lambda t: _sines(*operands(t)[:3]).float(), is_far)
+            result = _logits_of(u, narrow[1], *narrow[3:])
+        else:
+            result = in_sufficient_precision(lambda t: compute(operands(t)), is_far)
+    return result if x.ndim == 2 else result.reshape(*x.shape[:-1], result.shape[-1])
+
+
+# The kernels
+
+
+def _rows(x: Tensor, settings: Settings) -> Tensor:
+    return matrix(x)[:, 1:] if settings.has_time else matrix(x)
+
+
+def _forward(
+    kappa: float, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
+) -> Any:
+    rows, count = _rows(x, settings), weight.shape[0]
+    size = (rows.shape[0] + count) * core._layer_hyperplane_notes
+    notes = x.new_empty((size,), dtype=torch.float64)
+    call, kernel = (kappa, *settings[:6], offset, notes), "logits"
+    is_far = run("describe", call, rows, count) > FLOAT32_LIMIT
+    if settings.compute_dtype is torch.float64 or (is_far and settings.compute_dtype is None):
+        rows, weight, kernel = rows.double(), weight.double(), "wide_logits"
+
+    distances, logits = functional.linear(rows, weight), x.new_empty((*x.shape[:-1], count))
+    run(kernel, call, (rows, weight, distances), logits)
+    if settings.rim is None:
+        return logits, (notes, distances)
+    points = empty_like(logits)
+    run("ball_point", (logits, kappa, settings.rim), points)
+    return points, (notes, distances, logits)
+
+
+def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
+    offset, settings, notes, distances, *sines = others
+    by_log_kappa = 0.0
+    if sines:
+        by_points, arriving = arriving, empty_like(arriving)
+        by_log_kappa = run("ball_point_gradient", (*sines, kappa, settings.rim), by_points, arriving)
+
+    # The kernel writes what the matrix products are added to.
+    rows, normals, kernel = _rows(x, settings), weight, "logits_gradient"
+    if distances.dtype is torch.float64:
+        rows, normals, kernel = rows.double(), weight.double(), "wide_logits_gradient"
+    by_x = rows.new_empty(x.shape) if x.requires_grad else None
+    by_weight = empty_like(normals) if weight.requires_grad else None
+    weighted, by_offset = empty_like(distances), empty_like(offset)
+    call, out = (kappa, *settings[:6], offset, notes), (weighted, by_x, by_weight, by_offset)
+    by_log_kappa += run(kernel, call, (rows, normals, distances), arriving, out)
+    if by_x is not None:
+        _rows(by_x, settings).addmm_(weighted, normals)
+    if by_weight is not None:
+        by_weight.addmm_(weighted.t(), rows)
+    return by_log_kappa, by_x, by_weight, by_offset
+
+
+def _fits(x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings) -> bool:
+    shape = weight.shape
+    has_offsets = offset is None or offset.shape == shape[:1]
+    return len(shape) == 2 and shape[1] + settings.has_time == x.shape[-1] and has_offsets
+
+
+HYPERPLANES = Fused(_formula, _forward, _backward, _fits)
+"""Of the input, the normals (outputs, inputs), the offsets or None, and the `Settings`."""

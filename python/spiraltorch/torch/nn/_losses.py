@@ -20,10 +20,12 @@ from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
 from .._modes import is_exporting, is_portable
 from .._operations import rim_for
-from ._hyperplanes import on_unit_hyperboloid
+from ._hyperplanes import rim_of
 from ._layer import Layer, check_broadcast, checked_positive
-from ._points import times
-from ._precision import widest_type
+from ._lift import squared_norm
+from ._logits import ball_factors
+from ._powers import curvature_of, times
+from ._precision import widened
 
 _LOWEST_TEMPERATURE = 0.01  # of one that is trained, as in CLIP (Radford et al. 2021)
 
@@ -198,15 +200,22 @@ class EntailmentConeLoss(_Loss):
         self.aperture = checked_positive(self._name, "aperture", aperture)
         self.margin = checked_positive(self._name, "margin", margin)
 
+    def _at_unit_curvature(self, *operands: Tensor) -> list[tuple[Tensor, Tensor]]:
+        """The spatial coordinates and times on the hyperboloid, in the widest type."""
+        manifold, found = self.manifold, []
+        curvature, has_time = curvature_of(manifold), isinstance(manifold, Lorentz)
+        for points in operands:
+            x = widened(points[..., 1:] if has_time else points)
+            own = curvature.like(x)
+            x = times(x, own.root if has_time else ball_factors(x, own, rim_of(manifold, points.dtype)))
+            found.append((x, (squared_norm(x) + 1).sqrt()))
+        return found
+
     def energy(self, parent: Tensor, child: Tensor) -> Tensor:
         """The angle by which each child lies outside its parent's cone; 0 inside."""
         parent, child = self._pair(("parent", "child"), parent, child, 1)
         check_broadcast(self._name, parent, child)
-        (x, x_factor, x_time), (y, y_factor, y_time) = (
-            on_unit_hyperboloid(point, self.manifold, widest_type(point))
-            for point in (parent, child)
-        )
-        x, y = times(x, x_factor), times(y, y_factor)
+        (x, x_time), (y, y_time) = self._at_unit_curvature(parent, child)
 
         # The direction from x to y in the tangent space at x: outward, and across the ray.
         length, step = norm(x).clamp_min(LEAST_NORM), y - x

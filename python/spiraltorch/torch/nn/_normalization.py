@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
 from torch import Tensor, distributed
@@ -14,9 +14,52 @@ from ..._flags import check_flags
 from .._manifolds import Lorentz
 from .._modes import is_transforming
 from ._batch_norm import BATCH_NORM, Statistics
-from ._fused import apply, private
-from ._layer import Layer, checked_fraction, checked_positive, checked_size, kappa_of
-from ._points import lift, normalize, times
+from ._fused import Fused, apply, empty_like, private, run
+from ._layer import Layer, checked_fraction, checked_positive, checked_size
+from ._lift import lift_formula
+from ._powers import curvature_of
+from ._precision import cast
+
+if TYPE_CHECKING:
+    from ._powers import Curvature
+
+
+class _Settings(NamedTuple):
+    width: int  # the input has as many spatial coordinates, with or without a time
+    eps: float
+    is_private: bool = False
+
+
+def _layer_norm(x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Tensor:
+    """The spatial coordinates of the result."""
+    space = x if x.shape[-1] == settings.width else x[..., 1:]
+    weight, bias = (p if p is None else cast(p, space.dtype) for p in (weight, bias))
+    return torch.nn.functional.layer_norm(space, (settings.width,), weight, bias, settings.eps)
+
+
+def _formula(curvature: Curvature, x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Tensor:
+    return lift_formula(curvature, _layer_norm(x, weight, bias, settings), settings.is_private)
+
+
+def _forward(kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Any:
+    points = x.new_empty((*x.shape[:-1], settings.width + 1))
+    run("layer_norm", (x, kappa, settings.eps, weight, bias), points)
+    return points, ()
+
+
+def _backward(
+    arriving: Tensor, kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Settings
+) -> Any:
+    call = x, kappa, settings.eps, weight, bias
+    found = empty_like(x), empty_like(weight), empty_like(bias)
+    return run("layer_norm_gradient", call, arriving, found), *found
+
+
+def _fits(_: Tensor, weight: Any, bias: Any, settings: _Settings) -> bool:
+    return all(p is None or p.shape == (settings.width,) for p in (weight, bias))
+
+
+_LAYER_NORM = Fused(_formula, _forward, _backward, _fits)
 
 
 class LorentzLayerNorm(Layer):
@@ -64,13 +107,17 @@ class LorentzLayerNorm(Layer):
                 torch.nn.init.constant_(parameter, value)
 
     def forward(self, x: Tensor) -> Tensor:
-        x = self._points("x", x, self.num_features)
-        return lift(self._space(x[..., 1:]), kappa_of(self.manifold))
+        return self._lifted(self._points("x", x, self.num_features), curvature_of(self.manifold))
+
+    def _lifted(self, x: Tensor, curvature: Curvature, is_private: bool = False) -> Tensor:
+        """The same for checked points, or for spatial coordinates."""
+        settings = _Settings(self.num_features, self.eps, is_private)
+        points: Tensor = apply(_LAYER_NORM, curvature, x, self.weight, self.bias, settings)
+        return points
 
     def _space(self, space: Tensor) -> Tensor:
-        """The same for spatial coordinates."""
-        weight, bias = (p if p is None else p.to(space.dtype) for p in (self.weight, self.bias))
-        return torch.nn.functional.layer_norm(space, (self.num_features,), weight, bias, self.eps)
+        """The spatial coordinates of the result."""
+        return _layer_norm(space, self.weight, self.bias, _Settings(self.num_features, self.eps))
 
     def extra_repr(self) -> str:
         return f"{self.num_features}, eps={self.eps:g}"
@@ -177,8 +224,8 @@ class LorentzBatchNorm(Layer):
             torch.nn.init.zeros_(zeros)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, kappa = self._points("x", x, self.num_features), kappa_of(self.manifold)
-        is_training = self.training and self.settings.training
+        x, settings = self._points("x", x, self.num_features), self.settings
+        is_training = self.training and settings.training
         if is_training and is_transforming():
             raise Unsupported(
                 f"[{self._name}] torch.func cannot update the running statistics: call eval() on "
@@ -190,37 +237,33 @@ class LorentzBatchNorm(Layer):
                 "training mode"
             )
 
-        given = None if is_training else (self.running_mean, self.running_var)
-        statistics = Statistics(self.eps, given, self._over_processes, [])
-        operands = private(x), kappa, self.weight, self.bias, statistics
-        is_shared = is_training and self._is_synchronized()
-        result: Tensor = (
-            BATCH_NORM.formula(*operands) if is_shared else apply(BATCH_NORM, *operands)
-        )
+        # The backward pass reads copies, because a later call may change the buffers.
+        running = self.running_mean, self.running_var
+        copies = [y.clone() if is_training else private(y) for y in running]
+        is_shared = is_training and isinstance(settings, torch.nn.SyncBatchNorm)
+        over_processes = self._over_processes if is_shared and distributed.is_initialized() else None
+        momentum = self._next_momentum() if is_training else None
+        statistics = Statistics(self.eps, copies[0], copies[1], momentum, over_processes)
+
+        operands = private(x), self.weight, self.bias, statistics
+        result: Tensor = apply(BATCH_NORM, curvature_of(self.manifold), *operands)
         if is_training:
-            self._update(statistics.found[0], statistics.found[1], kappa)
+            with torch.no_grad():
+                running[0].copy_(statistics.mean)
+                running[1].copy_(statistics.variance)
         return result
 
-    def _is_synchronized(self) -> bool:
-        return isinstance(self.settings, torch.nn.SyncBatchNorm) and distributed.is_initialized()
-
     def _over_processes(self, total: Tensor) -> Tensor:
-        if self._is_synchronized():
-            total = _AllReduce.apply(total, self.settings.process_group)
-        return total
+        summed: Tensor = _AllReduce.apply(total, self.settings.process_group)
+        return summed
 
-    def _update(self, mean: Tensor, variance: Tensor, kappa: float | Tensor) -> None:
-        momentum = self.momentum
-        if self.settings.momentum is None or self.settings.momentum < 0:
-            # `update_bn` averages its batches. They are counted in the value that it restores.
-            self.settings.momentum = (self.settings.momentum or 0) - 1
-            momentum = -1 / self.settings.momentum
-        with torch.no_grad():
-            root = kappa.detach().to(mean.dtype).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
-            both = lift(torch.stack((times(self.running_mean.to(mean.dtype), root), mean)), 1.0)
-            total = both[0].lerp(both[1], momentum)
-            self.running_mean.copy_(times(normalize(total, 1.0)[1:], 1 / root))
-            self.running_var.lerp_(variance.to(self.running_var.dtype), momentum)
+    def _next_momentum(self) -> float:
+        settings = self.settings
+        if settings.momentum is not None and settings.momentum >= 0:
+            return self.momentum
+        # `update_bn` averages its batches. They are counted in the value that it restores.
+        settings.momentum = (settings.momentum or 0) - 1
+        return float(-1 / settings.momentum)
 
     def extra_repr(self) -> str:
         return f"{self.num_features}, eps={self.eps:g}, momentum={self.momentum:g}"

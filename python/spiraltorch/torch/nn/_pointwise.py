@@ -16,7 +16,10 @@ from .._elementary import norm
 from .._loading import Loadable
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
-from ._fused import apply, private
+from .._modes import is_exporting
+from .._operations import operate
+from . import _exported
+from ._fused import Fused, apply, empty_like, private, run
 from ._layer import (
     Layer,
     checked_fraction,
@@ -24,13 +27,15 @@ from ._layer import (
     checked_positive,
     checked_size,
     checked_tensor,
-    is_plain,
-    kappa_of,
 )
-from ._points import LIFT, lift
+from ._lift import RECTIFY, lift, squared_norm
+from ._linear import is_relu
+from ._powers import curvature_of, times
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+    from ._powers import Curvature
 
 
 def checked_activation(name: str, activation: Any) -> Callable[[Tensor], Tensor]:
@@ -74,16 +79,17 @@ class LorentzActivation(Layer):
         self.activation = checked_activation(self._name, activation)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, kappa = self._points("x", x), kappa_of(self.manifold)
-        if self.activation in (functional.relu, torch.relu) or is_plain(
-            self.activation, torch.nn.ReLU
-        ):
-            rectified: Tensor = apply(LIFT, private(x), kappa, None, None, True)
+        x, curvature, function = self._points("x", x), curvature_of(self.manifold), self.activation
+        if is_exporting() and (is_relu(function) or function is functional.gelu):
+            space, axis = _exported.space_of(x)  # these treat every axis alike
+            return _exported.points_of(space.relu() if is_relu(function) else function(space), axis, curvature)
+        if is_relu(function):
+            rectified: Tensor = apply(RECTIFY, curvature, private(x), None)
             return rectified
         space = x[..., 1:]
-        if getattr(self.activation, "inplace", False):  # it would leave x with a wrong time
+        if getattr(function, "inplace", False):  # it would leave x with a wrong time
             space = space.clone()
-        return lift(self.activation(space), kappa)
+        return lift(function(space), curvature)
 
 
 class LorentzDropout(LorentzActivation):
@@ -154,7 +160,50 @@ class LorentzEmbedding(torch.nn.Embedding, Loadable):
 
     def forward(self, indices: Tensor) -> Tensor:
         refuse_native("LorentzEmbedding", indices)
-        return lift(super().forward(indices), kappa_of(self.manifold))
+        return lift(super().forward(indices), curvature_of(self.manifold))
+
+
+def _expmap_formula(curvature: Curvature, x: Tensor, settings: tuple[Any, ...]) -> Tensor:
+    manifold, max_norm = settings
+    if is_exporting():  # in float16 squares could overflow
+        x = x * (max_norm / norm(x).clamp_min(max_norm))
+    else:
+        x = x * times(squared_norm(x).clamp_min(max_norm**2).rsqrt(), max_norm)
+    if isinstance(manifold, Lorentz):
+        x = functional.pad(x, (1, 0))
+    if not _has_own_expmap(manifold):
+        return operate("expmap0", manifold._rim, -curvature.kappa, x)
+    points: Tensor = manifold.expmap0(x)
+    return points
+
+
+def _has_own_expmap(manifold: Manifold) -> bool:
+    """Whether it may differ from the kernel's, as that of geoopt's interface does."""
+    return type(manifold) not in (Lorentz, PoincareBall) or "expmap0" in manifold.__dict__
+
+
+def _expmap_call(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> tuple[Any, ...]:
+    manifold, max_norm = settings
+    return x, kappa, max_norm, manifold._rim or 0.0
+
+
+def _expmap_forward(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
+    points = x.new_empty((*x.shape[:-1], x.shape[-1] + isinstance(settings[0], Lorentz)))
+    run("expmap", _expmap_call(kappa, x, settings), points)
+    return points, ()
+
+
+def _expmap_backward(arriving: Tensor, kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
+    by_x = empty_like(x)
+    return run("expmap_gradient", _expmap_call(kappa, x, settings), arriving, by_x), by_x
+
+
+_CLIPPED_EXPMAP = Fused(
+    _expmap_formula,
+    _expmap_forward,
+    _expmap_backward,
+    lambda _, settings: not _has_own_expmap(settings[0]),
+)
 
 
 class ClippedExpmap0(Layer):
@@ -182,11 +231,10 @@ class ClippedExpmap0(Layer):
         self.max_norm = checked_positive(self._name, "max_norm", max_norm)
 
     def forward(self, features: Tensor) -> Tensor:
-        x = checked_tensor(self._name, "features", features)
-        x = x * (self.max_norm / norm(x).clamp_min(self.max_norm))
-        if isinstance(self.manifold, Lorentz):
-            x = functional.pad(x, (1, 0))
-        return self.manifold.expmap0(x)
+        x, manifold = checked_tensor(self._name, "features", features), self.manifold
+        settings = manifold, self.max_norm
+        points: Tensor = apply(_CLIPPED_EXPMAP, curvature_of(manifold), x, settings)
+        return points
 
 
 class ChangeCurvature(Layer):
@@ -215,6 +263,9 @@ class ChangeCurvature(Layer):
         self.target = checked_manifold(self._name, target, kind)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, kappa = self._points("x", x), kappa_of(self.target)
-        scaled: Tensor = x * (kappa_of(self.manifold) / kappa) ** 0.5
-        return lift(scaled[..., 1:], kappa) if isinstance(self.target, Lorentz) else scaled
+        x, target = self._points("x", x), curvature_of(self.target)
+        factor = curvature_of(self.manifold).root * target.radius
+        if isinstance(self.target, Lorentz):
+            return lift(x[..., 1:] * factor, target)
+        scaled: Tensor = x * factor
+        return scaled

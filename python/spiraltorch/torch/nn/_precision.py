@@ -10,12 +10,14 @@ from typing import TYPE_CHECKING, Any
 import torch
 from torch import Tensor
 
-from ..._core import InvalidArgument, Unsupported
-from .._modes import is_exporting, is_exporting_to_onnx, is_portable
+from ..._core import InvalidArgument
+from .._modes import is_exporting_to_onnx, is_portable
 from .._operands import can_wait_for
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+HALF_TYPES = (torch.float16, torch.bfloat16)
 
 
 def widest_type(x: Tensor) -> torch.dtype:
@@ -25,12 +27,14 @@ def widest_type(x: Tensor) -> torch.dtype:
     return torch.float32 if is_narrow else torch.float64
 
 
-def widened(kappa: float | Tensor, x: Tensor) -> float | Tensor:
-    """κ for the widest type. The ONNX exporter rounds each Python number to float32, so that κ and
-    its root would no longer fit each other. It therefore gets a tensor."""
-    if isinstance(kappa, Tensor):
-        return kappa.to(widest_type(x))
-    return x.new_full((), kappa, dtype=widest_type(x)) if is_exporting() and kappa != 1 else kappa
+def cast(x: Tensor, dtype: torch.dtype) -> Tensor:
+    """x in this type, without a call of PyTorch if it has that already."""
+    return x if x.dtype is dtype else x.to(dtype)
+
+
+def widened(x: Tensor) -> Tensor:
+    """x in the widest type."""
+    return cast(x, widest_type(x))
 
 
 def without_autocast(x: Tensor) -> Any:
@@ -53,8 +57,8 @@ def checked_compute_dtype(name: str, dtype: Any) -> torch.dtype | None:
 
 
 def largest(x: Tensor) -> Tensor:
-    """The maximum as a constant; 0 of no numbers."""
-    return x.detach().amax() if x.numel() else x.new_zeros(())
+    """The maximum; 0 of no numbers."""
+    return x.amax() if x.numel() else x.new_zeros(())
 
 
 def in_sufficient_precision(
@@ -84,12 +88,3 @@ _COND_HAS_GRADIENTS = torch.__version__ >= "2.9"
 def can_branch() -> bool:
     """Whether a compiler traces this call, and can differentiate `torch.cond`."""
     return bool(torch.compiler.is_compiling() and _COND_HAS_GRADIENTS and not is_portable())
-
-
-def refuse_second_derivative() -> None:
-    """For a backward pass that is written by hand, which autograd would take for a constant."""
-    if torch.is_grad_enabled() and not torch.compiler.is_compiling():
-        raise Unsupported(
-            "[spiraltorch.torch.nn] create_graph: got True, expected False: the layers have first "
-            "derivatives only. Use torch.func for higher ones"
-        )

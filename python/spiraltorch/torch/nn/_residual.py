@@ -6,67 +6,125 @@ from __future__ import annotations
 
 import functools
 import warnings
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor
 from torch.optim.swa_utils import AveragedModel
 
 from ..._core import InvalidArgument
-from .._elementary import dot, norm
-from .._formulas import LEAST_NORM
+from .._elementary import dot, hypot, norm
 from .._manifolds import Lorentz
-from .._modes import is_portable
-from ._layer import Layer, check_broadcast, checked_positive, kappa_of
-from ._points import lift, portable_centroids, times
-from ._precision import refuse_second_derivative
+from .._modes import is_eager, is_exporting
+from .._recomputation import gradients_by_formula, needs_formula
+from . import _exported
+from ._fused import Fused, apply, empty_like, is_by_hand, run
+from ._layer import Layer, check_broadcast, checked_positive
+from ._lift import lift_formula, time_of
+from ._powers import curvature_of, times
+from ._precision import cast, widened
+
+if TYPE_CHECKING:
+    from ._powers import Curvature
 
 _WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
 
 
-def _midpoint(
-    x: Tensor, y: Tensor, w: Tensor, kappa: Tensor, scale: float
-) -> tuple[Tensor, tuple[Tensor, ...]]:
-    """scale·(x + wy)/√((1 + w)² + w·c) of spatial coordinates, where c = 2 cosh(√κ d) − 2, and the
-    terms that `_Midpoint` saves.
+def _midpoint(x: Tensor, y: Tensor, w: Tensor, radius: Any, scale: float) -> Tensor:
+    """scale·(x + wy)/√(1 + w² + 2w cosh d) of spatial coordinates, with d at curvature −1.
 
-    The Minkowski product would cancel for close points. Here c is a sum of two terms that are not
-    negative, one from the difference of the radii and one from the angle at the origin.
+    The Minkowski product would cancel for close points. But with the ratio ρ of the times,
+    2 cosh d = ρ + (1 + κ‖y − ρx‖²)/ρ, whose terms are positive.
     """
-    a, b = (kappa.sqrt() * norm(space).clamp_min(LEAST_NORM) for space in (x, y))
-    cosh_x, cosh_y = (a * a + 1).sqrt(), (b * b + 1).sqrt()
-    ratio = (cosh_x + a) / (cosh_y + b)  # e to the difference of the radii
-    angular = kappa * norm(torch.addcmul(y, x, -b / a)).square() * (a / b)
-    chord = (ratio - 1) * (1 - 1 / ratio) + angular
-    square = (1 + w) ** 2 + w * chord
-    factor = scale * square.rsqrt()
-
-    by_log_kappa = angular + (ratio - 1 / ratio) / 2 * (a / cosh_x - b / cosh_y)  # of c
-    terms = factor, square, chord, cosh_y / cosh_x, by_log_kappa
-    return (x * factor).addcmul_(y, w * factor), terms
+    ratio = hypot(y, radius) / hypot(x, radius)
+    apart = (y - ratio * x) / radius
+    twice_cosh = ratio + (1 + dot(apart, apart)) / ratio
+    return (x + w * y) * (scale * ((twice_cosh + w) * w + 1).rsqrt())
 
 
 class _Midpoint(torch.autograd.Function):
     @staticmethod
-    def forward(ctx: Any, x: Tensor, y: Tensor, w: Tensor, kappa: Tensor, scale: float) -> Tensor:
-        space, terms = _midpoint(x, y, w, kappa, scale)
-        ctx.save_for_backward(x, y, w, kappa, *terms)
-        return space
+    def forward(ctx: Any, x: Tensor, y: Tensor, w: Tensor, radius: Tensor, scale: float) -> Tensor:
+        ratio = time_of(norm(y), radius) / time_of(norm(x), radius)
+        angular = (norm(torch.addcmul(y, x, ratio, value=-1)) / radius).square()
+        slope = torch.addcdiv(ratio, angular + 1, ratio) + w  # of the square by w, less w
+        factor = times((slope * w + 1).rsqrt(), scale)
+        ctx.scale = scale
+        ctx.save_for_backward(x, y, w, radius, ratio, angular, slope, factor)
+        return torch.addcmul(x, y, w).mul_(factor)
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
-        refuse_second_derivative()
-        x, y, w, kappa, factor, square, chord, time_ratio, by_log_kappa = ctx.saved_tensors
-        with_y = dot(arriving, y) * factor
-        by_square = (dot(arriving, x) * factor + w * with_y) / (-2 * square)
-        by_w = (with_y + by_square * (2 + 2 * w + chord)).sum()
-        by_kappa = (by_square * by_log_kappa).sum() * w / kappa
+        x, y, w, radius, ratio, angular, slope, factor = ctx.saved_tensors
+        if needs_formula(arriving):
+            return gradients_by_formula(_midpoint, (x, y, w, radius, ctx.scale), arriving)
 
-        apart = torch.addcmul(y, x, -time_ratio)  # c has the gradient −2κ·apart by x
-        pull = by_square * (2 * kappa * w)
-        by_x = (arriving * factor).addcmul_(apart, -pull)
-        by_y = (arriving * (w * factor)).addcmul_(apart, pull / time_ratio)
-        return by_x, by_y, by_w, by_kappa, None
+        # `against` is −2 times the gradient by the square under the root.
+        direct = arriving * factor
+        with_y = dot(direct, y)
+        against = torch.addcmul(dot(direct, x), with_y, w) * times(factor.square(), ctx.scale**-2)
+        by_w = torch.addcmul(with_y, against, slope + w, value=-0.5).sum()
+        pull = against * (w / radius)
+        by_radius = (pull * angular / ratio).sum() if ctx.needs_input_grad[3] else None
+
+        pull, apart = pull / radius, torch.addcmul(y, x, ratio, value=-1)
+        by_y = (direct * w).addcmul_(apart, pull / ratio, value=-1)
+        return direct.addcmul_(apart, pull), by_y, by_w, by_radius, None
+
+
+def weighted_sum(x: Tensor, y: Tensor, weight: Tensor, scale: float) -> Tensor:
+    """Of spatial coordinates."""
+    return times(torch.addcmul(x, y, cast(weight, x.dtype)), scale)
+
+
+def _formula(
+    curvature: Curvature, x: Tensor, y: Tensor, weight: Tensor, settings: tuple[float, bool]
+) -> Tensor:
+    scale, is_centroid = settings
+    if is_centroid:  # |weight|, with a gradient at 0
+        weight = (cast(weight, x.dtype) + torch.finfo(x.dtype).tiny).abs()
+    if is_exporting():
+        if is_centroid:
+            return _exported.midpoints(x, y, weight, scale, curvature)
+        first, axis = _exported.space_of(x)
+        space = weighted_sum(first, _exported.space_of(y, axis)[0], weight, scale)
+        return _exported.points_of(space, axis, curvature)
+
+    x, y = x[..., 1:], y[..., 1:]
+    if not is_centroid:
+        space = weighted_sum(x, y, weight, scale)
+    elif is_by_hand():
+        radius = curvature.like(x).radius
+        radius = radius if isinstance(radius, Tensor) else x.new_full((), radius)
+        space = _Midpoint.apply(x, y, weight, radius, scale)
+    else:
+        wide = widened(x), widened(y), widened(weight)
+        space = cast(_midpoint(*wide, curvature.like(wide[0]).radius, scale), x.dtype)
+    return lift_formula(curvature, space)
+
+
+def _call(kappa: float, x: Tensor, y: Tensor, weight: float, settings: tuple[float, bool]) -> Any:
+    return x, y, kappa, abs(weight) if settings[1] else weight, *settings
+
+
+def _forward(kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any) -> Any:
+    points = empty_like(x)
+    run("residual", _call(kappa, x, y, weight.item(), settings), points)
+    return points, ()
+
+
+def _backward(
+    arriving: Tensor, kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any
+) -> Any:
+    by_x, by_y, value = empty_like(x), empty_like(y), weight.item()
+    call = _call(kappa, x, y, value, settings)
+    by_log_kappa, by_weight = run("residual_gradient", call, arriving, by_x, by_y)
+    by_weight = -by_weight if settings[1] and value < 0 else by_weight
+    return by_log_kappa, by_x, by_y, torch.full_like(weight, by_weight)
+
+
+_RESIDUAL = Fused(_formula, _forward, _backward, lambda x, y, weight, _: weight.ndim == 0)
+"""Of points of one shape, the weight, and the scale with whether the result is a centroid."""
 
 
 class LorentzResidual(Layer):
@@ -118,25 +176,17 @@ class LorentzResidual(Layer):
         x = self._points("x", x)
         y = self._points("y", y, x.shape[-1] - 1)
         check_broadcast(self._name, x, y)
-        dtype, kappa = torch.promote_types(x.dtype, y.dtype), kappa_of(self.manifold)
-        x, y = torch.broadcast_tensors(x[..., 1:].to(dtype), y[..., 1:].to(dtype))
-        return lift(self._space(x, y, kappa), kappa)
-
-    def _space(self, x: Tensor, y: Tensor, kappa: float | Tensor) -> Tensor:
-        """The same for spatial coordinates."""
-        return self._sum(x, y) if self.mode == "sum" else self._centroid(x, y, kappa)
-
-    def _centroid(self, x: Tensor, y: Tensor, kappa: float | Tensor) -> Tensor:
-        weight = (self.weight.to(x.dtype) + torch.finfo(x.dtype).tiny).abs()  # has a gradient at 0
-        if is_portable():
-            weights = torch.stack((torch.ones_like(weight), weight), -1)
-            points = portable_centroids(torch.stack((x, y), -2), weights, kappa)
-            return times(points[..., 1:], self.scale)
-        space: Tensor = _Midpoint.apply(x, y, weight, x.new_ones(()) * kappa, self.scale)
-        return space
+        if x.dtype is not y.dtype:
+            x, y = x.double(), y.double()
+        if x.ndim != y.ndim or not (is_exporting() or (is_eager() and x.shape == y.shape)):
+            x, y = torch.broadcast_tensors(x, y)
+        operands = x, y, self.weight, (self.scale, self.mode != "sum")
+        points: Tensor = apply(_RESIDUAL, curvature_of(self.manifold), *operands)
+        return points
 
     def _sum(self, x: Tensor, y: Tensor) -> Tensor:
-        return times(torch.addcmul(x, y, self.weight.to(x.dtype)), self.scale)
+        """The result's spatial coordinates in the mode "sum", from those of the operands."""
+        return weighted_sum(x, y, self.weight, self.scale)
 
     def extra_repr(self) -> str:
         return f"scale={self.scale:g}, mode={self.mode!r}"

@@ -12,15 +12,19 @@ from torch import Tensor
 from ..._flags import check_flags
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
-from ._layer import Layer, is_plain, kappa_of
-from ._linear import LorentzLinear
+from ._layer import Layer, is_plain
+from ._fused import apply
+from ._lift import lift
+from ._linear import LINEAR, LorentzLinear, is_relu
 from ._normalization import LorentzLayerNorm
-from ._points import lift
+from ._powers import curvature_of
 from ._pointwise import checked_activation
 from ._residual import BlockResidual, LorentzResidual
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+    from ._powers import Curvature
 
 # A branch's initial weight. With 1, deep post-norm stacks lose their input; this is about that of
 # DeepNorm (Wang et al. 2022) for 32 blocks.
@@ -151,7 +155,7 @@ class LorentzTransformerEncoderLayer(Layer):
         return result
 
     def _dropped(self, x: Tensor) -> Tensor:
-        return lift(self.dropout(x[..., 1:]), kappa_of(self.manifold))
+        return lift(self.dropout(x[..., 1:]), curvature_of(self.manifold))
 
     def _has_plain_parts(self) -> bool:
         """Whether the block may skip the calls of its parts: none is replaced or has a hook."""
@@ -164,14 +168,28 @@ class LorentzTransformerEncoderLayer(Layer):
 
     def _in_spatial_coordinates(self, x: Tensor, **masks: Any) -> Tensor:
         """`forward` without the checks between parts, and with only the times that are read."""
-        kappa, space = kappa_of(self.manifold), x[..., 1:]
+        curvature, space = curvature_of(self.manifold), x[..., 1:]
         if self.norm_first:
-            x = lift(self.norm1._space(space), kappa, is_private=True)
-        attended, _ = self.self_attn._space((x, x, x), kappa, **masks)
+            x = self.norm1._lifted(space, curvature, is_private=True)
+        attended, _ = self.self_attn._space((x, x, x), curvature, **masks)
         space = self.residual1._sum(space, self.dropout(attended))
-        space = space if self.norm_first else self.norm1._space(space)
 
-        x = lift(self.norm2._space(space) if self.norm_first else space, kappa, is_private=True)
-        hidden = lift(self.linear1._space(x), kappa, is_private=True)
-        space = self.residual2._sum(space, self.dropout(self.linear2._space(hidden)))
-        return lift(space if self.norm_first else self.norm2._space(space), kappa)
+        if self.norm_first:
+            x = self.norm2._lifted(space, curvature, is_private=True)
+        else:
+            space = self.norm1._space(space)
+            x = lift(space, curvature, is_private=True)
+        fed = self.linear2._space(self._hidden(x, curvature))
+        space = self.residual2._sum(space, self.dropout(fed))
+        return lift(space, curvature) if self.norm_first else self.norm2._lifted(space, curvature)
+
+    def _hidden(self, x: Tensor, curvature: Curvature) -> Tensor:
+        """`linear1(x)` as private points. Without dropout, its kernel rectifies them."""
+        layer = self.linear1
+        activation: Any = layer.activation
+        if is_plain(activation, _Activation) and is_relu(activation.function):
+            dropout = activation.dropout
+            if is_plain(dropout, torch.nn.Dropout) and not (dropout.training and dropout.p > 0):
+                points: Tensor = apply(LINEAR, curvature, x, layer.weight, layer.bias, (True, True))
+                return points
+        return lift(layer._space(x), curvature, is_private=True)

@@ -23,63 +23,54 @@
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE::row_loop {
 
-/// 1/√(t² − ‖s‖²), which scales a sum of points onto the hyperboloid.
-inline double inverse_length(double time, const double* space, std::int64_t cols) {
-  const double length = std::sqrt(std::inner_product(space, space + cols, space, 0.0));
-  return 1 / std::sqrt(std::max(time - length, time * 0x1p-53) * (time + length));
-}
-
 class BatchNorm {
  public:
   HWY_INLINE explicit BatchNorm(const detail::BatchNormCall& call)
       : call_(call),
         x_(call.points.space()),
-        block_(block_rows(x_.cols)),
         root_(std::sqrt(call.kappa)),
-        notes_(reinterpret_cast<Note*>(call.notes)),
-        mean_(call.statistics),
-        variance_(call.statistics[x_.cols]),
-        inverse_total_(call.statistics[x_.cols + 1]),
+        mean_(call.notes + detail::kBatchNormNotes * x_.rows),
+        variance_(mean_[x_.cols]),
+        inverse_total_(mean_[x_.cols + 1]),
         target_(call.bias, call.bias + x_.cols) {
     shift_ = root_ * std::sqrt(dot(target_.data(), target_.data()));
     target_time_ = std::cosh(shift_);
+    const double factor = root_ * shift_ratio();
     for (double& b : target_) {
-      b *= root_ * shift_ratio();
+      b *= factor;
     }
   }
 
-  void forward(detail::FloatRows result) {
-    find_times_and_mean();
+  void forward(const detail::RunningStatistics& running, FloatRows result) {
+    const std::int64_t cols = x_.cols;
+    const auto total = tiles(cols + 1, [&](auto... tile) HWY_ATTR { find_times(tile...); });
+    if (call_.is_training) {
+      inverse_total_ = inverse_length(total.back(), dot(total.data(), total.data()));
+      std::transform(total.begin(), total.end() - 1, mean_,
+                     [this](double sum) { return sum * inverse_total_; });
+    } else {
+      std::transform(running.mean, running.mean + cols, mean_,
+                     [this](float m) { return m * root_; });
+    }
     describe_mean();
-    find_distances();
-    const double k = stretch();
-    each_row(x_.rows, block_, [&](std::int64_t i) HWY_ATTR {
-      notes_[i].grown = std::expm1(std::min(std::abs(k * notes_[i].radius), kFarthest));
-      const Row r = row_of(notes_[i], k);
-      const float* x = x_.row(i);
-      const double* m = mean_;
-      const double* b = target_.data();
-      const double of_mean = -r.f * r.alpha / root_;
-      const double of_target = r.beta / root_;
-      float* out = result.row(i);
-      out[0] = static_cast<float>(r.time / root_);
-      each_vector<double>(x_.cols, [&](auto d, std::int64_t j) HWY_ATTR {
-        auto y = hn::Mul(read(d, x + j), hn::Set(d, r.f));
-        y = plus(d, y, hn::LoadU(d, m + j), of_mean);
-        write(d, plus(d, y, hn::LoadU(d, b + j), of_target), out + 1 + j);
-      });
-    });
+
+    const double squares = tiles(1, [&](auto... tile) HWY_ATTR { find_distances(tile...); })[0];
+    variance_ = call_.is_training ? squares / (static_cast<double>(x_.rows) * call_.kappa)
+                                  : double{*running.variance};
+    tiles(0, [&](std::int64_t first, std::int64_t count, double* /*sums*/)
+                 HWY_ATTR { write_results(first, count, result); });
+    if (call_.is_training) {
+      update(running);
+    }
   }
 
-  detail::BatchNormGradients backward(detail::FloatRows arriving, detail::FloatRows by_points,
-                                      float* by_bias) {
+  detail::ScalarGradients backward(FloatRows arriving, FloatRows by_points, float* by_bias) {
     describe_mean();
     const std::int64_t cols = x_.cols;
-    const std::unique_ptr<Slopes[]> slopes(new Slopes[static_cast<std::size_t>(x_.rows)]);
-    std::vector<double> sums = sum_rows<double>(
-        x_.rows, block_, std::int64_t{kSums} + 3 * cols, [&](std::int64_t i, double* to) HWY_ATTR {
-          slopes[static_cast<std::size_t>(i)] = row_backward(i, arriving.row(i), to);
-        });
+    slopes_.reset(new double[static_cast<std::size_t>(kSlopes * x_.rows)]);
+    std::vector<double> sums = tiles(std::int64_t{kSums} + 3 * cols, [&](auto... tile) HWY_ATTR {
+      tile_backward(arriving, tile...);
+    });
     double* by_mean = sums.data() + kSums;
     double* by_target = by_mean + cols;
     const double* pull = by_target + cols;
@@ -104,35 +95,30 @@ class BatchNorm {
     // The mean is a normalised total, whose gradient takes its place.
     const double inverse = call_.is_training ? inverse_total_ : 0;
     for (std::int64_t j = 0; j < cols; ++j) {
-      by_mean[j] = (by_mean[j] + along * mean_[j]) * inverse;
+      by_mean[j] = (by_mean[j] + along * mean_[j]) * inverse * root_;
     }
     const Shared shared{by_square, -along * mean_time_ * inverse, by_mean};
-    by_log_root += sum_rows<double>(x_.rows, block_, 1, [&](std::int64_t i, double* to) HWY_ATTR {
-      const Slopes& own = slopes[static_cast<std::size_t>(i)];
-      *to += write_gradient(i, own, shared, arriving.row(i) + 1, by_points.row(i));
+    by_log_root += tiles(1, [&](std::int64_t first, std::int64_t count, double* to) HWY_ATTR {
+      *to += write_gradients(first, count, shared, arriving.space(), by_points);
     })[0];
-    return {by_log_root / (2 * call_.kappa), sums[kStretch] / std::sqrt(spread)};
+    return {by_log_root / 2, sums[kStretch] / std::sqrt(spread)};
   }
 
  private:
   static constexpr double kFarthest = 30.0;  // of ρ, so that a squared norm is finite in float32
   static constexpr double kLeastExcess = 1e-30;  // of cosh r − 1
 
-  // What the forward pass keeps of a point: t, s·m, c·b, sinh r, r and e^|ρ| − 1.
-  struct Note {
-    double time, with_mean, with_target, sinh, radius, grown;
-  };
-  static_assert(sizeof(Note) == detail::kBatchNormNotes * sizeof(double));
+  // What the forward pass keeps of each point: t, s·m, c·b, sinh r, r and e^|ρ| − 1.
+  enum Note : std::int64_t { kTime, kWithMean, kWithTarget, kSinh, kRadius, kGrown, kNotes };
+  static_assert(kNotes == detail::kBatchNormNotes);
 
-  // What follows from that: sinh ρ, cosh ρ, f, α, β and the result's time.
-  struct Row {
-    double sinh, cosh, f, alpha, beta, time;
+  // What follows from that: sinh ρ, cosh ρ, 1/sinh r, f, α, β and the result's time.
+  struct Derived {
+    Wide sinh, cosh, inverse, f, alpha, beta, time;
   };
 
   // A point's gradients by t, s·m and s·b without the variance's part, f, and ∂r²/∂cosh r.
-  struct Slopes {
-    double by_time, by_mean, by_target, f, pull;
-  };
+  enum Slope : std::int64_t { kByTime, kByMean, kByTarget, kFactor, kPull, kSlopes };
 
   // The gradients by each r², and by the time and the space of the batch's total.
   struct Shared {
@@ -140,9 +126,25 @@ class BatchNorm {
     const double* by_space;
   };
 
+  // The products of the gradients by a tile's results with s, m and b, and the gradients by their
+  // times; then the weights −fα and β of m and b in these results.
+  struct Arriving {
+    TileColumn with_point, with_mean, with_target, time, of_mean, of_target;
+  };
+
   // Sums over the points: gradients by k, m₀, b₀ and m·b; Σ pull·t; Σ arriving·result.
   enum Sum : std::size_t { kStretch, kMeanTime, kTargetTime, kBoth, kPullTime, kResult, kSums };
 
+  template <class Body>
+  std::vector<double> tiles(std::int64_t sums, const Body& body) const {
+    return sum_tiles(x_, sums, body);
+  }
+  [[nodiscard]] double* notes(Note kind, std::int64_t first) const {
+    return call_.notes + kind * x_.rows + first;
+  }
+  [[nodiscard]] double* slopes(Slope kind, std::int64_t first) const {
+    return slopes_.get() + kind * x_.rows + first;
+  }
   [[nodiscard]] double dot(const double* a, const double* b) const {
     return std::inner_product(a, a + x_.cols, b, 0.0);
   }
@@ -158,122 +160,220 @@ class BatchNorm {
     target_lean_ = 1 / (1 + target_time_);
   }
 
-  [[nodiscard]] HWY_INLINE Row row_of(const Note& note, double k) const {
-    const double half = note.grown / (2 * (1 + note.grown));
-    Row r{};
-    r.sinh = std::copysign(half * (2 + note.grown), k);
-    r.cosh = 1 + half * note.grown;
-    r.f = r.sinh / note.sinh;
-    r.alpha = note.time - note.with_mean * mean_lean_;
-    r.beta = r.cosh + r.f * note.with_target * target_lean_;
-    r.time = r.cosh * target_time_ + r.f * note.with_target;
-    return r;
+  template <class At>
+  [[nodiscard]] HWY_INLINE Derived derived(At at, std::int64_t first, double k) const {
+    const Wide grown = at.load(notes(kGrown, first));
+    const Wide own_sinh = at.load(notes(kSinh, first));
+    const Wide with_target = at.load(notes(kWithTarget, first));
+    const Wide both = 1.0 / (fused(grown, 2.0, 2.0) * own_sinh);  // one division serves two
+    const Wide half = grown * own_sinh * both;
+    const Wide inverse = fused(grown, 2.0, 2.0) * both;
+    const Wide sinh = with_sign(half * (grown + 2.0), k);
+    const Wide cosh = fused(half, grown, 1.0);
+    const Wide f = sinh * inverse;
+    const Wide alpha = at.load(notes(kTime, first)) - at.load(notes(kWithMean, first)) * mean_lean_;
+    const Wide along = f * with_target;
+    return {sinh, cosh, inverse, f, alpha, fused(along, target_lean_, cosh),
+            fused(cosh, target_time_, along)};
   }
 
-  // Leaves t − 1 in each note's `radius`.
-  void find_times_and_mean() {
-    const std::int64_t cols = x_.cols;
-    const auto add = [&](std::int64_t i, double* total) HWY_ATTR {
-      const float* from = x_.row(i);
-      const double root = root_;
-      Dot<double> squares;
-      each_vector<double>(cols, [&](auto d, std::int64_t j) HWY_ATTR {
-        const auto x = read(d, from + j);
-        squares.add(x, x);
-        accumulate(d, total + j, x, root);
-      });
-      const double square = call_.kappa * squares.value();
-      notes_[i].time = std::sqrt(1 + square);
-      notes_[i].radius = square / (1 + notes_[i].time);
-      total[cols] += notes_[i].time;
-    };
-    const std::vector<double> total = sum_rows<double>(x_.rows, block_, cols + 1, add);
-    if (call_.is_training) {
-      inverse_total_ = inverse_length(total.back(), total.data(), cols);
-      std::transform(total.begin(), total.end() - 1, mean_,
-                     [this](double sum) { return sum * inverse_total_; });
+  // Adds the points to their total, whose time comes last. Leaves t − 1 in the place of r.
+  HWY_INLINE void find_times(std::int64_t first, std::int64_t count, double* total) const {
+    const FloatRows x = x_;
+    double* times = notes(kTime, first);
+    for (std::int64_t i = 0; i < count; ++i) {
+      times[i] = squared_norm<double>(x.row(first + i), x.cols);
     }
+    each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      Wide sum = 0.0;
+      for (std::int64_t i = 0; i < count; ++i) {
+        sum = sum + at.load(x.row(first + i));
+      }
+      at.add(sum * root_, total);
+    });
+
+    Wide sum = 0.0;
+    each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Wide square = at.load(times) * call_.kappa;
+      const Wide time = root(square + 1.0);
+      at.store(time, times);
+      at.store(square / (time + 1.0), notes(kRadius, first));
+      sum = sum + at.only(time);
+    });
+    total[x.cols] += sum.total();
   }
 
-  void find_distances() {
-    const auto measure = [&](std::int64_t i, double* squares) HWY_ATTR {
-      const float* from = x_.row(i);
+  HWY_INLINE void find_distances(std::int64_t first, std::int64_t count, double* squares) const {
+    const FloatRows x = x_;
+    const double* m = mean_;
+    const double* b = target_.data();
+    double* with_means = notes(kWithMean, first);
+    double* with_targets = notes(kWithTarget, first);
+    for (std::int64_t i = 0; i < count; ++i) {
       Dot<double> with_mean;
       Dot<double> with_target;
-      each_vector<double>(x_.cols, [&](auto d, std::int64_t j) HWY_ATTR {
-        const auto x = read(d, from + j);
-        with_mean.add(x, hn::LoadU(d, mean_ + j));
-        with_target.add(x, hn::LoadU(d, target_.data() + j));
+      each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        const Wide s = at.load(x.row(first + i));
+        with_mean.add(s, at.load(m));
+        with_target.add(s, at.load(b));
       });
-
-      // cosh r − 1 from t − 1 and m₀ − 1, so that points near the origin keep their digits.
-      Note& note = notes_[i];
-      note.with_mean = root_ * with_mean.value();
-      const double alpha = note.time - note.with_mean * mean_lean_;
-      note.with_target = root_ * with_target.value() - alpha * mean_with_target_;
-      const double excess =
-          std::max(note.radius * mean_time_ + mean_excess_ - note.with_mean, kLeastExcess);
-      note.sinh = std::sqrt(excess * (excess + 2));
-      note.radius = std::log1p(excess + note.sinh);
-      *squares += note.radius * note.radius;
-    };
-    const double squares = sum_rows<double>(x_.rows, block_, 1, measure)[0];
-    if (call_.is_training) {
-      variance_ = squares / (static_cast<double>(x_.rows) * call_.kappa);
+      with_means[i] = with_mean.value();
+      with_targets[i] = with_target.value();
     }
+
+    // cosh r − 1 from t − 1 and m₀ − 1, so that points near the origin keep their digits.
+    Dot<double> sum;
+    each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Wide with_mean = at.load(with_means) * root_;
+      const Wide alpha = at.load(notes(kTime, first)) - with_mean * mean_lean_;
+      const Wide own_excess = at.load(notes(kRadius, first));
+      const Wide excess = at_least(own_excess * mean_time_ + mean_excess_ - with_mean, kLeastExcess);
+      const Wide sinh = root(excess * (excess + 2.0));
+      const Wide radius = log_of_1_plus(excess + sinh);
+      at.store(with_mean, with_means);
+      at.store(at.load(with_targets) * root_ - alpha * mean_with_target_, with_targets);
+      at.store(sinh, notes(kSinh, first));
+      at.store(radius, notes(kRadius, first));
+      sum.add(at.only(radius), radius);
+    });
+    *squares += sum.value();
+  }
+
+  HWY_INLINE void write_results(std::int64_t first, std::int64_t count, FloatRows result) const {
+    const double k = stretch();
+    const double unit = 1 / root_;
+    TileColumn of_point, of_mean, of_target, time;
+    each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Wide rho = magnitude(at.load(notes(kRadius, first)) * k);
+      at.store(exp_minus_1(at_most(rho, kFarthest)), notes(kGrown, first));
+      const Derived r = derived(at, first, k);
+      at.store(r.f, of_point.data());
+      at.store(r.f * r.alpha * -unit, of_mean.data());
+      at.store(r.beta * unit, of_target.data());
+      at.store(r.time * unit, time.data());
+    });
+
+    const FloatRows x = x_;
+    const double* m = mean_;
+    const double* b = target_.data();
+    for (std::int64_t i = 0; i < count; ++i) {
+      const auto own = static_cast<std::size_t>(i);
+      float* out = result.row(first + i);
+      out[0] = static_cast<float>(time[own]);
+      each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        const Wide y = fused(at.load(m), of_mean[own], at.load(x.row(first + i)) * of_point[own]);
+        at.store(fused(at.load(b), of_target[own], y), out + 1);
+      });
+    }
+  }
+
+  // The running mean moves to its weighted centroid with the batch's.
+  void update(const detail::RunningStatistics& running) const {
+    std::vector<double> total(running.mean, running.mean + x_.cols);
+    const double old_time = std::sqrt(1 + call_.kappa * dot(total.data(), total.data()));
+    const double share = running.momentum;
+    for (std::int64_t j = 0; j < x_.cols; ++j) {
+      total.data()[j] = std::lerp(total.data()[j] * root_, mean_[j], share);
+    }
+    const double time = std::lerp(old_time, mean_time_, share);
+    const double factor = inverse_length(time, dot(total.data(), total.data())) / root_;
+    std::transform(total.begin(), total.end(), running.mean,
+                   [factor](double sum) { return static_cast<float>(sum * factor); });
+    *running.variance = static_cast<float>(std::lerp(double{*running.variance}, variance_, share));
   }
 
   // Adds to the sums, which three vectors follow: the gradients by m and by b, and Σ pull·s.
-  HWY_INLINE Slopes row_backward(std::int64_t i, const float* arriving, double* sums) const {
-    const std::int64_t cols = x_.cols;
-    const float* x = x_.row(i);
-    const double unit = 1 / root_;
-    Dot<double> products[3];
-    each_vector<double>(cols, [&](auto d, std::int64_t j) HWY_ATTR {
-      const auto g = read(d, arriving + 1 + j);
-      products[0].add(g, read(d, x + j));
-      products[1].add(g, hn::LoadU(d, mean_ + j));
-      products[2].add(g, hn::LoadU(d, target_.data() + j));
-    });
-    const double g_time = arriving[0] * unit;
-    const double g_mean = products[1].value() * unit;
-    const double g_target = products[2].value() * unit;
+  HWY_INLINE void tile_backward(FloatRows arriving, std::int64_t first, std::int64_t count,
+                                double* sums) const {
+    const FloatRows x = x_;
+    const FloatRows g = arriving.space();
+    const double* m = mean_;
+    const double* b = target_.data();
+    Arriving tile;
+    for (std::int64_t i = 0; i < count; ++i) {
+      Dot<double> products[3];
+      each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        const Wide by_y = at.load(g.row(first + i));
+        products[0].add(by_y, at.load(x.row(first + i)));
+        products[1].add(by_y, at.load(m));
+        products[2].add(by_y, at.load(b));
+      });
+      const auto own = static_cast<std::size_t>(i);
+      tile.with_point[own] = products[0].value();
+      tile.with_mean[own] = products[1].value();
+      tile.with_target[own] = products[2].value();
+      tile.time[own] = arriving.row(first + i)[0];
+    }
 
-    // Back through the translation, the scaling and the centring.
-    const Note& n = notes_[i];
+    find_slopes(first, count, tile, sums);
+
+    const double* by_mean = slopes(kByMean, first);
+    const double* by_target = slopes(kByTarget, first);
+    const double* pull = slopes(kPull, first);
+    each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      Wide totals[5] = {0.0, 0.0, 0.0, 0.0, 0.0};
+      for (std::int64_t i = 0; i < count; ++i) {
+        const Wide by_y = at.load(g.row(first + i));
+        const Wide s = at.load(x.row(first + i));
+        totals[0] = fused(by_y, tile.of_mean.data()[i], totals[0]);
+        totals[1] = fused(s, by_mean[i], totals[1]);
+        totals[2] = fused(by_y, tile.of_target.data()[i], totals[2]);
+        totals[3] = fused(s, by_target[i], totals[3]);
+        totals[4] = fused(s, pull[i], totals[4]);
+      }
+      at.add(fused(totals[0], 1 / root_, totals[1] * root_), sums + kSums);
+      at.add(fused(totals[2], 1 / root_, totals[3] * root_), sums + kSums + x.cols);
+      at.add(totals[4] * root_, sums + kSums + 2 * x.cols);
+    });
+  }
+
+  // Back through the translation, the scaling and the centring.
+  HWY_INLINE void find_slopes(std::int64_t first, std::int64_t count, Arriving& tile,
+                              double* sums) const {
     const double k = stretch();
-    const Row r = row_of(n, k);
-    const double g_centred = products[0].value() - r.alpha * g_mean;
-    const double by_along = g_target * target_lean_ + g_time;
-    const double by_f = g_centred + n.with_target * by_along;
-    const double inverse = 1 / n.sinh;
-    double by_rho = (g_target + g_time * target_time_) * r.sinh + by_f * r.cosh * inverse;
-    by_rho = std::abs(k * n.radius) > kFarthest ? 0 : by_rho;
-    const double cosh = std::sqrt(1 + n.sinh * n.sinh);
-    const bool is_at_mean = n.sinh * n.sinh < 4 * kLeastExcess;
-    const double by_cosh = is_at_mean ? 0 : (by_rho * k - by_f * r.f * cosh * inverse) * inverse;
-    const double by_alpha = -r.f * (g_mean + by_along * mean_with_target_);
-    const Slopes slopes{by_alpha + by_cosh * mean_time_, -by_alpha * mean_lean_ - by_cosh,
-                        r.f * by_along, r.f, 2 * n.radius * inverse};
+    const double unit = 1 / root_;
+    Wide totals[kSums] = {0.0, 0.0, 0.0, 0.0, 0.0, 0.0};
+    each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Derived r = derived(at, first, k);
+      const Wide time = at.load(notes(kTime, first));
+      const Wide radius = at.load(notes(kRadius, first));
+      const Wide sinh = at.load(notes(kSinh, first));
+      const Wide g_time = at.load(tile.time.data()) * unit;
+      const Wide g_mean = at.load(tile.with_mean.data()) * unit;
+      const Wide g_target = at.load(tile.with_target.data()) * unit;
+      const Wide g_centred = at.load(tile.with_point.data()) - r.alpha * g_mean;
 
-    sums[kStretch] += by_rho * n.radius;
-    sums[kMeanTime] += by_alpha * n.with_mean * mean_lean_ * mean_lean_ + by_cosh * n.time;
-    sums[kTargetTime] += g_time * r.cosh - g_target * (r.beta - r.cosh) * target_lean_;
-    sums[kBoth] -= slopes.by_target * r.alpha;
-    sums[kPullTime] += slopes.pull * n.time;
-    sums[kResult] += r.f * g_centred + r.beta * g_target + r.time * g_time;
-    const double root = root_;
-    each_vector<double>(cols, [&](auto d, std::int64_t j) HWY_ATTR {
-      const auto g = hn::Mul(read(d, arriving + 1 + j), hn::Set(d, unit));
-      const auto s = hn::Mul(read(d, x + j), hn::Set(d, root));
-      double* to = sums + kSums + j;
-      accumulate(d, to, g, -r.f * r.alpha);
-      accumulate(d, to, s, slopes.by_mean);
-      accumulate(d, to + cols, g, r.beta);
-      accumulate(d, to + cols, s, slopes.by_target);
-      accumulate(d, to + 2 * cols, s, slopes.pull);
+      const Wide by_along = fused(g_target, target_lean_, g_time);
+      const Wide by_f = fused(at.load(notes(kWithTarget, first)), by_along, g_centred);
+      Wide by_rho = fused(g_time, target_time_, g_target) * r.sinh + by_f * r.cosh * r.inverse;
+      by_rho = where_at_most(kFarthest, magnitude(radius * k), 0.0, by_rho);
+      const Wide cosh = root(fused(sinh, sinh, 1.0));
+      Wide by_cosh = (by_rho * k - by_f * r.f * cosh * r.inverse) * r.inverse;
+      by_cosh = where_at_most(sinh * sinh, 4 * kLeastExcess, 0.0, by_cosh);  // at the mean
+      const Wide by_alpha = -r.f * fused(by_along, mean_with_target_, g_mean);
+      const Wide pull = (radius + radius) * r.inverse;
+
+      at.store(fused(by_cosh, mean_time_, by_alpha), slopes(kByTime, first));
+      at.store(-fused(by_alpha, mean_lean_, by_cosh), slopes(kByMean, first));
+      at.store(r.f * by_along, slopes(kByTarget, first));
+      at.store(r.f, slopes(kFactor, first));
+      at.store(pull, slopes(kPull, first));
+      at.store(-r.f * r.alpha, tile.of_mean.data());
+      at.store(r.beta, tile.of_target.data());
+
+      const auto add = [&](Sum kind, const Wide& term)
+                           SPIRALTORCH_VECTOR_BODY { totals[kind] = totals[kind] + at.only(term); };
+      const Wide with_mean = at.load(notes(kWithMean, first));
+      add(kStretch, by_rho * radius);
+      add(kMeanTime, by_alpha * with_mean * (mean_lean_ * mean_lean_) + by_cosh * time);
+      add(kTargetTime, g_time * r.cosh - g_target * (r.beta - r.cosh) * target_lean_);
+      add(kBoth, -r.f * by_along * r.alpha);
+      add(kPullTime, pull * time);
+      add(kResult, r.f * g_centred + r.beta * g_target + r.time * g_time);
     });
-    return slopes;
+    for (std::size_t kind = 0; kind < kSums; ++kind) {
+      sums[kind] += totals[kind].total();
+    }
   }
 
   // Through b = sinh(‖v‖) v/‖v‖ with v = √κ·bias. Returns the gradient by log √κ.
@@ -289,44 +389,49 @@ class BatchNorm {
     return along * target_time_;
   }
 
-  // Returns the product of the gradient with the point.
-  HWY_INLINE double write_gradient(std::int64_t i, const Slopes& own, const Shared& shared,
-                                   const float* arriving, float* out) const {
-    const double by_cosh = shared.by_square * own.pull;
-    const double by_time = own.by_time + by_cosh * mean_time_ + shared.by_time;
-    const double of_point = call_.kappa * by_time / notes_[i].time;
-    const double of_mean = root_ * (own.by_mean - by_cosh);
-    const double of_target = root_ * own.by_target;
-    const double f = own.f;
-    const double root = root_;
-    const float* from = x_.row(i);
+  // Returns the product of the gradients with the points.
+  HWY_INLINE double write_gradients(std::int64_t first, std::int64_t count, const Shared& shared,
+                                    FloatRows arriving, FloatRows by_points) const {
+    TileColumn of_point, of_mean, of_target;
+    each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Wide by_cosh = at.load(slopes(kPull, first)) * shared.by_square;
+      const Wide by_time = at.load(slopes(kByTime, first)) + by_cosh * mean_time_ + shared.by_time;
+      at.store(by_time * call_.kappa / at.load(notes(kTime, first)), of_point.data());
+      at.store((at.load(slopes(kByMean, first)) - by_cosh) * root_, of_mean.data());
+      at.store(at.load(slopes(kByTarget, first)) * root_, of_target.data());
+    });
+
+    const FloatRows x = x_;
     const double* m = mean_;
     const double* b = target_.data();
     const double* by_space = shared.by_space;
-    Dot<double> product;
-    out[0] = 0;
-    each_vector<double>(x_.cols, [&](auto d, std::int64_t j) HWY_ATTR {
-      const auto x = read(d, from + j);
-      auto by_x = hn::Mul(read(d, arriving + j), hn::Set(d, f));
-      by_x = plus(d, by_x, x, of_point);
-      by_x = plus(d, by_x, hn::LoadU(d, m + j), of_mean);
-      by_x = plus(d, by_x, hn::LoadU(d, b + j), of_target);
-      by_x = plus(d, by_x, hn::LoadU(d, by_space + j), root);
-      product.add(by_x, x);
-      write(d, by_x, out + 1 + j);
-    });
-    return product.value();
+    const double* factors = slopes(kFactor, first);
+    Wide products = 0.0;
+    for (std::int64_t i = 0; i < count; ++i) {
+      const auto own = static_cast<std::size_t>(i);
+      float* out = spatial_gradient(by_points, first + i, x.cols);
+      Wide product = 0.0;
+      each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        const Wide s = at.load(x.row(first + i));
+        Wide by_s = fused(at.load(arriving.row(first + i)), factors[i], at.load(by_space));
+        by_s = fused(at.load(m), of_mean[own], fused(s, of_point[own], by_s));
+        by_s = fused(at.load(b), of_target[own], by_s);
+        product = fused(by_s, s, product);
+        at.store(by_s, out);
+      });
+      products = products + product;
+    }
+    return products.total();
   }
 
   detail::BatchNormCall call_;
-  detail::FloatRows x_;
-  std::int64_t block_;
+  FloatRows x_;
   double root_;  // √κ
-  Note* notes_;
   double* mean_;
   double& variance_;
   double& inverse_total_;
   std::vector<double> target_;
+  std::unique_ptr<double[]> slopes_;
   double shift_ = 0;  // the target's distance from the origin
   double target_time_ = 1;
   double target_lean_ = 0.5;  // 1/(1 + b₀)

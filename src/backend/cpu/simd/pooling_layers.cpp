@@ -1,7 +1,8 @@
-// Fused kernels of the layers that take centroids of points: pooling and batch normalisation.
+// Fused kernels of the layers that combine several points: pooling, batch normalisation, the times
+// of a convolution, residual connections and the results of attention.
 #include <algorithm>
 #include <cmath>
-#include <span>
+#include <limits>
 #include <vector>
 
 #include "backend/cpu/simd/level.hpp"
@@ -14,6 +15,7 @@
 // Highway's headers follow foreach_target, which sets their target.
 #include "backend/cpu/simd/batch_norm-inl.hpp"
 #include "backend/cpu/simd/row_loop-inl.hpp"
+#include "backend/cpu/simd/windows-inl.hpp"
 #include "hwy/highway.h"
 
 HWY_BEFORE_NAMESPACE();
@@ -21,158 +23,305 @@ namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace row_loop {
 namespace {
 
-using detail::FloatRows;
+using detail::ResidualCall;
 
-// The windows of one grid of points.
-class Grid {
- public:
-  HWY_INLINE Grid(const detail::CentroidCall& call, std::int64_t number)
-      : call_(call),
-        size_(call.points.rows / call.grids),
-        first_(number * size_),
-        cols_(call.points.cols - 1),
-        times_(static_cast<std::size_t>(size_)),
-        centroid_(static_cast<std::size_t>(cols_)) {
-    for (std::int64_t i = 0; i < size_; ++i) {
-      times_.data()[i] = std::sqrt(1 / call.kappa + squared_norm<double>(space(i), cols_));
-    }
-  }
-
-  HWY_INLINE void write_centroid(std::int64_t window, float* out) {
-    find_centroid(window);
-    const double unit = 1 / std::sqrt(call_.kappa);
-    out[0] = static_cast<float>(time_ * unit);
-    each_vector<double>(cols_, [&](auto d, std::int64_t j) HWY_ATTR {
-      write(d, hn::Mul(hn::LoadU(d, centroid_.data() + j), hn::Set(d, unit)), out + 1 + j);
-    });
-  }
-
-  HWY_INLINE void clear(FloatRows by_points) const {
-    for (std::int64_t i = 0; i < size_; ++i) {
-      std::fill_n(by_points.row(first_ + i), by_points.cols, 0.0F);
-    }
-  }
-
-  // Adds to the gradients of the window's points, and returns the gradient by κ.
-  HWY_INLINE double add_gradient(std::int64_t window, const float* arriving, FloatRows by_points) {
-    find_centroid(window);
-    const double kappa = call_.kappa;
-    const double unit = 1 / std::sqrt(kappa);
-    const double* centroid = centroid_.data();
-    Dot<double> product;
-    each_vector<double>(cols_, [&](auto d, std::int64_t j) HWY_ATTR {
-      product.add(read(d, arriving + 1 + j), hn::LoadU(d, centroid + j));
-    });
-    const double along = product.value() + arriving[0] * time_;
-    const double scale = inverse_ * unit;
-    const double by_time = (arriving[0] - along * time_) * scale;
-
-    double by_kappa = along * unit / (-2 * kappa);
-    for (const std::int64_t i : members(window)) {
-      if (i < 0) {
-        continue;
-      }
-      const double rate = by_time / times_.data()[i];
-      const float* x = space(i);
-      float* out = by_points.row(first_ + i) + 1;
-      each_vector<double>(cols_, [&](auto d, std::int64_t j) HWY_ATTR {
-        const auto by_total = plus(d, read(d, arriving + 1 + j), hn::LoadU(d, centroid + j), along);
-        write(d, plus(d, plus(d, read(d, out + j), by_total, scale), read(d, x + j), rate),
-              out + j);
-      });
-      by_kappa -= rate * (0.5 / (kappa * kappa));
-    }
-    return by_kappa;
-  }
-
- private:
-  [[nodiscard]] const float* space(std::int64_t i) const {
-    return call_.points.row(first_ + i) + 1;
-  }
-
-  [[nodiscard]] std::span<const std::int64_t> members(std::int64_t window) const {
-    return {call_.members + window * call_.window_size,
-            static_cast<std::size_t>(call_.window_size)};
-  }
-
-  // At curvature −1.
-  HWY_INLINE void find_centroid(std::int64_t window) {
-    double* total = centroid_.data();
-    std::fill_n(total, cols_, 0.0);
-    double time = 0;
-    for (const std::int64_t i : members(window)) {
-      if (i < 0) {
-        continue;
-      }
-      const float* x = space(i);
-      time += times_.data()[i];
-      each_vector<double>(cols_, [&](auto d, std::int64_t j)
-                                     HWY_ATTR { accumulate(d, total + j, read(d, x + j), 1.0); });
-    }
-
-    inverse_ = inverse_length(time, total, cols_);
-    Dot<double> squares;
-    each_vector<double>(cols_, [&](auto d, std::int64_t j) HWY_ATTR {
-      const auto x = hn::Mul(hn::LoadU(d, total + j), hn::Set(d, inverse_));
-      squares.add(x, x);
-      hn::StoreU(x, d, total + j);
-    });
-    time_ = std::sqrt(1 + squares.value());
-  }
-
-  detail::CentroidCall call_;
-  std::int64_t size_;
-  std::int64_t first_;
-  std::int64_t cols_;
-  std::vector<double> times_;
-  std::vector<double> centroid_;
-  double time_ = 1;
-  double inverse_ = 1;  // what scaled the window's total to the centroid
-};
-
-std::int64_t block_grids(const detail::CentroidCall& call) {
-  return std::max<std::int64_t>(1, block_rows(call.points.cols) * call.grids / call.points.rows);
+void batch_norm(const detail::BatchNormCall& call, const detail::RunningStatistics& running,
+                FloatRows result) {
+  BatchNorm(call).forward(running, result);
 }
 
-void centroids(const detail::CentroidCall& call, FloatRows result) {
-  const std::int64_t windows = result.rows / call.grids;
-  each_row(call.grids, block_grids(call), [&](std::int64_t number) HWY_ATTR {
-    Grid grid(call, number);
-    for (std::int64_t w = 0; w < windows; ++w) {
-      grid.write_centroid(w, result.row(number * windows + w));
+detail::ScalarGradients batch_norm_gradient(const detail::BatchNormCall& call, FloatRows arriving,
+                                            FloatRows by_points, float* by_bias) {
+  return BatchNorm(call).backward(arriving, by_points, by_bias);
+}
+
+// Pooling
+
+void centroids(const WindowCall& call, const float* weights, FloatRows result) {
+  sum_grids(call, [&](std::int64_t number, double* /*sum*/) HWY_ATTR {
+    Centroids(call, weights, number).write(result, number * window_count(call));
+  });
+}
+
+double centroids_gradient(const WindowCall& call, const float* weights, FloatRows arriving,
+                          FloatRows by_points, float* by_weights) {
+  return sum_grids(call, [&](std::int64_t number, double* by_log_kappa) HWY_ATTR {
+    Centroids grid(call, weights, number);
+    *by_log_kappa +=
+        grid.write_gradients(arriving, number * window_count(call), by_points, by_weights);
+  });
+}
+
+// Convolutions
+
+void split(const WindowCall& call, FloatRows space, float* times) {
+  const FloatRows from = call.points.space();
+  const std::int64_t size = grid_size(call);
+  const std::int64_t windows = window_count(call);
+  const auto offset = static_cast<float>(1.0 / call.kappa);
+  sum_grids(call, [=](std::int64_t number, double* /*sum*/) HWY_ATTR {
+    std::vector<float> squares(static_cast<std::size_t>(size));
+    for (std::int64_t i = 0; i < size; ++i) {
+      Dot<float> square;
+      each_vector<float>(space.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        const Floats x = at.load(from.row(number * size + i));
+        square.add(x, x);
+        at.store(x, space.row(number * size + i));
+      });
+      squares.data()[i] = square.value();
+    }
+
+    float* own = times + number * windows;
+    WindowSums(call).gather(squares.data(), own);
+    each_vector<float>(windows, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      at.store(root(at.load(own) + offset), own);
+    });
+  });
+}
+
+double split_gradient(const WindowCall& call, const float* times, const float* by_times,
+                      FloatRows by_space, FloatRows by_points) {
+  const FloatRows x = call.points.space();
+  const std::int64_t size = grid_size(call);
+  const std::int64_t windows = window_count(call);
+  const auto step = [=](std::int64_t number, double* sum) HWY_ATTR {
+    // The gradient by a window's time passes to its points, in proportion to them.
+    std::vector<float> rates(static_cast<std::size_t>(windows));
+    Floats total = 0.0F;
+    each_vector<float>(windows, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Floats rate = at.load(by_times + number * windows) / at.load(times + number * windows);
+      at.store(rate, rates.data());
+      total = total + at.only(rate);
+    });
+    *sum += total.total();
+    if (by_points.data == nullptr) {
+      return;
+    }
+
+    std::vector<float> of_point(static_cast<std::size_t>(size));
+    WindowSums(call).scatter(rates.data(), of_point.data());
+    for (std::int64_t i = number * size; const float rate : of_point) {
+      float* out = spatial_gradient(by_points, i, x.cols);
+      each_vector<float>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        at.store(fused(at.load(x.row(i)), rate, at.load(by_space.row(i))), out);
+      });
+      ++i;
+    }
+  };
+  return sum_grids(call, step) / (-2 * call.kappa);
+}
+
+// Residual connections. The result's spatial coordinates are F·(x + wy). For a centroid, F is the
+// scale divided by √(1 + w² + 2wC), where C is the cosh of the distance at curvature −1. That
+// cancels for close points, and so is found in double.
+
+// The inner products of a tile's rows.
+struct PairProducts {
+  TileColumn xx, xy, yy;
+};
+
+struct Pair {
+  Wide xx, xy, yy, x_time, y_time, cosh, factor, time;
+};
+
+HWY_INLINE void find_products(const ResidualCall& call, std::int64_t first, std::int64_t count,
+                              PairProducts& products) {
+  for (std::int64_t i = 0; i < count; ++i) {
+    Dot<double> sums[3];
+    each_vector<double>(call.x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Wide x = at.load(call.x.row(first + i));
+      const Wide y = at.load(call.y.row(first + i));
+      sums[0].add(x, x);
+      sums[1].add(x, y);
+      sums[2].add(y, y);
+    });
+    products.xx.data()[i] = sums[0].value();
+    products.xy.data()[i] = sums[1].value();
+    products.yy.data()[i] = sums[2].value();
+  }
+}
+
+template <class At>
+HWY_INLINE Pair pair_of(const ResidualCall& call, const PairProducts& products, At at) {
+  const double w = call.weight;
+  const Wide xx = at.load(products.xx.data());
+  const Wide xy = at.load(products.xy.data());
+  const Wide yy = at.load(products.yy.data());
+  Pair pair{xx, xy, yy, 1.0, 1.0, 1.0, call.scale, 1.0};
+  if (call.is_centroid) {
+    pair.x_time = root(fused(xx, call.kappa, 1.0));
+    pair.y_time = root(fused(yy, call.kappa, 1.0));
+    pair.cosh = at_least(fused(pair.x_time, pair.y_time, xy * -call.kappa), 1.0);
+    pair.factor = call.scale / root(fused(pair.cosh, 2 * w, 1 + w * w));
+  }
+  const Wide square = at_least(fused(yy, w * w, fused(xy, 2 * w, xx)), 0.0);
+  pair.time = root(fused(pair.factor * pair.factor, square, 1 / call.kappa));
+  return pair;
+}
+
+void residual(const ResidualCall& given, FloatRows points) {
+  sum_tiles(given.x, 0, [&](std::int64_t first, std::int64_t count, double* /*sums*/) HWY_ATTR {
+    const ResidualCall call = given;  // stores cannot change a copy, so it stays in registers
+    PairProducts products;
+    find_products(call, first, count, products);
+    TileColumn factors, times;
+    each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Pair pair = pair_of(call, products, at);
+      at.store(pair.factor, factors.data());
+      at.store(pair.time, times.data());
+    });
+
+    const auto weight = static_cast<float>(call.weight);
+    for (std::int64_t i = 0; i < count; ++i) {
+      float* out = points.row(first + i);
+      out[0] = static_cast<float>(times.data()[i]);
+      const auto factor = static_cast<float>(factors.data()[i]);
+      each_vector<float>(call.x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        const Floats x = at.load(call.x.row(first + i));
+        at.store(fused(at.load(call.y.row(first + i)), weight, x) * factor, out + 1);
+      });
     }
   });
 }
 
-double centroids_gradient(const detail::CentroidCall& call, FloatRows arriving,
-                          FloatRows by_points) {
-  const std::int64_t windows = arriving.rows / call.grids;
-  const auto step = [&](std::int64_t number, double* by_kappa) HWY_ATTR {
-    Grid grid(call, number);
-    grid.clear(by_points);
-    for (std::int64_t w = 0; w < windows; ++w) {
-      *by_kappa += grid.add_gradient(w, arriving.row(number * windows + w), by_points);
+// The gradients by x and y are combinations of the arriving gradient g, x and y.
+struct PairSlopes {
+  TileColumn with_x, with_y, by_time;  // g·x, g·y and the gradient by the result's time
+  TileColumn factor, x_of_x, mixed, y_of_y;
+};
+
+// Adds to the gradients by log κ and by the weight.
+HWY_INLINE void find_slopes(const ResidualCall& call, const PairProducts& products,
+                            std::int64_t count, PairSlopes& slopes, double* sums) {
+  const double w = call.weight;
+  Wide by_log_kappa = 0.0;
+  Wide by_weight = 0.0;
+  each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    const Pair p = pair_of(call, products, at);
+    const Wide rate = at.load(slopes.by_time.data()) / p.time;
+    const Wide with_x = fused(rate * p.factor, fused(p.xy, w, p.xx), at.load(slopes.with_x.data()));
+    const Wide with_y = fused(rate * p.factor, fused(p.yy, w, p.xy), at.load(slopes.with_y.data()));
+
+    // By the square under the root, and from it by κ·C.
+    const double unit = call.is_centroid ? -0.5 / (call.scale * call.scale) : 0;
+    const Wide by_square = fused(with_y, w, with_x) * p.factor * p.factor * p.factor * unit;
+    const Wide pull = by_square * (2 * w * call.kappa);
+    const Wide both = 1.0 / (p.x_time * p.y_time);
+    const Wide y_over_x = p.y_time * p.y_time * both;
+    const Wide x_over_y = p.x_time * p.x_time * both;
+    const Wide of_sum = rate * p.factor * p.factor;
+    at.store(p.factor, slopes.factor.data());
+    at.store(fused(pull, y_over_x, of_sum), slopes.x_of_x.data());
+    at.store(of_sum * w - pull, slopes.mixed.data());
+    at.store(fused(pull, x_over_y, of_sum * (w * w)), slopes.y_of_y.data());
+
+    const Wide growth = fused(p.xx, y_over_x, p.yy * x_over_y) * 0.5 - p.xy;
+    by_log_kappa = by_log_kappa + at.only(pull * growth - rate * (0.5 / call.kappa));
+    by_weight = by_weight + at.only(p.factor * with_y + by_square * (p.cosh + w) * 2.0);
+  });
+  sums[0] += by_log_kappa.total();
+  sums[1] += by_weight.total();
+}
+
+detail::ScalarGradients residual_gradient(const ResidualCall& given, FloatRows arriving,
+                                          FloatRows by_x, FloatRows by_y) {
+  const auto step = [&](std::int64_t first, std::int64_t count, double* sums) HWY_ATTR {
+    const ResidualCall call = given;
+    const FloatRows g = arriving.space();
+    PairProducts products;
+    find_products(call, first, count, products);
+    PairSlopes slopes;
+    for (std::int64_t i = 0; i < count; ++i) {
+      Dot<double> with_x;
+      Dot<double> with_y;
+      each_vector<double>(g.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        with_x.add(at.load(g.row(first + i)), at.load(call.x.row(first + i)));
+        with_y.add(at.load(g.row(first + i)), at.load(call.y.row(first + i)));
+      });
+      slopes.with_x.data()[i] = with_x.value();
+      slopes.with_y.data()[i] = with_y.value();
+      slopes.by_time.data()[i] = arriving.row(first + i)[0];
+    }
+
+    find_slopes(call, products, count, slopes, sums);
+
+    for (std::int64_t i = 0; i < count; ++i) {
+      const auto own = static_cast<std::size_t>(i);
+      float* to_x = spatial_gradient(by_x, first + i, g.cols);
+      float* to_y = spatial_gradient(by_y, first + i, g.cols);
+      each_vector<double>(g.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        const Wide x = at.load(call.x.row(first + i));
+        const Wide y = at.load(call.y.row(first + i));
+        const Wide direct = at.load(g.row(first + i)) * slopes.factor[own];
+        at.store(fused(x, slopes.x_of_x[own], fused(y, slopes.mixed[own], direct)), to_x);
+        at.store(fused(y, slopes.y_of_y[own], fused(x, slopes.mixed[own], direct * call.weight)),
+                 to_y);
+      });
     }
   };
-  return sum_rows<double>(call.grids, block_grids(call), 1, step)[0];
+  const std::vector<double> sums = sum_tiles(given.x, 2, step);
+  return {sums[0], sums[1]};
 }
 
-void batch_norm(const detail::BatchNormCall& call, FloatRows result) {
-  BatchNorm(call).forward(result);
+// Sums of points
+
+// What scales a sum onto the hyperboloid of curvature −1, from its time and the squared norm of its
+// space. A time whose square would lose digits counts as an empty sum.
+HWY_INLINE float normalizing_factor(float time, float square) {
+  const float length = std::sqrt(square);
+  const float behind = std::max(time - length, time * std::numeric_limits<float>::epsilon() / 2);
+  return time <= 1e-15F ? 0.0F : 1 / std::sqrt(behind * (time + length));
 }
 
-detail::BatchNormGradients batch_norm_gradient(const detail::BatchNormCall& call,
-                                               FloatRows arriving, FloatRows by_points,
-                                               float* by_bias) {
-  return BatchNorm(call).backward(arriving, by_points, by_bias);
+void normalize(FloatRows sums, double kappa, FloatRows points) {
+  const auto unit = static_cast<float>(1 / std::sqrt(kappa));
+  const FloatRows space = sums.space();
+  each_row(sums.rows, block_rows(sums.cols), [=](std::int64_t i) HWY_ATTR {
+    const auto square = squared_norm<float>(space.row(i), space.cols);
+    const float factor = normalizing_factor(sums.row(i)[0], square);
+    points.row(i)[0] = std::sqrt(1 + square * factor * factor) * unit;
+    scale_row(space.row(i), space.cols, factor * unit, points.row(i) + 1);
+  });
+}
+
+double normalize_gradient(FloatRows sums, double kappa, FloatRows arriving, FloatRows by_sums) {
+  const auto unit = static_cast<float>(1 / std::sqrt(kappa));
+  const auto step = [=](std::int64_t i, double* by_log_kappa) HWY_ATTR {
+    const float* total = sums.row(i);
+    const float* g = arriving.row(i);
+    Dot<float> squares;
+    Dot<float> product;
+    each_vector<float>(sums.cols - 1, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      squares.add(at.load(total + 1), at.load(total + 1));
+      product.add(at.load(total + 1), at.load(g + 1));
+    });
+    const float factor = normalizing_factor(total[0], squares.value());
+    const float time = factor == 0 ? 1 : total[0] * factor;
+    const float along = product.value() * factor + g[0] * time;
+    *by_log_kappa -= along * unit / 2;
+
+    float* out = by_sums.row(i);
+    out[0] = (g[0] - along * time) * (factor * unit);
+    each_vector<float>(sums.cols - 1, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      at.store(fused(at.load(total + 1), along * factor, at.load(g + 1)) * (factor * unit), out + 1);
+    });
+  };
+  return sum_rows<double>(sums.rows, block_rows(sums.cols), 1, step)[0];
 }
 
 }  // namespace
 }  // namespace row_loop
 
-constexpr detail::PoolingLayerKernels kPoolingLayers{
-    row_loop::batch_norm, row_loop::batch_norm_gradient, row_loop::centroids,
-    row_loop::centroids_gradient};
+constexpr detail::PoolingLayerKernels kPoolingLayers{row_loop::batch_norm,
+                                                     row_loop::batch_norm_gradient,
+                                                     row_loop::centroids,
+                                                     row_loop::centroids_gradient,
+                                                     row_loop::split,
+                                                     row_loop::split_gradient,
+                                                     row_loop::residual,
+                                                     row_loop::residual_gradient,
+                                                     row_loop::normalize,
+                                                     row_loop::normalize_gradient};
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();

@@ -1,6 +1,8 @@
 // Fused kernels of the layers that treat each point by itself.
 #include <algorithm>
 #include <cmath>
+#include <numeric>
+#include <vector>
 
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
@@ -11,7 +13,6 @@
 #include "hwy/foreach_target.h"
 // Highway's headers follow foreach_target, which sets their target.
 #include "backend/cpu/simd/row_loop-inl.hpp"
-#include "hwy/contrib/math/math-inl.h"
 #include "hwy/highway.h"
 
 HWY_BEFORE_NAMESPACE();
@@ -19,221 +20,379 @@ namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace row_loop {
 namespace {
 
-using detail::FloatRows;
-using detail::HeadCall;
+using detail::AttentionCall;
+using detail::ExpmapCall;
+using detail::LayerNormCall;
 using detail::LiftCall;
-using detail::LogitsCall;
 
-void round_to(const double* sums, std::int64_t count, float* to) {
-  std::transform(sums, sums + count, to, [](double sum) { return static_cast<float>(sum); });
-}
+// Checks
 
 bool are_on_hyperboloid(FloatRows points, double kappa, double tolerance) {
   const auto offset = static_cast<float>(1.0 / kappa);
-  const auto test = [&](std::int64_t i, float* failures) HWY_ATTR {
-    const float* point = points.row(i);
-    const float time = std::sqrt(offset + squared_norm<float>(point + 1, points.cols - 1));
-    *failures += std::abs(point[0] / time - 1) <= tolerance ? 0.0F : 1.0F;
+  const auto least = static_cast<float>((1 - tolerance) * (1 - tolerance));
+  const auto most = static_cast<float>((1 + tolerance) * (1 + tolerance));
+  const auto test = [=](std::int64_t i, float* failures) HWY_ATTR {
+    const float time = points.row(i)[0];
+    const auto square = squared_norm<float>(points.row(i) + 1, points.cols - 1);
+    const float expected = offset + square;
+    const bool fits = time > 0 && time * time >= least * expected && time * time < most * expected;
+    const bool is_padding = time == 0 && square == 0;
+    if (!fits && !is_padding) {
+      *failures = 1;
+    }
   };
   return sum_rows<float>(points.rows, block_rows(points.cols), 1, test)[0] == 0;
 }
 
-// Spatial coordinates of a result. The rectifier lets NaN pass.
-template <class D>
-HWY_INLINE auto coordinates(D d, const LiftCall& call, std::int64_t i, std::int64_t j) {
-  auto x = read(d, call.space.row(i) + j);
-  if (call.column != nullptr) {
-    x = plus(d, x, read(d, call.row + j), call.column[i]);
-  }
-  return call.relu ? hn::IfThenZeroElse(hn::Le(x, hn::Zero(d)), x) : x;
+double largest_norm(FloatRows x) {
+  const auto larger = [](float a, float b) { return std::isnan(b) || b > a ? b : a; };
+  const std::int64_t block = block_rows(x.cols);
+  std::vector<float> parts(static_cast<std::size_t>((x.rows + block - 1) / block));
+  parallel_blocks(x.rows, block, [&](auto number, auto begin, auto end) HWY_ATTR {
+    float largest = 0;
+    for (std::int64_t i = begin; i < end; ++i) {
+      largest = larger(largest, squared_norm<float>(x.row(i), x.cols));
+    }
+    parts[static_cast<std::size_t>(number)] = largest;
+  });
+  return std::sqrt(std::accumulate(parts.begin(), parts.end(), 0.0F, larger));
 }
 
-void lift(const LiftCall& given, FloatRows points) {
-  const auto offset = static_cast<float>(1.0 / given.kappa);
-  each_row(points.rows, block_rows(points.cols), [&](std::int64_t i) HWY_ATTR {
-    const LiftCall call = given;  // stores cannot change a copy, so it stays in registers
-    float* point = points.row(i);
-    Dot<float> squares;
-    each_vector<float>(call.space.cols, [&](auto d, std::int64_t j) HWY_ATTR {
-      const auto x = coordinates(d, call, i, j);
-      squares.add(x, x);
-      write(d, x, point + 1 + j);
-    });
-    point[0] = std::sqrt(offset + squares.value());
+// Points from their spatial coordinates. With the time t = √(1/κ + ‖s‖²), the gradient by t adds
+// rate·s to that by s, and −rate/2κ to that by log κ, where the rate is the gradient divided by t.
+
+// `coordinates(at)` are the spatial coordinates.
+template <class Coordinates>
+HWY_INLINE void write_point(const Coordinates& coordinates, std::int64_t cols, float offset,
+                            float* point) {
+  Dot<float> squares;
+  each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    const Floats x = coordinates(at);
+    squares.add(x, x);
+    at.store(x, point + 1);
+  });
+  point[0] = std::sqrt(offset + squares.value());
+}
+
+template <class Coordinates>
+HWY_INLINE float time_of(const Coordinates& coordinates, std::int64_t cols, float offset) {
+  Dot<float> squares;
+  each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    const Floats x = coordinates(at);
+    squares.add(x, x);
+  });
+  return std::sqrt(offset + squares.value());
+}
+
+// The rectifier lets NaN pass.
+HWY_INLINE auto lifted_row(const LiftCall& call, std::int64_t i) {
+  const float column = call.column != nullptr ? call.column[i] : 0.0F;
+  return [call, column, from = call.space.row(i)](auto at) SPIRALTORCH_VECTOR_BODY {
+    Floats x = at.load(from);
+    if (call.bias != nullptr) {
+      x = x + at.load(call.bias);
+    }
+    if (call.column != nullptr) {
+      x = fused(at.load(call.row), column, x);
+    }
+    return call.relu ? at_least(x, 0.0F) : x;
+  };
+}
+
+void lift(const LiftCall& call, FloatRows points) {
+  const auto offset = static_cast<float>(1.0 / call.kappa);
+  each_row(points.rows, block_rows(points.cols), [=](std::int64_t i) HWY_ATTR {
+    write_point(lifted_row(call, i), call.space.cols, offset, points.row(i));
   });
 }
 
-double lift_gradient(const LiftCall& given, FloatRows arriving, FloatRows by_space,
-                     float* by_column, float* by_row) {
-  const std::int64_t cols = by_space.cols;
-  const auto offset = static_cast<float>(1.0 / given.kappa);
-  const auto step = [&](std::int64_t i, float* sums) HWY_ATTR {
-    const LiftCall call = given;
+double lift_gradient(const LiftCall& call, FloatRows arriving, const detail::LiftGradients& out) {
+  const std::int64_t cols = call.space.cols;
+  const auto offset = static_cast<float>(1.0 / call.kappa);
+
+  // The sums are the gradients by the bias and by the row, and that of the rates.
+  const auto step = [=](std::int64_t i, float* sums) HWY_ATTR {
+    const auto coordinates = lifted_row(call, i);
     const float* g = arriving.row(i);
-    float* out = by_space.row(i);
+    const float rate = g[0] / time_of(coordinates, cols, offset);
+    sums[2 * cols] += rate;
 
-    // The time's gradient passes to the coordinates, in proportion to them.
-    Dot<float> squares;
-    each_vector<float>(cols, [&](auto d, std::int64_t j) HWY_ATTR {
-      const auto x = coordinates(d, call, i, j);
-      squares.add(x, x);
-    });
-    const float rate = g[0] / std::sqrt(offset + squares.value());
-    sums[0] += rate;
-
+    float* by_space = spatial_gradient(out.by_space, i, cols);
     Dot<float> with_row;
-    each_vector<float>(cols, [&](auto d, std::int64_t j) HWY_ATTR {
-      const auto x = coordinates(d, call, i, j);
-      auto by_x = plus(d, read(d, g + 1 + j), x, rate);
-      by_x = call.relu ? hn::IfThenZeroElse(hn::Le(x, hn::Zero(d)), by_x) : by_x;
-      write(d, by_x, out + j);
+    each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Floats x = coordinates(at);
+      Floats by_x = fused(x, rate, at.load(g + 1));
+      by_x = call.relu ? where_at_most(x, 0.0F, 0.0F, by_x) : by_x;
+      at.store(by_x, by_space);
+      if (call.bias != nullptr) {
+        at.add(by_x, sums);
+      }
       if (call.column != nullptr) {
-        with_row.add(by_x, read(d, call.row + j));
-        accumulate(d, sums + 1 + j, by_x, call.column[i]);
+        with_row.add(by_x, at.load(call.row));
+        at.add(by_x * call.column[i], sums + cols);
       }
     });
     if (call.column != nullptr) {
-      by_column[i] = with_row.value();
+      out.by_column[i] = with_row.value();
     }
   };
 
-  const std::int64_t row_size = given.row != nullptr ? cols : 0;
-  const auto sums = sum_rows<float>(by_space.rows, block_rows(cols), 1 + row_size, step);
-  round_to(sums.data() + 1, row_size, by_row);
-  return sums[0] / (-2 * given.kappa * given.kappa);
+  const auto sums = sum_rows<float>(arriving.rows, block_rows(cols), 2 * cols + 1, step);
+  round_to(sums.data(), cols, out.by_bias);
+  round_to(sums.data() + cols, cols, out.by_row);
+  return sums.back() / (-2 * call.kappa);
 }
 
-void split(FloatRows points, FloatRows space, float* squares) {
-  each_row(space.rows, block_rows(space.cols), [&](std::int64_t i) HWY_ATTR {
-    const float* from = points.row(i) + 1;
-    float* to = space.row(i);
-    Dot<float> sum;
-    each_vector<float>(space.cols, [&](auto d, std::int64_t j) HWY_ATTR {
-      const auto x = read(d, from + j);
-      sum.add(x, x);
-      write(d, x, to + j);
+// Layer normalisation
+
+class NormalizedRow {
+ public:
+  HWY_INLINE NormalizedRow(const LayerNormCall& call, std::int64_t i)
+      : x_(call.space.row(i)), weight_(call.weight), bias_(call.bias) {
+    // From the first element, the mean of a row with a large common part keeps its digits.
+    const std::int64_t cols = call.space.cols;
+    Floats total = 0.0F;
+    each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      total = total + at.only(at.load(x_) - x_[0]);
     });
-    squares[i] = sum.value();
+    mean_ = x_[0] + total.total() / static_cast<float>(cols);
+
+    Dot<float> squares;
+    each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Floats centred = at.only(at.load(x_) - mean_);
+      squares.add(centred, centred);
+    });
+    const float variance = squares.value() / static_cast<float>(cols);
+    inverse_deviation_ = 1 / std::sqrt(variance + static_cast<float>(call.eps));
+  }
+
+  [[nodiscard]] float inverse_deviation() const { return inverse_deviation_; }
+
+  template <class At>
+  [[nodiscard]] HWY_INLINE Floats standardized(At at) const {
+    return at.only((at.load(x_) - mean_) * inverse_deviation_);
+  }
+  template <class At>
+  [[nodiscard]] HWY_INLINE Floats weighted(At at, Floats x) const {
+    return weight_ != nullptr ? x * at.load(weight_) : x;
+  }
+  // The spatial coordinates of the result.
+  template <class At>
+  HWY_INLINE Floats operator()(At at) const {
+    const Floats y = weighted(at, standardized(at));
+    return bias_ != nullptr ? y + at.load(bias_) : y;
+  }
+
+ private:
+  const float* x_;
+  const float* weight_;
+  const float* bias_;
+  float mean_ = 0;
+  float inverse_deviation_ = 1;
+};
+
+void layer_norm(const LayerNormCall& call, FloatRows points) {
+  const auto offset = static_cast<float>(1.0 / call.kappa);
+  each_row(points.rows, block_rows(points.cols), [=](std::int64_t i) HWY_ATTR {
+    write_point(NormalizedRow(call, i), call.space.cols, offset, points.row(i));
   });
 }
 
-void split_gradient(FloatRows space, FloatRows by_space, const float* by_squares,
-                    FloatRows by_points) {
-  each_row(space.rows, block_rows(space.cols), [&](std::int64_t i) HWY_ATTR {
-    const float* x = space.row(i);
-    const float* g = by_space.row(i);
-    const float rate = 2 * by_squares[i];
-    float* out = by_points.row(i);
-    out[0] = 0;
-    each_vector<float>(space.cols, [&](auto d, std::int64_t j) HWY_ATTR {
-      write(d, plus(d, read(d, g + j), read(d, x + j), rate), out + 1 + j);
+double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatRows by_space,
+                           float* by_weight, float* by_bias) {
+  const std::int64_t cols = call.space.cols;
+  const auto offset = static_cast<float>(1.0 / call.kappa);
+  const auto step = [=](std::int64_t i, float* sums) HWY_ATTR {
+    const NormalizedRow row(call, i);
+    const float* g = arriving.row(i);
+    const float rate = g[0] / time_of(row, cols, offset);
+    sums[2 * cols] += rate;
+
+    // The gradients by the weight, the bias and the standardised row.
+    float* out = spatial_gradient(by_space, i, cols);
+    Floats total = 0.0F;
+    Dot<float> along;
+    each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Floats z = row.standardized(at);
+      const Floats by_y = fused(row(at), rate, at.load(g + 1));
+      const Floats by_z = row.weighted(at, by_y);
+      at.add(by_y * z, sums);
+      at.add(by_y, sums + cols);
+      at.store(by_z, out);
+      total = total + by_z;
+      along.add(by_z, z);
     });
-  });
-}
 
-// The sinh of the distances of row i from the hyperplanes from c on.
-template <class D>
-HWY_INLINE auto sines(D d, const LogitsCall& call, std::int64_t i, std::int64_t c) {
-  const auto scaled = hn::Mul(read(d, call.products.row(i) + c), read(d, call.slope + c));
-  return plus(d, scaled, read(d, call.shift + c), call.time[i]);
-}
-
-template <class D, class V>
-HWY_INLINE V cosines(D d, V u) {
-  return hn::Sqrt(hn::MulAdd(u, u, hn::Set(d, 1.0F)));
-}
-
-// asinh|u| = ½ log1p(2|u|(|u| + √(1 + u²))). Highway's logarithm would lose NaN and infinity.
-template <class D, class V>
-HWY_INLINE V distances(D d, V u, V cosine) {
-  const V size = hn::Abs(u);
-  const V argument = hn::Mul(hn::Add(size, size), hn::Add(size, cosine));
-  const V half = plus(d, hn::Mul(argument, hn::Zero(d)), hn::Log1p(d, argument), 0.5F);
-  return hn::CopySignToAbs(half, u);
-}
-
-void logits(const LogitsCall& given, FloatRows out) {
-  each_row(out.rows, block_rows(out.cols), [&](std::int64_t i) HWY_ATTR {
-    const LogitsCall call = given;
-    const float gain = call.gains[i];
-    float* to = out.row(i);
-    each_vector<float>(out.cols, [&](auto d, std::int64_t c) HWY_ATTR {
-      const auto u = sines(d, call, i, c);
-      const auto scale = hn::Mul(read(d, call.scale + c), hn::Set(d, gain));
-      write(d, hn::Mul(distances(d, u, cosines(d, u)), scale), to + c);
+    // Standardising removes the parts along the constant row and along the result.
+    const float mean = total.total() / static_cast<float>(cols);
+    const float slope = -along.value() / static_cast<float>(cols);
+    each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Floats rest = fused(row.standardized(at), slope, at.load(out) - mean);
+      at.store(rest * row.inverse_deviation(), out);
     });
-  });
-}
-
-void logits_gradient(const LogitsCall& given, FloatRows arriving,
-                     const detail::LogitsGradients& out) {
-  const std::int64_t classes = arriving.cols;
-  const auto step = [&](std::int64_t i, float* sums) HWY_ATTR {
-    const LogitsCall call = given;
-    const float gain = call.gains[i];
-    const float* from = arriving.row(i);
-    const float* factor = out.factor;
-    float* to = out.weighted.row(i);
-    Dot<float> by_time;
-    Dot<float> by_gain;
-    each_vector<float>(classes, [&](auto d, std::int64_t c) HWY_ATTR {
-      const auto u = sines(d, call, i, c);
-      const auto cosine = cosines(d, u);
-      const auto g = read(d, from + c);
-      const auto scale = read(d, call.scale + c);
-
-      const auto with_distance = hn::Mul(g, distances(d, u, cosine));
-      by_gain.add(with_distance, scale);
-      accumulate(d, sums + c, with_distance, gain);
-
-      const auto by_u = hn::Div(hn::Mul(g, hn::Set(d, gain)), cosine);
-      const auto weighted = hn::Mul(by_u, read(d, factor + c));
-      by_time.add(by_u, hn::Mul(read(d, call.shift + c), scale));
-      accumulate(d, sums + classes + c, weighted, call.time[i]);
-      write(d, weighted, to + c);
-    });
-    out.by_time[i] = by_time.value();
-    out.by_gains[i] = by_gain.value();
   };
 
-  const auto sums = sum_rows<float>(arriving.rows, block_rows(classes), 2 * classes, step);
-  round_to(sums.data(), classes, out.by_scale);
-  round_to(sums.data() + classes, classes, out.weighted_with_time);
+  const auto sums = sum_rows<float>(arriving.rows, block_rows(cols), 2 * cols + 1, step);
+  round_to(sums.data(), cols, by_weight);
+  round_to(sums.data() + cols, cols, by_bias);
+  return sums.back() / (-2 * call.kappa);
 }
 
-void head(const HeadCall& given, FloatRows products) {
-  each_row(products.rows, block_rows(products.cols), [&](std::int64_t i) HWY_ATTR {
-    const HeadCall call = given;
+// The exponential map of clipped features
 
-    // What follows from the norm of the features.
-    const std::int64_t width = call.features.cols;
-    const double length = std::sqrt(squared_norm<double>(call.features.row(i), width));
-    double stretch = call.unit;
-    double size = 1.0;
-    if (call.is_clipped && length > 0) {
-      stretch = std::sinh(std::min(length * call.unit, call.largest_radius)) / length;
-      size = std::max(length / std::sqrt(static_cast<double>(width)), 1.0);
-    }
-    const auto time = static_cast<float>(std::hypot(length * stretch, 1.0));
-    const auto factor = static_cast<float>(stretch);
-    const auto gain = static_cast<float>(size);
+// At curvature −1 a row's point has spatial coordinates of the norm h(r), where h is sinh or tanh.
+struct Ray {
+  double norm = 0;    // of the features
+  double factor = 1;  // from them to the spatial coordinates
+  double time = 1;    // on the hyperboloid
+  double by_root = 1;  // ∂log h/∂log √κ
+  double by_norm = 1;  // ∂log h/∂log norm
+};
 
-    float* row = products.row(i);
-    each_vector<float>(products.cols, [&](auto d, std::int64_t c) HWY_ATTR {
-      const auto scaled = hn::Mul(read(d, row + c), hn::Set(d, factor));
-      const auto u = plus(d, scaled, read(d, call.shift + c), time);
-      const auto scale = hn::Mul(read(d, call.scale + c), hn::Set(d, gain));
-      write(d, hn::Mul(distances(d, u, cosines(d, u)), scale), row + c);
-    });
+HWY_INLINE Ray ray_of(const ExpmapCall& call, std::int64_t i) {
+  constexpr double kFarthest = 40.0;  // where the core's hyperboloid ends
+  Ray ray{std::sqrt(squared_norm<double>(call.features.row(i), call.features.cols))};
+  const double unit = std::sqrt(call.kappa);
+  const double radius = unit * std::min(ray.norm, call.max_norm);
+  if (radius != 0) {
+    const double grown = std::expm1(std::min(radius, kFarthest));
+    const double sinh = grown * (2 + grown) / (2 * (1 + grown));
+    const double cosh = 1 + grown - sinh;
+    const bool is_ball = call.rim > 0;
+    const bool is_at_end = is_ball ? sinh > call.rim * cosh : radius > kFarthest;
+    ray.factor = (is_ball ? std::min(sinh / cosh, call.rim) : sinh) / (unit * ray.norm);
+    ray.time = cosh;
+    ray.by_root = is_at_end ? 0 : radius / sinh * (is_ball ? 1 / cosh : cosh);
+    ray.by_norm = ray.norm > call.max_norm ? 0 : ray.by_root;
+  }
+  ray.time /= unit;
+  return ray;
+}
+
+void expmap(const ExpmapCall& call, FloatRows points) {
+  const std::int64_t cols = call.features.cols;
+  each_row(points.rows, block_rows(cols), [=](std::int64_t i) HWY_ATTR {
+    const Ray ray = ray_of(call, i);
+    points.row(i)[0] = static_cast<float>(ray.time);  // a point of the ball overwrites it
+    scale_row(call.features.row(i), cols, ray.factor, points.last(cols).row(i));
   });
+}
+
+double expmap_gradient(const ExpmapCall& call, FloatRows arriving, FloatRows by_features) {
+  const std::int64_t cols = call.features.cols;
+  const auto step = [=](std::int64_t i, double* by_log_kappa) HWY_ATTR {
+    const Ray ray = ray_of(call, i);
+    const float* x = call.features.row(i);
+    const float* g = arriving.last(cols).row(i);
+    Dot<double> product;
+    each_vector<double>(
+        cols, [&](auto at) SPIRALTORCH_VECTOR_BODY { product.add(at.load(g), at.load(x)); });
+
+    // The gradient by the logarithm of the norm of the spatial coordinates.
+    const double rate = arriving.cols > cols ? arriving.row(i)[0] / ray.time : 0;
+    const double square = ray.norm * ray.norm;
+    const double by_length = ray.factor * (product.value() + rate * ray.factor * square);
+    *by_log_kappa += (by_length * (ray.by_root - 1) - rate / call.kappa) / 2;
+
+    const double radial = square == 0 ? 0 : by_length * (ray.by_norm - 1) / square;
+    const double of_x = radial + rate * ray.factor * ray.factor;
+    each_vector<double>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      at.store(fused(at.load(x), of_x, at.load(g) * ray.factor), by_features.row(i));
+    });
+  };
+  return sum_rows<double>(arriving.rows, block_rows(cols), 1, step)[0];
+}
+
+// The operands of attention. A task is a sequence, whose rows are token after token.
+
+std::int64_t block_sequences(const AttentionCall& call) {
+  return std::max<std::int64_t>(1, block_rows(call.space.cols) / (call.tokens * call.heads));
+}
+
+void attention_rows(const AttentionCall& call, FloatRows result) {
+  const std::int64_t cols = call.space.cols;
+  const std::int64_t size = call.tokens * call.heads;
+  const auto offset = static_cast<float>(1.0 / call.kappa);
+  const auto factor = static_cast<float>(call.space_factor);
+  each_row(result.rows / size, block_sequences(call), [=](std::int64_t sequence) HWY_ATTR {
+    const std::int64_t begin = sequence * size;
+    for (std::int64_t i = begin; i < begin + size; ++i) {
+      const float* x = call.space.row(i);
+      const float time = std::sqrt(offset + squared_norm<float>(x, cols));
+      result.row(i)[0] = time * static_cast<float>(call.time_factor);
+      scale_row(x, cols, factor, result.row(i) + 1);
+    }
+
+    // The rows of a token are contiguous. The first token comes last, because it changes too.
+    for (std::int64_t token = call.tokens - 1; call.subtracts_first && token >= 0; --token) {
+      float* rows = result.row(begin + token * call.heads);
+      each_vector<float>(call.heads * result.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        at.store(at.load(rows) - at.load(result.row(begin)), rows);
+      });
+    }
+  });
+}
+
+// The gradients of the first token's points, which were subtracted from those of all tokens.
+std::vector<float> first_token_gradients(const AttentionCall& call, FloatRows arriving,
+                                         std::int64_t begin) {
+  std::vector<float> found(static_cast<std::size_t>(call.heads * arriving.cols));
+  for (std::int64_t token = 1; token < call.tokens; ++token) {
+    for (std::int64_t head = 0; head < call.heads; ++head) {
+      const float* g = arriving.row(begin + token * call.heads + head);
+      float* to = found.data() + head * arriving.cols;
+      each_vector<float>(arriving.cols,
+                         [&](auto at) SPIRALTORCH_VECTOR_BODY { at.add(-at.load(g), to); });
+    }
+  }
+  return found;
+}
+
+detail::ScalarGradients attention_rows_gradient(const AttentionCall& call, FloatRows arriving,
+                                                FloatRows by_space) {
+  const std::int64_t cols = call.space.cols;
+  const std::int64_t size = call.tokens * call.heads;
+  const auto offset = static_cast<float>(1.0 / call.kappa);
+  const auto factor = static_cast<float>(call.space_factor);
+  const auto step = [=](std::int64_t sequence, double* sums) HWY_ATTR {
+    const std::int64_t begin = sequence * size;
+    const std::vector<float> first =
+        call.subtracts_first ? first_token_gradients(call, arriving, begin) : std::vector<float>();
+    for (std::int64_t i = 0; i < size; ++i) {
+      const bool is_first = call.subtracts_first && i < call.heads;
+      const float* g = is_first ? first.data() + i * arriving.cols : arriving.row(begin + i);
+      const float* x = call.space.row(begin + i);
+      const float time = std::sqrt(offset + squared_norm<float>(x, cols));
+      const float rate = g[0] * static_cast<float>(call.time_factor) / time;
+
+      float* out = by_space.row(begin + i);
+      Dot<float> product;
+      each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+        const Floats by_x = at.load(g + 1);
+        product.add(by_x, at.load(x));
+        at.store(fused(at.load(x), rate, by_x * factor), out);
+      });
+      sums[0] += rate;
+      sums[1] += product.value() - g[0] * time;
+    }
+  };
+  const auto sums = sum_rows<double>(arriving.rows / size, block_sequences(call), 2, step);
+  return {sums[0] / (-2 * call.kappa), sums[1]};
 }
 
 }  // namespace
 }  // namespace row_loop
 
-constexpr detail::RowLayerKernels kRowLayers{
-    row_loop::are_on_hyperboloid, row_loop::lift,   row_loop::lift_gradient,   row_loop::split,
-    row_loop::split_gradient,     row_loop::logits, row_loop::logits_gradient, row_loop::head};
+constexpr detail::RowLayerKernels kRowLayers{row_loop::are_on_hyperboloid,
+                                             row_loop::largest_norm,
+                                             row_loop::lift,
+                                             row_loop::lift_gradient,
+                                             row_loop::layer_norm,
+                                             row_loop::layer_norm_gradient,
+                                             row_loop::expmap,
+                                             row_loop::expmap_gradient,
+                                             row_loop::attention_rows,
+                                             row_loop::attention_rows_gradient};
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();

@@ -1,5 +1,5 @@
-// Loops over the columns of one row, and sums over blocks of rows. Per-target include guard, as
-// Highway's headers.
+// Vectors with arithmetic operators, loops over the columns of a row, and sums over blocks of rows.
+// Per-target include guard, as Highway's headers.
 #if defined(SPIRALTORCH_SIMD_ROW_LOOP_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_SIMD_ROW_LOOP_INL
 #undef SPIRALTORCH_SIMD_ROW_LOOP_INL
@@ -8,95 +8,222 @@
 #endif
 
 #include <algorithm>
+#include <array>
+#include <cmath>
 #include <cstdint>
 #include <type_traits>
 #include <vector>
 
+#include "hwy/contrib/math/math-inl.h"
 #include "hwy/highway.h"
+#include "spiraltorch/runtime/layer_detail.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE::row_loop {
 
 namespace hn = hwy::HWY_NAMESPACE;
+using detail::FloatRows;
 
-/// Calls `body(d, column)` for whole vectors of T, and then for single columns.
+template <class T>
+using Tag = hn::ScalableTag<T>;
+
+/// A vector of T. In a formula, a number stands for a vector with that number in all lanes.
+template <class T>
+struct Pack {
+  hn::Vec<Tag<T>> v;
+  // NOLINTNEXTLINE(google-explicit-constructor): so Highway's results take part in formulas
+  HWY_INLINE Pack(hn::Vec<Tag<T>> lanes) : v(lanes) {}
+  // NOLINTNEXTLINE(google-explicit-constructor): and so do numbers
+  HWY_INLINE Pack(T x) : v(hn::Set(Tag<T>(), x)) {}
+
+  [[nodiscard]] HWY_INLINE T total() const { return hn::GetLane(hn::SumOfLanes(Tag<T>(), v)); }
+};
+using Floats = Pack<float>;
+using Wide = Pack<double>;
+
+// Overloads instead of templates, whose arguments would not be converted.
+// NOLINTBEGIN(bugprone-macro-parentheses): P is a type
+#define SPIRALTORCH_PACK_FUNCTIONS(P)                                                      \
+  HWY_INLINE P operator+(P a, P b) { return hn::Add(a.v, b.v); }                           \
+  HWY_INLINE P operator-(P a, P b) { return hn::Sub(a.v, b.v); }                           \
+  HWY_INLINE P operator*(P a, P b) { return hn::Mul(a.v, b.v); }                           \
+  HWY_INLINE P operator/(P a, P b) { return hn::Div(a.v, b.v); }                           \
+  HWY_INLINE P operator-(P a) { return hn::Neg(a.v); }                                     \
+  HWY_INLINE P fused(P a, P b, P c) { return hn::MulAdd(a.v, b.v, c.v); }                  \
+  HWY_INLINE P root(P a) { return hn::Sqrt(a.v); }                                         \
+  HWY_INLINE P magnitude(P a) { return hn::Abs(a.v); }                                     \
+  HWY_INLINE P with_sign(P a, P sign) { return hn::CopySign(a.v, sign.v); }                \
+  /* `yes` where a ≤ b, and `no` elsewhere, so also where either is NaN. */                \
+  HWY_INLINE P where_at_most(P a, P b, P yes, P no) {                                      \
+    return hn::IfThenElse(hn::Le(a.v, b.v), yes.v, no.v);                                  \
+  }                                                                                        \
+  /* These two let NaN pass. */                                                            \
+  HWY_INLINE P at_least(P a, P least) { return where_at_most(a, least, least, a); }        \
+  HWY_INLINE P at_most(P a, P most) { return where_at_most(most, a, most, a); }
+// NOLINTEND(bugprone-macro-parentheses)
+SPIRALTORCH_PACK_FUNCTIONS(Floats)
+SPIRALTORCH_PACK_FUNCTIONS(Wide)
+#undef SPIRALTORCH_PACK_FUNCTIONS
+
+/// log(1 + x) for x ≥ 0, and NaN for infinity. The second term restores what 1 + x has lost, where
+/// that matters: near 1, 2 − y is about 1/y.
+template <class T>
+HWY_INLINE Pack<T> log_of_1_plus(Pack<T> x) {
+  const Pack<T> y = x + T{1};
+  return fused(x - (y - T{1}), at_least(T{2} - y, T{0}), hn::Log(Tag<T>(), y.v));
+}
+
+/// eˣ − 1 for 0 ≤ x ≤ 80. Highway's function would lose NaN.
+template <class T>
+HWY_INLINE Pack<T> exp_minus_1(Pack<T> x) {
+  return fused(x, T{0}, hn::Expm1(Tag<T>(), x.v));
+}
+
+/// The columns that one vector of T covers. A part has fewer than the vector has lanes, and reads
+/// zeros into the others. Memory may hold floats where the lanes are doubles.
+template <class T, bool kIsPart>
+struct Columns {
+  std::int64_t first;
+  std::int64_t count;
+
+  template <class U>
+  [[nodiscard]] HWY_INLINE Pack<T> load(const U* row) const {
+    const auto lanes = load_lanes(hn::Rebind<U, Tag<T>>(), row + first);
+    if constexpr (std::is_same_v<U, T>) {
+      return lanes;
+    } else {
+      return hn::PromoteTo(Tag<T>(), lanes);
+    }
+  }
+
+  template <class U>
+  HWY_INLINE void store(Pack<T> x, U* row) const {
+    const hn::Rebind<U, Tag<T>> d;
+    if constexpr (std::is_same_v<U, T>) {
+      store_lanes(d, x.v, row + first);
+    } else {
+      store_lanes(d, hn::DemoteTo(d, x.v), row + first);
+    }
+  }
+
+  HWY_INLINE void add(Pack<T> x, T* row) const { store(load(row) + x, row); }
+
+  /// x with zeros in the lanes beyond these columns.
+  [[nodiscard]] HWY_INLINE Pack<T> only(Pack<T> x) const {
+    return kIsPart ? hn::IfThenElseZero(mask(Tag<T>()), x.v) : x.v;
+  }
+
+ private:
+  template <class D>
+  [[nodiscard]] HWY_INLINE auto mask(D d) const {
+    return hn::FirstN(d, static_cast<std::size_t>(count));
+  }
+
+  template <class D>
+  HWY_INLINE hn::Vec<D> load_lanes(D d, const hn::TFromD<D>* from) const {
+    if constexpr (!kIsPart) {
+      return hn::LoadU(d, from);
+    } else if constexpr (HWY_MEM_OPS_MIGHT_FAULT == 0) {
+      return hn::MaskedLoad(mask(d), d, from);
+    } else {
+      std::array<hn::TFromD<D>, hn::MaxLanes(D())> lanes{};
+      copy_part(from, lanes.data());
+      return hn::LoadU(d, lanes.data());
+    }
+  }
+
+  template <class D>
+  HWY_INLINE void store_lanes(D d, hn::Vec<D> x, hn::TFromD<D>* to) const {
+    if constexpr (!kIsPart) {
+      hn::StoreU(x, d, to);
+    } else if constexpr (HWY_MEM_OPS_MIGHT_FAULT == 0) {
+      hn::BlendedStore(x, mask(d), d, to);
+    } else {
+      std::array<hn::TFromD<D>, hn::MaxLanes(D())> lanes{};
+      hn::StoreU(x, d, lanes.data());
+      copy_part(lanes.data(), to);
+    }
+  }
+
+  // The constant bound keeps the compiler from calling memcpy.
+  template <class U>
+  HWY_INLINE void copy_part(const U* from, U* to) const {
+    for (std::int64_t j = 0; j < static_cast<std::int64_t>(hn::MaxLanes(Tag<T>())); ++j) {
+      if (j < count) {
+        to[j] = from[j];
+      }
+    }
+  }
+};
+
+/// Calls `body(columns)` for whole vectors of T, and then for the part that is left.
 template <class T, class Body>
 HWY_INLINE void each_vector(std::int64_t cols, const Body& body) {
-  constexpr auto kStep = static_cast<std::int64_t>(hn::MaxLanes(hn::ScalableTag<T>()));
+  constexpr auto kStep = static_cast<std::int64_t>(hn::MaxLanes(Tag<T>()));
   std::int64_t j = 0;
   for (; j + kStep <= cols; j += kStep) {
-    body(hn::ScalableTag<T>(), j);
+    body(Columns<T, false>{j, kStep});
   }
-  for (; j < cols; ++j) {
-    body(hn::CappedTag<T, 1>(), j);
-  }
-}
-
-/// Floats as a vector of `d`, whose lanes may be doubles.
-template <class D>
-HWY_INLINE auto read(D d, const float* from) {
-  if constexpr (std::is_same_v<hn::TFromD<D>, float>) {
-    return hn::LoadU(d, from);
-  } else {
-    return hn::PromoteTo(d, hn::LoadU(hn::Rebind<float, D>(), from));
+  if (j < cols) {
+    body(Columns<T, true>{j, cols - j});
   }
 }
 
-template <class D, class V>
-HWY_INLINE void write(D d, V v, float* to) {
-  if constexpr (std::is_same_v<hn::TFromD<D>, float>) {
-    hn::StoreU(v, d, to);
-  } else {
-    const hn::Rebind<float, D> narrow;
-    hn::StoreU(hn::DemoteTo(narrow, v), narrow, to);
-  }
-}
-
-/// sum + v·number.
-template <class D, class V>
-HWY_INLINE V plus(D d, V sum, V v, hn::TFromD<D> number) {
-  return hn::MulAdd(v, hn::Set(d, number), sum);
-}
-
-/// Adds v·number to the lanes at `to`.
-template <class D, class V>
-HWY_INLINE void accumulate(D d, hn::TFromD<D>* to, V v, hn::TFromD<D> number) {
-  hn::StoreU(plus(d, hn::LoadU(d, to), v, number), d, to);
-}
+/// The attributes of a lambda for `each_vector`. Unless it is inlined, its sums go through memory.
+#undef SPIRALTORCH_VECTOR_BODY
+#if defined(__GNUC__)
+#define SPIRALTORCH_VECTOR_BODY HWY_ATTR __attribute__((always_inline))
+#else
+#define SPIRALTORCH_VECTOR_BODY HWY_ATTR
+#endif
 
 /// An inner product, from the vectors of `each_vector`.
 template <class T>
 class Dot {
  public:
-  HWY_INLINE Dot() : lanes_(hn::Zero(Tag())) {}
-
-  template <class V>
-  HWY_INLINE void add(V a, V b) {
-    if constexpr (std::is_same_v<V, hn::Vec<Tag>>) {
-      lanes_ = hn::MulAdd(a, b, lanes_);
-    } else {
-      rest_ += hn::GetLane(hn::Mul(a, b));
-    }
-  }
-  [[nodiscard]] HWY_INLINE T value() const {
-    return hn::GetLane(hn::SumOfLanes(Tag(), lanes_)) + rest_;
-  }
+  HWY_INLINE Dot() : lanes_(T{0}) {}
+  HWY_INLINE void add(Pack<T> a, Pack<T> b) { lanes_ = fused(a, b, lanes_); }
+  [[nodiscard]] HWY_INLINE T value() const { return lanes_.total(); }
 
  private:
-  using Tag = hn::ScalableTag<T>;
-  hn::Vec<Tag> lanes_;
-  T rest_ = 0;
+  Pack<T> lanes_;
 };
 
-template <class T>
-HWY_INLINE T squared_norm(const float* row, std::int64_t cols) {
+template <class T, class U>
+HWY_INLINE T squared_norm(const U* row, std::int64_t cols) {
   Dot<T> squares;
-  each_vector<T>(cols, [&](auto d, std::int64_t j) HWY_ATTR {
-    const auto x = read(d, row + j);
+  each_vector<T>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    const Pack<T> x = at.load(row);
     squares.add(x, x);
   });
   return squares.value();
+}
+
+/// to = factor·from.
+template <class T, class U>
+HWY_INLINE void scale_row(const U* from, std::int64_t cols, T factor, U* to) {
+  each_vector<T>(cols,
+                 [&](auto at) SPIRALTORCH_VECTOR_BODY { at.store(at.load(from) * factor, to); });
+}
+
+/// Where row i of a gradient has its `cols` spatial coordinates. It sets a time before them to 0.
+template <class T>
+HWY_INLINE T* spatial_gradient(detail::Rows<T> gradient, std::int64_t i, std::int64_t cols) {
+  gradient.row(i)[0] = 0;
+  return gradient.last(cols).row(i);
+}
+
+/// 1/√(t² − ‖s‖²), which scales a sum (t, s) of points onto the hyperboloid.
+inline double inverse_length(double time, double squared_space) {
+  const double length = std::sqrt(squared_space);
+  return 1 / std::sqrt(std::max(time - length, time * 0x1p-53) * (time + length));
+}
+
+inline void round_to(const double* sums, std::int64_t count, float* to) {
+  if (to != nullptr) {
+    std::transform(sums, sums + count, to, [](double sum) { return static_cast<float>(sum); });
+  }
 }
 
 /// Rows of a task. It depends on the shape alone, so sums do not depend on the number of threads.
@@ -104,18 +231,16 @@ inline std::int64_t block_rows(std::int64_t cols) {
   return std::max<std::int64_t>(32, 32'768 / std::max<std::int64_t>(cols, 8));
 }
 
-/// Calls `body(i, sums)` for each row i, in parallel blocks, and returns the `count` sums that it
-/// has added to.
+/// Calls `body(begin, end, sums)` for blocks of rows in parallel, and returns the `count` sums that
+/// it has added to.
 template <class T, class Body>
-std::vector<double> sum_rows(std::int64_t rows, std::int64_t block, std::int64_t count,
-                             const Body& body) {
+std::vector<double> sum_blocks(std::int64_t rows, std::int64_t block, std::int64_t count,
+                               const Body& body) {
   const std::int64_t blocks = (rows + block - 1) / block;
   const std::int64_t apart = count == 0 ? 0 : count + 16;  // threads share no cache line
   std::vector<T> parts(static_cast<std::size_t>(blocks * apart));
   parallel_blocks(rows, block, [&](std::int64_t b, std::int64_t begin, std::int64_t end) HWY_ATTR {
-    for (std::int64_t i = begin; i < end; ++i) {
-      body(i, parts.data() + b * apart);
-    }
+    body(begin, end, parts.data() + b * apart);
   });
 
   std::vector<double> sums(static_cast<std::size_t>(count));
@@ -126,10 +251,38 @@ std::vector<double> sum_rows(std::int64_t rows, std::int64_t block, std::int64_t
   return sums;
 }
 
+/// The same with `body(i, sums)` for each row i.
+template <class T, class Body>
+std::vector<double> sum_rows(std::int64_t rows, std::int64_t block, std::int64_t count,
+                             const Body& body) {
+  return sum_blocks<T>(rows, block, count, [&](auto begin, auto end, T* sums) HWY_ATTR {
+    const Body own = body;  // stores cannot change a copy, so what it captured stays in registers
+    for (std::int64_t i = begin; i < end; ++i) {
+      own(i, sums);
+    }
+  });
+}
+
 /// The same without sums.
 template <class Body>
 void each_row(std::int64_t rows, std::int64_t block, const Body& body) {
-  sum_rows<float>(rows, block, 0, [&](std::int64_t i, float* /*sums*/) HWY_ATTR { body(i); });
+  sum_rows<float>(rows, block, 0, [body](std::int64_t i, float* /*sums*/) HWY_ATTR { body(i); });
+}
+
+/// A tile is as many rows as stay in the cache between passes. What a kernel computes once for each
+/// row, such as a root or a logarithm, it computes for the rows of a tile in vectors.
+constexpr std::int64_t kTileRows = 32;
+using TileColumn = std::array<double, kTileRows>;
+
+/// `sum_blocks` with `body(first, count, sums)` for each tile.
+template <class Body>
+std::vector<double> sum_tiles(FloatRows matrix, std::int64_t count, const Body& body) {
+  const std::int64_t block = block_rows(matrix.cols) / kTileRows * kTileRows;
+  return sum_blocks<double>(matrix.rows, block, count, [&](auto begin, auto end, double* sums) {
+    for (std::int64_t first = begin; first < end; first += kTileRows) {
+      body(first, std::min(kTileRows, end - first), sums);
+    }
+  });
 }
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE::row_loop

@@ -1,0 +1,75 @@
+"""Gradients by recomputing a formula, for backward passes that have to be differentiable.
+
+Autograd takes the result of a kernel, or of a backward pass that is written by hand, for a
+constant. With `create_graph=True` such a pass therefore evaluates the formula again, and lets
+autograd differentiate that.
+"""
+
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import torch
+from torch import Tensor
+from torch.autograd import forward_ad
+
+from ._modes import is_eager
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+
+def needs_formula(arriving: Tensor) -> bool:
+    """Whether this backward pass is recorded, or has batched gradients as a vectorised Jacobian
+    does, which take no operations in place."""
+    if torch.compiler.is_compiling():
+        return False
+    return bool(torch.is_grad_enabled() or not torch._C._has_storage(arriving))
+
+
+def gradients_by_formula(
+    formula: Callable[..., Any], inputs: Sequence[Any], arriving: Any
+) -> tuple[Tensor | None, ...]:
+    """The gradient of `formula(*inputs)` by each input, or None for one that needs none."""
+    is_recorded = torch.is_grad_enabled()
+    is_wanted = [isinstance(x, Tensor) and x.requires_grad for x in inputs]
+    with torch.enable_grad():
+        # Views keep inputs apart that depend on each other.
+        views = [x.view_as(x) if wanted else x for x, wanted in zip(inputs, is_wanted, strict=True)]
+        results = formula(*views)
+
+    # Of several results, some may be constants.
+    if not isinstance(results, Tensor):
+        pairs = [(y, g) for y, g in zip(results, arriving, strict=True) if y.requires_grad]
+        results, arriving = zip(*pairs, strict=True)
+    leaves = [x for x, wanted in zip(views, is_wanted, strict=True) if wanted]
+    options = {"create_graph": is_recorded, "allow_unused": True}
+    found = iter(torch.autograd.grad(results, leaves, arriving, **options))
+    return tuple(next(found) if wanted else None for wanted in is_wanted)
+
+
+class _SecondDerivative(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, result: Tensor, formula: Any, *inputs: Tensor | None) -> Tensor:
+        ctx.formula = formula
+        ctx.save_for_backward(*inputs)
+        return result.detach()
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        if torch.is_grad_enabled():
+            return None, None, *gradients_by_formula(ctx.formula, ctx.saved_tensors, arriving)
+        return arriving, *(None for _ in ctx.needs_input_grad[1:])
+
+
+def with_second_derivative(
+    result: Tensor, formula: Callable[..., Tensor], *inputs: Tensor | None
+) -> Tensor:
+    """For the result of an operation of PyTorch that has only a first derivative, and whose value
+    is `formula(*inputs)`."""
+    if not (result.requires_grad and is_eager()) or forward_ad._current_level >= 0:
+        return result
+    wrapped: Tensor = _SecondDerivative.apply(result, formula, *inputs)
+    return wrapped

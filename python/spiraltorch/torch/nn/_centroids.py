@@ -1,0 +1,171 @@
+"""Centroids (Law et al. 2019), which are weighted sums of points scaled onto the hyperboloid."""
+
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import torch
+from torch import Tensor
+from torch.nn import functional
+
+from .._elementary import dot, hypot, norm
+from .._modes import is_exporting
+from .._recomputation import gradients_by_formula, needs_formula
+from . import _exported
+from ._fused import Fused, apply, empty_like, has_kernel, is_by_hand, private, run
+from ._lift import lift_formula, time_and_space
+from ._powers import times
+from ._precision import cast, widened
+
+if TYPE_CHECKING:
+    from ._powers import Curvature
+
+# Sums of points
+
+
+def _factors(time: Tensor, length: Tensor) -> tuple[Tensor, Tensor, Tensor]:
+    """The two factors of a sum's squared Minkowski norm, and whether the sum is empty."""
+    limits = torch.finfo(time.dtype)
+    is_empty = time <= limits.tiny**0.4  # its square loses digits; ONNX rounds the bound to 0
+    return (time - length).clamp_min(time * (limits.eps / 2)), time + length, is_empty
+
+
+def _normalized(total: Tensor) -> Tensor:
+    """At curvature −1."""
+    time, space = time_and_space(total)
+    if is_exporting():  # in float16 squares could overflow, and so could the product of the factors
+        behind, ahead, is_empty = _factors(time, norm(space))
+        first, second = (x.masked_fill(is_empty, 1).sqrt() for x in (behind, ahead))
+        inverse = (first * second).reciprocal()
+    else:  # the length's kink at 0 is left out of the derivatives
+        behind, ahead, is_empty = _factors(time.detach(), norm(space.detach()))
+        square = time * time - dot(space, space)
+        inverse = (behind * ahead + (square - square.detach())).masked_fill(is_empty, 1).rsqrt()
+    space = space * inverse.masked_fill(is_empty, 0)
+    return torch.cat((hypot(space, 1.0), space), -1)
+
+
+class _Normalize(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, total: Tensor) -> Tensor:
+        time, space = time_and_space(total)
+        behind, ahead, is_empty = _factors(time, norm(space))
+        inverse = (behind * ahead).rsqrt_().masked_fill_(is_empty, 0)
+        point = total * inverse
+        point[..., :1].clamp_min_(1)
+        ctx.save_for_backward(total, inverse)
+        return point
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        total, inverse = ctx.saved_tensors
+        if needs_formula(arriving):
+            return gradients_by_formula(_normalized, (total,), arriving)
+        point = total * inverse
+        along = dot(arriving, point)
+        point[..., :1].neg_()
+        return torch.addcmul(arriving, point, along).mul_(inverse)
+
+
+def _normalize_formula(curvature: Curvature, total: Tensor, _: None = None) -> Tensor:
+    point = _Normalize.apply(total) if is_by_hand() else _normalized(total)
+    return times(point, curvature.like(total).radius)
+
+
+def _normalize_forward(kappa: float, total: Tensor, _: None) -> Any:
+    points = empty_like(total)
+    run("normalize", total, kappa, points)
+    return points, ()
+
+
+def _normalize_backward(arriving: Tensor, kappa: float, total: Tensor, _: None) -> Any:
+    by_total = empty_like(total)
+    return run("normalize_gradient", total, kappa, arriving, by_total), by_total
+
+
+_NORMALIZE = Fused(_normalize_formula, _normalize_forward, _normalize_backward)
+
+
+def normalize(total: Tensor, curvature: Curvature) -> Tensor:
+    """Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin."""
+    points: Tensor = apply(_NORMALIZE, curvature, total, None)
+    return points
+
+
+# Windows of grids, and whole sets
+
+
+class Windows(NamedTuple):
+    """The windows of grids with one batch axis, as in a convolution."""
+
+    size: tuple[int, ...]
+    stride: tuple[int, ...]
+    padding: tuple[int, ...]
+    dilation: tuple[int, ...]
+
+    def axes(self, grids: Tensor) -> tuple[tuple[int, ...], ...]:
+        """For kernels, which take two axes: the length of each, and its four settings."""
+        found = tuple(zip(grids.shape[1:-1], *self, strict=True))
+        return found if len(found) == 2 else ((1, 1, 1, 0, 1), *found)
+
+    def counts(self, grids: Tensor) -> list[int]:
+        """The number of windows along each axis."""
+        axes = zip(grids.shape[1:-1], *self, strict=True)
+        return [(n + 2 * p - d * (k - 1) - 1) // s + 1 for n, k, s, p, d in axes]
+
+
+def _formula(
+    curvature: Curvature, x: Tensor, weights: Tensor | None, windows: Windows | None
+) -> Tensor:
+    if is_exporting():
+        if windows is None:
+            return _exported.centroids(x, weights, curvature)
+        return _exported.window_centroids(x, windows, curvature)
+
+    points = lift_formula(curvature, widened(x[..., 1:]), is_private=True)
+    if windows is None:
+        sums = (points if weights is None else points * weights[..., None]).sum(-2)
+    else:
+        pool = functional.avg_pool1d if len(windows.size) == 1 else functional.avg_pool2d
+        sums = pool(points.movedim(-1, 1), *windows[:3]).movedim(1, -1)
+    return cast(_normalize_formula(curvature, sums), x.dtype)
+
+
+def _call(kappa: float, x: Tensor, windows: Windows | None) -> tuple[Any, ...]:
+    if windows is None:
+        return x, kappa, (1, 1, 1, 0, 1), (x.shape[-2], x.shape[-2], 1, 0, 1)
+    return x, kappa, *windows.axes(x)
+
+
+def _forward(kappa: float, x: Tensor, weights: Tensor | None, windows: Windows | None) -> Any:
+    leading = x.shape[:-2] if windows is None else (len(x), *windows.counts(x))
+    result = x.new_empty((*leading, x.shape[-1]))
+    run("centroids", _call(kappa, x, windows), result, weights)
+    return result, ()
+
+
+def _backward(
+    arriving: Tensor, kappa: float, x: Tensor, weights: Tensor | None, windows: Windows | None
+) -> Any:
+    found = empty_like(x), empty_like(weights)
+    return run("centroids_gradient", _call(kappa, x, windows), arriving, (weights, *found)), *found
+
+
+_CENTROIDS = Fused(_formula, _forward, _backward)
+
+
+def centroids(
+    x: Tensor, curvature: Curvature, windows: Windows | None = None, weights: Tensor | None = None
+) -> Tensor:
+    """The centroids of the windows of checked points, or else of the sets (…, points, n + 1), which
+    may have weights (…, points) or (points)."""
+    if has_kernel(x):
+        x = private(x)
+        if weights is not None:
+            weights = (weights.float() if weights.dtype is torch.bool else weights).expand(
+                x.shape[:-1]
+            )
+    result: Tensor = apply(_CENTROIDS, curvature, x, weights, windows)
+    return result

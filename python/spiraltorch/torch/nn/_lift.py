@@ -1,0 +1,161 @@
+"""Points of the hyperboloid from their spatial coordinates."""
+
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import torch
+from torch import Tensor
+
+from .._elementary import dot, hypot, norm
+from .._modes import is_eager, is_exporting
+from .._recomputation import needs_formula
+from . import _exported
+from ._fused import Fused, apply, empty_like, is_by_hand, run
+from ._precision import HALF_TYPES
+
+if TYPE_CHECKING:
+    from ._powers import Curvature
+
+
+def time_and_space(x: Tensor) -> tuple[Tensor, Tensor]:
+    """Views of the first coordinate, whose axis is kept, and of the others."""
+    time, space = x.split_with_sizes((1, x.shape[-1] - 1), -1)
+    return time, space
+
+
+def time_of(length: Tensor, radius: float | Tensor = 1.0) -> Tensor:
+    """The times of points whose spatial coordinates have these norms."""
+    return length.hypot(radius if isinstance(radius, Tensor) else length.new_full((), radius))
+
+
+class _SquaredNorm(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, x: Tensor) -> Tensor:
+        ctx.save_for_backward(x)
+        return norm(x).square()
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        return ctx.saved_tensors[0] * (2 * arriving)
+
+
+def squared_norm(x: Tensor) -> Tensor:
+    """‖x‖², with the last axis kept. The backward pass is one product."""
+    result: Tensor = _SquaredNorm.apply(x) if is_eager() and is_by_hand() else dot(x, x)
+    return result
+
+
+def _by_radius(ctx: Any, rate: Tensor, radius: Tensor) -> Tensor | None:
+    """The gradient by the second input, from those by the times divided by the times."""
+    return rate.sum() * radius if ctx.needs_input_grad[1] else None
+
+
+def _save(ctx: Any, radius: float | Tensor, *tensors: Tensor) -> None:
+    ctx.radius = None if isinstance(radius, Tensor) else radius
+    ctx.save_for_backward(*tensors, radius if isinstance(radius, Tensor) else None)
+
+
+class _Lift(torch.autograd.Function):
+    """The backward pass reads a private result, which its reader keeps too, or else the input."""
+
+    @staticmethod
+    def forward(ctx: Any, space: Tensor, radius: float | Tensor, is_private: bool) -> Tensor:
+        time = time_of(norm(space), radius)
+        point = torch.cat((time, space), -1)
+        _save(ctx, radius, time, point if is_private else space)
+        ctx.is_private = is_private
+        return point
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        time, kept, radius = ctx.saved_tensors
+        space = kept[..., 1:] if ctx.is_private else kept
+        if needs_formula(arriving):
+            time = hypot(space, ctx.radius or radius)
+        by_time, by_space = time_and_space(arriving)
+        rate = by_time / time
+        return torch.addcmul(by_space, space, rate), _by_radius(ctx, rate, radius), None
+
+
+def lift_formula(curvature: Curvature, space: Tensor, is_private: bool = False) -> Tensor:
+    """Private points take less memory, and must not be changed in place."""
+    space = space.float() if space.dtype in HALF_TYPES else space
+    if is_exporting():
+        return _exported.points_of(space, -1, curvature)
+    radius = curvature.like(space).radius
+    if not is_by_hand():
+        return torch.cat((hypot(space, radius), space), -1)
+    if not (torch.is_grad_enabled() and (space.requires_grad or isinstance(radius, Tensor))):
+        return torch.cat((time_of(norm(space), radius), space), -1)
+    point: Tensor = _Lift.apply(space, radius, is_private)
+    return point
+
+
+def _lift_forward(kappa: float, space: Tensor, _: bool) -> Any:
+    points = space.new_empty((*space.shape[:-1], space.shape[-1] + 1))
+    run("lift", (space, kappa, False, None, None, None), points)
+    return points, ()
+
+
+def _lift_backward(arriving: Tensor, kappa: float, space: Tensor, _: bool) -> Any:
+    by_space, call = empty_like(space), (space, kappa, False, None, None, None)
+    return run("lift_gradient", call, arriving, (by_space, None, None, None)), by_space
+
+
+_LIFT = Fused(lift_formula, _lift_forward, _lift_backward)
+
+
+def lift(space: Tensor, curvature: Curvature, *, is_private: bool = False) -> Tensor:
+    """The points with these spatial coordinates, in at least float32. Private ones may take less
+    memory, and must not be changed in place."""
+    space = space.float() if space.dtype in HALF_TYPES else space
+    points: Tensor = apply(_LIFT, curvature, space, is_private)
+    return points
+
+
+class _Rectify(torch.autograd.Function):
+    """It works on whole points, which saves the passes of slicing and of concatenation."""
+
+    @staticmethod
+    def forward(ctx: Any, x: Tensor, radius: float | Tensor) -> Tensor:
+        point = x.relu()
+        old_time, space = time_and_space(point)
+        time = time_of(norm(space), radius)
+        old_time.copy_(time)
+        _save(ctx, radius, x, time)
+        return point
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        x, time, radius = ctx.saved_tensors
+        if needs_formula(arriving):
+            time = hypot(x[..., 1:].relu(), ctx.radius or radius)
+        rate = arriving[..., :1] / time
+        by_x = torch.ops.aten.threshold_backward(torch.addcmul(arriving, x, rate), x, 0)
+        by_x[..., 0].zero_()
+        return by_x, _by_radius(ctx, rate, radius)
+
+
+def _rectify_formula(curvature: Curvature, x: Tensor, _: None) -> Tensor:
+    if is_eager() and is_by_hand():
+        rectified: Tensor = _Rectify.apply(x, curvature.like(x).radius)
+        return rectified
+    return lift_formula(curvature, x[..., 1:].relu())
+
+
+def _rectify_forward(kappa: float, x: Tensor, _: None) -> Any:
+    points = empty_like(x)
+    run("lift", (x, kappa, True, None, None, None), points)
+    return points, ()
+
+
+def _rectify_backward(arriving: Tensor, kappa: float, x: Tensor, _: None) -> Any:
+    by_x, call = empty_like(x), (x, kappa, True, None, None, None)
+    return run("lift_gradient", call, arriving, (by_x, None, None, None)), by_x
+
+
+RECTIFY = Fused(_rectify_formula, _rectify_forward, _rectify_backward)
+"""Of points, whose spatial coordinates it rectifies."""

@@ -1,0 +1,131 @@
+"""The curvature of a manifold for one call of a layer, with the powers that formulas use."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from .._curvature import constant
+from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._modes import is_eager, is_exporting
+from ._precision import HALF_TYPES
+
+_LARGEST_LOGARITHM = 700.0  # whose exponential is a finite number
+
+
+class Curvature:
+    """κ, the negated curvature. Each power is a number, unless PyTorch has to follow it; then it is
+    derived once, when it is first used.
+
+    Attributes
+    ----------
+    value : float or None
+        κ as kernels read it. None if it is not on the CPU, or if the call is not eager.
+    source : Tensor or None
+        What PyTorch follows: κ, or its logarithm if `is_logarithm` is set.
+    """
+
+    def __init__(
+        self, value: float | None, source: Tensor | None = None, is_logarithm: bool = False
+    ) -> None:
+        self.value, self.source, self.is_logarithm = value, source, is_logarithm
+        self._derived: dict[Any, Any] = {}
+
+    @property
+    def kappa(self) -> Any:
+        return self.power(1)
+
+    @property
+    def root(self) -> Any:
+        """√κ, which converts lengths to those at curvature −1."""
+        return self.power(0.5)
+
+    @property
+    def radius(self) -> Any:
+        """1/√κ, the time of the origin."""
+        return self.power(-0.5)
+
+    def power(self, exponent: float) -> Any:
+        """κ to this power: a number, or a tensor without axes."""
+        source: Any = self.value if self.source is None else self.source
+        if self.source is None or exponent == 0:
+            return source**exponent if exponent else 1.0
+        if exponent in self._derived:
+            return self._derived[exponent]
+        if self.is_logarithm:
+            return self._remember(exponent, (source if exponent == 1 else source * exponent).exp())
+        return self._remember(exponent, source if exponent == 1 else source**exponent)
+
+    def like(self, x: Tensor) -> Curvature:
+        """The same with powers in the type of x, so that they fit each other to its precision.
+
+        The ONNX exporter rounds each Python number to float32, and therefore gets a tensor.
+        """
+        if self.source is None:
+            is_rounded = x.dtype is torch.float64 and self.value != 1 and is_exporting()
+            return Curvature(None, x.new_full((), self.kappa)) if is_rounded else self
+        if self.source.dtype is x.dtype:
+            return self
+        if x.dtype in self._derived:
+            known: Curvature = self._derived[x.dtype]
+            return known
+        converted = Curvature(self.value, self.source.to(x.dtype), self.is_logarithm)
+        self._remember(x.dtype, converted)
+        return converted
+
+    def _remember(self, key: Any, derived: Any) -> Any:
+        if is_eager():  # a compiler merges equal operations, and refuses changes in a branch
+            self._derived[key] = derived
+        return derived
+
+    def with_source(self, source: Tensor | None) -> Curvature:
+        """The same, derived from an alias of the source."""
+        return Curvature(self.value, source, self.is_logarithm)
+
+    def gradient(self, by_log_kappa: float) -> Tensor:
+        """The gradient by the source, from a kernel's."""
+        value: Any = self.value
+        source: Any = self.source
+        found: Tensor = source.new_full((), by_log_kappa / (1 if self.is_logarithm else value))
+        return found
+
+
+UNIT_CURVATURE = Curvature(1.0)
+
+
+def curvature_of(manifold: Manifold) -> Curvature:
+    """The manifold's curvature as it is now."""
+    # A learnable curvature starts from its parameter, which saves recording the exponential.
+    logarithm = manifold._parameters.get("log_curvature")
+    is_stock = type(manifold) is Lorentz or type(manifold) is PoincareBall
+    if logarithm is not None and is_stock and logarithm.dtype not in HALF_TYPES:
+        if logarithm.ndim == 0 and not (logarithm.is_cpu and is_eager()):
+            return Curvature(None, logarithm, True)
+        if logarithm.ndim == 0 and _is_plain(logarithm):
+            value = math.exp(min(logarithm.item(), _LARGEST_LOGARITHM))
+            is_followed = logarithm.requires_grad and torch.is_grad_enabled()
+            return Curvature(value, logarithm if is_followed else None, True)
+
+    curvature = manifold._curvature()
+    known = constant(curvature)
+    if known is not None:
+        return Curvature(-known)
+    kappa = -torch.as_tensor(curvature).reshape(())
+    kappa = kappa.float() if kappa.dtype in HALF_TYPES else kappa
+    is_readable = kappa.is_cpu and is_eager() and _is_plain(kappa)
+    return Curvature(kappa.item() if is_readable else None, kappa)
+
+
+def _is_plain(x: Tensor) -> bool:
+    is_forward_mode = torch.autograd.forward_ad._current_level >= 0
+    return (type(x) is torch.nn.Parameter or type(x) is Tensor) and not is_forward_mode
+
+
+def times(x: Tensor, factor: float | Tensor) -> Tensor:
+    """x · factor, without an operation for the number 1."""
+    return x * factor if isinstance(factor, Tensor) or factor != 1 else x
