@@ -3,6 +3,7 @@
 // columns. A result is contiguous. Each kind of call is a tuple, in the order of its members.
 #include "torch_layers.hpp"
 
+#include <algorithm>
 #include <spiraltorch/runtime/layer_detail.hpp>
 #include <spiraltorch/runtime/parallel.hpp>
 #include <type_traits>
@@ -101,7 +102,7 @@ class Reader {
 template <class Kernel, class... Arguments>
 auto run(int threads, Kernel kernel, const Arguments&... arguments) {
   const Unlock unlock;
-  const st::ScopedThreadCount count(threads);
+  const st::ScopedThreadCount count(std::min(threads, 1024));
   return kernel(arguments...);
 }
 
@@ -219,10 +220,10 @@ const st::detail::LogitKernels<T>& logit_kernels() {
 }
 
 template <class T>
-void logits(int threads, const nb::tuple& call, const nb::tuple& matrices, nb::handle result) {
+bool logits(int threads, const nb::tuple& call, const nb::tuple& matrices, nb::handle result, double limit) {
   Reader in;
-  run(threads, logit_kernels<T>().logits, hyperplane_call(in, call),
-      hyperplane_matrices<T>(in, matrices), in.rows(result));
+  return run(threads, logit_kernels<T>().logits, hyperplane_call(in, call),
+      hyperplane_matrices<T>(in, matrices), in.rows(result), limit);
 }
 
 template <class T>
@@ -241,12 +242,6 @@ st::detail::BallPointCall ball_point_call(Reader& in, const nb::tuple& call) {
 
 void bind_hyperplanes(nb::module_& m) {
   m.attr("_layer_hyperplane_notes") = st::detail::kHyperplaneNotes;
-  m.def("_layer_describe",
-        [](int threads, const nb::tuple& call, nb::handle x, std::int64_t hyperplanes) {
-          Reader in;
-          return run(threads, hyperplane_layer_kernels().describe, hyperplane_call(in, call),
-                     in.rows(x), hyperplanes);
-        });
   m.def("_layer_logits", logits<float>);
   m.def("_layer_logits_gradient", logits_gradient<float>);
   m.def("_layer_wide_logits", logits<double>);

@@ -40,8 +40,8 @@ struct ScalarGradients {
 
 // Layers that treat each point by itself
 
-/// The points whose spatial coordinates are `space`, plus `bias` and the outer product of `column`
-/// and `row` if these are given, and then rectified if `relu` is set.
+/// The points whose spatial coordinates are `space`, plus `bias` if that is given. Either the outer
+/// product of `column` and `row` may be added too, or the sum may be rectified.
 struct LiftCall {
   FloatRows space;
   double kappa = 1.0;
@@ -153,7 +153,10 @@ struct HyperplaneGradients {
 
 template <class T>
 struct LogitKernels {
-  void (*logits)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows logits);
+  /// Rounding errors are proportional to the largest product of a point's time and the cosh of a
+  /// hyperplane's distance from the origin. If that exceeds `limit`, it stops and returns false.
+  bool (*logits)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows logits,
+                 double limit);
   double (*logits_gradient)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in,
                             FloatRows arriving, const HyperplaneGradients<T>& out);
 };
@@ -182,9 +185,6 @@ struct HeadCall {
 };
 
 struct HyperplaneLayerKernels {
-  /// Comes first, and begins the notes. Returns the largest product of a point's time and the cosh
-  /// of a hyperplane's distance from the origin, to which rounding errors are proportional.
-  double (*describe)(const HyperplaneCall& call, FloatRows x, std::int64_t hyperplanes);
   LogitKernels<float> narrow;
   LogitKernels<double> wide;
   void (*ball_point)(const BallPointCall& call, FloatRows points);

@@ -484,7 +484,7 @@ class LorentzMultiheadAttention(Layer):
             average_attn_weights=average_attn_weights,
             is_causal=is_causal,
         )
-        sequences, curvature = self._sequences(query, key, value), curvature_of(self.manifold)
+        sequences, curvature = self._sequences(query, key, value), curvature_of(self._manifold())
         space, weights = self._space(
             sequences, curvature, key_padding_mask, attn_mask, is_causal, need_weights=need_weights
         )

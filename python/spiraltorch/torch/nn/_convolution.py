@@ -18,11 +18,10 @@ from .._modes import is_eager, is_exporting, is_portable
 from .._recomputation import needs_formula
 from . import _exported
 from ._centroids import Windows, centroids
-from ._fused import Fused, apply, empty_like, is_autocast_off, is_by_hand, run
+from ._fused import Fused, apply, empty_like, is_autocast_off, is_by_hand, memory_like, run
 from ._layer import Layer, checked_size
 from ._lift import lift_formula, time_and_space
 from ._linear import for_weight
-from ._powers import curvature_of
 from ._precision import cast, without_autocast
 
 if TYPE_CHECKING:
@@ -50,9 +49,9 @@ class _Windows(Layer):
             raise InvalidArgument(f"[{name}] {argument}: got {given}, expected 1 size per axis")
         return tuple(checked_size(name, argument, size, least) for size in sizes)
 
-    def _grids(self, x: Tensor, channels: int | None = None) -> Tensor:
-        """The checked points, with one batch axis."""
-        x = self._points("x", x, channels, self._axes + 1)
+    def _grids(self, x: Tensor, channels: int | None = None) -> tuple[Tensor, Curvature]:
+        """The checked points, with one batch axis, and the curvature."""
+        x, curvature = self._points_and_curvature("x", x, channels, self._axes + 1)
         grid = x.shape[-1 - self._axes : -1]
         options = zip(self.kernel_size, self.dilation, self.padding, strict=True)
         least = tuple(max(1, d * (k - 1) + 1 - 2 * p) for k, d, p in options)
@@ -60,7 +59,7 @@ class _Windows(Layer):
             raise InvalidArgument(
                 f"[{self._name}] x: got a grid of {tuple(grid)} points, expected at least {least}"
             )
-        return x if x.ndim == self._axes + 2 else x[None].flatten(0, -2 - self._axes)
+        return x if x.ndim == self._axes + 2 else x[None].flatten(0, -2 - self._axes), curvature
 
     def _windows(self) -> Windows:
         return Windows(self.kernel_size, self.stride, self.padding, self.dilation)
@@ -169,22 +168,37 @@ def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
     return result, (space, time, products)
 
 
+def _convolution_gradients(
+    arriving: Tensor, space: Tensor, weight: Tensor, windows: Windows, is_space_wanted: bool
+) -> tuple[Tensor | None, Tensor | None]:
+    """By the spatial coordinates, with channels last as in `arriving`, and by the weight."""
+    # With a learnable curvature, the points of an image need a gradient. For so few channels
+    # PyTorch's kernel takes up to five times as long as a matrix product.
+    is_image = is_space_wanted and weight.ndim == 4 and weight.shape[1] < 4
+    wanted = [is_space_wanted and not is_image, weight.requires_grad, False]
+    options = *windows[1:], False, [0] * len(windows.size), 1, wanted
+    by_space, by_weight, _ = torch.ops.aten.convolution_backward.default(
+        arriving.movedim(-1, 1), space, weight, None, *options
+    )
+    if is_image:
+        size, stride, padding, dilation = windows
+        patches = weight.flatten(1).t() @ arriving.flatten(1, 2).mT
+        by_space = functional.fold(patches, space.shape[2:], size, dilation, padding, stride)
+    return by_space.movedim(1, -1) if is_space_wanted else None, by_weight if wanted[1] else None
+
+
 def _backward(arriving: Tensor, kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
     bias, time_weight, windows, space, time, products = others
-    out = empty_like(products), empty_like(bias), empty_like(time), empty_like(time_weight)
+    out = memory_like(products), empty_like(bias), empty_like(time), empty_like(time_weight)
     call = products, kappa, False, bias, time, time_weight
     by_log_kappa = run("lift_gradient", call, arriving, out)
     by_products, by_bias, by_time, by_time_weight = out
 
-    wanted, zeros = [points.requires_grad, weight.requires_grad, False], [0] * len(windows.size)
-    by_space, by_weight, _ = torch.ops.aten.convolution_backward.default(
-        by_products.movedim(-1, 1), space, weight, None, *windows[1:], False, zeros, 1, wanted
-    )
-    by_points = empty_like(points) if wanted[0] else None
-    by_space = by_space.movedim(1, -1) if wanted[0] else None
+    by_space, by_weight = _convolution_gradients(by_products, space, weight, windows, points.requires_grad)
+    by_points = None if by_space is None else empty_like(points)
     call = points, kappa, *windows.axes(points)
     by_log_kappa += run("split_gradient", call, (time, by_time, by_space, by_points))
-    return by_log_kappa, by_points, by_weight if wanted[1] else None, by_bias, by_time_weight
+    return by_log_kappa, by_points, by_weight, by_bias, by_time_weight
 
 
 def _fits(points: Tensor, weight: Tensor, bias: Any, time_weight: Tensor, windows: Windows) -> bool:
@@ -230,7 +244,7 @@ class _Convolution(_Windows):
             torch.nn.init.zeros_(self.bias)
 
     def forward(self, x: Tensor) -> Tensor:
-        points, curvature = self._grids(x, self.in_channels), curvature_of(self.manifold)
+        points, curvature = self._grids(x, self.in_channels)
         parameters = self.weight, self.bias, self.time_weight
         result = apply(_CONVOLUTION, curvature, points, *parameters, self._windows())
         return self._batched_like(x, result)
@@ -306,7 +320,7 @@ class _AveragePool(_Windows):
             )
 
     def forward(self, x: Tensor) -> Tensor:
-        result = centroids(self._grids(x), curvature_of(self.manifold), self._windows())
+        result = centroids(*self._grids(x), self._windows())
         return self._batched_like(x, result)
 
 
@@ -366,7 +380,7 @@ class LorentzGlobalAvgPool2d(Layer):
         super().__init__(manifold, Lorentz)
 
     def forward(self, x: Tensor) -> Tensor:
-        points, curvature = self._points("x", x, axes=3), curvature_of(self.manifold)
+        points, curvature = self._points_and_curvature("x", x, axes=3)
         if is_exporting():
             return _exported.centroids(points, None, curvature, axes=2)
         return centroids(points.flatten(-3, -2), curvature)

@@ -9,12 +9,14 @@ to be differentiable.
 
 from __future__ import annotations
 
+import functools
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
-from torch import Tensor
-from torch._C import _has_storage, _is_any_autocast_enabled, _len_torch_dispatch_stack
+from torch import Tensor, float32, is_grad_enabled
+from torch._C import _is_any_autocast_enabled, _len_torch_dispatch_stack
 from torch.autograd import forward_ad
+from torch.nn import Parameter
 
 from ... import _core
 from .._modes import is_eager, is_portable
@@ -26,7 +28,7 @@ if TYPE_CHECKING:
     from ._powers import Curvature
 
 core: Any = _core  # the stubs omit its private functions
-_PLAIN_CLASSES = Tensor, torch.nn.Parameter
+_is_graph_retained = getattr(torch._C._autograd, "_get_current_graph_task_keep_graph", lambda: True)
 
 
 class Fused(NamedTuple):
@@ -53,25 +55,31 @@ class Fused(NamedTuple):
 
 def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
     """By the kernels where they apply, and otherwise by the formula."""
+    formula, forward, _, fits = operation
     is_readable = curvature.value is not None and has_kernel(*operands[:-1])
-    if not is_readable or not (operation.fits is None or operation.fits(*operands)):
-        return operation.formula(curvature, *operands)
-    if torch.is_grad_enabled():
+    if not is_readable or not (fits is None or fits(*operands)):
+        return formula(curvature, *operands)
+    if _is_any_autocast_enabled():
+        with torch.autocast("cpu", enabled=False):
+            return _record(operation, curvature, curvature.source, *operands)
+    if is_grad_enabled():
         return _record(operation, curvature, curvature.source, *operands)
-    return _in_float32(operation.forward, curvature.value, *operands)[0]
+    return forward(curvature.value, *operands)[0]
 
 
 def has_kernel(*tensors: Tensor | None) -> bool:
     """Whether the tensors are plain float32 memory, and nothing records what PyTorch computes."""
     if not is_eager() or forward_ad._current_level >= 0 or _len_torch_dispatch_stack():
         return False
-    for x in tensors:
-        if x is None:
-            continue
-        if type(x) not in _PLAIN_CLASSES or not (x.is_cpu and _has_storage(x)):
-            return False
-        if x.dtype is not torch.float32 or not x.numel() or x.is_neg() or x._is_zerotensor():
-            return False
+    try:
+        for x in tensors:
+            is_plain = type(x) is Tensor or type(x) is Parameter
+            if is_plain and x.dtype is float32 and x.is_cpu and x.data_ptr() and not x.is_neg():
+                continue  # the address is 0 if there are no elements, or only a flag for zeros
+            if x is not None:
+                return False
+    except RuntimeError:  # sparse and batched tensors have no address
+        return False
     return True
 
 
@@ -88,12 +96,22 @@ def is_by_hand() -> bool:
 
 def run(name: str, *arguments: Any) -> Any:
     """Calls a kernel, on as many threads as PyTorch uses."""
-    return getattr(core, "_layer_" + name)(min(torch.get_num_threads(), 1024), *arguments)
+    return getattr(core, "_layer_" + name)(torch.get_num_threads(), *arguments)
 
 
 def empty_like(x: Tensor | None) -> Any:
     """Contiguous memory for the gradient by x, or None for None."""
-    return None if x is None else x.new_empty(x.shape)
+    if x is None:
+        return None
+    return torch.empty_like(x) if x.is_contiguous() else x.new_empty(x.shape)
+
+
+def memory_like(intermediate: Tensor) -> Tensor:
+    """For the gradient by a saved result that only the backward pass reads. Unless the graph is
+    retained, the gradient replaces it, because fresh memory costs as much as a pass over it."""
+    is_free = not _is_graph_retained() and intermediate.is_contiguous()
+    found: Tensor = intermediate if is_free else empty_like(intermediate)
+    return found
 
 
 def matrix(x: Tensor) -> Tensor:
@@ -106,42 +124,37 @@ def private(x: Tensor) -> Tensor:
     return x.clone() if torch.is_grad_enabled() and is_eager() else x
 
 
-def _in_float32(function: Callable[..., Any], *arguments: Any) -> Any:
-    if not _is_any_autocast_enabled():
-        return function(*arguments)
-    with torch.autocast("cpu", enabled=False):
-        return function(*arguments)
+def _recomputed(operation: Fused, curvature: Curvature, settings: Any, source: Any, *tensors: Any) -> Any:
+    return operation.formula(curvature.with_source(source), *tensors, settings)
 
 
 class _Apply(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, operation: Fused, curvature: Curvature, _: Any, *operands: Any) -> Any:
-        result, saved = _in_float32(operation.forward, curvature.value, *operands)
+        result, saved = operation.forward(curvature.value, *operands)
         ctx.call = operation, curvature, operands[-1], len(operands) - 1
         ctx.save_for_backward(*operands[:-1], *saved)
         return result
 
     @staticmethod
     def backward(ctx: Any, *gradients: Tensor) -> Any:
+        if _is_any_autocast_enabled() and torch.is_autocast_enabled("cpu"):
+            with torch.autocast("cpu", enabled=False):
+                return _Apply.backward(ctx, *gradients)
         operation, curvature, settings, count = ctx.call
-        tensors, arriving = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
-        operands = *tensors[:count], settings
+        saved, arriving = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
+        tensors = saved[:count]
 
         # Batched gradients, as of a vectorised Jacobian, have no memory that a kernel could read.
-        if torch.is_grad_enabled() or not has_kernel(*gradients, *tensors[:count]):
+        if is_grad_enabled() or not has_kernel(*gradients, *tensors):
 
-            def formula(source: Tensor | None, *own: Any) -> Any:
-                with torch.autocast("cpu", enabled=False):
-                    return operation.formula(curvature.with_source(source), *own)
+            formula = functools.partial(_recomputed, operation, curvature, settings)
+            inputs = curvature.source, *tensors
+            return None, None, *gradients_by_formula(formula, inputs, arriving), None
 
-            inputs = curvature.source, *operands
-            return None, None, *gradients_by_formula(formula, inputs, arriving)
-
-        by_log_kappa, *found = _in_float32(
-            operation.backward, arriving, curvature.value, *operands, *tensors[count:]
-        )
-        by_source = curvature.gradient(by_log_kappa) if ctx.needs_input_grad[2] else None
-        return None, None, by_source, *found, None
+        found = operation.backward(arriving, curvature.value, *tensors, settings, *saved[count:])
+        by_source = None if curvature.source is None else curvature.gradient(found[0])
+        return None, None, by_source, *found[1:], None
 
 
 # Without the wrapper for `torch.func`, which never gets here. It costs as much as a small kernel.

@@ -17,7 +17,7 @@ from ._hyperplanes import _Hyperplanes
 from ._inference import InferenceHead, checked_features
 from ._layer import check_curvature_is_loaded, checked_positive, checked_size, is_plain
 from ._logits import CLIPPED, FLOAT32_LIMIT, LINEAR, Settings, largest_radius, offsets_and_gain
-from ._powers import curvature_of
+from ._powers import Curvature, curvature_of
 from ._precision import largest, widened
 
 _UNCLIPPED_WEIGHT = "unclipped_weight"
@@ -100,7 +100,9 @@ class HyperbolicHead(_Hyperplanes):
         return _UNCLIPPED_WEIGHT if _UNCLIPPED_WEIGHT in self._parameters else "weight"
 
     def __getattr__(self, name: str) -> Any:
-        return super().__getattr__(self._weight_key() if name == "weight" else name)
+        key = self._weight_key() if name == "weight" else name
+        found = self.__dict__.get("_parameters", {}).get(key)  # saves a call of Python
+        return super().__getattr__(key) if found is None else found
 
     def __setattr__(self, name: str, value: Any) -> None:
         if name == "max_norm" and (value is None) != (vars(self).get(name, value) is None):
@@ -138,10 +140,12 @@ class HyperbolicHead(_Hyperplanes):
         is_clipped = self._weight_key() == "weight"
         return float(self.in_features**-0.5 / (2 if is_clipped else 1))
 
-    def _checked_input(self, x: Tensor) -> Tensor:
-        x = checked_features(self._name, x, self.in_features)
-        check_curvature_is_loaded(self._name, x, self.manifold)
-        return x
+    def _checked_input(self, x: Tensor) -> tuple[Tensor, Curvature]:
+        x, manifold = checked_features(self._name, x, self.in_features), self._manifold()
+        curvature = curvature_of(manifold)
+        if curvature.value is None:
+            check_curvature_is_loaded(self._name, x, manifold)
+        return x, curvature
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
         # With the unit 1, a step of the offset would move a logit as far as steps of all weights.
@@ -179,7 +183,7 @@ class HyperbolicHead(_Hyperplanes):
 
     def _precomputed(self, weight: Tensor) -> InferenceHead:
         check_curvature_is_loaded(self._name, weight, self.manifold)
-        wide, curvature = widened(weight), curvature_of(self.manifold)
+        wide, curvature = widened(weight), curvature_of(self._manifold())
         settings = self._settings(self.manifold, weight.dtype)
         offsets, gain = offsets_and_gain(wide, self.offset, curvature, settings)
 

@@ -7,7 +7,7 @@ Points of the ball are mapped to the hyperboloid first.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 from torch import Tensor
@@ -17,8 +17,10 @@ from .._operations import rim_for
 from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size
 from ._logits import BALL, HYPERPLANES, LINEAR, Settings
-from ._powers import curvature_of
 from ._precision import checked_compute_dtype
+
+if TYPE_CHECKING:
+    from ._powers import Curvature
 
 
 def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
@@ -58,8 +60,8 @@ class _Hyperplanes(Layer):
     def _initial_bound(self) -> float:
         return float(self._initial_gain * self.gain * self.in_features**-0.5 / self._logit_scale)
 
-    def _checked_input(self, x: Tensor) -> Tensor:
-        return self._points("x", x, self.in_features)
+    def _checked_input(self, x: Tensor) -> tuple[Tensor, Curvature]:
+        return self._points_and_curvature("x", x, self.in_features)
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
         """For inputs of this type. At the origin, lengths in the ball are twice its coordinates."""
@@ -69,9 +71,9 @@ class _Hyperplanes(Layer):
         return Settings(BALL, 1.0, rim_of(manifold, dtype), 2.0, 2 * scale, -0.5, precision)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, manifold = self._checked_input(x), self.manifold
-        operands = x, self.weight, self.offset, self._settings(manifold, x.dtype)
-        result: Tensor = apply(HYPERPLANES, curvature_of(manifold), *operands)
+        x, curvature = self._checked_input(x)
+        operands = x, self.weight, self.offset, self._settings(self._manifold(), x.dtype)
+        result: Tensor = apply(HYPERPLANES, curvature, *operands)
         return result
 
     def extra_repr(self) -> str:

@@ -18,7 +18,7 @@ from .._mix_ups import is_native_manifold, native_manifold_message, not_a_tensor
 from .._modes import is_eager
 from .._operands import can_wait_for
 from ._fused import has_kernel, run
-from ._powers import curvature_of
+from ._powers import Curvature, curvature_of
 from ._precision import HALF_TYPES
 
 _TOLERANCE = 0.02  # of a point's distance from its manifold: a few roundings to bfloat16
@@ -107,23 +107,19 @@ def _is_learnable(manifold: Manifold) -> bool:
 
 def check_curvature_is_loaded(name: str, x: Tensor, manifold: Manifold) -> None:
     """Offloading moves a manifold's parameter back only for its `forward`, which nothing calls."""
-    if not x.is_meta and any(p is not None and p.is_meta for p in manifold._parameters.values()):
+    own = manifold._parameters
+    if own and not x.is_meta and any(p is not None and p.is_meta for p in own.values()):
         raise InvalidArgument(
             f"[{name}] manifold: got a learnable curvature on the meta device, expected a value: "
             "load it, and when offloading a model, keep its manifolds on a real device"
         )
 
 
-def _passes_kernel(x: Tensor, manifold: Manifold) -> bool:
+def _passes_kernel(x: Tensor, has_time: bool, kappa: float) -> bool:
     """Whether a kernel finds that these are points of the manifold, as it does for most inputs."""
-    if not has_kernel(x):
-        return False
-    kappa = curvature_of(manifold).value
-    if kappa is None:
-        return False
-    if isinstance(manifold, PoincareBall):
-        return bool(run("largest_norm", x) ** 2 * kappa <= (1 + _TOLERANCE) ** 2)
-    return bool(x.shape[-1] > 1 and run("check", x, kappa, _TOLERANCE))
+    if has_time:
+        return bool(x.shape[-1] > 1 and run("check", x, kappa, _TOLERANCE))
+    return bool(run("largest_norm", x) ** 2 * kappa <= (1 + _TOLERANCE) ** 2)
 
 
 def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) -> Tensor:
@@ -165,11 +161,9 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
 
 def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1) -> Tensor:
     """Points for a function. Their values are checked where that needs no wait for a GPU."""
-    return _checked_values(name, argument, checked_tensor(name, argument, x, axes), manifold)
-
-
-def _checked_values(name: str, argument: str, points: Tensor, manifold: Manifold) -> Tensor:
-    if _passes_kernel(points, manifold):
+    points, kappa = checked_tensor(name, argument, x, axes), curvature_of(manifold).value
+    is_readable = kappa is not None and has_kernel(points)
+    if is_readable and _passes_kernel(points, isinstance(manifold, Lorentz), kappa):
         return points
     if points.shape[-1] < 1 + isinstance(manifold, Lorentz):
         raise InvalidArgument(
@@ -198,10 +192,27 @@ class Layer(Loadable):
         self.manifold = checked_manifold(self._name, manifold, *kinds)
         self._checked_arguments: set[str] = set()
 
+    def _manifold(self) -> Manifold:
+        """`manifold`, without the detour of a module's attributes, which small calls notice."""
+        found: Any = self._modules.get("manifold")
+        return self.manifold if found is None else found
+
+    def _points_and_curvature(
+        self, argument: str, x: Any, dim: int | None = None, axes: int = 1
+    ) -> tuple[Tensor, Curvature]:
+        """`_points`, with the shortest way for those that a kernel accepts."""
+        manifold = self._manifold()
+        curvature, has_time = curvature_of(manifold), isinstance(manifold, Lorentz)
+        if curvature.value is not None and x is not None and has_kernel(x) and not x.is_nested:
+            has_shape = x.ndim >= axes and (dim is None or x.shape[-1] == dim + has_time)
+            if has_shape and _passes_kernel(x, has_time, curvature.value):
+                return x, curvature
+        return self._points(argument, x, dim, axes), curvature
+
     def _points(self, argument: str, x: Any, dim: int | None = None, axes: int = 1) -> Tensor:
         """An input with `dim` spatial coordinates, in float32 or float64. On a GPU its values are
         checked in the first call only, because the host has to wait for them."""
-        manifold = self.manifold
+        manifold = self._manifold()
         has_time = isinstance(manifold, Lorentz)
         x = checked_tensor(self._name, argument, x, axes)
         if dim is not None and x.shape[-1] != dim + has_time:
@@ -210,7 +221,7 @@ class Layer(Loadable):
                 f"[{self._name}] {argument}: got shape {tuple(x.shape)}, expected "
                 f"{dim + has_time} coordinates{parts} along the last axis"
             )
-        points = _checked_values(self._name, argument, x, manifold)
+        points = checked_points(self._name, argument, x, manifold, axes)
         if not points.is_cpu and can_wait_for(points) and argument not in self._checked_arguments:
             points = on_manifold(self._name, argument, points, manifold)
             self._checked_arguments.add(argument)

@@ -13,10 +13,9 @@ from torch.nn import functional
 from ..._flags import check_flags
 from .._loading import Loadable
 from .._manifolds import Lorentz
-from ._fused import Fused, apply, empty_like, is_autocast_off, matrix, run
+from ._fused import Fused, apply, empty_like, is_autocast_off, matrix, memory_like, run
 from ._layer import Layer, checked_size, is_plain
 from ._lift import lift, lift_formula
-from ._powers import curvature_of
 from ._precision import HALF_TYPES
 
 if TYPE_CHECKING:
@@ -47,7 +46,7 @@ def _formula(
 def _forward(
     kappa: float, x: Tensor, weight: Tensor, bias: Tensor | None, options: tuple[bool, bool]
 ) -> Any:
-    products = functional.linear(matrix(x), weight)
+    products = torch.mm(matrix(x), weight.t())
     points = x.new_empty((*x.shape[:-1], weight.shape[0] + 1))
     run("lift", (products, kappa, options[0], bias, None, None), points)
     return points, (products,)
@@ -55,7 +54,7 @@ def _forward(
 
 def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
     bias, options, products = others
-    by_products, by_bias = empty_like(products), empty_like(bias)
+    by_products, by_bias = memory_like(products), empty_like(bias)
     call, out = (products, kappa, options[0], bias, None, None), (by_products, by_bias, None, None)
     by_log_kappa = run("lift_gradient", call, arriving, out)
     by_x = by_weight = None
@@ -152,7 +151,7 @@ class LorentzLinear(Layer):
             self.weight.detach().mul_(0.1).diagonal(1).add_(1)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, curvature = self._points("x", x, self.in_features), curvature_of(self.manifold)
+        x, curvature = self._points_and_curvature("x", x, self.in_features)
         activation = self.activation
         if activation is not None and not is_relu(activation):
             return lift(self._space(x), curvature)

@@ -20,7 +20,7 @@ from .._elementary import asinh, cosh, divisor, dot, hypot, norm, sinh
 from .._modes import is_eager, is_exporting, is_portable
 from .._operands import can_wait_for
 from .._recomputation import gradients_by_formula, needs_formula
-from ._fused import Fused, core, empty_like, is_by_hand, matrix, run
+from ._fused import Fused, core, empty_like, is_by_hand, matrix, memory_like, run
 from ._lift import squared_norm, time_and_space, time_of
 from ._powers import times
 from ._precision import (
@@ -171,8 +171,9 @@ def _logits_of(u: Tensor, z: Tensor, gain: Any, gains: Tensor | None) -> Tensor:
     return logits if gains is None else logits * gains
 
 
-def _logits(s: Tensor, z: Tensor, a: Tensor, gain: Any, gains: Tensor | None) -> Tensor:
-    return _logits_of(_sines(s, z, a), z, gain, gains)
+def _logits(*operands: Any) -> Tensor:
+    s, z, a, gain, gains, dtype = operands
+    return cast(_logits_of(_sines(s, z, a), z, gain, gains), dtype)
 
 
 class _Logits(torch.autograd.Function):
@@ -180,29 +181,32 @@ class _Logits(torch.autograd.Function):
     the matrix products, which are much smaller than the logits."""
 
     @staticmethod
-    def forward(ctx: Any, s: Tensor, z: Tensor, a: Tensor, gain: Any, gains: Any) -> Tensor:
+    def forward(ctx: Any, *operands: Any) -> Tensor:
+        s, z, a, gain, gains, dtype = operands
         length, column = norm(z), a[:, None]
-        cosine, shift = column.cosh(), column.sinh().neg_()
+        cosine, sine = column.cosh(), column.sinh()
         inverse = length.reciprocal().nan_to_num_(nan=math.nan, posinf=0)
-        points = torch.cat((time_of(norm(s)), s), -1)
+        time = time_of(norm(s))
+        points = torch.cat((time, s), -1)
         with without_autocast(s):
-            planes = torch.cat((shift, z * (cosine * inverse)), -1)
+            planes = torch.cat((-sine, z * (cosine * inverse)), -1)
             distances = _asinh(functional.linear(points, planes))
 
         scale = times(length, gain)
         ctx.gain = None if isinstance(gain, Tensor) else gain
         inputs = s, z, a, gain if ctx.gain is None else None, gains
-        ctx.save_for_backward(*inputs, points, distances, length, inverse, cosine, shift, scale)
-        logits = distances * scale.T
+        ctx.save_for_backward(*inputs, time, points, distances, length, inverse, cosine, sine, scale)
+        out = None if dtype is s.dtype else distances.new_empty(distances.shape, dtype=dtype)
+        logits = torch.mul(distances, scale.T, out=out)
         return logits if gains is None else logits.mul_(gains)
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
-        s, z, a, gain, gains, points, distances, *of_planes = ctx.saved_tensors
-        length, inverse, cosine, shift, scale = of_planes
+        s, z, a, gain, gains, time, points, distances, *of_planes = ctx.saved_tensors
+        length, inverse, cosine, sine, scale = of_planes
         gain = ctx.gain or gain
         if needs_formula(arriving):
-            return gradients_by_formula(_logits, (s, z, a, gain, gains), arriving)
+            return gradients_by_formula(_logits, (s, z, a, gain, gains, arriving.dtype), arriving)
 
         # Sums over the hyperplanes for each point, and over the points for each hyperplane.
         by_s = by_gains = None
@@ -212,9 +216,9 @@ class _Logits(torch.autograd.Function):
             if ctx.needs_input_grad[4]:
                 by_gains = with_distances @ scale
             if ctx.needs_input_grad[0]:
-                by_points = by_u @ torch.cat((shift * scale, z * slope), -1)
-                by_time, by_space = time_and_space(_scaled(by_points, gains))
-                by_s = torch.addcmul(by_space, s, by_time / points[:, :1])
+                by_points = by_u @ torch.cat((sine * scale, z * slope), -1)
+                against_time, by_space = time_and_space(_scaled(by_points, gains))
+                by_s = torch.addcmul(by_space, s, against_time / time, value=-1)
             if gains is None:
                 by_scale = with_distances.sum(0)[:, None]
             else:
@@ -225,9 +229,9 @@ class _Logits(torch.autograd.Function):
         along = dot(with_space, z)
         radial = torch.addcmul(times(by_scale, gain), along * inverse, slope, value=-1) * inverse
         by_z = (with_space * slope).addcmul_(z, radial)
-        by_a = torch.addcmul(times(along, gain) * shift, with_time * cosine, scale).neg_()
+        by_a = torch.addcmul(times(along, gain) * sine, with_time * cosine, scale, value=-1)
         by_gain = (by_scale * length).sum() if ctx.needs_input_grad[3] else None
-        return by_s, by_z, by_a[:, 0], by_gain, by_gains
+        return by_s, by_z, by_a[:, 0], by_gain, by_gains, None
 
 
 def _scaled(x: Tensor, gains: Tensor | None) -> Tensor:
@@ -250,16 +254,26 @@ def _ball_point(distances: Tensor, rim: float) -> Tensor:
     return point
 
 
-def _is_ill_conditioned(space: Tensor, offsets: Tensor) -> Tensor:
+def _rows(x: Tensor, settings: Settings) -> Tensor:
+    rows = matrix(x)
+    return rows.narrow(1, 1, rows.shape[1] - 1) if settings.has_time else rows
+
+
+def _is_ill_conditioned(space: Tensor, offsets: Tensor) -> Any:
+    """A Boolean in an eager call, which waits for a GPU once, and else a tensor."""
     with torch.no_grad():
-        return time_of(largest(norm(space))) * largest(offsets.abs()).cosh() > FLOAT32_LIMIT
+        length, offset = largest(norm(space)), largest(offsets.abs())
+        if not is_eager():
+            return time_of(length) * offset.cosh() > FLOAT32_LIMIT
+        length, offset = torch.stack((length, offset)).tolist()
+    return math.hypot(length, 1) * math.cosh(min(offset, FARTHEST)) > FLOAT32_LIMIT
 
 
 def _formula(
     curvature: Curvature, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
 ) -> Tensor:
     result_type = torch.promote_types(x.dtype, weight.dtype) if x.dtype != weight.dtype else x.dtype
-    rows = matrix(x)[:, 1:] if settings.has_time else matrix(x)
+    rows = _rows(x, settings)
 
     def operands(dtype: torch.dtype) -> tuple[Any, ...]:
         space, gains = spatial_coordinates(cast(rows, dtype), curvature, settings)
@@ -267,7 +281,8 @@ def _formula(
         return space, z, *offsets_and_gain(z, offset, curvature, settings), gains
 
     def compute(given: tuple[Any, ...]) -> Tensor:
-        result = _Logits.apply(*given) if is_eager() and is_by_hand() else _logits(*given)
+        logits = _Logits.apply if is_eager() and is_by_hand() else _logits
+        result = logits(*given, result_type if settings.rim is None else given[0].dtype)
         if settings.rim is not None:
             result = times(_ball_point(result, settings.rim), curvature.like(result).radius)
         return cast(result, result_type)
@@ -280,7 +295,7 @@ def _formula(
         narrow = operands(torch.float32)
         is_far = _is_ill_conditioned(narrow[0], narrow[2])
         if is_eager():
-            result = compute(operands(widest_type(x)) if is_far.item() else narrow)
+            result = compute(operands(widest_type(x)) if is_far else narrow)
         elif settings.rim is None:
             # A branch's backward pass repeats what it reads, and a product's reads no result.
             u = in_sufficient_precision(lambda t: _sines(*operands(t)[:3]).float(), is_far)
@@ -293,23 +308,25 @@ def _formula(
 # The kernels
 
 
-def _rows(x: Tensor, settings: Settings) -> Tensor:
-    return matrix(x)[:, 1:] if settings.has_time else matrix(x)
-
-
 def _forward(
     kappa: float, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
 ) -> Any:
     rows, count = _rows(x, settings), weight.shape[0]
     size = (rows.shape[0] + count) * core._layer_hyperplane_notes
     notes = x.new_empty((size,), dtype=torch.float64)
-    call, kernel = (kappa, *settings[:6], offset, notes), "logits"
-    is_far = run("describe", call, rows, count) > FLOAT32_LIMIT
-    if settings.compute_dtype is torch.float64 or (is_far and settings.compute_dtype is None):
-        rows, weight, kernel = rows.double(), weight.double(), "wide_logits"
+    call, logits = (kappa, *settings[:6], offset, notes), x.new_empty((*x.shape[:-1], count))
 
-    distances, logits = functional.linear(rows, weight), x.new_empty((*x.shape[:-1], count))
-    run(kernel, call, (rows, weight, distances), logits)
+    # The kernel declines where float32 would lose digits.
+    distances = None
+    if settings.compute_dtype is not torch.float64:
+        limit = FLOAT32_LIMIT if settings.compute_dtype is None else math.inf
+        distances = torch.mm(rows, weight.t())
+        if not run("logits", call, (rows, weight, distances), logits, limit):
+            distances = None
+    if distances is None:
+        rows, weight = rows.double(), weight.double()
+        distances = torch.mm(rows, weight.t())
+        run("wide_logits", call, (rows, weight, distances), logits, math.inf)
     if settings.rim is None:
         return logits, (notes, distances)
     points = empty_like(logits)
@@ -330,7 +347,7 @@ def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others
         rows, normals, kernel = rows.double(), weight.double(), "wide_logits_gradient"
     by_x = rows.new_empty(x.shape) if x.requires_grad else None
     by_weight = empty_like(normals) if weight.requires_grad else None
-    weighted, by_offset = empty_like(distances), empty_like(offset)
+    weighted, by_offset = memory_like(distances), empty_like(offset)
     call, out = (kappa, *settings[:6], offset, notes), (weighted, by_x, by_weight, by_offset)
     by_log_kappa += run(kernel, call, (rows, normals, distances), arriving, out)
     if by_x is not None:

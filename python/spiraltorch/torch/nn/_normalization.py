@@ -17,7 +17,6 @@ from ._batch_norm import BATCH_NORM, Statistics
 from ._fused import Fused, apply, empty_like, private, run
 from ._layer import Layer, checked_fraction, checked_positive, checked_size
 from ._lift import lift_formula
-from ._powers import curvature_of
 from ._precision import cast
 
 if TYPE_CHECKING:
@@ -107,7 +106,7 @@ class LorentzLayerNorm(Layer):
                 torch.nn.init.constant_(parameter, value)
 
     def forward(self, x: Tensor) -> Tensor:
-        return self._lifted(self._points("x", x, self.num_features), curvature_of(self.manifold))
+        return self._lifted(*self._points_and_curvature("x", x, self.num_features))
 
     def _lifted(self, x: Tensor, curvature: Curvature, is_private: bool = False) -> Tensor:
         """The same for checked points, or for spatial coordinates."""
@@ -224,7 +223,8 @@ class LorentzBatchNorm(Layer):
             torch.nn.init.zeros_(zeros)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, settings = self._points("x", x, self.num_features), self.settings
+        x, curvature = self._points_and_curvature("x", x, self.num_features)
+        settings = self.settings
         is_training = self.training and settings.training
         if is_training and is_transforming():
             raise Unsupported(
@@ -246,7 +246,7 @@ class LorentzBatchNorm(Layer):
         statistics = Statistics(self.eps, copies[0], copies[1], momentum, over_processes)
 
         operands = private(x), self.weight, self.bias, statistics
-        result: Tensor = apply(BATCH_NORM, curvature_of(self.manifold), *operands)
+        result: Tensor = apply(BATCH_NORM, curvature, *operands)
         if is_training:
             with torch.no_grad():
                 running[0].copy_(statistics.mean)

@@ -79,13 +79,15 @@ class LorentzActivation(Layer):
         self.activation = checked_activation(self._name, activation)
 
     def forward(self, x: Tensor) -> Tensor:
-        x, curvature, function = self._points("x", x), curvature_of(self.manifold), self.activation
-        if is_exporting() and (is_relu(function) or function is functional.gelu):
-            space, axis = _exported.space_of(x)  # these treat every axis alike
-            return _exported.points_of(space.relu() if is_relu(function) else function(space), axis, curvature)
-        if is_relu(function):
+        x, curvature = self._points_and_curvature("x", x)
+        function = self.activation
+        rectifies = is_relu(function)
+        if rectifies and not is_exporting():
             rectified: Tensor = apply(RECTIFY, curvature, private(x), None)
             return rectified
+        if is_exporting() and (rectifies or function is functional.gelu):
+            space, axis = _exported.space_of(x)  # these treat every axis alike
+            return _exported.points_of(space.relu() if rectifies else function(space), axis, curvature)
         space = x[..., 1:]
         if getattr(function, "inplace", False):  # it would leave x with a wrong time
             space = space.clone()
@@ -231,7 +233,7 @@ class ClippedExpmap0(Layer):
         self.max_norm = checked_positive(self._name, "max_norm", max_norm)
 
     def forward(self, features: Tensor) -> Tensor:
-        x, manifold = checked_tensor(self._name, "features", features), self.manifold
+        x, manifold = checked_tensor(self._name, "features", features), self._manifold()
         settings = manifold, self.max_norm
         points: Tensor = apply(_CLIPPED_EXPMAP, curvature_of(manifold), x, settings)
         return points

@@ -9,6 +9,7 @@ from typing import Any
 
 import torch
 from torch import Tensor
+from torch.autograd import forward_ad
 
 from .._curvature import constant
 from .._manifolds import Lorentz, Manifold, PoincareBall
@@ -91,8 +92,7 @@ class Curvature:
         """The gradient by the source, from a kernel's."""
         value: Any = self.value
         source: Any = self.source
-        found: Tensor = source.new_full((), by_log_kappa / (1 if self.is_logarithm else value))
-        return found
+        return torch.full_like(source, by_log_kappa if self.is_logarithm else by_log_kappa / value)
 
 
 UNIT_CURVATURE = Curvature(1.0)
@@ -103,27 +103,25 @@ def curvature_of(manifold: Manifold) -> Curvature:
     # A learnable curvature starts from its parameter, which saves recording the exponential.
     logarithm = manifold._parameters.get("log_curvature")
     is_stock = type(manifold) is Lorentz or type(manifold) is PoincareBall
-    if logarithm is not None and is_stock and logarithm.dtype not in HALF_TYPES:
-        if logarithm.ndim == 0 and not (logarithm.is_cpu and is_eager()):
+    if is_stock and logarithm is not None and not logarithm.ndim and logarithm.dtype not in HALF_TYPES:
+        if not _is_readable(logarithm):
             return Curvature(None, logarithm, True)
-        if logarithm.ndim == 0 and _is_plain(logarithm):
-            value = math.exp(min(logarithm.item(), _LARGEST_LOGARITHM))
-            is_followed = logarithm.requires_grad and torch.is_grad_enabled()
-            return Curvature(value, logarithm if is_followed else None, True)
+        value = math.exp(min(logarithm.item(), _LARGEST_LOGARITHM))
+        is_followed = logarithm.requires_grad and torch.is_grad_enabled()
+        return Curvature(value, logarithm if is_followed else None, True)
 
     curvature = manifold._curvature()
-    known = constant(curvature)
+    known = curvature if type(curvature) is float else constant(curvature)
     if known is not None:
-        return Curvature(-known)
+        return UNIT_CURVATURE if known == -1 else Curvature(-known)
     kappa = -torch.as_tensor(curvature).reshape(())
     kappa = kappa.float() if kappa.dtype in HALF_TYPES else kappa
-    is_readable = kappa.is_cpu and is_eager() and _is_plain(kappa)
-    return Curvature(kappa.item() if is_readable else None, kappa)
+    return Curvature(kappa.item() if _is_readable(kappa) else None, kappa)
 
 
-def _is_plain(x: Tensor) -> bool:
-    is_forward_mode = torch.autograd.forward_ad._current_level >= 0
-    return (type(x) is torch.nn.Parameter or type(x) is Tensor) and not is_forward_mode
+def _is_readable(x: Tensor) -> bool:
+    is_plain = type(x) is torch.nn.Parameter or type(x) is Tensor
+    return bool(is_plain and x.is_cpu and is_eager() and forward_ad._current_level < 0)
 
 
 def times(x: Tensor, factor: float | Tensor) -> Tensor:

@@ -21,7 +21,7 @@ from . import _exported
 from ._fused import Fused, apply, empty_like, is_by_hand, run
 from ._layer import Layer, check_broadcast, checked_positive
 from ._lift import lift_formula, time_of
-from ._powers import curvature_of, times
+from ._powers import times
 from ._precision import cast, widened
 
 if TYPE_CHECKING:
@@ -173,15 +173,16 @@ class LorentzResidual(Layer):
         torch.nn.init.ones_(self.weight)
 
     def forward(self, x: Tensor, y: Tensor) -> Tensor:
-        x = self._points("x", x)
+        x, curvature = self._points_and_curvature("x", x)
         y = self._points("y", y, x.shape[-1] - 1)
-        check_broadcast(self._name, x, y)
         if x.dtype is not y.dtype:
             x, y = x.double(), y.double()
-        if x.ndim != y.ndim or not (is_exporting() or (is_eager() and x.shape == y.shape)):
-            x, y = torch.broadcast_tensors(x, y)
+        if not (is_eager() and x.shape == y.shape):
+            check_broadcast(self._name, x, y)
+            if not (is_exporting() and x.ndim == y.ndim):  # that form broadcasts by itself
+                x, y = torch.broadcast_tensors(x, y)
         operands = x, y, self.weight, (self.scale, self.mode != "sum")
-        points: Tensor = apply(_RESIDUAL, curvature_of(self.manifold), *operands)
+        points: Tensor = apply(_RESIDUAL, curvature, *operands)
         return points
 
     def _sum(self, x: Tensor, y: Tensor) -> Tensor:

@@ -138,10 +138,10 @@ class LorentzTransformerEncoderLayer(Layer):
         `torch.nn.TransformerEncoderLayer`.
         """
         check_flags(LorentzTransformerEncoderLayer.forward, is_causal=is_causal)
-        x = self._points("src", src, self.self_attn.embed_dim, 2)
+        x, curvature = self._points_and_curvature("src", src, self.self_attn.embed_dim, 2)
         masks: dict[str, Any] = {"attn_mask": src_mask, "key_padding_mask": src_key_padding_mask}
         if self._has_plain_parts():
-            return self._in_spatial_coordinates(x, is_causal=is_causal, **masks)
+            return self._in_spatial_coordinates(x, curvature, is_causal=is_causal, **masks)
 
         attended, _ = self.self_attn(
             self.norm1(x) if self.norm_first else x, is_causal=is_causal, **masks
@@ -155,7 +155,7 @@ class LorentzTransformerEncoderLayer(Layer):
         return result
 
     def _dropped(self, x: Tensor) -> Tensor:
-        return lift(self.dropout(x[..., 1:]), curvature_of(self.manifold))
+        return lift(self.dropout(x[..., 1:]), curvature_of(self._manifold()))
 
     def _has_plain_parts(self) -> bool:
         """Whether the block may skip the calls of its parts: none is replaced or has a hook."""
@@ -166,9 +166,9 @@ class LorentzTransformerEncoderLayer(Layer):
                 return False
         return bool(parts["residual1"].mode == parts["residual2"].mode == "sum")
 
-    def _in_spatial_coordinates(self, x: Tensor, **masks: Any) -> Tensor:
+    def _in_spatial_coordinates(self, x: Tensor, curvature: Curvature, **masks: Any) -> Tensor:
         """`forward` without the checks between parts, and with only the times that are read."""
-        curvature, space = curvature_of(self.manifold), x[..., 1:]
+        space = x[..., 1:]
         if self.norm_first:
             x = self.norm1._lifted(space, curvature, is_private=True)
         attended, _ = self.self_attn._space((x, x, x), curvature, **masks)

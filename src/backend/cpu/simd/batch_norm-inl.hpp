@@ -129,7 +129,7 @@ class BatchNorm {
   // The products of the gradients by a tile's results with s, m and b, and the gradients by their
   // times; then the weights −fα and β of m and b in these results.
   struct Arriving {
-    TileColumn with_point, with_mean, with_target, time, of_mean, of_target;
+    TileColumn<> with_point, with_mean, with_target, time, of_mean, of_target;
   };
 
   // Sums over the points: gradients by k, m₀, b₀ and m·b; Σ pull·t; Σ arriving·result.
@@ -137,7 +137,7 @@ class BatchNorm {
 
   template <class Body>
   std::vector<double> tiles(std::int64_t sums, const Body& body) const {
-    return sum_tiles(x_, sums, body);
+    return sum_tiles<double>(x_, sums, body);
   }
   [[nodiscard]] double* notes(Note kind, std::int64_t first) const {
     return call_.notes + kind * x_.rows + first;
@@ -181,9 +181,7 @@ class BatchNorm {
   HWY_INLINE void find_times(std::int64_t first, std::int64_t count, double* total) const {
     const FloatRows x = x_;
     double* times = notes(kTime, first);
-    for (std::int64_t i = 0; i < count; ++i) {
-      times[i] = squared_norm<double>(x.row(first + i), x.cols);
-    }
+    squared_norms(x, first, count, times);
     each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       Wide sum = 0.0;
       for (std::int64_t i = 0; i < count; ++i) {
@@ -209,17 +207,12 @@ class BatchNorm {
     const double* b = target_.data();
     double* with_means = notes(kWithMean, first);
     double* with_targets = notes(kWithTarget, first);
-    for (std::int64_t i = 0; i < count; ++i) {
-      Dot<double> with_mean;
-      Dot<double> with_target;
-      each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-        const Wide s = at.load(x.row(first + i));
-        with_mean.add(s, at.load(m));
-        with_target.add(s, at.load(b));
-      });
-      with_means[i] = with_mean.value();
-      with_targets[i] = with_target.value();
-    }
+    row_products<double, 2>(count, x.cols, {with_means, with_targets},
+                            [&](std::int64_t i, auto at, auto* products) SPIRALTORCH_VECTOR_BODY {
+                              const Wide s = at.load(x.row(first + i));
+                              products[0].add(s, at.load(m));
+                              products[1].add(s, at.load(b));
+                            });
 
     // cosh r − 1 from t − 1 and m₀ − 1, so that points near the origin keep their digits.
     Dot<double> sum;
@@ -242,7 +235,7 @@ class BatchNorm {
   HWY_INLINE void write_results(std::int64_t first, std::int64_t count, FloatRows result) const {
     const double k = stretch();
     const double unit = 1 / root_;
-    TileColumn of_point, of_mean, of_target, time;
+    TileColumn<> of_point, of_mean, of_target, time;
     each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       const Wide rho = magnitude(at.load(notes(kRadius, first)) * k);
       at.store(exp_minus_1(at_most(rho, kFarthest)), notes(kGrown, first));
@@ -290,20 +283,15 @@ class BatchNorm {
     const double* m = mean_;
     const double* b = target_.data();
     Arriving tile;
-    for (std::int64_t i = 0; i < count; ++i) {
-      Dot<double> products[3];
-      each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-        const Wide by_y = at.load(g.row(first + i));
-        products[0].add(by_y, at.load(x.row(first + i)));
-        products[1].add(by_y, at.load(m));
-        products[2].add(by_y, at.load(b));
-      });
-      const auto own = static_cast<std::size_t>(i);
-      tile.with_point[own] = products[0].value();
-      tile.with_mean[own] = products[1].value();
-      tile.with_target[own] = products[2].value();
-      tile.time[own] = arriving.row(first + i)[0];
-    }
+    const std::array out{tile.with_point.data(), tile.with_mean.data(), tile.with_target.data()};
+    row_products(count, x.cols, out,
+                 [&](std::int64_t i, auto at, auto* products) SPIRALTORCH_VECTOR_BODY {
+                   const Wide by_y = at.load(g.row(first + i));
+                   products[0].add(by_y, at.load(x.row(first + i)));
+                   products[1].add(by_y, at.load(m));
+                   products[2].add(by_y, at.load(b));
+                 });
+    copy_times(arriving, first, count, tile.time.data());
 
     find_slopes(first, count, tile, sums);
 
@@ -311,19 +299,19 @@ class BatchNorm {
     const double* by_target = slopes(kByTarget, first);
     const double* pull = slopes(kPull, first);
     each_vector<double>(x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      Wide totals[5] = {0.0, 0.0, 0.0, 0.0, 0.0};
+      Wide parts[5] = {0.0, 0.0, 0.0, 0.0, 0.0};
       for (std::int64_t i = 0; i < count; ++i) {
         const Wide by_y = at.load(g.row(first + i));
         const Wide s = at.load(x.row(first + i));
-        totals[0] = fused(by_y, tile.of_mean.data()[i], totals[0]);
-        totals[1] = fused(s, by_mean[i], totals[1]);
-        totals[2] = fused(by_y, tile.of_target.data()[i], totals[2]);
-        totals[3] = fused(s, by_target[i], totals[3]);
-        totals[4] = fused(s, pull[i], totals[4]);
+        parts[0] = fused(by_y, tile.of_mean.data()[i], parts[0]);
+        parts[1] = fused(s, by_mean[i], parts[1]);
+        parts[2] = fused(by_y, tile.of_target.data()[i], parts[2]);
+        parts[3] = fused(s, by_target[i], parts[3]);
+        parts[4] = fused(s, pull[i], parts[4]);
       }
-      at.add(fused(totals[0], 1 / root_, totals[1] * root_), sums + kSums);
-      at.add(fused(totals[2], 1 / root_, totals[3] * root_), sums + kSums + x.cols);
-      at.add(totals[4] * root_, sums + kSums + 2 * x.cols);
+      at.add(fused(parts[0], 1 / root_, parts[1] * root_), sums + kSums);
+      at.add(fused(parts[2], 1 / root_, parts[3] * root_), sums + kSums + x.cols);
+      at.add(parts[4] * root_, sums + kSums + 2 * x.cols);
     });
   }
 
@@ -332,7 +320,7 @@ class BatchNorm {
                               double* sums) const {
     const double k = stretch();
     const double unit = 1 / root_;
-    Wide totals[kSums] = {0.0, 0.0, 0.0, 0.0, 0.0, 0.0};
+    Wide parts[kSums] = {0.0, 0.0, 0.0, 0.0, 0.0, 0.0};
     each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       const Derived r = derived(at, first, k);
       const Wide time = at.load(notes(kTime, first));
@@ -362,7 +350,7 @@ class BatchNorm {
       at.store(r.beta, tile.of_target.data());
 
       const auto add = [&](Sum kind, const Wide& term)
-                           SPIRALTORCH_VECTOR_BODY { totals[kind] = totals[kind] + at.only(term); };
+                           SPIRALTORCH_VECTOR_BODY { parts[kind] = parts[kind] + at.only(term); };
       const Wide with_mean = at.load(notes(kWithMean, first));
       add(kStretch, by_rho * radius);
       add(kMeanTime, by_alpha * with_mean * (mean_lean_ * mean_lean_) + by_cosh * time);
@@ -372,7 +360,7 @@ class BatchNorm {
       add(kResult, r.f * g_centred + r.beta * g_target + r.time * g_time);
     });
     for (std::size_t kind = 0; kind < kSums; ++kind) {
-      sums[kind] += totals[kind].total();
+      sums[kind] += parts[kind].total();
     }
   }
 
@@ -392,7 +380,7 @@ class BatchNorm {
   // Returns the product of the gradients with the points.
   HWY_INLINE double write_gradients(std::int64_t first, std::int64_t count, const Shared& shared,
                                     FloatRows arriving, FloatRows by_points) const {
-    TileColumn of_point, of_mean, of_target;
+    TileColumn<> of_point, of_mean, of_target;
     each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       const Wide by_cosh = at.load(slopes(kPull, first)) * shared.by_square;
       const Wide by_time = at.load(slopes(kByTime, first)) + by_cosh * mean_time_ + shared.by_time;

@@ -59,7 +59,8 @@ Point point_at(double norm, double radius) {
   return {norm, sinh / norm, cosh, radius > kFarthest ? 0 : radius * cosh / sinh};
 }
 
-HWY_INLINE Point point_of(const HyperplaneCall& call, double square) {
+// `clipped` is the point of a row of norm 1 that is clipped.
+HWY_INLINE Point point_of(const HyperplaneCall& call, const Point& clipped, double square) {
   const double norm = std::sqrt(square);
   const double unit = std::sqrt(call.kappa) * call.unit;
   if (call.map == RowMap::ball) {
@@ -69,16 +70,27 @@ HWY_INLINE Point point_of(const HyperplaneCall& call, double square) {
     return {norm, conformal * (is_clipped ? length / norm : unit), conformal - 1,
             is_clipped ? 0 : conformal - 1};
   }
+  if (call.map == RowMap::clipped && norm > call.limit) {
+    return {norm, clipped.factor / norm, clipped.time, clipped.elasticity};
+  }
   if (call.map == RowMap::clipped && norm != 0) {
-    return point_at(norm, unit * std::min(norm, call.limit));
+    return point_at(norm, unit * norm);
   }
   return {norm, unit, std::sqrt(1 + unit * unit * square), 1};
 }
 
-double describe(const HyperplaneCall& call, FloatRows x, std::int64_t hyperplanes) {
+Point clipped_point(const HyperplaneCall& call) {
+  const bool has_one = call.map == RowMap::clipped;
+  return has_one ? point_at(1, std::sqrt(call.kappa) * call.unit * call.limit) : Point{};
+}
+
+// Writes the notes but for the lengths, and returns the largest product of a time and a cosh.
+template <class T>
+double describe(const HyperplaneCall& call, detail::Rows<T> x, std::int64_t hyperplanes) {
+  const Point clipped = clipped_point(call);
   Point* points = points_of(call);
   each_row(x.rows, block_rows(x.cols), [=](std::int64_t i) HWY_ATTR {
-    points[i] = point_of(call, squared_norm<double>(x.row(i), x.cols));
+    points[i] = point_of(call, clipped, squared_norm<T>(x.row(i), x.cols));
   });
   double largest_time = 1;
   for (std::int64_t i = 0; i < x.rows; ++i) {
@@ -104,15 +116,16 @@ class Gain {
   Gain(const HyperplaneCall& call, std::int64_t cols)
       : is_clipped_(call.map == RowMap::clipped),
         mean_unit_(1 / std::sqrt(static_cast<double>(cols))),
-        common_(call.gain * std::pow(call.kappa, call.gain_power)),
+        common_(call.gain_power == 0 ? call.gain : call.gain * std::pow(call.kappa, call.gain_power)),
         elasticity_(2 * call.gain_power) {
     if (is_clipped_) {
       // A random direction has about the cosine 1/√cols with a clipped point.
-      const Point clipped = point_at(1, std::sqrt(call.kappa) * call.unit * call.limit);
+      const Point clipped = clipped_point(call);
       const double sine = clipped.factor * mean_unit_;
-      const double typical = std::asinh(sine);
+      const double cosine = std::sqrt(1 + sine * sine);
+      const double typical = std::log1p(sine + sine * sine / (1 + cosine));
       common_ /= typical;
-      elasticity_ -= clipped.elasticity * sine / (typical * std::hypot(sine, 1.0));
+      elasticity_ -= clipped.elasticity * sine / (typical * cosine);
     }
   }
 
@@ -148,8 +161,11 @@ HWY_INLINE Pack<T> distances(Pack<T> u) {
 }
 
 template <class T>
-void logits(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows out) {
+bool logits(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows out, double limit) {
   const std::int64_t classes = out.cols;
+  if (describe(call, in.x, classes) > limit) {
+    return false;
+  }
   const Point* points = points_of(call);
   Plane* planes = planes_of(call, out.rows);
   each_row(classes, block_rows(in.normals.cols), [=](std::int64_t c) HWY_ATTR {
@@ -174,6 +190,7 @@ void logits(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRo
       at.store(d * at.load(scales.data()) * size, out.row(i));
     });
   });
+  return true;
 }
 
 // With the gradient g by a logit times its row's gain, three terms are summed over the hyperplanes
@@ -383,7 +400,6 @@ void head(const detail::HeadCall& call, FloatRows products) {
 }  // namespace row_loop
 
 constexpr detail::HyperplaneLayerKernels kHyperplaneLayers{
-    row_loop::describe,
     {row_loop::logits<float>, row_loop::logits_gradient<float>},
     {row_loop::logits<double>, row_loop::logits_gradient<double>},
     row_loop::ball_point,

@@ -61,15 +61,12 @@ void split(const WindowCall& call, FloatRows space, float* times) {
   const auto offset = static_cast<float>(1.0 / call.kappa);
   sum_grids(call, [=](std::int64_t number, double* /*sum*/) HWY_ATTR {
     std::vector<float> squares(static_cast<std::size_t>(size));
-    for (std::int64_t i = 0; i < size; ++i) {
-      Dot<float> square;
-      each_vector<float>(space.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-        const Floats x = at.load(from.row(number * size + i));
-        square.add(x, x);
-        at.store(x, space.row(number * size + i));
-      });
-      squares.data()[i] = square.value();
-    }
+    row_products<float, 1>(size, space.cols, {squares.data()},
+                           [&](std::int64_t i, auto at, auto* square) SPIRALTORCH_VECTOR_BODY {
+                             const Floats x = at.load(from.row(number * size + i));
+                             square->add(x, x);
+                             at.store(x, space.row(number * size + i));
+                           });
 
     float* own = times + number * windows;
     WindowSums(call).gather(squares.data(), own);
@@ -117,7 +114,7 @@ double split_gradient(const WindowCall& call, const float* times, const float* b
 
 // The inner products of a tile's rows.
 struct PairProducts {
-  TileColumn xx, xy, yy;
+  TileColumn<> xx, xy, yy;
 };
 
 struct Pair {
@@ -126,19 +123,15 @@ struct Pair {
 
 HWY_INLINE void find_products(const ResidualCall& call, std::int64_t first, std::int64_t count,
                               PairProducts& products) {
-  for (std::int64_t i = 0; i < count; ++i) {
-    Dot<double> sums[3];
-    each_vector<double>(call.x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      const Wide x = at.load(call.x.row(first + i));
-      const Wide y = at.load(call.y.row(first + i));
-      sums[0].add(x, x);
-      sums[1].add(x, y);
-      sums[2].add(y, y);
-    });
-    products.xx.data()[i] = sums[0].value();
-    products.xy.data()[i] = sums[1].value();
-    products.yy.data()[i] = sums[2].value();
-  }
+  const std::array out{products.xx.data(), products.xy.data(), products.yy.data()};
+  row_products(count, call.x.cols, out,
+               [&](std::int64_t i, auto at, auto* sums) SPIRALTORCH_VECTOR_BODY {
+                 const Wide x = at.load(call.x.row(first + i));
+                 const Wide y = at.load(call.y.row(first + i));
+                 sums[0].add(x, x);
+                 sums[1].add(x, y);
+                 sums[2].add(y, y);
+               });
 }
 
 template <class At>
@@ -159,12 +152,11 @@ HWY_INLINE Pair pair_of(const ResidualCall& call, const PairProducts& products, 
   return pair;
 }
 
-void residual(const ResidualCall& given, FloatRows points) {
-  sum_tiles(given.x, 0, [&](std::int64_t first, std::int64_t count, double* /*sums*/) HWY_ATTR {
-    const ResidualCall call = given;  // stores cannot change a copy, so it stays in registers
+void residual(const ResidualCall& call, FloatRows points) {
+  sum_tiles<double>(call.x, 0, [=](std::int64_t first, std::int64_t count, double* /*sums*/) HWY_ATTR {
     PairProducts products;
     find_products(call, first, count, products);
-    TileColumn factors, times;
+    TileColumn<> factors, times;
     each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       const Pair pair = pair_of(call, products, at);
       at.store(pair.factor, factors.data());
@@ -186,8 +178,8 @@ void residual(const ResidualCall& given, FloatRows points) {
 
 // The gradients by x and y are combinations of the arriving gradient g, x and y.
 struct PairSlopes {
-  TileColumn with_x, with_y, by_time;  // g·x, g·y and the gradient by the result's time
-  TileColumn factor, x_of_x, mixed, y_of_y;
+  TileColumn<> with_x, with_y, by_time;  // g·x, g·y and the gradient by the result's time
+  TileColumn<> factor, x_of_x, mixed, y_of_y;
 };
 
 // Adds to the gradients by log κ and by the weight.
@@ -223,25 +215,20 @@ HWY_INLINE void find_slopes(const ResidualCall& call, const PairProducts& produc
   sums[1] += by_weight.total();
 }
 
-detail::ScalarGradients residual_gradient(const ResidualCall& given, FloatRows arriving,
+detail::ScalarGradients residual_gradient(const ResidualCall& call, FloatRows arriving,
                                           FloatRows by_x, FloatRows by_y) {
-  const auto step = [&](std::int64_t first, std::int64_t count, double* sums) HWY_ATTR {
-    const ResidualCall call = given;
+  const auto step = [=](std::int64_t first, std::int64_t count, double* sums) HWY_ATTR {
     const FloatRows g = arriving.space();
     PairProducts products;
     find_products(call, first, count, products);
     PairSlopes slopes;
-    for (std::int64_t i = 0; i < count; ++i) {
-      Dot<double> with_x;
-      Dot<double> with_y;
-      each_vector<double>(g.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-        with_x.add(at.load(g.row(first + i)), at.load(call.x.row(first + i)));
-        with_y.add(at.load(g.row(first + i)), at.load(call.y.row(first + i)));
-      });
-      slopes.with_x.data()[i] = with_x.value();
-      slopes.with_y.data()[i] = with_y.value();
-      slopes.by_time.data()[i] = arriving.row(first + i)[0];
-    }
+    row_products<double, 2>(count, g.cols, {slopes.with_x.data(), slopes.with_y.data()},
+                            [&](std::int64_t i, auto at, auto* with) SPIRALTORCH_VECTOR_BODY {
+                              const Wide by_s = at.load(g.row(first + i));
+                              with[0].add(by_s, at.load(call.x.row(first + i)));
+                              with[1].add(by_s, at.load(call.y.row(first + i)));
+                            });
+    copy_times(arriving, first, count, slopes.by_time.data());
 
     find_slopes(call, products, count, slopes, sums);
 
@@ -259,7 +246,7 @@ detail::ScalarGradients residual_gradient(const ResidualCall& given, FloatRows a
       });
     }
   };
-  const std::vector<double> sums = sum_tiles(given.x, 2, step);
+  const std::vector<double> sums = sum_tiles<double>(call.x, 2, step);
   return {sums[0], sums[1]};
 }
 

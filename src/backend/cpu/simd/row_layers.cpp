@@ -1,7 +1,9 @@
 // Fused kernels of the layers that treat each point by itself.
 #include <algorithm>
 #include <cmath>
+#include <limits>
 #include <numeric>
+#include <utility>
 #include <vector>
 
 #include "backend/cpu/simd/level.hpp"
@@ -31,17 +33,19 @@ bool are_on_hyperboloid(FloatRows points, double kappa, double tolerance) {
   const auto offset = static_cast<float>(1.0 / kappa);
   const auto least = static_cast<float>((1 - tolerance) * (1 - tolerance));
   const auto most = static_cast<float>((1 + tolerance) * (1 + tolerance));
-  const auto test = [=](std::int64_t i, float* failures) HWY_ATTR {
-    const float time = points.row(i)[0];
-    const auto square = squared_norm<float>(points.row(i) + 1, points.cols - 1);
-    const float expected = offset + square;
-    const bool fits = time > 0 && time * time >= least * expected && time * time < most * expected;
-    const bool is_padding = time == 0 && square == 0;
-    if (!fits && !is_padding) {
-      *failures = 1;
-    }
+  const auto test = [=](std::int64_t first, std::int64_t count, float* failures) HWY_ATTR {
+    TileColumn<float> times, squares;
+    squared_norms(points.space(), first, count, squares.data());
+    copy_times(points, first, count, times.data());
+    each_vector<float>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Floats time = at.load(times.data());
+      const Floats square = at.load(squares.data());
+      const Floats ratio = time * magnitude(time) / (square + offset);
+      const Floats is_off = where_at_most(least, ratio, where_at_most(ratio, most, 0.0F, 1.0F), 1.0F);
+      *failures += where_at_most(magnitude(time) + square, 0.0F, 0.0F, is_off).total();  // or padding
+    });
   };
-  return sum_rows<float>(points.rows, block_rows(points.cols), 1, test)[0] == 0;
+  return sum_tiles<float>(points, 1, test)[0] == 0;
 }
 
 double largest_norm(FloatRows x) {
@@ -49,11 +53,9 @@ double largest_norm(FloatRows x) {
   const std::int64_t block = block_rows(x.cols);
   std::vector<float> parts(static_cast<std::size_t>((x.rows + block - 1) / block));
   parallel_blocks(x.rows, block, [&](auto number, auto begin, auto end) HWY_ATTR {
-    float largest = 0;
-    for (std::int64_t i = begin; i < end; ++i) {
-      largest = larger(largest, squared_norm<float>(x.row(i), x.cols));
-    }
-    parts[static_cast<std::size_t>(number)] = largest;
+    std::vector<float> squares(static_cast<std::size_t>(end - begin));
+    squared_norms(x, begin, end - begin, squares.data());
+    parts.data()[number] = std::accumulate(squares.begin(), squares.end(), 0.0F, larger);
   });
   return std::sqrt(std::accumulate(parts.begin(), parts.end(), 0.0F, larger));
 }
@@ -61,83 +63,117 @@ double largest_norm(FloatRows x) {
 // Points from their spatial coordinates. With the time t = √(1/κ + ‖s‖²), the gradient by t adds
 // rate·s to that by s, and −rate/2κ to that by log κ, where the rate is the gradient divided by t.
 
-// `coordinates(at)` are the spatial coordinates.
-template <class Coordinates>
-HWY_INLINE void write_point(const Coordinates& coordinates, std::int64_t cols, float offset,
-                            float* point) {
-  Dot<float> squares;
-  each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-    const Floats x = coordinates(at);
-    squares.add(x, x);
-    at.store(x, point + 1);
+// Calls `body(coordinates)` with a function of a row and its columns that gives the spatial
+// coordinates. Each kind of call gets a loop without branches. The rectifier lets NaN pass.
+template <class Body>
+HWY_INLINE auto with_coordinates(const LiftCall& call, const Body& body) {
+  const std::vector<float> zeros(call.bias == nullptr ? static_cast<std::size_t>(call.space.cols) : 0);
+  const float* bias = call.bias == nullptr ? zeros.data() : call.bias;
+  if (call.column != nullptr) {
+    return body([call, bias](std::int64_t i, auto at) SPIRALTORCH_VECTOR_BODY {
+      return fused(at.load(call.row), call.column[i], at.load(call.space.row(i)) + at.load(bias));
+    });
+  }
+  const float least = call.relu ? 0.0F : -std::numeric_limits<float>::infinity();
+  return body([space = call.space, bias, least](std::int64_t i, auto at) SPIRALTORCH_VECTOR_BODY {
+    return at_least(at.load(space.row(i)) + at.load(bias), least);
   });
-  point[0] = std::sqrt(offset + squares.value());
 }
 
-template <class Coordinates>
-HWY_INLINE float time_of(const Coordinates& coordinates, std::int64_t cols, float offset) {
-  Dot<float> squares;
-  each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-    const Floats x = coordinates(at);
-    squares.add(x, x);
+// Replaces the squared norms of spatial coordinates by the times.
+HWY_INLINE void find_times(float* squares, std::int64_t count, double kappa) {
+  each_vector<float>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    at.store(root(at.load(squares) + static_cast<float>(1 / kappa)), squares);
   });
-  return std::sqrt(offset + squares.value());
-}
-
-// The rectifier lets NaN pass.
-HWY_INLINE auto lifted_row(const LiftCall& call, std::int64_t i) {
-  const float column = call.column != nullptr ? call.column[i] : 0.0F;
-  return [call, column, from = call.space.row(i)](auto at) SPIRALTORCH_VECTOR_BODY {
-    Floats x = at.load(from);
-    if (call.bias != nullptr) {
-      x = x + at.load(call.bias);
-    }
-    if (call.column != nullptr) {
-      x = fused(at.load(call.row), column, x);
-    }
-    return call.relu ? at_least(x, 0.0F) : x;
-  };
 }
 
 void lift(const LiftCall& call, FloatRows points) {
-  const auto offset = static_cast<float>(1.0 / call.kappa);
-  each_row(points.rows, block_rows(points.cols), [=](std::int64_t i) HWY_ATTR {
-    write_point(lifted_row(call, i), call.space.cols, offset, points.row(i));
+  with_coordinates(call, [&](auto coordinates) HWY_ATTR {
+    sum_tiles<float>(points, 0, [=](auto first, auto count, float* /*sums*/) HWY_ATTR {
+      TileColumn<float> times;
+      row_products<float, 1>(count, points.cols - 1, {times.data()},
+                             [&](std::int64_t i, auto at, auto* square) SPIRALTORCH_VECTOR_BODY {
+                               const Floats x = coordinates(first + i, at);
+                               square->add(x, x);
+                               at.store(x, points.row(first + i) + 1);
+                             });
+      find_times(times.data(), count, call.kappa);
+      for (std::int64_t i = 0; i < count; ++i) {
+        points.row(first + i)[0] = times.data()[i];
+      }
+    });
   });
 }
 
-double lift_gradient(const LiftCall& call, FloatRows arriving, const detail::LiftGradients& out) {
-  const std::int64_t cols = call.space.cols;
-  const auto offset = static_cast<float>(1.0 / call.kappa);
-
-  // The sums are the gradients by the bias and by the row, and that of the rates.
-  const auto step = [=](std::int64_t i, float* sums) HWY_ATTR {
-    const auto coordinates = lifted_row(call, i);
-    const float* g = arriving.row(i);
-    const float rate = g[0] / time_of(coordinates, cols, offset);
-    sums[2 * cols] += rate;
-
-    float* by_space = spatial_gradient(out.by_space, i, cols);
-    Dot<float> with_row;
-    each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      const Floats x = coordinates(at);
-      Floats by_x = fused(x, rate, at.load(g + 1));
-      by_x = call.relu ? where_at_most(x, 0.0F, 0.0F, by_x) : by_x;
-      at.store(by_x, by_space);
-      if (call.bias != nullptr) {
-        at.add(by_x, sums);
-      }
-      if (call.column != nullptr) {
-        with_row.add(by_x, at.load(call.row));
-        at.add(by_x * call.column[i], sums + cols);
-      }
-    });
-    if (call.column != nullptr) {
-      out.by_column[i] = with_row.value();
+// Adds the tile's gradients by the bias and by the row to the sums, from those by the space.
+HWY_INLINE void add_column_sums(const LiftCall& call, FloatRows by_space, std::int64_t first,
+                                std::int64_t count, float* sums) {
+  each_vector<float>(by_space.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    Floats by_bias = 0.0F;
+    Floats by_row = 0.0F;
+    for (std::int64_t i = first; i < first + count; ++i) {
+      const Floats by_x = at.load(by_space.row(i));
+      by_bias = by_bias + by_x;
+      by_row = call.column != nullptr ? fused(by_x, call.column[i], by_row) : by_row;
     }
-  };
+    at.add(by_bias, sums);
+    at.add(by_row, sums + by_space.cols);
+  });
+}
 
-  const auto sums = sum_rows<float>(arriving.rows, block_rows(cols), 2 * cols + 1, step);
+template <class Coordinates>
+HWY_INLINE void lift_tile_gradient(const LiftCall& call, const Coordinates& coordinates,
+                                   FloatRows arriving, const detail::LiftGradients& out,
+                                   std::pair<std::int64_t, std::int64_t> tile, float* sums) {
+  const std::int64_t first = tile.first;
+  const std::int64_t count = tile.second;
+  const std::int64_t cols = call.space.cols;
+  TileColumn<float> times, rates;
+  row_products<float, 1>(count, cols, {times.data()},
+                         [&](std::int64_t i, auto at, auto* square) SPIRALTORCH_VECTOR_BODY {
+                           const Floats x = coordinates(first + i, at);
+                           square->add(x, x);
+                         });
+  copy_times(arriving, first, count, rates.data());
+  find_times(times.data(), count, call.kappa);
+  each_vector<float>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    const Floats rate = at.only(at.load(rates.data()) / at.load(times.data()));
+    at.store(rate, rates.data());
+    sums[2 * cols] += rate.total();
+  });
+
+  // No coordinate is at most NaN, so without the rectifier all gradients pass.
+  const float least = call.relu ? 0.0F : std::numeric_limits<float>::quiet_NaN();
+  for (std::int64_t i = first; i < first + count; ++i) {
+    float* by_space = spatial_gradient(out.by_space, i, cols);
+    const float rate = rates.data()[i - first];
+    each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Floats x = coordinates(i, at);
+      const Floats by_x = fused(x, rate, at.load(arriving.row(i) + 1));
+      at.store(where_at_most(x, least, 0.0F, by_x), by_space);
+    });
+  }
+
+  const FloatRows by_space = out.by_space.last(cols);
+  if (call.bias != nullptr || call.column != nullptr) {
+    add_column_sums(call, by_space, first, count, sums);
+  }
+  if (call.column != nullptr) {
+    row_products<float, 1>(count, cols, {out.by_column + first},
+                           [&](std::int64_t i, auto at, auto* product) SPIRALTORCH_VECTOR_BODY {
+                             product->add(at.load(by_space.row(first + i)), at.load(call.row));
+                           });
+  }
+}
+
+double lift_gradient(const LiftCall& call, FloatRows arriving, const detail::LiftGradients& out) {
+  // The sums are the gradients by the bias and by the row, and that of the rates.
+  const std::int64_t cols = call.space.cols;
+  const std::vector<double> sums = with_coordinates(call, [&](auto coordinates) HWY_ATTR {
+    return sum_tiles<float>(arriving, 2 * cols + 1, [=](auto first, auto count, float* to) HWY_ATTR {
+      lift_tile_gradient(call, coordinates, arriving, out, {first, count}, to);
+    });
+  });
   round_to(sums.data(), cols, out.by_bias);
   round_to(sums.data() + cols, cols, out.by_row);
   return sums.back() / (-2 * call.kappa);
@@ -194,7 +230,14 @@ class NormalizedRow {
 void layer_norm(const LayerNormCall& call, FloatRows points) {
   const auto offset = static_cast<float>(1.0 / call.kappa);
   each_row(points.rows, block_rows(points.cols), [=](std::int64_t i) HWY_ATTR {
-    write_point(NormalizedRow(call, i), call.space.cols, offset, points.row(i));
+    const NormalizedRow row(call, i);
+    Dot<float> square;
+    each_vector<float>(call.space.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+      const Floats y = row(at);
+      square.add(y, y);
+      at.store(y, points.row(i) + 1);
+    });
+    points.row(i)[0] = std::sqrt(offset + square.value());
   });
 }
 
@@ -205,7 +248,9 @@ double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatR
   const auto step = [=](std::int64_t i, float* sums) HWY_ATTR {
     const NormalizedRow row(call, i);
     const float* g = arriving.row(i);
-    const float rate = g[0] / time_of(row, cols, offset);
+    Dot<float> square;
+    each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY { square.add(row(at), row(at)); });
+    const float rate = g[0] / std::sqrt(offset + square.value());
     sums[2 * cols] += rate;
 
     // The gradients by the weight, the bias and the standardised row.

@@ -185,6 +185,7 @@ class Dot {
   HWY_INLINE Dot() : lanes_(T{0}) {}
   HWY_INLINE void add(Pack<T> a, Pack<T> b) { lanes_ = fused(a, b, lanes_); }
   [[nodiscard]] HWY_INLINE T value() const { return lanes_.total(); }
+  [[nodiscard]] HWY_INLINE Pack<T> lanes() const { return lanes_; }
 
  private:
   Pack<T> lanes_;
@@ -192,12 +193,17 @@ class Dot {
 
 template <class T, class U>
 HWY_INLINE T squared_norm(const U* row, std::int64_t cols) {
+  // Two sums, so that an addition need not wait for the one before it.
   Dot<T> squares;
+  Dot<T> others;
   each_vector<T>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
     const Pack<T> x = at.load(row);
     squares.add(x, x);
+    const Dot<T> used = squares;
+    squares = others;
+    others = used;
   });
-  return squares.value();
+  return (squares.lanes() + others.lanes()).total();
 }
 
 /// to = factor·from.
@@ -272,17 +278,50 @@ void each_row(std::int64_t rows, std::int64_t block, const Body& body) {
 /// A tile is as many rows as stay in the cache between passes. What a kernel computes once for each
 /// row, such as a root or a logarithm, it computes for the rows of a tile in vectors.
 constexpr std::int64_t kTileRows = 32;
-using TileColumn = std::array<double, kTileRows>;
+template <class T = double>
+using TileColumn = std::array<T, kTileRows>;
 
 /// `sum_blocks` with `body(first, count, sums)` for each tile.
-template <class Body>
+template <class T, class Body>
 std::vector<double> sum_tiles(FloatRows matrix, std::int64_t count, const Body& body) {
   const std::int64_t block = block_rows(matrix.cols) / kTileRows * kTileRows;
-  return sum_blocks<double>(matrix.rows, block, count, [&](auto begin, auto end, double* sums) {
+  return sum_blocks<T>(matrix.rows, block, count, [&](auto begin, auto end, T* sums) HWY_ATTR {
+    const Body own = body;
     for (std::int64_t first = begin; first < end; first += kTileRows) {
-      body(first, std::min(kTileRows, end - first), sums);
+      own(first, std::min(kTileRows, end - first), sums);
     }
   });
+}
+
+/// Several inner products for each row i of a tile. `body(i, at, products)` adds the columns `at`.
+template <class T, std::size_t kProducts, class Body>
+HWY_INLINE void row_products(std::int64_t count, std::int64_t cols,
+                             const std::array<T*, kProducts>& out, const Body& body) {
+  for (std::int64_t i = 0; i < count; ++i) {
+    Dot<T> products[kProducts];
+    each_vector<T>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY { body(i, at, products); });
+    for (std::size_t k = 0; k < kProducts; ++k) {
+      out[k][i] = products[k].value();
+    }
+  }
+}
+
+/// The first column of the rows of a tile.
+template <class T>
+HWY_INLINE void copy_times(FloatRows x, std::int64_t first, std::int64_t count, T* out) {
+  for (std::int64_t i = 0; i < count; ++i) {
+    out[i] = x.row(first + i)[0];
+  }
+}
+
+/// The squared norms of the rows of a tile.
+template <class T>
+HWY_INLINE void squared_norms(FloatRows x, std::int64_t first, std::int64_t count, T* out) {
+  row_products<T, 1>(count, x.cols, {out},
+                     [&](std::int64_t i, auto at, Dot<T>* square) SPIRALTORCH_VECTOR_BODY {
+                       const Pack<T> row = at.load(x.row(first + i));
+                       square->add(row, row);
+                     });
 }
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE::row_loop

@@ -9,6 +9,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
+#include <span>
 #include <vector>
 
 #include "backend/cpu/simd/row_loop-inl.hpp"
@@ -111,11 +113,10 @@ class Centroids {
         weights_(weights),
         unit_(1 / std::sqrt(call.kappa)),
         times_(static_cast<std::size_t>(size_)),
-        total_(static_cast<std::size_t>(x_.cols)) {
+        total_(static_cast<std::size_t>(x_.cols)),
+        indices_(static_cast<std::size_t>(std::min(size_, call.axes[0].size * call.axes[1].size))) {
     double* times = times_.data();
-    for (std::int64_t i = 0; i < size_; ++i) {
-      times[i] = squared_norm<double>(x_.row(first_ + i), x_.cols);
-    }
+    squared_norms(x_, first_, size_, times);
     each_vector<double>(size_, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       at.store(root(at.load(times) + 1 / call.kappa), times);
     });
@@ -159,11 +160,12 @@ class Centroids {
     const std::int64_t columns = across.count();
     for (std::int64_t y = 0; y < lines; ++y) {
       for (std::int64_t x = 0; x < columns; ++x) {
-        members_.clear();
+        std::int64_t* end = indices_.data();
         each_position(down, y, [&](std::int64_t row) {
           each_position(call_.axes[1], x,
-                        [&](std::int64_t column) { members_.push_back(row * length + column); });
+                        [&](std::int64_t column) { *end++ = row * length + column; });
         });
+        members_ = {indices_.data(), end};
         find_total();
         body(window++);
       }
@@ -204,19 +206,18 @@ class Centroids {
       at.store(fused(at.load(total), along * inverse_, at.load(arriving + 1)) * scale, total);
     });
 
+    const std::int64_t cols = x_.cols;
     double rates = 0;
     for (const std::int64_t i : members_) {
       const double share = weight(i);
       const double rate = by_time / times_.data()[i];
       const float* x = x_.row(first_ + i);
       float* out = by_space.row(first_ + i);
-      Dot<double> with_point;
-      each_vector<double>(x_.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-        with_point.add(at.load(total), at.load(x));
+      each_vector<double>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
         at.store(fused(fused(at.load(x), rate, at.load(total)), share, at.load(out)), out);
       });
       if (by_weights != nullptr) {
-        const double by_weight = with_point.value() + by_time * times_.data()[i];
+        const double by_weight = std::inner_product(x, x + cols, total, by_time * times_.data()[i]);
         by_weights[first_ + i] += static_cast<float>(by_weight);
       }
       rates += share * rate;
@@ -232,7 +233,8 @@ class Centroids {
   double unit_;  // 1/√κ
   std::vector<double> times_;
   std::vector<double> total_;
-  std::vector<std::int64_t> members_;
+  std::vector<std::int64_t> indices_;
+  std::span<const std::int64_t> members_;  // of the current window
   double time_ = 1;     // of the centroid at curvature −1
   double inverse_ = 1;  // what scales the total to that centroid
 };
