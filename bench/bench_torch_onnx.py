@@ -24,7 +24,7 @@ import torch_twins
 from timing import least_times
 from torch import Tensor
 
-from spiraltorch.torch import nn
+from spiraltorch.torch import PoincareBall, nn
 
 
 class Encoder(torch.nn.Module):
@@ -61,11 +61,51 @@ def wide_blocks(is_hyperbolic: bool) -> torch.nn.Module:
     return torch.nn.Sequential(*[torch_twins.Pixels()] * is_hyperbolic, *blocks)
 
 
+class Residual(torch.nn.Module):
+    """The centroid of two inputs, or their sum."""
+
+    def __init__(self, is_hyperbolic: bool) -> None:
+        super().__init__()
+        self.join = nn.LorentzResidual() if is_hyperbolic else torch.add
+
+    def forward(self, x: Tensor) -> Any:
+        return self.join(x[:, 0], x[:, 1])
+
+
+class Pooling(torch.nn.Module):
+    """Overlapping windows of 3 × 3, on images that have their channels last."""
+
+    def __init__(self, is_hyperbolic: bool) -> None:
+        super().__init__()
+        self.is_hyperbolic = is_hyperbolic
+        self.pool = (nn.LorentzAvgPool2d if is_hyperbolic else torch.nn.AvgPool2d)(3, 1, 1)
+
+    def forward(self, x: Tensor) -> Any:
+        return self.pool(x) if self.is_hyperbolic else self.pool(x.movedim(-1, 1)).movedim(1, -1)
+
+
+class Distances(torch.nn.Module):
+    """Of the first 256 rows from the other 256."""
+
+    def __init__(self, is_hyperbolic: bool) -> None:
+        super().__init__()
+        self.ball = PoincareBall() if is_hyperbolic else None
+
+    def forward(self, rows: Tensor) -> Any:
+        x, y = rows[0].chunk(2)
+        if self.ball is not None:
+            return self.ball.dist_matrix(x, y)
+        return (x.square().sum(1, keepdim=True) + y.square().sum(1) - 2 * x @ y.T).relu().sqrt()
+
+
 MODELS: dict[str, tuple[Callable[[bool], torch.nn.Module], Callable[[int], Tensor]]] = {
     "encoder with a head": (Encoder, lambda batch: torch.randint(1000, 9000, (batch, 16))),
     "transformer": (Transformer, lambda batch: torch.randn(batch, 128, 256)),
     "convolutional blocks": (wide_blocks, lambda batch: torch.randn(batch, 128, 28, 28)),
     "narrow network": (torch_twins.narrow_network, lambda batch: torch.randn(batch, 1, 28, 28)),
+    "residual connection": (Residual, lambda batch: nn.add_time(torch.randn(batch, 2, 128, 256))),
+    "pooling": (Pooling, lambda batch: nn.add_time(torch.randn(batch, 28, 28, 64))),
+    "dist_matrix": (Distances, lambda batch: torch.randn(batch, 512, 64) / 16),
 }
 
 

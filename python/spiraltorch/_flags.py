@@ -24,7 +24,7 @@ def check_flags(function: Callable[..., Any], /, **flags: object) -> None:
         if value is True or value is False or value is None or _is_compiling():
             continue
         if not _is_truth_value(value):
-            warnings.warn(_message(function, name, value), RuntimeWarning, stacklevel=_user_level())
+            warnings.warn(_message(function, name, value), RuntimeWarning, stacklevel=user_level())
 
 
 def _is_compiling() -> bool:
@@ -76,11 +76,12 @@ def _probably_meant(function: Callable[..., Any], flag: str, value: object) -> s
     return None
 
 
-def _user_level() -> int:
-    """The `stacklevel`, for the caller, of the first frame outside this package and `torch.nn`."""
+def user_level() -> int:
+    """The `stacklevel`, for the caller, of the first frame outside this package and PyTorch's
+    modules and optimisers."""
     folders = [os.path.dirname(__file__) + os.sep]
-    if (torch_nn := sys.modules.get("torch.nn")) is not None:
-        folders += torch_nn.__path__
+    for name in ("torch.nn", "torch.optim"):
+        folders += getattr(sys.modules.get(name), "__path__", [])
     frame, level = sys._getframe(1), 1
     while frame.f_back is not None and frame.f_code.co_filename.startswith(tuple(folders)):
         frame, level = frame.f_back, level + 1

@@ -84,7 +84,7 @@ def centroid(space: Tensor, weights: Tensor | None, axis: int = -1) -> Tensor:
     products, which runtimes accumulate in at least float32.
     """
     time = (scaled_squares(space, SQUARE_UNIT, axis) + SQUARE_UNIT**2).sqrt()
-    weights = torch.ones_like(time.squeeze(axis)) if weights is None else weights
+    weights = space.new_ones(space.shape[-2 if axis == -1 else -1]) if weights is None else weights
     padded = functional.pad(weights.detach(), (0, 1))  # a set without points has no maximum
     largest = padded.amax(-1, keepdim=True)[..., None]
     is_empty = largest == 0

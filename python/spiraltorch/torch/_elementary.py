@@ -25,6 +25,17 @@ def dot(x: Tensor, y: Tensor) -> Tensor:
     return (x * y).sum(-1, keepdim=True)
 
 
+def at_most(x: Tensor, bound: float) -> Tensor:
+    """`clamp_max` with the slope 1 at the bound, where that of a clamp depends on the version of
+    PyTorch. It is for bounds that ordinary inputs reach, such as the norm 1."""
+    return x.masked_fill(x > bound, bound)
+
+
+def at_least(x: Tensor, bound: float) -> Tensor:
+    """The same for `clamp_min`."""
+    return x.masked_fill(x < bound, bound)
+
+
 def norm_of_square(square: Tensor) -> Tensor:
     """The root, whose derivatives at 0 are 0 and not NaN."""
     is_zero = square == 0
@@ -43,6 +54,8 @@ def mixed(x: Tensor, matrix: Tensor, axis: int = -1) -> Tensor:
     """The product of a matrix with the vectors of x along its last axis, or along axis 1."""
     if axis == -1:
         return x @ matrix.T
+    if x.ndim == 3:
+        return matrix @ x
     product: Tensor = (matrix @ x.flatten(2)).unflatten(2, x.shape[2:])
     return product
 

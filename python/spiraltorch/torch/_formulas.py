@@ -16,7 +16,7 @@ from torch import Tensor
 from .._core import InvalidArgument, PoincareBall
 from ._cancellation import axis_of, centroid, distances_in_ball
 from ._curvature import rescaled
-from ._elementary import asinh, atanh, cosh, divisor, dot, hypot, least_square, norm_of_square, sinh
+from ._elementary import asinh, at_least, atanh, cosh, divisor, dot, hypot, least_square, norm_of_square, sinh
 from ._modes import is_eager, is_exporting, is_portable
 from ._recomputation import with_second_derivative
 
@@ -248,7 +248,7 @@ class Hyperboloid(_Space):
         ratio = sinh(reach) / norm
         # Near 0 the norm is a constant, so the series' next term gives the second derivative.
         cosine = cosh(reach) + squared_norm.clamp_max(least_square(norm)) / 2
-        upward = (-reach).exp() + ratio * square / (norm + up.clamp_min(0))  # without cancellation
+        upward = (-reach).exp() + ratio * square / (norm + at_least(up, 0))  # without cancellation
         total = total * torch.where(up > 1, upward, cosine - ratio * up)
         across = cosine * across + ratio * drift
         return _point(across + (total - (1 + dot(across, across)) / total) / 2 * axis)

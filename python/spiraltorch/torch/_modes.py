@@ -10,18 +10,35 @@ share the *portable* path, which consists of plain PyTorch operations and reads 
 from __future__ import annotations
 
 import warnings
+from typing import TYPE_CHECKING, Any
 
 import torch
-from torch._C import _are_functorch_transforms_active, _is_tracing
+from torch._C import _are_functorch_transforms_active
 from torch.compiler import is_compiling
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 # In older versions, `torch.compile` also answers True to `torch.compiler.is_exporting()`.
 _HAS_EXACT_IS_EXPORTING = torch.__version__ >= "2.13"
 _COMPILER_KNOWS_TRANSFORMATIONS = torch.__version__ >= "2.9"
 
+# PyTorch is removing TorchScript, so each of its names may be missing.
+_JIT = getattr(torch, "jit", None)
+_is_tracing: Callable[[], bool] = getattr(torch._C, "_is_tracing", lambda: False)
+ScriptModule: Any = getattr(_JIT, "ScriptModule", ())
+jit_export: Any = getattr(_JIT, "export", lambda method: method)
+jit_ignore: Any = getattr(_JIT, "ignore", lambda method: method)
+
 # The tracer warns of every check of a shape. No result depends on these, as in `torch.nn`, whose
 # warnings PyTorch filters in the same way.
-warnings.filterwarnings("ignore", category=torch.jit.TracerWarning, module=r"spiraltorch\.torch\.")
+if _tracer_warning := getattr(_JIT, "TracerWarning", None):
+    warnings.filterwarnings("ignore", category=_tracer_warning, module=r"spiraltorch\.torch\.")
+
+
+def is_tracing() -> bool:
+    """Whether `torch.jit.trace` records this call, in which sizes are tensors."""
+    return not is_compiling() and _is_tracing()
 
 
 def is_exporting() -> bool:

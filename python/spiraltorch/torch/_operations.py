@@ -14,7 +14,7 @@ from .._core import DeviceError
 from ._curvature import constant, rescaled
 from ._formulas import by_formula
 from ._functions import HAS_CUSTOM_OPS, apply, is_compiling
-from ._modes import is_eager, is_portable
+from ._modes import is_eager, is_portable, is_tracing
 from ._operands import (
     OF_MATRICES,
     Layout,
@@ -96,7 +96,7 @@ def _check_and_operate(
     rim, is_cuda = rim_for(rim, is_double), operands[0].is_cuda
     dtype = torch.float64 if is_double else torch.float32
     if is_portable():
-        if not torch.jit.is_tracing():  # there sizes are tensors
+        if not is_tracing():
             check_widths(name, rim is None, shapes)
         return by_formula(name, rim, curvature, operands).to(dtype)
     compiling = is_compiling()
@@ -143,7 +143,7 @@ def _has_float64_kernel(name: str) -> bool:
 def matvec(rim: Rim, curvature: float | torch.Tensor, m: Any, x: Any) -> torch.Tensor:
     """m ⊗ x in the ball, for a matrix (outputs, inputs) or a batch of them."""
     m, x = checked("mobius_matvec", m), checked("mobius_matvec", x)
-    if not torch.jit.is_tracing() and (m.ndim < 2 or m.shape[-1:] != x.shape[-1:]):
+    if not is_tracing() and (m.ndim < 2 or m.shape[-1:] != x.shape[-1:]):
         raise misfit("mobius_matvec", (m.shape, x.shape))
     if m.dtype is not x.dtype:
         m, x = m.double(), x.double()

@@ -5,17 +5,19 @@
 from __future__ import annotations
 
 import functools
+import warnings
 from typing import Any
 
 import torch
 
-from .._core import Unsupported, _torch_step  # type: ignore[attr-defined]
-from .._flags import check_flags
+from .._core import InvalidArgument, Unsupported, _torch_step  # type: ignore[attr-defined]
+from .._flags import check_flags, user_level
 from ._curvature import CurvatureParameter, constant
+from ._manifolds import PoincareBall
 from ._native import dense, gpu_of
 from ._operands import checked
 from ._operations import operate, rim_for
-from ._parameters import ManifoldParameter
+from ._parameters import GEOOPT_ERROR, ManifoldParameter
 
 Group = dict[str, Any]
 _FLAGS = ["nesterov", "amsgrad", "maximize", "decoupled_weight_decay"]
@@ -54,7 +56,7 @@ class _Riemannian(torch.optim.Optimizer):
         found = [(g, x) for g in self.param_groups for x in g["params"] if x.grad is not None]
         held = [(group, x, x.grad) for group, x in found if self._is_curved(x)]
         for group, x, gradient in held:
-            checked("step", gradient)
+            _check_gradient(gradient)
             _check_options(group, x.manifold, gradient)
         self._prepare(found)
         if len(held) < len(found):
@@ -88,6 +90,15 @@ class _Riemannian(torch.optim.Optimizer):
                     f"[{type(self).__name__}] a parameter on {parameter.manifold} belongs to "
                     "another library: use a spiraltorch.torch.ManifoldParameter"
                 )
+        if any(_is_on_learnable_ball(parameter) for parameter in group["params"]):
+            warnings.warn(
+                f"[{type(self).__name__}] a ManifoldParameter lies in a ball whose curvature is "
+                "learnable. When the curvature grows, the ball shrinks, and its points get stuck at "
+                "the boundary. Train tangent vectors in a plain Parameter, and call expmap0 on them "
+                "in forward",
+                RuntimeWarning,
+                stacklevel=user_level(),
+            )
 
     def load_state_dict(self, state_dict: dict[str, Any]) -> None:
         """Also takes a state of 0.2.0, where a fixed curvature was never a parameter."""
@@ -117,6 +128,25 @@ class _Riemannian(torch.optim.Optimizer):
 
     def _move(self, group: Group, x: Any, gradient: torch.Tensor) -> None:
         raise NotImplementedError
+
+
+def _is_on_learnable_ball(parameter: torch.Tensor) -> bool:
+    """The ball may be ours, that of geoopt's interface, or geoopt's own."""
+    manifold: Any = getattr(parameter, "manifold", None)
+    if not isinstance(manifold, PoincareBall) and getattr(manifold, "name", "") != "Poincare ball":
+        return False
+    curvatures = *manifold.parameters(), getattr(manifold, "given_curvature", None)
+    return any(x is not None and x.requires_grad for x in curvatures)
+
+
+def _check_gradient(gradient: torch.Tensor) -> None:
+    if gradient.layout is not torch.strided:
+        other = "" if GEOOPT_ERROR else ", or take the step with geoopt's SparseRiemannianAdam"
+        raise InvalidArgument(
+            f"[step] the gradient of points has the layout {gradient.layout}, which is not "
+            f"supported: look the points up with sparse=False{other}"
+        )
+    checked("step", gradient)
 
 
 def _check_options(group: Group, manifold: Any, gradient: torch.Tensor) -> None:

@@ -18,12 +18,16 @@ if TYPE_CHECKING:
 
 # Where geoopt is installed its optimisers know these parameters by their class. It warns when it is
 # imported, and fails with versions of PyTorch that it does not know.
+GEOOPT_ERROR = ""  # why an installed geoopt cannot be imported
 with warnings.catch_warnings():
     warnings.simplefilter("ignore")
     try:
         from geoopt import ManifoldParameter as _Parameter
-    except Exception:  # noqa: BLE001
+    except Exception as error:  # noqa: BLE001
         from torch.nn import Parameter as _Parameter
+
+        if not (isinstance(error, ModuleNotFoundError) and error.name == "geoopt"):
+            GEOOPT_ERROR = f"{type(error).__name__}: {error}"
 
 _T = TypeVar("_T", bound=torch.Tensor)
 

@@ -14,6 +14,7 @@ from .. import _bridge
 from ._curvature import FIXED_CURVATURE, unrounded, unrounded_tensor
 from ._functional_calls import wrap_functional_calls
 from ._loading import Loadable, is_stored, real_device
+from ._modes import ScriptModule, jit_export, jit_ignore
 from ._operands import can_wait_for
 
 # For each manifold: the list of missing keys of its latest load, which identifies that load, and
@@ -140,7 +141,7 @@ class StoredCurvature(Loadable):
     # other subclasses may have any.
     __jit_unused_properties__ = ("curvature", "fixed_curvature", "_is_hf_initialized")
 
-    @torch.jit.export
+    @jit_export
     def _exported(self) -> None:
         pass
 
@@ -149,7 +150,7 @@ class StoredCurvature(Loadable):
         if cls.__module__ != f"{__package__}._manifolds":
             cls._exported = None  # type: ignore[assignment, unused-ignore]
 
-    @torch.jit.ignore
+    @jit_ignore
     def _load_from_state_dict(
         self,
         state: Any,
@@ -162,7 +163,7 @@ class StoredCurvature(Loadable):
     ) -> None:
         others = prefix, metadata, strict, missing, unexpected, errors
         key = prefix + FIXED_CURVATURE
-        if isinstance(self, torch.jit.ScriptModule):
+        if isinstance(self, ScriptModule):
             state = _state_for_trace(self, state, key, errors)
             torch.nn.Module._load_from_state_dict(self, state, *others)
             return

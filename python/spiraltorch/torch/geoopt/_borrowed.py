@@ -8,7 +8,7 @@ import importlib
 import sys
 from typing import TYPE_CHECKING, Any
 
-from .. import _parameters  # noqa: F401  # imports geoopt, if it is installed
+from .._parameters import GEOOPT_ERROR  # that module imports geoopt, if it is installed
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -17,6 +17,15 @@ if sys.modules.get("geoopt") is not None:
     with contextlib.suppress(ImportError):  # `install` hides the folder in which it is found
         importlib.import_module("geoopt.layers.stereographic")
 THEIRS = {name: x for name, x in sys.modules.items() if x and name.partition(".")[0] == "geoopt"}
+if GEOOPT_ERROR:
+    THEIRS = {}  # a failed import leaves some of its modules behind
+
+
+def without_geoopt(remedy: str) -> str:
+    """The end of a message about something that only geoopt has, while geoopt is absent."""
+    if not GEOOPT_ERROR:
+        return remedy
+    return f"the installed geoopt cannot be imported ({GEOOPT_ERROR}), so use a version of PyTorch that it supports"
 
 
 def borrowed(module: str, name: str) -> Any:
@@ -25,7 +34,7 @@ def borrowed(module: str, name: str) -> Any:
     is_private = name.startswith("__") and name != "__version__"
     if not is_private and hasattr(THEIRS.get(path), name):
         return getattr(THEIRS[path], name)
-    remedy = "nor is it in geoopt" if THEIRS else "install geoopt to use its own"
+    remedy = "nor is it in geoopt" if THEIRS else without_geoopt("install geoopt to use its own")
     raise AttributeError(f"[spiraltorch.torch.geoopt] {path}.{name} is not provided: {remedy}")
 
 

@@ -140,8 +140,7 @@ def _formula(curvature: Curvature, points: Tensor, weight: Tensor, *others: Any)
     bias, time_weight, windows = others
     if is_exporting():
         space = _exported.space_of(points, 1)[0]
-        column = time_weight.view(-1, *[1] * len(windows.size))
-        with_times = _exported.window_times(space, windows, curvature) * column
+        with_times = _exported.weighted_times(space, time_weight, windows, curvature)
         return _exported.points_of(_convolved(space, weight, bias, windows) + with_times, 1, curvature)
 
     if is_eager() and is_by_hand():

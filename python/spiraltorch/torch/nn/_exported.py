@@ -14,6 +14,7 @@ few and cheap:
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
@@ -61,12 +62,13 @@ def space_of(points: Tensor, axis: int | None = None) -> tuple[Tensor, int]:
     return (space, found) if axis in (None, found) else (space.movedim(found, axis), axis)
 
 
-def points_of(space: Tensor, axis: int, curvature: Curvature) -> Tensor:
-    """The points with these spatial coordinates."""
+def points_of(space: Tensor, axis: int, curvature: Curvature, time: Tensor | None = None) -> Tensor:
+    """The points with these spatial coordinates. A `time` that is known saves passes over them."""
     space = space.float() if space.dtype in HALF_TYPES else space
-    last = space.movedim(axis, -1) if axis != -1 else space
+    last = space.movedim(axis, -1)
     with without_autocast(space):
-        points = torch.cat((hypot(last, curvature.like(space).radius), last), -1)
+        time = hypot(last, curvature.like(space).radius) if time is None else time.movedim(axis, -1)
+    points = torch.cat((time, last), -1)
     if _can_remember() and not (points.is_inference() or space.is_inference()):
         points._spatial_coordinates = space, axis, points._version, space._version
     return points
@@ -83,19 +85,18 @@ def shifted(x: Tensor, axis: int, size: int, stride: int, dilation: int = 1) -> 
     return (x[(*before, slice(i, i - span or None, stride))] for i in range(0, span + 1, dilation))
 
 
-def window_times(space: Tensor, windows: Windows, curvature: Curvature) -> Tensor:
-    """The time of each window's concatenation, for channels first."""
-    curvature, count = curvature.like(space), 1
-    for size in windows.size:
-        count *= size
+def weighted_times(space: Tensor, weights: Tensor, windows: Windows, curvature: Curvature) -> Tensor:
+    """The time of each window's concatenation times each weight, with channels first."""
+    curvature, count = curvature.like(space), math.prod(windows.size)
 
     # The mean of the squares stays finite wherever each of them does.
     convolve = functional.conv1d if len(windows.size) == 1 else functional.conv2d
     mean = space.new_full((1, 1, *windows.size), 1 / count)
     with without_autocast(space):
         squares = scaled_squares(space, curvature.root * SQUARE_UNIT, 1)
-        means = convolve(squares, mean, None, *windows[1:]) + SQUARE_UNIT**2 / count
-    found: Tensor = means.sqrt() * (curvature.radius * (count**0.5 / SQUARE_UNIT))
+        means = convolve(squares, mean, space.new_full((1,), SQUARE_UNIT**2 / count), *windows[1:])
+    factors = weights * (curvature.radius * (count**0.5 / SQUARE_UNIT))
+    found: Tensor = means.sqrt() * factors.view(-1, *[1] * len(windows.size))
     return found
 
 
@@ -115,18 +116,20 @@ def _group_of(space: Tensor, axis: int, curvature: Curvature) -> _Group:
     return _Group(space / time, time, SQUARE_UNIT**2 / time)
 
 
-def _merged(a: _Group, b: _Group, axis: int, curvature: Curvature) -> _Group:
-    """Both may be empty, as in the padding of a window."""
+def _merged(a: _Group, b: _Group, axis: int, curvature: Curvature, is_padded: bool = False) -> _Group:
+    """In padding, both may be empty."""
     mass, step = a.mass + b.mass, b.klein - a.klein
-    share = b.mass / mass.clamp_min(SQUARE_UNIT / 2)
+    share = b.mass / (mass.clamp_min(SQUARE_UNIT / 2) if is_padded else mass)
     distances = mixed(step * step, step.new_full((1, step.shape[axis]), SQUARE_UNIT**2), axis)
     between = times(distances, curvature.kappa) * (a.mass * share)
     return _Group(a.klein + step * share, mass, a.spread + b.spread + between)
 
 
-def _centroid_of(group: _Group, scale: float = 1.0) -> Tensor:
-    """Its spatial coordinates."""
-    return group.klein * (group.mass.sqrt() / group.spread.sqrt() * (SQUARE_UNIT * scale))
+def _centroid_of(group: _Group, axis: int, dtype: torch.dtype, curvature: Curvature, scale: float = 1.0) -> Tensor:
+    time = group.mass.sqrt() / group.spread.sqrt()
+    space = cast(group.klein * (time * (SQUARE_UNIT * scale)), dtype)
+    known = cast(times(time, curvature.like(time).radius), dtype) if scale == 1 else None
+    return points_of(space, axis, curvature, known)
 
 
 def midpoints(x: Tensor, y: Tensor, weight: Tensor, scale: float, curvature: Curvature) -> Tensor:
@@ -137,7 +140,7 @@ def midpoints(x: Tensor, y: Tensor, weight: Tensor, scale: float, curvature: Cur
     with without_autocast(x):
         a, b = _group_of(first, axis, own), _group_of(second, axis, own)
         group = _merged(a, _Group(b.klein, b.mass * weight, b.spread * weight), axis, own)
-    return points_of(cast(_centroid_of(group, scale), x.dtype), axis, curvature)
+    return _centroid_of(group, axis, x.dtype, curvature, scale)
 
 
 def window_centroids(x: Tensor, windows: Windows, curvature: Curvature) -> Tensor:
@@ -147,16 +150,17 @@ def window_centroids(x: Tensor, windows: Windows, curvature: Curvature) -> Tenso
     own = curvature.like(space)
     with without_autocast(x):
         group = _group_of(space, channels, own)
-        for i, (size, stride, padding, _) in enumerate(zip(*windows, strict=True)):
+        is_padded = any(windows.padding)
+        if is_padded:
+            sides = [0, 0] * (channels == -1) + [p for p in windows.padding[::-1] for _ in "lr"]
+            group = _Group(*[functional.pad(part, sides) for part in group])
+        for i, (size, stride, _, _) in enumerate(zip(*windows, strict=True)):
             axis = i + (2 if channels == 1 else 1)
-            if padding:
-                sides = (0, 0) * (space.ndim - 1 - axis) + (padding, padding)
-                group = _Group(*[functional.pad(part, sides) for part in group])
             columns = [list(shifted(part, axis, size, stride)) for part in group]
             group = _Group(*[parts[0] for parts in columns])
             for k in range(1, size):
-                group = _merged(group, _Group(*[parts[k] for parts in columns]), channels, own)
-    return points_of(cast(_centroid_of(group), x.dtype), channels, curvature)
+                group = _merged(group, _Group(*[parts[k] for parts in columns]), channels, own, is_padded)
+    return _centroid_of(group, channels, x.dtype, curvature)
 
 
 def centroids(x: Tensor, weights: Tensor | None, curvature: Curvature, axes: int = 1) -> Tensor:
@@ -178,7 +182,7 @@ def batch_norm(
 ) -> Tensor:
     """With given statistics. `stretch` multiplies the distances from the mean."""
     space, channels = space_of(points)
-    x = widened(space)
+    x = widened(space.flatten(2) if channels == 1 else space)
     own = curvature.like(x)
     root: Any = own.root
 
@@ -214,5 +218,5 @@ def batch_norm(
     # Translate the points to the target.
     with_target = mixed(across, times(target, root)[None], channels)
     rows = torch.cat((along * factor, with_target * factor, twice_cosh), channels)
-    space = across * factor + mixed(rows, columns, channels)
-    return points_of(cast(space, points.dtype), channels, curvature)
+    result = (across * factor + mixed(rows, columns, channels)).view_as(space)
+    return points_of(cast(result, points.dtype), channels, curvature)

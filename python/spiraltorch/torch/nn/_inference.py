@@ -11,7 +11,7 @@ from torch import Tensor
 from torch.nn import functional
 
 from ..._core import InvalidArgument
-from .._elementary import asinh, hypot, least_square, norm, sinh
+from .._elementary import asinh, at_least, hypot, least_square, norm, sinh
 from ._fused import has_kernel, run
 from ._layer import checked_tensor
 from ._precision import without_autocast
@@ -94,7 +94,7 @@ class InferenceHead(torch.nn.Module):
         if self.largest_radius is not None:
             lengths = norm(x).clamp_min(least_square(x) ** 0.5)
             radii = torch.minimum(lengths * factor, self.largest_radius.to(x.dtype))
-            factor, gains = sinh(radii) / lengths, (lengths * self.in_features**-0.5).clamp_min(1)
+            factor, gains = sinh(radii) / lengths, at_least(lengths * self.in_features**-0.5, 1)
 
         space = x * factor
         time = hypot(space, 1.0)

@@ -16,7 +16,7 @@ import torch
 from torch import Tensor
 from torch.nn import functional
 
-from .._elementary import asinh, cosh, divisor, dot, hypot, norm, sinh
+from .._elementary import asinh, at_least, at_most, cosh, divisor, dot, hypot, norm, sinh
 from .._modes import is_eager, is_exporting, is_portable
 from .._operands import can_wait_for
 from .._recomputation import gradients_by_formula, needs_formula
@@ -64,9 +64,9 @@ class Settings(NamedTuple):
 def _radii(lengths: Tensor, root: Any, settings: Settings) -> Tensor:
     """Of the points of clipped features with these norms."""
     if isinstance(root, Tensor):
-        return (lengths.clamp_max(settings.limit) * (root * settings.unit)).clamp_max(FARTHEST)
+        return (at_most(lengths, settings.limit) * (root * settings.unit)).clamp_max(FARTHEST)
     unit = root * settings.unit
-    return times(lengths.clamp_max(min(settings.limit, FARTHEST / unit)), unit)
+    return times(at_most(lengths, min(settings.limit, FARTHEST / unit)), unit)
 
 
 def spatial_coordinates(x: Tensor, curvature: Curvature, settings: Settings) -> tuple[Tensor, Any]:
@@ -79,7 +79,7 @@ def spatial_coordinates(x: Tensor, curvature: Curvature, settings: Settings) -> 
 
     # In float16 squares could overflow. Under the root, the constant gives 0 a derivative.
     lengths = norm(x).clamp_min(2.0**-12) if is_exporting() else divisor(squared_norm(x))
-    gains = (lengths * x.shape[-1] ** -0.5).clamp_min(1)
+    gains = at_least(lengths * x.shape[-1] ** -0.5, 1)
     return x * (sinh(_radii(lengths, curvature.root, settings)) / lengths), gains
 
 

@@ -132,8 +132,11 @@ class Gain {
   [[nodiscard]] double common() const { return common_; }
   // ∂log common/∂log √κ.
   [[nodiscard]] double elasticity() const { return elasticity_; }
+  [[nodiscard]] bool follows_norm(const Point& point) const {
+    return is_clipped_ && point.norm * mean_unit_ >= 1;
+  }
   [[nodiscard]] double of(const Point& point) const {
-    return is_clipped_ ? std::max(point.norm * mean_unit_, 1.0) : 1.0;
+    return follows_norm(point) ? point.norm * mean_unit_ : 1.0;
   }
 
  private:
@@ -266,7 +269,7 @@ class LogitsGradient {
       const bool is_clipped = call_.map == RowMap::clipped && point.norm > call_.limit;
       const double elasticity = is_clipped ? 0 : point.elasticity;
       double by_norm = (elasticity - 1) * by_factor + elasticity * through_time;
-      by_norm += size > 1 ? with_distance.value() : 0;
+      by_norm += gain_.follows_norm(point) ? with_distance.value() : 0;
       const double radial = point.norm == 0 ? 0 : by_norm / (point.norm * point.norm);
       T* by_x = spatial_gradient(out_.by_x, i, in_.x.cols);
       scale_row(in_.x.row(i), in_.x.cols, static_cast<T>(radial), by_x);

@@ -308,7 +308,7 @@ HWY_INLINE Ray ray_of(const ExpmapCall& call, std::int64_t i) {
     ray.factor = (is_ball ? std::min(sinh / cosh, call.rim) : sinh) / (unit * ray.norm);
     ray.time = cosh;
     ray.by_root = is_at_end ? 0 : radius / sinh * (is_ball ? 1 / cosh : cosh);
-    ray.by_norm = ray.norm > call.max_norm ? 0 : ray.by_root;
+    ray.by_norm = ray.norm >= call.max_norm ? 0 : ray.by_root;
   }
   ray.time /= unit;
   return ray;
