@@ -51,6 +51,8 @@ nav:
       - top-k.md
       - zspace.md
       - pytorch.md
+      - pytorch-deployment.md
+      - pytorch-geoopt.md
       - integrations.md
       - gpu.md
       - distributed.md

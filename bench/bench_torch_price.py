@@ -1,24 +1,32 @@
-"""What each layer for PyTorch costs beside the Euclidean layer that it replaces.
+"""What models and layers for PyTorch cost beside their Euclidean twins.
 
-python bench/bench_torch_price.py [time] [work] [compiled] [--only WORD ...] [--profile]
+python bench/bench_torch_price.py [PART ...] [--only WORD ...] [--threads N] [--profile]
 
-time      both passes, as the least CPU time of interleaved rounds on one thread; a whole model
-          also takes a step of Adam
-work      kernels, MiB read and written, and MiB saved, counted on the meta device. It takes the
-          path of a GPU, but always in float64 where a layer would look at its operands
-compiled  the time of both sides under torch.compile. With conda-forge's PyTorch, Inductor emits
-          vector code only if LD_PRELOAD names that environment's libsleef.so
+models     whole models of three sizes, on each manifold that has their layers, with a fixed and a
+           learnable curvature: a training step with Adam, and inference
+published  the same for three models with the shapes of papers
+time       both passes of single layers at large sizes; a whole model also takes a step of Adam
+work       kernels, MiB read and written, and MiB saved, counted on the meta device. It takes the
+           path of a GPU, but always in float64 where a layer would look at its operands
+compiled   the time of both sides under torch.compile. With conda-forge's PyTorch, Inductor emits
+           vector code only if LD_PRELOAD names that environment's libsleef.so
+
+A time is the least of interleaved rounds: CPU time on one thread, and wall time on several.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
 
 import argparse
+import copy
+import statistics
+import time
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
 import torch
+import torch_models
 import torch_twins
-from timing import least_times
+from timing import least_times, timed
 from torch import Tensor
 from torch.utils._python_dispatch import TorchDispatchMode
 from torch.utils._pytree import tree_leaves
@@ -85,6 +93,57 @@ def step_of(case: Case, is_hyperbolic: bool, part: str) -> Callable[[], None]:
     return step
 
 
+def calls_of(model: torch.nn.Module, x: Tensor) -> list[Callable[[], None]]:
+    """A training step, and inference."""
+    optimizer = torch.optim.Adam(model.parameters(), 1e-6)
+    for_inference = copy.deepcopy(model).eval()
+
+    def train() -> None:
+        optimizer.zero_grad()
+        model(x).square().mean().backward()
+        optimizer.step()
+
+    def infer() -> None:
+        with torch.no_grad():
+            for_inference(x)
+
+    return [train, infer]
+
+
+def ratio_of(ours: Callable[[], None], twin: Callable[[], None], rounds: int) -> tuple[float, float]:
+    """The twin's time, and ours divided by it. Quick calls get more rounds, and each call runs twice
+    in a row, so that one of the two finds warm caches."""
+    rounds *= max(1, min(20, int(0.02 / timed(twin, clock=time.perf_counter)[0])))
+    times = least_times([twin, twin, ours, ours], rounds, clock=clock())
+    return min(times[:2]), min(times[2:]) / min(times[:2])
+
+
+def clock() -> Callable[[], float]:
+    return time.process_time if torch.get_num_threads() == 1 else time.perf_counter
+
+
+def print_models(models: dict[str, torch_models.Model], rounds: int) -> None:
+    titles = "fixed", "learnable"
+    columns = [f"{mode}, twin's ms | {' | '.join(titles)}" for mode in ("training", "inference")]
+    print(f"| model | manifold | {' | '.join(columns)} |\n|---|---|{'--:|' * 6}")
+    ratios: dict[str, list[float]] = {"training": [], "inference": []}
+    for name, model in models.items():
+        for kind in model.manifolds:
+            x = torch.randn(model.shape)
+            spaces = None, kind(), kind(learnable=True)
+            calls = [calls_of(model.make(space), x) for space in spaces]
+            cells = []
+            for own, (twin, *ours) in zip(ratios.values(), zip(*calls, strict=True), strict=True):
+                twin()
+                (seconds, fixed), (_, learnable) = (ratio_of(one, twin, rounds) for one in ours)
+                own += fixed, learnable
+                cells.append(f"{1e3 * seconds:.3g} | {fixed:.2f} | {learnable:.2f}")
+            print(f"| {name} | {kind.__name__} | {' | '.join(cells)} |", flush=True)
+    for mode, own in ratios.items():
+        if own:
+            print(f"{mode}: median {statistics.median(own):.2f}, from {min(own):.2f} to {max(own):.2f}")
+
+
 class Work(TorchDispatchMode):
     def __init__(self) -> None:
         super().__init__()
@@ -119,7 +178,7 @@ def print_times(cases: dict[str, Case], part: str, options: argparse.Namespace) 
     print(f"| {part} | Euclidean, ms | hyperbolic, ms | ratio |\n|---|--:|--:|--:|")
     for name, case in cases.items():
         steps = [step_of(case, is_hyperbolic, part) for is_hyperbolic in (False, True)]
-        twin, ours = (1e3 * seconds for seconds in least_times(steps, options.rounds))
+        twin, ours = (1e3 * seconds for seconds in least_times(steps, options.rounds, clock=clock()))
         print(f"| {name} | {twin:.1f} | {ours:.1f} | {ours / twin:.2f} |", flush=True)
         if options.profile:
             with torch.profiler.profile() as profile:
@@ -137,21 +196,28 @@ def print_work(cases: dict[str, Case]) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("parts", nargs="*", default=["time", "work"], help="time, work, compiled")
+    parser.add_argument("parts", nargs="*", default=["models", "time", "work"], metavar="PART")
+    parser.add_argument("--threads", type=int, default=1)
     parser.add_argument("--only", nargs="+", default=[""], help="the cases with such a word")
     parser.add_argument("--rounds", type=int, default=15)
     parser.add_argument("--profile", action="store_true", help="list our slowest operations")
     options = parser.parse_args()
-    if unknown := set(options.parts) - {"time", "work", "compiled"}:
-        parser.error(f"unknown part {unknown.pop()!r}: expected time, work or compiled")
-    torch.set_num_threads(1)
+    grids = {"models": torch_models.GRID, "published": torch_models.PUBLISHED}
+    if unknown := set(options.parts) - {*grids, "time", "work", "compiled"}:
+        parser.error(f"unknown part {unknown.pop()!r}: expected models, published, time, work or compiled")
+    torch.set_num_threads(options.threads)
+    torch.manual_seed(0)
 
-    cases = {name: case for name, case in CASES.items() if any(w in name for w in options.only)}
+    def chosen(cases: dict[str, Any]) -> dict[str, Any]:
+        return {name: case for name, case in cases.items() if any(w in name for w in options.only)}
+
     for part in options.parts:
-        if part == "work":
-            print_work(cases)
+        if part in grids:
+            print_models(chosen(grids[part]), options.rounds)
+        elif part == "work":
+            print_work(chosen(CASES))
         else:
-            print_times(cases, part, options)
+            print_times(chosen(CASES), part, options)
 
 
 if __name__ == "__main__":

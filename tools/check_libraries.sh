@@ -28,7 +28,7 @@ fi
 run_tests --tier test tests/python/{bridges/test_{torch*,jax},docs/test_docstrings,test_exchange}.py \
   tests/python/tensor/test_{everyday_gradients,foreign_arrays}.py \
   tests/python/dist/test_dist.py::test_torchrun_starts_ranks_of_gpus
-"$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (README.md or gpu.md or integrations.md or pytorch.md)"
+"$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (README.md or gpu.md or integrations.md or pytorch)"
 "$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null
-"$python" bench/bench_torch_price.py --rounds 1 --only network >/dev/null
+"$python" bench/bench_torch_price.py --rounds 1 --only "head, small" "narrow network" >/dev/null
 "$python" bench/bench_torch_inference.py --rounds 1 >/dev/null

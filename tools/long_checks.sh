@@ -26,6 +26,7 @@ wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_whee
 released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures)
 deployment ^python/spiraltorch/torch/|torch_(deployment|precision)|accuracy_torch_half|^tools/check_libraries
 oldest     ^python/spiraltorch/torch/|torch_versions|^python/spiraltorch/(jax|sklearn|_columnar)|^tools/check_(oldest|least_versions)
+newest     ^python/spiraltorch/torch/|torch_versions|^tools/check_newest
 browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
 threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/
@@ -39,7 +40,8 @@ openrefine ^src/serve/|test_serve_(openrefine|standards)
 mutations  ^tools/check_tests'
 
 # Every release runs these, and first: no other check looks for data races, leaves the toolkit out or mutates files for long.
-release_parts="threads stack fuzz"
+# And PyTorch changes whether or not we do.
+release_parts="threads stack fuzz newest"
 
 changed_paths() { git diff --name-only --no-renames --merge-base "$SINCE" -- && git ls-files --others --exclude-standard; }
 
@@ -162,6 +164,13 @@ check_oldest() {
   install_wheel
   tools/check_least_versions.sh
   tools/check_oldest.sh
+}
+
+check_newest() {
+  say "The bridge to PyTorch, on PyPI's newest version"
+  prepare
+  install_wheel
+  tools/check_newest.sh
 }
 
 check_browser() {

@@ -295,8 +295,8 @@ ROWS["geoopt hyperboloid"] = function(own_formulas_of_the_hyperboloid, TANGENT, 
 
 
 def table_of_guide(root):
-    """The cells of the table in "Deploying", row by row."""
-    guide = (root / "docs" / "pytorch.md").read_text(encoding="utf-8")
+    """The cells of the table in the guide to deployment, row by row."""
+    guide = (root / "docs" / "pytorch-deployment.md").read_text(encoding="utf-8")
     lines = re.search(r"^\| \| `torch.compile`.*?\n\n", guide, re.MULTILINE | re.DOTALL)[0]
     rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in lines.strip().splitlines()]
     return [rows[0], *rows[2:]]

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
 from torch import Tensor
+from torch.utils._python_dispatch import TorchDispatchMode
 
 from spiraltorch.torch import Lorentz, PoincareBall, nn
 
@@ -22,6 +23,13 @@ LAYERS = ("linear", "lorentz_mlr", "poincare_mlr", "poincare_fc", "attention", "
 LAYERS += ("residual", "layer_norm", "batch_norm", "encoder", "contrastive", "cones")
 GIVING_NUMBERS = ("lorentz_mlr", "contrastive", "cones")
 ROWS, DIM = 6, 4
+
+
+class Formulas(TorchDispatchMode):
+    """Under any mode the layers use PyTorch's operations, as they do on a GPU."""
+
+    def __torch_dispatch__(self, function: Any, _: Any, arguments: Any = (), options: Any = None) -> Any:
+        return function(*arguments, **(options or {}))
 
 
 class Attention(torch.nn.Module):

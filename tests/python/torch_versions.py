@@ -1,4 +1,7 @@
-"""The oldest versions of PyTorch that docs/pytorch.md names and tools/check_oldest.sh installs."""
+"""What tests need of PyTorch. The manual names the oldest versions, and tools/check_oldest.sh
+installs them."""
+
+import importlib
 
 import pytest
 import torch
@@ -8,3 +11,14 @@ OLDEST, OLDEST_COMPILER = "2.4.0", "2.9.1"
 needs_compiler = pytest.mark.skipif(
     torch.__version__ < OLDEST_COMPILER, reason=f"compiling and exporting need {OLDEST_COMPILER}"
 )
+needs_torchscript = pytest.mark.skipif(
+    not hasattr(torch.jit, "trace"), reason="this PyTorch has no torch.jit.trace"
+)
+
+
+def real_geoopt():
+    """geoopt itself. Its import raises other errors than ImportError on a PyTorch that it lacks."""
+    try:
+        return importlib.import_module("geoopt")
+    except Exception as error:  # noqa: BLE001
+        pytest.skip(f"geoopt cannot be imported: {error}", allow_module_level=True)

@@ -51,7 +51,7 @@ struct LiftCall {
   const float* row = nullptr;
 };
 
-/// Each is needed if the call has that operand.
+/// Each is needed if the call has that operand. `by_space` may replace the call's `space`.
 struct LiftGradients {
   FloatRows by_space;
   float* by_bias = nullptr;
@@ -145,7 +145,7 @@ struct HyperplaneMatrices {
 /// weightedᵀ·x. Those that are null are not written.
 template <class T>
 struct HyperplaneGradients {
-  Rows<T> weighted;
+  Rows<T> weighted;  ///< which may replace the distances
   Rows<T> by_x;
   Rows<T> by_normals;
   float* by_offsets = nullptr;

@@ -12,6 +12,7 @@ Stored pickles name them, so they keep their names.
     - `_formulas` has the geometry in PyTorch's own operations, for float64 and portable calls, with
       the functions of `_elementary`;
     - `_pairs` computes `dist_matrix` as a matrix product.
+- `_recomputation` gives second derivatives to kernels and to backward passes written by hand.
 - `_curvature` handles curvatures that are tensors, and `_curvature_gradient` their gradients.
 - `_stored_curvature` saves and loads a manifold's curvature.
 - `_loading` and `_constants` install hooks for loaders and for `DistributedDataParallel`, and

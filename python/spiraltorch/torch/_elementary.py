@@ -4,16 +4,19 @@ An export composes those of exp, log and tanh. ONNX Runtime has no others in flo
 it takes many times as long for them.
 """
 
-# mypy: disable-error-code="import-not-found, misc"
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
 
 from __future__ import annotations
 
+import math
 from contextlib import nullcontext
+from typing import Any
 
 import torch
 from torch import Tensor
+from torch.autograd import forward_ad
 
-from ._modes import is_exporting, is_transforming
+from ._modes import is_eager, is_exporting, is_transforming
 
 # An export squares coordinates in this unit. A squared time then is a normal number in float16 from
 # the origin to radius 9.7.
@@ -42,10 +45,27 @@ def norm_of_square(square: Tensor) -> Tensor:
     return square.masked_fill(is_zero, 1).sqrt().masked_fill(is_zero, 0)
 
 
+class _Norm(torch.autograd.Function):
+    @staticmethod
+    def forward(ctx: Any, x: Tensor) -> Tensor:
+        length: Tensor = torch.linalg.vector_norm(x, dim=-1, keepdim=True)
+        ctx.save_for_backward(x, length)
+        return length
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        x, length = ctx.saved_tensors
+        return x * (arriving / length.masked_fill(length == 0, math.inf))
+
+
 def norm(x: Tensor) -> Tensor:
-    """The Euclidean norms along the last axis, which is kept."""
-    if is_transforming():  # the second derivative of PyTorch's norm is NaN at 0
+    """The Euclidean norms along the last axis, which is kept. Unlike PyTorch's, their second
+    derivatives at 0 are not NaN."""
+    if is_transforming():
         return norm_of_square(dot(x, x))
+    if x.requires_grad and torch.is_grad_enabled() and is_eager() and forward_ad._current_level < 0:
+        recorded: Tensor = _Norm.apply(x)
+        return recorded
     result: Tensor = torch.linalg.vector_norm(x, dim=-1, keepdim=True)
     return result
 

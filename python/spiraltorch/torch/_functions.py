@@ -158,6 +158,8 @@ class _Apply(torch.autograd.Function):
 
             return None, *gradients_by_formula(formula, (curvature, *operands), arriving)
 
+        if operation[3] is not None:  # hooks may have changed their strides
+            given = [x.contiguous() for x in given]
         result = result if result is not None and result._version == version else None
         if not ctx.needs_input_grad[1]:
             return None, None, *gradients(operation, given, wanted, arriving, result)

@@ -143,8 +143,8 @@ def _check_gradient(gradient: torch.Tensor) -> None:
     if gradient.layout is not torch.strided:
         other = "" if GEOOPT_ERROR else ", or take the step with geoopt's SparseRiemannianAdam"
         raise InvalidArgument(
-            f"[step] the gradient of points has the layout {gradient.layout}, which is not "
-            f"supported: look the points up with sparse=False{other}"
+            f"[step] the layout {gradient.layout} is not supported for the gradient of points: "
+            f"look the points up with sparse=False{other}"
         )
     checked("step", gradient)
 

@@ -16,6 +16,8 @@ from spiraltorch import nn, optim
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
+from torch_versions import needs_torchscript, real_geoopt  # noqa: E402
+
 import spiraltorch.torch as hyperbolic  # noqa: E402
 from spiraltorch.torch import ManifoldParameter, PoincareBall  # noqa: E402
 
@@ -111,9 +113,6 @@ def test_bad_arguments_are_refused():
         ball.dist(x.long(), x)
     with pytest.raises(TypeError, match=r"\[dist\] operand: got ndarray, expected a torch.Tensor"):
         ball.dist(np.zeros((1, 2)), x)
-    (slope,) = torch.autograd.grad(ball.dist(x, points(seed=1)).sum(), x, create_graph=True)
-    with pytest.raises(st.Unsupported, match="second derivative: got a gradient of a gradient"):
-        slope.sum().backward()
     found = ball.dist(x, points(seed=1)).sum()
     with torch.no_grad():
         x.mul_(0.5)
@@ -249,7 +248,7 @@ def test_weights_with_names_and_layouts_of_pytorch():
 
 def calls():
     """The page's table of calls, and those that are equal in both libraries."""
-    page = (ROOT / "docs" / "pytorch.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "pytorch-geoopt.md").read_text(encoding="utf-8")
     table = page.split("| geoopt | here |\n|---|---|\n")[1].split("\n\n")[0]
     equal = [
         "dist(x, y)",
@@ -282,7 +281,7 @@ def outcome(thing, parameter):
 
 @pytest.mark.parametrize(("there", "here"), calls(), ids=lambda call: call)
 def test_the_calls_of_geoopt(there, here):
-    geoopt = pytest.importorskip("geoopt", reason="geoopt is not installed")
+    geoopt = real_geoopt()
     names = {"torch": torch, "geoopt": geoopt, "r": torch.tensor(0.3), "m": points(2, seed=5)}
     names |= {"x": points(), "y": points(seed=1), "u": points(seed=2), "v": points(seed=3)}
     found = []
@@ -297,7 +296,7 @@ def test_the_calls_of_geoopt(there, here):
 
 
 def test_gradients_inside_a_model_are_those_of_geoopt():
-    geoopt = pytest.importorskip("geoopt", reason="geoopt is not installed")
+    geoopt = real_geoopt()
     found = []
     for ball in (geoopt.PoincareBall(c=1.0), PoincareBall(-1.0)):
         torch.manual_seed(0)
@@ -312,7 +311,7 @@ def test_gradients_inside_a_model_are_those_of_geoopt():
 
 @pytest.mark.parametrize("rule", ["RiemannianSGD", "RiemannianAdam"])
 def test_optimisers_of_geoopt_take_our_parameters(rule):
-    geoopt = pytest.importorskip("geoopt", reason="geoopt is not installed")
+    geoopt = real_geoopt()
     ball = PoincareBall(-1.0)
     goal, x = points(5, seed=1), ManifoldParameter(points(5), ball)
     optimizer = getattr(geoopt.optim, rule)([x], lr=0.1)
@@ -427,7 +426,7 @@ def test_a_refused_step_keeps_all_gradients():
 
 
 def test_parameters_of_geoopt_are_not_taken_for_flat_ones():
-    geoopt = pytest.importorskip("geoopt", reason="geoopt is not installed")
+    geoopt = real_geoopt()
     theirs = geoopt.ManifoldParameter(points(), manifold=geoopt.PoincareBall())
     with pytest.raises(TypeError, match=r"\[RiemannianSGD\] a parameter .* another library"):
         hyperbolic.RiemannianSGD([theirs], lr=0.1)
@@ -473,14 +472,7 @@ def test_forward_mode_loses_no_tangent(is_tracked):
         assert torch.allclose(constant.double(), exact_dist(x, y, 1.0), atol=1e-6)
 
 
-def test_a_second_derivative_by_the_curvature_is_refused():
-    ball = PoincareBall(-1.0, learnable=True)
-    loss = ball.dist(points(), points(seed=1)).sum()
-    (slope,) = torch.autograd.grad(loss, ball.log_curvature, create_graph=True)
-    with pytest.raises(st.Unsupported, match="second derivative"):
-        slope.backward()
-
-
+@needs_torchscript
 @pytest.mark.filterwarnings("ignore:.*torch.jit", "ignore::torch.jit.TracerWarning")
 def test_a_trace_takes_no_result_for_a_constant():
     ball, x, y = PoincareBall(-1.0), points(seed=2), points(seed=3)
@@ -488,6 +480,7 @@ def test_a_trace_takes_no_result_for_a_constant():
     assert torch.allclose(traced(x, y).double(), exact_dist(x, y, 1.0), atol=1e-6)
 
 
+@needs_torchscript
 @pytest.mark.filterwarnings("ignore:.*torch.jit", "error::torch.jit.TracerWarning")
 @pytest.mark.parametrize("kind", [PoincareBall, hyperbolic.geoopt.PoincareBall])
 def test_a_saved_trace_takes_another_batch_size(kind):
@@ -543,6 +536,7 @@ def test_the_default_type_of_pytorch_does_not_matter():
         torch.set_default_dtype(torch.float32)
 
 
+@needs_torchscript
 @pytest.mark.filterwarnings("ignore:.*torch.jit", "ignore::torch.jit.TracerWarning")
 @pytest.mark.parametrize("records", [False, True])
 def test_a_traced_module_has_gradients_and_follows_its_curvature(records):

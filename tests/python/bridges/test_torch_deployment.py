@@ -28,7 +28,7 @@ from torch_deployment_rows import (  # noqa: E402
 )
 from torch_nn_cases import LAYERS, case_of, outcome, relative_error, seed_of  # noqa: E402
 from torch_precisions import in_onnx_runtime  # noqa: E402
-from torch_versions import OLDEST, OLDEST_COMPILER, needs_compiler  # noqa: E402
+from torch_versions import OLDEST, OLDEST_COMPILER, needs_compiler, needs_torchscript  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
 from spiraltorch.torch import Lorentz, PoincareBall, nn  # noqa: E402
@@ -113,7 +113,7 @@ def test_every_public_layer_loss_and_operation_has_a_row():
 def test_the_guide_has_this_table(root):
     header, versions, others, *exceptions = (row[: 1 + len(QUICK)] for row in table_of_guide(root))
     assert header[1:] == list(QUICK)
-    assert versions[1:] == [OLDEST_COMPILER] * 3 + [OLDEST] * 2
+    assert versions[1:] == [OLDEST_COMPILER] * 3 + [f"{OLDEST}, until its removal", OLDEST]
     assert others[1:] == ["yes"] * len(QUICK)
     refused = {
         (name.replace("`", ""), title)
@@ -207,6 +207,7 @@ def loader():
         yield process
 
 
+@needs_torchscript
 @pytest.mark.xdist_group("traces")
 @column("`torch.jit.trace`")
 def test_a_saved_trace_runs_without_spiraltorch(row, learnable, loader, tmp_path):
@@ -273,7 +274,7 @@ def onnx_of_program(model, example):
 
 
 LONG = [needs_compiler, pytest.mark.tier("deployment")]
-WAYS = [traced, transformed]
+WAYS = [pytest.param(traced, marks=needs_torchscript), transformed]
 WAYS += [pytest.param(way, marks=LONG) for way in (onnx_of_module, onnx_of_program)]
 BALL, SPACE, CONES = PoincareBall(), Lorentz(), nn.EntailmentConeLoss()
 ON_A_RAY = torch.tensor([0, 0.3, 0.6, 2.0])[:, None] * torch.tensor([1.0, 0, 0])
@@ -312,6 +313,34 @@ def test_edge_cases_have_the_eager_results(name, way):
 def test_edge_cases_have_finite_gradients(name):
     function, x = EDGES[name]
     assert torch.func.grad(lambda x: loss_of([function(x)]))(x).isfinite().all()
+
+
+@needs_compiler
+@pytest.mark.parametrize("is_strict", [False, True])
+@pytest.mark.parametrize("changed", ["points", "spatial coordinates"])
+def test_an_export_follows_a_change_in_place_between_layers(changed, is_strict):
+    """The next layer would otherwise read the spatial coordinates that a result remembers."""
+
+    class Changing(torch.nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.first = nn.LorentzLinear(4, 4, activation=self.kept)
+            self.second = nn.LorentzActivation()
+
+        def kept(self, space):
+            self.spaces.append(space)
+            return space
+
+        def forward(self, x):
+            self.spaces = []
+            points = self.first(x)
+            (points[:, 1:] if changed == "points" else self.spaces[0]).neg_()
+            self.spaces = []
+            return self.second(points)
+
+    model, x = Changing().requires_grad_(False), nn.add_time(torch.randn(5, 4))
+    expected = model(x)
+    assert_close([torch.export.export(model, (x,), strict=is_strict).module()(x)], [expected])
 
 
 def test_logits_of_0_have_the_eager_gradients():
@@ -356,7 +385,7 @@ def test_compiled_attention_takes_a_single_token(backend):
 @pytest.mark.parametrize(
     ("way", "radius"),
     [
-        (traced, 10),
+        pytest.param(traced, 10, marks=needs_torchscript),
         pytest.param(onnx_of_module, 3.5, marks=LONG),
         pytest.param(onnx_of_program, 10, marks=LONG),
     ],
@@ -379,6 +408,7 @@ def test_torch_func_has_accurate_gradients_at_radius_7(name):
     assert relative_error([x.detach() for x in pull_back(seed_of(result))], expected) < 0.01
 
 
+@needs_torchscript
 def test_the_checks_of_shapes_do_not_warn_in_a_trace():
     program = """
 import warnings, torch

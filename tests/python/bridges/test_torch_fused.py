@@ -11,16 +11,74 @@ import pytest
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
+from torch.nn.attention import SDPBackend, sdpa_kernel  # noqa: E402
 from torch.testing import assert_close  # noqa: E402
-from torch.utils._python_dispatch import TorchDispatchMode  # noqa: E402
 from torch.utils.checkpoint import checkpoint  # noqa: E402
-from torch_nn_cases import KINDS, case_of, gradient_error, outcome, relative_error  # noqa: E402
+from torch_nn_cases import KINDS, Formulas, case_of, gradient_error, outcome, relative_error  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402
 
-from spiraltorch.torch import Lorentz, nn  # noqa: E402
+from spiraltorch.torch import Lorentz, PoincareBall, nn  # noqa: E402
 from spiraltorch.torch.nn import _fused  # noqa: E402
 
+
+class Calling(torch.nn.Module):
+    """A layer of points of the hyperboloid, whose inputs `call` derives from them."""
+
+    def __init__(self, layer, call, manifold):
+        super().__init__()
+        self.layer, self.call, self.manifold = layer, call, manifold
+
+    def forward(self, x):
+        return self.call(self.layer, x)
+
+
+def of_features(kind, *sizes, space=Lorentz, **options):
+    """For a layer of features, or of points of the ball, whose manifold is a second one."""
+
+    def make(n, manifold):
+        own = space(-0.7, learnable=bool(manifold._parameters))
+        layer = kind(*[n + size for size in sizes], manifold=own, **options)
+        return Calling(layer, lambda layer, x: layer(x[..., 1:] / x[..., :1]), manifold)
+
+    return make
+
+
+def residual(mode):
+    def make(n, manifold):
+        layer = nn.LorentzResidual(scale=1.5, mode=mode, manifold=manifold)
+        return Calling(layer, lambda layer, x: layer(x, x[:, :1].flip(0)), manifold)
+
+    return make
+
+
+def attention(n, manifold):
+    layer = nn.LorentzMultiheadAttention(n, 2, head_dim=n + 1, manifold=manifold)
+    return Calling(layer, lambda layer, x: layer(x, x[..., 1:, :])[0], manifold)
+
+
+def weighted_centroids(n, manifold):
+    def call(parts, x):
+        return nn.lorentz_centroid(x, x[..., 1].square(), parts.manifold)
+
+    return Calling(torch.nn.ModuleDict({"manifold": manifold}), call, manifold)
+
+
 LAYERS = {
+    "linear": lambda n, **space: nn.LorentzLinear(n, n + 2, **space),
+    "linear with relu": lambda n, **space: nn.LorentzLinear(n, n, False, activation=torch.relu, **space),
+    "residual": residual("centroid"),
+    "sum": residual("sum"),
+    "attention": attention,
+    "weighted centroids": weighted_centroids,
+    "convolution of sequences": lambda n, **space: nn.LorentzConv1d(n, 2, 3, 2, 1, bias=False, **space),
+    "layer norm without weights": lambda n, **space: nn.LorentzLayerNorm(n, 1e-3, False, **space),
+    "unclipped head": of_features(nn.HyperbolicHead, 0, 2, max_norm=None),
+    "head in the ball": of_features(nn.HyperbolicHead, 0, 2, space=PoincareBall, max_norm=0.6),
+    "mlr in the ball": of_features(nn.PoincareMLR, 0, 2, space=PoincareBall),
+    "fc": of_features(nn.PoincareFC, 0, 2, space=PoincareBall),
+    "fc in float64": of_features(nn.PoincareFC, 0, 0, space=PoincareBall, compute_dtype=torch.float64),
+    "clipped map": of_features(nn.ClippedExpmap0, max_norm=0.6),
+    "clipped map into the ball": of_features(nn.ClippedExpmap0, space=PoincareBall, max_norm=0.6),
     "layer norm": lambda n, **space: nn.LorentzLayerNorm(n, **space),
     "relu": lambda n, **space: nn.LorentzActivation(**space),
     "convolution": lambda n, **space: nn.LorentzConv2d(n, n + 2, (3, 2), 2, (2, 1), 2, **space),
@@ -32,13 +90,6 @@ LAYERS = {
     "mlr": lambda n, **space: nn.LorentzMLR(n, n + 2, logit_scale=3, **space),
     "head": lambda n, **space: nn.HyperbolicHead(n + 1, n + 2, **space),
 }
-
-
-class Formulas(TorchDispatchMode):
-    """Under any mode the layers use PyTorch's operations, as they do on a GPU."""
-
-    def __torch_dispatch__(self, function, types, arguments=(), options=None):
-        return function(*arguments, **(options or {}))
 
 
 def layer_and_input(name, width, learnable=True, grid=(2, 5, 4)):
@@ -214,6 +265,8 @@ def then_masked(layer, x):
 @pytest.mark.parametrize("name", LAYERS)
 @pytest.mark.parametrize("call", [checkpointed, with_other_strides])
 def test_gradients_do_not_depend_on_how_tensors_are_saved(name, path, call):
+    if name == "attention" and call is with_other_strides:
+        call = sdpa_kernel(SDPBackend.MATH)(call)  # PyTorch's fused kernel misreads such tensors
     with path():
         found, expected = (gradients_of(name, f) for f in (call, lambda layer, x: layer(x)))
     assert_close(found, expected, rtol=1e-4, atol=1e-4)
@@ -245,6 +298,29 @@ def test_a_parameter_of_a_wrong_shape_is_refused(name, key, shape):
         layer.bias = None
     with pytest.raises(RuntimeError, match=r"size|shape"):
         layer(nn.add_time(space, layer.manifold))
+
+
+@pytest.mark.parametrize("name", LAYERS)
+def test_a_retained_graph_gives_the_same_gradients_again(name):
+    """Without `retain_graph`, a backward pass may overwrite what its forward pass saved."""
+    layer, space = layer_and_input(name, 5)
+    leaves = [space.requires_grad_(), *layer.parameters()]
+    loss = layer(nn.add_time(space, layer.manifold)).sin().sum()
+    first = torch.autograd.grad(loss, leaves, retain_graph=True)
+    assert_close(torch.autograd.grad(loss, leaves), first, rtol=0, atol=0)
+
+
+@pytest.mark.parametrize("kind", [nn.HyperbolicHead, nn.ClippedExpmap0])
+@pytest.mark.parametrize("row", [[0.0, 1, 0, 0], [1.0, -1, 1, 1]])
+def test_both_paths_take_the_same_side_of_a_kink(kind, row):
+    """One-hot rows have the norm that is clipped, and rows of signs the root mean square 1."""
+    layer = kind(4, 3) if kind is nn.HyperbolicHead else kind()
+    x = torch.tensor([row], requires_grad=True)
+    found = []
+    for path in PATHS:
+        with path():
+            found.append(torch.autograd.grad(layer(x).sin().sum(), x))
+    assert_close(*found)
 
 
 def test_classes_may_share_an_offset():

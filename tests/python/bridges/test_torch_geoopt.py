@@ -11,7 +11,10 @@ import pytest
 import spiraltorch as st
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
-peer = pytest.importorskip("geoopt", reason="geoopt is not installed")
+
+from torch_versions import real_geoopt  # noqa: E402
+
+peer = real_geoopt()
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
 from spiraltorch.torch import geoopt  # noqa: E402

@@ -13,7 +13,7 @@ import pytest
 torch = pytest.importorskip("torch")
 
 from torch.testing import assert_close  # noqa: E402
-from torch_versions import needs_compiler  # noqa: E402
+from torch_versions import needs_compiler, needs_torchscript  # noqa: E402
 
 import spiraltorch as st  # noqa: E402
 from spiraltorch.torch import Lorentz, ManifoldParameter, PoincareBall, geoopt, nn  # noqa: E402
@@ -293,6 +293,7 @@ def test_an_exported_program_ignores_a_write_into_the_buffer_as_the_module_does(
     assert torch.export.export(model, (POINT,)).module()(POINT).item() == distance_at(-0.7)
 
 
+@needs_torchscript
 @pytest.mark.filterwarnings("ignore:.*torch.jit")
 def test_a_trace_loads_states_with_its_curvature_or_none():
     traced = torch.jit.trace(Distance(-0.7), POINT)

@@ -317,12 +317,6 @@ def test_bad_input_raises_a_clear_error(call: str, error: type[Exception], messa
         eval(call)
 
 
-def test_second_derivatives_raise_an_error() -> None:
-    x = torch.randn(2, 3, requires_grad=True)
-    with pytest.raises(st.Unsupported, match="create_graph"):
-        torch.autograd.grad(nn.add_time(x).sum(), x, create_graph=True)
-
-
 def test_the_examples_learn(root: Any, capsys: Any) -> None:
     runpy.run_path(root / "examples" / "lorentz_transformer.py")["main"](1)
     losses = [float(line.split()[-1]) for line in capsys.readouterr().out.splitlines()]

@@ -1,8 +1,10 @@
-"""Second derivatives of every layer and operation at zero vectors and at equal points.
+"""Second derivatives of every layer and operation, also at zero vectors and at equal points.
 
-The expected values are central differences of gradients, which are taken away from these places.
+The expected values are those of `torch.func` in float64, and central differences of gradients.
 """
 
+import contextlib
+import copy
 import functools
 import math
 
@@ -11,8 +13,10 @@ import pytest
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 from torch.func import grad, hessian, jvp  # noqa: E402
+from torch.overrides import TorchFunctionMode  # noqa: E402
 from torch.testing import assert_close  # noqa: E402
 from torch_deployment_rows import LAYERS, ROWS, Model, as_function, function, loss_of  # noqa: E402
+from torch_nn_cases import Formulas  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
 
@@ -52,10 +56,6 @@ def special_inputs(row):
         yield [x * 0 + point if k == "point" else x for k, x in zip(kinds, inputs, strict=True)]
 
 
-def with_time(space, manifold):
-    return torch.cat(((space.square().sum(-1, True) - 1 / manifold.curvature).sqrt(), space), -1)
-
-
 def along(gradients, direction):
     return sum((g * v).sum() for g, v in zip(gradients, direction, strict=True))
 
@@ -75,25 +75,35 @@ def by_autograd(loss, leaves, direction):
     return list(torch.autograd.grad(total, leaves))
 
 
-def by_differences(loss, leaves, direction, step=1e-6):
+def eager_grad(loss):
+    def gradients(leaves):
+        leaves = [x.requires_grad_() for x in leaves]
+        return torch.autograd.grad(loss(leaves), leaves)
+
+    return gradients
+
+
+def by_eager_differences(loss, leaves, direction):
+    """For a layer that refuses `torch.func`."""
+    return by_differences(loss, leaves, direction, differentiate=eager_grad)
+
+
+def by_differences(loss, leaves, direction, step=1e-6, differentiate=grad):
     ahead, behind = (
-        grad(loss)([x + distance * v for x, v in zip(leaves, direction, strict=True)])
+        differentiate(loss)([x + distance * v for x, v in zip(leaves, direction, strict=True)])
         for distance in (step, -step)
     )
     return [(a - b) / (2 * step) for a, b in zip(ahead, behind, strict=True)]
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_second_derivatives_at_zero_equal_differences_of_gradients(name, monkeypatch):
+def test_second_derivatives_at_zero_equal_differences_of_gradients(name):
     torch.manual_seed(0)
     model = Model(CASES[name], learnable=True).double()
     for key, value in (*model.named_parameters(), *model.named_buffers()):
         if "BatchNorm" in name and key.endswith(("bias", "running_mean")):  # as in a new layer
             value.detach().zero_()
-    ways = [forward_over_reverse, reverse_over_reverse]
-    if name not in LAYERS and not name.endswith("dist_matrix"):  # these refuse `create_graph`
-        monkeypatch.setattr(nn, "add_time", with_time)
-        ways.append(by_autograd)
+    ways = [forward_over_reverse, reverse_over_reverse, by_autograd]
 
     for inputs in special_inputs(CASES[name]):
         loss, leaves = as_function(model, inputs)
@@ -106,6 +116,97 @@ def test_second_derivatives_at_zero_equal_differences_of_gradients(name, monkeyp
             if expected is not None:
                 size = max(1.0, *(x.abs().max().item() for x in expected))
                 assert_close(found, expected, rtol=0, atol=1e-5 * size)
+
+
+@pytest.mark.parametrize("name", [*CASES, "LorentzBatchNorm in training"])
+@pytest.mark.parametrize("learnable", [False, True])
+def test_create_graph_gives_the_second_derivatives_of_torch_func(name, learnable):
+    """In float32 by the kernels and by the formulas of a GPU, and in float64."""
+    torch.manual_seed(0)
+    row = (ROWS | SQUARES)[name]
+    model, inputs = Model(row, learnable), row.inputs_of(2, 3)
+
+    def second(way, dtype):
+        own = [x.to(dtype) if x.is_floating_point() else x for x in inputs]
+        loss, leaves = as_function(model.to(dtype), own)
+        direction = [torch.arange(x.numel()).add(i).sin().view_as(x).to(x) for i, x in enumerate(leaves)]
+        return [x.double() for x in way(functools.partial(loss, inputs=own), leaves, direction)]
+
+    found = []
+    for path in (contextlib.nullcontext, Formulas):
+        with path():
+            found.append(second(by_autograd, torch.float32))
+    expected = second(by_eager_differences if row.is_training else reverse_over_reverse, torch.float64)
+    size = max(1.0, *(x.abs().max().item() for x in expected))
+    assert_close(second(by_autograd, torch.float64), expected, rtol=0, atol=1e-7 * size)
+    assert_close(found, [expected] * 2, rtol=0, atol=3e-4 * size)
+
+
+def test_a_recomputation_leaves_the_running_statistics_alone():
+    layer, x = nn.LorentzBatchNorm(4), torch.randn(8, 4, requires_grad=True)
+    y = layer(nn.add_time(x))
+    before = copy.deepcopy(list(layer.buffers()))
+    (slope,) = torch.autograd.grad(y.sin().sum(), x, create_graph=True)
+    slope.square().sum().backward()
+    assert_close(list(layer.buffers()), before, rtol=0, atol=0)
+
+
+def test_a_critic_with_a_gradient_penalty_trains():
+    """The critic of a Wasserstein GAN (Gulrajani et al. 2017). Its penalty asks for the slope 1,
+    which bounds the gap between two sets by their distance, here 4. Without it, the gap grows."""
+
+    def trained(strength):
+        torch.manual_seed(0)
+        layers = nn.LorentzConv2d(1, 8, 3), nn.LorentzBatchNorm(8), nn.LorentzActivation()
+        body, head = torch.nn.Sequential(*layers), nn.HyperbolicHead(32, 1, max_norm=None)
+        optimizer = torch.optim.Adam([*body.parameters(), *head.parameters()], 0.02, (0.5, 0.9))
+        for _ in range(120):
+            real, fake = torch.randn(2, 16, 4, 4, 1) * 0.3
+            real += 1
+            between = torch.lerp(real, fake, torch.rand(16, 1, 1, 1)).requires_grad_()
+            scores = head(body(nn.add_time(torch.cat((real, fake, between))))[..., 1:].flatten(1))
+            of_real, of_fake, of_between = scores.chunk(3)
+            (slope,) = torch.autograd.grad(of_between.sum(), between, create_graph=True)
+            gap, slopes = (of_real - of_fake).mean(), slope.flatten(1).norm(dim=1)
+            optimizer.zero_grad()
+            (strength * (slopes - 1).square().mean() - gap).backward()
+            optimizer.step()
+        return gap.item(), slopes.mean().item()
+
+    (gap, slope), (free_gap, _) = trained(10), trained(0)
+    assert 0.7 < slope < 1.5 and 2 < gap < 8 and free_gap > 2 * gap
+
+
+class Ties(TorchFunctionMode):
+    """Notes the clamps that autograd records while an element equals a bound."""
+
+    def __init__(self):
+        super().__init__()
+        self.found = []
+
+    def __torch_function__(self, function, types, arguments=(), options=None):
+        name, options = getattr(function, "__name__", ""), options or {}
+        if name.startswith(("clamp", "clip")) and arguments[0].requires_grad and torch.is_grad_enabled():
+            bounds = [bound for bound in (*arguments[1:], *options.values()) if bound is not None]
+            self.found += [(name, bound) for bound in bounds if (arguments[0] == bound).any()]
+        return function(*arguments, **options)
+
+
+@pytest.mark.parametrize("name", [*CASES, "LorentzBatchNorm in training"])
+def test_no_clamp_has_its_bound_at_an_ordinary_value(name):
+    """Its slope there is 1 up to PyTorch 2.13, and 0 in 2.16. A dual level selects the formulas that
+    autograd differentiates."""
+    torch.manual_seed(0)
+    row = (ROWS | SQUARES)[name]
+    model = Model(row, learnable=False).double()
+    batches = list(special_inputs(row))
+    for values in ([0, 1, 0, 0], [1, -1, 1, 1], [0, 0, 2, 0]):
+        kinds = zip(row.roles(), batches[0], strict=True)
+        batches.append([x * 0 + x.new_tensor(values) if kind == "features" else x for (kind, _), x in kinds])
+    with Ties() as ties, torch.autograd.forward_ad.dual_level():
+        for inputs in batches:
+            model([x.clone().requires_grad_(x.is_floating_point()) for x in inputs])
+    assert ties.found == []
 
 
 @pytest.mark.parametrize("kind", [Lorentz, PoincareBall])

@@ -10,7 +10,10 @@ from conftest import ROOT
 import spiraltorch as st
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
-pytest.importorskip("geoopt", reason="geoopt is not installed")
+
+from torch_versions import real_geoopt  # noqa: E402
+
+real_geoopt()
 
 from spelling_cases import outcome, spellings  # noqa: E402
 

@@ -216,7 +216,9 @@ HWY_INLINE void scale_row(const U* from, std::int64_t cols, T factor, U* to) {
 /// Where row i of a gradient has its `cols` spatial coordinates. It sets a time before them to 0.
 template <class T>
 HWY_INLINE T* spatial_gradient(detail::Rows<T> gradient, std::int64_t i, std::int64_t cols) {
-  gradient.row(i)[0] = 0;
+  if (gradient.cols > cols) {
+    gradient.row(i)[0] = 0;
+  }
   return gradient.last(cols).row(i);
 }
 

@@ -23,7 +23,7 @@ from ..._formulas import is_readable
 from ..._functional_calls import wrap_functional_calls
 from ..._loading import real_device
 from ..._operations import Rim, operate
-from .._borrowed import THEIRS, borrowed
+from .._borrowed import THEIRS, borrowed, without_geoopt
 from .base import Manifold
 
 if TYPE_CHECKING:
@@ -236,7 +236,8 @@ def function_of(space: Any, module: str, name: str, method: Any, **renamed: str)
         value = constant(k) if is_one else None
         if not is_one or not _has_sign(k if value is None else value, space.sign):
             if not THEIRS:
-                raise Unsupported(f"[{name}] k: got {k}, which needs geoopt itself: install it")
+                remedy = without_geoopt("install it")
+                raise Unsupported(f"[{name}] k: got {k}, which needs geoopt itself: {remedy}")
             return borrowed(module, name)(*operands, k=k, **options)
         if renamed and options:
             options = {renamed.get(key, key): given for key, given in options.items()}

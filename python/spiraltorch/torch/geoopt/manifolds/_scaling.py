@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._borrowed import THEIRS
+from .._borrowed import THEIRS, without_geoopt
 
 
 class ScalingRules:
@@ -18,7 +18,8 @@ class ScalingRules:
 
     def __get__(self, manifold: Any, kind: type) -> Any:
         if "geoopt" not in THEIRS:
-            raise AttributeError("[spiraltorch.torch.geoopt] __scaling__ needs geoopt: install it")
+            remedy = without_geoopt("install it")
+            raise AttributeError(f"[spiraltorch.torch.geoopt] __scaling__ needs geoopt: {remedy}")
         rules = getattr(THEIRS["geoopt"], self._name).__scaling__.copy()
         for method in [method for method in rules if not hasattr(kind, method)]:
             del rules[method]

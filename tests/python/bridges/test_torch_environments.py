@@ -1,0 +1,110 @@
+"""The bridge beside a PyTorch without TorchScript and a broken geoopt, and the optimisers' advice."""
+
+import subprocess
+import sys
+import warnings
+
+import pytest
+
+import spiraltorch as st
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch_versions import real_geoopt  # noqa: E402
+
+from spiraltorch.torch import (  # noqa: E402
+    Lorentz,
+    ManifoldParameter,
+    PoincareBall,
+    RiemannianAdam,
+    RiemannianSGD,
+    geoopt,
+)
+
+
+def printed(program):
+    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    return done.stdout.splitlines()
+
+
+def test_the_import_and_a_model_need_no_name_of_torchscript():
+    program = """
+import sys, torch, torch.optim.swa_utils
+sys.modules["geoopt"] = None
+for name in dir(torch.jit):
+    if not name.startswith("_") and name != "is_scripting":  # PyTorch's own code calls that one
+        delattr(torch.jit, name)
+del torch._C._is_tracing
+from spiraltorch.torch import PoincareBall, nn
+head = nn.HyperbolicHead(4, 3, manifold=PoincareBall())
+head.load_state_dict(head.state_dict())
+head(head.manifold.mobius_matvec(torch.eye(4), torch.zeros(2, 4))).sum().backward()
+print(tuple(head.weight.grad.shape))
+"""
+    assert printed(program) == ["(3, 4)"]
+
+
+def test_the_error_of_a_broken_geoopt_is_named_wherever_it_is_needed(tmp_path):
+    (tmp_path / "geoopt").mkdir()
+    (tmp_path / "geoopt" / "utils.py").touch()
+    (tmp_path / "geoopt" / "__init__.py").write_text(
+        "from . import utils\nraise AttributeError('no script')", encoding="utf-8"
+    )
+    program = f"""
+import sys, torch
+sys.path.insert(0, {str(tmp_path)!r})
+import spiraltorch.torch
+spiraltorch.torch.geoopt.install()
+import geoopt
+from geoopt.manifolds.stereographic.math import dist0
+x = torch.zeros(2)
+for call in "geoopt.Sphere", "geoopt.PoincareBall.__scaling__", "dist0(x, k=torch.ones(()))":
+    try:
+        eval(call)
+    except (AttributeError, NotImplementedError) as error:
+        print("cannot be imported (AttributeError: no script)" in str(error))
+print(geoopt.PoincareBall().dist(x, x).item())
+"""
+    assert printed(program) == ["True", "True", "True", "0.0"]
+
+
+OPTIMISERS = [RiemannianAdam, RiemannianSGD, geoopt.optim.RiemannianAdam, geoopt.optim.RiemannianSGD]
+SPACES = {
+    "a learnable ball": (lambda: PoincareBall(learnable=True), True),
+    "a ball of a trained tensor": (lambda: PoincareBall(torch.tensor(-1.0, requires_grad=True)), True),
+    "geoopt's learnable ball": (lambda: geoopt.PoincareBall(learnable=True), True),
+    "a fixed ball": (PoincareBall, False),
+    "geoopt's fixed ball": (geoopt.PoincareBall, False),
+    "a frozen ball": (lambda: PoincareBall(learnable=True).requires_grad_(False), False),
+    "a learnable hyperboloid": (lambda: Lorentz(learnable=True), False),
+}
+
+
+@pytest.mark.parametrize("kind", OPTIMISERS)
+@pytest.mark.parametrize("name", SPACES)
+def test_an_optimiser_warns_of_points_in_a_ball_that_can_shrink(kind, name):
+    make, is_warned = SPACES[name]
+    space = make()
+    points = [ManifoldParameter(torch.zeros(2, 3), space) for _ in range(2)]
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        kind([*points, *space.parameters()], lr=0.1)
+    ours = [one for one in caught if "call expmap0" in str(one.message)]
+    assert [one.filename for one in ours] == [__file__] * is_warned
+
+
+@pytest.mark.parametrize("remedy", ["sparse=False", "SparseRiemannianAdam"])
+def test_the_remedies_for_a_sparse_gradient_work(remedy):
+    other = RiemannianAdam if remedy == "sparse=False" else real_geoopt().optim.SparseRiemannianAdam
+    table = ManifoldParameter(torch.zeros(3, 2), PoincareBall())
+
+    def step(kind, is_sparse):
+        table.grad = None
+        torch.nn.functional.embedding(torch.tensor([1]), table, sparse=is_sparse).sum().backward()
+        kind([table], lr=0.1).step()
+
+    with pytest.raises(st.InvalidArgument, match=remedy):
+        step(RiemannianAdam, True)
+    step(other, remedy != "sparse=False")
+    assert (table.detach() < 0).tolist() == [[False] * 2, [True] * 2, [False] * 2]
