@@ -110,9 +110,11 @@ def calls_of(model: torch.nn.Module, x: Tensor) -> list[Callable[[], None]]:
     return [train, infer]
 
 
-def ratio_of(ours: Callable[[], None], twin: Callable[[], None], rounds: int) -> tuple[float, float]:
-    """The twin's time, and ours divided by it. Quick calls get more rounds, and each call runs twice
-    in a row, so that one of the two finds warm caches."""
+def ratio_of(
+    ours: Callable[[], None], twin: Callable[[], None], rounds: int
+) -> tuple[float, float]:
+    """The twin's time, and ours divided by it. Quick calls get more rounds, and each call runs
+    twice in a row, so that one of the two finds warm caches."""
     rounds *= max(1, min(20, int(0.02 / timed(twin, clock=time.perf_counter)[0])))
     times = least_times([twin, twin, ours, ours], rounds, clock=clock())
     return min(times[:2]), min(times[2:]) / min(times[:2])
@@ -141,7 +143,8 @@ def print_models(models: dict[str, torch_models.Model], rounds: int) -> None:
             print(f"| {name} | {kind.__name__} | {' | '.join(cells)} |", flush=True)
     for mode, own in ratios.items():
         if own:
-            print(f"{mode}: median {statistics.median(own):.2f}, from {min(own):.2f} to {max(own):.2f}")
+            median = statistics.median(own)
+            print(f"{mode}: median {median:.2f}, from {min(own):.2f} to {max(own):.2f}")
 
 
 class Work(TorchDispatchMode):
@@ -178,7 +181,9 @@ def print_times(cases: dict[str, Case], part: str, options: argparse.Namespace) 
     print(f"| {part} | Euclidean, ms | hyperbolic, ms | ratio |\n|---|--:|--:|--:|")
     for name, case in cases.items():
         steps = [step_of(case, is_hyperbolic, part) for is_hyperbolic in (False, True)]
-        twin, ours = (1e3 * seconds for seconds in least_times(steps, options.rounds, clock=clock()))
+        twin, ours = (
+            1e3 * seconds for seconds in least_times(steps, options.rounds, clock=clock())
+        )
         print(f"| {name} | {twin:.1f} | {ours:.1f} | {ours / twin:.2f} |", flush=True)
         if options.profile:
             with torch.profiler.profile() as profile:
@@ -204,7 +209,9 @@ def main() -> None:
     options = parser.parse_args()
     grids = {"models": torch_models.GRID, "published": torch_models.PUBLISHED}
     if unknown := set(options.parts) - {*grids, "time", "work", "compiled"}:
-        parser.error(f"unknown part {unknown.pop()!r}: expected models, published, time, work or compiled")
+        parser.error(
+            f"unknown part {unknown.pop()!r}: expected models, published, time, work or compiled"
+        )
     torch.set_num_threads(options.threads)
     torch.manual_seed(0)
 

@@ -54,7 +54,9 @@ def convolution(space: Any, inputs: int, outputs: int, size: int, stride: int) -
     return plain.Sequential(nn.LorentzConv2d(*sizes, manifold=space), norm)
 
 
-def image_classifier(space: Any, body: list[plain.Module], width: int, classes: int) -> plain.Module:
+def image_classifier(
+    space: Any, body: list[plain.Module], width: int, classes: int
+) -> plain.Module:
     if space is None:
         pool = plain.AdaptiveAvgPool2d(1), plain.Flatten()
         return plain.Sequential(*body, *pool, plain.Linear(width, classes))
@@ -85,7 +87,9 @@ def perceptron(rows: int, width: int) -> Model:
         for pair in sizes:
             linear = nn.LorentzLinear(*pair, manifold=space) if space else plain.Linear(*pair)
             layers += [linear, relu(space)]
-        layers.append(nn.LorentzMLR(width, 10, manifold=space) if space else plain.Linear(width, 10))
+        layers.append(
+            nn.LorentzMLR(width, 10, manifold=space) if space else plain.Linear(width, 10)
+        )
         return plain.Sequential(*layers)
 
     return Model(make, (rows, width // 2), BOTH)
@@ -153,9 +157,15 @@ def resnet_20(space: Any) -> plain.Module:
     body, inputs = [convolution(space, 3, 16, 3, 1), relu(space)], 16
     for width in (16, 16, 16, 32, 32, 32, 64, 64, 64):
         stride = width // inputs
-        first, second = convolution(space, inputs, width, 3, stride), convolution(space, width, width, 3, 1)
+        first, second = (
+            convolution(space, inputs, width, 3, stride),
+            convolution(space, width, width, 3, 1),
+        )
         shortcut = plain.Identity() if stride == 1 else convolution(space, inputs, width, 1, stride)
-        body += [Residual(space, plain.Sequential(first, relu(space), second), shortcut, "sum"), relu(space)]
+        body += [
+            Residual(space, plain.Sequential(first, relu(space), second), shortcut, "sum"),
+            relu(space),
+        ]
         inputs = width
     return image_classifier(space, body, 64, 10)
 

@@ -113,8 +113,12 @@ nb::tuple pair_of(const st::detail::ScalarGradients& found) {
 // Layers that treat each point by itself. `points` tells the number of spatial coordinates.
 
 st::detail::LiftCall lift_call(Reader& in, const nb::tuple& call, FloatRows points) {
-  return {in.rows(call[0], points.cols - 1), real(call[1]),      flag(call[2]),
-          in.vector(call[3]),                in.vector(call[4]), in.vector(call[5])};
+  return {in.rows(call[0], points.cols - 1),
+          real(call[1]),
+          flag(call[2]),
+          in.vector(call[3]),
+          in.vector(call[4]),
+          in.vector(call[5])};
 }
 
 st::detail::LayerNormCall layer_norm_call(Reader& in, const nb::tuple& call, FloatRows points) {
@@ -145,15 +149,14 @@ void bind_lifts(nb::module_& m) {
     const FloatRows points = in.rows(result);
     run(threads, row_layer_kernels().lift, lift_call(in, call, points), points);
   });
-  m.def("_layer_lift_gradient",
-        [](int threads, const nb::tuple& call, nb::handle arriving, const nb::tuple& out) {
-          Reader in;
-          const FloatRows g = in.rows(arriving);
-          const st::detail::LiftGradients gradients{in.rows(out[0]), in.vector(out[1]),
-                                                    in.vector(out[2]), in.vector(out[3])};
-          return run(threads, row_layer_kernels().lift_gradient, lift_call(in, call, g), g,
-                     gradients);
-        });
+  m.def("_layer_lift_gradient", [](int threads, const nb::tuple& call, nb::handle arriving,
+                                   const nb::tuple& out) {
+    Reader in;
+    const FloatRows g = in.rows(arriving);
+    const st::detail::LiftGradients gradients{in.rows(out[0]), in.vector(out[1]), in.vector(out[2]),
+                                              in.vector(out[3])};
+    return run(threads, row_layer_kernels().lift_gradient, lift_call(in, call, g), g, gradients);
+  });
   m.def("_layer_layer_norm", [](int threads, const nb::tuple& call, nb::handle result) {
     Reader in;
     const FloatRows points = in.rows(result);
@@ -220,10 +223,11 @@ const st::detail::LogitKernels<T>& logit_kernels() {
 }
 
 template <class T>
-bool logits(int threads, const nb::tuple& call, const nb::tuple& matrices, nb::handle result, double limit) {
+bool logits(int threads, const nb::tuple& call, const nb::tuple& matrices, nb::handle result,
+            double limit) {
   Reader in;
   return run(threads, logit_kernels<T>().logits, hyperplane_call(in, call),
-      hyperplane_matrices<T>(in, matrices), in.rows(result), limit);
+             hyperplane_matrices<T>(in, matrices), in.rows(result), limit);
 }
 
 template <class T>
@@ -275,30 +279,35 @@ st::detail::WindowCall window_call(Reader& in, const nb::tuple& call) {
 }
 
 st::detail::BatchNormCall batch_norm_call(Reader& in, const nb::tuple& call) {
-  return {in.rows(call[0]), real(call[1]), real(call[2]),             in.vector(call[3]),
-          real(call[4]),    flag(call[5]), in.vector<double>(call[6])};
+  return {in.rows(call[0]),          real(call[1]), real(call[2]),
+          in.vector(call[3]),        real(call[4]), flag(call[5]),
+          in.vector<double>(call[6])};
 }
 
 st::detail::ResidualCall residual_call(Reader& in, const nb::tuple& call) {
-  return {in.rows(call[0]).space(), in.rows(call[1]).space(), real(call[2]),
-          real(call[3]),            real(call[4]),            flag(call[5])};
+  return {in.rows(call[0]).space(),
+          in.rows(call[1]).space(),
+          real(call[2]),
+          real(call[3]),
+          real(call[4]),
+          flag(call[5])};
 }
 
 void bind_windows(nb::module_& m) {
-  m.def("_layer_centroids",
-        [](int threads, const nb::tuple& call, nb::handle result, nb::handle weights) {
-          Reader in;
-          run(threads, pooling_layer_kernels().centroids, window_call(in, call), in.vector(weights),
-              in.rows(result));
-        },
-        "threads"_a, "call"_a, "result"_a, "weights"_a.none());
-  m.def("_layer_centroids_gradient",
-        [](int threads, const nb::tuple& call, nb::handle arriving, const nb::tuple& others) {
-          Reader in;
-          return run(threads, pooling_layer_kernels().centroids_gradient, window_call(in, call),
-                     in.vector(others[0]), in.rows(arriving), in.rows(others[1]),
-                     in.vector(others[2]));
-        });
+  m.def(
+      "_layer_centroids",
+      [](int threads, const nb::tuple& call, nb::handle result, nb::handle weights) {
+        Reader in;
+        run(threads, pooling_layer_kernels().centroids, window_call(in, call), in.vector(weights),
+            in.rows(result));
+      },
+      "threads"_a, "call"_a, "result"_a, "weights"_a.none());
+  m.def("_layer_centroids_gradient", [](int threads, const nb::tuple& call, nb::handle arriving,
+                                        const nb::tuple& others) {
+    Reader in;
+    return run(threads, pooling_layer_kernels().centroids_gradient, window_call(in, call),
+               in.vector(others[0]), in.rows(arriving), in.rows(others[1]), in.vector(others[2]));
+  });
   m.def("_layer_split", [](int threads, const nb::tuple& call, nb::handle space, nb::handle times) {
     Reader in;
     run(threads, pooling_layer_kernels().split, window_call(in, call), in.rows(space),

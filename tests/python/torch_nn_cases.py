@@ -28,7 +28,9 @@ ROWS, DIM = 6, 4
 class Formulas(TorchDispatchMode):
     """Under any mode the layers use PyTorch's operations, as they do on a GPU."""
 
-    def __torch_dispatch__(self, function: Any, _: Any, arguments: Any = (), options: Any = None) -> Any:
+    def __torch_dispatch__(
+        self, function: Any, _: Any, arguments: Any = (), options: Any = None
+    ) -> Any:
         return function(*arguments, **(options or {}))
 
 

@@ -55,7 +55,9 @@ def distances_in_ball(p: Tensor, of_p: Tensor, q: Tensor, of_q: Tensor) -> Tenso
 
     is_zero = squared_chords < _LEAST_SQUARED_CHORD
     square = squared_chords.clamp_min(_LEAST_SQUARED_CHORD) * (1 / of_p) * (1 / of_q).mT
-    halves = asinh_of(square.sqrt(), (square + 1).sqrt()) if is_exporting() else square.sqrt().asinh()
+    halves = (
+        asinh_of(square.sqrt(), (square + 1).sqrt()) if is_exporting() else square.sqrt().asinh()
+    )
     return (2 * halves).masked_fill(is_zero, 0)
 
 

@@ -9,14 +9,13 @@ it takes many times as long for them.
 from __future__ import annotations
 
 import math
-from contextlib import nullcontext
 from typing import Any
 
 import torch
 from torch import Tensor
 from torch.autograd import forward_ad
 
-from ._modes import is_eager, is_exporting, is_transforming
+from ._modes import is_eager, is_exporting, is_transforming, without_autocast
 
 # An export squares coordinates in this unit. A squared time then is a normal number in float16 from
 # the origin to radius 9.7.
@@ -72,12 +71,13 @@ def norm(x: Tensor) -> Tensor:
 
 def mixed(x: Tensor, matrix: Tensor, axis: int = -1) -> Tensor:
     """The product of a matrix with the vectors of x along its last axis, or along axis 1."""
-    if axis == -1:
-        return x @ matrix.T
-    if x.ndim == 3:
-        return matrix @ x
-    product: Tensor = (matrix @ x.flatten(2)).unflatten(2, x.shape[2:])
-    return product
+    with without_autocast(x):
+        if axis == -1:
+            return x @ matrix.T
+        if x.ndim == 3:
+            return matrix @ x
+        product: Tensor = (matrix @ x.flatten(2)).unflatten(2, x.shape[2:])
+        return product
 
 
 def scaled_squares(x: Tensor, unit: float | Tensor, axis: int = -1) -> Tensor:
@@ -91,12 +91,7 @@ def hypot(x: Tensor, y: float | Tensor) -> Tensor:
     if not is_exporting():
         return (dot(x, x) + y * y).sqrt()
     unit = SQUARE_UNIT / y
-    with torch.autocast(x.device.type, enabled=False) if _has_autocast(x) else nullcontext():
-        return (scaled_squares(x, unit) + SQUARE_UNIT**2).sqrt() / unit
-
-
-def _has_autocast(x: Tensor) -> bool:
-    return not x.is_meta and bool(torch.is_autocast_enabled(x.device.type))
+    return (scaled_squares(x, unit) + SQUARE_UNIT**2).sqrt() / unit
 
 
 def least_square(x: Tensor) -> float:

@@ -16,7 +16,18 @@ from torch import Tensor
 from .._core import InvalidArgument, PoincareBall
 from ._cancellation import axis_of, centroid, distances_in_ball
 from ._curvature import rescaled
-from ._elementary import asinh, at_least, atanh, cosh, divisor, dot, hypot, least_square, norm_of_square, sinh
+from ._elementary import (
+    asinh,
+    at_least,
+    atanh,
+    cosh,
+    divisor,
+    dot,
+    hypot,
+    least_square,
+    norm_of_square,
+    sinh,
+)
 from ._modes import is_eager, is_exporting, is_portable
 from ._recomputation import with_second_derivative
 

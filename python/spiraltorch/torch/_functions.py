@@ -154,7 +154,7 @@ class _Apply(torch.autograd.Function):
         if torch.is_grad_enabled():
 
             def formula(own_curvature: Any, *own: torch.Tensor) -> torch.Tensor:
-                return by_formula(*operation[:2], own_curvature, own).to(arriving.dtype)
+                return by_formula(operation[0], operation[1], own_curvature, own).to(arriving.dtype)
 
             return None, *gradients_by_formula(formula, (curvature, *operands), arriving)
 

@@ -9,6 +9,7 @@ share the *portable* path, which consists of plain PyTorch operations and reads 
 
 from __future__ import annotations
 
+import contextlib
 import warnings
 from typing import TYPE_CHECKING, Any
 
@@ -70,3 +71,11 @@ def is_portable() -> bool:
 def is_eager() -> bool:
     """Whether operations run as they are called, on tensors whose values can be read."""
     return not (is_compiling() or _is_tracing() or _are_functorch_transforms_active())
+
+
+def without_autocast(x: torch.Tensor) -> Any:
+    """A context in which products keep the type of their operands."""
+    is_off = not (is_compiling() or x.is_mps or torch._C._is_any_autocast_enabled())
+    if x.is_meta or is_off:
+        return contextlib.nullcontext()
+    return torch.autocast(x.device.type, enabled=False)

@@ -93,9 +93,9 @@ class _Riemannian(torch.optim.Optimizer):
         if any(_is_on_learnable_ball(parameter) for parameter in group["params"]):
             warnings.warn(
                 f"[{type(self).__name__}] a ManifoldParameter lies in a ball whose curvature is "
-                "learnable. When the curvature grows, the ball shrinks, and its points get stuck at "
-                "the boundary. Train tangent vectors in a plain Parameter, and call expmap0 on them "
-                "in forward",
+                "learnable. When the curvature grows, the ball shrinks, and its points get stuck "
+                "at the boundary. Train tangent vectors in a plain Parameter, and call expmap0 on "
+                "them in forward",
                 RuntimeWarning,
                 stacklevel=user_level(),
             )

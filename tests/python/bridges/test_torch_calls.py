@@ -38,11 +38,19 @@ LAYERS = {
 }
 # These call other modules, such as their projections, which record functions of their own.
 COMPOSED = {
-    "ChangeCurvature": (lambda manifold: nn.ChangeCurvature(manifold, Lorentz(-2.0)), (8, 19), (14, 25)),
+    "ChangeCurvature": (
+        lambda manifold: nn.ChangeCurvature(manifold, Lorentz(-2.0)),
+        (8, 19),
+        (14, 25),
+    ),
     "LorentzDropout": (made(nn.LorentzDropout), (8, 10), (14, 21)),
     "LorentzEmbedding": (made(nn.LorentzEmbedding, 4, 8), (6, 8), (11, 18)),
     "LorentzMultiheadAttention": (made(nn.LorentzMultiheadAttention, 8, 2), (95, 103), (163, 184)),
-    "LorentzTransformerEncoderLayer": (made(nn.LorentzTransformerEncoderLayer, 8, 2, 8, 0.0), (144, 155), (231, 257)),
+    "LorentzTransformerEncoderLayer": (
+        made(nn.LorentzTransformerEncoderLayer, 8, 2, 8, 0.0),
+        (144, 155),
+        (231, 257),
+    ),
     "EntailmentConeLoss": (made(nn.EntailmentConeLoss), (177, 197), (177, 197)),
     "HyperbolicContrastiveLoss": (made(nn.HyperbolicContrastiveLoss), (23, 33), (23, 33)),
 }
@@ -51,7 +59,9 @@ COMPOSED = {
 def layer_and_inputs(name, learnable):
     torch.manual_seed(0)
     is_ball = name.startswith("Poincare")
-    layer = (LAYERS | COMPOSED)[name][0]((PoincareBall if is_ball else Lorentz)(learnable=learnable))
+    layer = (LAYERS | COMPOSED)[name][0](
+        (PoincareBall if is_ball else Lorentz)(learnable=learnable)
+    )
     if name == "LorentzEmbedding":
         return layer, [torch.arange(4)]
     x = torch.randn(*[2, 4, 4][: 3 if name.endswith("2d") else 1 if "Loss" in name else 2], 8) / 8

@@ -1,4 +1,4 @@
-"""The bridge beside a PyTorch without TorchScript and a broken geoopt, and the optimisers' advice."""
+"""The bridge without TorchScript and beside a broken geoopt, and the optimisers' advice."""
 
 import subprocess
 import sys
@@ -23,7 +23,9 @@ from spiraltorch.torch import (  # noqa: E402
 
 
 def printed(program):
-    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        [sys.executable, "-c", program], capture_output=True, text=True, check=False
+    )
     assert done.returncode == 0, done.stderr
     return done.stdout.splitlines()
 
@@ -69,10 +71,18 @@ print(geoopt.PoincareBall().dist(x, x).item())
     assert printed(program) == ["True", "True", "True", "0.0"]
 
 
-OPTIMISERS = [RiemannianAdam, RiemannianSGD, geoopt.optim.RiemannianAdam, geoopt.optim.RiemannianSGD]
+OPTIMISERS = [
+    RiemannianAdam,
+    RiemannianSGD,
+    geoopt.optim.RiemannianAdam,
+    geoopt.optim.RiemannianSGD,
+]
 SPACES = {
     "a learnable ball": (lambda: PoincareBall(learnable=True), True),
-    "a ball of a trained tensor": (lambda: PoincareBall(torch.tensor(-1.0, requires_grad=True)), True),
+    "a ball of a trained tensor": (
+        lambda: PoincareBall(torch.tensor(-1.0, requires_grad=True)),
+        True,
+    ),
     "geoopt's learnable ball": (lambda: geoopt.PoincareBall(learnable=True), True),
     "a fixed ball": (PoincareBall, False),
     "geoopt's fixed ball": (geoopt.PoincareBall, False),

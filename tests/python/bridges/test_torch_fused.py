@@ -65,18 +65,24 @@ def weighted_centroids(n, manifold):
 
 LAYERS = {
     "linear": lambda n, **space: nn.LorentzLinear(n, n + 2, **space),
-    "linear with relu": lambda n, **space: nn.LorentzLinear(n, n, False, activation=torch.relu, **space),
+    "linear with relu": lambda n, **space: nn.LorentzLinear(
+        n, n, False, activation=torch.relu, **space
+    ),
     "residual": residual("centroid"),
     "sum": residual("sum"),
     "attention": attention,
     "weighted centroids": weighted_centroids,
-    "convolution of sequences": lambda n, **space: nn.LorentzConv1d(n, 2, 3, 2, 1, bias=False, **space),
+    "convolution of sequences": lambda n, **space: nn.LorentzConv1d(
+        n, 2, 3, 2, 1, bias=False, **space
+    ),
     "layer norm without weights": lambda n, **space: nn.LorentzLayerNorm(n, 1e-3, False, **space),
     "unclipped head": of_features(nn.HyperbolicHead, 0, 2, max_norm=None),
     "head in the ball": of_features(nn.HyperbolicHead, 0, 2, space=PoincareBall, max_norm=0.6),
     "mlr in the ball": of_features(nn.PoincareMLR, 0, 2, space=PoincareBall),
     "fc": of_features(nn.PoincareFC, 0, 2, space=PoincareBall),
-    "fc in float64": of_features(nn.PoincareFC, 0, 0, space=PoincareBall, compute_dtype=torch.float64),
+    "fc in float64": of_features(
+        nn.PoincareFC, 0, 0, space=PoincareBall, compute_dtype=torch.float64
+    ),
     "clipped map": of_features(nn.ClippedExpmap0, max_norm=0.6),
     "clipped map into the ball": of_features(nn.ClippedExpmap0, space=PoincareBall, max_norm=0.6),
     "layer norm": lambda n, **space: nn.LorentzLayerNorm(n, **space),

@@ -129,14 +129,18 @@ def test_create_graph_gives_the_second_derivatives_of_torch_func(name, learnable
     def second(way, dtype):
         own = [x.to(dtype) if x.is_floating_point() else x for x in inputs]
         loss, leaves = as_function(model.to(dtype), own)
-        direction = [torch.arange(x.numel()).add(i).sin().view_as(x).to(x) for i, x in enumerate(leaves)]
+        direction = [
+            torch.arange(x.numel()).add(i).sin().view_as(x).to(x) for i, x in enumerate(leaves)
+        ]
         return [x.double() for x in way(functools.partial(loss, inputs=own), leaves, direction)]
 
     found = []
     for path in (contextlib.nullcontext, Formulas):
         with path():
             found.append(second(by_autograd, torch.float32))
-    expected = second(by_eager_differences if row.is_training else reverse_over_reverse, torch.float64)
+    expected = second(
+        by_eager_differences if row.is_training else reverse_over_reverse, torch.float64
+    )
     size = max(1.0, *(x.abs().max().item() for x in expected))
     assert_close(second(by_autograd, torch.float64), expected, rtol=0, atol=1e-7 * size)
     assert_close(found, [expected] * 2, rtol=0, atol=3e-4 * size)
@@ -186,7 +190,11 @@ class Ties(TorchFunctionMode):
 
     def __torch_function__(self, function, types, arguments=(), options=None):
         name, options = getattr(function, "__name__", ""), options or {}
-        if name.startswith(("clamp", "clip")) and arguments[0].requires_grad and torch.is_grad_enabled():
+        if (
+            name.startswith(("clamp", "clip"))
+            and arguments[0].requires_grad
+            and torch.is_grad_enabled()
+        ):
             bounds = [bound for bound in (*arguments[1:], *options.values()) if bound is not None]
             self.found += [(name, bound) for bound in bounds if (arguments[0] == bound).any()]
         return function(*arguments, **options)
@@ -194,15 +202,17 @@ class Ties(TorchFunctionMode):
 
 @pytest.mark.parametrize("name", [*CASES, "LorentzBatchNorm in training"])
 def test_no_clamp_has_its_bound_at_an_ordinary_value(name):
-    """Its slope there is 1 up to PyTorch 2.13, and 0 in 2.16. A dual level selects the formulas that
-    autograd differentiates."""
+    """Its slope there is 1 up to PyTorch 2.13, and 0 in 2.16. A dual level selects the formulas
+    that autograd differentiates."""
     torch.manual_seed(0)
     row = (ROWS | SQUARES)[name]
     model = Model(row, learnable=False).double()
     batches = list(special_inputs(row))
     for values in ([0, 1, 0, 0], [1, -1, 1, 1], [0, 0, 2, 0]):
         kinds = zip(row.roles(), batches[0], strict=True)
-        batches.append([x * 0 + x.new_tensor(values) if kind == "features" else x for (kind, _), x in kinds])
+        batches.append(
+            [x * 0 + x.new_tensor(values) if kind == "features" else x for (kind, _), x in kinds]
+        )
     with Ties() as ties, torch.autograd.forward_ad.dual_level():
         for inputs in batches:
             model([x.clone().requires_grad_(x.is_floating_point()) for x in inputs])

@@ -25,7 +25,10 @@ def without_geoopt(remedy: str) -> str:
     """The end of a message about something that only geoopt has, while geoopt is absent."""
     if not GEOOPT_ERROR:
         return remedy
-    return f"the installed geoopt cannot be imported ({GEOOPT_ERROR}), so use a version of PyTorch that it supports"
+    return (
+        f"the installed geoopt cannot be imported ({GEOOPT_ERROR}), so use a version of PyTorch "
+        "that it supports"
+    )
 
 
 def borrowed(module: str, name: str) -> Any:

@@ -24,7 +24,13 @@ from ..._flags import check_flags
 from .._elementary import norm
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
-from .._modes import is_exporting, is_exporting_to_onnx, is_portable, is_transforming
+from .._modes import (
+    is_exporting,
+    is_exporting_to_onnx,
+    is_portable,
+    is_transforming,
+    without_autocast,
+)
 from .._operands import can_wait_for
 from .._recomputation import with_second_derivative
 from ._centroids import normalize
@@ -48,7 +54,6 @@ from ._precision import (
     in_branch,
     largest,
     widest_type,
-    without_autocast,
 )
 
 if TYPE_CHECKING:
@@ -81,13 +86,21 @@ def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Any:
     curvature = options.curvature
     values: Any
     if curvature.value is not None and has_kernel(q, k, v):
-        values = [*(run("largest_norm", x) for x in (q, k, v)), options.gain.item(), curvature.value]
+        values = [
+            *(run("largest_norm", x) for x in (q, k, v)),
+            options.gain.item(),
+            curvature.value,
+        ]
     else:
         kappa = curvature.kappa
         with torch.no_grad():
             values = [*(largest(norm(x)) for x in (q, k, v)), options.gain, kappa]
             if can_wait_for(q):  # one transfer from a GPU, and no further operations
-                tensors = [x if x.device == q.device else x.to(q.device) for x in values if isinstance(x, Tensor)]
+                tensors = [
+                    x if x.device == q.device else x.to(q.device)
+                    for x in values
+                    if isinstance(x, Tensor)
+                ]
                 values = [*torch.stack(tensors).tolist(), kappa]
             else:
                 values = [x.detach() if isinstance(x, Tensor) else x for x in values]
@@ -135,7 +148,9 @@ def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _
 
 def _rows_backward(arriving: tuple[Tensor, ...], kappa: float, *operands: Any) -> Any:
     calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
-    parts = [run("attention_rows_gradient", *each) for each in zip(calls, arriving, found, strict=True)]
+    parts = [
+        run("attention_rows_gradient", *each) for each in zip(calls, arriving, found, strict=True)
+    ]
     by_gain = torch.full_like(operands[3], parts[0][1])
     return sum(part[0] for part in parts), *found, by_gain
 
@@ -166,10 +181,11 @@ def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor
     # The fused kernels have no rules for vmap and jvp, and no second derivative. A recomputation
     # would drop other weights.
     dropout, is_causal = options.dropout, options.is_causal
-    inputs = *(x.transpose(1, 2) for x in (q, k, v)), None if mask is None else cast(mask, q.dtype)
-    sums = attend(*inputs, not is_transforming())
+    q, k, v = (x.transpose(1, 2) for x in (q, k, v))
+    mask = None if mask is None else cast(mask, q.dtype)
+    sums = attend(q, k, v, mask, is_fused=not is_transforming())
     if dropout == 0:
-        sums = with_second_derivative(sums, attend, *inputs)
+        sums = with_second_derivative(sums, attend, q, k, v, mask)
     sums = sums if is_blind is None else sums.masked_fill(is_blind, 0)
     return (sums if sums.shape[-1] == width else sums[..., :width]).transpose(1, 2)
 

@@ -19,12 +19,12 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._elementary import cosh, divisor, dot, norm, sinh
-from .._modes import is_eager, is_exporting, is_portable
+from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
 from ._fused import Fused, core, empty_like, has_kernel, is_by_hand, matrix, run
 from ._powers import times
-from ._precision import cast, widened, widest_type, without_autocast
+from ._precision import cast, widened, widest_type
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -90,7 +90,9 @@ def _inverse_length(time: Tensor, space: Tensor, least: float) -> Tensor:
     """What scales a sum of points onto the hyperboloid. Only rounding takes it below `least`."""
     if is_exporting():  # in float16 squares could overflow
         length = norm(space)[0]
-        return ((time - length).clamp_min(least / time).sqrt() * (time + length).sqrt()).reciprocal()
+        return (
+            (time - length).clamp_min(least / time).sqrt() * (time + length).sqrt()
+        ).reciprocal()
     return (time * time - space @ space).clamp_min(least).rsqrt()
 
 
@@ -189,7 +191,9 @@ class _Normalized(torch.autograd.Function):
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor | None, *_: None) -> Any:
-        values = [y if x is None else x for x, y in zip(ctx.saved_tensors, ctx.constants, strict=True)]
+        values = [
+            y if x is None else x for x, y in zip(ctx.saved_tensors, ctx.constants, strict=True)
+        ]
         inputs, terms = values[:6], _Terms(*values[6:])
         if arriving is None:
             return (None,) * len(inputs)
@@ -237,7 +241,9 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
     by_mean_time = by_excess @ n.time - against_alpha @ n.with_mean * mean_lean.square()
     by_target_time = g_time @ n.cosine - g_target @ n.along * target_lean.square()
     by_mean.addcmul_(target, against_overlap, value=-1).addcmul_(mean, by_mean_time / mean_time)
-    by_target.addcmul_(mean, against_overlap, value=-1).addcmul_(target, by_target_time / target_time)
+    by_target.addcmul_(mean, against_overlap, value=-1).addcmul_(
+        target, by_target_time / target_time
+    )
     by_total = torch.zeros_like(by_mean) if given_mean is not None else None
     if by_total is None:
         by_mean = _summed(by_mean, statistics) * n.inverse_total
@@ -265,7 +271,14 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
         by_points = torch.addcmul(constant, of_mean, mean_row).addcmul_(of_target, target_row)
         by_points.addcmul_(points, of_point).addcmul_(arriving, of_arriving)[:, 0].zero_()
     by_given = times(by_mean, 1 / root) if wanted[4] else None
-    return by_points, by_root, times(by_weight, 1 / root), times(by_target, 1 / root), by_given, None
+    return (
+        by_points,
+        by_root,
+        times(by_weight, 1 / root),
+        times(by_target, 1 / root),
+        by_given,
+        None,
+    )
 
 
 def _update(statistics: Statistics, mean: Tensor, variance: Tensor, curvature: Curvature) -> None:
@@ -285,8 +298,7 @@ def _formula(
     is_training = statistics.momentum is not None
     if is_exporting() and not is_training:
         stretch = widened(weight) * (widened(statistics.variance) + statistics.eps).rsqrt()
-        with without_autocast(points):
-            return _exported.batch_norm(points, statistics.mean, stretch, bias, curvature)
+        return _exported.batch_norm(points, statistics.mean, stretch, bias, curvature)
 
     # The target, and in evaluation the centroid, at curvature −1.
     dtype = widest_type(points)
@@ -298,11 +310,18 @@ def _formula(
     mean = None if is_training else times(cast(statistics.mean, dtype), curvature.root)
 
     function = _Normalized.apply if is_eager() and is_by_hand() else _normalized
-    inputs = matrix(points), curvature.root, cast(weight, dtype).reshape(()), target, mean, statistics
+    inputs = (
+        matrix(points),
+        curvature.root,
+        cast(weight, dtype).reshape(()),
+        target,
+        mean,
+        statistics,
+    )
     results, mean, variance = function(*inputs)
     if is_training:
         with torch.no_grad(), without_autocast(points):
-            _update(statistics, mean, variance, curvature.with_source(curvature.source))
+            _update(statistics, mean, variance, curvature)
     return results if points.ndim == 2 else results.reshape(points.shape)
 
 
@@ -336,7 +355,9 @@ def _backward(
 
 
 def _fits(points: Tensor, weight: Tensor, bias: Tensor, statistics: Statistics) -> bool:
-    if statistics.over_processes is not None or not has_kernel(statistics.mean, statistics.variance):
+    if statistics.over_processes is not None or not has_kernel(
+        statistics.mean, statistics.variance
+    ):
         return False
     has_scalars = weight.numel() == statistics.variance.numel() == 1
     return bool(has_scalars and bias.shape == statistics.mean.shape == (points.shape[-1] - 1,))

@@ -14,7 +14,7 @@ from ..._core import InvalidArgument
 from ..._flags import check_flags
 from .._elementary import dot, norm
 from .._manifolds import Lorentz
-from .._modes import is_eager, is_exporting, is_portable
+from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._recomputation import needs_formula
 from . import _exported
 from ._centroids import Windows, centroids
@@ -22,7 +22,7 @@ from ._fused import Fused, apply, empty_like, is_autocast_off, is_by_hand, memor
 from ._layer import Layer, checked_size
 from ._lift import lift_formula, time_and_space
 from ._linear import for_weight
-from ._precision import cast, without_autocast
+from ._precision import cast
 
 if TYPE_CHECKING:
     from ._powers import Curvature
@@ -141,7 +141,9 @@ def _formula(curvature: Curvature, points: Tensor, weight: Tensor, *others: Any)
     if is_exporting():
         space = _exported.space_of(points, 1)[0]
         with_times = _exported.weighted_times(space, time_weight, windows, curvature)
-        return _exported.points_of(_convolved(space, weight, bias, windows) + with_times, 1, curvature)
+        return _exported.points_of(
+            _convolved(space, weight, bias, windows) + with_times, 1, curvature
+        )
 
     if is_eager() and is_by_hand():
         space, squares = _Split.apply(points)
@@ -193,10 +195,12 @@ def _backward(arriving: Tensor, kappa: float, points: Tensor, weight: Tensor, *o
     by_log_kappa = run("lift_gradient", call, arriving, out)
     by_products, by_bias, by_time, by_time_weight = out
 
-    by_space, by_weight = _convolution_gradients(by_products, space, weight, windows, points.requires_grad)
+    by_space, by_weight = _convolution_gradients(
+        by_products, space, weight, windows, points.requires_grad
+    )
     by_points = None if by_space is None else empty_like(points)
-    call = points, kappa, *windows.axes(points)
-    by_log_kappa += run("split_gradient", call, (time, by_time, by_space, by_points))
+    grids = points, kappa, *windows.axes(points)
+    by_log_kappa += run("split_gradient", grids, (time, by_time, by_space, by_points))
     return by_log_kappa, by_points, by_weight, by_bias, by_time_weight
 
 

@@ -34,8 +34,9 @@ from .._elementary import (
     scaled_squares,
     sinh,
 )
+from .._modes import without_autocast
 from ._powers import times
-from ._precision import HALF_TYPES, cast, widened, without_autocast
+from ._precision import HALF_TYPES, cast, widened
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -66,8 +67,7 @@ def points_of(space: Tensor, axis: int, curvature: Curvature, time: Tensor | Non
     """The points with these spatial coordinates. A `time` that is known saves passes over them."""
     space = space.float() if space.dtype in HALF_TYPES else space
     last = space.movedim(axis, -1)
-    with without_autocast(space):
-        time = hypot(last, curvature.like(space).radius) if time is None else time.movedim(axis, -1)
+    time = hypot(last, curvature.like(space).radius) if time is None else time.movedim(axis, -1)
     points = torch.cat((time, last), -1)
     if _can_remember() and not (points.is_inference() or space.is_inference()):
         points._spatial_coordinates = space, axis, points._version, space._version
@@ -85,7 +85,9 @@ def shifted(x: Tensor, axis: int, size: int, stride: int, dilation: int = 1) -> 
     return (x[(*before, slice(i, i - span or None, stride))] for i in range(0, span + 1, dilation))
 
 
-def weighted_times(space: Tensor, weights: Tensor, windows: Windows, curvature: Curvature) -> Tensor:
+def weighted_times(
+    space: Tensor, weights: Tensor, windows: Windows, curvature: Curvature
+) -> Tensor:
     """The time of each window's concatenation times each weight, with channels first."""
     curvature, count = curvature.like(space), math.prod(windows.size)
 
@@ -116,7 +118,9 @@ def _group_of(space: Tensor, axis: int, curvature: Curvature) -> _Group:
     return _Group(space / time, time, SQUARE_UNIT**2 / time)
 
 
-def _merged(a: _Group, b: _Group, axis: int, curvature: Curvature, is_padded: bool = False) -> _Group:
+def _merged(
+    a: _Group, b: _Group, axis: int, curvature: Curvature, is_padded: bool = False
+) -> _Group:
     """In padding, both may be empty."""
     mass, step = a.mass + b.mass, b.klein - a.klein
     share = b.mass / (mass.clamp_min(SQUARE_UNIT / 2) if is_padded else mass)
@@ -125,7 +129,9 @@ def _merged(a: _Group, b: _Group, axis: int, curvature: Curvature, is_padded: bo
     return _Group(a.klein + step * share, mass, a.spread + b.spread + between)
 
 
-def _centroid_of(group: _Group, axis: int, dtype: torch.dtype, curvature: Curvature, scale: float = 1.0) -> Tensor:
+def _centroid_of(
+    group: _Group, axis: int, dtype: torch.dtype, curvature: Curvature, scale: float = 1.0
+) -> Tensor:
     time = group.mass.sqrt() / group.spread.sqrt()
     space = cast(group.klein * (time * (SQUARE_UNIT * scale)), dtype)
     known = cast(times(time, curvature.like(time).radius), dtype) if scale == 1 else None
@@ -137,9 +143,8 @@ def midpoints(x: Tensor, y: Tensor, weight: Tensor, scale: float, curvature: Cur
     first, axis = space_of(x)
     first, second = widened(first), widened(space_of(y, axis)[0])
     own, weight = curvature.like(first), cast(weight, first.dtype)
-    with without_autocast(x):
-        a, b = _group_of(first, axis, own), _group_of(second, axis, own)
-        group = _merged(a, _Group(b.klein, b.mass * weight, b.spread * weight), axis, own)
+    a, b = _group_of(first, axis, own), _group_of(second, axis, own)
+    group = _merged(a, _Group(b.klein, b.mass * weight, b.spread * weight), axis, own)
     return _centroid_of(group, axis, x.dtype, curvature, scale)
 
 
@@ -148,18 +153,19 @@ def window_centroids(x: Tensor, windows: Windows, curvature: Curvature) -> Tenso
     space, channels = space_of(x)
     space = widened(space)
     own = curvature.like(space)
-    with without_autocast(x):
-        group = _group_of(space, channels, own)
-        is_padded = any(windows.padding)
-        if is_padded:
-            sides = [0, 0] * (channels == -1) + [p for p in windows.padding[::-1] for _ in "lr"]
-            group = _Group(*[functional.pad(part, sides) for part in group])
-        for i, (size, stride, _, _) in enumerate(zip(*windows, strict=True)):
-            axis = i + (2 if channels == 1 else 1)
-            columns = [list(shifted(part, axis, size, stride)) for part in group]
-            group = _Group(*[parts[0] for parts in columns])
-            for k in range(1, size):
-                group = _merged(group, _Group(*[parts[k] for parts in columns]), channels, own, is_padded)
+    group = _group_of(space, channels, own)
+    is_padded = any(windows.padding)
+    if is_padded:
+        sides = [0, 0] * (channels == -1) + [p for p in windows.padding[::-1] for _ in "lr"]
+        group = _Group(*[functional.pad(part, sides) for part in group])
+    for i, (size, stride, _, _) in enumerate(zip(*windows, strict=True)):
+        axis = i + (2 if channels == 1 else 1)
+        columns = [list(shifted(part, axis, size, stride)) for part in group]
+        group = _Group(*[parts[0] for parts in columns])
+        for k in range(1, size):
+            group = _merged(
+                group, _Group(*[parts[k] for parts in columns]), channels, own, is_padded
+            )
     return _centroid_of(group, channels, x.dtype, curvature)
 
 

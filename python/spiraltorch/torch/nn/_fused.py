@@ -67,7 +67,7 @@ def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
     return forward(curvature.value, *operands)[0]
 
 
-def has_kernel(*tensors: Tensor | None) -> bool:
+def has_kernel(*tensors: Any) -> bool:
     """Whether the tensors are plain float32 memory, and nothing records what PyTorch computes."""
     if not is_eager() or forward_ad._current_level >= 0 or _len_torch_dispatch_stack():
         return False
@@ -124,7 +124,9 @@ def private(x: Tensor) -> Tensor:
     return x.clone() if torch.is_grad_enabled() and is_eager() else x
 
 
-def _recomputed(operation: Fused, curvature: Curvature, settings: Any, source: Any, *tensors: Any) -> Any:
+def _recomputed(
+    operation: Fused, curvature: Curvature, settings: Any, source: Any, *tensors: Any
+) -> Any:
     return operation.formula(curvature.with_source(source), *tensors, settings)
 
 
@@ -147,7 +149,6 @@ class _Apply(torch.autograd.Function):
 
         # Batched gradients, as of a vectorised Jacobian, have no memory that a kernel could read.
         if is_grad_enabled() or not has_kernel(*gradients, *tensors):
-
             formula = functools.partial(_recomputed, operation, curvature, settings)
             inputs = curvature.source, *tensors
             return None, None, *gradients_by_formula(formula, inputs, arriving), None

@@ -12,9 +12,9 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from .._elementary import asinh, at_least, hypot, least_square, norm, sinh
+from .._modes import without_autocast
 from ._fused import has_kernel, run
 from ._layer import checked_tensor
-from ._precision import without_autocast
 
 
 def checked_features(name: str, x: Tensor, width: int) -> Tensor:

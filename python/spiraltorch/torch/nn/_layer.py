@@ -161,9 +161,9 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
 
 def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1) -> Tensor:
     """Points for a function. Their values are checked where that needs no wait for a GPU."""
-    points, kappa = checked_tensor(name, argument, x, axes), curvature_of(manifold).value
-    is_readable = kappa is not None and has_kernel(points)
-    if is_readable and _passes_kernel(points, isinstance(manifold, Lorentz), kappa):
+    points = checked_tensor(name, argument, x, axes)
+    kappa = curvature_of(manifold).value if has_kernel(points) else None
+    if kappa is not None and _passes_kernel(points, isinstance(manifold, Lorentz), kappa):
         return points
     if points.shape[-1] < 1 + isinstance(manifold, Lorentz):
         raise InvalidArgument(

@@ -17,7 +17,7 @@ from torch import Tensor
 from torch.nn import functional
 
 from .._elementary import asinh, at_least, at_most, cosh, divisor, dot, hypot, norm, sinh
-from .._modes import is_eager, is_exporting, is_portable
+from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._operands import can_wait_for
 from .._recomputation import gradients_by_formula, needs_formula
 from ._fused import Fused, core, empty_like, is_by_hand, matrix, memory_like, run
@@ -29,7 +29,6 @@ from ._precision import (
     in_sufficient_precision,
     largest,
     widest_type,
-    without_autocast,
 )
 
 if TYPE_CHECKING:
@@ -118,7 +117,9 @@ def offsets_and_gain(
     if settings.map == CLIPPED:
         radius, cosine = largest_radius(weight, curvature, settings), weight.shape[1] ** -0.5
         is_tensor = isinstance(radius, Tensor)
-        gain /= asinh(sinh(radius) * cosine) if is_tensor else math.asinh(math.sinh(radius) * cosine)
+        gain /= (
+            asinh(sinh(radius) * cosine) if is_tensor else math.asinh(math.sinh(radius) * cosine)
+        )
     return times(offset, _product(curvature.root, settings.offset_unit)), gain
 
 
@@ -195,7 +196,9 @@ class _Logits(torch.autograd.Function):
         scale = times(length, gain)
         ctx.gain = None if isinstance(gain, Tensor) else gain
         inputs = s, z, a, gain if ctx.gain is None else None, gains
-        ctx.save_for_backward(*inputs, time, points, distances, length, inverse, cosine, sine, scale)
+        ctx.save_for_backward(
+            *inputs, time, points, distances, length, inverse, cosine, sine, scale
+        )
         out = None if dtype is s.dtype else distances.new_empty(distances.shape, dtype=dtype)
         logits = torch.mul(distances, scale.T, out=out)
         return logits if gains is None else logits.mul_(gains)
@@ -219,10 +222,7 @@ class _Logits(torch.autograd.Function):
                 by_points = by_u @ torch.cat((sine * scale, z * slope), -1)
                 against_time, by_space = time_and_space(_scaled(by_points, gains))
                 by_s = torch.addcmul(by_space, s, against_time / time, value=-1)
-            if gains is None:
-                by_scale = with_distances.sum(0)[:, None]
-            else:
-                by_scale = with_distances.T @ gains
+            by_scale = with_distances.sum(0)[:, None] if gains is None else with_distances.T @ gains
             with_time, with_space = time_and_space(by_u.T @ _scaled(points, gains))
 
         # The normal's direction and length, the offset and the gain.
@@ -339,7 +339,9 @@ def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others
     by_log_kappa = 0.0
     if sines:
         by_points, arriving = arriving, empty_like(arriving)
-        by_log_kappa = run("ball_point_gradient", (*sines, kappa, settings.rim), by_points, arriving)
+        by_log_kappa = run(
+            "ball_point_gradient", (*sines, kappa, settings.rim), by_points, arriving
+        )
 
     # The kernel writes what the matrix products are added to.
     rows, normals, kernel = _rows(x, settings), weight, "logits_gradient"

@@ -207,7 +207,9 @@ class EntailmentConeLoss(_Loss):
         for points in operands:
             x = widened(points[..., 1:] if has_time else points)
             own = curvature.like(x)
-            x = times(x, own.root if has_time else ball_factors(x, own, rim_of(manifold, points.dtype)))
+            x = times(
+                x, own.root if has_time else ball_factors(x, own, rim_of(manifold, points.dtype))
+            )
             found.append((x, (squared_norm(x) + 1).sqrt()))
         return found
 

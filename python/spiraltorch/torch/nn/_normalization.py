@@ -36,7 +36,9 @@ def _layer_norm(x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Tenso
     return torch.nn.functional.layer_norm(space, (settings.width,), weight, bias, settings.eps)
 
 
-def _formula(curvature: Curvature, x: Tensor, weight: Any, bias: Any, settings: _Settings) -> Tensor:
+def _formula(
+    curvature: Curvature, x: Tensor, weight: Any, bias: Any, settings: _Settings
+) -> Tensor:
     return lift_formula(curvature, _layer_norm(x, weight, bias, settings), settings.is_private)
 
 
@@ -241,7 +243,9 @@ class LorentzBatchNorm(Layer):
         running = self.running_mean, self.running_var
         copies = [y.clone() if is_training else private(y) for y in running]
         is_shared = is_training and isinstance(settings, torch.nn.SyncBatchNorm)
-        over_processes = self._over_processes if is_shared and distributed.is_initialized() else None
+        over_processes = (
+            self._over_processes if is_shared and distributed.is_initialized() else None
+        )
         momentum = self._next_momentum() if is_training else None
         statistics = Statistics(self.eps, copies[0], copies[1], momentum, over_processes)
 

@@ -46,7 +46,9 @@ def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
         curvature = curvature_of(checked_manifold("add_time", manifold, Lorentz))
     space = checked_tensor("add_time", "space", space)
     is_recorded = space.requires_grad or curvature.source is not None
-    is_saved = (is_recorded and torch.is_grad_enabled()) or is_portable()  # a trace serves both modes
+    is_saved = (
+        is_recorded and torch.is_grad_enabled()
+    ) or is_portable()  # a trace serves both modes
     return lift(space.clone() if is_saved else space, curvature)  # the user's may change
 
 

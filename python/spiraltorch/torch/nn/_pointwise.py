@@ -87,7 +87,9 @@ class LorentzActivation(Layer):
             return rectified
         if is_exporting() and (rectifies or function is functional.gelu):
             space, axis = _exported.space_of(x)  # these treat every axis alike
-            return _exported.points_of(space.relu() if rectifies else function(space), axis, curvature)
+            return _exported.points_of(
+                space.relu() if rectifies else function(space), axis, curvature
+            )
         space = x[..., 1:]
         if getattr(function, "inplace", False):  # it would leave x with a wrong time
             space = space.clone()

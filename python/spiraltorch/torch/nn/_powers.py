@@ -103,7 +103,12 @@ def curvature_of(manifold: Manifold) -> Curvature:
     # A learnable curvature starts from its parameter, which saves recording the exponential.
     logarithm = manifold._parameters.get("log_curvature")
     is_stock = type(manifold) is Lorentz or type(manifold) is PoincareBall
-    if is_stock and logarithm is not None and not logarithm.ndim and logarithm.dtype not in HALF_TYPES:
+    if (
+        is_stock
+        and logarithm is not None
+        and not logarithm.ndim
+        and logarithm.dtype not in HALF_TYPES
+    ):
         if not _is_readable(logarithm):
             return Curvature(None, logarithm, True)
         value = math.exp(min(logarithm.item(), _LARGEST_LOGARITHM))

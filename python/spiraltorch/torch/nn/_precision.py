@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import TYPE_CHECKING, Any
 
 import torch
@@ -35,14 +34,6 @@ def cast(x: Tensor, dtype: torch.dtype) -> Tensor:
 def widened(x: Tensor) -> Tensor:
     """x in the widest type."""
     return cast(x, widest_type(x))
-
-
-def without_autocast(x: Tensor) -> Any:
-    """A context in which products keep the type of their operands."""
-    is_off = not (torch.compiler.is_compiling() or x.is_mps or torch._C._is_any_autocast_enabled())
-    if x.is_meta or is_off:
-        return contextlib.nullcontext()
-    return torch.autocast(x.device.type, enabled=False)
 
 
 def checked_compute_dtype(name: str, dtype: Any) -> torch.dtype | None:

@@ -12,13 +12,13 @@ from torch import Tensor
 from ..._flags import check_flags
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
-from ._layer import Layer, is_plain
 from ._fused import apply
+from ._layer import Layer, is_plain
 from ._lift import lift
 from ._linear import LINEAR, LorentzLinear, is_relu
 from ._normalization import LorentzLayerNorm
-from ._powers import curvature_of
 from ._pointwise import checked_activation
+from ._powers import curvature_of
 from ._residual import BlockResidual, LorentzResidual
 
 if TYPE_CHECKING:

@@ -173,7 +173,12 @@ class BatchNorm {
     const Wide f = sinh * inverse;
     const Wide alpha = at.load(notes(kTime, first)) - at.load(notes(kWithMean, first)) * mean_lean_;
     const Wide along = f * with_target;
-    return {sinh, cosh, inverse, f, alpha, fused(along, target_lean_, cosh),
+    return {sinh,
+            cosh,
+            inverse,
+            f,
+            alpha,
+            fused(along, target_lean_, cosh),
             fused(cosh, target_time_, along)};
   }
 
@@ -220,7 +225,8 @@ class BatchNorm {
       const Wide with_mean = at.load(with_means) * root_;
       const Wide alpha = at.load(notes(kTime, first)) - with_mean * mean_lean_;
       const Wide own_excess = at.load(notes(kRadius, first));
-      const Wide excess = at_least(own_excess * mean_time_ + mean_excess_ - with_mean, kLeastExcess);
+      const Wide excess =
+          at_least(own_excess * mean_time_ + mean_excess_ - with_mean, kLeastExcess);
       const Wide sinh = root(excess * (excess + 2.0));
       const Wide radius = log_of_1_plus(excess + sinh);
       at.store(with_mean, with_means);

@@ -1,8 +1,8 @@
 // Fused kernels of the layers whose results are signed distances from hyperplanes.
 //
-// At curvature −1 the point (t, s) has the distance d = asinh(⟨s, z⟩ cosh a/‖z‖ − t sinh a) from the
-// hyperplane with the normal z that is a from the origin. s is a multiple of a row x of the input,
-// so the caller's matrix product is one of x itself, and so are those of the backward pass.
+// At curvature −1 the point (t, s) has the distance d = asinh(⟨s, z⟩ cosh a/‖z‖ − t sinh a) from
+// the hyperplane with the normal z that is a from the origin. s is a multiple of a row x of the
+// input, so the caller's matrix product is one of x itself, and so are those of the backward pass.
 #include <algorithm>
 #include <cmath>
 #include <vector>
@@ -116,7 +116,8 @@ class Gain {
   Gain(const HyperplaneCall& call, std::int64_t cols)
       : is_clipped_(call.map == RowMap::clipped),
         mean_unit_(1 / std::sqrt(static_cast<double>(cols))),
-        common_(call.gain_power == 0 ? call.gain : call.gain * std::pow(call.kappa, call.gain_power)),
+        common_(call.gain_power == 0 ? call.gain
+                                     : call.gain * std::pow(call.kappa, call.gain_power)),
         elasticity_(2 * call.gain_power) {
     if (is_clipped_) {
       // A random direction has about the cosine 1/√cols with a clipped point.
@@ -164,7 +165,8 @@ HWY_INLINE Pack<T> distances(Pack<T> u) {
 }
 
 template <class T>
-bool logits(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows out, double limit) {
+bool logits(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows out,
+            double limit) {
   const std::int64_t classes = out.cols;
   if (describe(call, in.x, classes) > limit) {
     return false;
@@ -218,9 +220,8 @@ class LogitsGradient {
       sums[3 * classes_] += static_cast<T>(point_gradient(i, arriving.row(i), sums));
     };
     const auto sums = sum_rows<T>(arriving.rows, block_rows(classes_), 3 * classes_ + 1, of_point);
-    const auto of_plane = [&](std::int64_t c, double* by_log_root) HWY_ATTR {
-      *by_log_root += plane_gradient(c, sums.data() + c);
-    };
+    const auto of_plane = [&](std::int64_t c, double* by_log_root)
+                              HWY_ATTR { *by_log_root += plane_gradient(c, sums.data() + c); };
     return (sums.back() + sum_rows<double>(classes_, block_rows(in_.x.cols), 1, of_plane)[0]) / 2;
   }
 

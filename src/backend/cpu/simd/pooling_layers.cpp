@@ -153,27 +153,28 @@ HWY_INLINE Pair pair_of(const ResidualCall& call, const PairProducts& products, 
 }
 
 void residual(const ResidualCall& call, FloatRows points) {
-  sum_tiles<double>(call.x, 0, [=](std::int64_t first, std::int64_t count, double* /*sums*/) HWY_ATTR {
-    PairProducts products;
-    find_products(call, first, count, products);
-    TileColumn<> factors, times;
-    each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      const Pair pair = pair_of(call, products, at);
-      at.store(pair.factor, factors.data());
-      at.store(pair.time, times.data());
-    });
+  sum_tiles<double>(
+      call.x, 0, [=](std::int64_t first, std::int64_t count, double* /*sums*/) HWY_ATTR {
+        PairProducts products;
+        find_products(call, first, count, products);
+        TileColumn<> factors, times;
+        each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+          const Pair pair = pair_of(call, products, at);
+          at.store(pair.factor, factors.data());
+          at.store(pair.time, times.data());
+        });
 
-    const auto weight = static_cast<float>(call.weight);
-    for (std::int64_t i = 0; i < count; ++i) {
-      float* out = points.row(first + i);
-      out[0] = static_cast<float>(times.data()[i]);
-      const auto factor = static_cast<float>(factors.data()[i]);
-      each_vector<float>(call.x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-        const Floats x = at.load(call.x.row(first + i));
-        at.store(fused(at.load(call.y.row(first + i)), weight, x) * factor, out + 1);
+        const auto weight = static_cast<float>(call.weight);
+        for (std::int64_t i = 0; i < count; ++i) {
+          float* out = points.row(first + i);
+          out[0] = static_cast<float>(times.data()[i]);
+          const auto factor = static_cast<float>(factors.data()[i]);
+          each_vector<float>(call.x.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+            const Floats x = at.load(call.x.row(first + i));
+            at.store(fused(at.load(call.y.row(first + i)), weight, x) * factor, out + 1);
+          });
+        }
       });
-    }
-  });
 }
 
 // The gradients by x and y are combinations of the arriving gradient g, x and y.
@@ -290,7 +291,8 @@ double normalize_gradient(FloatRows sums, double kappa, FloatRows arriving, Floa
     float* out = by_sums.row(i);
     out[0] = (g[0] - along * time) * (factor * unit);
     each_vector<float>(sums.cols - 1, [&](auto at) SPIRALTORCH_VECTOR_BODY {
-      at.store(fused(at.load(total + 1), along * factor, at.load(g + 1)) * (factor * unit), out + 1);
+      at.store(fused(at.load(total + 1), along * factor, at.load(g + 1)) * (factor * unit),
+               out + 1);
     });
   };
   return sum_rows<double>(sums.rows, block_rows(sums.cols), 1, step)[0];
@@ -299,16 +301,12 @@ double normalize_gradient(FloatRows sums, double kappa, FloatRows arriving, Floa
 }  // namespace
 }  // namespace row_loop
 
-constexpr detail::PoolingLayerKernels kPoolingLayers{row_loop::batch_norm,
-                                                     row_loop::batch_norm_gradient,
-                                                     row_loop::centroids,
-                                                     row_loop::centroids_gradient,
-                                                     row_loop::split,
-                                                     row_loop::split_gradient,
-                                                     row_loop::residual,
-                                                     row_loop::residual_gradient,
-                                                     row_loop::normalize,
-                                                     row_loop::normalize_gradient};
+constexpr detail::PoolingLayerKernels kPoolingLayers{
+    row_loop::batch_norm, row_loop::batch_norm_gradient,
+    row_loop::centroids,  row_loop::centroids_gradient,
+    row_loop::split,      row_loop::split_gradient,
+    row_loop::residual,   row_loop::residual_gradient,
+    row_loop::normalize,  row_loop::normalize_gradient};
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();

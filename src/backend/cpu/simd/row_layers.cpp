@@ -41,8 +41,10 @@ bool are_on_hyperboloid(FloatRows points, double kappa, double tolerance) {
       const Floats time = at.load(times.data());
       const Floats square = at.load(squares.data());
       const Floats ratio = time * magnitude(time) / (square + offset);
-      const Floats is_off = where_at_most(least, ratio, where_at_most(ratio, most, 0.0F, 1.0F), 1.0F);
-      *failures += where_at_most(magnitude(time) + square, 0.0F, 0.0F, is_off).total();  // or padding
+      const Floats is_off =
+          where_at_most(least, ratio, where_at_most(ratio, most, 0.0F, 1.0F), 1.0F);
+      *failures +=
+          where_at_most(magnitude(time) + square, 0.0F, 0.0F, is_off).total();  // or padding
     });
   };
   return sum_tiles<float>(points, 1, test)[0] == 0;
@@ -67,7 +69,8 @@ double largest_norm(FloatRows x) {
 // coordinates. Each kind of call gets a loop without branches. The rectifier lets NaN pass.
 template <class Body>
 HWY_INLINE auto with_coordinates(const LiftCall& call, const Body& body) {
-  const std::vector<float> zeros(call.bias == nullptr ? static_cast<std::size_t>(call.space.cols) : 0);
+  const std::vector<float> zeros(call.bias == nullptr ? static_cast<std::size_t>(call.space.cols)
+                                                      : 0);
   const float* bias = call.bias == nullptr ? zeros.data() : call.bias;
   if (call.column != nullptr) {
     return body([call, bias](std::int64_t i, auto at) SPIRALTORCH_VECTOR_BODY {
@@ -170,9 +173,10 @@ double lift_gradient(const LiftCall& call, FloatRows arriving, const detail::Lif
   // The sums are the gradients by the bias and by the row, and that of the rates.
   const std::int64_t cols = call.space.cols;
   const std::vector<double> sums = with_coordinates(call, [&](auto coordinates) HWY_ATTR {
-    return sum_tiles<float>(arriving, 2 * cols + 1, [=](auto first, auto count, float* to) HWY_ATTR {
-      lift_tile_gradient(call, coordinates, arriving, out, {first, count}, to);
-    });
+    return sum_tiles<float>(
+        arriving, 2 * cols + 1, [=](auto first, auto count, float* to) HWY_ATTR {
+          lift_tile_gradient(call, coordinates, arriving, out, {first, count}, to);
+        });
   });
   round_to(sums.data(), cols, out.by_bias);
   round_to(sums.data() + cols, cols, out.by_row);
@@ -249,7 +253,8 @@ double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatR
     const NormalizedRow row(call, i);
     const float* g = arriving.row(i);
     Dot<float> square;
-    each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY { square.add(row(at), row(at)); });
+    each_vector<float>(cols,
+                       [&](auto at) SPIRALTORCH_VECTOR_BODY { square.add(row(at), row(at)); });
     const float rate = g[0] / std::sqrt(offset + square.value());
     sums[2 * cols] += rate;
 
@@ -287,9 +292,9 @@ double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatR
 
 // At curvature −1 a row's point has spatial coordinates of the norm h(r), where h is sinh or tanh.
 struct Ray {
-  double norm = 0;    // of the features
-  double factor = 1;  // from them to the spatial coordinates
-  double time = 1;    // on the hyperboloid
+  double norm = 0;     // of the features
+  double factor = 1;   // from them to the spatial coordinates
+  double time = 1;     // on the hyperboloid
   double by_root = 1;  // ∂log h/∂log √κ
   double by_norm = 1;  // ∂log h/∂log norm
 };

@@ -44,22 +44,22 @@ using Wide = Pack<double>;
 
 // Overloads instead of templates, whose arguments would not be converted.
 // NOLINTBEGIN(bugprone-macro-parentheses): P is a type
-#define SPIRALTORCH_PACK_FUNCTIONS(P)                                                      \
-  HWY_INLINE P operator+(P a, P b) { return hn::Add(a.v, b.v); }                           \
-  HWY_INLINE P operator-(P a, P b) { return hn::Sub(a.v, b.v); }                           \
-  HWY_INLINE P operator*(P a, P b) { return hn::Mul(a.v, b.v); }                           \
-  HWY_INLINE P operator/(P a, P b) { return hn::Div(a.v, b.v); }                           \
-  HWY_INLINE P operator-(P a) { return hn::Neg(a.v); }                                     \
-  HWY_INLINE P fused(P a, P b, P c) { return hn::MulAdd(a.v, b.v, c.v); }                  \
-  HWY_INLINE P root(P a) { return hn::Sqrt(a.v); }                                         \
-  HWY_INLINE P magnitude(P a) { return hn::Abs(a.v); }                                     \
-  HWY_INLINE P with_sign(P a, P sign) { return hn::CopySign(a.v, sign.v); }                \
-  /* `yes` where a ≤ b, and `no` elsewhere, so also where either is NaN. */                \
-  HWY_INLINE P where_at_most(P a, P b, P yes, P no) {                                      \
-    return hn::IfThenElse(hn::Le(a.v, b.v), yes.v, no.v);                                  \
-  }                                                                                        \
-  /* These two let NaN pass. */                                                            \
-  HWY_INLINE P at_least(P a, P least) { return where_at_most(a, least, least, a); }        \
+#define SPIRALTORCH_PACK_FUNCTIONS(P)                                               \
+  HWY_INLINE P operator+(P a, P b) { return hn::Add(a.v, b.v); }                    \
+  HWY_INLINE P operator-(P a, P b) { return hn::Sub(a.v, b.v); }                    \
+  HWY_INLINE P operator*(P a, P b) { return hn::Mul(a.v, b.v); }                    \
+  HWY_INLINE P operator/(P a, P b) { return hn::Div(a.v, b.v); }                    \
+  HWY_INLINE P operator-(P a) { return hn::Neg(a.v); }                              \
+  HWY_INLINE P fused(P a, P b, P c) { return hn::MulAdd(a.v, b.v, c.v); }           \
+  HWY_INLINE P root(P a) { return hn::Sqrt(a.v); }                                  \
+  HWY_INLINE P magnitude(P a) { return hn::Abs(a.v); }                              \
+  HWY_INLINE P with_sign(P a, P sign) { return hn::CopySign(a.v, sign.v); }         \
+  /* `yes` where a ≤ b, and `no` elsewhere, so also where either is NaN. */       \
+  HWY_INLINE P where_at_most(P a, P b, P yes, P no) {                               \
+    return hn::IfThenElse(hn::Le(a.v, b.v), yes.v, no.v);                           \
+  }                                                                                 \
+  /* These two let NaN pass. */                                                     \
+  HWY_INLINE P at_least(P a, P least) { return where_at_most(a, least, least, a); } \
   HWY_INLINE P at_most(P a, P most) { return where_at_most(most, a, most, a); }
 // NOLINTEND(bugprone-macro-parentheses)
 SPIRALTORCH_PACK_FUNCTIONS(Floats)

@@ -235,8 +235,8 @@ class Centroids {
   std::vector<double> total_;
   std::vector<std::int64_t> indices_;
   std::span<const std::int64_t> members_;  // of the current window
-  double time_ = 1;     // of the centroid at curvature −1
-  double inverse_ = 1;  // what scales the total to that centroid
+  double time_ = 1;                        // of the centroid at curvature −1
+  double inverse_ = 1;                     // what scales the total to that centroid
 };
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE::row_loop
