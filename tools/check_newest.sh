@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 environment=build/newest
 python=$environment/bin/python
 [ -x $python ] || build/venv/bin/python -m venv $environment
-ensure_venv $environment geoopt==0.5.1 pytest==9.2.0 pytest-xdist==3.9.0 scikit-learn==1.9.1 safetensors==0.8.0
+ensure_venv $environment geoopt==0.5.1 jax==0.10.2 pytest==9.2.0 pytest-xdist==3.9.0 scikit-learn==1.9.1 safetensors==0.8.0
 
 # The exporters and the libraries of models follow PyTorch. OpenVINO's other dependency would send usage statistics.
 install() { "$python" -m pip install -q --disable-pip-version-check "$@"; }
@@ -24,6 +24,9 @@ failed=0
 run_tests --tier test tests/python/bridges/test_torch*.py "$@" || failed=1
 run_tests --tier deployment tests/python/bridges/test_torch*.py "$@" || failed=1
 
-# geoopt is the reference of some tests, also where it cannot be imported as it is.
-PYTHONPATH=tests/python run_tests -p geoopt_without_torchscript --tier test tests/python/bridges/test_torch_{geoopt,spellings}.py "$@" || failed=1
+# geoopt is the reference of some tests, but needs torch.jit.script. They get a copy without that decorator.
+rm -rf $environment/reference && mkdir $environment/reference
+cp -r $environment/lib/*/site-packages/geoopt $environment/reference
+find $environment/reference -name '*.py' -exec sed -i '/@torch.jit.script$/d' {} +
+PYTHONPATH=$PWD/$environment/reference run_tests --tier test tests/python/bridges/test_torch_{compat,geoopt,spellings}.py "$@" || failed=1
 exit $failed

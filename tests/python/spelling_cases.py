@@ -25,6 +25,7 @@ VALUES = {
     "index": "columns", "rtol": "10.0", "atol": "10.0", "equal_nan": "True", "min": "0.2",
     "max": "0.6", "p": "1", "unbiased": "True", "correction": "1", "gradient": "y",
     "retain_graph": "True", "create_graph": "False", "inputs": "[w]",
+    "disallow_implicit_grad_accumulation": "False",
     "requires_grad": "False", "value": "0.5",
     "non_blocking": "True", "device": "'cpu'", "dim0": "0", "dim1": "1", "shape": "(4, 3)",
     "num_samples": "2", "replacement": "True", "force": "True", "source": "y", "input": "x",

@@ -1,8 +1,6 @@
 """What tests need of PyTorch. The manual names the oldest versions, and tools/check_oldest.sh
 installs them."""
 
-import importlib
-
 import pytest
 import torch
 
@@ -17,8 +15,10 @@ needs_torchscript = pytest.mark.skipif(
 
 
 def real_geoopt():
-    """geoopt itself. Its import raises other errors than ImportError on a PyTorch that it lacks."""
+    """geoopt itself, whose import needs `torch.jit.script`."""
     try:
-        return importlib.import_module("geoopt")
-    except Exception as error:  # noqa: BLE001
+        return pytest.importorskip("geoopt", reason="geoopt is not installed")
+    except AttributeError as error:
+        if hasattr(torch.jit, "script"):
+            raise
         pytest.skip(f"geoopt cannot be imported: {error}", allow_module_level=True)

@@ -1,5 +1,6 @@
 """What the bridges released stays usable: the checks of tests/compat that need PyTorch and JAX."""
 
+import importlib
 import subprocess
 import sys
 
@@ -31,6 +32,8 @@ def test_released_bridges_still_work(root, check):
     for library in ("torch", "jax", "sklearn"):
         pytest.importorskip(library)
     script, *arguments = check
+    if script == "check_api.py":  # some names of geoopt's interface come from geoopt
+        importlib.import_module("torch_versions").real_geoopt()
     done = subprocess.run(
         [sys.executable, root / "tests" / "compat" / script, *arguments],
         cwd=root, capture_output=True, text=True, check=False, timeout=300,

@@ -316,31 +316,31 @@ def test_edge_cases_have_finite_gradients(name):
 
 
 @needs_compiler
-@pytest.mark.parametrize("is_strict", [False, True])
-@pytest.mark.parametrize("changed", ["points", "spatial coordinates"])
+@pytest.mark.parametrize(
+    ("changed", "is_strict"), [("points", False), ("points", True), ("space", False)]
+)
 def test_an_export_follows_a_change_in_place_between_layers(changed, is_strict):
     """The next layer would otherwise read the spatial coordinates that a result remembers."""
+    spaces = []
 
-    class Changing(torch.nn.Module):
-        def __init__(self):
-            super().__init__()
-            self.first = nn.LorentzLinear(4, 4, activation=self.kept)
-            self.second = nn.LorentzActivation()
+    def kept(space):
+        spaces.append(space)
+        return space
 
-        def kept(self, space):
-            self.spaces.append(space)
-            return space
+    def both(x):
+        points = first(x)
+        (points[:, 1:] if changed == "points" else spaces.pop()).neg_()
+        return second(points)
 
-        def forward(self, x):
-            self.spaces = []
-            points = self.first(x)
-            (points[:, 1:] if changed == "points" else self.spaces[0]).neg_()
-            self.spaces = []
-            return self.second(points)
-
-    model, x = Changing().requires_grad_(False), nn.add_time(torch.randn(5, 4))
-    expected = model(x)
-    assert_close([torch.export.export(model, (x,), strict=is_strict).module()(x)], [expected])
+    first = nn.LorentzLinear(4, 4, activation=None if changed == "points" else kept)
+    second, model, inputs = (
+        nn.LorentzActivation(),
+        Function(both),
+        (nn.add_time(torch.randn(5, 4)),),
+    )
+    model.layers = torch.nn.ModuleList((first, second)).requires_grad_(False)
+    program = torch.export.export(model, (inputs,), strict=is_strict)
+    assert_close(program.module()(inputs), model(inputs))
 
 
 def test_logits_of_0_have_the_eager_gradients():

@@ -15,6 +15,7 @@ from torch_cases import CASES, TRAININGS, hyperbolic, operands_of, outcome, trai
 
 expected = [outcome(*case, torch.float64, learnable=True) for case in CASES]
 steps = [trained(*case) for case in TRAININGS]
+_topk._HAS_NATIVE_KERNELS = False  # as with a build of PyTorch for CPUs
 stream, on_host = Stream(), torch.to_dlpack
 
 def on_gpu(x):

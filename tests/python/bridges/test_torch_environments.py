@@ -37,7 +37,6 @@ sys.modules["geoopt"] = None
 for name in dir(torch.jit):
     if not name.startswith("_") and name != "is_scripting":  # PyTorch's own code calls that one
         delattr(torch.jit, name)
-del torch._C._is_tracing
 from spiraltorch.torch import PoincareBall, nn
 head = nn.HyperbolicHead(4, 3, manifold=PoincareBall())
 head.load_state_dict(head.state_dict())

@@ -12,6 +12,8 @@ import spiraltorch as st
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
+from torch_versions import real_geoopt  # noqa: E402
+
 import spiraltorch.torch as hyperbolic  # noqa: E402
 
 if TYPE_CHECKING:
@@ -49,7 +51,7 @@ def test_a_parameter_and_its_state_keep_their_space(
 
 @pytest.mark.parametrize("library", ["geoopt", "spiraltorch.torch.geoopt"])
 def test_geoopts_parameters_keep_their_curvature(library: str) -> None:
-    geoopt = pytest.importorskip(library, exc_type=ImportError)
+    geoopt = real_geoopt() if library == "geoopt" else hyperbolic.geoopt
     for manifold in (geoopt.PoincareBall(c=4.0), geoopt.Lorentz(k=0.25)):
         points = manifold.expmap0(torch.tensor([[0.0, 0.5, 0.0], [0.0, 0.0, 0.4]]))
         index = st.search.Index(geoopt.ManifoldParameter(points, manifold=manifold))

@@ -163,9 +163,8 @@ def window_centroids(x: Tensor, windows: Windows, curvature: Curvature) -> Tenso
         columns = [list(shifted(part, axis, size, stride)) for part in group]
         group = _Group(*[parts[0] for parts in columns])
         for k in range(1, size):
-            group = _merged(
-                group, _Group(*[parts[k] for parts in columns]), channels, own, is_padded
-            )
+            other = _Group(*[parts[k] for parts in columns])
+            group = _merged(group, other, channels, own, is_padded)
     return _centroid_of(group, channels, x.dtype, curvature)
 
 
