@@ -22,8 +22,9 @@ import spiraltorch.torch as bridge
 VALUES = {
     # Tensors
     "other": "y", "dim": "1", "keepdim": "True", "dtype": "None", "alpha": "2.0",
-    "index": "columns", "rtol": "10.0", "atol": "10.0", "equal_nan": "True", "min": "0.2",
-    "max": "0.6", "p": "1", "unbiased": "True", "correction": "1", "gradient": "y",
+    "index": "columns", "rtol": "10.0", "atol": "10.0", "equal_nan": "True",
+    "min": "0.23", "max": "0.63",  # no element is at a bound, where versions of PyTorch differ
+    "p": "1", "unbiased": "True", "correction": "1", "gradient": "y",
     "retain_graph": "True", "create_graph": "False", "inputs": "[w]",
     "disallow_implicit_grad_accumulation": "False",
     "requires_grad": "False", "value": "0.5",
