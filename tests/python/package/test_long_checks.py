@@ -55,15 +55,15 @@ def calls(checkout, *arguments):
     return [line.removeprefix("called ") for line in lines if line.startswith("called ")]
 
 
-def test_a_release_needs_three_parts_first_and_those_that_its_changes_touch(checkout):
+def test_a_release_needs_four_parts_first_and_those_that_its_changes_touch(checkout):
     def needed(*parts):
         return checkout.run("tools/long_checks.sh", "--list", "--release", *parts).split()
 
-    assert needed() == ["threads", "stack", "fuzz"]
+    assert needed() == ["threads", "stack", "fuzz", "newest"]
     checkout.write("src/serve/page.txt")
     checkout.write("tools/check_gpu.sh")
     checkout.commit()
-    assert needed() == ["threads", "stack", "fuzz", "browser", "lengths", "openrefine"]
+    assert needed() == ["threads", "stack", "fuzz", "newest", "browser", "lengths", "openrefine"]
     assert needed("gpu", "benchmarks") == ["gpu", "alone"]
 
     checkout.write("tools/check_last_release.sh", "release=unknown\n")
