@@ -86,6 +86,7 @@
 #include "spiraltorch/tensor/files.hpp"
 #include "spiraltorch/tensor/gradient_path.hpp"
 #include "spiraltorch/tensor/index_tensor.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/mask.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "spiraltorch/tensor/tensor.hpp"

@@ -3438,6 +3438,13 @@ class Softmax(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
+class LogSoftmax(Module):
+    """The logarithm of the softmax of each row, so `dim` is 1 or -1."""
+
+    def __init__(self, dim: int = -1) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
 class Gelu(Module):
     """x·Φ(x); approximate='tanh' for its usual approximation."""
 
@@ -6651,8 +6658,9 @@ class Prediction:
         One row for each sample, and for classes one column for each class.
     names : list of str, optional
         The names of the classes.
-    scores : {'logits', 'probabilities'}, default 'logits'
-        What the outputs are.
+    scores : {'logits', 'probabilities', 'log_probabilities'}, default 'logits'
+        What the outputs are. If it is left out, the result of a tensor's `sigmoid`,
+        `softmax` or `log_softmax` is read as what it is.
 
     Examples
     --------
@@ -6681,7 +6689,7 @@ class Prediction:
     @property
     def probabilities(self) -> Tensor:
         """
-        A column for each class: the softmax of logits, else the outputs themselves.
+        A column for each class: the softmax of logits, else the outputs' probabilities.
         """
 
     @property

@@ -149,6 +149,18 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
       });
 }
 
+template <class Layer>
+void bind_softmax(nb::module_& m, const char* name, const char* doc) {
+  nb::class_<Layer, Module>(m, name, nb::is_final(), doc)
+      .def(
+          "__init__",
+          [name](Layer* self, std::int64_t dim) {
+            check_last_dim(name, dim);
+            new (self) Layer();
+          },
+          "dim"_a = -1);
+}
+
 void bind_activations(nb::module_& m) {
   nb::class_<st::nn::Relu, Module>(m, "Relu", nb::is_final(), "max(x, 0).").def(nb::init<>());
   nb::class_<st::nn::Tanh, Module>(m, "Tanh", nb::is_final(), "Elementwise hyperbolic tangent.")
@@ -156,15 +168,9 @@ void bind_activations(nb::module_& m) {
   nb::class_<st::nn::Sigmoid, Module>(m, "Sigmoid", nb::is_final(), "1/(1 + exp(-x)).")
       .def(nb::init<>());
   nb::class_<st::nn::SiLU, Module>(m, "SiLU", nb::is_final(), "x·sigmoid(x).").def(nb::init<>());
-  nb::class_<st::nn::Softmax, Module>(m, "Softmax", nb::is_final(),
-                                      "Softmax over each row, so `dim` is 1 or -1.")
-      .def(
-          "__init__",
-          [](st::nn::Softmax* self, std::int64_t dim) {
-            check_last_dim("Softmax", dim);
-            new (self) st::nn::Softmax();
-          },
-          "dim"_a = -1);
+  bind_softmax<st::nn::Softmax>(m, "Softmax", "Softmax over each row, so `dim` is 1 or -1.");
+  bind_softmax<st::nn::LogSoftmax>(
+      m, "LogSoftmax", "The logarithm of the softmax of each row, so `dim` is 1 or -1.");
   nb::class_<st::nn::Gelu, Module>(m, "Gelu", nb::is_final(),
                                    "x·Φ(x); approximate='tanh' for its usual approximation.")
       .def(

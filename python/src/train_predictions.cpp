@@ -15,6 +15,7 @@
 #include "dataset.hpp"
 #include "drawing.hpp"
 #include "lists.hpp"
+#include "stated.hpp"
 #include "tables.hpp"
 #include "train.hpp"
 #include "train_rows.hpp"
@@ -41,9 +42,10 @@ constexpr const char* kPredictDoc =
     "    The outputs, with classes and probabilities where they apply.";
 
 st::Scores scores_of(const std::string& name) {
-  return parse_option<st::Scores>(
-      "Prediction", "scores", name,
-      {{"logits", st::Scores::logits}, {"probabilities", st::Scores::probabilities}});
+  return parse_option<st::Scores>("Prediction", "scores", name,
+                                  {{"logits", st::Scores::logits},
+                                   {"probabilities", st::Scores::probabilities},
+                                   {"log_probabilities", st::Scores::log_probabilities}});
 }
 
 // (label, probability) pairs; without names the class' number is the label.
@@ -73,18 +75,26 @@ void bind_prediction(nb::module_& m) {
       "    One row for each sample, and for classes one column for each class.\n"
       "names : list of str, optional\n"
       "    The names of the classes.\n"
-      "scores : {'logits', 'probabilities'}, default 'logits'\n"
-      "    What the outputs are.\n\n"
+      "scores : {'logits', 'probabilities', 'log_probabilities'}, default 'logits'\n"
+      "    What the outputs are. If it is left out, the result of a tensor's `sigmoid`,\n"
+      "    `softmax` or `log_softmax` is read as what it is.\n\n"
       "Examples\n--------\n"
       ">>> Prediction([[0.0, 2.0], [3.0, 1.0]], [\"cat\", \"dog\"]).labels\n"
       "['dog', 'cat']")
       .def(
           "__init__",
           [](Prediction* self, GivenArray outputs, std::vector<std::string> names,
-             const std::string& scores) {
-            new (self) Prediction(rows_or_column(outputs), std::move(names), scores_of(scores));
+             const Stated<std::string>& scores) {
+            const st::Tensor* tensor = tensor_in(outputs);
+            st::Tensor rows = tensor != nullptr ? *tensor : rows_or_column(outputs);
+            if (scores.value) {
+              rows = st::detail::marked(rows.detach(), {});
+            }
+            new (self)
+                Prediction(rows, std::move(names), scores_of(scores.value.value_or("logits")));
           },
-          "outputs"_a, "names"_a = std::vector<std::string>(), "scores"_a = "logits")
+          "outputs"_a, "names"_a = std::vector<std::string>(),
+          "scores"_a = unstated(std::string("logits")))
       .def_prop_ro("outputs", &Prediction::outputs, "The module's raw outputs, on the CPU.")
       .def_prop_ro("names", by_ref(&Prediction::names),
                    "The names of the classes; empty if they are not known.")
@@ -96,8 +106,9 @@ void bind_prediction(nb::module_& m) {
           },
           "The number of each row's most likely class.")
       .def_prop_ro("labels", &Prediction::labels, "The name of each row's most likely class.")
-      .def_prop_ro("probabilities", &Prediction::probabilities,
-                   "A column for each class: the softmax of logits, else the outputs themselves.")
+      .def_prop_ro(
+          "probabilities", &Prediction::probabilities,
+          "A column for each class: the softmax of logits, else the outputs' probabilities.")
       .def_prop_ro(
           "values",
           [](const Prediction& p) {

@@ -10,6 +10,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch {
 namespace data {
@@ -28,11 +29,15 @@ Tensor joined(std::span<const Sample> samples, const char* name, Side side) {
   const std::int64_t cols = side(samples[0]).cols();
   std::int64_t rows = 0;
   bool plain = true;
+  detail::Mark mark = detail::mark_of(side(samples[0]));
   for (std::size_t i = 0; i < samples.size(); ++i) {
     const Tensor& part = side(samples[i]);
     if (part.cols() != cols) refuse_columns(name, static_cast<std::int64_t>(i), part, cols);
     rows += part.rows();
     plain = plain && is_plain(part);
+    if (mark.content != detail::Content::unknown) {
+      mark = mark.joined(detail::mark_of(part));
+    }
   }
   if (!plain) {
     std::vector<Tensor> parts;
@@ -49,7 +54,7 @@ Tensor joined(std::span<const Sample> samples, const char* name, Side side) {
                 static_cast<std::size_t>(part.size()) * sizeof(float));
     to += part.size();
   }
-  return out;
+  return detail::marked(std::move(out), mark);
 }
 
 std::optional<Tensor> joined_weights(std::span<const Sample> samples) {

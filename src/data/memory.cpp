@@ -9,6 +9,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/sources.hpp"
 #include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -30,7 +31,7 @@ Tensor rows_of(const Tensor& x, std::span<const std::int64_t> numbers) {
     std::memcpy(to, from + number * cols, bytes);
     to += cols;
   }
-  return out;
+  return detail::marked(std::move(out), detail::mark_of(x));
 }
 
 class VectorSource final : public SampleSource {

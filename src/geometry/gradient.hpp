@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "runtime/calls/ball.hpp"
@@ -17,6 +18,11 @@ namespace spiraltorch::geometry {
 /// What kernels get of a ball.
 [[nodiscard]] inline BallSpace space_of(const PoincareBall& ball) {
   return {-ball.curvature(), ball.rim()};
+}
+
+/// Marks a new result as points of the ball.
+[[nodiscard]] inline Tensor points_of(const PoincareBall& ball, Tensor result) {
+  return spiraltorch::detail::computed_in(std::move(result), {false, ball.curvature(), ball.rim()});
 }
 
 /// A row-wise operation: result row i is a function of the operands' rows i, a row standing alone

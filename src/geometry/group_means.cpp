@@ -186,7 +186,8 @@ Tensor group_means(const Tensor& x, const IndexTensor& groups, const PoincareBal
     if (c.needed.size() > 1 && c.needed[1]) gradients[1] = scattered(by_w, *order, factors, device);
     return gradients;
   };
-  return record(means.to(x.device()), kGroupMeans, inputs, {points, column, means}, backward);
+  return record(points_of(ball, means.to(x.device())), kGroupMeans, inputs, {points, column, means},
+                backward);
 }
 
 }  // namespace spiraltorch::geometry

@@ -70,7 +70,7 @@ Tensor mobius_affine(const PoincareBall& ball, const Tensor& x, const Tensor& m,
   launch(OpId::poincare_linear, in, out, space);
   std::vector<Tensor> saved = operands;
   saved.push_back(product);
-  return record(std::move(result), "mobius_affine", operands, saved,
+  return record(points_of(ball, std::move(result)), "mobius_affine", operands, saved,
                 [space](const BackwardContext& c) {
                   return layer_gradients(OpId::poincare_linear_grad, c, space);
                 });

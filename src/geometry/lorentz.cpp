@@ -48,6 +48,9 @@ Tensor run_rows(LorentzOp op, double kappa, const std::vector<Tensor>& operands,
   for (const Tensor& x : operands) in.push_back(repeated(x, rows));
   const KernelOperand result = operand_of(out);
   launch(OpId::lorentz_rows, in, {&result, 1}, LorentzRowsCall{kappa, op});
+  if (info.result == LorentzResult::point || op == LorentzOp::to_poincare) {
+    out = detail::computed_in(std::move(out), {op != LorentzOp::to_poincare, -kappa});
+  }
   return record(std::move(out), info.name, operands, operands,
                 [&info, kappa](const BackwardContext& c) {
                   return gradients_of(info, kappa, c.saved, c.gradient, c.needed);

@@ -24,6 +24,7 @@ using detail::operand_of;
 using geometry::as_column;
 using geometry::common_rows;
 using geometry::Operands;
+using geometry::points_of;
 using geometry::space_of;
 
 // A constant where a gradient is asked for would be silently wrong.
@@ -135,22 +136,22 @@ std::string PoincareBall::repr() const {
 }
 
 Tensor PoincareBall::project(const Tensor& x) const {
-  return run({OpId::ball_project, "project", space_of(*this)}, {&x});
+  return points_of(*this, run({OpId::ball_project, "project", space_of(*this)}, {&x}));
 }
 Tensor PoincareBall::import(const Tensor& x) const {
-  return run({OpId::ball_import, "import", space_of(*this)}, {&x});
+  return points_of(*this, run({OpId::ball_import, "import", space_of(*this)}, {&x}));
 }
 Tensor PoincareBall::expmap0(const Tensor& v) const {
-  return run({OpId::ball_expmap0, "expmap0", space_of(*this)}, {&v});
+  return points_of(*this, run({OpId::ball_expmap0, "expmap0", space_of(*this)}, {&v}));
 }
 Tensor PoincareBall::logmap0(const Tensor& y) const {
   return run({OpId::ball_logmap0, "logmap0", space_of(*this)}, {&y});
 }
 Tensor PoincareBall::mobius_add(const Tensor& x, const Tensor& y) const {
-  return run({OpId::ball_mobius_add, "mobius_add", space_of(*this)}, {&x, &y});
+  return points_of(*this, run({OpId::ball_mobius_add, "mobius_add", space_of(*this)}, {&x, &y}));
 }
 Tensor PoincareBall::expmap(const Tensor& x, const Tensor& v) const {
-  return run({OpId::ball_expmap, "expmap", space_of(*this)}, {&x, &v});
+  return points_of(*this, run({OpId::ball_expmap, "expmap", space_of(*this)}, {&x, &v}));
 }
 Tensor PoincareBall::logmap(const Tensor& x, const Tensor& y) const {
   return run({OpId::ball_logmap, "logmap", space_of(*this)}, {&x, &y});
@@ -171,7 +172,9 @@ Tensor PoincareBall::egrad2rgrad(const Tensor& x, const Tensor& g) const {
   return run({OpId::ball_egrad2rgrad, "egrad2rgrad", space_of(*this)}, {&x, &g});
 }
 Tensor PoincareBall::to_lorentz(const Tensor& x) const {
-  return run({OpId::ball_to_lorentz, "to_lorentz", space_of(*this)}, {&x}, x.cols() + 1);
+  return detail::computed_in(
+      run({OpId::ball_to_lorentz, "to_lorentz", space_of(*this)}, {&x}, x.cols() + 1),
+      {true, curvature_});
 }
 
 Tensor PoincareBall::mobius_matvec(const Tensor& m, const Tensor& x) const {
@@ -183,14 +186,16 @@ Tensor PoincareBall::mobius_scalar(const Scalars& t, const Tensor& x) const {
   Shape shape = x.shape();
   const Tensor column = as_column("mobius_scalar", t, shape.rows, x.device());
   check_same_device("mobius_scalar", {&x, &column});
-  return run_rows({OpId::ball_mobius_scalar, "mobius_scalar", space_of(*this)}, {column, x}, shape);
+  return points_of(*this, run_rows({OpId::ball_mobius_scalar, "mobius_scalar", space_of(*this)},
+                                   {column, x}, shape));
 }
 
 Tensor PoincareBall::geodesic(const Tensor& x, const Tensor& y, const Scalars& t) const {
   Shape shape = common_rows("geodesic", {&x, &y});
   const Tensor column = as_column("geodesic", t, shape.rows, x.device());
   check_same_device("geodesic", {&x, &y, &column});
-  return run_rows({OpId::ball_geodesic, "geodesic", space_of(*this)}, {x, y, column}, shape);
+  return points_of(
+      *this, run_rows({OpId::ball_geodesic, "geodesic", space_of(*this)}, {x, y, column}, shape));
 }
 
 Tensor PoincareBall::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) const {
@@ -210,9 +215,10 @@ Tensor PoincareBall::dist_matrix(const Tensor& x, const std::optional<Tensor>& y
 Tensor PoincareBall::gyromidpoint(const Tensor& x, const Weights& weights) const {
   const WeightColumn w = weight_column("gyromidpoint", weights, x);
   const auto ball = space_of(*this);
-  return geometry::record_mean(run_mean(OpId::ball_gyromidpoint, x, w.column, ball),
-                               {OpId::ball_gyromidpoint_grad, "gyromidpoint", x, w.column,
-                                std::get_if<Tensor>(&weights), w.scale, ball});
+  return geometry::record_mean(
+      points_of(*this, run_mean(OpId::ball_gyromidpoint, x, w.column, ball)),
+      {OpId::ball_gyromidpoint_grad, "gyromidpoint", x, w.column, std::get_if<Tensor>(&weights),
+       w.scale, ball});
 }
 
 Tensor PoincareBall::frechet_mean(const Tensor& x, const Weights& weights, double tol,
@@ -220,9 +226,10 @@ Tensor PoincareBall::frechet_mean(const Tensor& x, const Weights& weights, doubl
   geometry::check_mean_options("frechet_mean", tol, max_iter);
   const WeightColumn w = weight_column("frechet_mean", weights, x);
   const BallFrechetMeanCall call{.ball = space_of(*this), .tol = tol, .max_iter = max_iter};
-  return geometry::record_mean(run_mean(OpId::ball_frechet_mean, x, w.column, call),
-                               {OpId::ball_frechet_mean_grad, "frechet_mean", x, w.column,
-                                std::get_if<Tensor>(&weights), w.scale, call.ball});
+  return geometry::record_mean(
+      points_of(*this, run_mean(OpId::ball_frechet_mean, x, w.column, call)),
+      {OpId::ball_frechet_mean_grad, "frechet_mean", x, w.column, std::get_if<Tensor>(&weights),
+       w.scale, call.ball});
 }
 
 Tensor Tensor::project_to_poincare(double curvature) const {

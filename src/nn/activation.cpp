@@ -10,6 +10,7 @@ Tensor SiLU::forward(const Tensor& input) { return ops::silu(input); }
 Tensor Tanh::forward(const Tensor& input) { return ops::tanh(input); }
 Tensor Sigmoid::forward(const Tensor& input) { return ops::sigmoid(input); }
 Tensor Softmax::forward(const Tensor& input) { return ops::softmax(input); }
+Tensor LogSoftmax::forward(const Tensor& input) { return ops::log_softmax(input); }
 
 Tensor Gelu::forward(const Tensor& input) {
   return kind_ == GeluKind::exact ? ops::gelu(input) : ops::gelu_tanh(input);

@@ -23,33 +23,21 @@
 namespace spiraltorch::nn {
 namespace {
 
-// A space of fixed curvature, and the argument of the layer's constructor that chose it.
-struct FixedSpace {
-  double curvature;
-  bool is_lorentz = false;
-  std::string_view argument = "curvature";
-  bool is_trained = false;  ///< then only the kind of space is fixed
-
-  [[nodiscard]] std::string name() const {
-    return text(is_lorentz ? "the hyperboloid" : "the ball", " of curvature ", curvature);
-  }
-};
-
 // Each is absent for features, logits, indices and trained curvatures.
 struct LayerSpaces {
-  std::optional<FixedSpace> input{}, output{};
+  std::optional<LayerSpace> input{}, output{};
 };
 
 template <class Layer>
-std::optional<FixedSpace> space_if(const Module& module, bool is_lorentz = false) {
+std::optional<LayerSpace> space_if(const Module& module, bool is_lorentz = false) {
   const auto* layer = find_type<const Layer>(&module);
-  return layer != nullptr ? std::optional(FixedSpace{layer->curvature(), is_lorentz})
+  return layer != nullptr ? std::optional(LayerSpace{layer->curvature(), is_lorentz})
                           : std::nullopt;
 }
 
-std::optional<FixedSpace> space_of_ball(const AnyBall& ball, std::string_view argument) {
+std::optional<LayerSpace> space_of_ball(const AnyBall& ball, std::string_view argument) {
   const auto* fixed = std::get_if<PoincareBall>(&ball);
-  return fixed != nullptr ? std::optional(FixedSpace{fixed->curvature(), false, argument})
+  return fixed != nullptr ? std::optional(LayerSpace{fixed->curvature(), false, argument})
                           : std::nullopt;
 }
 
@@ -63,7 +51,7 @@ LayerSpaces spaces_of(const Module& layer) {
     if (space) return {.input = space};
   }
   if (const auto* projector = find_type<const ZSpaceProjector>(&layer)) {
-    const FixedSpace space{projector->curvature(), false, "topos"};
+    const LayerSpace space{projector->curvature(), false, "topos"};
     return projector->options().inverse ? LayerSpaces{.input = space}
                                         : LayerSpaces{.output = space};
   }
@@ -76,17 +64,16 @@ LayerSpaces spaces_of(const Module& layer) {
 }
 
 template <class Layer>
-std::optional<FixedSpace> learnable_space_if(const Module& module, bool is_lorentz) {
+std::optional<LayerSpace> learnable_space_if(const Module& module, bool is_lorentz) {
   const auto* layer = find_type<const Layer>(&module);
   if (layer == nullptr) {
     return std::nullopt;
   }
-  return FixedSpace{.curvature = layer->frozen().curvature(),
-                    .is_lorentz = is_lorentz,
-                    .is_trained = layer->log_curvature().requires_grad()};
+  const bool is_trained = layer->log_curvature().requires_grad();
+  return LayerSpace{is_trained ? 0.0 : layer->frozen().curvature(), is_lorentz};
 }
 
-std::optional<FixedSpace> output_space(const Module& layer) {
+std::optional<LayerSpace> output_space(const Module& layer) {
   for (const auto& space : {learnable_space_if<LearnableBall>(layer, false),
                             learnable_space_if<LearnableLorentz>(layer, true)}) {
     if (space) return space;
@@ -94,27 +81,41 @@ std::optional<FixedSpace> output_space(const Module& layer) {
   return spaces_of(layer).output;
 }
 
-std::optional<FixedSpace> input_space(const Module& layer) {
+std::optional<LayerSpace> input_space(const Module& layer) {
   const auto* graph = find_type<const HyperbolicGraphLayer>(&layer);
   return graph != nullptr && graph->options().euclidean_input ? std::nullopt
                                                               : spaces_of(layer).input;
 }
 
-// The layer that gets a chain's input, or that makes its output.
-const Module& layer_at_end(const Module& module, bool is_output) {
-  if (const auto* packed = find_type<const Packed>(&module)) {
-    return layer_at_end(*packed->module(), is_output);
-  }
-  const auto* chain = find_type<const Sequential>(&module);
-  if (chain == nullptr || chain->size() == 0) {
-    return module;
-  }
-  return layer_at_end(*(*chain)[is_output ? chain->size() - 1 : 0], is_output);
+template <class Owner>
+std::string class_name_of(const Owner& owner) {
+  const std::string repr = owner.repr();
+  return repr.substr(0, repr.find('('));
 }
 
-std::string class_of_layer(const Module& layer) {
-  const std::string repr = layer.repr();
-  return repr.substr(0, repr.find('('));
+bool spaces_agree(const LayerSpace& a, const LayerSpace& b) {
+  return a.is_lorentz == b.is_lorentz &&
+         (a.curvature == 0.0 || b.curvature == 0.0 || curvatures_match(a.curvature, b.curvature));
+}
+
+std::string points_text(const LayerSpace& space) {
+  return text("points of ", space.is_lorentz ? "the hyperboloid" : "the ball",
+              space.curvature == 0.0 ? "" : text(" of curvature ", space.curvature));
+}
+
+std::string remedy_for(const LayerSpace& given, const LayerSpace& taken) {
+  return given.is_lorentz == taken.is_lorentz ? text("set its argument `", taken.argument, "`")
+                                              : "convert them with to_lorentz or to_poincare";
+}
+
+template <class Owner>
+void check_marked_space(const Owner& owner, const Tensor& points, const LayerSpace& own) {
+  const detail::Mark mark = detail::mark_of(points);
+  const LayerSpace given{mark.space.curvature, mark.space.is_lorentz};
+  if (mark.has_space() && !spaces_agree(given, own) && detail::InputWarning::claim(owner)) {
+    warn(text('[', class_name_of(owner), "] it is made for ", points_text(own), ", but got ",
+              points_text(given), ": ", remedy_for(given, own)));
+  }
 }
 
 // `path` is empty or ends with a dot.
@@ -125,7 +126,7 @@ void check_against_session(const Module& layer, std::string_view path, double of
   }
   for (const auto& space : {input, output}) {
     if (!space || curvatures_match(space->curvature, of_session)) continue;
-    warn(text("[prepare_module] ", class_of_layer(layer),
+    warn(text("[prepare_module] ", class_name_of(layer),
               path.empty() ? "" : text(" '", path.substr(0, path.size() - 1), "'"),
               " has the curvature ", space->curvature, ", but the session has ", of_session,
               ". A layer does not take the session's: set its argument `", space->argument, "`"));
@@ -133,6 +134,25 @@ void check_against_session(const Module& layer, std::string_view path, double of
 }
 
 }  // namespace
+
+void check_space(const Module& layer, const Tensor& points, const LayerSpace& own) {
+  check_marked_space(layer, points, own);
+}
+
+void check_space(const Loss& loss, const Tensor& points, const LayerSpace& own) {
+  check_marked_space(loss, points, own);
+}
+
+const Module& layer_at_end(const Module& module, bool is_output) {
+  if (const auto* packed = find_type<const Packed>(&module)) {
+    return layer_at_end(*packed->module(), is_output);
+  }
+  const auto* chain = find_type<const Sequential>(&module);
+  if (chain == nullptr || chain->size() == 0) {
+    return module;
+  }
+  return layer_at_end(*(*chain)[is_output ? chain->size() - 1 : 0], is_output);
+}
 
 bool has_frozen_hyperbolic_layer(const Module& module) {
   return std::ranges::any_of(module.named_descendants(), [](const auto& named) {
@@ -156,19 +176,13 @@ void warn_of_other_space(const Module& first, const Module& second, std::size_t 
   const Module& source = layer_at_end(first, true);
   const Module& target = layer_at_end(second, false);
   const auto given = output_space(source), taken = input_space(target);
-  if (!given || !taken) {
+  if (!given || !taken || spaces_agree(*given, *taken)) {
     return;
   }
-  const bool is_same_model = given->is_lorentz == taken->is_lorentz;
-  if (is_same_model &&
-      (given->is_trained || curvatures_match(given->curvature, taken->curvature))) {
-    return;
-  }
-  warn(text("[Sequential] layer ", position, ", ", class_of_layer(target), ", takes points of ",
-            taken->name(), ", but ", class_of_layer(source), " before it returns points of ",
-            given->name(), ": ",
-            is_same_model ? text("set its argument `", taken->argument, "`")
-                          : "convert them with to_lorentz or to_poincare"));
+  detail::InputWarning::claim(target);  // so that its first call does not repeat this
+  warn(text("[Sequential] layer ", position, ", ", class_name_of(target), ", takes ",
+            points_text(*taken), ", but ", class_name_of(source), " before it returns ",
+            points_text(*given), ": ", remedy_for(*given, *taken)));
 }
 
 }  // namespace spiraltorch::nn

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "base/type.hpp"
+#include "nn/curvatures.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/nn/sequential.hpp"
@@ -9,13 +10,6 @@
 
 namespace spiraltorch::nn {
 namespace {
-
-// What a chain of layers ends with.
-const Module& last_of(const Module& module) {
-  if (const auto* packed = find_type<const Packed>(&module)) return last_of(*packed->module());
-  const auto* chain = find_type<const Sequential>(&module);
-  return chain == nullptr || chain->size() == 0 ? module : last_of(*chain->layers().back());
-}
 
 // Whether a sequence layer certainly gets no lengths. A class of the user's may give them.
 bool lacks_lengths(const Module& module) {
@@ -31,14 +25,16 @@ bool lacks_lengths(const Module& module) {
 }  // namespace
 
 std::string doubtful(const Module& module, const Loss& loss) {
-  const Module& last = last_of(module);
+  const Module& last = layer_at_end(module, true);
   if (find_type<const Softmax>(&last) != nullptr &&
       find_type<const CrossEntropy>(&loss) != nullptr) {
+    detail::InputWarning::claim(loss);  // so that its first call does not repeat this
     return "CrossEntropy applies softmax itself, and the module ends with Softmax: training hardly "
            "gets anywhere. Leave that layer out";
   }
   if (find_type<const Sigmoid>(&last) != nullptr &&
       find_type<const BinaryCrossEntropy>(&loss) != nullptr) {
+    detail::InputWarning::claim(loss);
     return "BinaryCrossEntropy applies sigmoid itself, and the module ends with Sigmoid: training "
            "hardly gets anywhere. Leave that layer out";
   }

@@ -22,7 +22,7 @@ Tensor detail::look_up(const Tensor& table, const IndexTensor& input) {
           : IndexTensor::from_values(1, input.size(), input.data(), input.type(), input.device());
   const Tensor found = ops::index_select(table, flat.to(table.device()));
   if (input.cols() == 1) return found;
-  return ops::reshape(found, input.rows(), input.cols() * table.cols());
+  return detail::in_space_of(ops::reshape(found, input.rows(), input.cols() * table.cols()), found);
 }
 
 }  // namespace spiraltorch

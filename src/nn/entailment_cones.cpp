@@ -1,6 +1,7 @@
 #include "spiraltorch/nn/entailment_cones.hpp"
 
 #include "base/checks.hpp"
+#include "nn/curvatures.hpp"
 #include "nn/loss_parts.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -61,6 +62,7 @@ Tensor EntailmentConeLoss::row_losses(const Tensor& prediction, const Tensor& ta
   }
   check_same_shape(kConeLoss, "target", target.shape(), {prediction.rows(), 1});
   check_unit_labels(kConeLoss, target);
+  check_space(*this, prediction, {ball_.curvature()});
 
   const std::int64_t dim = prediction.cols() / 2;
   const Tensor energy = entailment_energy(prediction.slice({}, {.stop = dim}),

@@ -2,6 +2,7 @@
 // curvature costs one change of units on the way in and one on the way out.
 #include <utility>
 
+#include "nn/curvatures.hpp"
 #include "nn/init.hpp"
 #include "ops/launch.hpp"
 #include "ops/sparse_composed.hpp"
@@ -35,6 +36,14 @@ class BallUnits {
   [[nodiscard]] Tensor from_unit(const Tensor& x) const {
     if (fixed_ == nullptr) return learned_->from_unit(x);
     return fixed_->radius() == 1.0 ? x : x * fixed_->radius();
+  }
+  // The points of this ball for tangent vectors in the units of curvature −1.
+  [[nodiscard]] Tensor points_at(const Tensor& tangent) const {
+    const Tensor points = from_unit(unit().expmap0(tangent));
+    return fixed_ != nullptr ? detail::computed_in(points, *detail::record_of(*fixed_)) : points;
+  }
+  [[nodiscard]] LayerSpace space() const {
+    return {.curvature = fixed_ != nullptr ? fixed_->curvature() : 0.0, .argument = "ball"};
   }
   [[nodiscard]] std::string repr() const {
     return fixed_ != nullptr ? fixed_->repr() : learned_->repr();
@@ -97,17 +106,16 @@ Tensor HyperbolicGraphLayer::transform(const Tensor& input, const Tensor* matrix
     h = unit.expmap0(from.to_unit(input));
     if (bias()) h = unit.mobius_add(h, shift);
   } else {
+    check_space(*this, input, from.space());
     h = geometry::mobius_affine(unit, from.to_unit(input), *matrix, bias() ? &shift : nullptr);
   }
 
   // Aggregate and activate in the tangent space at the origin, which all balls share.
   Tensor tangent = aggregate(unit, h, adjacency);
   if (options_.relu) tangent = tangent.relu();
-  if (!options_.output_ball)
-    return detail::marked_hyperbolic(from.from_unit(unit.expmap0(tangent)));
+  if (!options_.output_ball) return detail::marked_hyperbolic(from.points_at(tangent));
   const BallUnits to(*options_.output_ball);
-  return detail::marked_hyperbolic(
-      to.from_unit(to.unit().expmap0(to.to_unit(from.from_unit(tangent)))));
+  return detail::marked_hyperbolic(to.points_at(to.to_unit(from.from_unit(tangent))));
 }
 
 std::string HyperbolicGraphLayer::repr() const {

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "nn/curvatures.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -68,6 +69,7 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
 Tensor PoincareLinear::forward(const Tensor& input) {
   check_columns("PoincareLinear", input, weight_.rows());
   check_same_device("PoincareLinear", {&input, &weight_});
+  check_space(*this, input, {curvature()});
   return detail::marked_hyperbolic(
       geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr));
 }
@@ -97,6 +99,7 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
 Tensor PoincareMLR::forward(const Tensor& input) {
   check_columns("PoincareMLR", input, weight_.rows());
   check_same_device("PoincareMLR", {&input, &weight_});
+  check_space(*this, input, {curvature()});
   const Tensor logits = geometry::hyperplane_logits(ball_, input, weight_, offset_);
   return detail::marked_hyperbolic(options_.logit_scale == 1.0 ? logits
                                                                : logits * options_.logit_scale);
@@ -124,6 +127,7 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
 Tensor PoincareFC::forward(const Tensor& input) {
   check_columns("PoincareFC", input, weight_.rows());
   check_same_device("PoincareFC", {&input, &weight_});
+  check_space(*this, input, {curvature()});
   const double radius = ball_.radius();
   const Tensor planes = offset_ * (2.0 / radius);
   // A GPU would have to wait for this test, and its kernel is quick.
@@ -176,6 +180,7 @@ void PoincareBatchNorm::follow(const Tensor& mean, const Tensor& variance) const
 Tensor PoincareBatchNorm::forward(const Tensor& input) {
   check_columns(kBatchNorm, input, bias_.cols());
   check_same_device(kBatchNorm, {&input, &bias_});
+  check_space(*this, input, {curvature()});
   if (training() && input.rows() < 2) {
     fail(Errc::invalid_value, kBatchNorm,
          text("input: got a batch of ", input.rows(),

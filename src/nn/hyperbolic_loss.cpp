@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "base/checks.hpp"
+#include "nn/curvatures.hpp"
 #include "nn/init.hpp"
 #include "nn/loss_parts.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -56,6 +57,8 @@ ops::LossParts HyperbolicCrossEntropy::evaluate(const Tensor& prediction, const 
                                                 bool gradient) const {
   check_same_shape("HyperbolicCrossEntropy", "target", target.shape(), prediction.shape());
   check_same_device("HyperbolicCrossEntropy", {&prediction, &target});
+  check_logits(*this, "HyperbolicCrossEntropy", prediction, AppliedFunction::sigmoid);
+  check_space(*this, prediction, {curvature_});
   const ops::LogisticOptions options{
       .slope = std::sqrt(-curvature_), .low = epsilon_, .high = 1.0 - epsilon_};
   return ops::logistic_loss(prediction, target, options, gradient);
@@ -74,6 +77,8 @@ LossResult HyperbolicCrossEntropy::value_and_gradient(const Tensor& prediction,
 
 LossResult HyperbolicCrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                             const Tensor& weight) const {
+  check_logits(*this, "HyperbolicCrossEntropy", prediction, AppliedFunction::sigmoid);
+  check_space(*this, prediction, {curvature_});
   const ops::LogisticOptions options{
       .slope = std::sqrt(-curvature_), .low = epsilon_, .high = 1.0 - epsilon_};
   return weighted_logistic("HyperbolicCrossEntropy", prediction, target, weight, options);
@@ -86,12 +91,16 @@ std::string HyperbolicCrossEntropy::repr() const {
 Tensor PoincareDistanceLoss::forward(const Tensor& prediction, const Tensor& target) const {
   check_same_shape("PoincareDistanceLoss", "target", target.shape(), prediction.shape());
   check_target("PoincareDistanceLoss", prediction, target, true);
+  check_space(*this, prediction, {ball_.curvature()});
+  check_space(*this, target, {ball_.curvature()});
   return ops::mean(ball_.dist(prediction, target, true));
 }
 
 LossResult PoincareDistanceLoss::weighted(const Tensor& prediction, const Tensor& target,
                                           const Tensor& weight) const {
   check_same_shape("PoincareDistanceLoss", "target", target.shape(), prediction.shape());
+  check_space(*this, prediction, {ball_.curvature()});
+  check_space(*this, target, {ball_.curvature()});
   return weighted_mean("PoincareDistanceLoss", prediction, weight,
                        [&](const Tensor& leaf) { return ball_.dist(leaf, target.detach(), true); });
 }

@@ -4,7 +4,11 @@
 Tensor LEARNABLE::curvature() const { return -log_curvature_.exp(); }
 Tensor LEARNABLE::radius() const { return 1.0 / unit_factor(log_curvature_); }
 Tensor LEARNABLE::to_unit(const Tensor& x) const { return x * unit_factor(log_curvature_); }
-Tensor LEARNABLE::from_unit(const Tensor& x) const { return x / unit_factor(log_curvature_); }
+Tensor LEARNABLE::from_unit(const Tensor& x) const {
+  const detail::KnownSpace space = detail::space_of(x);
+  const detail::Mark learnable{detail::Content::coordinates, {space && space->is_lorentz, 0.0}};
+  return detail::marked(x / unit_factor(log_curvature_), space ? learnable : detail::Mark{});
+}
 
 Tensor LEARNABLE::project(const Tensor& x) const { return from_unit(unit_.project(to_unit(x))); }
 Tensor LEARNABLE::expmap0(const Tensor& v) const { return from_unit(unit_.expmap0(to_unit(v))); }

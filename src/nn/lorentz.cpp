@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nn/curvatures.hpp"
 #include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
 #include "ops/launch.hpp"
@@ -49,6 +50,7 @@ LorentzLinear::LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, do
 
 Tensor LorentzLinear::forward(const Tensor& input) {
   check_points("LorentzLinear", input, weight_, weight_.rows() - 1);
+  check_space(*this, input, {.curvature = curvature(), .is_lorentz = true});
   const Tensor space =
       ops::linear(hyperboloid_.project(input), weight_, bias_ ? &*bias_ : nullptr, false);
   return detail::marked_hyperbolic(hyperboloid_.project(hyperboloid_.lift(space)));
@@ -78,6 +80,7 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
 
 Tensor LorentzMLR::forward(const Tensor& input) {
   check_points("LorentzMLR", input, weight_, weight_.rows());
+  check_space(*this, input, {.curvature = curvature(), .is_lorentz = true});
   const double radius = hyperboloid_.radius();
   return detail::marked_hyperbolic(
       hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *

@@ -6,6 +6,7 @@
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 
@@ -91,6 +92,19 @@ LossResult weighted_mean(std::string_view op, const Tensor& prediction, const Te
   const Tensor value = (row_losses(leaf) * shares).sum();
   value.backward();
   return {value.detach(), *leaf.grad()};
+}
+
+void check_logits(const Loss& loss, std::string_view op, const Tensor& prediction,
+                  AppliedFunction function) {
+  const detail::Content content = detail::mark_of(prediction).content;
+  const bool is_sigmoid = function == AppliedFunction::sigmoid;
+  const bool is_logarithm = content == detail::Content::log_probabilities;
+  if ((content == detail::Content::probabilities || (is_logarithm && is_sigmoid)) &&
+      detail::InputWarning::claim(loss)) {
+    warn(text('[', op, "] it takes logits and applies ", is_sigmoid ? "sigmoid" : "softmax",
+              " itself, but got ", is_logarithm ? "log-" : "",
+              "probabilities: leave out the model's last sigmoid or softmax"));
+  }
 }
 
 void check_unit_labels(std::string_view op, const Tensor& target) {

@@ -86,4 +86,11 @@ void check_unit_labels(std::string_view op, const Tensor& target);
 /// non-finite one.
 void check_weight(std::string_view op, const Tensor& prediction, const Tensor& weight);
 
+/// What a loss applies to its logits.
+enum class AppliedFunction : std::uint8_t { sigmoid, softmax };
+/// Warns, once for each loss, if `prediction` is marked as probabilities. Log-probabilities are
+/// logits only for a softmax.
+void check_logits(const Loss& loss, std::string_view op, const Tensor& prediction,
+                  AppliedFunction function);
+
 }  // namespace spiraltorch::nn

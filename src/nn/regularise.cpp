@@ -38,7 +38,8 @@ Dropout::Dropout(double p) : p_(p) { check_dropout("Dropout", "p", p); }
 
 Tensor Dropout::forward(const Tensor& input) {
   if (p_ == 0 || !training() || input.size() == 0) return input;
-  return ops::mul(input, dropout_mask(input.shape(), p_, input.device()));
+  const Tensor mask = dropout_mask(input.shape(), p_, input.device());
+  return detail::in_space_of(ops::mul(input, mask), input);
 }
 
 std::string Dropout::repr() const { return text("Dropout(", p_, ")"); }

@@ -213,13 +213,16 @@ Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float 
   const SequenceScope scope(lengths);
   const std::uint64_t before = poolings;
   Tensor out = module()->forward(ops::index_select(tokens, row_numbers(rows, tokens.device())));
+  const auto spread = [&out](std::int64_t all, const std::vector<std::int64_t>& places) {
+    return detail::marked(sum_into(all, places, out), detail::mark_of(out));
+  };
+
   // With one token in each sequence, the number of rows does not tell whether they are pooled.
   const bool has_pooled = rows.size() == lengths.size() && poolings != before;
   if (out.rows() == std::ssize(rows) && !has_pooled) {
-    return sum_into(tokens.rows(), rows, out);
+    return spread(tokens.rows(), rows);
   }
-  return out.rows() == std::ssize(present) && !present.empty() ? sum_into(count, present, out)
-                                                               : out;
+  return out.rows() == std::ssize(present) && !present.empty() ? spread(count, present) : out;
 }
 
 std::string Packed::repr() const {

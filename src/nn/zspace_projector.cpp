@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/type.hpp"
+#include "nn/curvatures.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
@@ -82,6 +83,7 @@ Tensor ZSpaceProjector::forward(const Tensor& input) {
                         std::max(topos_.max_volume(), row_fits ? input.size() : 0));
   guard.guard_tensor("ZSpaceProjector", input);
   if (!options_.inverse) return project(input);
+  nn::check_space(*this, input, {.curvature = curvature(), .argument = "topos"});
   warn_of_clipped_rows(input);
   return PoincareBall(curvature()).logmap0(input) / options_.scale;
 }
@@ -121,7 +123,8 @@ Tensor ZSpaceProjector::project_spiral(const SoT3DPlan& plan, std::optional<doub
     return project(guarded(topos_, plan.as_tensor()));
   }
   const std::array parts{plan.as_points(curvature(), radius), Tensor::zeros(plan.total_steps(), 1)};
-  return shortened(topos_, guarded(topos_, Tensor::cat_cols(parts)));
+  return detail::computed_in(shortened(topos_, guarded(topos_, Tensor::cat_cols(parts))),
+                             {false, curvature()});
 }
 
 Canvas ZSpaceProjector::canvas(const SoT3DPlan& plan, std::optional<double> radius) const {
@@ -132,7 +135,8 @@ Tensor ZSpaceProjector::reimport_biome(const TensorBiome& biome) const {
   require(!biome.is_empty(), Errc::empty_input, "reimport_biome", "the biome is empty");
   check_curvature_of("reimport_biome", "biome", biome.topos().curvature(), curvature());
   if (!biome.points()) return project(guarded(topos_, biome.canopy()));
-  return shortened(topos_, guarded(topos_, biome.canopy(CanopyMode::gyro)));
+  return detail::computed_in(shortened(topos_, guarded(topos_, biome.canopy(CanopyMode::gyro))),
+                             {false, curvature()});
 }
 
 std::string ZSpaceProjector::repr() const {

@@ -30,6 +30,14 @@ Tensor unary(OpId op, const Tensor& x, Keep keep, Tensor (*gradient)(const Backw
                 [gradient](const BackwardContext& c) { return Gradients{gradient(c)}; });
 }
 
+using detail::Content;
+
+// Marks a result as `to`, if its operand is marked as `from`.
+Tensor converted(Tensor result, const Tensor& operand, Content from, Content to) {
+  const bool is_converted = detail::mark_of(operand).content == from;
+  return is_converted ? detail::marked(std::move(result), {to}) : std::move(result);
+}
+
 // The gradient that a kernel computes from the saved tensor and the incoming gradient.
 template <OpId op>
 Tensor by_kernel(const BackwardContext& c) {
@@ -152,13 +160,15 @@ Tensor pow(const Tensor& x, const Tensor& exponent) {
 }
 
 Tensor exp(const Tensor& x) {
-  return unary(OpId::exp, x, Keep::result,
-               [](const BackwardContext& c) { return mul(c.gradient, c.saved[0]); });
+  Tensor out = unary(OpId::exp, x, Keep::result,
+                     [](const BackwardContext& c) { return mul(c.gradient, c.saved[0]); });
+  return converted(std::move(out), x, Content::log_probabilities, Content::probabilities);
 }
 
 Tensor log(const Tensor& x) {
-  return unary(OpId::log, x, Keep::input,
-               [](const BackwardContext& c) { return div(c.gradient, c.saved[0]); });
+  Tensor out = unary(OpId::log, x, Keep::input,
+                     [](const BackwardContext& c) { return div(c.gradient, c.saved[0]); });
+  return converted(std::move(out), x, Content::probabilities, Content::log_probabilities);
 }
 
 Tensor sin(const Tensor& x) {
@@ -176,7 +186,8 @@ Tensor tanh(const Tensor& x) {
 }
 
 Tensor sigmoid(const Tensor& x) {
-  return unary(OpId::sigmoid, x, Keep::result, by_kernel<OpId::sigmoid_grad>);
+  return detail::marked(unary(OpId::sigmoid, x, Keep::result, by_kernel<OpId::sigmoid_grad>),
+                        {Content::probabilities});
 }
 
 Tensor relu(const Tensor& x) {

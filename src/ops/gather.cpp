@@ -9,7 +9,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
-#include "spiraltorch/tensor/recorded_space.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -59,7 +59,7 @@ Tensor spread(const Tensor& gradient, const IndexTensor& rows, Shape shape) {
 Tensor index_select(const Tensor& x, const IndexTensor& rows) {
   check_rows("index_select", x, rows);
   const Shape shape = x.shape();
-  Tensor out = detail::in_space(gathered(x, rows), detail::space_of(x));
+  Tensor out = detail::marked(gathered(x, rows), detail::mark_of(x));
   return record(std::move(out), "index_select", {x}, {}, [rows, shape](const BackwardContext& c) {
     const bool few = rows.size() * detail::kRowGradientShare <= shape.rows &&
                      shape.rows <= std::numeric_limits<std::int32_t>::max();

@@ -7,7 +7,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
-#include "spiraltorch/tensor/recorded_space.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch::ops {
 namespace {
@@ -120,13 +120,15 @@ Tensor reshape(const Tensor& x, std::int64_t rows, std::int64_t cols) {
   if (x.size() > 0) check_shape("reshape", shape.rows, shape.cols);
   check_axes("reshape", shape.rows, shape.cols);
   if (shape.size() != x.size()) refuse();
+  const detail::Mark mark = shape == x.shape() ? detail::mark_of(x) : detail::Mark{};
   if (!is_recorded({&x})) {  // constants are often exported or written, so sharing would not last
-    Tensor out = detail::in_space(x.detach().clone(), {});
+    Tensor out = detail::marked(x.detach().clone(), mark);
     out.impl()->shape = shape;
     return out;
   }
   const Shape before = x.shape();
-  return record(detail::reshaped(x, shape), "reshape", {x}, {}, [before](const BackwardContext& c) {
+  Tensor out = detail::marked(detail::reshaped(x, shape), mark);
+  return record(std::move(out), "reshape", {x}, {}, [before](const BackwardContext& c) {
     Tensor same = c.gradient.detach();  // a gradient with several handles is never changed
     same.impl()->shape = before;
     return Gradients{std::move(same)};
@@ -139,7 +141,7 @@ Tensor slice(const Tensor& x, Slice rows, Slice cols) {
   const Shape shape = x.shape();
   const bool has_whole_rows = k.length == x.cols() && k.step == 1;
   Tensor out =
-      detail::in_space(select(x, r, k), has_whole_rows ? detail::space_of(x) : std::nullopt);
+      detail::marked(select(x, r, k), has_whole_rows ? detail::mark_of(x) : detail::Mark{});
   return record(std::move(out), "slice", {x}, {}, [r, k, shape](const BackwardContext& c) {
     return Gradients{scatter(c.gradient, shape, r, k)};
   });
@@ -173,6 +175,11 @@ Tensor cat(List<Tensor> parts, Axis axis) {
     const Shape part = parts[i].shape();
     put(parts[i], out, down ? r : whole(part.rows), down ? whole(part.cols) : r);
   }
+  detail::Mark mark = down ? detail::mark_of(parts[0]) : detail::Mark{};
+  for (std::size_t i = 1; i < parts.size() && mark.content != detail::Content::unknown; ++i) {
+    mark = mark.joined(detail::mark_of(parts[i]));
+  }
+  out = detail::marked(std::move(out), mark);
   return record(std::move(out), name, {parts.begin(), parts.end()}, {},
                 [ranges, down, shape](const BackwardContext& c) {
                   Gradients gradients(ranges.size());
@@ -188,14 +195,14 @@ Tensor cat(List<Tensor> parts, Axis axis) {
 Tensor clone(const Tensor& x) {
   Tensor out = Tensor::empty(x.rows(), x.cols(), x.device());
   copy_bytes(*x.buffer(), 0, *out.buffer(), 0, static_cast<std::size_t>(x.size()) * sizeof(float));
-  return record(detail::in_space(std::move(out), detail::space_of(x)), "clone", {x}, {},
+  return record(detail::marked(std::move(out), detail::mark_of(x)), "clone", {x}, {},
                 [](const BackwardContext& c) { return Gradients{c.gradient}; });
 }
 
 Tensor to_device(const Tensor& x, DeviceId device) {
   if (x.device() == device) return x;
   const auto values = x.host();
-  Tensor out = detail::in_space(Tensor::empty(x.rows(), x.cols(), device), detail::space_of(x));
+  Tensor out = detail::marked(Tensor::empty(x.rows(), x.cols(), device), detail::mark_of(x));
   upload(*out.buffer(), 0, values.get(), static_cast<std::size_t>(x.size()) * sizeof(float));
   const DeviceId home = x.device();
   return record(std::move(out), "to", {x}, {}, [home](const BackwardContext& c) {

@@ -108,9 +108,13 @@ Tensor norm(const Tensor& x, Axis axis) {
   });
 }
 
-Tensor softmax(const Tensor& x) { return row_softmax(OpId::softmax, OpId::softmax_grad, x); }
+Tensor softmax(const Tensor& x) {
+  return detail::marked(row_softmax(OpId::softmax, OpId::softmax_grad, x),
+                        {detail::Content::probabilities});
+}
 Tensor log_softmax(const Tensor& x) {
-  return row_softmax(OpId::log_softmax, OpId::log_softmax_grad, x);
+  return detail::marked(row_softmax(OpId::log_softmax, OpId::log_softmax_grad, x),
+                        {detail::Content::log_probabilities});
 }
 
 Tensor weighted_sum(const Tensor& x, List<double> weights) {

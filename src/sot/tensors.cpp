@@ -11,6 +11,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/sot/plan.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "zspace/scatter.hpp"
 
 // What a plan gives to the rest of the library: tensors of its steps, and a biome.
@@ -70,11 +71,12 @@ Tensor SoT3DPlan::as_points(double curvature, std::optional<double> radius) cons
     // Areas grow with sinh²(r/2): scaled together, equal ones stay equal.
     return even ? 2.0 * std::asinh(factor * std::sinh(0.5 * r)) : factor * r;
   };
-  return rows_of<2>(*this, [&](const SoT3DStep& s) {
+  const Tensor points = rows_of<2>(*this, [&](const SoT3DStep& s) {
     const double distance = radius ? respaced(s.radius) : s.radius;
     const double norm = std::min(std::tanh(0.5 * distance), kBallMax) / root;
     return std::array{norm * std::cos(s.angle), norm * std::sin(s.angle)};
   });
+  return detail::computed_in(points, {false, curvature});
 }
 
 Tensor SoT3DPlan::feature_tensor() const {

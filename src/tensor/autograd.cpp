@@ -460,7 +460,7 @@ void connect(const Tensor& result, std::string_view op, const std::vector<Tensor
 }  // namespace
 
 void detail::add_outside_writer(const Tensor& x) {
-  watch_space(x);
+  watch_mark(x);
   x.impl()->storage->writers.fetch_add(1);
   const auto result = x.impl()->storage->result.lock();
   if (result == nullptr || result->node == nullptr || result->node->is_freed()) return;
@@ -564,9 +564,8 @@ void check_change(std::string_view op, const Tensor& target, Extent extent) {
   if (target.impl()->requires_grad && recording) refuse("a tracked leaf outside no_grad");
   detail::unshare(target);
   target.impl()->storage->changes.fetch_add(1, std::memory_order_relaxed);
-  if (target.impl()->space && target.impl()->sink == nullptr) {
-    detail::watch_space(target);  // for the other handles of its memory
-    target.impl()->space.reset();
+  if (target.impl()->mark.content != detail::Content::unknown && target.impl()->sink == nullptr) {
+    target.impl()->mark = {};
   }
   if (extent == Extent::whole) return;
   check_unwritten(op, target);

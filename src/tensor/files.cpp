@@ -233,7 +233,10 @@ void save_safetensors_with_shapes(const std::map<std::string, Tensor>& tensors,
     const auto axes =
         shapes.contains(name) ? shapes.at(name) : std::vector{tensor.rows(), tensor.cols()};
     entries.push_back({name, "F32", axes, std::as_bytes(numbers)});
-    if (const detail::KnownSpace& space = detail::space_of(tensor)) {
+
+    // A module refuses a file with another space, but any parameter may be given computed points.
+    const bool is_stored = detail::mark_of(tensor).content == detail::Content::points;
+    if (const auto space = is_stored ? detail::space_of(tensor) : std::nullopt) {
       spaces[space->is_lorentz ? "hyperboloids" : "manifolds"][name] = space->curvature;
       if (space->rim != kBallMax) {
         spaces["rims"][name] = space->rim;

@@ -1,17 +1,15 @@
 // Finds the space of points, and reconciles it with the one that a caller states.
 #include "spiraltorch/tensor/recorded_space.hpp"
 
-#include <algorithm>
 #include <cmath>
 #include <map>
-#include <span>
 
 #include "base/json.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
-#include "spiraltorch/runtime/buffer.hpp"
-#include "spiraltorch/tensor/detail.hpp"
+#include "spiraltorch/tensor/mark.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -31,10 +29,6 @@ std::optional<double> stored_number(const SafetensorsFile& file, const char* key
   } catch (const JsonError&) {  // another program uses this key
     return {};
   }
-}
-
-const float* host_values(const Tensor& points) {
-  return static_cast<const float*>(host_view(*points.buffer()));
 }
 
 std::string space_text(std::string_view manifold, double curvature) {
@@ -64,40 +58,15 @@ std::pair<std::string, double> StatedSpace::settle(std::string_view op,
   return out;
 }
 
-const KnownSpace& space_of(const Tensor& points) noexcept {
-  static constexpr KnownSpace kUnknown;
-  const TensorImpl& impl = *points.impl();
-  if (!impl.space || impl.sink != nullptr || impl.storage->watched < 0) {
-    return impl.space;
-  }
-  const Storage& storage = *impl.storage;
-  const float now = host_values(points)[storage.watched];
-  return now == storage.watched_value ? impl.space : kUnknown;
+KnownSpace space_of(const Tensor& points) noexcept {
+  const Mark mark = mark_of(points);
+  const bool are_points =
+      mark.content == Content::points || mark.content == Content::computed_points;
+  return are_points ? KnownSpace(mark.space) : std::nullopt;
 }
 
 Tensor in_space(Tensor points, const KnownSpace& space) {
-  if (points.defined()) {
-    points.impl()->space = space;
-  }
-  return points;
-}
-
-void watch_space(const Tensor& points) {
-  const TensorImpl& impl = *points.impl();
-  if (!impl.space || !points.device().is_cpu()) {
-    return;
-  }
-  Storage& storage = *impl.storage;
-  if (impl.sink != nullptr || storage.is_of_parameter || storage.watched >= 0) {
-    return;
-  }
-
-  const std::span values(host_values(points), static_cast<std::size_t>(points.size()));
-  const auto found = std::ranges::find_if(values, [](float value) { return value != 0.0F; });
-  if (found != values.end()) {
-    storage.watched_value = *found;
-    storage.watched = found - values.begin();
-  }
+  return marked(std::move(points), space ? Mark{Content::points, *space} : Mark{});
 }
 
 KnownSpace stored_space(const SafetensorsFile& file, const std::string& name) {

@@ -291,7 +291,8 @@ Tensor Tensor::detach() const {
   auto alias = std::make_shared<TensorImpl>();
   alias->storage = impl()->storage;
   alias->shape = impl()->shape;
-  alias->space = impl()->space;
+  alias->mark = impl()->mark;
+  alias->changes_at_mark = impl()->changes_at_mark;
   return Tensor(std::move(alias));
 }
 

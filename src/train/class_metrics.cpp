@@ -270,6 +270,15 @@ class Auc final : public ClassMetric {
   std::vector<float> weights_;  // empty while all are 1
 };
 
+// Log-probabilities of several classes are logits already.
+std::shared_ptr<const float> as_logits(const Tensor& outputs) {
+  const Scores scores = marked_scores(outputs);
+  if (scores == Scores::log_probabilities && outputs.cols() == 1) {
+    return logits_of(outputs.detach().exp());
+  }
+  return scores == Scores::probabilities ? logits_of(outputs) : outputs.host();
+}
+
 }  // namespace
 
 double ClassRows::weight(std::int64_t row) const {
@@ -306,12 +315,7 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   rows.cols = prediction.cols();
   rows.truth = classes_in(name_, where + "target, ", batch.target, classes);
   rows.weights = weights_in(name_, where + "weight, ", batch, rows.count);
-  rows.scores = expected_ == Scores::logits ? prediction.host() : logits_of(prediction);
-  const bool needs_logits =
-      rows.cols == 1 || name_ == "log_loss";  // otherwise only the argmax matters
-  if (expected_ == Scores::logits && needs_logits) {
-    seen_.add(rows.scores.get(), rows.count, rows.cols);
-  }
+  rows.scores = as_logits(prediction);
   if (batch.target.cols() > 1) rows.shares = batch.target.host();
   classes_ = classes;
   cols_ = prediction.cols();

@@ -8,16 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "spiraltorch/train/metric.hpp"
-#include "spiraltorch/train/prediction.hpp"
 #include "train/class_rows.hpp"
 
 namespace spiraltorch::train {
-
-/// What a module's outputs are: probabilities behind a Softmax or Sigmoid, else logits.
-[[nodiscard]] Scores scores_of(const nn::Module& module);
 
 /// A validated batch on the host, as classification metrics take it.
 struct ClassRows {
@@ -39,8 +34,6 @@ class ClassMetric : public Metric {
   [[nodiscard]] std::string name() const final { return name_; }
   void update(const Tensor& prediction, const Batch& batch) final;
   void merge(const Metric& other) final;
-  /// Declares whether predictions are logits (the default) or probabilities.
-  void expect(Scores scores) noexcept { expected_ = scores; }
 
  protected:
   virtual void take(const ClassRows& rows) = 0;
@@ -50,8 +43,6 @@ class ClassMetric : public Metric {
 
  private:
   std::string name_;
-  Scores expected_ = Scores::logits;
-  LogitsSeen seen_;
   std::int64_t classes_ = 0;  // 0 before the first batch
   std::int64_t cols_ = 0;
   std::int64_t batches_ = 0;

@@ -6,7 +6,7 @@
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -43,20 +43,15 @@ void check_shares(std::string_view op, std::string_view where, std::int64_t row,
 
 }  // namespace
 
-void LogitsSeen::add(const float* scores, std::int64_t rows, std::int64_t cols) {
-  constexpr std::int64_t kEnough = 100;
-  constexpr float kNear = 0.05F;  // distance to 0 and 1 that a trained model reaches
-  for (std::int64_t i = 0; i < rows && like_shares_; ++i) {
-    const float* row = scores + i * cols;
-    like_shares_ = cols == 1 ? *row >= 0 && *row <= 1 : are_shares(row, cols);
-    least_ = std::min(least_, *std::min_element(row, row + cols));
-    most_ = std::max(most_, *std::max_element(row, row + cols));
+Scores marked_scores(const Tensor& outputs) {
+  switch (detail::mark_of(outputs).content) {
+    case detail::Content::probabilities:
+      return Scores::probabilities;
+    case detail::Content::log_probabilities:
+      return Scores::log_probabilities;
+    default:
+      return Scores::logits;
   }
-  rows_ += rows;
-  if (!like_shares_ || rows_ < kEnough || least_ > kNear || most_ < 1.0F - kNear) return;
-  warn_once(
-      "outputs: got probabilities, it seems, and took them for logits. Let the module return "
-      "logits, or put its nn.Sigmoid or nn.Softmax last in an nn.Sequential, where it is known");
 }
 
 std::int64_t largest(const float* row, std::int64_t count) {

@@ -8,6 +8,7 @@
 
 #include "spiraltorch/data/sample.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
+#include "spiraltorch/train/prediction.hpp"
 
 namespace spiraltorch::train {
 
@@ -29,19 +30,8 @@ namespace spiraltorch::train {
 /// Throws `non_finite` with the row and column of a value that is not finite.
 void check_numbers(std::string_view op, std::string_view where, const Tensor& x);
 
-/// Detects probabilities that are passed as logits, for example by a Python module that applies a
-/// sigmoid itself. With one column, every row would then be predicted as class 1.
-class LogitsSeen {
- public:
-  /// Warns once, when a hundred rows look like probabilities.
-  void add(const float* scores, std::int64_t rows, std::int64_t cols);
-
- private:
-  bool like_shares_ = true;
-  std::int64_t rows_ = 0;
-  float least_ = 1.0F;
-  float most_ = 0.0F;
-};
+/// What outputs are by their mark. Those without one are logits.
+[[nodiscard]] Scores marked_scores(const Tensor& outputs);
 
 /// The argmax of a row; the first one for ties.
 [[nodiscard]] std::int64_t largest(const float* row, std::int64_t count);

@@ -38,7 +38,7 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
   const train::Stopwatch watch;
   const bool is_first = !hooks.strict || fit == nullptr || fit->history.empty();
   if (is_first) advise(train::advice_on_encoding(hooks.op, *evaluated, batches));
-  train::Gathered gathered(metrics, *evaluated, loss);
+  train::Gathered gathered(metrics, loss);
   train::Sums sums;
   std::string bad;  // describes the first non-finite value
   const auto measure = [&](Tensor output, Batch batch) {

@@ -186,7 +186,7 @@ class Fit {
     const bool look = validation_ && !group_ && !looked_ && entropy && !entropy->ignore_index();
     train::ClassCounts here;
     train::ClassCounts there;
-    train::Gathered metrics(options_.metrics, *seen_.module, loss_);
+    train::Gathered metrics(options_.metrics, loss_);
     const train::EpochHooks hooks{
         "fit", [this](double loss, std::int64_t batches) { return after_batch(loss, batches); },
         options_.metrics.empty() ? nullptr : &metrics, look ? &here : nullptr, steps_each_batch()};

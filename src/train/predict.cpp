@@ -11,13 +11,10 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
-#include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/sequence.hpp"
-#include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/prediction.hpp"
 #include "spiraltorch/train/trainer.hpp"
 #include "train/batch.hpp"
-#include "train/class_metrics.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -69,18 +66,6 @@ EpochSource parts_of(const nn::ModulePtr& module, const Tensor& rows) {
 
 }  // namespace
 
-Scores train::scores_of(const nn::Module& module) {
-  if (const auto* packed = find_type<const nn::Packed>(&module))
-    return scores_of(*packed->module());
-  if (const auto* sequence = find_type<const nn::Sequential>(&module)) {
-    const auto layers = sequence->layers();
-    return layers.empty() ? Scores::logits : scores_of(*layers.back());
-  }
-  const bool shares = find_type<const nn::Softmax>(&module) != nullptr ||
-                      find_type<const nn::Sigmoid>(&module) != nullptr;
-  return shares ? Scores::probabilities : Scores::logits;
-}
-
 Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
   std::vector<std::string> names = class_names_of(*module);
@@ -96,8 +81,7 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
                           outputs.push_back(is_input ? here.clone() : here);
                         });
   require(!outputs.empty(), Errc::empty_input, "predict", "rows must not be empty");
-  return Prediction(outputs.size() == 1 ? outputs[0] : Tensor::cat_rows(outputs), std::move(names),
-                    train::scores_of(*module));
+  return Prediction(outputs.size() == 1 ? outputs[0] : Tensor::cat_rows(outputs), std::move(names));
 }
 
 Prediction predict(const nn::ModulePtr& module, const Tensor& rows) {

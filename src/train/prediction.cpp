@@ -36,7 +36,9 @@ std::string table_of(const Prediction& p, const std::vector<std::vector<std::str
 }  // namespace
 
 Prediction::Prediction(const Tensor& outputs, std::vector<std::string> names, Scores scores)
-    : outputs_(outputs.detach().to({})), names_(std::move(names)), scores_(scores) {
+    : outputs_(outputs.detach().to({})),
+      names_(std::move(names)),
+      scores_(scores == Scores::logits ? train::marked_scores(outputs) : scores) {
   const std::int64_t cols = outputs_.cols();
   const auto count = static_cast<std::int64_t>(names_.size());
   if (count == 1) {
@@ -47,12 +49,6 @@ Prediction::Prediction(const Tensor& outputs, std::vector<std::string> names, Sc
   fail(Errc::shape_mismatch, "Prediction",
        text("outputs: got ", cols, " columns for the ", count, " classes ", shown_names(names_),
             ", expected one for each"));
-}
-
-void Prediction::check_scores(std::string_view op) const {
-  train::check_numbers(op, "outputs, ", outputs_);
-  if (scores_ != Scores::logits) return;
-  train::LogitsSeen().add(outputs_.host().get(), rows(), outputs_.cols());
 }
 
 std::int64_t Prediction::count_classes(std::string_view op) const {
@@ -71,13 +67,11 @@ std::string Prediction::label_of(std::int64_t number) const {
 std::vector<std::int64_t> Prediction::classes() const {
   (void)count_classes("classes");
   const std::int64_t cols = outputs_.cols();
-  if (cols == 1) {
-    check_scores("classes");
-  } else {
-    train::check_numbers("classes", "outputs, ", outputs_);
-  }
+  train::check_numbers("classes", "outputs, ", outputs_);
   const auto scores = outputs_.host();
-  const float half = scores_ == Scores::logits ? 0.0F : 0.5F;
+  const float half = scores_ == Scores::logits          ? 0.0F
+                     : scores_ == Scores::probabilities ? 0.5F
+                                                        : std::log(0.5F);
   std::vector<std::int64_t> out(at(rows()));
   for (std::int64_t i = 0; i < rows(); ++i) {
     const float* row = scores.get() + i * cols;
@@ -103,7 +97,10 @@ std::vector<double> Prediction::shares(std::int64_t row) const {
   const auto scores = outputs_.host();
   const float* z = scores.get() + row * cols;
   std::vector<double> out(z, z + cols);
-  if (scores_ == Scores::probabilities) {
+  if (scores_ == Scores::log_probabilities) {
+    for (double& value : out) value = std::exp(value);
+  }
+  if (scores_ != Scores::logits) {
     if (cols == 1) out = {1.0 - out[0], out[0]};
     return out;
   }
@@ -117,7 +114,7 @@ std::vector<double> Prediction::shares(std::int64_t row) const {
 
 Tensor Prediction::probabilities() const {
   const std::int64_t count = count_classes("probabilities");
-  check_scores("probabilities");
+  train::check_numbers("probabilities", "outputs, ", outputs_);
   std::vector<float> out;
   out.reserve(at(rows() * count));
   for (std::int64_t i = 0; i < rows(); ++i) {
@@ -130,7 +127,7 @@ Tensor Prediction::probabilities() const {
 std::vector<std::vector<Choice>> Prediction::top(std::int64_t count) const {
   const std::int64_t all = count_classes("top");
   check_count("top", "count", count, 1);
-  check_scores("top");
+  train::check_numbers("top", "outputs, ", outputs_);
   std::vector<std::int64_t> order(at(all));
   const auto most = at(std::min(count, all));
   std::vector<std::vector<Choice>> out(at(rows()));

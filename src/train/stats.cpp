@@ -70,14 +70,9 @@ EpochStats train::Sums::stats() const {
 }
 
 train::Gathered::Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics,
-                          const nn::Module& module, const nn::Loss& loss)
+                          const nn::Loss& loss)
     : loss_(loss) {
-  const Scores scores = scores_of(module);
-  for (const auto& metric : metrics) {
-    metrics_.push_back(metric->fresh());
-    auto* of_classes = find_type<ClassMetric>(metrics_.back().get());
-    if (of_classes != nullptr) of_classes->expect(scores);
-  }
+  for (const auto& metric : metrics) metrics_.push_back(metric->fresh());
 }
 
 void train::Gathered::add(const Tensor& output, const Batch& batch) {

@@ -65,9 +65,8 @@ struct Position {
 /// Fresh metrics that gather batches.
 class Gathered {
  public:
-  /// `module` makes the outputs. A batch whose targets `loss` all ignores is left out.
-  Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics, const nn::Module& module,
-           const nn::Loss& loss);
+  /// A batch whose targets `loss` all ignores is left out.
+  Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics, const nn::Loss& loss);
   void add(const Tensor& output, const Batch& batch);
   /// The library's own metrics do not.
   [[nodiscard]] bool may_read_inputs() const;

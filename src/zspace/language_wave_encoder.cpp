@@ -8,6 +8,7 @@
 #include "base/checks.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/unicode.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/fourier.hpp"
 
@@ -97,7 +98,7 @@ Tensor LanguageWaveEncoder::encode_z_space(std::string_view text,
   const std::int64_t cols = checked_dim("encode_z_space", dim, codes.size());
   std::vector<float> out(static_cast<std::size_t>(cols));
   write_point(whole_spectrum(codes), -curvature(), temperature_, cols, out.data());
-  return {1, cols, std::span<const float>(out)};
+  return detail::computed_in({1, cols, std::span<const float>(out)}, {false, curvature()});
 }
 
 std::shared_ptr<const TextEncoder> LanguageWaveEncoder::clone() const {

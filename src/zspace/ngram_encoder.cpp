@@ -13,6 +13,7 @@
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "zspace/each_text.hpp"
 #include "zspace/letter_hash.hpp"
 
@@ -189,7 +190,8 @@ Tensor NgramEncoder::encode_z_space(std::string_view text, std::optional<std::in
   if (dim) check_dim("encode_z_space", *dim);
   const double root = std::sqrt(-curvature());
   const double length = std::min(std::tanh(root), kBallMax) / root;  // exp_0 of norm 1
-  return row("encode_z_space", text, dim.value_or(dim_), length);
+  return detail::computed_in(row("encode_z_space", text, dim.value_or(dim_), length),
+                             {false, curvature()});
 }
 
 std::shared_ptr<const TextEncoder> NgramEncoder::clone() const {

@@ -7,6 +7,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "zspace/each_text.hpp"
 
 namespace spiraltorch {
@@ -58,7 +59,7 @@ Tensor TextEncoder::encode_rows(List<std::string> texts, std::optional<std::int6
     float* const row = rows + static_cast<std::int64_t>(i) * width;
     std::fill(std::copy_n(point.host().get(), point.cols(), row), row + width, 0.0F);
   });
-  return out;
+  return detail::computed_in(std::move(out), {false, curvature_});
 }
 
 }  // namespace spiraltorch

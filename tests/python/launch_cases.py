@@ -130,7 +130,7 @@ add("SparseMatrix.normalize", lambda a, v: a.with_values(v).normalize("symmetric
 add("SparseMatrix.transpose", lambda a, v: a.with_values(v).transpose().values(), "Av")
 
 LAYERS = {
-    "": "Gelu Relu SiLU Sigmoid Softmax Tanh LearnableBall LearnableLorentz Dropout",
+    "": "Gelu Relu SiLU Sigmoid Softmax LogSoftmax Tanh LearnableBall LearnableLorentz Dropout",
     "n": "LayerNorm RMSNorm PoincareBatchNorm",
     "nn": "Linear GatedFeedForward PoincareLinear PoincareFC PoincareMLR",
     "pp": "LorentzLinear LorentzMLR",

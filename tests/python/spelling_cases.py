@@ -45,7 +45,8 @@ VALUES = {
     "destination": "{}", "strict": "False", "assign": "True", "name": "'b'", "tensor": "x",
     "persistent": "False", "query": "x", "key": "y", "key_padding_mask": "None",
     "need_weights": "False", "attn_mask": "None", "average_attn_weights": "False",
-    "is_causal": "False", "Dropout.p": "0.75", "Softmax.dim": "0", "Embedding.input": "columns",
+    "is_causal": "False", "Dropout.p": "0.75", "Softmax.dim": "0", "LogSoftmax.dim": "0",
+    "Embedding.input": "columns",
     "MultiheadAttention.value": "y", "Module.state_dict": "layer.state_dict()", "RMSNorm.x": "x",
     # Optimisers
     "params": "[w]", "parameters": "[w]", "lr": "0.1", "momentum": "0.5", "dampening": "0.25",

@@ -447,6 +447,20 @@ def test_every_rank_warns_of_a_hyperbolic_model_without_tapes(comm):
         trainer.train_epoch(net, nn.CrossEntropy(), DATA.batched(131))
 
 
+def test_the_metrics_of_all_ranks_read_a_final_sigmoid(comm):
+    net, labels = nn.Sequential(nn.Linear(4, 1), st.Tensor.sigmoid), st.where(X[:, :1] > 0, 1, 0)
+    net.load_state_dict({"linear::weight": [[9.0], [0], [0], [0]], "linear::bias": [[0.0]]})
+    trainer, data = (
+        st.ModuleTrainer(fallback_learning_rate=1e-9),
+        st.dataset.from_tensors(X, labels).batched(8),
+    )
+    trainer.distribute(comm)
+    history = trainer.fit(
+        net, nn.MeanSquaredError(), data, 1, data, progress=False, metrics="accuracy"
+    )
+    assert [stats.metrics["accuracy"] for stats in history[0]] == [1, 1]
+
+
 def test_the_tape_of_a_table_sends_only_its_rows(comm):
     net, trainer, loss, data = with_the_tape_of_a_large_table()
     trainer.distribute(comm)

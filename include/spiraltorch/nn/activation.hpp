@@ -60,4 +60,11 @@ class SPIRALTORCH_API Softmax final : public Module {
   [[nodiscard]] std::string repr() const override { return "Softmax()"; }
 };
 
+/// The logarithm of the softmax of each row.
+class SPIRALTORCH_API LogSoftmax final : public Module {
+ public:
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] std::string repr() const override { return "LogSoftmax()"; }
+};
+
 }  // namespace spiraltorch::nn

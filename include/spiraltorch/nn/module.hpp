@@ -16,6 +16,7 @@
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/nn/parameter.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::nn {
@@ -164,12 +165,14 @@ class SPIRALTORCH_API Module {
   void check_child(std::string_view op, const ModulePtr& module) const;
 
  private:
+  friend class detail::InputWarning;
   void put(std::string_view op, std::string_view name, std::variant<Parameter, ModulePtr> part);
   [[nodiscard]] static std::uint64_t next_instance_number() noexcept;
   std::vector<Entry> entries_;
   StateDict buffers_;
   std::map<std::string, std::string> metadata_;
   bool training_ = true;
+  detail::InputWarning input_warning_;
   std::uint64_t instance_number_ = next_instance_number();
 };
 

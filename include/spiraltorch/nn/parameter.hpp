@@ -15,8 +15,8 @@ namespace spiraltorch::nn {
 /// share everything.
 ///
 /// Its copies, its rows and its file keep the manifold, which `search::Index`,
-/// `HierarchyEmbedding::from_points` and `PoincareEmbedding::from_pretrained` use. Results of
-/// computations do not.
+/// `HierarchyEmbedding::from_points` and `PoincareEmbedding::from_pretrained` use. So do the
+/// points that a manifold's operations return, but no other results of computations.
 ///
 /// A backward pass delivers its summed contribution once: to the tape (`accumulate_wave`), if there
 /// is one, else into `grad`; with a tape `grad` reads the tape's buffer.

@@ -11,7 +11,7 @@
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/gradient_path.hpp"
-#include "spiraltorch/tensor/recorded_space.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 /// What operations need of a tensor's inside. Not part of the API.
@@ -33,7 +33,7 @@ struct Storage {
       result;                     ///< the recorded operation's result that lies here, if one does
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
 
-  // Changes through shared memory: see `watch_space`.
+  // Changes through shared memory: see `watch_mark`.
   std::atomic<bool> is_of_parameter{false};
   std::atomic<std::int64_t> watched{-1};  ///< the position of an element, or −1
   std::atomic<float> watched_value{0.0F};
@@ -96,8 +96,9 @@ struct TensorImpl {
   std::shared_ptr<const RowGradient> row_grad;  // the same of few rows; then `grad` is absent
   std::shared_ptr<GradientSink> sink;           // parameters only
   std::shared_ptr<GraphNode> node;              // results of recorded operations only
-  GradientPath path;                            // of a result of `Module::backward`
-  KnownSpace space;                             // of the rows, if they are known to be points
+  GradientPath path;                            // of `grad`, or of `Module::backward`'s result
+  std::uint32_t changes_at_mark = 0;            // the storage's, when the mark was set
+  Mark mark;                                    // see `mark_of`
 };
 
 /// Has `explain` look for the reason, and throw it, if a (1,1) result is NaN: at once where the

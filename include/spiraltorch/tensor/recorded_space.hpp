@@ -1,5 +1,5 @@
-// The manifold that travels with the points of a parameter, of an embedding or of a file. It is not
-// part of the API.
+// The manifold that travels with points, in their mark and in their file. It is not part of the
+// API.
 #pragma once
 
 #include <optional>
@@ -26,9 +26,10 @@ struct RecordedSpace {
   [[nodiscard]] const char* manifold() const noexcept {
     return is_lorentz ? "lorentz" : "poincare";
   }
+  friend bool operator==(const RecordedSpace&, const RecordedSpace&) = default;
 };
 
-/// Nothing for Euclidean data and for the results of computations.
+/// Nothing unless the rows are known to be points.
 using KnownSpace = std::optional<RecordedSpace>;
 
 /// What a caller says of the space. Members without a value are left to the points.
@@ -48,13 +49,9 @@ struct StatedSpace {
                                                                       KnownSpace& recorded) const;
 };
 
-[[nodiscard]] SPIRALTORCH_API const KnownSpace& space_of(const Tensor& points) noexcept;
-/// Records the space of a new tensor, and returns it. A change in place removes the record, except
-/// from a parameter.
+/// `mark_of` and `marked` for points.
+[[nodiscard]] SPIRALTORCH_API KnownSpace space_of(const Tensor& points) noexcept;
 SPIRALTORCH_API Tensor in_space(Tensor points, const KnownSpace& space);
-/// Precedes changes through shared host memory, such as a NumPy view's. The record ends if the
-/// first coordinate that is not 0 changes, as it does when the points are rescaled or converted.
-void watch_space(const Tensor& points);
 
 /// Returns the space that a file records for one of its matrices.
 [[nodiscard]] KnownSpace stored_space(const SafetensorsFile& file, const std::string& name);

@@ -27,8 +27,8 @@ namespace spiraltorch {
 /// classes that occur in targets or predictions; "auc", the area under the ROC curve, for more than
 /// two classes the mean of each against the rest, over all rows (8 bytes a row and class);
 /// "log_loss", as CrossEntropy. A prediction has a column of scores for each class, of which the
-/// largest counts (the first of equal ones), or one column of logits, where >= 0 is class 1. A
-/// trainer knows that a module which ends with Softmax or Sigmoid gives probabilities. Targets are
+/// largest counts (the first of equal ones), or one column of logits, where >= 0 is class 1. The
+/// result of `sigmoid`, `softmax` or `log_softmax` is read as what it is. Targets are
 /// class numbers, or rows of probabilities, each with sum 1 ± 10⁻⁴.
 ///
 /// For regression: "mean_absolute_error", "root_mean_squared_error", "r2", the mean over columns.

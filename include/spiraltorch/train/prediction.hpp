@@ -15,7 +15,7 @@
 namespace spiraltorch {
 
 /// How a module's outputs are to be read.
-enum class Scores : std::uint8_t { logits, probabilities };
+enum class Scores : std::uint8_t { logits, probabilities, log_probabilities };
 
 /// A candidate class for a row, with its probability.
 struct Choice {
@@ -38,7 +38,8 @@ class SPIRALTORCH_API Prediction {
  public:
   /// Wraps a module's outputs, with the class names if they are known. Throws `InvalidArgument`
   /// (`shape_mismatch`) if there is a single name, or if there is neither a column for each class
-  /// nor one column for two.
+  /// nor one column for two. With the default `scores`, the result of `sigmoid`, `softmax` or
+  /// `log_softmax` is read as what it is.
   explicit Prediction(const Tensor& outputs, std::vector<std::string> names = {},
                       Scores scores = Scores::logits);
 
@@ -54,7 +55,7 @@ class SPIRALTORCH_API Prediction {
   /// Returns the name of each row's most likely class. Throws `Unsupported` if the classes have no
   /// names.
   [[nodiscard]] std::vector<std::string> labels() const;
-  /// Returns a column for each class: the softmax of logits, else the outputs themselves.
+  /// Returns a column for each class: the softmax of logits, else the outputs' probabilities.
   [[nodiscard]] Tensor probabilities() const;
   /// Returns the `count` most likely classes of each row, the most likely first; all if there are
   /// fewer.
@@ -67,8 +68,6 @@ class SPIRALTORCH_API Prediction {
 
  private:
   friend struct ResultFields;  // for Python's pickles
-  /// Checks that the outputs are finite, and that supposed logits are not probabilities.
-  void check_scores(std::string_view op) const;
   [[nodiscard]] std::int64_t count_classes(std::string_view op) const;
   [[nodiscard]] std::vector<double> shares(std::int64_t row) const;
   [[nodiscard]] std::string label_of(std::int64_t number) const;
@@ -79,8 +78,9 @@ class SPIRALTORCH_API Prediction {
 };
 
 /// Predicts for each row, in evaluation mode and without gradients. It needs no trainer. Class
-/// names come from the module's metadata "classes", a JSON list. Outputs of a final Softmax or
-/// Sigmoid are read as probabilities. Throws `InvalidArgument` (`empty_input`) if there is no row.
+/// names come from the module's metadata "classes", a JSON list. Outputs of a final sigmoid,
+/// softmax or log-softmax are read as such, however it is written. Throws `InvalidArgument`
+/// (`empty_input`) if there is no row.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module, const Tensor& rows);
 /// Predicts for the inputs of batches (a loader's epoch 0); targets are ignored.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module,

@@ -61,7 +61,7 @@ LAYERS = [
     nn.Relu(),
     nn.ZSpaceProjector(st.OpenTopos(-0.5, saturation=9), st.LanguageWaveEncoder(-0.5, 0.25)),
     nn.Sequential([nn.Linear(3, 4), nn.Tanh(), nn.Sequential([nn.Linear(4, 1), nn.Sigmoid()])]),
-    nn.ModuleList([nn.Linear(3, 4), nn.Softmax()]),
+    nn.ModuleList([nn.Linear(3, 4), nn.Softmax(), nn.LogSoftmax()]),
 ]
 
 

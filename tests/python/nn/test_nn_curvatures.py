@@ -1,4 +1,4 @@
-"""No layer disagrees in silence with its session or with its neighbour."""
+"""No layer or loss disagrees in silence with its session, its neighbour or its points."""
 
 import inspect
 import re
@@ -141,3 +141,127 @@ def test_a_learnable_curvature_is_compared_only_if_it_is_frozen():
     ball.log_curvature.requires_grad_(False)
     with pytest.warns(RuntimeWarning, match="set its argument `curvature`"):
         nn.Sequential(ball, nn.PoincareMLR(DIM, DIM))
+
+
+ROWS = st.Tensor.randn(4, DIM, seed=0) * 0.1
+LOOPS = st.SparseMatrix.from_edges([(i, i) for i in range(4)], 4)
+
+
+def on_graph(layer, x):
+    return layer(x, LOOPS)
+
+
+def called(layer, x):
+    return layer(x)
+
+
+def loss_uses(target):
+    return [
+        lambda loss, x: loss(x, target),
+        lambda loss, x: loss.backward(x, target),
+        lambda loss, x: loss.weighted(x, target, st.Tensor.ones(4, 1)),
+    ]
+
+
+# For each class that takes points: its maker, the columns of its points, and the ways to call it.
+TAKERS = {
+    "PoincareLinear": (REFUSED["PoincareLinear"], DIM, [called]),
+    "PoincareFC": (WARNED["PoincareFC"]["curvature"], DIM, [called]),
+    "PoincareMLR": (WARNED["PoincareMLR"]["curvature"], DIM, [called]),
+    "PoincareBatchNorm": (REFUSED["PoincareBatchNorm"], DIM, [called]),
+    "LorentzLinear": (LORENTZ[0], DIM + 1, [called]),
+    "LorentzMLR": (LORENTZ[1], DIM + 1, [called]),
+    "ZSpaceProjector": (lambda c: projector(c, inverse=True), DIM, [called]),
+    "HyperbolicGraphConv": (WARNED["HyperbolicGraphConv"]["ball"], DIM, [on_graph]),
+    "HyperbolicGraphAttention": (WARNED["HyperbolicGraphAttention"]["ball"], DIM, [on_graph]),
+    "PoincareDistanceLoss": (
+        nn.PoincareDistanceLoss,
+        DIM,
+        [*loss_uses(ROWS), lambda loss, x: loss(ROWS, x)],
+    ),
+    "HyperbolicCrossEntropy": (nn.HyperbolicCrossEntropy, DIM, loss_uses(st.Tensor(4, DIM))),
+    "EntailmentConeLoss": (nn.EntailmentConeLoss, 4, loss_uses(st.Tensor(4, 1))),
+}
+TAKE_NO_POINTS = {"PoincareEmbedding", *TRAINED}  # but indices or features
+
+
+def test_every_layer_and_loss_with_a_curvature_is_given_points():
+    found = {
+        name
+        for name, kind in vars(nn).items()
+        if inspect.isclass(kind) and issubclass(kind, nn.Module | nn.Loss)
+        if re.search("curvature|ball|topos|manifold", f"{kind.__init__.__doc__} {dir(kind)}", re.I)
+    }
+    assert found == {*TAKERS, *TAKE_NO_POINTS}
+
+
+def points_of(space, columns):
+    return space.expmap0(st.Tensor.randn(4, columns, seed=1) * 0.1)
+
+
+def messages_of(action, *arguments):
+    with warnings.catch_warnings(record=True) as seen:
+        warnings.simplefilter("always")
+        warnings.filterwarnings("ignore", ".*on the boundary of the ball")
+        for _ in range(2):
+            action(*arguments)
+    return [str(warning.message) for warning in seen]
+
+
+@pytest.mark.parametrize("name", TAKERS)
+def test_points_of_another_space_get_one_warning(name):
+    make, columns, uses = TAKERS[name]
+    spaces = [(st.PoincareBall, nn.LearnableBall), (st.Lorentz, nn.LearnableLorentz)]
+    own, other = spaces[:: -1 if name.startswith("Lorentz") else 1]
+    for use in uses:
+        for points in points_of(own[0](-0.5), columns), points_of(own[1](-2.0), columns):
+            assert messages_of(use, make(-0.5), points) == []
+        assert messages_of(use, make(-0.5), points_of(own[0](-2.0), columns) * 1) == []
+
+        (message,) = messages_of(use, make(-0.5), points_of(own[0](-2.0), columns))
+        assert re.match(
+            rf"\[{name}\] .* curvature -0.5, but .* curvature -2: set its argu", message
+        )
+        for kind in other:
+            (message,) = messages_of(use, make(-0.5), points_of(kind(-0.5), columns))
+            assert "convert them with to_lorentz or to_poincare" in message
+
+
+def output_of(layer):
+    if isinstance(layer, nn.PoincareEmbedding):
+        return layer([[0], [1], [2], [3]])
+    return layer(ROWS, LOOPS) if hasattr(layer, "output_ball") else layer(ROWS)
+
+
+@pytest.mark.parametrize("between", [lambda x: x, nn.Dropout(0.1), nn.Dropout(0.1).eval()])
+@pytest.mark.parametrize("make", GIVE_BALL)
+def test_every_layer_marks_its_points(make, between):
+    points = between(output_of(make(-0.5)))
+    assert messages_of(nn.PoincareMLR(DIM, 2, -0.5), points) == []
+    assert len(messages_of(nn.PoincareMLR(DIM, 2), points)) == 1
+
+
+def test_the_pairs_of_a_table_have_its_curvature():
+    pairs, targets = nn.PoincareEmbedding(5, DIM, -0.5)([[0, 1]]), st.Tensor(1, 1)
+    assert messages_of(nn.EntailmentConeLoss(-0.5), pairs, targets) == []
+    assert len(messages_of(nn.EntailmentConeLoss(), pairs, targets)) == 1
+
+
+def test_a_layer_with_a_learnable_ball_takes_any_curvature():
+    layer = nn.HyperbolicGraphConv(DIM, DIM, nn.LearnableBall())
+    assert messages_of(on_graph, layer, points_of(st.PoincareBall(-3.0), DIM)) == []
+    assert messages_of(nn.PoincareMLR(DIM, 2, -3.0), on_graph(layer, ROWS)) == []
+    assert len(messages_of(on_graph, layer, points_of(st.Lorentz(), DIM))) == 1
+
+
+@pytest.mark.parametrize("first", [projector(-0.5), st.PoincareBall(-0.5).expmap0])
+def test_a_chain_warns_once_whether_it_is_seen_when_built_or_when_called(first):
+    with pytest.warns(RuntimeWarning, match="curvature -1, but .* curvature -0.5") as seen:
+        nn.Sequential(first, nn.PoincareMLR(DIM, 2))(ROWS)
+    assert len(seen) == 1
+
+
+def test_a_loss_sees_the_curvature_of_a_loaders_targets():
+    batches = st.dataset.from_tensors(ROWS, points_of(st.PoincareBall(-0.1), DIM)).shuffle(0)
+    arguments = nn.Linear(DIM, DIM), nn.PoincareDistanceLoss(), batches.batched(2)
+    assert len(messages_of(st.ModuleTrainer().train_epoch, *arguments)) == 1

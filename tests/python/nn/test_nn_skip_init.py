@@ -46,7 +46,7 @@ LAYERS = {
 WITHOUT_WEIGHTS = """
     Dropout FirstTokenPooling Gelu Lambda LastTokenPooling LearnableBall LearnableLorentz
     MeanPooling Module ModuleList Packed Relu Residual RotaryPositions Sequential Sigmoid SiLU
-    SinusoidalPositions Softmax Tanh ZSpaceProjector
+    SinusoidalPositions Softmax LogSoftmax Tanh ZSpaceProjector
 """
 
 

@@ -314,6 +314,7 @@ LAYERS = {
     "Tanh": st.nn.Tanh,
     "Sigmoid": st.nn.Sigmoid,
     "Softmax": st.nn.Softmax,
+    "LogSoftmax": st.nn.LogSoftmax,
     "Gelu": st.nn.Gelu,
     "Dropout": st.nn.Dropout,
     "LayerNorm": lambda: st.nn.LayerNorm(2),

@@ -2,8 +2,6 @@
 
 import json
 import math
-import subprocess
-import sys
 import threading
 import xml.dom.minidom
 
@@ -237,37 +235,3 @@ def test_numbers_for_classes_with_numbers_as_names():
             st.confusion_matrix(prediction, targets)
     places = st.Prediction(np.eye(2, dtype=np.float32), ["0", "1"])
     assert st.confusion_matrix(places, [0, 1]).accuracy == 1.0
-
-
-PROBABILITIES_TAKEN_FOR_LOGITS = """
-import spiraltorch as st
-from spiraltorch import nn
-
-class Net(nn.Module):
-    def forward(self, x):
-        return (x * 4.0).sigmoid()
-
-x = st.Tensor.randn(300, 1, seed=1)
-y = st.Tensor(300, 1, [float(row[0] > 0) for row in x.tolist()])
-net = Net()
-net.set_metadata("classes", '["no", "yes"]')
-{ask}
-"""
-
-
-@pytest.mark.parametrize(
-    "ask",
-    [
-        "st.predict(net, x).labels",
-        "st.predict(net, x).probabilities",
-        "st.ModuleTrainer().evaluate(net, nn.MeanSquaredError(), [(x, y)], metrics=['accuracy'])",
-    ],
-)
-def test_a_class_that_gives_probabilities_is_pointed_out(ask):
-    done = subprocess.run(  # the warning comes once a process
-        [sys.executable, "-c", PROBABILITIES_TAKEN_FOR_LOGITS.format(ask=f"{ask}; {ask}")],
-        capture_output=True,
-        text=True,
-        check=True,
-    )
-    assert done.stderr.count("took them for logits") == 1

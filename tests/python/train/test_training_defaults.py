@@ -87,7 +87,7 @@ MODELS = {
 
 
 def activations():
-    return [nn.Relu(), nn.Gelu(), nn.Tanh(), nn.Sigmoid(), nn.Softmax()]
+    return [nn.Relu(), nn.Gelu(), nn.Tanh(), nn.Sigmoid(), nn.LogSoftmax(), nn.Softmax()]
 
 
 def predictions(make, x, y, trained, seed, with_adam):
