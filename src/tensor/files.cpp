@@ -20,6 +20,7 @@
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/base/safetensors_header.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
@@ -170,7 +171,7 @@ void check_stored_shape(const std::string& name, const std::vector<std::int64_t>
 }  // namespace
 
 SafetensorsHeader load_safetensors_header(const std::string& path) {
-  SafetensorsFile file = map_safetensors("load_safetensors_header", path);
+  SafetensorsFile file = detail::read_safetensors_header("load_safetensors_header", path);
   SafetensorsHeader out{.metadata = std::move(file.metadata)};
   out.metadata.erase(kSafetensorsChecksum);
   for (const SafetensorsEntry& entry : file.entries) {

@@ -1,15 +1,14 @@
 #include "spiraltorch/tensor/tensor.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 
 #include "base/element_index.hpp"
 #include "runtime/calls/data.hpp"
+#include "runtime/calls/normal_numbers.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 
@@ -135,21 +134,12 @@ Tensor Tensor::randn(std::int64_t rows, std::int64_t cols, std::optional<std::ui
   const std::int64_t n = rows * cols;
   const PhiloxState state =
       seed ? PhiloxState{*seed, 0} : reserve_random_words(static_cast<std::uint64_t>(n + n % 2));
-  std::vector<float> values(static_cast<std::size_t>(n));
-  constexpr std::int64_t kGrain = 1024;  // blocks worth a thread
-  parallel_for((n + 3) / 4, kGrain, [&](std::int64_t begin, std::int64_t end) {
-    for (std::int64_t i = 4 * begin; i < std::min(n, 4 * end); i += 4) {
-      const auto w = philox_block(state.seed, state.block + static_cast<std::uint64_t>(i / 4));
-      const auto low = normals_from_words(w[0], w[1]);
-      const auto high = normals_from_words(w[2], w[3]);
-      const std::array four{low[0], low[1], high[0], high[1]};
-      for (std::int64_t j = 0; j < std::min<std::int64_t>(4, n - i); ++j) {
-        values[static_cast<std::size_t>(i + j)] =
-            static_cast<float>(four[static_cast<std::size_t>(j)]);
-      }
-    }
-  });
-  return {rows, cols, std::span<const float>(values), o};
+  Tensor out = allocate("randn", {rows, cols}, kOnHost);
+  auto* values = static_cast<float*>(host_view(*out.buffer()));
+  offer_of<DrawNormals>(DeviceType::cpu)(state, {values, static_cast<std::size_t>(n)});
+  if (!o.device.is_cpu()) out = out.to(o.device);
+  out.requires_grad_(o.requires_grad);
+  return out;
 }
 
 Tensor Tensor::from_rows(List<std::vector<double>> rows, TensorOptions o) {

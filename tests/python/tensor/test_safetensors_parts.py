@@ -56,6 +56,12 @@ def test_an_unchanged_file_is_verified_once(tmp_path, read):
     assert megabytes_touched(lambda: read(path)) < 8
 
 
+@on_linux
+def test_a_header_is_read_without_the_tensors(tmp_path):
+    path = settled_file(tmp_path / "file", 8192)
+    assert megabytes_touched(lambda: st.load_safetensors_header(path)) < 8
+
+
 @pytest.mark.parametrize("read", [read_with_prefix, read_into_a_module])
 @pytest.mark.parametrize("is_replaced", [False, True])
 def test_damage_after_a_verification_is_found(tmp_path, read, is_replaced):
