@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the last release's own Python tests and examples against this build. Its tests run its manual's programs and
 # its Python examples. tools/last_release_failures.py lists the expected failures; any other is a break.
+# Then it compares time, memory and scores with the release, and writes build/last_release.md.
 # Needs the history, and the build and wheel of ./test.sh. Arguments go to pytest.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -54,4 +55,18 @@ old_tests "$here/build/torchenv/bin/python" \
   tests/python/tensor/test_{everyday_gradients,foreign_arrays}.py --tier test "$@"
 old_tests "$here/build/torchenv/bin/python" tests/python/test_snippets.py \
   -k "a_page and (gpu.md or integrations.md or pytorch.md)"
+
+# The release's wheel is built once, as this one is. LAST_RELEASE_WHEEL may name such a wheel.
+say "Time, memory and scores beside the release"
+cd "$here"
+unset PYTHONPATH
+wheels=build/last_release_wheels/$release
+if [ -z "${LAST_RELEASE_WHEEL:-}" ] && ! compgen -G "$wheels/*.whl" >/dev/null; then
+  rm -rf $wheels && mkdir -p $wheels/source && git archive $release | tar -x -C $wheels/source
+  "$python" -m pip wheel -q --disable-pip-version-check --no-deps --no-build-isolation -w $wheels \
+    --config-settings=wheel.py-api= --config-settings=cmake.define.SPIRALTORCH_SERVER=OFF "./$wheels/source"
+fi
+# shellcheck disable=SC2086 # a pattern
+build/torchenv/bin/python tools/compare_releases.py ${LAST_RELEASE_WHEEL:-$wheels/*.whl} build/dist/*-linux_*.whl \
+  --programs "$old" --report build/last_release.md || failed=1
 exit $failed

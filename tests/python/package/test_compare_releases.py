@@ -1,0 +1,56 @@
+"""The comparison with the last release, on stand-ins for the packages and the programs."""
+
+import subprocess
+import sys
+
+import pytest
+from conftest import ROOT
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the long checks run on Linux")
+
+# The stand-ins print their figures, so that no test depends on a clock.
+BENCHMARK = """
+import spiraltorch as st
+memory = bytearray(b"x") * (st.MEGABYTES << 20)
+print(f"Embedding: 0.009 ms a step, {st.RATIO} times SGD's")
+print(f"graph_accuracies: no model 0.390, Adam 0.724, tapes {st.ACCURACY}")
+print(f"transformer_losses: no model 3.032, Adam 2.377, tapes {st.LOSS}")
+"""
+OLD = {"MEGABYTES": 40, "RATIO": 1.0, "ACCURACY": 0.9, "LOSS": 2.0}
+
+
+def compare(folder, **changes):
+    for name, values in (("old", OLD), ("new", OLD | changes)):
+        (folder / name).mkdir()
+        text = "".join(f"{key} = {value}\n" for key, value in values.items())
+        (folder / name / "spiraltorch.py").write_text(text, encoding="utf-8")
+    (folder / "bench").mkdir()
+    (folder / "bench" / "bench_tapes.py").write_text(BENCHMARK, encoding="utf-8")
+    (folder / "README.md").touch()
+    command = [sys.executable, ROOT / "tools" / "compare_releases.py", "old", "new"]
+    options = {"cwd": folder, "capture_output": True, "text": True}
+    return subprocess.run([*command, "--programs", ".", "--only", "tapes"], check=False, **options)
+
+
+def listed(report):
+    rows = report.partition("## What is worse")[2].partition("##")[0].splitlines()
+    return [row.split(" | ")[2] for row in rows if row.startswith("| `")]
+
+
+@pytest.mark.parametrize(
+    ("changes", "kinds"),
+    [
+        ({"RATIO": 1.25, "ACCURACY": 0.89, "LOSS": 2.04, "MEGABYTES": 45}, []),
+        ({"RATIO": 0.5, "ACCURACY": 0.99, "LOSS": 1.0, "MEGABYTES": 1}, []),
+        ({"RATIO": 1.4}, ["time"]),
+        ({"ACCURACY": 0.85, "LOSS": 2.2, "MEGABYTES": 100}, ["score", "loss", "memory"]),
+    ],
+)
+def test_it_lists_what_is_clearly_worse(tmp_path, changes, kinds):
+    done = compare(tmp_path, **changes)
+    assert (done.returncode, listed(done.stdout)) == (0, kinds)
+
+
+def test_a_program_that_fails_is_no_success(tmp_path):
+    done = compare(tmp_path, RATIO="1 / 0")
+    assert done.returncode == 1 and "ZeroDivisionError" in done.stdout
