@@ -53,6 +53,7 @@ MEMORY = Kind("memory", True, LARGEST_RATIO)
 SCORE = Kind("score", False, 1.0, 0.02)
 PERCENT = Kind("score", False, 1.0, 2.0)
 LOSS = Kind("loss", True, 1.03)
+WHOLE_MICROSECONDS = Kind("time", True, LARGEST_RATIO, 2)
 PROCESS_TIME = Kind("time", True, LARGEST_RATIO, 0.05)  # seconds that a start varies by
 
 
@@ -70,7 +71,7 @@ def benchmark(command: str, figures: dict[str, Kind]) -> Program:
 
 
 PROGRAMS = [
-    benchmark("bench_operations.py --rounds 2", {r"(?<=  )(\d{2,}) +\d+\.\d\d\b": TIME}),
+    benchmark("bench_operations.py --rounds 2", {r"(?<= )(\d+) +\d+\.\d\d\b": WHOLE_MICROSECONDS}),
     benchmark("bench_rank.py --threads 1 --rows 1 6 7 --kinds topk", {r"auto +# ms": TIME}),
     benchmark("bench_layers.py 1", {r"spiraltorch +# us": TIME}),
     benchmark("bench_optim.py 1", {r"spiraltorch +# ms": TIME}),
@@ -128,7 +129,7 @@ def printed_figures(program: Program, output: str) -> Figures:
     for pattern, kind in program.figures.items():
         for line in output.splitlines():
             for match in re.finditer(pattern.replace("#", NUMBER), line):
-                name = re.split(r"\s+\d+\.\d|\s{2,}\d+\s|:", line.strip("| "))[0].strip("| ")
+                name = re.split(r"\s+\d+\.\d|\s{2,}\d+\s|[:±]", line.strip("| "))[0].strip("| ")
                 for value in match.groups():
                     counts[name] += 1
                     found[f"{' '.join(name.split())} ({counts[name]})", kind] = float(value)
@@ -173,8 +174,8 @@ def compared(
         for own, package in zip(best, packages, strict=True):
             for key, value in run(program, package, folder).items():
                 own[key] = (min if key[1].is_lower_better else max)(value, own.get(key, value))
-    if not best[0].keys() & best[1].keys() - {("peak MB", MEMORY)}:
-        raise RuntimeError("the two releases print other figures")
+    if unpaired := best[0].keys() ^ best[1].keys():
+        raise RuntimeError(f"only one release prints {min(unpaired)[0]!r}")
     return best
 
 
@@ -186,7 +187,7 @@ def typical_ratio(old: Figures, new: Figures, name: str) -> str:
     """The median of new ÷ old, where a speed counts as its time."""
     ratios = [
         (new[key] / old[key]) ** (1 if key[1].is_lower_better else -1)
-        for key in old.keys() & new.keys()
+        for key in old
         if old[key] and new[key] and key[1].name.replace("speed", "time") == name
     ]
     return f"{statistics.median(ratios):.2f}" if ratios else ""
@@ -212,7 +213,7 @@ def report(
             failures.append(f"- `{program.command}`: {error}")
             continue
         ratios = " | ".join(typical_ratio(old, new, name) for name in ("time", "memory"))
-        summary.append(f"| `{program.command}` | {len(old.keys() & new.keys())} | {ratios} |")
+        summary.append(f"| `{program.command}` | {len(old)} | {ratios} |")
         print(summary[-1], file=sys.stderr, flush=True)
         findings += [
             f"| `{program.command}` | {key[0]} | {key[1].name} | {old[key]:.4g} | {new[key]:.4g} |"
