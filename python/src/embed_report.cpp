@@ -40,13 +40,22 @@ void bind_comparison(nb::module_& m) {
       nb::class_<Setting>(m, "ComparedSetting", "A setting that was tried, and its scores.")
           .def_ro("dim", &Setting::dim)
           .def_ro("objective", &Setting::objective)
+          .def_ro("method", &Setting::method,
+                  "'train', or 'auto' for the result of `Hierarchy.embed`, which chooses its own "
+                  "objective.")
           .def_ro("map", &Setting::map)
           .def_ro("mean_rank", &Setting::mean_rank)
           .def("__repr__", [](const Setting& s) {
             return st::text("ComparedSetting(dim=", s.dim, ", objective='", s.objective,
                             "', map=", s.map, ", mean_rank=", s.mean_rank, ")");
           });
-  bind_state(setting, &Setting::dim, &Setting::objective, &Setting::map, &Setting::mean_rank);
+  bind_state(setting, &Setting::dim, &Setting::objective, &Setting::map, &Setting::mean_rank,
+             &Setting::method);
+  setting.def("__setstate__",  // pickles of 0.7.0 and earlier have no method
+              [](Setting& s, const std::tuple<std::int64_t, std::string, double, double>& state) {
+                const auto& [dim, objective, map, mean_rank] = state;
+                new (&s) Setting{dim, objective, map, mean_rank};
+              });
   using Comparison = st::SettingsComparison;
   auto comparison =
       nb::class_<Comparison>(m, "SettingsComparison", "Settings, each trained on the same nodes.")
@@ -165,8 +174,8 @@ void bind_embed_report(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "seed : int\n"
       "    The seed of the samples.\n"
       "compare : bool\n"
-      "    Whether to train more dimensions and the focused objective on a sample, to see\n"
-      "    if they would help.\n"
+      "    Whether to measure more dimensions and the focused objective with the embedding's\n"
+      "    own method. This fits several embeddings, of a sample if the hierarchy is large.\n"
       "progress : bool or callable, optional\n"
       "    True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.\n\n"
       "Returns\n-------\n"

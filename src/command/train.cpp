@@ -185,7 +185,7 @@ Training train_and_save(const EmbedArguments& a, const Hierarchy& hierarchy,
 // Chooses and prints the smallest dimension that scores nearly as well as the best. A sample needs
 // fewer dimensions than the whole: 3 for 2,000 of WordNet's nouns, and 20 for all. So a large
 // hierarchy only compares the default with a larger dimension.
-std::int64_t chosen_dim(const EmbeddingOptions& options, const Hierarchy& hierarchy) {
+std::int64_t chosen_dim(EmbeddingOptions options, const Hierarchy& hierarchy) {
   if (constructs(options)) {
     const ProgressScope scope(shown_calls());
     if (const auto dim = smallest_exact_dim(hierarchy, options)) {
@@ -196,15 +196,22 @@ std::int64_t chosen_dim(const EmbeddingOptions& options, const Hierarchy& hierar
   constexpr std::int64_t kWhole = 5000;  // nodes that are trained in a few seconds
   SettingsToCompare settings{.objectives = {options.objective}, .sample = kWhole};
   if (hierarchy.len() > kWhole) settings.dims = {EmbeddingOptions().dim, 20};
+  options.dim = settings.dims.front();
   std::string dims;
   for (const std::int64_t dim : settings.dims) dims += text(dims.empty() ? "" : ", ", dim);
-  note(text("--dim auto: trying ", dims, " dimensions\n"));
-  const SettingsComparison tried = compare_settings(hierarchy, options, settings, shown_progress());
+  note(text("--dim auto: trying ", dims,
+            constructs(options) ? " dimensions or more\n" : " dimensions\n"));
+  const SettingsComparison tried =
+      constructs(options)
+          ? compare_alternatives(hierarchy, options, compared_nodes(options), 0, shown_progress())
+          : compare_settings(hierarchy, options, settings, shown_progress());
   check_interrupt();
   if (!tried.finished) throw ReaderGone();
-  const std::int64_t dim = tried.smallest_dim(options.objective);
+  const std::string objective = tried.settings.front().objective;
+  const std::int64_t dim = tried.smallest_dim(objective);
   std::string compared;
   for (const ComparedSetting& s : tried.settings) {
+    if (s.objective != objective) continue;
     compared += text(compared.empty() ? "" : ", ", s.dim, ": ", fixed(s.map, 3));
   }
   note(text("--dim auto: ", dim, "; MAP by dimensions on ", tried.sampled ? "a sample of " : "",
@@ -240,10 +247,10 @@ void report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy, Jso
   EmbeddingReport found = embedding_report(embedding, hierarchy, {.compare = false});
   check_interrupt();
   if (into == nullptr) print(found.text());
-  if (embedding.options().goal != "distances" && !embedding.exact_nodes()) {
+  if (has_alternatives(embedding)) {
     note("--report: trying other settings\n");
-    found.comparison =
-        compare_alternatives(hierarchy, embedding.options(), 2000, 0, shown_progress());
+    found.comparison = compare_alternatives(
+        hierarchy, embedding.options(), compared_nodes(embedding.options()), 0, shown_progress());
     check_interrupt();
     if (!found.comparison->finished) throw ReaderGone();
     if (into == nullptr) print('\n' + found.comparison->text());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <ranges>
 #include <utility>
 
 #include "base/long_call.hpp"
@@ -241,14 +242,21 @@ class Core {
 constexpr double kSafeRate = 0.8;
 constexpr double kHopelessRate = 0.45;
 constexpr double kLeastCoreRate = 0.6;
-// Ancestors outside the spanning tree, for each node and dimension, beyond which training wins.
-constexpr std::int64_t kMostExtraAncestors = 3;
+// Ancestors outside the spanning tree, for each node and dimension, beyond which training is as
+// good. On dependency and citation graphs the construction won at 4 and at 7, and tied at 34.
+constexpr std::int64_t kMostExtraAncestors = 10;
+constexpr std::int64_t kMostAdvisedDims = 64;
 constexpr double kStartRim = 5;   // of the core, before the descent
 constexpr double kCoreInset = 2;  // the core stays this far inside the leaves
 // From this size on, training stays below `kLargeMap`, and is slow.
 constexpr std::int64_t kLargeHierarchy = 20'000;
 constexpr double kLargeMap = 0.965;
 constexpr double kNearlyExactMap = 0.998;
+
+Levels graph_scale(const Scaffold& scaffold, const Precision& precision) {
+  const Levels usual{precision.rim, 2};
+  return usual.of_root() / scaffold.need[0] < kSafeRate ? Levels{precision.deep_rim, 2} : usual;
+}
 
 class Builder {
  public:
@@ -278,11 +286,7 @@ class Builder {
   }
 
   [[nodiscard]] Construction build_graph() {
-    const Levels usual{precision_.rim, 2};
-    const Levels scale = rate(usual) < kSafeRate ? Levels{precision_.deep_rim, 2} : usual;
-    if (effort_ != Effort::utmost && (options_.dim < 4 || rate(scale) < kLeastCoreRate)) {
-      return no_room();
-    }
+    const Levels scale = graph_scale(scaffold_, precision_);
     const auto core = std::ranges::count(scaffold_.rows, true, &Scaffold::Row::in_core);
     const LongCall call("construct", scaffold_.size() + core);
     (void)place_caps(index_, set_norms({kStartRim, 2}), {precision_, options_.seed, true});
@@ -306,14 +310,9 @@ class Builder {
   }
 
   [[nodiscard]] Construction no_room() const {
-    std::vector<std::int32_t> depths(tree_.order().size(), 0);
-    for (const std::int32_t node : tree_.order()) {
-      const std::int32_t parent = tree_.parent()[at(node)];
-      if (parent >= 0) depths[at(node)] = depths[at(parent)] + 1;
-    }
     return {.obstacle = text(options_.dim, options_.dim == 1 ? " dimension" : " dimensions", " in ",
                              options_.dtype, " cannot hold the caps of ", tree_.size(),
-                             " nodes of depth ", std::ranges::max(depths))};
+                             " nodes of depth ", tree_.depth())};
   }
 
   std::vector<float> set_norms(Levels scale) {
@@ -353,6 +352,34 @@ class Builder {
   CapIndex index_{scaffold_, options_.dim};
 };
 
+bool is_too_dense(const SpanningTree& tree, std::int64_t dim) {
+  return tree.is_dense() || tree.extra() > kMostExtraAncestors * tree.size() * dim;
+}
+
+// Whether a graph with joins is worth constructing.
+bool accepts(const SpanningTree& tree, const Options& options) {
+  if (options.dim < 4 || is_too_dense(tree, options.dim)) return false;
+  const Precision precision = Precision::of(options.dtype == "float64");
+  const Scaffold scaffold(tree, options.dim, precision.rim);
+  return graph_scale(scaffold, precision).of_root() / scaffold.need[0] >= kLeastCoreRate;
+}
+
+// Why it is not, and the smallest dimension in which it is.
+std::string describe_obstacle(const SpanningTree& tree, const Options& options) {
+  const auto is_refused = [&](std::int64_t dim) {
+    return !accepts(tree, {dim, options.dtype, options.seed});
+  };
+  const auto reason = [&](std::int64_t dim) {
+    return is_too_dense(tree, dim) ? "too many nodes have several parents for "
+                                   : text("the caps of depth ", tree.depth(), " do not fit in ");
+  };
+  const std::int64_t most = std::max(options.dim, kMostAdvisedDims);
+  if (is_refused(most)) return text(reason(most), "any dimension up to ", most);
+  const auto dims = std::views::iota(options.dim, most + 1);
+  return text(reason(options.dim), options.dim, " dimensions, and the construction needs at least ",
+              *std::ranges::partition_point(dims, is_refused));
+}
+
 }  // namespace
 
 bool Construction::beats_training(std::int64_t nodes) const {
@@ -364,14 +391,14 @@ Construction construct(NodeRows parents, std::vector<std::int32_t> order, const 
                        Effort effort) {
   if (options.dim < 2) return {.obstacle = "caps need at least 2 dimensions"};
   const double allowed = static_cast<double>(kMostExtraAncestors * std::ssize(order)) *
-                         static_cast<double>(options.dim);
+                         static_cast<double>(std::max(options.dim, kMostAdvisedDims));
   const auto most_extra = static_cast<std::int64_t>(
       effort == Effort::utmost ? kMostPairs : std::min<double>(allowed, kMostPairs));
   const SpanningTree tree(parents, std::move(order), most_extra);
   parents = {};
-  if (tree.is_dense()) {
-    return {.obstacle =
-                text("too many nodes have several parents for ", options.dim, " dimensions")};
+  const bool is_judged = effort != Effort::utmost && !tree.joins().empty();
+  if (tree.is_dense() || (is_judged && !accepts(tree, options))) {
+    return {.obstacle = describe_obstacle(tree, options)};
   }
   Builder builder(tree, options, effort);
   return tree.joins().empty() ? builder.build_forest() : builder.build_graph();

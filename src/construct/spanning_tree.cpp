@@ -22,7 +22,6 @@ void SpanningTree::read_joins(const NodeRows& parents, std::int64_t most_extra) 
   join_of_.assign(order_.size(), -1);
   std::vector<std::int32_t> counts(order_.size(), 0), depths = counts, seen_by = join_of_;
   std::vector<std::int32_t> all, more;
-  std::int64_t extra = 0;
   for (const std::int32_t node : order_) {
     const std::span<const std::int32_t> own = parents.row(node);
     if (own.empty()) continue;
@@ -52,10 +51,18 @@ void SpanningTree::read_joins(const NodeRows& parents, std::int64_t most_extra) 
       lists_.ids.insert(lists_.ids.end(), all.begin(), all.end());
       lists_.offsets.push_back(std::ssize(lists_.ids));
     }
-    extra += counts[at(node)] - depths[at(node)];
-    is_dense_ = extra > most_extra || std::ssize(lists_.ids) > kMostPairs;
+    extra_ += counts[at(node)] - depths[at(node)];
+    is_dense_ = extra_ > most_extra || std::ssize(lists_.ids) > kMostPairs;
     if (is_dense_) return;
   }
+}
+
+std::int32_t SpanningTree::depth() const {
+  std::vector<std::int32_t> depths(order_.size(), 0);
+  for (const std::int32_t node : order_) {
+    if (parent_[at(node)] >= 0) depths[at(node)] = depths[at(parent_[at(node)])] + 1;
+  }
+  return std::ranges::max(depths);
 }
 
 void SpanningTree::ancestors(std::int32_t node, std::vector<std::int32_t>& out) const {

@@ -26,6 +26,10 @@ class SpanningTree {
   /// The nodes with a further parent that is not an ancestor of their parent in the forest.
   [[nodiscard]] const std::vector<std::int32_t>& joins() const { return joins_; }
   [[nodiscard]] bool is_dense() const { return is_dense_; }
+  /// The pairs of a node and an ancestor that the forest lacks.
+  [[nodiscard]] std::int64_t extra() const { return extra_; }
+  /// The edges on the forest's longest path.
+  [[nodiscard]] std::int32_t depth() const;
 
  private:
   void read_joins(const NodeRows& parents, std::int64_t most_extra);
@@ -33,6 +37,7 @@ class SpanningTree {
   std::vector<std::int32_t> order_, parent_, joins_;
   std::vector<std::int32_t> join_of_;  // by node: its row of `lists_`, or −1; empty for a forest
   NodeRows lists_{{0}, {}};            // all ancestors of each join
+  std::int64_t extra_ = 0;
   bool is_dense_ = false;
 };
 

@@ -3,8 +3,11 @@
 // Arithmetic on single points of the unit Poincaré ball (curvature −1) in double: norms, geodesic
 // directions and Möbius translations, on spans of coordinates.
 
+#include <algorithm>
 #include <cmath>
 #include <span>
+
+#include "spiraltorch/base/philox.hpp"
 
 namespace spiraltorch::ball {
 
@@ -23,6 +26,16 @@ namespace spiraltorch::ball {
 inline void normalise(std::span<double> v) {
   const double norm = std::sqrt(square(v));
   for (double& x : v) x = norm > 0 ? x / norm : 0.0;
+}
+
+/// Fills v with normal numbers. `block_of(j)` gives the random words for coordinates j and j + 1.
+template <class Block>
+void fill_with_normals(std::span<double> v, const Block& block_of) {
+  for (std::size_t j = 0; j < v.size(); j += 2) {
+    const auto words = block_of(j);
+    const auto pair = normals_from_words(words[0], words[1]);
+    std::copy_n(pair.begin(), std::min(pair.size(), v.size() - j), &v[j]);
+  }
 }
 
 /// The unit vector at x that points to y, the direction of (−x)⊕y. With d = y − x it is (1−|x|²)·d

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "base/index.hpp"
 #include "base/long_call.hpp"
 #include "embed/goal.hpp"
 #include "embed/method.hpp"
@@ -59,6 +60,16 @@ std::string checksum_of_edges(const Hierarchy& hierarchy, const EmbeddingOptions
                        weighted ? std::bit_cast<std::uint64_t>(e.weight) : 0);
   }
   return hex_digits(sum);
+}
+
+void check_coordinates(std::string_view op, const EmbeddingState& state, std::string_view when = {},
+                       std::string_view advice = {}) {
+  const Tensor& unit = state.table.narrow;
+  const std::int64_t bad = ops::first_non_finite(unit), row = bad / unit.cols();
+  if (bad < 0) return;
+  fail(Errc::non_finite, op,
+       text("coordinates of '", state.nodes->names[at(row)], "'", when, ": got ",
+            unit.at(row, bad % unit.cols()), ", expected finite numbers", advice));
 }
 
 }  // namespace
@@ -120,19 +131,15 @@ HierarchyEmbedding::State HierarchyEmbedding::finite(std::string_view op) const 
 // A loaded table may hold what a training would have refused.
 void HierarchyEmbedding::check_finite(std::string_view op, const EmbeddingState& state) const {
   if (state.cache->is_finite || state.tree->is_there()) return;  // a tree has finite points
-  const Tensor& unit = state.table.narrow;
-  const std::int64_t bad = ops::first_non_finite(unit);
-  state.cache->is_finite = bad < 0;
-  if (bad < 0) return;
-  fail(Errc::non_finite, op,
-       text("coordinates of '", state.nodes->names[static_cast<std::size_t>(bad / options_.dim)],
-            "': got ", unit.at(bad / options_.dim, bad % options_.dim),
-            ", expected finite numbers"));
+  check_coordinates(op, state);
+  state.cache->is_finite = true;
 }
 
 std::string HierarchyEmbedding::repr() const {
+  const std::int64_t nodes = size(), exact = exact_nodes().value_or(nodes);
   return text("HierarchyEmbedding(dim=", options_.dim, ", manifold='", options_.manifold,
-              "', curvature=", options_.curvature, ", nodes=", current_.nodes()->names.size(), ")");
+              "', curvature=", options_.curvature, ", nodes=", nodes,
+              exact < nodes ? text(", exact_nodes=", exact) : "", ")");
 }
 
 bool HierarchyEmbedding::fit(const Hierarchy& hierarchy, const ProgressCallback& progress) {
@@ -203,10 +210,12 @@ bool HierarchyEmbedding::run_epochs(std::string_view op, const Hierarchy& hierar
   const auto trained_on = std::make_shared<const Hierarchy>(hierarchy);
   const bool by_tiles = options_.goal != "distances" && trains_in_tiles(options_) &&
                         mode_of(options_) != TrainingMode::tiles;
+  const AncestorCounts counts = ancestor_counts(options_, rows_of_parents(hierarchy));
   const auto replace = [&](EmbeddingState next) {
     // Resuming a finished training runs no epoch.
     next.by_tiles = state && state->epochs_done >= training->epochs() ? state->by_tiles : by_tiles;
     next.hierarchy = trained_on;
+    next.counts = counts;
     next.epochs_planned = training->epochs();
     state = std::make_shared<const EmbeddingState>(std::move(next));
     current_.set(state);
@@ -236,14 +245,8 @@ bool HierarchyEmbedding::run_epochs(std::string_view op, const Hierarchy& hierar
 }
 
 void HierarchyEmbedding::check_epoch(const EmbeddingState& state) const {
-  const Tensor& unit = state.table.narrow;
-  const std::int64_t bad = ops::first_non_finite(unit);
-  if (bad < 0) return;
-  fail(Errc::non_finite, "fit",
-       text("coordinates of '", state.nodes->names[static_cast<std::size_t>(bad / options_.dim)],
-            "' in epoch ", state.epochs_done, ": got ",
-            unit.at(bad / options_.dim, bad % options_.dim),
-            ", expected finite numbers (a smaller lr may help)"));
+  check_coordinates("fit", state, text(" in epoch ", state.epochs_done),
+                    " (a smaller lr may help)");
 }
 
 bool HierarchyEmbedding::is_euclidean() const noexcept { return options_.manifold == "euclidean"; }

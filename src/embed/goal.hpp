@@ -28,4 +28,9 @@ namespace spiraltorch {
   return options.goal != EmbeddingGoal::distances;
 }
 
+/// Whether a report compares other settings: they may rank ancestors, and can do better.
+[[nodiscard]] bool has_alternatives(const HierarchyEmbedding& embedding);
+/// The most nodes that a report's comparison takes.
+[[nodiscard]] std::int64_t compared_nodes(const EmbeddingOptions& model);
+
 }  // namespace spiraltorch

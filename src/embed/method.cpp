@@ -35,6 +35,10 @@ std::vector<std::int32_t> canonical_order(std::string_view op, const Hierarchy& 
   return order;
 }
 
+bool gets_warnings_of_auto(const EmbeddingOptions& options) {
+  return options.method == EmbeddingMethod::automatic && distributed::current().rank() == 0;
+}
+
 }  // namespace
 
 construct::Construction construct_by_method(NodeRows parents, std::vector<std::int32_t> order,
@@ -79,8 +83,16 @@ EmbeddingState state_of(construct::Construction built, const Hierarchy& hierarch
   return out;
 }
 
+void warn_of_inexact_nodes(std::int64_t inexact, std::int64_t nodes,
+                           const EmbeddingOptions& options) {
+  if (100 * inexact <= nodes || !gets_warnings_of_auto(options)) return;
+  warn(text("[fit] the embedding is approximate: up to ", inexact, " of ", nodes,
+            " nodes get wrong ancestors from the vectors. Use more than ", options.dim,
+            " dimensions, or the exact queries of Hierarchy"));
+}
+
 void warn_of_training(std::string_view reason, const EmbeddingOptions& options) {
-  if (distributed::current().rank() > 0) return;
+  if (!gets_warnings_of_auto(options)) return;
   warn(text("[fit] using training with the objective '", with_goal(options).objective,
             "' instead of the exact construction: ", reason));
 }
@@ -112,13 +124,14 @@ std::optional<EmbeddingState> construct_or_train(const HierarchyEmbedding& embed
   }
   const bool skips_training = is_final(built, hierarchy.size(), options);
   EmbeddingState state = state_of(std::move(built), hierarchy, options);
-  if (skips_training) return state;
-  const double constructed =
-      EmbeddingState::embedding(options, state).evaluate(hierarchy, kComparedNodes).map;
-  if (!train() ||
-      training_wins(embedding.evaluate(hierarchy, kComparedNodes).map, constructed, options)) {
-    return {};
+  const auto map_of = [&](const HierarchyEmbedding& one) {
+    return one.evaluate(hierarchy, kComparedNodes).map;
+  };
+  if (!skips_training) {
+    const double constructed = map_of(EmbeddingState::embedding(options, state));
+    if (!train() || training_wins(map_of(embedding), constructed, options)) return {};
   }
+  warn_of_inexact_nodes(state.inexact_nodes.value_or(0), hierarchy.size(), options);
   return state;
 }
 

@@ -24,6 +24,9 @@ namespace spiraltorch {
 [[nodiscard]] EmbeddingState state_of(construct::Construction built, const Hierarchy& hierarchy,
                                       const EmbeddingOptions& options);
 
+/// Warns, on one rank, if "auto" keeps a construction in which over 1% of the nodes are inexact.
+void warn_of_inexact_nodes(std::int64_t inexact, std::int64_t nodes,
+                           const EmbeddingOptions& options);
 /// Warns, on one rank, that "auto" trains, and why.
 void warn_of_training(std::string_view reason, const EmbeddingOptions& options);
 
@@ -37,7 +40,8 @@ inline constexpr std::int64_t kComparedNodes = 5000;
                                  const EmbeddingOptions& options);
 
 /// The constructed state, or none where the training's is kept. `train` fits the embedding by
-/// training, and returns whether it finished.
+/// training, and returns whether it finished. Under the method "train" it chooses as "auto" does,
+/// but gives no warning.
 [[nodiscard]] std::optional<EmbeddingState> construct_or_train(const HierarchyEmbedding& embedding,
                                                                const Hierarchy& hierarchy,
                                                                const std::function<bool()>& train);

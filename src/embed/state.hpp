@@ -18,6 +18,7 @@
 #include "embed/query/index_cache.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/train/training.hpp"
+#include "hierarchy/ancestors.hpp"
 #include "hierarchy/name_table.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
@@ -78,6 +79,14 @@ struct EmbeddedNodes {
   [[nodiscard]] std::string nodes_called(std::string_view label) const;
 };
 
+/// By row, the radius within which a trained node's ancestors lie. It is given as their number k:
+/// the radius is the distance of the k-th nearest inner node, which only a query has to search for.
+/// Rows beyond the end have none.
+using AncestorCounts = std::shared_ptr<const std::vector<std::int32_t>>;
+/// Null for options whose training does not draw all ancestors near a node.
+[[nodiscard]] AncestorCounts ancestor_counts(const EmbeddingOptions& options,
+                                             const NodeRows& parents);
+
 /// An immutable snapshot of an embedding. A query that holds one sees consistent names and points,
 /// whatever is trained meanwhile.
 struct EmbeddingState {
@@ -96,6 +105,8 @@ struct EmbeddingState {
   /// geometry, for which parents are predicted by another rule.
   bool by_tiles = false;
   std::int64_t epochs_planned = 0;  ///< of its training; 0 if unknown
+  /// Null for constructed and imported points, and for those of releases before 0.8.0.
+  AncestorCounts counts{};
 
   /// The row of a node as `Hierarchy::index` names it; `find` gives -1 where `index` throws.
   [[nodiscard]] std::int64_t find(std::string_view name) const;

@@ -322,4 +322,30 @@ AncestorLists ancestors_of(std::string_view op, const Hierarchy& hierarchy, std:
   return united_ancestors(parents, order);
 }
 
+void append_ancestors(const NodeRows& parents, std::int32_t node,
+                      std::vector<std::int32_t>& reached_from, std::vector<std::int32_t>& out) {
+  std::size_t next = out.size();
+  for (std::int32_t below = node;; below = out[next++]) {
+    check_interrupt();
+    for (const std::int32_t above : parents.row(below)) {
+      if (std::exchange(reached_from[at(above)], node) != node) out.push_back(above);
+    }
+    if (next == out.size()) return;
+  }
+}
+
+Ids count_ancestors(const NodeRows& parents, const Ids& order) {
+  Ids counts(order.size(), 0), reached_from, found;
+  for (const std::int32_t node : order) {
+    check_interrupt();
+    if (parents.size(node) == 1) counts[at(node)] = counts[at(parents.row(node)[0])] + 1;
+    if (parents.size(node) < 2) continue;
+    reached_from.resize(order.size(), -1);  // a forest needs none
+    found.clear();
+    append_ancestors(parents, node, reached_from, found);
+    counts[at(node)] = static_cast<std::int32_t>(found.size());
+  }
+  return counts;
+}
+
 }  // namespace spiraltorch

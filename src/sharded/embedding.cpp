@@ -278,7 +278,7 @@ void State::together(std::string_view op, const std::string& facts,
 }
 
 HierarchyEmbedding State::embedding_of(const std::vector<NodeText>& names,
-                                       const ShardPoints& some) const {
+                                       const ShardPoints& some, bool is_whole) const {
   const auto* narrow = reinterpret_cast<const float*>(some.row(0));
   EmbeddingTable table =
       options.dtype == "float64"
@@ -293,6 +293,7 @@ HierarchyEmbedding State::embedding_of(const std::vector<NodeText>& names,
                      epochs_done};
   out.epochs_planned = epochs_planned;
   if (inexact_nodes) out.inexact_nodes = std::min(*inexact_nodes, some.rows());
+  if (is_whole && !inexact_nodes) out.counts = ancestor_counts(options, tree->skeleton.parents);
   return EmbeddingState::embedding(options, std::move(out));
 }
 
@@ -305,13 +306,17 @@ bool ShardedEmbedding::fit(const ProgressCallback& progress) {
   warn_of_unused_options("fit", state_->options);
   std::optional<ConstructedShard> built;
   double constructed = 0;
+  const auto keep_construction = [&] {
+    warn_of_inexact_nodes(built->inexact_nodes, state_->tree->skeleton.size(), options());
+    return true;
+  };
   if (constructs(options())) {
     state_->group().together("fit", embedding_facts(*state_),
                              [&] { built = construct_shards(*state_); });
   }
   if (built) {
     state_->restart(built->points, built->inexact_nodes);
-    if (built->is_final) return true;
+    if (built->is_final) return keep_construction();
     constructed = evaluate(kComparedNodes).map;
   }
   bool is_done = false;
@@ -322,6 +327,7 @@ bool ShardedEmbedding::fit(const ProgressCallback& progress) {
   });
   if (built && is_done && !training_wins(evaluate(kComparedNodes).map, constructed, options())) {
     state_->restart(built->points, built->inexact_nodes);
+    return keep_construction();
   }
   return is_done;
 }

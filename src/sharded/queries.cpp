@@ -272,7 +272,7 @@ HierarchyEmbedding ShardedEmbedding::gather(
                      : Ids(state_->tree->nodes.size());
     if (!names) std::iota(rows.begin(), rows.end(), 0);
     const GatheredPoints gathered = gather_points(*state_, std::move(rows));
-    out = state_->embedding_of(gathered.names, gathered.points);
+    out = state_->embedding_of(gathered.names, gathered.points, !names);
   });
   return out;
 }

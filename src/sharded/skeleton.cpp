@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <numeric>
 #include <unordered_set>
 #include <utility>
 
@@ -68,18 +69,8 @@ Skeleton Skeleton::of(std::int64_t nodes, std::vector<BareEdge> edges,
   const Ids order = placed_order(
       above, rows_by(nodes, std::exchange(edges, {}), &BareEdge::parent, &BareEdge::child));
   if (std::ssize(order) < nodes) refuse(node_of_cycle(above, order));
-  Ids counts(at(nodes)), ancestors;
-  std::int64_t all = 0;
-  for (const std::int32_t node : order) {
-    check_interrupt();
-    if (above.size(node) == 1) {
-      counts[at(node)] = counts[at(above.row(node).front())] + 1;
-    } else {
-      find_ancestors(above, node, ancestors);
-      counts[at(node)] = static_cast<std::int32_t>(ancestors.size());
-    }
-    all += counts[at(node)];
-  }
+  const Ids counts = count_ancestors(above, order);
+  const std::int64_t all = std::accumulate(counts.begin(), counts.end(), std::int64_t{0});
   Forest spanning(above, order, counts);
   return {std::move(above), std::move(spanning), all};
 }

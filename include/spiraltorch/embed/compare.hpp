@@ -18,6 +18,8 @@ struct ComparedSetting {
   std::string objective{};
   double map = 0.0;
   double mean_rank = 0.0;
+  /// "train", or "auto" for the result of `embed_hierarchy`, which chooses its own objective.
+  std::string method = "train";
 };
 
 /// The scores of several settings, each trained on the same nodes.
@@ -63,7 +65,9 @@ compare_settings(const Hierarchy& hierarchy, const EmbeddingOptions& model = {},
                  const SettingsToCompare& settings = {}, const ProgressCallback& progress = {});
 
 /// Compares `model` with its likely improvements: more dimensions, and the focused objective if the
-/// other options allow it. `model` itself comes first.
+/// other options allow it. `model` itself comes first. If its method constructs, each dimension gets
+/// the result of the method "auto": up to 64 dimensions where nodes have several parents, but only
+/// until MAP reaches 0.995.
 [[nodiscard]] SPIRALTORCH_API SettingsComparison compare_alternatives(
     const Hierarchy& hierarchy, const EmbeddingOptions& model, std::int64_t sample = 2000,
     std::uint64_t seed = 0, const ProgressCallback& progress = {});

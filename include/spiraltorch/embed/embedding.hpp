@@ -401,7 +401,7 @@ class SPIRALTORCH_API HierarchyEmbedding {
   /// unit ball. In a trained one it is a prediction: whether `ancestors` lists it.
   [[nodiscard]] bool is_ancestor(std::string_view ancestor, std::string_view node) const;
   /// The k likeliest parents of a node, best first: its `ancestors`, then others. k ≥ 1. This and
-  /// the questions below are answered from the geometry alone, so their answers are guesses
+  /// the questions below are answered without the edges, so their answers are guesses
   /// (docs/queries.md has the rules). With a hierarchy they say which ones it has, too, and what
   /// it has besides; `out_of_range` where it lacks the node.
   [[nodiscard]] EmbeddingGuess closest_parents(std::string_view name, std::int64_t k = 10,

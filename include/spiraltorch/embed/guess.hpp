@@ -11,7 +11,7 @@
 
 namespace spiraltorch {
 
-/// Nodes that are predicted from an embedding's vectors alone. If a hierarchy was given, the
+/// Nodes that are predicted from an embedding, without its edges. If a hierarchy was given, the
 /// prediction is compared with its true result.
 ///
 /// @code

@@ -1,18 +1,20 @@
-// Compares dimensions and objectives: trains each setting on the same sample of the hierarchy,
+// Compares dimensions and objectives: fits each setting to the same sample of the hierarchy,
 // which contains all ancestors of its nodes, and reports MAP and mean rank.
 #include "spiraltorch/embed/compare.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <limits>
+#include <set>
 #include <utility>
 
 #include "base/checks.hpp"
 #include "base/index.hpp"
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"
+#include "embed/method.hpp"
 #include "embed/train/schedule.hpp"
-#include "hierarchy/ancestors.hpp"
+#include "hierarchy/node_graph.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/dist/communicator.hpp"
@@ -23,60 +25,28 @@ namespace {
 constexpr const char* kCompare = "compare_settings";
 constexpr std::uint64_t kSampleBlocks = std::uint64_t{3} << 60;  // evaluate draws from 2 << 60 on
 
-// A set of nodes that has all ancestors of its nodes.
-class AncestorClosedSet {
- public:
-  AncestorClosedSet(const NodeRows& parents, std::int64_t most)
-      : parents_(parents), most_(most), has_(parents.offsets.size() - 1, 0) {}
-
-  // Takes a node and its ancestors in, if there is room for all.
-  bool add(std::int32_t node) {
-    found_.clear();
-    visit(node);
-    for (std::size_t i = 0; i < found_.size() && size_ + std::ssize(found_) <= most_; ++i) {
-      for (const std::int32_t parent : parents_.row(found_[i])) visit(parent);
-    }
-    if (size_ + std::ssize(found_) > most_) {
-      for (const std::int32_t one : found_) has_[at(one)] = 0;
-      return false;
-    }
-    size_ += std::ssize(found_);
-    return true;
-  }
-  [[nodiscard]] std::int64_t size() const noexcept { return size_; }
-  [[nodiscard]] bool has(std::int32_t node) const { return has_[at(node)] != 0; }
-
- private:
-  void visit(std::int32_t node) {
-    if (has_[at(node)] != 0) return;
-    has_[at(node)] = 1;
-    found_.push_back(node);
-  }
-
-  const NodeRows& parents_;
-  std::int64_t most_;
-  std::int64_t size_ = 0;
-  std::vector<char> has_;
-  std::vector<std::int32_t> found_;
-};
-
 // Samples random non-root nodes with all their ancestors, up to `most`. It stops at the first that
 // does not fit, unless half of the room is still free.
-AncestorClosedSet sample_nodes(const Hierarchy& hierarchy, const NodeRows& parents,
-                               std::int64_t most, std::uint64_t seed) {
-  const std::vector<std::int64_t> depths =
-      longest_paths(topological_order(kCompare, hierarchy, parents), parents);
+std::set<std::int32_t> sample_nodes(const Hierarchy& hierarchy, std::int64_t most,
+                                    std::uint64_t seed) {
+  const NodeGraph& graph = acyclic_graph_of(kCompare, hierarchy);
   std::vector<std::int32_t> nodes;
   for (std::int32_t node = 0; node < hierarchy.len(); ++node) {
-    const std::int64_t depth = depths[static_cast<std::size_t>(node)];
+    const std::int64_t depth = graph[node].depth;
     if (depth > 0 && depth < most) nodes.push_back(node);  // a node has at least `depth` ancestors
   }
-  AncestorClosedSet out(parents, most);
-  for (std::size_t i = 0; i < nodes.size() && out.size() < most; ++i) {
+  std::set<std::int32_t> out;
+  for (std::size_t i = 0; i < nodes.size() && std::ssize(out) < most; ++i) {
     shuffle_step(nodes, i, seed, kSampleBlocks);
-    if (!out.add(nodes[i]) && out.size() * 2 >= most) break;
+    NodeIds more = graph.reach(graph.parents, nodes[i]);
+    std::erase_if(more, [&](std::int32_t node) { return out.contains(node); });
+    if (std::ssize(out) + std::ssize(more) <= most) {
+      out.insert(more.begin(), more.end());
+    } else if (2 * std::ssize(out) >= most) {
+      break;
+    }
   }
-  if (out.size() == 0) {
+  if (out.empty()) {
     fail(Errc::invalid_value, kCompare,
          text("sample: got ", most, ", expected more: no node has so few ancestors"));
   }
@@ -86,27 +56,32 @@ AncestorClosedSet sample_nodes(const Hierarchy& hierarchy, const NodeRows& paren
 Hierarchy sample_hierarchy(const Hierarchy& hierarchy, std::int64_t most, std::uint64_t seed) {
   check_count(kCompare, "sample", most, 2);
   if (hierarchy.len() <= most) return hierarchy;
-  const NodeRows parents = rows_of_parents(hierarchy);
-  const AncestorClosedSet chosen = sample_nodes(hierarchy, parents, most, seed);
   HierarchyParts parts;
   std::vector<std::int32_t> ids(hierarchy.nodes().size(), -1);
-  for (std::int32_t node = 0; node < hierarchy.len(); ++node) {
-    if (!chosen.has(node)) continue;
-    ids[static_cast<std::size_t>(node)] = static_cast<std::int32_t>(parts.nodes.size());
-    parts.nodes.push_back(hierarchy.nodes()[static_cast<std::size_t>(node)]);
+  for (const std::int32_t node : sample_nodes(hierarchy, most, seed)) {
+    ids[at(node)] = static_cast<std::int32_t>(parts.nodes.size());
+    parts.nodes.push_back(hierarchy.nodes()[at(node)]);
   }
   for (const Edge& e : hierarchy.edges()) {
-    const std::int32_t child = ids[static_cast<std::size_t>(e.child)];
-    if (child >= 0) parts.edges.push_back({child, ids[static_cast<std::size_t>(e.parent)], 1.0});
+    if (ids[at(e.child)] >= 0) parts.edges.push_back({ids[at(e.child)], ids[at(e.parent)], 1.0});
   }
   return Hierarchy::from_parts(std::move(parts));
 }
 
 EmbeddingOptions apply_setting(EmbeddingOptions model, const ComparedSetting& setting) {
-  model.method = EmbeddingMethod::train;
+  model.method = setting.method;
   model.dim = setting.dim;
-  model.objective = setting.objective;
+  model.objective = constructs(model) ? with_goal(model).objective : setting.objective;
+  model.method = EmbeddingMethod::train;  // which also keeps the warnings of "auto" quiet
   return model;
+}
+
+// Whether a setting with fewer dimensions has left the default method nothing to gain. The first
+// setting always gets one to be compared with.
+bool is_needless(const ComparedSetting& setting, const std::vector<ComparedSetting>& measured) {
+  constexpr double kNearlyExactMap = 0.995;
+  return setting.method == EmbeddingMethod::automatic && measured.size() > 1 &&
+         measured.back().map >= kNearlyExactMap;
 }
 
 SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& model,
@@ -126,9 +101,10 @@ SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& m
   const auto began = std::chrono::steady_clock::now();
   const std::int64_t trainings = std::ssize(settings);
   for (std::size_t i = 0; i < settings.size(); ++i) {
+    if (is_needless(settings[i], out.settings)) continue;
     bool goes_on = true;
     // Reports the epochs of all trainings as one progress.
-    embeddings[i].fit(part, [&](EmbeddingProgress p) {
+    const auto on_epoch = [&](EmbeddingProgress p) {
       if (!progress) return true;
       const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - began;
       p.epochs = std::min(p.epochs, std::numeric_limits<std::int64_t>::max() / trainings);
@@ -137,10 +113,17 @@ SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& m
       p.seconds_left =
           spent.count() / static_cast<double>(p.epoch) * static_cast<double>(p.epochs - p.epoch);
       return goes_on = progress(p);
-    });
+    };
+    const auto train = [&] { return embeddings[i].fit(part, on_epoch); };
+    if (settings[i].method == EmbeddingMethod::train) {
+      train();
+    } else if (auto built = construct_or_train(embeddings[i], part, train)) {
+      embeddings[i] = EmbeddingState::embedding(embeddings[i].options(), std::move(*built));
+    }
     if (!goes_on) return out;
     const EmbeddingEvaluation found = embeddings[i].evaluate(part);
-    out.settings.push_back({settings[i].dim, settings[i].objective, found.map, found.mean_rank});
+    out.settings.push_back(
+        {settings[i].dim, settings[i].objective, found.map, found.mean_rank, settings[i].method});
     embeddings[i] = HierarchyEmbedding();
   }
   out.finished = true;
@@ -159,6 +142,15 @@ bool is_supported(const EmbeddingOptions& model, const ComparedSetting& setting)
 
 }  // namespace
 
+bool has_alternatives(const HierarchyEmbedding& embedding) {
+  return compares_settings(embedding.options()) && embedding.exact_nodes() != embedding.size();
+}
+
+// A part of a graph is much easier to construct than the whole, so the sample must be large.
+std::int64_t compared_nodes(const EmbeddingOptions& model) {
+  return constructs(model) ? 30'000 : 2000;
+}
+
 SettingsComparison compare_settings(const Hierarchy& hierarchy, const EmbeddingOptions& model,
                                     const SettingsToCompare& settings,
                                     const ProgressCallback& progress) {
@@ -175,11 +167,19 @@ SettingsComparison compare_alternatives(const Hierarchy& hierarchy, const Embedd
                                         const ProgressCallback& progress) {
   // the objective that the goal actually uses
   const std::string objective = with_goal(model).objective;
-  std::vector<ComparedSetting> all{{model.dim, objective}};
-  for (const std::int64_t dim : {5, 10, 20}) {
-    if (dim > model.dim) all.push_back({dim, objective});
+  const std::string method = constructs(model) ? "auto" : "train";
+  std::vector<std::int64_t> dims{5, 10, 20};
+  if (constructs(model)) dims.insert(dims.begin(), 3);
+  if (constructs(model) && !graph_of(hierarchy).is_forest) dims.insert(dims.end(), {32, 64});
+  std::erase_if(dims, [&](std::int64_t dim) { return dim <= model.dim; });
+  if (dims.empty()) dims = {2 * model.dim};
+  dims.insert(dims.begin(), model.dim);
+
+  std::vector<ComparedSetting> all;
+  all.reserve(dims.size() + 1);
+  for (const std::int64_t dim : dims) {
+    all.push_back({.dim = dim, .objective = objective, .method = method});
   }
-  if (all.size() == 1) all.push_back({2 * model.dim, objective});
   const ComparedSetting focused{model.dim, "focused"};
   if (objective != focused.objective && is_supported(model, focused)) all.push_back(focused);
   return compare(hierarchy, model, all, sample, seed, progress);

@@ -1,6 +1,7 @@
 // `embedding_report`: ranks ancestors as `evaluate` does, then lists the nodes and the branches
 // that lose the most average precision.
 #include <algorithm>
+#include <tuple>
 
 #include "base/checks.hpp"
 #include "base/index.hpp"
@@ -9,8 +10,6 @@
 #include "embed/state.hpp"
 #include "embed/train/schedule.hpp"
 #include "hierarchy/cycles.hpp"
-#include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/report.hpp"
 
 namespace spiraltorch {
@@ -25,6 +24,14 @@ std::int64_t default_sample(std::int64_t nodes) {
   return nodes <= kExactNodes ? nodes : std::max(kLeast, kExactNodes * kExactNodes / nodes);
 }
 
+// Keeps the `most` items with the least keys, in their order.
+template <class Item, class Key>
+void keep_least(std::vector<Item>& items, std::int64_t most, const Key& key) {
+  const auto last = items.begin() + std::min<std::int64_t>(most, std::ssize(items));
+  std::ranges::partial_sort(items, last, {}, key);
+  items.erase(last, items.end());
+}
+
 std::vector<ReportedNode> worst_nodes(const HierarchyEmbedding& embedding, const NodeRanks& ranks,
                                       std::int64_t most) {
   std::vector<std::int32_t> rows;  // without those whose ancestors are ranked perfectly
@@ -35,22 +42,17 @@ std::vector<ReportedNode> worst_nodes(const HierarchyEmbedding& embedding, const
   const auto mean = [&](std::int32_t row) {
     return static_cast<double>(ranks.sums[at(row)]) / static_cast<double>(ranks.links.size(row));
   };
-  const auto last = rows.begin() + std::min<std::int64_t>(most, std::ssize(rows));
-  std::partial_sort(rows.begin(), last, rows.end(), [&](std::int32_t a, std::int32_t b) {
-    if (mean(a) != mean(b)) return mean(a) > mean(b);
-    if (ranks.precisions[at(a)] != ranks.precisions[at(b)]) {
-      return ranks.precisions[at(a)] < ranks.precisions[at(b)];
-    }
-    return a < b;
+  keep_least(rows, most, [&](std::int32_t row) {
+    return std::tuple(-mean(row), ranks.precisions[at(row)], row);
   });
   std::vector<ReportedNode> out;
-  for (auto row = rows.begin(); row != last; ++row) {
-    out.push_back({.name = embedding.names()[at(*row)],
-                   .label = embedding.label(*row),
-                   .depth = ranks.depths[at(*row)],
-                   .ancestors = ranks.links.size(*row),
-                   .mean_rank = mean(*row),
-                   .average_precision = ranks.precisions[at(*row)]});
+  for (const std::int32_t row : rows) {
+    out.push_back({.name = embedding.names()[at(row)],
+                   .label = embedding.label(row),
+                   .depth = ranks.depths[at(row)],
+                   .ancestors = ranks.links.size(row),
+                   .mean_rank = mean(row),
+                   .average_precision = ranks.precisions[at(row)]});
   }
   return out;
 }
@@ -92,19 +94,14 @@ std::vector<ReportedBranch> worst_branches(const HierarchyEmbedding& embedding,
   for (std::size_t i = 0; i < all.size(); ++i) {
     if (all[i].nodes > 0) order.push_back(i);
   }
-  const auto lost_precision = [&](std::size_t i) {
-    return static_cast<double>(all[i].nodes) - all[i].map;
-  };
-  const auto last = order.begin() + std::min<std::int64_t>(most, std::ssize(order));
-  std::partial_sort(order.begin(), last, order.end(), [&](std::size_t a, std::size_t b) {
-    if (lost_precision(a) != lost_precision(b)) return lost_precision(a) > lost_precision(b);
-    return all[a].size != all[b].size ? all[a].size > all[b].size : a < b;
+  keep_least(order, most, [&](std::size_t i) {
+    return std::tuple(all[i].map - static_cast<double>(all[i].nodes), -all[i].size, i);
   });
   std::vector<ReportedBranch> out;
-  for (auto top = order.begin(); top != last; ++top) {
-    ReportedBranch branch = all[*top];
-    branch.name = embedding.names()[static_cast<std::size_t>(rows[*top])];
-    branch.label = embedding.label(rows[*top]);
+  for (const std::size_t top : order) {
+    ReportedBranch branch = all[top];
+    branch.name = embedding.names()[at(rows[top])];
+    branch.label = embedding.label(rows[top]);
     branch.mean_rank /= static_cast<double>(branch.pairs);
     branch.map /= static_cast<double>(branch.nodes);
     out.push_back(std::move(branch));
@@ -115,9 +112,7 @@ std::vector<ReportedBranch> worst_branches(const HierarchyEmbedding& embedding,
 EmbeddingReport make_report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,
                             const ReportOptions& options, const ProgressCallback& progress) {
   const auto state = EmbeddingState::of(embedding, kReport);
-  if (options.worst < 0) {
-    fail(Errc::invalid_value, kReport, text("worst: got ", options.worst, ", expected 0 or more"));
-  }
+  check_count(kReport, "worst", options.worst, 0);
   check_count(kReport, "sample", options.sample.value_or(1), 1);
   const std::vector<std::int64_t> rows = rows_in(*state->nodes, hierarchy);
   if (shares_rows(rows)) {
@@ -132,9 +127,10 @@ EmbeddingReport make_report(const HierarchyEmbedding& embedding, const Hierarchy
   out.evaluation = ranks.figures();
   out.worst_nodes = worst_nodes(embedding, ranks, options.worst);
   out.branches = worst_branches(embedding, hierarchy, rows, ranks, options.worst);
-  if (options.compare && compares_settings(embedding.options()) && !embedding.exact_nodes()) {
+  if (options.compare && has_alternatives(embedding)) {
+    const EmbeddingOptions& model = embedding.options();
     out.comparison =
-        compare_alternatives(hierarchy, embedding.options(), 2000, options.seed, progress);
+        compare_alternatives(hierarchy, model, compared_nodes(model), options.seed, progress);
   }
   return out;
 }

@@ -79,18 +79,6 @@ NodeRanks rank(const KernelOperand& table, NodeRows links, const NodeRows* known
   return ranked;
 }
 
-// The links of these nodes alone, which ascend.
-NodeRows links_of(const NodeRows& links, const std::vector<std::int32_t>& nodes) {
-  NodeRows out{std::vector<std::int64_t>(links.offsets.size()), {}};
-  for (const std::int32_t node : nodes) {
-    const auto row = links.row(node);
-    out.ids.insert(out.ids.end(), row.begin(), row.end());
-    out.offsets[static_cast<std::size_t>(node) + 1] = std::ssize(row);
-  }
-  std::partial_sum(out.offsets.begin(), out.offsets.end(), out.offsets.begin());
-  return out;
-}
-
 // Peers take the nodes in turn.
 NodeRanks rank_among(const Peers& peers, const KernelOperand& table, NodeRows links,
                      std::vector<std::int64_t> depths) {
@@ -157,19 +145,6 @@ void warn_of_leakage(const EmbeddedNodes& nodes, const Hierarchy& fitted, const 
   warn(text("[evaluate_links] the embedding was fitted to ", leaked, " of the ",
             test.edges().size(),
             " edges of test, so its scores are too good: fit it to train alone"));
-}
-
-// Appends all ancestors of a node. `reached_from` has the last node whose search found each one.
-void append_ancestors(const NodeRows& parents, std::int32_t node,
-                      std::vector<std::int32_t>& reached_from, std::vector<std::int32_t>& out) {
-  std::size_t next = out.size();
-  for (std::int32_t below = node;; below = out[next++]) {
-    check_interrupt();
-    for (const std::int32_t above : parents.row(below)) {
-      if (std::exchange(reached_from[at(above)], node) != node) out.push_back(above);
-    }
-    if (next == out.size()) return;
-  }
 }
 
 // Held-out edges that do not follow from the known ones by transitivity.
@@ -252,8 +227,7 @@ std::vector<std::int64_t> rows_in(const EmbeddedNodes& nodes, const Hierarchy& h
 }
 
 void check_sample(std::optional<std::int64_t> sample) {
-  if (!sample || *sample >= 1) return;
-  fail(Errc::invalid_value, "evaluate", text("sample: got ", *sample, ", expected at least 1"));
+  check_count("evaluate", "sample", sample.value_or(1), 1);
 }
 
 std::vector<std::int32_t> linked_nodes(const NodeRows& links) {
@@ -262,6 +236,17 @@ std::vector<std::int32_t> linked_nodes(const NodeRows& links) {
   for (std::int32_t node = 0; node + 1 < std::ssize(links.offsets); ++node) {
     if (links.size(node) > 0) out.push_back(node);
   }
+  return out;
+}
+
+NodeRows links_of(const NodeRows& links, const std::vector<std::int32_t>& nodes) {
+  NodeRows out{std::vector<std::int64_t>(links.offsets.size()), {}};
+  for (const std::int32_t node : nodes) {
+    const auto row = links.row(node);
+    out.ids.insert(out.ids.end(), row.begin(), row.end());
+    out.offsets[static_cast<std::size_t>(node) + 1] = std::ssize(row);
+  }
+  std::partial_sum(out.offsets.begin(), out.offsets.end(), out.offsets.begin());
   return out;
 }
 

@@ -24,6 +24,8 @@ namespace spiraltorch {
 void check_sample(std::optional<std::int64_t> sample);
 /// The nodes that have links, ascending.
 [[nodiscard]] std::vector<std::int32_t> linked_nodes(const NodeRows& links);
+/// The links of these nodes alone, which ascend.
+[[nodiscard]] NodeRows links_of(const NodeRows& links, const std::vector<std::int32_t>& nodes);
 /// Step i of a Fisher-Yates shuffle, which draws from the Philox block `first_block` + i.
 void shuffle_step(std::vector<std::int32_t>& nodes, std::size_t i, std::uint64_t seed,
                   std::uint64_t first_block);

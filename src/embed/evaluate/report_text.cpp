@@ -91,7 +91,7 @@ Json json_of(const SettingsComparison& comparison) {
   Json settings = Json::array();
   for (const ComparedSetting& s : comparison.settings) {
     settings.push_back(
-        {{"dim", s.dim}, {"objective", s.objective}, {"map", s.map}, {"mean_rank", s.mean_rank}});
+        {{"dim", s.dim}, {"objective", s.objective}, {"map", s.map}, {"mean_rank", s.mean_rank}, {"method", s.method}});
   }
   return {{"settings", settings},
           {"nodes", comparison.nodes},
@@ -146,11 +146,12 @@ std::string SettingsComparison::advice() const {
 }
 
 std::string SettingsComparison::text() const {
+  const bool is_trained = settings.empty() || settings.front().method == "train";
   std::string out = spiraltorch::text(
-      sampled ? "trained on a sample of " : "trained on ", grouped(static_cast<double>(nodes)),
+      is_trained ? "trained on " : "embedded ", sampled ? "a sample of " : "", grouped(static_cast<double>(nodes)),
       " nodes", finished ? "" : ", stopped", "\ndimensions     MAP   mean rank  objective\n");
   for (const ComparedSetting& s : settings) {
-    out += metrics_line(s.dim, s.map, s.mean_rank) + "  " + s.objective + '\n';
+    out += metrics_line(s.dim, s.map, s.mean_rank) + "  " + (s.method == "train" ? s.objective : "(method 'auto')") + '\n';
   }
   const std::string sentence = advice();
   return sentence.empty() ? out : out + sentence + '\n';

@@ -30,6 +30,7 @@ constexpr const char* kBatchFormat = "spiraltorch.embedding/1";
 constexpr const char* kEdgesChecksum = "edges_checksum";
 constexpr const char* kByTiles = "by_tiles";
 constexpr const char* kInexactNodes = "inexact_nodes";  // only of constructed points
+constexpr const char* kCounts = "ancestor_counts";      // only of trained ones
 
 // Whether the tensor "vectors" is the table in the unit ball itself.
 bool is_unit(const EmbeddingOptions& o) { return o.manifold == "poincare" && o.curvature == -1.0; }
@@ -80,6 +81,13 @@ EmbeddingState read_nodes(const StoredArrays& stored) {
     if (count < 0 || count > std::ssize(nodes.names)) stored.refuse(text(count, " inexact nodes"));
     state.inexact_nodes = count;
   }
+  if (file.metadata.contains(kCounts)) {
+    auto counts = Json::parse(file.metadata.at(kCounts)).get<std::vector<std::int32_t>>();
+    const auto is_possible = [&](std::int32_t k) { return k >= 0 && k < std::ssize(nodes.names); };
+    stored.need(counts.size() <= nodes.names.size() && std::ranges::all_of(counts, is_possible),
+                "impossible numbers of ancestors");
+    state.counts = std::make_shared<const std::vector<std::int32_t>>(std::move(counts));
+  }
   state.nodes = std::make_shared<const EmbeddedNodes>(std::move(nodes));
   return state;
 }
@@ -125,6 +133,7 @@ HierarchyEmbedding::Contents HierarchyEmbedding::contents(const State& state) co
   if (state->epochs_done < state->epochs_planned) {
     out.metadata[kEpochsPlanned] = text(state->epochs_planned);
   }
+  if (state->counts) out.metadata[kCounts] = Json(*state->counts).dump();
   if (state->by_tiles) out.metadata[kByTiles] = "true";
   if (state->inexact_nodes) out.metadata[kInexactNodes] = text(*state->inexact_nodes);
   if (std::string edges = state->edges_checksum(options_); !edges.empty()) {
@@ -192,14 +201,11 @@ HierarchyEmbedding HierarchyEmbedding::from_bytes(std::span<const std::byte> byt
   const std::string path = "(bytes)";
   const SafetensorsFile file = parse_safetensors("from_bytes", path, {bytes.begin(), bytes.end()});
   HierarchyEmbedding out = read(file, path);
-  const auto given = [&file](const char* name) {
-    const auto found = file.metadata.find(name);
-    return found == file.metadata.end() ? std::string() : found->second;
-  };
+  const StoredArrays stored{"from_bytes", path, "an embedding", file};
   EmbeddingOptions options = out.options_;
-  if (const std::string device = given("device"); !device.empty()) options.device = device;
-  if (const std::string method = given("method"); !method.empty()) options.method = method;
-  if (const std::string mode = given("mode"); !mode.empty()) {
+  if (const std::string device = stored.note("device"); !device.empty()) options.device = device;
+  if (const std::string method = stored.note("method"); !method.empty()) options.method = method;
+  if (const std::string mode = stored.note("mode"); !mode.empty()) {
     const std::string began_by = std::exchange(options.mode, mode);
     // A training resumes in its original mode, even if "auto" now means a newer one.
     const TrainingMode now = mode_of(options);
@@ -207,7 +213,7 @@ HierarchyEmbedding HierarchyEmbedding::from_bytes(std::span<const std::byte> byt
                          (began_by == "pools" && now == TrainingMode::tiles);
     if (out.current_.get() && differs) options.mode = began_by;
   }
-  if (const int threads = std::atoi(given("threads").c_str()); threads > 0) {
+  if (const int threads = std::atoi(stored.note("threads").c_str()); threads > 0) {
     options.threads = threads;
   }
   out.options_ = HierarchyEmbedding(options).options_;  // validates them

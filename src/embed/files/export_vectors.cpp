@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <numeric>
 #include <utility>
 
 #include "base/checks.hpp"
@@ -63,13 +64,8 @@ void to_hyperboloid(std::span<const double> x, double* out) {
 }
 
 std::vector<float> to_database_vectors(const UnitPoints& unit, bool inner) {
+  if (!inner) return {unit.points.begin(), unit.points.end()};
   std::vector<float> out;
-  if (!inner) {
-    out.resize(unit.points.size());
-    std::transform(unit.points.begin(), unit.points.end(), out.begin(),
-                   [](double x) { return static_cast<float>(x); });
-    return out;
-  }
   std::vector<double> all(at(unit.count() * (unit.dim + 1)));
   double time = 0.0;
   for (std::int64_t i = 0; i < unit.count(); ++i) {
@@ -134,8 +130,7 @@ double measure_recall(const VectorGuide& guide, const UnitPoints& unit,
       }
     }
   });
-  std::int64_t sum = 0;
-  for (const std::int64_t one : right) sum += one;
+  const std::int64_t sum = std::reduce(right.begin(), right.end());
   return static_cast<double>(sum) / static_cast<double>(k * std::ssize(sample.rows));
 }
 
@@ -168,53 +163,43 @@ void tune_queries(const HierarchyEmbedding& embedding, const UnitPoints& unit,
   }
 }
 
-void append_numbers(std::string& out, const float* row, std::int64_t width) {
-  out += '[';
-  for (std::int64_t j = 0; j < width; ++j) (out += j == 0 ? "" : ",") += to_text(row[j]);
-  out += ']';
-}
-
-// An engine's import format: the text before, between and after the rows, and how a row is written.
+// An engine's import format: the text before, between and after the rows, and in each row the
+// text before and after its vector.
 struct RecordFormat {
   std::string_view engine, first, between, last;
-  void (*append)(std::string& out, std::int64_t row, const std::string& name, const float* vector,
-                 std::int64_t width);
+  std::string (*head)(std::size_t row, const std::string& name);
+  char tail;
 };
 
+std::string qdrant_head(std::size_t row, const std::string& name) {
+  return text("{\"id\":", row, ",\"payload\":{\"name\":", Json(name).dump(), "},\"vector\":");
+}
+
+std::string milvus_head(std::size_t row, const std::string& name) {
+  return text("{\"id\":", row, ",\"name\":", Json(name).dump(), ",\"vector\":");
+}
+
+std::string pgvector_head(std::size_t row, const std::string& name) {
+  std::string out = text(row, ',');
+  io::put_quoted(out, name);
+  return out + ",\"";
+}
+
 constexpr std::array kRecordFormats{
-    RecordFormat{"qdrant", "", "\n", "\n",
-                 [](std::string& out, std::int64_t row, const std::string& name,
-                    const float* vector, std::int64_t width) {
-                   out += text("{\"id\":", row, ",\"payload\":{\"name\":", Json(name).dump(),
-                               "},\"vector\":");
-                   append_numbers(out, vector, width);
-                   out += '}';
-                 }},
-    RecordFormat{"milvus", "[\n", ",\n", "\n]\n",
-                 [](std::string& out, std::int64_t row, const std::string& name,
-                    const float* vector, std::int64_t width) {
-                   out += text("{\"id\":", row, ",\"name\":", Json(name).dump(), ",\"vector\":");
-                   append_numbers(out, vector, width);
-                   out += '}';
-                 }},
-    RecordFormat{"pgvector", "id,name,embedding\n", "\n", "\n",
-                 [](std::string& out, std::int64_t row, const std::string& name,
-                    const float* vector, std::int64_t width) {
-                   out += text(row, ',');
-                   io::put_quoted(out, name);
-                   out += ",\"";
-                   append_numbers(out, vector, width);
-                   out += '"';
-                 }}};
+    RecordFormat{"qdrant", "", "\n", "\n", qdrant_head, '}'},
+    RecordFormat{"milvus", "[\n", ",\n", "\n]\n", milvus_head, '}'},
+    RecordFormat{"pgvector", "id,name,embedding\n", "\n", "\n", pgvector_head, '"'}};
 
 void write_rows(const std::string& path, const RecordFormat& format,
                 const std::vector<std::string>& names, const std::vector<float>& all,
-                std::int64_t width) {
-  write_records(
-      kOp, path, std::string(format.first), names.size(), [&](std::string& out, std::size_t i) {
-        format.append(out, static_cast<std::int64_t>(i), names[i], &all[i * at(width)], width);
-        out += i + 1 < names.size() ? format.between : format.last;
-      });
+                std::size_t width) {
+  const auto append = [&](std::string& out, std::size_t i) {
+    out += format.head(i, names[i]);
+    for (std::size_t j = 0; j < width; ++j)
+      (out += j == 0 ? '[' : ',') += to_text(all[i * width + j]);
+    out += text(']', format.tail, i + 1 < names.size() ? format.between : format.last);
+  };
+  write_records(kOp, path, std::string(format.first), names.size(), append);
 }
 
 // Writes NumPy's .npy format 1.0, whose header is padded to a multiple of 64 bytes.
@@ -303,7 +288,7 @@ VectorGuide export_vectors(const HierarchyEmbedding& embedding, const std::strin
   if (format == kRecordFormats.end()) {
     write_npy(path, all, guide.width);
   } else {
-    write_rows(path, *format, now.names(), all, guide.width);
+    write_rows(path, *format, now.names(), all, at(guide.width));
   }
   return guide;
 }

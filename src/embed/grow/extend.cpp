@@ -6,6 +6,7 @@
 #include <cstring>
 #include <numeric>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -39,20 +40,10 @@ namespace {
 
 constexpr std::int64_t kMaxSampled = 2048;  // sampled from the moving nodes, and from all nodes
 
-// Marks an evenly spaced sample of at most kMaxSampled nodes.
-void mark_sample(const std::vector<std::int32_t>& nodes, std::vector<char>& chosen) {
+// Adds an evenly spaced sample of at most kMaxSampled nodes.
+void add_sample(const std::vector<std::int32_t>& nodes, std::set<std::int32_t>& chosen) {
   const std::int64_t step = (std::ssize(nodes) + kMaxSampled - 1) / kMaxSampled;
-  for (std::int64_t i = 0; i < std::ssize(nodes); i += step) chosen[at(nodes[at(i)])] = 1;
-}
-
-NodeRows select_rows(const NodeRows& links, const std::vector<char>& chosen) {
-  NodeRows out{{0}, {}};
-  for (std::int32_t node = 0; std::cmp_less(node, chosen.size()); ++node) {
-    const auto row = links.row(node);
-    if (chosen[at(node)] != 0) out.ids.insert(out.ids.end(), row.begin(), row.end());
-    out.offsets.push_back(std::ssize(out.ids));
-  }
-  return out;
+  for (std::int64_t i = 0; i < std::ssize(nodes); i += step) chosen.insert(nodes[at(i)]);
 }
 
 // The acceptance test of refinement: the average precision of a table on a fixed sample of nodes.
@@ -68,12 +59,13 @@ class Precision {
       : flat_(options.manifold == "euclidean") {
     std::vector<std::int32_t> all(links.offsets.size() - 1);
     std::iota(all.begin(), all.end(), 0);
-    std::vector<char> chosen(all.size(), 0);
-    mark_sample(nodes, chosen);
-    mark_sample(all, chosen);
-    relations_.push_back(select_rows(links, chosen));
+    std::set<std::int32_t> sample;
+    add_sample(nodes, sample);
+    add_sample(all, sample);
+    const std::vector<std::int32_t> chosen(sample.begin(), sample.end());
+    relations_.push_back(links_of(links, chosen));
     if (!puts_parents_first(options)) return;
-    relations_.push_back(select_rows(TrainingLinks("extend", hierarchy, false).links, chosen));
+    relations_.push_back(links_of(TrainingLinks("extend", hierarchy, false).links, chosen));
   }
   [[nodiscard]] double score(const EmbeddingTable& table) const {
     const PointTable points(table.narrow.to({}), table.wide, 1.0, flat_);
@@ -96,14 +88,9 @@ using Ids = std::vector<std::int64_t>;
 constexpr std::int64_t kPassesOverOthers = 3;
 
 void check_refinement(const ExtendOptions& options) {
-  constexpr std::array kWords{EmbeddingRefine::none, EmbeddingRefine::near, EmbeddingRefine::all};
-  const std::string& refine = options.refine;
-  if (std::ranges::none_of(kWords, [&](OptionWord word) { return word == refine; })) {
-    fail(Errc::invalid_value, "extend",
-         text("refine: got '", shown(refine), "', expected one of 'none', 'near', 'all'"));
-  }
+  check_word("extend", "refine", options.refine, {"none", "near", "all"});
   check_count("extend", "epochs", options.epochs.value_or(1), 1);
-  if (options.epochs && refine == "none") {
+  if (options.epochs && options.refine == "none") {
     fail(Errc::invalid_value, "extend",
          text("epochs: got ", *options.epochs, " without refinement, expected refine 'near' or ",
               "'all' beside them"));
@@ -224,23 +211,11 @@ EmbeddingTable refine_table(grow::GrowingTable& rows, const std::vector<std::int
   return best;
 }
 
-bool has_same_point(const EmbeddingTable& a, std::int64_t i, const EmbeddingTable& b,
-                    std::int64_t j) {
-  const auto dim = a.narrow.cols();
-  const auto bytes = [&](auto* first, std::int64_t row) { return first + row * dim; };
-  if (!a.wide.empty()) {
-    return std::memcmp(bytes(a.wide.values().data(), i), bytes(b.wide.values().data(), j),
-                       at(dim) * sizeof(double)) == 0;
-  }
-  return std::memcmp(bytes(a.narrow.host().get(), i), bytes(b.narrow.host().get(), j),
-                     at(dim) * sizeof(float)) == 0;
-}
-
 EmbeddingGrowth diff_states(const EmbeddingState& former, const EmbeddingState& now,
                             const Ids& before) {
   EmbeddingGrowth out;
-  const EmbeddingTable a{former.table.narrow.to({}), former.table.wide},
-      b{now.table.narrow.to({}), now.table.wide};
+  const PointTable were(former.table.narrow.to({}), former.table.wide, 1.0, false);
+  const PointTable are(now.table.narrow.to({}), now.table.wide, 1.0, false);
   std::vector<char> stays(former.nodes->names.size(), 0);
   for (std::size_t i = 0; i < before.size(); ++i) {
     const std::string& name = now.nodes->names[i];
@@ -249,7 +224,7 @@ EmbeddingGrowth diff_states(const EmbeddingState& former, const EmbeddingState& 
       continue;
     }
     stays[at(before[i])] = 1;
-    if (!has_same_point(a, before[i], b, static_cast<std::int64_t>(i))) out.moved.push_back(name);
+    if (were.point(before[i]) != are.point(static_cast<std::int64_t>(i))) out.moved.push_back(name);
   }
   for (std::size_t i = 0; i < stays.size(); ++i) {
     if (stays[i] == 0) out.removed.push_back(former.nodes->names[i]);
@@ -294,11 +269,9 @@ NodeRows direct_links(std::int64_t nodes, const Ids& parents, const Ids& childre
 }
 
 Ids rows_of(const EmbeddingState& state, List<std::string> names) {
-  Ids out;
-  for (const std::string& name : names) out.push_back(state.index(name));
-  std::sort(out.begin(), out.end());
-  out.erase(std::unique(out.begin(), out.end()), out.end());
-  return out;
+  std::set<std::int64_t> rows;
+  for (const std::string& name : names) rows.insert(state.index(name));
+  return {rows.begin(), rows.end()};
 }
 
 // Rejects a new node if one of its (sorted) children is an ancestor of one of its parents.
@@ -365,6 +338,13 @@ struct NewNode {
     return out;
   }
 };
+
+// Without a hierarchy, new nodes follow the former ones, and their numbers are unknown.
+AncestorCounts counts_after(const EmbeddingState& former, const EmbeddingState& next,
+                            const EmbeddingOptions& options) {
+  if (!former.counts || !next.hierarchy) return former.counts;
+  return ancestor_counts(options, rows_of_parents(*next.hierarchy));
+}
 
 void warn_if_inexact(std::string_view op, const EmbeddingState& former,
                      const EmbeddingState& next) {
@@ -478,6 +458,7 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
   if (*next.nodes == *former->nodes) next.nodes = former->nodes;
   // The new edges alone would be a wrong hierarchy to store.
   if (!options.add || former->hierarchy) next.hierarchy = std::make_shared<const Hierarchy>(whole);
+  next.counts = counts_after(*former, next, options_);
   check_finite(kOp, next);
   if (options.refine != "all") warn_if_inexact(kOp, *former, next);
   EmbeddingGrowth out = diff_states(*former, next, before);
@@ -497,6 +478,7 @@ std::int64_t HierarchyEmbedding::add(const std::string& name, List<std::string> 
   EmbeddingState next = new_node.placed(*former, options_);
   warn_if_inexact(kOp, *former, next);
   next.nodes = with_name(*former->nodes, name, new_node.hierarchy.get());
+  next.counts = counts_after(*former, next, options_);
   check_finite(kOp, next);
   next.tree->follow(*former->tree, next.table);
   current_.set(std::make_shared<const EmbeddingState>(std::move(next)));

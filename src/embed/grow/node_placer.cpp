@@ -90,13 +90,10 @@ bool is_in(std::span<const std::int32_t> nodes, std::int64_t node) {
 std::vector<double> NodePlacer::random_direction(std::uint64_t stream, int number) const {
   std::vector<double> out(at(fixed_.dim()));
   const std::uint64_t first = (std::uint64_t{1} << stream) + (at(number) << 32);
-  for (std::size_t j = 0; j < out.size(); j += 2) {
-    const auto words = philox_block(seed_, first + j / 2, static_cast<std::uint32_t>(node_),
-                                    PhiloxDomain::embedding);
-    const auto pair = normals_from_words(words[0], words[1]);
-    out[j] = pair[0];
-    if (j + 1 < out.size()) out[j + 1] = pair[1];
-  }
+  ball::fill_with_normals(out, [&](std::size_t j) {
+    return philox_block(seed_, first + j / 2, static_cast<std::uint32_t>(node_),
+                        PhiloxDomain::embedding);
+  });
   ball::normalise(out);
   return out;
 }

@@ -12,11 +12,11 @@
 #include "spiraltorch/runtime/parallel.hpp"
 
 // Training on the closure attracts a node's ancestors and repels all others. So its ancestors are
-// the nearest of the nodes that are closer to the origin, and a gap in distance follows. Their
-// number is estimated from that gap, and from the path to a root by `parent_score`. The parent is
-// the ancestor farthest from the origin or, for the goal "parent", the one that `parent_score`
-// prefers. bench/bench_relatives.py measures these rules. Constructed points need none of this,
-// since their caps determine their ancestors.
+// the nearest of the nodes that are closer to the origin, and a gap in distance follows. Where the
+// state lacks their number, it is estimated from that gap, and from the path to a root by
+// `parent_score`. The parent is the ancestor farthest from the origin or, for the goal "parent",
+// the one that `parent_score` prefers. bench/bench_relatives.py measures these rules. Constructed
+// points need none of this, since their caps determine their ancestors.
 namespace spiraltorch {
 namespace {
 
@@ -25,6 +25,9 @@ namespace {
 constexpr double kFarInSmall = 1.4;
 constexpr double kFarInLarge = 1.25;
 constexpr double kFarInCaps = 1.001;
+// Many ancestors surround the origin, and are searched for as far as an inner node can be.
+constexpr std::int64_t kManyAncestors = 20;
+constexpr double kFarthest = 2;
 constexpr double kGapWeight = 3.0;      // the weight of a gap, relative to agreement with the path
 constexpr double kMaxGap = 0.1;         // wider gaps count no more; a fraction of the radius
 constexpr double kRounding = 0x1p-30;   // tolerance for comparisons of squares
@@ -37,18 +40,12 @@ Relatives::Rows rows_of(const std::vector<Relatives::Candidate>& near) {
   return out;
 }
 
-// A node of hyperbolic radius r has the norm tanh(r/2) in the unit ball.
-PredictionCache::Nodes make_nodes(std::vector<double> radii, double far) {
-  std::vector<double> limits;
-  limits.reserve(radii.size());
-  for (const double r : radii) {
-    const double root = std::sinh(far * r / 2) / std::cosh(r / 2);
-    limits.push_back(root * root * (1 + kRounding));
-  }
-  return {std::move(radii), std::move(limits)};
-}
-
 }  // namespace
+
+AncestorCounts ancestor_counts(const EmbeddingOptions& options, const NodeRows& parents) {
+  if (!rule_for(options, {}).closed || options.manifold == "euclidean") return nullptr;
+  return std::make_shared<const std::vector<std::int32_t>>(count_ancestors(parents, placed_order(parents, transpose(parents))));
+}
 
 RelativesRule rule_for(const EmbeddingOptions& options, const EmbeddingState& state) {
   const bool in_tiles =
@@ -68,9 +65,30 @@ Relatives::Relatives(const EmbeddingState& state, const PointTable& points, doub
       far_(rule.by_caps                                     ? kFarInCaps
            : state.table.narrow.rows() < IndexCache::kNodes ? kFarInSmall
                                                             : kFarInLarge),
-      cache_(state.guesses->nodes.get([&] { return make_nodes(points.radii(), far_); })) {}
+      cache_(state.guesses->nodes.get([this] { return make_nodes(); })) {}
 
-std::vector<Relatives::Candidate> Relatives::find_inner(std::int64_t node, double most) const {
+// A node of hyperbolic radius r has the norm tanh(r/2) in the unit ball.
+PredictionCache::Nodes Relatives::make_nodes() const {
+  std::vector<double> radii = points_.radii(), limits;
+  limits.reserve(radii.size());
+  for (const double r : radii) {
+    const double root = std::sinh(far_of(std::ssize(limits)) * r / 2) / std::cosh(r / 2);
+    limits.push_back(root * root * (1 + kRounding));
+  }
+  return {std::move(radii), std::move(limits)};
+}
+
+std::optional<std::int64_t> Relatives::count_of(std::int64_t node) const {
+  if (!state_.counts || node >= std::ssize(*state_.counts)) return {};
+  return (*state_.counts)[at(node)];
+}
+
+double Relatives::far_of(std::int64_t node) const {
+  return count_of(node) > kManyAncestors ? kFarthest : far_;
+}
+
+std::vector<Relatives::Candidate> Relatives::find_inner(std::int64_t node, double most,
+                                                        std::int64_t k) const {
   const std::vector<double> point = points_.point(node);
   const double sine = std::sinh(most / 2);
   const double order =
@@ -78,7 +96,7 @@ std::vector<Relatives::Candidate> Relatives::find_inner(std::int64_t node, doubl
   std::vector<Candidate> out;
   for (const search::Hit& hit :
        find_rows(state_, points_, false,
-                 {.point = point.data(), .limit = order, .skip = node, .inner = true})) {
+                 {.point = point.data(), .k = k, .limit = order, .skip = node, .inner = true})) {
     const double d = distance(node, hit.row);
     if (radius_of(hit.row) < radius_of(node) && d <= most) out.push_back({d, hit.row});
   }
@@ -117,6 +135,9 @@ Relatives::Rows Relatives::path_to_root(std::int64_t node) const {
 }
 
 double Relatives::choose_reach(std::int64_t node, const std::vector<Candidate>& near) const {
+  if (const auto count = count_of(node)) {
+    return count == 0 || near.empty() ? PredictionCache::kNone : near.back().distance;
+  }
   if (choose_step(node, near) < 0) return PredictionCache::kNone;
   Rows above = path_to_root(node);
   std::sort(above.begin(), above.end());
@@ -141,7 +162,8 @@ double Relatives::reach(std::int64_t node) const {
   PredictionCache::Entry& known = cache_.entries[at(node)];
   double out = known.reach.load(std::memory_order_acquire);
   if (out != PredictionCache::kUnknown) return out;
-  const std::vector<Candidate> near = find_inner(node, far_ * radius_of(node));
+  const std::vector<Candidate> near =
+      find_inner(node, far_of(node) * radius_of(node), count_of(node).value_or(0));
   out = choose_reach(node, near);
   std::int64_t lowest = PredictionCache::kNone;
   double least = std::numeric_limits<double>::infinity();

@@ -1,9 +1,10 @@
 // Predicts parents, ancestors, children, descendants and common ancestors from an embedding's
-// geometry alone, without its hierarchy. relatives.cpp explains the rules.
+// points and their radii for ancestors, without its hierarchy. relatives.cpp explains the rules.
 #pragma once
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <vector>
 
 #include "base/index.hpp"
@@ -81,8 +82,14 @@ class Relatives {
   [[nodiscard]] double distance(std::int64_t a, std::int64_t b) const {
     return points_.distance(a, b) / unit_;
   }
-  // Inner nodes up to this distance, nearest first.
-  [[nodiscard]] std::vector<Candidate> find_inner(std::int64_t node, double most) const;
+  [[nodiscard]] PredictionCache::Nodes make_nodes() const;
+  // The number of a node's ancestors, if the state has it.
+  [[nodiscard]] std::optional<std::int64_t> count_of(std::int64_t node) const;
+  // How far its ancestors are searched for, as a multiple of its radius.
+  [[nodiscard]] double far_of(std::int64_t node) const;
+  // Inner nodes up to this distance, nearest first: at most k, or all for k = 0.
+  [[nodiscard]] std::vector<Candidate> find_inner(std::int64_t node, double most,
+                                                  std::int64_t k = 0) const;
   [[nodiscard]] std::int64_t choose_step(std::int64_t node,
                                          const std::vector<Candidate>& near) const;
   [[nodiscard]] std::int64_t step(std::int64_t node) const;

@@ -12,13 +12,7 @@ namespace spiraltorch {
 namespace {
 
 NodeRows sorted_parents(const Hierarchy& hierarchy) {
-  NodeRows rows = rows_of_parents(hierarchy);
-  for (std::int32_t node = 0; node < hierarchy.len(); ++node) {
-    check_interrupt();
-    const auto first = rows.ids.begin() + rows.begin(node);
-    std::sort(first, first + rows.size(node));
-  }
-  return rows;
+  return transpose(rows_of_children(hierarchy));
 }
 
 // A breadth-first order in which each node follows one of its parents. A component without a root,

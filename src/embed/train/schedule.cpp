@@ -54,9 +54,7 @@ void check_numbers(const EmbeddingOptions& o) {
     fail(Errc::invalid_value, kName,
          text("local_from: got ", *o.local_from, ", expected 0 to 1, a part of the run"));
   }
-  if (o.loss_power.value_or(1.0) < 1 || o.loss_power.value_or(1.0) > 4) {
-    fail(Errc::invalid_value, kName, text("loss_power: got ", *o.loss_power, ", expected 1 to 4"));
-  }
+  check_range(kName, "loss_power", o.loss_power.value_or(1.0), 1, 4);
   if (o.init_radius.value_or(0.1) >= 1 || o.init_scale >= 1) {
     fail(Errc::invalid_value, kName,
          text("start: got radius ", o.init_radius.value_or(0.1), " and scale ", o.init_scale,

@@ -29,13 +29,10 @@ constexpr std::size_t kWidthDims = 10;
 
 // A node's own random direction: a stream far from the negatives' blocks.
 void random_direction(std::uint64_t seed, std::int32_t node, std::span<double> v) {
-  for (std::size_t j = 0; j < v.size(); j += 2) {
-    const auto words = philox_block(seed, (std::uint64_t{1} << 63) + j / 2,
-                                    static_cast<std::uint32_t>(node), PhiloxDomain::embedding);
-    const auto pair = normals_from_words(words[0], words[1]);
-    v[j] = pair[0];
-    if (j + 1 < v.size()) v[j + 1] = pair[1];
-  }
+  ball::fill_with_normals(v, [&](std::size_t j) {
+    return philox_block(seed, (std::uint64_t{1} << 63) + j / 2, static_cast<std::uint32_t>(node),
+                        PhiloxDomain::embedding);
+  });
 }
 
 // How wide, as an angle, a subtree may be: its share of the sphere.

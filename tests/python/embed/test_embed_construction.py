@@ -117,7 +117,7 @@ def test_is_ancestor_of_a_trained_embedding_follows_its_ancestors():
     [
         (random_edges(300), 2, "2 dimensions in float32", "papers"),
         (random_edges(500, chain=499), 8, "depth 499", "focused"),
-        (random_edges(300, joins=1, power=8), 8, "several parents", "focused"),
+        (random_edges(300, joins=1, power=8), 8, "MAP is .* against", "focused"),
     ],
     ids=["flat", "deep", "dense"],
 )
@@ -130,7 +130,7 @@ def test_auto_falls_back_to_training_and_says_why(edges, dim, reason, objective)
     assert np.array_equal(e.numpy(), tree.embed(dim, objective=objective).numpy())
 
 
-@pytest.mark.filterwarnings("ignore:.*using training")
+@pytest.mark.filterwarnings("ignore:.*(using training|is approximate)")
 @pytest.mark.parametrize(("dim", "joins"), [(4, 0.1), (4, 0.4), (8, 0.5)])
 def test_auto_keeps_the_better_result(dim, joins):
     tree = Hierarchy.from_edges(random_edges(500, joins=joins))

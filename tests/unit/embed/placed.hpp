@@ -29,6 +29,7 @@ inline spiraltorch::HierarchyEmbedding placed_at(const std::vector<double>& poin
       entry.bytes = std::as_bytes(std::span(narrow));
     }
   }
+  file.metadata.erase("ancestor_counts");  // they are those of another hierarchy
   write_safetensors("placed_at", folder.file("placed"), file.entries, file.metadata);
   return HierarchyEmbedding::load(folder.file("placed"));
 }

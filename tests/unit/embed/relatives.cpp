@@ -2,6 +2,7 @@
 #include <cmath>
 #include <limits>
 #include <map>
+#include <memory>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -26,6 +27,7 @@ struct Plain {
   std::size_t dim, count;
   bool closed = true, parent_first = false;
   double pull;
+  std::shared_ptr<const Hierarchy> trained_on;  // which gives the numbers of ancestors
 
   explicit Plain(const HierarchyEmbedding& e)
       : x(e.unit_coordinates()),
@@ -33,7 +35,8 @@ struct Plain {
         count(x.size() / dim),
         closed(e.options().closure),
         parent_first(closed && e.options().goal == "parent"),
-        pull(e.epochs_done() > 0 && trains_in_tiles(e.options()) ? 0.8 : 0.6) {}
+        pull(e.epochs_done() > 0 && trains_in_tiles(e.options()) ? 0.8 : 0.6),
+        trained_on(e.hierarchy()) {}
 
   [[nodiscard]] double square(std::size_t u) const {
     double out = 0.0;
@@ -71,11 +74,8 @@ struct Plain {
   [[nodiscard]] double height(std::size_t u, std::size_t v) const {
     return parent_first ? distance(u, v) - 0.6 * radius(v) : -radius(v);
   }
-  [[nodiscard]] std::vector<std::size_t> ancestors(std::size_t u) const {
-    std::vector<std::size_t> way;
-    for (int up = step(u); up >= 0; up = step(way.back()))
-      way.push_back(static_cast<std::size_t>(up));
-    if (!closed || way.empty()) return way;
+  // The number of ancestors that agrees best with the way up and with a gap in the distances.
+  [[nodiscard]] std::size_t estimate(std::size_t u, const std::vector<std::size_t>& way) const {
     const auto near = inner(u, 1.4);
     double best = -1.0, common = 0.0;
     std::size_t take = 0;
@@ -88,10 +88,19 @@ struct Plain {
       best = score;
       take = i + 1;
     }
-    std::vector<std::size_t> out;
-    for (std::size_t i = 0; i < take; ++i) out.push_back(near[i].second);
+    return take;
+  }
+  [[nodiscard]] std::vector<std::size_t> ancestors(std::size_t u) const {
+    std::vector<std::size_t> way, out;
+    for (int up = step(u); up >= 0; up = step(way.back()))
+      way.push_back(static_cast<std::size_t>(up));
+    if (!closed) return way;
+    const std::size_t take =
+        trained_on ? trained_on->ancestors(trained_on->nodes()[u]).size() : estimate(u, way);
+    const auto near = inner(u, trained_on && take > 20 ? 2.0 : 1.4);
+    for (std::size_t i = 0; i < std::min(take, near.size()); ++i) out.push_back(near[i].second);
     std::sort(out.begin(), out.end(), [&](auto a, auto b) { return square(a) > square(b); });
-    if (parent_first) {
+    if (parent_first && !out.empty()) {
       const auto height = [&](auto v) { return distance(u, v) - 0.6 * radius(v); };
       const auto parent = std::min_element(out.begin(), out.end(),
                                            [&](auto a, auto b) { return height(a) < height(b); });
@@ -165,6 +174,17 @@ TEST_CASE("relatives are those that plain loops find, whatever the space and the
   check_all(trained({.dim = 3, .curvature = -2.0, .closure = false}, hierarchy));
   check_all(trained({.dim = 3, .goal = "parent"}, hierarchy));
   check_all(trained({.dim = 3, .closure = false, .goal = "parent"}, hierarchy));
+}
+
+TEST_CASE("a node has as many relatives as were counted, and imported points estimate them") {
+  std::vector<std::pair<std::string, std::string>> edges;  // every third node has a second parent
+  for (int i = 1; i < 60; ++i) {
+    edges.emplace_back(std::to_string(i), std::to_string(i - (i % 3 == 2 ? 2 : 1)));
+    if (i % 3 == 0) edges.emplace_back(std::to_string(i), std::to_string(i - 2));
+  }
+  check_all(trained({.dim = 5}, Hierarchy::from_edges(edges)));
+  const HierarchyEmbedding e = trained({.dim = 3}, random_tree(150));
+  check_all(HierarchyEmbedding::from_points(e.names(), e.vectors()));
 }
 
 TEST_CASE("most relatives of a trained tree are right") {

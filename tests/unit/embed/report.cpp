@@ -195,6 +195,14 @@ TEST_CASE("settings are compared by training them") {
   CHECK(tried.settings[2].mean_rank == alone.mean_rank);
 }
 
+TEST_CASE("the alternatives of the default method are what it returns") {
+  const Hierarchy h = random_tree(50);
+  const auto tried = compare_alternatives(h, {.dim = 10, .method = "auto"});
+  REQUIRE(tried.settings.size() == 2);
+  for (const ComparedSetting& s : tried.settings) CHECK((s.method == "auto" && s.map == 1.0));
+  CHECK(compare_alternatives(h, {.epochs = 2, .burn_in = 1}).settings[0].method == "train");
+}
+
 TEST_CASE("a goal that chooses the objective is compared in no other one") {
   const Hierarchy h = tree(30);
   for (const char* goal : {"parent", "links"}) {

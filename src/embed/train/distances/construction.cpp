@@ -75,13 +75,10 @@ void reflect(std::span<double> v, std::span<const double> mirror) {
 }  // namespace
 
 void random_direction(std::uint64_t seed, std::uint64_t number, std::span<double> out) {
-  for (std::size_t k = 0; k < out.size(); k += 2) {
-    const auto words = philox_block(seed, kDirectionBlocks + number, static_cast<std::uint32_t>(k),
-                                    PhiloxDomain::embedding);
-    const auto pair = normals_from_words(words[0], words[1]);
-    out[k] = pair[0];
-    if (k + 1 < out.size()) out[k + 1] = pair[1];
-  }
+  ball::fill_with_normals(out, [&](std::size_t k) {
+    return philox_block(seed, kDirectionBlocks + number, static_cast<std::uint32_t>(k),
+                        PhiloxDomain::embedding);
+  });
   ball::normalise(out);
 }
 
