@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include "base/index.hpp"
+#include "base/number_text.hpp"
 #include "base/shown.hpp"
 #include "base/strings.hpp"
 #include "hierarchy/ancestors.hpp"
@@ -38,9 +39,7 @@ std::string describe_skipped(std::string what, std::int64_t count) {
 }
 
 std::string format_count(std::int64_t count, std::string_view one, std::string_view many) {
-  std::string digits = text(count);
-  for (std::size_t i = digits.size(); i > 3; i -= 3) digits.insert(i - 3, 1, ',');
-  return digits + " " + std::string(count == 1 ? one : many);
+  return text(grouped(static_cast<double>(count)), ' ', count == 1 ? one : many);
 }
 
 // The paths to the first, the middle and the last leaf, with at most their last six names.

@@ -13,6 +13,7 @@ import urllib.parse
 import warnings
 
 import pytest
+from reading_invariants import check_invariants
 
 import spiraltorch as st
 
@@ -216,8 +217,9 @@ def late_bars(monkeypatch, caplog):
 
 
 @pytest.fixture(autouse=True)
-def repeated_readings(request, monkeypatch):
-    """In the readers' tests, each small file is read again with the options of its report."""
+def repeated_readings(request, monkeypatch, tmp_path_factory):
+    """In the readers' tests, each small file is read again with the options of its report. Tables
+    that were read without options must also have the properties of `reading_invariants.py`."""
     if not request.path.name.startswith(("test_hierarchy_", "test_formats_")):
         return
     read = st.Hierarchy.read
@@ -226,9 +228,11 @@ def repeated_readings(request, monkeypatch):
         first = read(path, *arguments, **options)
         is_file = isinstance(path, (str, os.PathLike)) and os.path.isfile(path)
         if is_file and os.path.getsize(path) < 100_000 and len(first) < 10_000:
-            options = first.report()["options"]
+            is_detected, options = not (arguments or options), first.report()["options"]
             with warnings.catch_warnings():
                 warnings.simplefilter("ignore")
+                if is_detected:
+                    check_invariants(read, pathlib.Path(path), first, tmp_path_factory.getbasetemp())
                 again = read(path, **options)
             for part in ("nodes", "labels", "edges"):
                 assert getattr(again, part) == getattr(first, part), options

@@ -61,20 +61,15 @@ void keep_direct_edges(HierarchyBuilder& builder) {
       rows_by(builder.names().size(), stated, &Edge::child, &Edge::parent);
 
   std::vector<Edge> direct;
-  std::vector<std::int32_t> implied_for(at(builder.names().size()), -1);
+  std::vector<std::int32_t> implied_for(at(builder.names().size()), -1), implied;
   for (std::int32_t node = 0; node < builder.names().size(); ++node) {
     check_interrupt();
     const auto is_implied = [&](std::int32_t above) { return implied_for[at(above)] == node; };
     if (stated_parents.size(node) == parents.size(node)) continue;
 
     // The column may hold levels rather than distances, so only paths of stated edges count.
-    for (std::vector pending{node}; !pending.empty();) {
-      const auto above = stated_parents.row(pending.back());
-      pending.pop_back();
-      for (const std::int32_t parent : above) {
-        if (std::exchange(implied_for[at(parent)], node) != node) pending.push_back(parent);
-      }
-    }
+    implied.clear();
+    append_ancestors(stated_parents, node, implied_for, implied);
     if (std::ranges::all_of(parents.row(node), is_implied)) continue;
 
     // Otherwise an ancestor is indirect if a deeper ancestor has it too.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 
 #include "base/index.hpp"
@@ -51,7 +52,7 @@ class CodeTreeFinder {
     out_.parents.assign(codes.size(), CodeTree::kRoot);
   }
 
-  CodeTree run() {
+  CodeTree run(bool are_codes) {
     trim_keys();
     index_keys();
     out_.is_serial = is_serial();
@@ -60,6 +61,11 @@ class CodeTreeFinder {
     } else {
       find_ranges();
       if (out_.is_serial || !link_prefixes(true)) (void)link_prefixes(false);
+      // Row numbers have every length between the shortest and the longest.
+      const bool skips_a_length = !std::ranges::is_sorted(has_length_);
+      if (are_codes && skips_a_length && std::ranges::max(out_.parents) == CodeTree::kRoot) {
+        (void)link_prefixes(true);
+      }
       link_ranges();
     }
     has_children_.assign(keys_.size(), false);
@@ -207,6 +213,7 @@ class CodeTreeFinder {
     for (std::size_t length = 1; length < levels.size(); ++length) {
       if (levels[length] == length) out_.level_lengths.push_back(length);
     }
+    std::vector<std::pair<std::size_t, std::int32_t>> passed;
     for (std::size_t i = 0; i < keys_.size(); ++i) {
       check_interrupt();
       const string_view key = keys_[i];
@@ -214,10 +221,34 @@ class CodeTreeFinder {
       const auto prefix = [key](std::size_t size) { return without_padding(key.substr(0, size)); };
       for (std::size_t size = key.size() - 1; levels[size] > 0 && out_.parents[i] < 0; --size) {
         // "15-1200" stands in for the missing "15-1000".
-        if (levels[size] != size && find(prefix(levels[size])) >= 0) continue;
+        if (levels[size] != size && find(prefix(levels[size])) >= 0) {
+          const bool is_nearest = passed.empty() || passed.back().first != i;
+          if (is_nearest && prefix(size).size() == size && find(prefix(size)) >= 0) {
+            passed.emplace_back(i, find(prefix(size)));
+          }
+          continue;
+        }
         out_.parents[i] = find(prefix(size));
         is_direct_[i] = prefix(size).size() > levels[levels[key.size() - 1] - 1];
       }
+    }
+    if (!passed.empty()) link_passed(std::move(passed));
+  }
+
+  // Each of these codes has passed a nearer one that ends inside a level, as 1410 does 1400. That
+  // is its parent, unless the level counts with all its digits: 1511 follows 1510 and 1509, and
+  // 1011 follows a first group 1010. In a table that mostly counts so, the other cases are
+  // doubtful.
+  void link_passed(std::vector<std::pair<std::size_t, std::int32_t>> passed) {
+    const std::unordered_set<std::int32_t> parents(out_.parents.begin(), out_.parents.end());
+    const std::size_t counted = std::erase_if(passed, [&](const auto& one) {
+      const std::string nearer(keys_[at(one.second)]);
+      return find(without_padding(predecessor(nearer + '0', true))) >= 0 ||
+             (nearer.back() == '1' && parents.contains(one.second));
+    });
+    for (const auto& [code, nearer] : passed) {
+      is_direct_[code] = counted <= passed.size();
+      if (is_direct_[code]) out_.parents[code] = nearer;
     }
   }
 
@@ -287,8 +318,8 @@ class CodeTreeFinder {
 
 }  // namespace
 
-CodeTree find_code_tree(const std::vector<std::string>& codes) {
-  return CodeTreeFinder(codes).run();
+CodeTree find_code_tree(const std::vector<std::string>& codes, bool are_codes) {
+  return CodeTreeFinder(codes).run(are_codes);
 }
 
 }  // namespace spiraltorch::read

@@ -20,7 +20,8 @@ struct CodeTree {
   std::vector<std::size_t> level_lengths{};  ///< inferred for padded codes, without the padding
 };
 
-/// `codes` are distinct, and in the order of their file.
-[[nodiscard]] CodeTree find_code_tree(const std::vector<std::string>& codes);
+/// `codes` are distinct, and in the order of their file. With `are_codes`, that is known, so groups
+/// that count past 9 are not taken for serial numbers: "101", "101009", "101010".
+[[nodiscard]] CodeTree find_code_tree(const std::vector<std::string>& codes, bool are_codes);
 
 }  // namespace spiraltorch::read

@@ -28,11 +28,17 @@ bool is_date(std::string_view value) {
          (year.size() == 4 || day.size() == 4);
 }
 
-ColumnStats::ColumnStats(const io::TableHead& sample, std::size_t first)
-    : sample_(sample),
-      first_(std::min(first, sample.rows())),
-      columns_(sample.columns()),
-      sets_(sample.columns()) {
+ColumnStats::ColumnStats(const io::TableHead& sample, std::size_t first, const TableView& view)
+    : sample_(sample), columns_(sample.columns()), sets_(sample.columns()) {
+  std::unordered_set<std::string> seen;
+  for (std::size_t r = first; r < sample.rows(); ++r) {
+    std::string cells;
+    for (std::size_t c = 0; c < columns_.size(); ++c) {
+      if (view.key.value_or(c) == c) cells.append(sample.value(r, c)) += '\0';
+    }
+    if (view.has_all_rows || seen.insert(std::move(cells)).second) records_.push_back(r);
+  }
+
   for (std::size_t c = 0; c < columns_.size(); ++c) {
     Column& column = columns_[c];
     column.whole = column.numbers = column.signs = true;
@@ -52,7 +58,7 @@ ColumnStats::ColumnStats(const io::TableHead& sample, std::size_t first)
 }
 
 std::string_view ColumnStats::value(std::size_t row, std::size_t column) const noexcept {
-  const std::string_view v = sample_.value(first_ + row, column);
+  const std::string_view v = cell(row, column);
   const std::string_view whole = whole_part(v);
   return whole.empty() ? v : whole;
 }

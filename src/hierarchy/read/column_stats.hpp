@@ -15,6 +15,14 @@ namespace spiraltorch::read {
 /// Whether a value is a date such as 2020-01-31, 31/1/2020 or 31.1.2020, perhaps with a time.
 [[nodiscard]] bool is_date(std::string_view value);
 
+/// What detection sees of a table. By default that is each record once, so that a repeated row
+/// changes nothing.
+struct TableView {
+  std::vector<std::size_t> hidden{};  ///< columns that have no title and are not usable
+  std::optional<std::size_t> key{};   ///< only the first record of each value of this column
+  bool has_all_rows = false;          ///< also the repeated ones, where their order matters
+};
+
 class ColumnStats {
  public:
   struct Column {
@@ -26,10 +34,16 @@ class ColumnStats {
   };
 
   /// Computes the statistics of the records from `first` on.
-  ColumnStats(const io::TableHead& sample, std::size_t first);
+  ColumnStats(const io::TableHead& sample, std::size_t first, const TableView& view = {});
 
-  [[nodiscard]] std::size_t rows() const noexcept { return sample_.rows() - first_; }
+  [[nodiscard]] std::size_t rows() const noexcept { return records_.size(); }
+  /// The number of a row's record in the sample.
+  [[nodiscard]] std::size_t record(std::size_t row) const noexcept { return records_[row]; }
   [[nodiscard]] const Column& operator[](std::size_t column) const { return columns_[column]; }
+  /// A cell as it is written, without the white space around it.
+  [[nodiscard]] std::string_view cell(std::size_t row, std::size_t column) const noexcept {
+    return sample_.value(records_[row], column);
+  }
   /// A value; "2" for "2.0", so that columns can be compared.
   [[nodiscard]] std::string_view value(std::size_t row, std::size_t column) const noexcept;
   /// The value, if it is a whole number of at most nine digits without a sign.
@@ -99,7 +113,7 @@ class ColumnStats {
 
  private:
   const io::TableHead& sample_;
-  std::size_t first_;
+  std::vector<std::size_t> records_;
   std::vector<Column> columns_;
   std::vector<std::unordered_set<std::string_view>> sets_;
 };

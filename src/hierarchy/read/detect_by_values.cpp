@@ -230,6 +230,7 @@ Match match_triples(const Evidence& e) {
 // Matches parents given as row numbers: "n03 0" is a child of the first record, and -1 marks the
 // root.
 Match match_line_numbers(const Evidence& e) {
+  if (e.hides_rows()) return match_line_numbers(e.with_all_rows());
   if (e.usable.size() != 2 || e.rows() < 2) return {};
   const std::size_t name = e.usable[0], line = e.usable[1];
   if (!e[line].whole || e[name].numbers || !e.is_key(name) || e.count(line, "-1") == 0) return {};

@@ -71,18 +71,6 @@ bool is_preorder(const std::vector<std::size_t>& depths) {
   return !by_depth && kRecordsPerSkip * skips <= depths.size();
 }
 
-CodeTree code_tree_of(const Evidence& e, std::size_t column) {
-  NameTable codes;
-  std::size_t phrases = 0;
-  for (std::size_t r = 0; r < e.rows(); ++r) {
-    std::string_view code = e.sample.value(e.skip + r, column);  // "11.0" is not "11"
-    if (e.sample.columns() == 1) code = split_code(code).first;
-    if (!code.empty()) (void)codes.intern(code);
-    phrases += code.find(' ') != std::string_view::npos && !has_digit(code) ? 1 : 0;
-  }
-  return 2 * phrases > e.rows() ? CodeTree{} : find_code_tree(codes.names());
-}
-
 // Titles and a header in any language are the first records, if these fit no other code. The header
 // is the first of them with a label and a code without digits.
 void find_code_header(const Evidence& e, TableLayout& layout) {
@@ -94,13 +82,26 @@ void find_code_header(const Evidence& e, TableLayout& layout) {
     if (code == doubtful.size() || std::cmp_not_equal(doubtful[code], code)) return;
     ++code;
     if (has_digit(cell) || (layout.label && e.value(r, *layout.label).empty())) continue;
-    layout.titles = e.sample.values(e.skip + r);
-    layout.skip = e.skip + r + 1;
+    layout.titles = e.sample.values(e.record(r));
+    layout.skip = e.record(r) + 1;
     return;
   }
 }
 
 }  // namespace
+
+CodeTree code_tree_of(const Evidence& e, std::size_t column) {
+  NameTable codes;
+  std::size_t phrases = 0;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    std::string_view code = e.cell(r, column);  // "11.0" is not "11"
+    if (e.sample.columns() == 1) code = split_code(code).first;
+    if (!code.empty()) (void)codes.intern(code);
+    phrases += code.find(' ') != std::string_view::npos && !has_digit(code) ? 1 : 0;
+  }
+  return 2 * phrases > e.rows() ? CodeTree{}
+                                : find_code_tree(codes.names(), e.options.layout.has_value());
+}
 
 std::optional<std::size_t> find_depth_column(const Evidence& e) {
   constexpr std::string_view kTitles =
@@ -128,7 +129,7 @@ std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
         tree.is_padded && tree.is_serial && std::ranges::count(e.value(0, c), '.') < 2;
     if (tree.direct <= most || 10 * tree.direct < e[c].distinct || is_counter) continue;
     const bool is_fraction = e.is_measurement(c) && e.any_row([&](std::size_t r) {
-      return e.sample.value(e.skip + r, c).ends_with(".0");  // 4.5 is no kind of 4.0
+      return e.cell(r, c).ends_with(".0");  // 4.5 is no kind of 4.0
     });
     if (certain && (is_weak || is_fraction || tree.direct < 2 * tree.doubtful.size())) continue;
     best = c;
@@ -156,6 +157,7 @@ Match match_codes(const Evidence& e) {
 }
 
 Match match_depth_column(const Evidence& e) {
+  if (e.hides_rows()) return match_depth_column(e.with_all_rows());
   constexpr std::size_t kFewestBesideGroups = 12;  // fewer records may be in this order by chance
   const auto depth = find_depth_column(e);
   const auto is_other = [&](std::size_t c) { return c != depth; };
@@ -185,13 +187,14 @@ Match match_depth_column(const Evidence& e) {
 }
 
 Match match_indented_cells(const Evidence& e) {
+  if (e.hides_rows()) return match_indented_cells(e.with_all_rows());
   for (const std::size_t c : e.compared()) {
     if (!holds_titles(e, c) || e.options.reverse || e.sample.columns() < 2) continue;
     std::vector<std::size_t> indents;
     std::set<std::size_t> widths;
     for (std::size_t r = 0; r < e.rows(); ++r) {
       if (e.value(r, c).empty()) continue;
-      indents.push_back(indent_of(e.sample.untrimmed(e.skip + r, c)));
+      indents.push_back(indent_of(e.sample.untrimmed(e.record(r), c)));
       widths.insert(indents.back() + e.value(r, c).size());
     }
     if (!is_preorder(indents) || is_referred_to(e, c)) continue;
@@ -214,6 +217,7 @@ Match match_indented_cells(const Evidence& e) {
 // Matches a staircase, in which each record ends in the column of its depth. The cells before are
 // all empty or all filled.
 Match match_stairs(const Evidence& e) {
+  if (e.hides_rows()) return match_stairs(e.with_all_rows());
   // The steps run from the first column with gaps to the first column of titles.
   Columns columns = e.compared();
   std::erase_if(columns, [&](std::size_t c) {

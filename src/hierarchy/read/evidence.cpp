@@ -211,10 +211,14 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   return out;
 }
 
-Evidence::Evidence(io::TableHead& head, const ReadOptions& given, const Columns& hidden)
-    : Header(detect_header(head, given)), ColumnStats(head, skip), sample(head), options(given) {
+Evidence::Evidence(io::TableHead& head, const ReadOptions& given, const TableView& seen)
+    : Header(detect_header(head, given)),
+      ColumnStats(head, skip, seen),
+      sample(head),
+      options(given),
+      view(seen) {
   const Evidence& e = *this;
-  for (const std::size_t c : hidden) {
+  for (const std::size_t c : view.hidden) {
     if (c < titles.size()) titles[c].clear();
     words[c] = {};
   }
@@ -223,7 +227,8 @@ Evidence::Evidence(io::TableHead& head, const ReadOptions& given, const Columns&
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     const bool names = words[c].known || (e[c].filled > 0 && !e[c].signs);
     const bool counts = e[c].numbers && (words[c].is_plural || counts_children(e, c));
-    if (names && !words[c].is_unrelated && !counts && !contains(hidden, c)) usable.push_back(c);
+    if (names && !words[c].is_unrelated && !counts && !contains(view.hidden, c))
+      usable.push_back(c);
   }
   if (usable.size() > 2 && is_row_index(e, usable[0])) usable.erase(usable.begin());
   if (!options.columns.empty()) return;  // no rule has to compare columns

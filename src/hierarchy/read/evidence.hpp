@@ -26,11 +26,11 @@ struct Link {
 inline constexpr std::size_t kShortTable = 8;
 
 struct Evidence : Header, ColumnStats {
-  /// The `hidden` columns have no title and are not usable.
-  Evidence(io::TableHead& head, const ReadOptions& given, const Columns& hidden = {});
+  Evidence(io::TableHead& head, const ReadOptions& given, const TableView& seen = {});
 
   io::TableHead& sample;  ///< only its position changes, when a suggestion is tried
   const ReadOptions& options;
+  TableView view;
   Columns usable;  ///< columns that can name nodes
   // The following members are empty if the options name the columns.
   Columns parents;             ///< usable columns whose titles mean parents
@@ -48,6 +48,11 @@ struct Evidence : Header, ColumnStats {
   template <class Predicate>
   [[nodiscard]] bool any_column(Predicate&& holds) const {
     return std::any_of(usable.begin(), usable.end(), holds);
+  }
+  [[nodiscard]] bool hides_rows() const { return skip + rows() < sample.rows(); }
+  /// The same evidence with the repeated rows, for layouts in which a row's position matters.
+  [[nodiscard]] Evidence with_all_rows() const {
+    return {sample, options, {.hidden = view.hidden, .has_all_rows = true}};
   }
   [[nodiscard]] Columns with_role(Role role) const;
   /// The first usable columns. Only these are compared pairwise: a table may have thousands.

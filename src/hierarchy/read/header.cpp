@@ -22,9 +22,10 @@ bool is_standard_title(const ColumnTitle& word) {
 
 // R writes a column of row names, 1, 2, 3 …, without a title; pandas prints 0, 1, 2 ….
 bool has_row_names(const io::TableHead& sample, std::size_t first, std::size_t width) {
-  const std::size_t begin = first < sample.rows() && sample.value(first, 0) == "0" ? 0 : 1;
+  std::size_t next = first < sample.rows() && sample.value(first, 0) == "0" ? 0 : 1;
   for (std::size_t r = first; r < sample.rows(); ++r) {
-    if (sample.width(r) != width || sample.value(r, 0) != text(r - first + begin)) return false;
+    if (r > first && sample.values(r) == sample.values(r - 1)) continue;
+    if (sample.width(r) != width || sample.value(r, 0) != text(next++)) return false;
   }
   return first < sample.rows();
 }

@@ -1,18 +1,17 @@
 #include "hierarchy/read/json_records.hpp"
 
 #include <algorithm>
-#include <deque>
 #include <map>
 #include <string_view>
-#include <unordered_map>
 #include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "base/index.hpp"
 #include "base/json.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
-#include "spiraltorch/base/text.hpp"
+#include "io/json.hpp"
 
 namespace spiraltorch::read {
 namespace {
@@ -24,6 +23,14 @@ bool names_a_parent(const Names& names) { return std::ranges::any_of(names, is_p
 bool has_parent_key(const Json& record) {
   return record.is_object() &&
          std::ranges::any_of(record.items(), is_parent_title, &JsonMember::name);
+}
+
+bool has_parent_records(const Json& list) {
+  return list.is_array() && std::any_of(list.begin(), list.end(), has_parent_key);
+}
+
+bool has_only_objects(const Json& list) {
+  return list.is_array() && list.size() > 1 && std::ranges::all_of(list, &Json::is_object);
 }
 
 // Collects a cell's strings and numbers, also from lists. pandas writes ids as floats if some are
@@ -141,14 +148,7 @@ std::optional<Json> unpack_members(const Names& names, const std::vector<Json>& 
   const auto has_code = [](const Json& row) { return row.contains("code"); };
   const bool rows =
       std::ranges::all_of(values, has_parent_key) || std::ranges::all_of(values, has_code);
-  if (rows && whole) return add_index_column(Json(values), names);
-  const Json* found = nullptr;
-  for (const Json& list : values) {
-    if (!list.is_array() || std::none_of(list.begin(), list.end(), has_parent_key)) continue;
-    if (found != nullptr) return {};
-    found = &list;
-  }
-  return found == nullptr ? std::nullopt : std::optional(*found);
+  return rows && whole ? add_index_column(Json(values), names) : std::nullopt;
 }
 
 // {"dog": "mammal", "mammal": "animal"}.
@@ -167,81 +167,48 @@ std::optional<Json> unpack_parent_map(const io::TableHead& sample) {
   return linked ? std::optional(out) : std::nullopt;
 }
 
-std::optional<Json> find_records(const io::TableHead& sample) {
+// The records, as the text of a list of objects.
+std::optional<std::string> find_records(const io::TableHead& sample) {
   if (sample.rows() != 1 || sample.names().empty()) return {};
-  Names names;
+  Names names, texts;
   std::vector<Json> values;
   for (std::size_t c = 0; c < sample.names().size(); ++c) {
     if (c >= sample.width(0) || !sample.nested(0, c)) continue;
     if (sample.names()[c] == "children" || sample.names()[c] == "nodes") return {};
     names.push_back(sample.names()[c]);
-    values.push_back(Json::parse(sample.value(0, c)));
+    values.push_back(Json::parse(texts.emplace_back(sample.value(0, c))));
   }
-  if (names.empty()) return unpack_parent_map(sample);
-  return unpack_members(names, values, names.size() == sample.names().size());
+  const std::optional<Json> records =
+      names.empty() ? unpack_parent_map(sample)
+                    : unpack_members(names, values, names.size() == sample.names().size());
+  if (records) return records->dump();
+
+  // {"data": [...]}: the only list that names parents, or else the only one of several objects. Its
+  // own text keeps the spelling of numbers.
+  for (const auto is_table : {has_parent_records, has_only_objects}) {
+    if (std::ranges::count_if(values, is_table) != 1) continue;
+    return std::move(texts[at(std::ranges::find_if(values, is_table) - values.begin())]);
+  }
+  return {};
 }
-
-/// A list of JSON objects as a table, with their keys as columns.
-class ObjectTable final : public io::Table {
- public:
-  ObjectTable(const TableOrigin& origin, Json objects) : objects_(std::move(objects)) {
-    op_ = origin.op;
-    path_ = origin.path;
-    code_ = origin.code;
-  }
-
-  bool next() override {
-    if (at_ == objects_.size()) return false;
-    const Json& object = objects_.at(at_++);
-    record_ = object.dump();
-    if (!object.is_object()) refuse(describe(object), "an object");
-    cells_.assign(cells_.size(), kAbsent);
-    for (const JsonMember& member : object.items()) put(member.name, member.value);
-    return true;
-  }
-  [[nodiscard]] std::string_view format() const noexcept override { return "JSON"; }
-  [[nodiscard]] io::Place place() const noexcept override { return {1, 0}; }
-  [[nodiscard]] std::string_view record() const noexcept override { return record_; }
-
- private:
-  static std::string describe(const Json& value) {
-    if (value.is_null()) return "null";
-    return value.is_array() ? "a list" : spiraltorch::text("a ", value.type_name());
-  }
-  void put(const std::string& name, const Json& value) {
-    using Kind = io::Cell::Kind;
-    const auto [place, is_new] = columns_.emplace(name, names_.size());
-    if (is_new) names_.push_back(name);
-    cells_.resize(names_.size(), kAbsent);
-    texts_.resize(names_.size());
-    texts_[place->second] = value.is_string() ? value.string() : value.dump();
-    const Kind kind = value.is_string()    ? Kind::text
-                      : value.is_number()  ? Kind::number
-                      : value.is_boolean() ? Kind::truth
-                      : value.is_null()    ? Kind::null
-                                           : Kind::nested;
-    cells_[place->second] = {texts_[place->second], kind, value.is_string()};
-  }
-
-  Json objects_;
-  std::size_t at_ = 0;
-  std::unordered_map<std::string, std::size_t> columns_;
-  std::deque<std::string> texts_;  // the cells' storage
-  std::string record_;
-};
 
 }  // namespace
 
 std::unique_ptr<io::Table> open_json_records(const TableOrigin& origin,
                                              const io::TableHead& sample) {
-  std::optional<Json> records = find_records(sample);
-  while (records && records->size() == 1) {  // its only record may hold a table again
-    ObjectTable outer(origin, *records);
-    auto inner = find_records(io::TableHead(origin.op, origin.path, origin.code, outer));
-    if (!inner) break;
-    records = std::move(inner);
-  }
-  return records ? std::make_unique<ObjectTable>(origin, std::move(*records)) : nullptr;
+  const std::optional<std::string> records = find_records(sample);
+  if (!records) return nullptr;
+  const auto open = [&]() -> std::unique_ptr<io::Table> {
+    return std::make_unique<io::JsonTable>(origin.op, origin.path,
+                                           std::make_unique<io::OwnedBytes>(*records),
+                                           io::TableOptions{.code = origin.code});
+  };
+
+  // Its only record may hold a table again.
+  const auto outer = open();
+  auto inner =
+      open_json_records(origin, io::TableHead(origin.op, origin.path, origin.code, *outer));
+  return inner && !outer->next() ? std::move(inner) : open();
 }
 
 }  // namespace spiraltorch::read

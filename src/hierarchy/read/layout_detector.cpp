@@ -5,6 +5,7 @@
 
 #include "base/shown.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -62,7 +63,7 @@ void put_parents_first(TableLayout& layout) {
   std::ranges::sort(layout.levels, {}, &TableLayout::Level::id);
 }
 
-TableLayout match_rules(const Evidence& e) {
+TableLayout match_rules(const Evidence& e) try {
   Match match;
   for (Rule* rule : kLayoutRules) {
     if (!match) match = rule(e);
@@ -73,6 +74,10 @@ TableLayout match_rules(const Evidence& e) {
     refuse_table(e, ": " + fault);
   apply_roles(e, e.options, out);
   return out;
+} catch (const FormatError&) {
+  // Few distinct records may leave open what their repetitions decide.
+  if (!e.hides_rows()) throw;
+  return match_rules(e.with_all_rows());
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/read/code_tree.hpp"
 #include "hierarchy/read/evidence.hpp"
 #include "hierarchy/read/table_layout.hpp"
 
@@ -45,14 +46,9 @@ void find_concept_columns(const ReadOptions& options, TableLayout& layout);
 Rule match_closure;
 [[nodiscard]] std::optional<std::size_t> find_distance_column(const Evidence& e, const Link& link);
 
-// omissions.cpp
-/// Warns of what a detected layout leaves out: levels, labels of codes, rows, and direct edges.
-void warn_of_omissions(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result);
-
-// rivals.cpp
-/// Warns if the title and the values of a detected parent column do not agree, and the titles of
-/// other columns give another hierarchy. Returns whether it did.
-bool warn_of_rival(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result);
+// table_warnings.cpp
+/// Warns of all that is doubtful in a detected reading, or that it leaves out.
+void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result);
 
 // veto.cpp
 [[nodiscard]] bool holds_booleans(const Evidence& e, std::size_t column);
@@ -61,7 +57,7 @@ bool warn_of_rival(const Evidence& e, const TableLayout& layout, HierarchyBuilde
 [[nodiscard]] std::string find_shape_fault(const Evidence& e, const TableLayout& layout,
                                            const Hierarchy& result);
 
-// suggestions.cpp
+// reading_search.cpp
 /// The options that work for a table whose layout was not detected, with semicolons between them.
 [[nodiscard]] std::string suggest_options(const Evidence& e);
 /// FormatError with those options. `reason` continues the sentence, or is empty.
@@ -71,6 +67,8 @@ bool warn_of_rival(const Evidence& e, const TableLayout& layout, HierarchyBuilde
 /// FormatError for a column that may hold parents or something else.
 [[noreturn]] void refuse_link(const Evidence& e, const Link& link,
                               const char* other = "numbers of its own");
+
+// layout_options.cpp
 /// The given options with all roles of a layout spelled out.
 [[nodiscard]] ReadOptions spell_out(const Evidence& e, const TableLayout& layout);
 /// The most explicit options under which the table has this layout.
@@ -88,6 +86,7 @@ Rule match_node_table;
 // detect_nodes.cpp
 Rule match_depth_column, match_stairs, match_codes, match_indented_cells;
 [[nodiscard]] std::optional<std::size_t> find_depth_column(const Evidence& e);
+[[nodiscard]] CodeTree code_tree_of(const Evidence& e, std::size_t column);
 /// The column in which the most codes have a parent; with `certain`, nearly all must.
 [[nodiscard]] std::optional<std::size_t> find_code_column(const Evidence& e, bool certain);
 
@@ -118,6 +117,8 @@ void choose_relations(const Evidence& e, TableLayout& layout);
 
 // levels_by_names.cpp
 Rule match_generations, match_level_columns;
+/// Whether each level subdivides the one before.
+[[nodiscard]] bool is_chain(const Evidence& e, const std::vector<TableLayout::Level>& levels);
 /// Whether the top level is written once for each group of records, as in a pivot table.
 [[nodiscard]] bool fills_down(const Evidence& e, std::size_t top);
 

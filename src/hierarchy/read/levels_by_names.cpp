@@ -21,11 +21,6 @@ std::vector<std::vector<int>> rank_levels(const TitleWords& words, const Levels&
   return level_ranks(some);
 }
 
-bool is_chain(const Evidence& e, const Levels& levels) {
-  const auto breaks = [&](auto& above, auto& below) { return !e.determines(below.id, above.id); };
-  return std::ranges::adjacent_find(levels, breaks) == levels.end();
-}
-
 // "Sector, industry, company, country": drops the level that belongs to another scheme.
 void drop_odd_level(const Evidence& e, const TitleWords& words, Levels& levels) {
   if (levels.size() < 3 || !rank_levels(words, levels).empty()) return;
@@ -162,6 +157,11 @@ Match find_further_levels(const Evidence& e, const Levels& known) {
 }
 
 }  // namespace
+
+bool is_chain(const Evidence& e, const Levels& levels) {
+  const auto breaks = [&](auto& above, auto& below) { return !e.determines(below.id, above.id); };
+  return std::ranges::adjacent_find(levels, breaks) == levels.end();
+}
 
 bool fills_down(const Evidence& e, std::size_t top) {
   return e[top].filled < e.rows() && !repeats_above(e, top);

@@ -38,6 +38,7 @@ void check_level_header(const Evidence& e, TableLayout& layout) {
 // Matches tables whose cells are empty where they would repeat the record above: pivot tables, and
 // staircases.
 Match match_indented_levels(const Evidence& e) {
+  if (e.hides_rows()) return match_indented_levels(e.with_all_rows());
   const Columns columns = e.select_columns([&](std::size_t c) {
     return !e[c].numbers && !e.words[c].is_attribute && !e.holds_dates(c);
   });

@@ -59,7 +59,7 @@ void CodeRows::take(const io::Table& record) {
 }
 
 HierarchyBuilder CodeRows::finish() {
-  const CodeTree tree = find_code_tree(builder_.names().names());
+  const CodeTree tree = find_code_tree(builder_.names().names(), true);
   for (std::int32_t code = 0; code < std::ssize(tree.parents); ++code) {
     const std::int32_t parent = tree.parents[at(code)];
     begin_record();

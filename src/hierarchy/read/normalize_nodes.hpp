@@ -39,7 +39,8 @@ struct Shape {
 
   [[nodiscard]] bool is_scattered() const { return nodes >= kSmall && 2 * roots > nodes; }
   [[nodiscard]] bool is_inverted() const { return is_scattered() && roots > leaves; }
-  [[nodiscard]] bool is_flat() const { return roots + leaves - isolated == nodes; }
+  [[nodiscard]] std::int64_t inner() const { return nodes - roots - leaves + isolated; }
+  [[nodiscard]] bool is_flat() const { return inner() == 0; }
 };
 [[nodiscard]] Shape shape_of(const HierarchyBuilder& builder);
 

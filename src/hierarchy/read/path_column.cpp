@@ -23,10 +23,10 @@ bool refers_to_column(const io::TableHead& sample, std::size_t column) {
   return false;
 }
 
-std::string column_as_lines(const io::TableHead& sample, std::size_t column, std::size_t first) {
+std::string column_as_lines(const Evidence& e, std::size_t column) {
   std::string lines;
-  for (std::size_t r = first; r < sample.rows(); ++r) {
-    for (const char c : sample.value(r, column)) lines += c == '\n' || c == '\r' ? ' ' : c;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    for (const char c : e.cell(r, column)) lines += c == '\n' || c == '\r' ? ' ' : c;
     lines += '\n';
   }
   return lines;
@@ -34,13 +34,13 @@ std::string column_as_lines(const io::TableHead& sample, std::size_t column, std
 
 // Detects a column of paths by its title, which may be in the first record. Rank prefixes need no
 // title, and neither does " > " in a table without a header.
-std::optional<io::PathDialect> detect_path_dialect(const io::TableHead& sample, std::size_t column,
-                                                   const Header& known, bool stated) {
-  const std::string lines = column_as_lines(sample, column, known.skip);
+std::optional<io::PathDialect> detect_path_dialect(const Evidence& e, std::size_t column,
+                                                   bool stated) {
+  const std::string lines = column_as_lines(e, column);
   auto dialect = io::path_dialect(lines);
   if (dialect && dialect->ranks) return dialect;
-  const bool titled = column < known.titles.size();
-  const std::string title(titled ? known.titles[column] : lines.substr(0, lines.find('\n')));
+  const bool titled = column < e.titles.size();
+  const std::string title(titled ? e.titles[column] : lines.substr(0, lines.find('\n')));
   const bool named = stated || io::names_paths(title);
   if (!dialect && named) {
     dialect = io::declared_path_dialect(lines);
@@ -50,19 +50,19 @@ std::optional<io::PathDialect> detect_path_dialect(const io::TableHead& sample, 
   }
   if (!dialect) return {};
   const bool is_titled =
-      known.titles.empty() ? !refers_to_column(sample, column) : io::names_category(title);
+      e.titles.empty() ? !refers_to_column(e.sample, column) : io::names_category(title);
   const bool clear = is_titled && io::joins_paths_alone(dialect->separator);
   return named || clear ? dialect : std::nullopt;
 }
 
 // Whether every path has a record, including the ancestors' paths. The records' ids then identify
 // nodes.
-bool has_record_per_node(const io::TableHead& sample, std::size_t column, std::size_t first,
+bool has_record_per_node(const ColumnStats& stats, std::size_t column,
                          const io::PathDialect& dialect) {
   std::unordered_set<std::string> paths, parents;
   io::TextLines names;
-  for (std::size_t r = first; r < sample.rows(); ++r) {
-    io::split_path(sample.value(r, column), dialect, names);
+  for (std::size_t r = 0; r < stats.rows(); ++r) {
+    io::split_path(stats.cell(r, column), dialect, names);
     std::string path;
     for (std::size_t i = 0; i < names.size(); ++i) {
       if (i > 0 && i + 1 == names.size()) parents.insert(path);
@@ -74,13 +74,10 @@ bool has_record_per_node(const io::TableHead& sample, std::size_t column, std::s
                              [&](const std::string& parent) { return paths.contains(parent); });
 }
 
-std::optional<std::size_t> find_id_column(const io::TableHead& sample, std::size_t paths,
-                                          std::size_t first) {
-  const ColumnStats stats(sample, first);
-  for (std::size_t c = 0; c < sample.columns(); ++c) {
-    const auto lacks_id = [&](std::size_t r) {
-      return !io::is_path_id(sample.value(first + r, c));
-    };
+std::optional<std::size_t> find_id_column(const ColumnStats& stats, std::size_t columns,
+                                          std::size_t paths) {
+  for (std::size_t c = 0; c < columns; ++c) {
+    const auto lacks_id = [&](std::size_t r) { return !io::is_path_id(stats.cell(r, c)); };
     if (c != paths && stats.is_key(c) && !stats.any_row(lacks_id)) return c;
   }
   return {};
@@ -119,15 +116,16 @@ Match find_paths(const Evidence& e, const Columns& given, bool stated) {
   const io::TableHead& sample = e.sample;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     if (!given.empty() && c != given[0]) continue;
-    const auto dialect = detect_path_dialect(sample, c, e, stated);
+    const auto dialect = detect_path_dialect(e, c, stated);
     if (!dialect) continue;
     TableLayout out{.kind = TableLayout::Kind::paths, .child = c, .dialect = *dialect};
     if (e.maybe_header && !dialect->titled && begins_with_title(sample, c, *dialect)) {
       use_first_record_as_header(e, out);
     }
-    const std::size_t skip = std::max(out.skip, e.skip);
-    const bool has_ids = !dialect->ranks && has_record_per_node(sample, c, skip, *dialect);
-    if (has_ids) out.alias = find_id_column(sample, c, skip);
+    const ColumnStats data(sample, std::max(out.skip, e.skip));
+    if (!dialect->ranks && has_record_per_node(data, c, *dialect)) {
+      out.alias = find_id_column(data, sample.columns(), c);
+    }
     if (given.size() > 1) out.alias = given[1];
     if (!e.any_value(c, has_letter)) out.label = e.find_label(c);  // a path of ids
     return out;
@@ -140,7 +138,7 @@ Match find_paths(const Evidence& e, const Columns& given, bool stated) {
 TableLayout given_paths(const Evidence& e, const Columns& given) {
   if (Match found = find_paths(e, given, true)) return *found;
   if (!given.empty()) {  // most of its paths may be roots
-    const auto dialect = io::declared_path_dialect(column_as_lines(e.sample, given[0], e.skip));
+    const auto dialect = io::declared_path_dialect(column_as_lines(e, given[0]));
     if (dialect) {
       return {.kind = TableLayout::Kind::paths,
               .child = given[0],
@@ -152,7 +150,7 @@ TableLayout given_paths(const Evidence& e, const Columns& given) {
 }
 
 TableLayout given_prefixed_paths(const Evidence& e, const Columns& given) {
-  const std::string lines = column_as_lines(e.sample, given.back(), e.skip);
+  const std::string lines = column_as_lines(e, given.back());
   TableLayout out{.kind = TableLayout::Kind::paths, .child = given.back()};
   out.dialect = io::declared_path_dialect(lines).value_or(io::PathDialect{" > "});
   out.dialect.titled = false;
@@ -161,7 +159,7 @@ TableLayout given_prefixed_paths(const Evidence& e, const Columns& given) {
 }
 
 TableLayout given_parent_paths(const Evidence& e, const Columns& given) {
-  const std::string lines = column_as_lines(e.sample, given[0], e.skip);
+  const std::string lines = column_as_lines(e, given[0]);
   return {.kind = TableLayout::Kind::paths,
           .child = given[0],
           .label = e.words[given[1]].is_id() ? e.find_label(given[1]) : std::nullopt,
@@ -194,8 +192,8 @@ Match match_node_table(const Evidence& e) {
   out.child = c - 1;
   out.dialect = {" > "};
   const auto is_joined = [](std::string_view path) { return path.find(" > ") != path.npos; };
-  const bool lists_nodes = e.any_value(out.child, is_joined) &&
-                           has_record_per_node(e.sample, out.child, e.skip, out.dialect);
+  const bool lists_nodes =
+      e.any_value(out.child, is_joined) && has_record_per_node(e, out.child, out.dialect);
   return lists_nodes ? out : Match();
 }
 

@@ -75,8 +75,7 @@ std::int64_t count_unused(std::int64_t records, const read::LeftOut& left_out,
 constexpr const char* kUndoReverse = "Leave out reverse (--reverse) to turn it back";
 
 std::string edge_columns(const TableLayout& layout) {
-  const read::Header header{.titles = layout.titles};
-  return header.columns_option({layout.child, layout.parents[0]});
+  return layout.header().columns_option({layout.child, layout.parents[0]});
 }
 
 // Rejects parents such as "Ann Lee" for the ids 1, 2, 3, which would give a wrong tree of one
@@ -194,6 +193,12 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
   }
   if (table.is_mapping()) read::warn_of_keys_among_items(builder);
   if (const std::string warning = table.warning(); !warning.empty()) builder.add_warning(warning);
+  if (const ReadOptions more{.children = table.keys_with_lost_children()}; !more.children.empty()) {
+    builder.add_warning(
+        "leaves have lists of named objects, which were not read. If these are their children, "
+        "pass ",
+        python_arguments(more));
+  }
   read::record_ids(builder);
   if (options.reverse && table.ends() == io::GraphTable::Ends::known) {
     reverse_edges(builder);
@@ -248,14 +253,6 @@ void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilde
   report.unused_columns = layout.unused(e.sample.columns());
 }
 
-void warn_of_untitled_columns(HierarchyBuilder& builder) {
-  const ReadOptions& options = builder.report().options;
-  builder.add_warning(
-      "no column name says which columns hold the hierarchy, so they were chosen by their "
-      "values alone: check the result, and confirm it with ",
-      options.columns.empty() ? "columns=" : python_arguments(options));
-}
-
 Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
                         const ReadOptions& options) {
   if (sample.rows() == 0) fail_empty(origin);
@@ -272,9 +269,7 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
                                  : read::read_rows(sample, table, read_by);
   report_options(evidence, layout, builder);
   if (options.layout || !options.columns.empty()) return builder.finish();
-  if (!read::warn_of_rival(evidence, layout, builder) && layout.by_values)
-    warn_of_untitled_columns(builder);
-  read::warn_of_omissions(evidence, layout, builder);
+  read::warn_of_table(evidence, layout, builder);
   Hierarchy out = builder.finish();
   const std::string fault = read::find_shape_fault(evidence, layout, out);
   if (!fault.empty()) read::refuse_table(evidence, ": " + fault);

@@ -20,7 +20,7 @@ bool has_lists_or_marks(const Evidence& e, std::size_t column) {
     const std::string_view value = e.value(r, column);
     return value.empty() || value == "-1" || is_missing_value(value) ||
            !has_letter_or_digit(value) || value.find_first_of("|;") != std::string_view::npos ||
-           e.sample.cell(e.skip + r, column).kind == io::Cell::Kind::nested;
+           e.sample.cell(e.record(r), column).kind == io::Cell::Kind::nested;
   });
 }
 
@@ -31,10 +31,7 @@ bool has_column_order(const ReadOptions& options) {
 
 // Whether each level subdivides the one before, so that they cannot be meant the other way round.
 bool branch_downwards(const Evidence& e, const std::vector<TableLayout::Level>& levels) {
-  if (levels.size() < 2 || e.determines(levels[0].id, levels[1].id)) return false;
-  return std::ranges::adjacent_find(levels, [&](const auto& upper, const auto& lower) {
-           return !e.determines(lower.id, upper.id);
-         }) == levels.end();
+  return levels.size() > 1 && !e.determines(levels[0].id, levels[1].id) && is_chain(e, levels);
 }
 
 // Whether the table must be read as it is and turned afterwards. Otherwise its columns are swapped,
@@ -128,14 +125,13 @@ TableLayout detect_reversed_layout(const Evidence& e) {
 
 std::string options_to_turn(const TableLayout& layout) {
   if (layout.kind == TableLayout::Kind::children) return "layout='children', reverse=True";
-  const Header header{.skip = layout.skip, .titles = layout.titles};
   Columns columns;
   for (const TableLayout::Level& level : layout.levels) columns.push_back(level.id);
   if (columns.empty()) columns = {layout.child, layout.parents[0]};
   if (layout.has_children) std::swap(columns[0], columns[1]);
   const bool may_seem_weighted = columns.size() == 3;  // a third column of numbers
   return text(layout.is_closure ? "layout='closure', " : "",
-              may_seem_weighted ? "layout='levels', " : "", header.columns_option(columns),
+              may_seem_weighted ? "layout='levels', " : "", layout.header().columns_option(columns),
               ", reverse=True");
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "hierarchy/read/concept_columns.hpp"
+#include "hierarchy/read/header.hpp"
 #include "io/graph/paths_dialect.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
@@ -85,6 +86,7 @@ struct TableLayout {
   [[nodiscard]] bool has_statements() const {
     return !concept_columns.empty() || label_language || definition_language;
   }
+  [[nodiscard]] Header header() const { return {.skip = skip, .titles = titles}; }
   [[nodiscard]] bool uses(std::size_t column) const;
   /// The columns that are not read: "'price'", or "column 2" in a table without titles.
   [[nodiscard]] std::vector<std::string> unused(std::size_t columns) const;

@@ -13,6 +13,7 @@
 #include "io/spellings.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/unicode.hpp"
 
 // Checks on a hierarchy that was read: names that differ only in white space or Unicode form, a
 // shape that suggests swapped columns, a first edge that may be a header, and parents that no
@@ -27,9 +28,7 @@ std::string collapse_spaces(std::string_view name) {
     const std::string_view rest = stripped(name);
     if (rest.size() < name.size()) out.push_back(' ');
     name = rest;
-    std::size_t length = 1;  // bytes of this character
-    while (length < name.size() && (static_cast<unsigned char>(name[length]) & 0xC0U) == 0x80U)
-      ++length;
+    const std::size_t length = std::clamp<std::size_t>(utf8_length(name[0]), 1, name.size());
     out.append(name.substr(0, length));
     name.remove_prefix(length);
   }
@@ -203,8 +202,7 @@ std::string parent_without_record(const HierarchyBuilder& builder) {
 
 void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout) {
   // A list of edges needs no row for a root, and an export may refer to records that it lacks.
-  const bool is_written =
-      layout.label && Header{.titles = layout.titles}.title(*layout.label) == "label";
+  const bool is_written = layout.label && layout.header().title(*layout.label) == "label";
   const bool lists_roots = (is_written || layout.has_children) && !builder.roots().empty();
   if (layout.parent_label || layout.relation || !(lists_roots || layout.has_statements())) return;
   std::vector<bool> has_row(at(builder.names().size()), false);
@@ -282,8 +280,7 @@ void warn_of_rising_paths(HierarchyBuilder& builder) {
 
 void warn_of_keys_among_items(HierarchyBuilder& builder) {
   const Shape shape = shape_of(builder);
-  const std::int64_t inner = shape.nodes - shape.roots - shape.leaves + shape.isolated;
-  if (inner == 0 || 3 * inner > shape.roots) return;
+  if (shape.is_flat() || 3 * shape.inner() > shape.roots) return;
   std::vector<bool> is_key(at(shape.nodes), false);
   for (const Edge& e : builder.edges()) is_key[at(e.parent)] = true;
   const Edge& both =

@@ -71,6 +71,9 @@ class GraphTable : public Table {
   [[nodiscard]] virtual bool may_be_paths() const noexcept { return false; }
   /// A doubt about the reading, or an empty text; valid once `next` has returned false.
   [[nodiscard]] virtual std::string warning() const { return {}; }
+  /// If leaves have lists of named objects that were skipped: the keys of children that would
+  /// include them.
+  [[nodiscard]] virtual std::vector<std::string> keys_with_lost_children() const { return {}; }
   /// Whether the names are IRIs.
   [[nodiscard]] virtual bool is_rdf() const noexcept { return false; }
   /// Whether the nodes are SKOS concepts; valid once `next` has returned false.

@@ -1,5 +1,6 @@
 // Reads trees of nested JSON objects.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -40,6 +41,13 @@ class JsonTreeTable final : public NestedTable {
     if (needs_ids_) unseen_.push_back(given_.id);
   }
 
+  [[nodiscard]] std::vector<std::string> keys_with_lost_children() const override {
+    if (lost_keys_.empty() || !given_.children.empty()) return {};
+    std::vector<std::string> keys(children_keys_.begin(), children_keys_.end());
+    keys.insert(keys.end(), lost_keys_.begin(), lost_keys_.end());
+    return keys;
+  }
+
  private:
   using Kind = JsonTokenizer::Kind;
   // What an open object or list holds.
@@ -55,7 +63,7 @@ class JsonTreeTable final : public NestedTable {
       set_line(json_.line());
       if (json_.kind() == Kind::end) {
         if (open_.back().holds == Open::Holds::maybe) drop_node();
-        if (open_.back().holds == Open::Holds::node) label_parts_.erase(open_.back().node);
+        if (open_.back().holds == Open::Holds::node) end_node(open_.back().node);
         place_.resize(open_.back().place);
         open_.pop_back();
       } else if (dialect_.children.empty()) {
@@ -68,6 +76,11 @@ class JsonTreeTable final : public NestedTable {
     }
     if (!unseen_.empty())
       fail_file(spiraltorch::text("no node has the key '", shown(unseen_[0]), "'"));
+  }
+
+  void end_node(std::int32_t node) {
+    label_parts_.erase(node);
+    if (node == skipped_.first && is_last(node)) lost_keys_.insert(skipped_.second);
   }
 
   // Whether this is a sibling of the root, as in {"roots": {"bar": {"children": []}, "other":
@@ -97,6 +110,7 @@ class JsonTreeTable final : public NestedTable {
       begin_in_nodes(node, object);
     } else if (is_node && holds_children(key)) {
       open_.back().holds = Holds::node;
+      children_keys_.insert(json_.name());
       open_.push_back({Holds::nodes, node, place});
     } else if (is_node && object && key == kNamesWithin) {
       open_.push_back({Holds::names, node, place});
@@ -123,10 +137,15 @@ class JsonTreeTable final : public NestedTable {
   // child.
   void skip_part() {
     const std::size_t outside = json_.depth() - 1;
-    if (json_.kind() == Kind::list && json_.next() == Kind::object) {
-      leave_out("lists of objects that are no children");
+    const std::pair list(open_.back().node, json_.name());
+    const bool has_objects = json_.kind() == Kind::list && json_.next() == Kind::object;
+    if (has_objects) leave_out("lists of objects that are no children");
+    while (json_.depth() > outside) {
+      (void)json_.next();
+      if (!has_objects || json_.depth() != outside + 2 || skipped_.first == list.first) continue;
+      const std::string key = json_key(json_.name());
+      if (is_listed("id code label title", key) || key.ends_with("name")) skipped_ = list;
     }
-    while (json_.depth() > outside) (void)json_.next();
   }
 
   [[nodiscard]] bool holds_children(const std::string& key) {
@@ -211,6 +230,9 @@ class JsonTreeTable final : public NestedTable {
   TableOptions::Keys given_;
   std::vector<std::string> unseen_;  // given keys that no node has had so far
   std::unordered_map<std::int32_t, std::vector<std::string>> label_parts_;  // of the open nodes
+  std::set<std::string> children_keys_, lost_keys_;  // as the file spells them
+  // The last node that had a list of named objects beside its children, and that list's key.
+  std::pair<std::int32_t, std::string> skipped_{kNoNode, {}};
   std::vector<Open> open_;
   std::string place_;
   std::size_t id_rank_ = std::string::npos;  // of `id_key_`

@@ -38,6 +38,8 @@ class NestedTable : public GraphTable {
     nodes_.pop_back();
     further_texts_.erase(nodes_.size());
   }
+  /// Whether no node has been added after this one, so that it has no children yet.
+  [[nodiscard]] bool is_last(std::int32_t node) const { return node + 1 == std::ssize(nodes_); }
   /// Keeps a further text of a node, if its key is wanted.
   void set_cell(std::int32_t node, std::string_view key, std::string_view text) {
     if (is_text_key(key)) further_texts_[static_cast<std::size_t>(node)].emplace_back(key, text);

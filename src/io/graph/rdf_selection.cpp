@@ -154,10 +154,14 @@ void RdfGraph::choose_edges() {
   const auto is_typed = [&](const RdfEdge& edge) {
     return thing(edge.parent).is_class && !thing(edge.child).is_class;
   };
+  std::vector<bool> has_broader(things_.size(), false);
+  for (const RdfEdge& edge : edges_) {
+    if (edge.group == RdfGroup::concepts) has_broader[static_cast<std::size_t>(edge.child)] = true;
+  }
   const auto keeps = [&](const RdfEdge& edge) {
     switch (edge.group) {
       case RdfGroup::transitive:
-        return count(RdfGroup::concepts) == 0;
+        return !has_broader[static_cast<std::size_t>(edge.child)];
       case RdfGroup::classes:
         return !thesaurus_;
       case RdfGroup::others:

@@ -232,7 +232,8 @@ def test_levels_with_longer_titles(read):
 
 
 def test_labelled_texts_are_not_records(root):
-    products = Hierarchy.read(root / "examples" / "products.csv")
+    with pytest.warns(RuntimeWarning, match="'name' names the records, but was not read"):
+        products = Hierarchy.read(root / "examples" / "products.csv")
     assert products.depth() == 2 and "columns not used: 'name';" in products.summary()
 
 

@@ -107,3 +107,17 @@ TEST_CASE("the options of a report repeat the reading, and convert to JSON and b
   CHECK(Hierarchy::read_text(table, ReadOptions::from_json(json)).summary() == first.summary());
   CHECK_THROWS_AS((void)ReadOptions::from_json(R"({"columns": 3})"), spiraltorch::Error);
 }
+
+TEST_CASE("a repeated row changes nothing, and namesakes cause a warning") {
+  std::string table = "name,department,team\n";
+  for (char c = 'a'; c < 'm'; ++c) {
+    table += std::string("Ann ") + c + (c < 'g' ? ",Sales," : ",Works,") + "Team " +
+             static_cast<char>('A' + (c - 'a') / 3) + '\n';
+  }
+  const Hierarchy repeated = Hierarchy::read_text(table + "Ann a,Sales,Team A\n");
+  CHECK(repeated.leaves().size() == 12);
+  CHECK(repeated.warnings().empty());
+  const Hierarchy namesakes = Hierarchy::read_text(table + "Ann a,Works,Team D\n");
+  REQUIRE(namesakes.warnings().size() == 1);
+  CHECK(namesakes.warnings()[0].find("['department', 'team', 'name']") != std::string::npos);
+}

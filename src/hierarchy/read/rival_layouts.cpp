@@ -1,24 +1,18 @@
-// The check of a parent column for which only its title or only its values speak: do the titles of
-// the other columns give another hierarchy? It warns and names the options of both readings, but
-// changes nothing.
+// The candidate for a reading whose parents only a title or only values support: the hierarchy that
+// the titles of the other columns give.
 #include <algorithm>
-#include <set>
+#include <array>
 #include <utility>
 
 #include "base/index.hpp"
-#include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/read/reading_search.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/readers.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
 namespace {
-
-// An edge as its record gave it.
-Edge unturned(Edge edge, const TableLayout& layout) {
-  if (layout.is_turned) std::swap(edge.child, edge.parent);
-  return edge;
-}
 
 // Whether at least half of the parents have a record of their own, in the whole table. Two columns
 // that repeat the same few values, such as Yes and No, name no records.
@@ -29,9 +23,9 @@ bool parents_have_records(const Evidence& e, const TableLayout& layout,
 
   std::vector<bool> has_record(at(result.names().size()), false), is_parent(has_record);
   for (const std::int32_t root : result.trace().roots) has_record[at(root)] = true;
-  for (const Edge& edge : result.edges()) {
-    const Edge given = unturned(edge, layout);
-    has_record[at(given.child)] = is_parent[at(given.parent)] = true;
+  for (Edge edge : result.edges()) {
+    if (layout.is_turned) std::swap(edge.child, edge.parent);
+    has_record[at(edge.child)] = is_parent[at(edge.parent)] = true;
   }
 
   std::int64_t with_record = 0, without_record = 0;
@@ -63,8 +57,7 @@ bool is_titled(const Evidence& e, const TableLayout& layout) {
 }
 
 // Detects the table again without the columns of parents, until titles support the result.
-// FormatError if the other columns are no hierarchy.
-TableLayout detect_rival(const Evidence& e, TableLayout layout) {
+Match detect_without_parents(const Evidence& e, TableLayout layout) try {
   Columns hidden;
   do {
     hidden.insert(hidden.end(), layout.parents.begin(), layout.parents.end());
@@ -73,63 +66,68 @@ TableLayout detect_rival(const Evidence& e, TableLayout layout) {
       const bool is_twin = contains(e.parents, c) || e.find_label(parent) == c;
       if (is_twin && e.is_one_to_one(c, parent)) hidden.push_back(c);
     }
-    layout = detect_layout(Evidence(e.sample, e.options, hidden));
+    layout = detect_layout(Evidence(e.sample, e.options, {.hidden = hidden}));
   } while (layout.kind == TableLayout::Kind::pairs && !is_titled(e, layout));
-  layout.titles = e.titles;
-  return layout;
-}
-
-// Whether the rival has an edge that the result lacks. One may name by ids what the other names by
-// labels.
-bool has_other_edges(const HierarchyBuilder& rival, const TableLayout& layout,
-                     const HierarchyBuilder& result) {
-  const auto labels = [](const HierarchyBuilder& tree, const Edge& edge) {
-    return std::pair<std::string_view, std::string_view>(tree.names().label(edge.child),
-                                                         tree.names().label(edge.parent));
-  };
-  std::set<std::pair<std::string_view, std::string_view>> others;
-  for (const Edge& edge : rival.edges()) others.insert(labels(rival, edge));
-  for (const Edge& edge : result.edges()) others.erase(labels(result, unturned(edge, layout)));
-  return !others.empty();
-}
-
-// The options of the rival reading, tried on the first records; empty if there is none.
-std::string find_rival_options(const Evidence& e, const TableLayout& layout,
-                               const HierarchyBuilder& result) try {
-  ReadOptions options = e.options;
-  options.reverse = false;
-  const Evidence plain(e.sample, options);
-  const TableLayout rival = detect_rival(plain, layout);
-  if (!is_titled(e, rival) ||
-      !has_other_edges(read_rows(e.sample, e.sample, rival), layout, result))
-    return {};
-  return python_arguments(spell_out(plain, rival));
+  (void)read_rows(e.sample, e.sample, layout);  // refuses more than given options would
+  return is_titled(e, layout) ? Match(layout) : Match();
 } catch (const Error&) {
   return {};
 }
 
+// Padding is inferred from values alone: "1100 Debtors" need not be a kind of "1000 Cash". Returns
+// the records below the groups of columns such as "account type", if there are any.
+Match find_groups_of_codes(const Evidence& e, const TableLayout& layout) {
+  Columns groups = e.select_columns([&](std::size_t c) {
+    const auto is_title = [&](const char* end) { return e.words[c].word.ends_with(end); };
+    return std::ranges::any_of(std::array{"type", "category", "class", "group"}, is_title) &&
+           !layout.uses(c) && e.is_filled(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
+  });
+  if (groups.empty() || !code_tree_of(e, layout.child).is_padded) return {};
+  std::ranges::stable_sort(groups, {}, [&](std::size_t c) { return e[c].distinct; });
+  TableLayout out = level_layout({groups[0]});
+  for (const std::size_t c : groups) {
+    const std::size_t above = out.levels.back().id;
+    if (e[c].distinct > e[above].distinct && e.determines(c, above)) out.levels.push_back({c});
+  }
+  out.levels.push_back({layout.child, layout.label});
+  return out;
+}
+
 }  // namespace
 
-bool warn_of_rival(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
-  if (layout.kind != TableLayout::Kind::pairs || layout.has_children || e.titles.empty())
+bool offer_rival(ReadingSearch& search) {
+  const TableLayout& layout = *search.layout;
+  const Evidence& e = search.e;
+  const bool has_codes = layout.kind == TableLayout::Kind::codes;
+  if ((layout.kind != TableLayout::Kind::pairs && !has_codes) || layout.has_children ||
+      e.titles.empty()) {
     return false;
-  const std::size_t parent = layout.parents[0];
+  }
+
+  // A column of parents needs no check if its title and its values agree.
+  const std::size_t parent = has_codes ? layout.child : layout.parents[0];
   const Role role = e.words[parent].role;
   const bool has_title = role == Role::parent || is_address_of_parent(e.words[parent]);
-  const bool has_records = parents_have_records(e, layout, result);
+  const bool has_records = has_codes || parents_have_records(e, layout, *search.result);
   if (has_title && (has_records || e.states(layout.child, Role::child))) return false;
   if (role == Role::level && !has_records) return false;  // it was read as the level that it is
-  const std::string rival = find_rival_options(e, layout, result);
-  if (rival.empty()) return false;
+
+  ReadOptions options = e.options;
+  options.reverse = false;
+  const Evidence plain(e.sample, options);
+  Match rival = has_codes ? find_groups_of_codes(e, layout) : detect_without_parents(plain, layout);
+  if (!rival) return false;
+  rival->skip = layout.skip;
+  rival->titles = e.titles;
 
   // A reading with rows that lack their child may have no options that repeat it.
-  const ReadOptions& own = result.report().options;
+  const ReadOptions& own = search.result->report().options;
   const std::string keep = own.layout ? ". To keep this one, pass " + python_arguments(own) : "";
-  result.add_warning("the parents were taken from ", e.describe(parent), " by ",
-                     has_title ? "its title" : "its values",
-                     " alone, and the titles of other columns give another hierarchy", keep,
-                     ". For the other, pass ", rival);
-  return true;
+  return search.offer(spell_out(plain, *rival),
+                      text("the parents were taken from ", e.describe(parent), " by ",
+                           has_title ? "its title" : "its values",
+                           " alone, and the titles of other columns give another hierarchy", keep,
+                           ". For the other, pass "));
 }
 
 }  // namespace spiraltorch::read

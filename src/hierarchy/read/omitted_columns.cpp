@@ -1,18 +1,15 @@
-// The check of a finished reading: what did it leave out? It looks at values and at the order of
-// the columns, never at titles. It warns and names the options that include it, but changes
-// nothing.
+// The candidates for a reading that leaves columns or rows out. Levels are found by their values
+// and by the order of the columns, never by titles.
 #include <algorithm>
 #include <map>
 #include <set>
-#include <tuple>
 
-#include "base/shown.hpp"
+#include "base/index.hpp"
 #include "base/strings.hpp"
 #include "hierarchy/name_table.hpp"
-#include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
-#include "hierarchy/read/rows.hpp"
-#include "hierarchy/readers.hpp"
+#include "hierarchy/read/reading_search.hpp"
+#include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch::read {
 namespace {
@@ -73,11 +70,8 @@ class LevelSearch {
   /// Inserts the unused columns that nest among the levels, and returns them.
   Columns insert_omitted() {
     constexpr std::size_t kMostOmitted = 6;
-    constexpr std::size_t kMostCompared = 64;
-    Columns candidates, out;
-    for (std::size_t c = 0; c < std::min(e_.sample.columns(), kMostCompared); ++c) {
-      if (!layout_.uses(c) && e_[c].distinct > 1 && may_hold_names(c)) candidates.push_back(c);
-    }
+    Columns candidates = e_.compared(), out;
+    std::erase_if(candidates, [&](auto c) { return layout_.uses(c) || !may_hold_names(c); });
 
     for (bool found = true; found && out.size() < kMostOmitted;) {
       found = false;
@@ -123,7 +117,7 @@ class LevelSearch {
              e_.value(r, layout_.child).find(e_.value(r, c)) != std::string_view::npos;
     };
     if (has_paths() && 2 * e_.count_rows(is_step) > e_[c].filled) return false;
-    return (!e_[c].numbers || e_[c].whole) && !e_.holds_dates(c) &&
+    return e_[c].distinct > 1 && (!e_[c].numbers || e_[c].whole) && !e_.holds_dates(c) &&
            !e_.any_value(c, is_short_date) && !holds_booleans(e_, c);
   }
 
@@ -279,163 +273,107 @@ Columns levels_read(const TableLayout& layout, const HierarchyBuilder& result) {
     out = {layout.child};
   } else if (layout.kind == TableLayout::Kind::pairs && !layout.relation) {
     const Shape shape = shape_of(result);
-    const std::int64_t inner = shape.nodes - shape.roots - shape.leaves + shape.isolated;
     const std::int64_t tops = layout.is_turned ? shape.leaves : shape.roots;
-    if (10 * inner <= tops) out = {layout.parents[0], layout.child};  // but for namesakes
+    if (10 * shape.inner() <= tops) out = {layout.parents[0], layout.child};  // but for namesakes
   }
   return out;
 }
 
-void warn_of_omitted_columns(const Evidence& e, const TableLayout& layout,
-                             HierarchyBuilder& result) {
-  if (layout.unused(e.sample.columns()).empty()) return;
-  if (layout.kind == TableLayout::Kind::pairs &&
-      (layout.has_children ||
-       (e.states(layout.child, Role::child) && e.states(layout.parents[0], Role::parent))))
-    return;
-  const Columns read = levels_read(layout, result);
-  if (read.empty() || layout.is_verbatim || (layout.fill_down && layout.label)) return;
-  LevelSearch search(e, layout, read);
-  const Columns levels = search.insert_omitted();
-  const Header header{.skip = layout.skip, .titles = layout.titles};
+bool offer_levels(ReadingSearch& search, const Columns& read) {
+  const Evidence& e = search.e;
+  const TableLayout& layout = *search.layout;
+  const bool has_titled_ends = layout.kind == TableLayout::Kind::pairs &&
+                               (layout.has_children || (e.states(layout.child, Role::child) &&
+                                                        e.states(layout.parents[0], Role::parent)));
+  if (has_titled_ends || layout.is_verbatim || (layout.fill_down && layout.label)) return false;
+  LevelSearch all(e, layout, read);
+  const Columns levels = all.insert_omitted();
+  const Header header = layout.header();
   const bool has_paths = layout.kind == TableLayout::Kind::paths;
   ReadOptions options{.layout = has_paths ? "prefixed_paths" : "levels"};
 
   std::vector<std::string> omitted;
-  for (const std::size_t c : search.levels()) {
+  for (const std::size_t c : all.levels()) {
     std::optional<std::size_t> label = label_of_level(layout, c);
     if (contains(levels, c)) {
       omitted.push_back(header.describe(c) + " nests among the levels");
-    } else if (!label && !has_paths && (label = search.find_labels(c))) {
+    } else if (!label && !has_paths && (label = all.find_labels(c))) {
       omitted.push_back(text(header.describe(*label), " names the codes in ", header.describe(c)));
     }
     options.columns.push_back(header.column(c));
     options.level_labels.push_back(label ? std::optional(header.column(*label)) : std::nullopt);
   }
-  if (omitted.empty()) return;
-  result.add_warning(
-      omitted.size() == 1 ? "a column was not read, although " : "columns were not read, although ",
-      join(omitted, " and "), ". To include ", omitted.size() == 1 ? "it" : "them", ", pass ",
-      python_arguments(options));
+  if (omitted.empty()) return false;
+  const auto [what, them] =
+      omitted.size() == 1 ? std::pair("a column was", "it") : std::pair("columns were", "them");
+  return search.offer(options, text(what, " not read, although ", join(omitted, " and "),
+                                    ". To include ", them, ", pass "));
 }
 
-// Groups were read, but an unused column links the records. Small numbers and "10,400" may be
-// amounts, so the rules do not choose such a column without a title that means parents.
-void warn_of_omitted_links(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
-  if (levels_read(layout, result).empty()) return;
-  const Columns columns = e.compared();
-  for (const std::size_t parent : columns) {
-    if (layout.uses(parent) || e.words[parent].is_attribute) continue;
-    for (const std::size_t child : columns) {
-      if (!forms_one_tree(e, {child, parent})) continue;
-      result.add_warning(e.describe(parent), " names other records in ", e.describe(child),
-                         ", but was not read. If these are the parents, pass ",
-                         e.columns_option({child, parent}));
-      return;
-    }
-  }
+// The records would be the leaves, if no value of this column had several of them.
+bool offer_leaves(ReadingSearch& search, std::size_t c) try {
+  const Evidence& e = search.e;
+  if (!e.is_nearly_key(c) || e.is_key(c) || e[c].numbers || e.holds_dates(c)) return false;
+  const TableLayout unique = detect_layout(Evidence(e.sample, e.options, {.key = c}));
+  return unique.kind == TableLayout::Kind::levels && unique.uses(c) && unique.alias != c &&
+         search.offer(spell_out(e, unique), e.describe(c) +
+                                                " names the records, but was not read, because "
+                                                "some of its values repeat. To include it, pass ");
+} catch (const Error&) {
+  return false;
 }
 
-std::int64_t skipped_count(const HierarchyReport& report, std::string_view what) {
-  const auto found =
-      std::ranges::find_if(report.skipped, [=](const auto& one) { return one.first == what; });
-  return found == report.skipped.end() ? 0 : found->second;
+// The column links the records. Small numbers and "10,400" may be amounts, so the rules do not
+// choose such a column without a title that means parents.
+bool offer_parents(ReadingSearch& search, std::size_t parent) {
+  const Evidence& e = search.e;
+  return std::ranges::any_of(e.compared(), [&](std::size_t child) {
+    return forms_one_tree(e, {child, parent}) &&
+           search.offer(Link{child, parent},
+                        text(e.describe(parent), " names other records in ", e.describe(child),
+                             ", but was not read. If these are the parents, pass "));
+  });
 }
 
 // No title or option names the relations, and most values look like none, as "p30" beside "p31".
-bool is_relation_by_chance(const Evidence& e, const TableLayout& layout) {
+void offer_all_relations(ReadingSearch& search) {
+  const Evidence& e = search.e;
+  const TableLayout& layout = *search.layout;
   if (!layout.relation || !e.options.relations.empty() ||
-      e.words[*layout.relation].role == Role::relation)
-    return false;
+      e.words[*layout.relation].role == Role::relation) {
+    return;
+  }
   const std::size_t unknown = e.count_rows([&](std::size_t r) {
     const std::string_view value = e.value(r, *layout.relation);
     return parse_relation(value).rank == 0 && value.find_first_of("_:/") == std::string_view::npos;
   });
-  return 2 * unknown >= e.rows();
-}
-
-void warn_of_skipped_rows(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
-  const Header header{.skip = layout.skip, .titles = layout.titles};
-  const std::int64_t others = skipped_count(result.report(), "other relations");
-  if (others >= std::ssize(result.edges()) && is_relation_by_chance(e, layout)) {
-    result.add_warning(
-        others, " rows were skipped, and ", result.edges().size(), " read, because ",
-        header.describe(*layout.relation), " was taken for their relation. To read all rows, pass ",
-        header.columns_option({layout.child, layout.parents[0]}), ", or choose some by relation=");
-  }
-
-  // Records whose only names are in columns that were not read.
-  std::size_t skipped = 0;
-  std::optional<std::size_t> example;
-  for (std::size_t r = layout.skip - std::min(layout.skip, e.skip); r < e.rows(); ++r) {
-    const Columns filled = e.select_columns([&](std::size_t c) { return !e.value(r, c).empty(); });
-    const auto name =
-        std::ranges::find_if(filled, [&](std::size_t c) { return has_letter(e.value(r, c)); });
-    if (name == filled.end() || std::ranges::any_of(filled, [&](auto c) { return layout.uses(c); }))
-      continue;
-    ++skipped;
-    example = example.value_or(*name);
-  }
-  if (skipped > 1 && 20 * skipped >= e.rows() && !layout.unused(e.sample.columns()).empty()) {
-    result.add_warning(
-        skipped, " of the first ", e.rows(),
-        " rows were skipped, since their names are in columns that were not read, such as ",
-        header.describe(*example), ". To include it, add it to columns=");
-  }
-}
-
-// A row that continues the one above, or a new concept that has no id yet, names no node.
-void warn_of_rows_without_id(const Evidence& e, const TableLayout& layout,
-                             HierarchyBuilder& result) {
-  if (layout.kind != TableLayout::Kind::pairs || layout.concept_columns.empty()) return;
-  const std::size_t count = e.count_rows([&](std::size_t r) {
-    const auto is_filled = [&](const ConceptColumn& c) { return !e.value(r, c.column).empty(); };
-    const bool has_label = layout.label && !e.value(r, *layout.label).empty();
-    return e.value(r, layout.child).empty() &&
-           (has_label || std::ranges::any_of(layout.concept_columns, is_filled));
-  });
-  if (count == 0) return;
-  result.add_warning(count, " of the first ", e.rows(),
-                     " rows have texts but were skipped: fill in ", e.describe(layout.child));
-}
-
-// A list with another separator than the expected one would silently become one synonym.
-void warn_of_unsplit_lists(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
-  for (const ConceptColumn& column : layout.concept_columns) {
-    if (column.property->role != TextRole::alternative || column.separator != '|') continue;
-    const auto cells_with = [&](char sign) {
-      return e.count_rows([&](std::size_t r) {
-        return e.value(r, column.column).find(sign) != std::string_view::npos;
-      });
-    };
-    if (cells_with('|') > 0 || 4 * cells_with(';') <= e[column.column].filled) continue;
-    result.add_warning(
-        "each cell of ", e.describe(column.column),
-        " is read as one name. If ';' separates names, add (separator=\";\") to the title");
+  const std::size_t read = search.result->edges().size();
+  for (const auto& [reason, count] : search.result->report().skipped) {
+    if (reason != "other relations" || at(count) < read || 2 * unknown < e.rows()) continue;
+    search.offer(Link{layout.child, layout.parents[0]},
+                 text(count, " rows were skipped, and ", read, " read, because ",
+                      e.describe(*layout.relation),
+                      " was taken for their relation. To read all rows, pass "),
+                 ", or choose some by relation=");
   }
 }
 
 }  // namespace
 
-void warn_of_omissions(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
-  const std::size_t before = result.report().warnings.size();
-  warn_of_omitted_columns(e, layout, result);
-  if (result.report().warnings.size() == before) warn_of_skipped_rows(e, layout, result);
-  warn_of_omitted_links(e, layout, result);
-  warn_of_rows_without_id(e, layout, result);
-  warn_of_unsplit_lists(e, layout, result);
+void offer_omitted_columns(ReadingSearch& search) {
+  const Evidence& e = search.e;
+  offer_all_relations(search);
+  Columns unused = e.compared();
+  std::erase_if(unused, [&](auto c) { return search.layout->uses(c) || e.words[c].is_attribute; });
+  const bool uses_all = search.layout->unused(e.sample.columns()).empty();
+  const Columns read = uses_all ? Columns() : levels_read(*search.layout, *search.result);
+  if (read.empty()) return;
 
-  // In a list of parents, one redundant parent is no evidence of a closure.
-  if (layout.kind != TableLayout::Kind::pairs || layout.is_closure) return;
-  if (!is_transitive_closure(result, e.is_key(layout.child) ? 3 : 1)) return;
-  const Header header{.skip = layout.skip, .titles = layout.titles};
-  const ReadOptions options{
-      .columns = {header.column(layout.child), header.column(layout.parents[0])},
-      .layout = "closure"};
-  result.add_warning(
-      "the edges are a transitive closure, so every ancestor became a parent. For the direct "
-      "edges, pass ",
-      python_arguments(options));
+  // Each kind of omission is advised once.
+  if (!offer_levels(search, read)) {
+    (void)std::ranges::any_of(unused, [&](std::size_t c) { return offer_leaves(search, c); });
+  }
+  (void)std::ranges::any_of(unused, [&](std::size_t c) { return offer_parents(search, c); });
 }
 
 }  // namespace spiraltorch::read

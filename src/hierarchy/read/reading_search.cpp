@@ -1,0 +1,100 @@
+#include "hierarchy/read/reading_search.hpp"
+
+#include <unordered_map>
+#include <utility>
+
+#include "base/strings.hpp"
+#include "hierarchy/read/normalize_nodes.hpp"
+#include "hierarchy/read/rows.hpp"
+#include "hierarchy/readers.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch::read {
+namespace {
+
+// Edges are compared by labels, since one reading may name by ids what the other names by labels.
+bool has_other_edges(const HierarchyBuilder& trial, const HierarchyBuilder& result,
+                     bool is_turned) {
+  std::unordered_map<std::string_view, std::vector<std::string_view>> parents;
+  for (const Edge& edge : trial.edges()) {
+    parents[trial.names().label(edge.child)].push_back(trial.names().label(edge.parent));
+  }
+  for (Edge edge : result.edges()) {
+    if (is_turned) std::swap(edge.child, edge.parent);
+    const auto own = parents.find(result.names().label(edge.child));
+    if (own != parents.end()) std::erase(own->second, result.names().label(edge.parent));
+  }
+  return std::ranges::any_of(parents, [](const auto& own) { return !own.second.empty(); });
+}
+
+bool explains_more(const ReadingSearch& search, ReadOptions options) try {
+  io::TableHead& sample = search.e.sample;
+  if (!options.children.empty()) return Hierarchy::read_text(sample.line(0), options).size() > 0;
+  if (!options.header) options.header = search.e.options.header;
+  const Evidence given(sample, options);
+  const TableLayout layout = given_layout(given, options);
+  HierarchyBuilder trial = read_rows(sample, sample, layout);
+  if (search.result) return has_other_edges(trial, *search.result, search.layout->is_turned);
+
+  const Shape shape = shape_of(trial);
+  return (!options.layout || 2 * shape.roots <= shape.nodes) &&
+         find_type_fault(given, layout).empty() &&
+         find_shape_fault(given, layout, trial.finish()).empty();
+} catch (const Error&) {
+  return false;
+}
+
+}  // namespace
+
+bool ReadingSearch::offer(const ReadOptions& options, std::string_view before,
+                          std::string_view after) {
+  if (!explains_more(*this, options)) return false;
+  advice.push_back(text(before, python_arguments(options), after));
+  return true;
+}
+
+bool ReadingSearch::offer(const Link& link, std::string_view before, std::string_view after) {
+  const Header header = layout != nullptr ? layout->header() : e.likely_header();
+  if (!explains_more(*this, {.columns = {header.column(link.child), header.column(link.parent)}})) {
+    return false;
+  }
+  advice.push_back(text(before, header.columns_option({link.child, link.parent}), after));
+  return true;
+}
+
+std::string suggest_options(const Evidence& e) {
+  ReadOptions options = e.options;
+  if (e.likely_header().skip > e.skip) options.header = true;
+  const Evidence titled(e.sample, options);
+  ReadingSearch search{titled};
+  offer_layouts(search);
+  std::string out = join(search.advice, "");
+  if (e.usable.size() < 2) return out;
+  return text(out,
+              "columns=(child, parent), by name or number, if two columns are edges (--columns",
+              out.empty() ? ")" : ", --layout)");
+}
+
+void refuse_table(const Evidence& e, const std::string& reason) {
+  e.sample.fail_file(text("no hierarchy was found in ", e.describe_columns(), reason, ". Pass ",
+                          suggest_options(e)));
+}
+
+void refuse_links(const Evidence& e, const Link& one, const Link& other) {
+  ReadingSearch search{e};
+  for (const Link& link : {one, other}) search.offer(link);
+  if (search.advice.empty()) refuse_table(e, "");
+  e.refuse_ambiguous(text(e.describe(one.parent), " as parents of ", e.describe(one.child), ", or ",
+                          e.describe(other.parent), " as parents of ", e.describe(other.child)),
+                     join(search.advice, " or ") + " (--columns)");
+}
+
+void refuse_link(const Evidence& e, const Link& link, const char* other) {
+  ReadingSearch search{e};
+  if (!search.offer(link, "", " for the first")) refuse_table(e, "");
+  e.refuse_ambiguous(
+      text(e.describe(link.parent), " as parents of ", e.describe(link.child), ", or as ", other),
+      search.advice[0]);
+}
+
+}  // namespace spiraltorch::read

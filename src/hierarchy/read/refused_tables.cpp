@@ -1,0 +1,134 @@
+// The candidate options for a table whose layout was not detected.
+#include <algorithm>
+
+#include "base/json.hpp"
+#include "base/strings.hpp"
+#include "hierarchy/read/reading_search.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch::read {
+namespace {
+
+// Collects the keys whose values are lists of objects, at any depth.
+void add_list_keys(const Json& object, std::vector<std::string>& keys) {
+  for (const auto& [key, value] : object.items()) {
+    if (!value.is_array() || value.empty() || !value.at(0).is_object()) continue;
+    if (std::ranges::count(keys, key) == 0) keys.push_back(key);
+    for (const Json& item : value) add_list_keys(item, keys);
+  }
+}
+
+void offer_children(ReadingSearch& search) try {
+  const io::TableHead& sample = search.e.sample;
+  ReadOptions options;
+  if (sample.format() == "JSON") add_list_keys(Json::parse(sample.line(0)), options.children);
+  if (!options.children.empty()) search.offer(options, "", " if these keys hold the children; ");
+} catch (const JsonError&) {
+  return;  // a line of JSON need not be a whole record
+}
+
+// Two columns that share names and both repeat them, as assemblies and their parts do. Such lists
+// are grouped by parent, so the column that changes less often comes second.
+bool offer_shared_parts(ReadingSearch& search) {
+  const Evidence& e = search.e;
+  Columns columns = e.compared();
+  std::erase_if(columns, [&](std::size_t c) {
+    return e[c].distinct == e[c].filled || !e.is_filled(c) || e.holds_dates(c) ||
+           holds_booleans(e, c) || (e[c].numbers && !e.words[c].is_id());
+  });
+  const auto changes = [&](std::size_t c) {
+    return std::pair(
+        e.count_rows([&](std::size_t r) { return r > 0 && e.value(r, c) != e.value(r - 1, c); }),
+        e[c].distinct);
+  };
+  for (const std::size_t one : columns) {
+    for (const std::size_t other : columns) {
+      if (other <= one || !e.overlap(one, other) || e.has_equal_cells(one, other)) continue;
+      const Link link = changes(one) <= changes(other) ? Link{other, one} : Link{one, other};
+      const std::string after =
+          text(" if the second holds the parents of the first; ",
+               e.columns_option({link.parent, link.child}), " for the reverse; ");
+      if (search.offer(link, "", after)) return true;
+    }
+  }
+  return false;
+}
+
+bool is_no_id_path(std::string_view value) {
+  return !value.starts_with('/') || value.find_first_not_of("/0123456789") != value.npos;
+}
+
+// Whether a value extends another by a colon, as "Assets:Cash" does "Assets".
+bool has_colon_paths(const Evidence& e, std::size_t column) {
+  return e.any_value(column, [&](std::string_view v) {
+    const std::size_t colon = v.rfind(':');
+    return colon != v.npos && colon > 0 && e.count(column, stripped(v.substr(0, colon))) > 0;
+  });
+}
+
+}  // namespace
+
+void offer_layouts(ReadingSearch& search) {
+  constexpr std::size_t kMost = 3;
+  const Evidence& e = search.e;
+  offer_children(search);
+  const auto add = [&](const char* layout, const Columns& columns, std::string_view condition,
+                       std::optional<std::size_t> label = {}) {
+    if (columns.empty() || search.advice.size() >= kMost) return;
+    ReadOptions options{.layout = layout};
+    for (const std::size_t c : columns) options.columns.push_back(e.column(c));
+    if (label) options.label = {e.column(*label)};
+    if (e.skip > 0 && options.columns[0].index() == 0) options.header = true;
+    search.offer(options, "", text(" if ", condition, "; "));
+  };
+
+  // The first column of mostly distinct names may label the records.
+  const auto is_text = [&](std::size_t c) { return !e[c].numbers && e.is_filled(c); };
+  const Columns names = e.select_columns([&](std::size_t c) {
+    return is_text(c) && 2 * e[c].distinct > e.rows() && e.any_value(c, has_letter);
+  });
+  const auto name = names.empty() ? std::nullopt : std::optional(names[0]);
+
+  // Paths, as in "/1/4/" and "Assets:Cash".
+  for (const std::size_t c : e.compared()) {
+    if (!e.any_value(c, is_no_id_path)) add("paths", {c}, "these are paths of ids", name);
+    if (is_text(c) && has_colon_paths(e, c)) add("paths", {c}, "these are paths");
+  }
+
+  // Codes, or depths.
+  if (const auto code = find_code_column(e, false)) {
+    const auto other = std::ranges::find_if(names, [&](std::size_t c) { return c != code; });
+    const auto label = e.find_label(*code);
+    add("codes", {*code}, "each code begins with that of its parent",
+        label || other == names.end() ? label : *other);
+  }
+  if (const auto depth = find_depth_column(e); depth && name && depth != name) {
+    add("depth", {*depth, *name}, "each record follows its parent");
+  }
+
+  // Edges between ids, or between assemblies and shared parts.
+  const std::size_t before = search.advice.size();
+  Columns ids = e.compared();
+  std::erase_if(ids, [&](std::size_t c) { return !e.words[c].is_id(); });
+  for (const std::size_t c : ids) {
+    for (const std::size_t p : ids) {
+      if (e[p].distinct < e[c].distinct && e.found(p, c) >= 0.5 && !refers_elsewhere(e, {c, p})) {
+        add("edges", {c, p}, "the second holds the parents of the first");
+      }
+    }
+  }
+  if (search.advice.size() == before && offer_shared_parts(search)) return;
+
+  // Levels. If nothing else fits, any column of groups above the names.
+  add("levels", find_level_chain(e, false), "these are levels");
+  const Columns groups = e.select_columns([&](std::size_t c) {
+    return is_text(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
+  });
+  if (!search.advice.empty() || !name || groups.empty()) return;
+  std::erase_if(ids,
+                [&](std::size_t c) { return !e.is_key(c) || e.is_key(*name); });  // of namesakes
+  add("levels", {groups[0], ids.empty() ? *name : ids[0]}, "the first groups the second",
+      ids.empty() ? std::nullopt : name);
+}
+
+}  // namespace spiraltorch::read
