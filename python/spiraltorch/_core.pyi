@@ -7339,7 +7339,8 @@ class Hierarchy:
             The number of dimensions.
         method : {'auto', 'construct', 'train'}, default 'auto'
             'auto' constructs exact points. It trains them instead if an option of the
-            training is given, or, with a warning, if training scores higher.
+            training is given, or, with a warning, if training scores higher. It also
+            warns if over 1% of the constructed nodes are not exact.
         progress : bool or callable, optional
             True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.
         **options
@@ -7777,8 +7778,8 @@ class HierarchyEmbedding:
         seed : int
             The seed of the samples.
         compare : bool
-            Whether to train more dimensions and the focused objective on a sample, to see
-            if they would help.
+            Whether to measure more dimensions and the focused objective with the embedding's
+            own method. This fits several embeddings, of a sample if the hierarchy is large.
         progress : bool or callable, optional
             True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.
 
@@ -8145,6 +8146,12 @@ class ComparedSetting:
     def objective(self) -> str: ...
 
     @property
+    def method(self) -> str:
+        """
+        'train', or 'auto' for the result of `Hierarchy.embed`, which chooses its own objective.
+        """
+
+    @property
     def map(self) -> float: ...
 
     @property
@@ -8152,8 +8159,12 @@ class ComparedSetting:
 
     def __repr__(self) -> str: ...
 
-    def __getstate__(self) -> tuple[int, str, float, float]: ...
+    def __getstate__(self) -> tuple[int, str, float, float, str]: ...
 
+    @overload
+    def __setstate__(self, arg: tuple[int, str, float, float, str], /) -> None: ...
+
+    @overload
     def __setstate__(self, arg: tuple[int, str, float, float], /) -> None: ...
 
 class SettingsComparison:

@@ -1,6 +1,5 @@
 // `EmbeddedNodes`: finds a row by name, label or alias in any Unicode form, and stores labels and
 // aliases in the metadata of a file.
-#include <algorithm>
 #include <map>
 #include <stdexcept>
 #include <utility>
@@ -75,11 +74,15 @@ std::int64_t EmbeddedNodes::find(std::string_view name) const {
 std::int64_t EmbeddedNodes::index(std::string_view name, std::string_view op) const {
   const std::int64_t row = find(name);
   if (row >= 0) return row;
-  const bool several = std::find(labels.begin(), labels.end(), name) != labels.end();
+  std::vector<std::string> labelled;  // the nodes that share `name` as their label
+  for (std::size_t i = 0; i < labels.size(); ++i) {
+    if (labels[i] == name) labelled.push_back(names[i]);
+  }
+  const bool several = !labelled.empty();
   fail(Errc::out_of_range, op,
        text("name: got '", shown(name), several ? "', a label that several nodes have" : "'",
             ", expected one of the ", names.size(), " nodes",
-            several ? nodes_called(name) : did_you_mean(name, names)));
+            several ? ": " + shown_names(labelled) : did_you_mean(name, names)));
 }
 
 std::int64_t EmbeddingState::find(std::string_view name) const {
@@ -99,18 +102,6 @@ const std::string& EmbeddedNodes::label(std::int64_t row) const {
          text("row: got ", row, ", expected a value in [0, ", names.size(), ")"));
   }
   return (labels.empty() ? names : labels)[static_cast<std::size_t>(row)];
-}
-
-// Lists the nodes that share a label: ": '2', '7' or …".
-std::string EmbeddedNodes::nodes_called(std::string_view label) const {
-  constexpr std::size_t kShown = 3;
-  std::string out;
-  std::size_t count = 0;
-  for (std::size_t i = 0; i < labels.size(); ++i) {
-    if (labels[i] != label || count++ >= kShown) continue;
-    out += text(count == 1 ? ": '" : ", '", shown(names[i]), "'");
-  }
-  return count > kShown ? out + " and others" : out;
 }
 
 // Stores labels and aliases as JSON lists in the metadata.

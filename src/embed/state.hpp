@@ -74,9 +74,6 @@ struct EmbeddedNodes {
   bool operator==(const EmbeddedNodes& other) const {
     return names == other.names && labels == other.labels && others == other.others;
   }
-
- private:
-  [[nodiscard]] std::string nodes_called(std::string_view label) const;
 };
 
 /// By row, the radius within which a trained node's ancestors lie. It is given as their number k:

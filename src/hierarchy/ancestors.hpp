@@ -75,7 +75,8 @@ struct EdgeEnd {
 void append_ancestors(const NodeRows& parents, std::int32_t node,
                       std::vector<std::int32_t>& reached_from, std::vector<std::int32_t>& out);
 /// The number of each node's ancestors, without storing them. `order` has parents first.
-[[nodiscard]] std::vector<std::int32_t> count_ancestors(const NodeRows& parents, const std::vector<std::int32_t>& order);
+[[nodiscard]] std::vector<std::int32_t> count_ancestors(const NodeRows& parents,
+                                                        const std::vector<std::int32_t>& order);
 
 /// Most pairs of a closure: as lists they take 2 GB, as edges of a Hierarchy 8 GB.
 inline constexpr std::int64_t kMostPairs = 500'000'000;

@@ -277,8 +277,8 @@ void State::together(std::string_view op, const std::string& facts,
                    });
 }
 
-HierarchyEmbedding State::embedding_of(const std::vector<NodeText>& names,
-                                       const ShardPoints& some, bool is_whole) const {
+HierarchyEmbedding State::embedding_of(const std::vector<NodeText>& names, const ShardPoints& some,
+                                       bool is_whole) const {
   const auto* narrow = reinterpret_cast<const float*>(some.row(0));
   EmbeddingTable table =
       options.dtype == "float64"

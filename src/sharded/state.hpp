@@ -123,7 +123,8 @@ struct ShardedEmbedding::State {
   void together(std::string_view op, const std::string& facts,
                 const std::function<void()>& work) const;
   [[nodiscard]] HierarchyEmbedding embedding_of(const std::vector<NodeText>& names,
-                                                const ShardPoints& some, bool is_whole = false) const;
+                                                const ShardPoints& some,
+                                                bool is_whole = false) const;
 };
 
 }  // namespace spiraltorch::distributed

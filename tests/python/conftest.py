@@ -232,7 +232,9 @@ def repeated_readings(request, monkeypatch, tmp_path_factory):
             with warnings.catch_warnings():
                 warnings.simplefilter("ignore")
                 if is_detected:
-                    check_invariants(read, pathlib.Path(path), first, tmp_path_factory.getbasetemp())
+                    check_invariants(
+                        read, pathlib.Path(path), first, tmp_path_factory.getbasetemp()
+                    )
                 again = read(path, **options)
             for part in ("nodes", "labels", "edges"):
                 assert getattr(again, part) == getattr(first, part), options

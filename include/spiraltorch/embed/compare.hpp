@@ -65,9 +65,9 @@ compare_settings(const Hierarchy& hierarchy, const EmbeddingOptions& model = {},
                  const SettingsToCompare& settings = {}, const ProgressCallback& progress = {});
 
 /// Compares `model` with its likely improvements: more dimensions, and the focused objective if the
-/// other options allow it. `model` itself comes first. If its method constructs, each dimension gets
-/// the result of the method "auto": up to 64 dimensions where nodes have several parents, but only
-/// until MAP reaches 0.995.
+/// other options allow it. `model` itself comes first. If its method constructs, each dimension
+/// gets the result of the method "auto": up to 64 dimensions where nodes have several parents, but
+/// only until MAP reaches 0.995.
 [[nodiscard]] SPIRALTORCH_API SettingsComparison compare_alternatives(
     const Hierarchy& hierarchy, const EmbeddingOptions& model, std::int64_t sample = 2000,
     std::uint64_t seed = 0, const ProgressCallback& progress = {});

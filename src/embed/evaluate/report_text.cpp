@@ -90,8 +90,11 @@ const ComparedSetting* other_objective(std::span<const ComparedSetting> settings
 Json json_of(const SettingsComparison& comparison) {
   Json settings = Json::array();
   for (const ComparedSetting& s : comparison.settings) {
-    settings.push_back(
-        {{"dim", s.dim}, {"objective", s.objective}, {"map", s.map}, {"mean_rank", s.mean_rank}, {"method", s.method}});
+    settings.push_back({{"dim", s.dim},
+                        {"objective", s.objective},
+                        {"map", s.map},
+                        {"mean_rank", s.mean_rank},
+                        {"method", s.method}});
   }
   return {{"settings", settings},
           {"nodes", comparison.nodes},
@@ -147,11 +150,13 @@ std::string SettingsComparison::advice() const {
 
 std::string SettingsComparison::text() const {
   const bool is_trained = settings.empty() || settings.front().method == "train";
-  std::string out = spiraltorch::text(
-      is_trained ? "trained on " : "embedded ", sampled ? "a sample of " : "", grouped(static_cast<double>(nodes)),
-      " nodes", finished ? "" : ", stopped", "\ndimensions     MAP   mean rank  objective\n");
+  std::string out =
+      spiraltorch::text(is_trained ? "trained on " : "embedded ", sampled ? "a sample of " : "",
+                        grouped(static_cast<double>(nodes)), " nodes", finished ? "" : ", stopped",
+                        "\ndimensions     MAP   mean rank  objective\n");
   for (const ComparedSetting& s : settings) {
-    out += metrics_line(s.dim, s.map, s.mean_rank) + "  " + (s.method == "train" ? s.objective : "(method 'auto')") + '\n';
+    out += metrics_line(s.dim, s.map, s.mean_rank) + "  " +
+           (s.method == "train" ? s.objective : "(method 'auto')") + '\n';
   }
   const std::string sentence = advice();
   return sentence.empty() ? out : out + sentence + '\n';

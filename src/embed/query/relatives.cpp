@@ -44,7 +44,8 @@ Relatives::Rows rows_of(const std::vector<Relatives::Candidate>& near) {
 
 AncestorCounts ancestor_counts(const EmbeddingOptions& options, const NodeRows& parents) {
   if (!rule_for(options, {}).closed || options.manifold == "euclidean") return nullptr;
-  return std::make_shared<const std::vector<std::int32_t>>(count_ancestors(parents, placed_order(parents, transpose(parents))));
+  return std::make_shared<const std::vector<std::int32_t>>(
+      count_ancestors(parents, placed_order(parents, transpose(parents))));
 }
 
 RelativesRule rule_for(const EmbeddingOptions& options, const EmbeddingState& state) {

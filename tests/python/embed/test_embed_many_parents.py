@@ -19,7 +19,9 @@ from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 def dependencies(count, most):
     """Each package needs up to `most` earlier ones."""
     chance = random.Random(0)
-    pairs = {(i, chance.randrange(i)) for i in range(1, count) for _ in range(chance.randint(1, most))}
+    pairs = {
+        (i, chance.randrange(i)) for i in range(1, count) for _ in range(chance.randint(1, most))
+    }
     return Hierarchy.from_edges([(f"p{child}", f"p{parent}") for child, parent in sorted(pairs)])
 
 
