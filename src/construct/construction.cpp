@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <ranges>
+#include <numeric>
 #include <utility>
 
 #include "base/long_call.hpp"
@@ -375,7 +375,8 @@ std::string describe_obstacle(const SpanningTree& tree, const Options& options) 
   };
   const std::int64_t most = std::max(options.dim, kMostAdvisedDims);
   if (is_refused(most)) return text(reason(most), "any dimension up to ", most);
-  const auto dims = std::views::iota(options.dim, most + 1);
+  std::vector<std::int64_t> dims(at(most - options.dim + 1));
+  std::iota(dims.begin(), dims.end(), options.dim);
   return text(reason(options.dim), options.dim, " dimensions, and the construction needs at least ",
               *std::ranges::partition_point(dims, is_refused));
 }

@@ -46,6 +46,7 @@ std::vector<ReportedNode> worst_nodes(const HierarchyEmbedding& embedding, const
     return std::tuple(-mean(row), ranks.precisions[at(row)], row);
   });
   std::vector<ReportedNode> out;
+  out.reserve(rows.size());
   for (const std::int32_t row : rows) {
     out.push_back({.name = embedding.names()[at(row)],
                    .label = embedding.label(row),

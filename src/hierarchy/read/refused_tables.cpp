@@ -119,14 +119,13 @@ void offer_layouts(ReadingSearch& search) {
   }
   if (search.advice.size() == before && offer_shared_parts(search)) return;
 
-  // Levels. If nothing else fits, any column of groups above the names.
+  // Levels. If nothing else fits, any column of groups above the names, or the ids of namesakes.
   add("levels", find_level_chain(e, false), "these are levels");
   const Columns groups = e.select_columns([&](std::size_t c) {
     return is_text(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
   });
   if (!search.advice.empty() || !name || groups.empty()) return;
-  std::erase_if(ids,
-                [&](std::size_t c) { return !e.is_key(c) || e.is_key(*name); });  // of namesakes
+  std::erase_if(ids, [&](std::size_t c) { return !e.is_key(c) || e.is_key(*name); });
   add("levels", {groups[0], ids.empty() ? *name : ids[0]}, "the first groups the second",
       ids.empty() ? std::nullopt : name);
 }
