@@ -270,8 +270,15 @@ void bind_hyperplanes(nb::module_& m) {
 
 // Layers that combine several points
 
+// A layer's constructor checks these sizes, but they are attributes that a user may assign.
 st::detail::WindowAxis window_axis(nb::handle axis) {
-  return {integer(axis[0]), integer(axis[1]), integer(axis[2]), integer(axis[3]), integer(axis[4])};
+  const st::detail::WindowAxis found{integer(axis[0]), integer(axis[1]), integer(axis[2]),
+                                     integer(axis[3]), integer(axis[4])};
+  st::require(
+      std::min({found.size, found.stride, found.dilation}) > 0 && found.padding >= 0,
+      st::Errc::invalid_value, "spiraltorch.torch",
+      "windows need a positive kernel_size, stride and dilation, and a padding of at least 0");
+  return found;
 }
 
 st::detail::WindowCall window_call(Reader& in, const nb::tuple& call) {

@@ -286,6 +286,107 @@ def test_an_input_may_change_after_the_call(name, path):
     assert_close(found, expected)
 
 
+def in_half_precision(layer, x):
+    """These hooks also turn a saved float64 into float32."""
+    with torch.autograd.graph.saved_tensors_hooks(torch.Tensor.half, torch.Tensor.float):
+        return layer(x)
+
+
+@pytest.mark.parametrize("name", ["mlr", "head", "fc", "batch norm", "frozen batch norm"])
+def test_hooks_may_change_the_type_of_saved_tensors(name):
+    found, expected = (
+        gradients_of(name, f) for f in (in_half_precision, lambda layer, x: layer(x))
+    )
+    assert relative_error(found, expected) < 0.02
+
+
+CALLS_THAT_KEEP_NO_INPUT = {
+    "sum": lambda parts, x: parts.layer(x, x.flip(0)),
+    "attention": lambda parts, x: nn.lorentz_attention(x, x, x, manifold=parts.manifold),
+    "linear": lambda layer, x: layer.requires_grad_(False)(x),
+}
+
+
+@pytest.mark.parametrize("name", CALLS_THAT_KEEP_NO_INPUT)
+def test_the_input_of_a_sum_of_attention_and_of_a_frozen_layer_may_change(name):
+    layer, space = layer_and_input(name, 5, learnable=False)
+    found = []
+    for is_changed in (False, True):
+        x = nn.add_time(space.requires_grad_(), layer.manifold)
+        y = CALLS_THAT_KEEP_NO_INPUT[name](layer, x)
+        if is_changed:
+            x[:, 0] = 0
+        found.append(torch.autograd.grad(y.sin().sum(), space))
+    assert_close(*found)
+
+
+@pytest.mark.parametrize("path", PATHS)
+@pytest.mark.parametrize("name", ["head", "mlr", "convolution", "linear", "layer norm"])
+def test_a_layer_trains_on_the_results_of_inference_mode(name, path):
+    """As a head does on the features of a frozen encoder."""
+    layer, space = layer_and_input(name, 5)
+    x = nn.add_time(space, layer.manifold).detach()
+    with torch.inference_mode():
+        inferred = x.clone()
+    with path():
+        losses = [layer(each).sin().sum() for each in (inferred, x)]
+        assert_close(*(torch.autograd.grad(loss, list(layer.parameters())) for loss in losses))
+
+
+@pytest.mark.parametrize("name", ["head", "mlr", "fc"])
+def test_a_layer_in_float64_may_compute_in_float32(name):
+    layer, x = layer_and_input(name, 5)
+    expected = results(layer, x.double())
+    getattr(layer, "layer", layer).compute_dtype = torch.float32
+    assert_close(results(layer, x.double()), expected, rtol=1e-3, atol=1e-3)
+
+
+@pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
+def test_a_head_in_half_precision_has_the_kernels_results(dtype):
+    head, x = nn.HyperbolicHead(32, 40).to(dtype), torch.randn(50, 32)
+    assert torch.equal(head(x), copy.deepcopy(head).float()(x))
+
+
+@pytest.mark.parametrize("path", PATHS)
+def test_logits_save_no_copy_of_their_points(path):
+    layer, x, sizes = nn.LorentzMLR(64, 2), nn.add_time(torch.randn(100, 64)), {}
+
+    def pack(saved):
+        sizes[saved.untyped_storage().data_ptr()] = saved.untyped_storage().nbytes()
+        return saved
+
+    with path(), torch.autograd.graph.saved_tensors_hooks(pack, lambda saved: saved):
+        layer(x)
+    assert sum(sizes.values()) < 1.5 * x.nbytes
+
+
+def test_a_global_hook_sees_the_activations():
+    linear = nn.LorentzLinear(4, 4, activation=torch.nn.ReLU())
+    block, seen = nn.LorentzTransformerEncoderLayer(4, 2, 8, 0.0), []
+    with torch.nn.modules.module.register_module_forward_hook(lambda part, *_: seen.append(part)):
+        block(linear(nn.add_time(torch.randn(2, 3, 4))))
+    assert linear.activation in seen
+    assert block.linear1.activation in seen
+
+
+@pytest.mark.parametrize("name", ["convolution", "pooling"])
+@pytest.mark.parametrize("key", ["padding", "dilation"])
+def test_a_negative_size_that_is_assigned_is_refused(name, key):
+    layer, space = layer_and_input(name, 5, grid=(2, 9, 9))
+    setattr(layer, key, (-1, -1))
+    with pytest.raises(ValueError, match="windows"):
+        layer(nn.add_time(space, layer.manifold))
+
+
+@pytest.mark.parametrize("key", ["norm1", "norm2"])
+@pytest.mark.parametrize("width", [4, 7, 4096])
+def test_a_block_refuses_a_layer_norm_of_another_width(key, width):
+    block = nn.LorentzTransformerEncoderLayer(8, 2, 8, norm_first=key == "norm1")
+    setattr(block, key, nn.LorentzLayerNorm(width, manifold=block.manifold))
+    with pytest.raises(ValueError, match=r"LorentzLayerNorm.*got shape"):
+        block(nn.add_time(torch.randn(2, 5, 8)))
+
+
 @pytest.mark.parametrize(
     ("name", "key", "shape"),
     [

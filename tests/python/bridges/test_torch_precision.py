@@ -176,6 +176,15 @@ def test_a_large_window_is_pooled_in_float16():
     assert_right(nn.LorentzAvgPool2d(16), (pixels,), in_float16, 0.01)
 
 
+@pytest.mark.parametrize("curvature", [-0.01, pytest.param(-100.0, marks=LONG)])
+def test_centroids_in_float16_take_other_curvatures(curvature):
+    space = Lorentz(curvature)
+    pool, join = nn.LorentzAvgPool1d(2, manifold=space), nn.LorentzResidual(manifold=space)
+    join.requires_grad_(False)
+    x, y = nn.add_time(spread(3, 80, 2).view(2, 1, 40, 2).float() / (-curvature) ** 0.5, space)
+    assert_right(lambda x, y: torch.cat((pool(x), join(x, y)), 1), (x, y), in_float16, 0.02)
+
+
 @LONG
 def test_a_long_sequence_is_attended_in_float16():
     block = nn.LorentzTransformerEncoderLayer(32, 4, 64)

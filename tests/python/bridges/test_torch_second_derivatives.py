@@ -155,6 +155,17 @@ def test_a_recomputation_leaves_the_running_statistics_alone():
     assert_close(list(layer.buffers()), before, rtol=0, atol=0)
 
 
+def test_a_recomputation_has_the_curvature_of_the_forward_pass():
+    """With a shared manifold, another model's optimiser may take a step between the passes."""
+    head, x = nn.HyperbolicHead(4, 3, manifold=Lorentz(learnable=True)), torch.randn(8, 4)
+    leaves = [x.requires_grad_(), *head.parameters()]
+    expected = torch.autograd.grad(head(x).sin().sum(), leaves)
+    loss = head(x).sin().sum()
+    head.manifold.log_curvature.detach().add_(1)
+    found = torch.autograd.grad(loss, leaves, create_graph=True)
+    assert_close(found, expected, rtol=1e-4, atol=1e-4)
+
+
 def test_a_critic_with_a_gradient_penalty_trains():
     """The critic of a Wasserstein GAN (Gulrajani et al. 2017). Its penalty asks for the slope 1,
     which bounds the gap between two sets by their distance, here 4. Without it, the gap grows."""

@@ -394,6 +394,8 @@ def lorentz_attention(
         compute_dtype=checked_compute_dtype(name, compute_dtype),
     )
     q, k, v = (x[None, None, ..., 1:].flatten(0, -4).transpose(1, 2) for x in (query, key, value))
+    if torch.is_grad_enabled() and has_kernel(q, k, v):  # the caller may change its own in place
+        q, k, v = (x.clone(memory_format=torch.contiguous_format) for x in (q, k, v))
     result = _attend(q, k, v, options)
     return result.transpose(1, 2).reshape(*query.shape[:-1], value.shape[-1])
 

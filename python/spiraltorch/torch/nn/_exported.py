@@ -108,34 +108,31 @@ def weighted_times(
 class _Group(NamedTuple):
     """Weighted points. The squared Minkowski norm of their sum is proportional to mass · spread."""
 
-    klein: Tensor  # the mean of space/time, weighted by the times
+    klein: Tensor  # the mean of space/time, weighted by the times; at most 1/`SQUARE_UNIT`
     mass: Tensor  # the sum of the times
     spread: Tensor  # the sum of 1/time + time·‖space/time − klein‖²
 
 
 def _group_of(space: Tensor, axis: int, curvature: Curvature) -> _Group:
     time = _scaled_times(space, axis, curvature)
-    return _Group(space / time, time, SQUARE_UNIT**2 / time)
+    return _Group(space / times(time, curvature.radius), time, SQUARE_UNIT**2 / time)
 
 
-def _merged(
-    a: _Group, b: _Group, axis: int, curvature: Curvature, is_padded: bool = False
-) -> _Group:
+def _merged(a: _Group, b: _Group, axis: int, is_padded: bool = False) -> _Group:
     """In padding, both may be empty."""
     mass, step = a.mass + b.mass, b.klein - a.klein
     share = b.mass / (mass.clamp_min(SQUARE_UNIT / 2) if is_padded else mass)
     distances = mixed(step * step, step.new_full((1, step.shape[axis]), SQUARE_UNIT**2), axis)
-    between = times(distances, curvature.kappa) * (a.mass * share)
+    between = distances * (a.mass * share)
     return _Group(a.klein + step * share, mass, a.spread + b.spread + between)
 
 
 def _centroid_of(
     group: _Group, axis: int, dtype: torch.dtype, curvature: Curvature, scale: float = 1.0
 ) -> Tensor:
-    time = group.mass.sqrt() / group.spread.sqrt()
+    time = times(group.mass.sqrt() / group.spread.sqrt(), curvature.like(group.mass).radius)
     space = cast(group.klein * (time * (SQUARE_UNIT * scale)), dtype)
-    known = cast(times(time, curvature.like(time).radius), dtype) if scale == 1 else None
-    return points_of(space, axis, curvature, known)
+    return points_of(space, axis, curvature, cast(time, dtype) if scale == 1 else None)
 
 
 def midpoints(x: Tensor, y: Tensor, weight: Tensor, scale: float, curvature: Curvature) -> Tensor:
@@ -144,7 +141,7 @@ def midpoints(x: Tensor, y: Tensor, weight: Tensor, scale: float, curvature: Cur
     first, second = widened(first), widened(space_of(y, axis)[0])
     own, weight = curvature.like(first), cast(weight, first.dtype)
     a, b = _group_of(first, axis, own), _group_of(second, axis, own)
-    group = _merged(a, _Group(b.klein, b.mass * weight, b.spread * weight), axis, own)
+    group = _merged(a, _Group(b.klein, b.mass * weight, b.spread * weight), axis)
     return _centroid_of(group, axis, x.dtype, curvature, scale)
 
 
@@ -164,7 +161,7 @@ def window_centroids(x: Tensor, windows: Windows, curvature: Curvature) -> Tenso
         group = _Group(*[parts[0] for parts in columns])
         for k in range(1, size):
             other = _Group(*[parts[k] for parts in columns])
-            group = _merged(group, other, channels, own, is_padded)
+            group = _merged(group, other, channels, is_padded)
     return _centroid_of(group, channels, x.dtype, curvature)
 
 

@@ -10,6 +10,7 @@ to be differentiable.
 from __future__ import annotations
 
 import functools
+import operator
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
 
 core: Any = _core  # the stubs omit its private functions
 _is_graph_retained = getattr(torch._C._autograd, "_get_current_graph_task_keep_graph", lambda: True)
+_type_of = operator.attrgetter("dtype")
 
 
 class Fused(NamedTuple):
@@ -57,6 +59,8 @@ def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
     """By the kernels where they apply, and otherwise by the formula."""
     formula, forward, _, fits = operation
     is_readable = curvature.value is not None and has_kernel(*operands[:-1])
+    if is_grad_enabled() and (is_readable or is_eager()) and operands[0].is_inference():
+        operands = operands[0].clone(), *operands[1:]  # autograd could not save it
     if not is_readable or not (fits is None or fits(*operands)):
         return formula(curvature, *operands)
     if _is_any_autocast_enabled():
@@ -134,7 +138,7 @@ class _Apply(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, operation: Fused, curvature: Curvature, _: Any, *operands: Any) -> Any:
         result, saved = operation.forward(curvature.value, *operands)
-        ctx.call = operation, curvature, operands[-1], len(operands) - 1
+        ctx.call = operation, curvature, operands[-1], len(operands) - 1, [*map(_type_of, saved)]
         ctx.save_for_backward(*operands[:-1], *saved)
         return result
 
@@ -143,17 +147,19 @@ class _Apply(torch.autograd.Function):
         if _is_any_autocast_enabled() and torch.is_autocast_enabled("cpu"):
             with torch.autocast("cpu", enabled=False):
                 return _Apply.backward(ctx, *gradients)
-        operation, curvature, settings, count = ctx.call
+        operation, curvature, settings, count, types = ctx.call
         saved, arriving = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
-        tensors = saved[:count]
+        tensors, results = saved[:count], saved[count:]
 
-        # Batched gradients, as of a vectorised Jacobian, have no memory that a kernel could read.
-        if is_grad_enabled() or not has_kernel(*gradients, *tensors):
+        # Batched gradients, as of a vectorised Jacobian, have no memory that a kernel could read,
+        # and hooks may return what was saved in another type.
+        is_readable = has_kernel(*gradients, *tensors) and [*map(_type_of, results)] == types
+        if is_grad_enabled() or not is_readable:
             formula = functools.partial(_recomputed, operation, curvature, settings)
             inputs = curvature.source, *tensors
             return None, None, *gradients_by_formula(formula, inputs, arriving), None
 
-        found = operation.backward(arriving, curvature.value, *tensors, settings, *saved[count:])
+        found = operation.backward(arriving, curvature.value, *tensors, settings, *results)
         by_source = None if curvature.source is None else curvature.gradient(found[0])
         return None, None, by_source, *found[1:], None
 

@@ -17,7 +17,7 @@ from .._operations import rim_for
 from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size
 from ._logits import BALL, HYPERPLANES, LINEAR, Settings
-from ._precision import checked_compute_dtype
+from ._precision import HALF_TYPES, checked_compute_dtype
 
 if TYPE_CHECKING:
     from ._powers import Curvature
@@ -72,7 +72,10 @@ class _Hyperplanes(Layer):
 
     def forward(self, x: Tensor) -> Tensor:
         x, curvature = self._checked_input(x)
-        operands = x, self.weight, self.offset, self._settings(self._manifold(), x.dtype)
+        weight, offset = self.weight, self.offset
+        if weight.dtype in HALF_TYPES:  # the kernels read float32
+            weight, offset = weight.float(), offset if offset is None else offset.float()
+        operands = x, weight, offset, self._settings(self._manifold(), x.dtype)
         result: Tensor = apply(HYPERPLANES, curvature, *operands)
         return result
 

@@ -183,6 +183,15 @@ def is_plain(module: Any, kind: Any) -> bool:
     return not (has_forward_hooks or module._backward_hooks or module._backward_pre_hooks)
 
 
+def has_global_hooks() -> bool:
+    """Whether something observes the calls of all modules."""
+    hooks = torch.nn.modules.module
+    has_forward_hooks = hooks._global_forward_hooks or hooks._global_forward_pre_hooks
+    return bool(
+        has_forward_hooks or hooks._global_backward_hooks or hooks._global_backward_pre_hooks
+    )
+
+
 class Layer(Loadable):
     """A module whose inputs are points of `manifold`."""
 

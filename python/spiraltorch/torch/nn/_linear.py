@@ -14,7 +14,7 @@ from ..._flags import check_flags
 from .._loading import Loadable
 from .._manifolds import Lorentz
 from ._fused import Fused, apply, empty_like, is_autocast_off, matrix, memory_like, run
-from ._layer import Layer, checked_size, is_plain
+from ._layer import Layer, checked_size, has_global_hooks, is_plain
 from ._lift import lift, lift_formula
 from ._precision import HALF_TYPES
 
@@ -32,7 +32,7 @@ def for_weight(x: Tensor, weight: Tensor) -> Tensor:
 def is_relu(activation: Any) -> bool:
     """Whether the kernels' rectifier may take the place of this activation."""
     is_function = activation is functional.relu or activation is torch.relu
-    return is_function or is_plain(activation, torch.nn.ReLU)
+    return is_function or (is_plain(activation, torch.nn.ReLU) and not has_global_hooks())
 
 
 def _formula(
@@ -68,7 +68,8 @@ def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others
 
 def _fits(x: Tensor, weight: Tensor, bias: Tensor | None, _: Any) -> bool:
     has_bias = bias is None or bias.shape == weight.shape[:1]
-    return weight.ndim == 2 and has_bias and is_autocast_off()
+    is_frozen = x.requires_grad and not weight.requires_grad  # then the formula does not save x
+    return weight.ndim == 2 and has_bias and not is_frozen and is_autocast_off()
 
 
 LINEAR = Fused(_formula, _forward, _backward, _fits)

@@ -188,24 +188,21 @@ class _Logits(torch.autograd.Function):
         cosine, sine = column.cosh(), column.sinh()
         inverse = length.reciprocal().nan_to_num_(nan=math.nan, posinf=0)
         time = time_of(norm(s))
-        points = torch.cat((time, s), -1)
         with without_autocast(s):
             planes = torch.cat((-sine, z * (cosine * inverse)), -1)
-            distances = _asinh(functional.linear(points, planes))
+            distances = _asinh(functional.linear(torch.cat((time, s), -1), planes))
 
         scale = times(length, gain)
         ctx.gain = None if isinstance(gain, Tensor) else gain
         inputs = s, z, a, gain if ctx.gain is None else None, gains
-        ctx.save_for_backward(
-            *inputs, time, points, distances, length, inverse, cosine, sine, scale
-        )
+        ctx.save_for_backward(*inputs, time, distances, length, inverse, cosine, sine, scale)
         out = None if dtype is s.dtype else distances.new_empty(distances.shape, dtype=dtype)
         logits = torch.mul(distances, scale.T, out=out)
         return logits if gains is None else logits.mul_(gains)
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
-        s, z, a, gain, gains, time, points, distances, *of_planes = ctx.saved_tensors
+        s, z, a, gain, gains, time, distances, *of_planes = ctx.saved_tensors
         length, inverse, cosine, sine, scale = of_planes
         gain = ctx.gain or gain
         if needs_formula(arriving):
@@ -213,7 +210,8 @@ class _Logits(torch.autograd.Function):
 
         # Sums over the hyperplanes for each point, and over the points for each hyperplane.
         by_s = by_gains = None
-        slope = times(cosine, gain)
+        slope, points = times(cosine, gain), torch.cat((time, s), -1)
+        arriving = cast(arriving, s.dtype) if arriving.dtype is torch.float64 else arriving
         with without_autocast(s):
             with_distances, by_u = arriving * distances, arriving / distances.cosh()
             if ctx.needs_input_grad[4]:

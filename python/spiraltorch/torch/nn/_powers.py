@@ -85,7 +85,10 @@ class Curvature:
         return derived
 
     def with_source(self, source: Tensor | None) -> Curvature:
-        """The same, derived from an alias of the source."""
+        """The same, derived from an alias of the source. A step may have changed that since."""
+        value: Any = self.value
+        if source is not None and self.is_logarithm and _exponential(source) != value:
+            source = source - source.detach() + math.log(value)
         return Curvature(self.value, source, self.is_logarithm)
 
     def gradient(self, by_log_kappa: float) -> Tensor:
@@ -111,9 +114,8 @@ def curvature_of(manifold: Manifold) -> Curvature:
     ):
         if not _is_readable(logarithm):
             return Curvature(None, logarithm, True)
-        value = math.exp(min(logarithm.item(), _LARGEST_LOGARITHM))
         is_followed = logarithm.requires_grad and torch.is_grad_enabled()
-        return Curvature(value, logarithm if is_followed else None, True)
+        return Curvature(_exponential(logarithm), logarithm if is_followed else None, True)
 
     curvature = manifold._curvature()
     known = curvature if type(curvature) is float else constant(curvature)
@@ -122,6 +124,10 @@ def curvature_of(manifold: Manifold) -> Curvature:
     kappa = -torch.as_tensor(curvature).reshape(())
     kappa = kappa.float() if kappa.dtype in HALF_TYPES else kappa
     return Curvature(kappa.item() if _is_readable(kappa) else None, kappa)
+
+
+def _exponential(logarithm: Tensor) -> float:
+    return math.exp(min(logarithm.item(), _LARGEST_LOGARITHM))
 
 
 def _is_readable(x: Tensor) -> bool:

@@ -18,7 +18,7 @@ from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
-from ._fused import Fused, apply, empty_like, is_by_hand, run
+from ._fused import Fused, apply, empty_like, has_kernel, is_by_hand, private, run
 from ._layer import Layer, check_broadcast, checked_positive
 from ._lift import lift_formula, time_of
 from ._powers import times
@@ -181,6 +181,8 @@ class LorentzResidual(Layer):
             check_broadcast(self._name, x, y)
             if not (is_exporting() and x.ndim == y.ndim):  # that form broadcasts by itself
                 x, y = torch.broadcast_tensors(x, y)
+        if self.mode == "sum" and has_kernel(x):  # the formula does not save x
+            x = private(x)
         operands = x, y, self.weight, (self.scale, self.mode != "sum")
         points: Tensor = apply(_RESIDUAL, curvature, *operands)
         return points

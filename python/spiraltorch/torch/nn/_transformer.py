@@ -13,7 +13,7 @@ from ..._flags import check_flags
 from .._manifolds import Lorentz
 from ._attention import LorentzMultiheadAttention
 from ._fused import apply
-from ._layer import Layer, is_plain
+from ._layer import Layer, has_global_hooks, is_plain
 from ._lift import lift
 from ._linear import LINEAR, LorentzLinear, is_relu
 from ._normalization import LorentzLayerNorm
@@ -164,6 +164,12 @@ class LorentzTransformerEncoderLayer(Layer):
             part = parts[name]
             if not is_plain(part, kind) or part._modules["manifold"] is not parts["manifold"]:
                 return False
+        if (
+            not parts["norm1"].num_features
+            == parts["norm2"].num_features
+            == parts["self_attn"].embed_dim
+        ):
+            return False
         return bool(parts["residual1"].mode == parts["residual2"].mode == "sum")
 
     def _in_spatial_coordinates(self, x: Tensor, curvature: Curvature, **masks: Any) -> Tensor:
@@ -187,7 +193,11 @@ class LorentzTransformerEncoderLayer(Layer):
         """`linear1(x)` as private points. Without dropout, its kernel rectifies them."""
         layer = self.linear1
         activation: Any = layer.activation
-        if is_plain(activation, _Activation) and is_relu(activation.function):
+        if (
+            is_plain(activation, _Activation)
+            and is_relu(activation.function)
+            and not has_global_hooks()
+        ):
             dropout = activation.dropout
             if is_plain(dropout, torch.nn.Dropout) and not (dropout.training and dropout.p > 0):
                 points: Tensor = apply(LINEAR, curvature, x, layer.weight, layer.bias, (True, True))
