@@ -1,7 +1,8 @@
 """Norms that have second derivatives at 0 and do not overflow, and hyperbolic functions.
 
 An export composes those of exp, log and tanh. ONNX Runtime has no others in float64, and in float32
-it takes many times as long for them.
+it takes many times as long for them. `torch.compile` gets the same sinh and cosh, because Inductor
+would compute PyTorch's again for each element that reads their result.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
@@ -14,6 +15,7 @@ from typing import Any
 import torch
 from torch import Tensor
 from torch.autograd import forward_ad
+from torch.compiler import is_compiling
 
 from ._modes import is_eager, is_exporting, is_transforming, without_autocast
 
@@ -107,11 +109,11 @@ def divisor(square: Tensor) -> Tensor:
 
 
 def cosh(x: Tensor) -> Tensor:
-    return (x.exp() + (-x).exp()) / 2 if is_exporting() else x.cosh()
+    return (x.exp() + (-x).exp()) / 2 if is_compiling() else x.cosh()
 
 
 def sinh(x: Tensor) -> Tensor:
-    return x.tanh() * cosh(x) if is_exporting() else x.sinh()
+    return x.tanh() * cosh(x) if is_compiling() else x.sinh()
 
 
 def asinh_of(sine: Tensor, cosine: Tensor, unit: Tensor | None = None) -> Tensor:
