@@ -4,6 +4,8 @@
 #include "torch_layers.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <cstdint>
 #include <spiraltorch/runtime/layer_detail.hpp>
 #include <spiraltorch/runtime/parallel.hpp>
 #include <type_traits>
@@ -98,9 +100,12 @@ class Reader {
   std::vector<nb::object> copies_;
 };
 
+st::detail::OpenMpParallel openmp = nullptr;  // PyTorch's, if any; guarded by the interpreter lock
+
 // Without the interpreter lock, and on as many threads as PyTorch uses.
 template <class Kernel, class... Arguments>
 auto run(int threads, Kernel kernel, const Arguments&... arguments) {
+  const st::detail::OpenMpScope team(openmp);
   const Unlock unlock;
   const st::ScopedThreadCount count(std::min(threads, 1024));
   return kernel(arguments...);
@@ -136,6 +141,9 @@ st::detail::AttentionCall attention_call(Reader& in, const nb::tuple& call) {
 }
 
 void bind_lifts(nb::module_& m) {
+  m.def("_layer_use_openmp", [](std::uintptr_t address) {
+    openmp = std::bit_cast<st::detail::OpenMpParallel>(address);
+  });
   m.def("_layer_check", [](int threads, nb::handle points, double kappa, double tolerance) {
     Reader in;
     return run(threads, row_layer_kernels().are_on_hyperboloid, in.rows(points), kappa, tolerance);

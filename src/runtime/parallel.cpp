@@ -21,6 +21,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/runtime/layer_detail.hpp"
 #include "system/machine.hpp"
 
 namespace spiraltorch {
@@ -37,6 +38,7 @@ constexpr std::chrono::microseconds kShortWait(250);
 constexpr std::chrono::milliseconds kBetweenRings(25);
 thread_local bool inside_task = false;
 thread_local int own_count = 0;  // of a ScopedThreadCount; 0: the process' number
+thread_local detail::OpenMpParallel openmp = nullptr;  // of an OpenMpScope
 
 const char* wanted_threads() {
   const char* value = std::getenv("SPIRALTORCH_NUM_THREADS");
@@ -289,6 +291,29 @@ struct StopAtExit {
   }
 };
 
+// As the pool does, but on a team of OpenMP, whose threads no exception may leave.
+void run_on_openmp(int threads, std::int64_t count, const detail::TaskRef& task) {
+  std::atomic<std::int64_t> next{0};
+  std::atomic_flag has_failed;
+  std::exception_ptr error;
+  auto share = [&] {
+    inside_task = true;
+    try {
+      for (std::int64_t i = next++; i < count; i = next++) {
+        check_interrupt();
+        task(i);
+      }
+    } catch (...) {
+      next = count;
+      if (!has_failed.test_and_set()) error = std::current_exception();
+    }
+    inside_task = false;
+  };
+  const auto region = [](void* data) { (*static_cast<decltype(share)*>(data))(); };
+  openmp(region, &share, static_cast<unsigned>(threads), 0);
+  if (error) std::rethrow_exception(error);
+}
+
 int checked(std::string_view op, int count) {
   if (count >= 1 && count <= kMaxThreads) return count;
   fail(Errc::invalid_value, op, text("count: got ", count, ", expected 1 to ", kMaxThreads));
@@ -310,11 +335,16 @@ ScopedThreadCount::~ScopedThreadCount() { own_count = before_; }
 
 namespace detail {
 
+OpenMpScope::OpenMpScope(OpenMpParallel parallel) : before_(std::exchange(openmp, parallel)) {}
+
+OpenMpScope::~OpenMpScope() { openmp = before_; }
+
 void run_tasks(std::int64_t count, TaskRef task) {
   // Nested calls, and callers that find the pool busy, do their own work.
   const int threads = thread_count();
   if (!inside_task && threads > 1 && count > 1 &&
       count <= std::numeric_limits<std::uint32_t>::max()) {
+    if (openmp != nullptr) return run_on_openmp(threads, count, task);
     SharedPool& shared = PerProcess<SharedPool>::get();
     static const StopAtExit stop;
     const std::unique_lock lock(shared.mutex, std::try_to_lock);

@@ -271,6 +271,23 @@ struct PoolingLayerKernels {
   double (*normalize_gradient)(FloatRows sums, double kappa, FloatRows arriving, FloatRows by_sums);
 };
 
+/// `GOMP_parallel` of an OpenMP runtime, which calls `region(data)` once on each thread of a team.
+using OpenMpParallel = void (*)(void (*region)(void*), void* data, unsigned threads, unsigned flags);
+
+/// While it lives, this thread's parallel work runs on that runtime's threads. They spin for
+/// milliseconds after the other library's last operation, so ours would have to share their cores.
+/// Null keeps our own threads.
+class SPIRALTORCH_API OpenMpScope {
+ public:
+  [[nodiscard]] explicit OpenMpScope(OpenMpParallel parallel);
+  ~OpenMpScope();
+  OpenMpScope(const OpenMpScope&) = delete;
+  OpenMpScope& operator=(const OpenMpScope&) = delete;
+
+ private:
+  OpenMpParallel before_;
+};
+
 /// The kernels of the current instruction set.
 [[nodiscard]] SPIRALTORCH_API const RowLayerKernels& row_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const HyperplaneLayerKernels& hyperplane_layer_kernels();

@@ -165,6 +165,30 @@ def test_results_do_not_depend_on_the_number_of_threads(name):
     assert_close(*found, rtol=0, atol=0)
 
 
+THREADS_AND_FORK = """
+import os, signal, torch
+from spiraltorch.torch import nn
+
+torch.set_num_threads(2)
+layer, x = nn.ClippedExpmap0(), torch.randn(4096, 64)
+x.exp()
+threads = len(os.listdir("/proc/self/task"))
+expected = layer(x)
+print(len(os.listdir("/proc/self/task")) - threads, flush=True)
+if os.fork() == 0:
+    signal.alarm(60)
+    os._exit(0 if layer(x)[-1].tolist() == expected[-1].tolist() else 1)
+print(os.wait()[1])
+"""
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="it counts threads in /proc")
+def test_kernels_start_no_thread_beside_those_of_pytorch_and_work_after_a_fork():
+    """Threads of our own would have to share their cores with OpenMP's, which spin."""
+    done = subprocess.run([sys.executable, "-c", THREADS_AND_FORK], capture_output=True, text=True)
+    assert done.stdout.split() == ["0", "0"], done.stderr
+
+
 @pytest.mark.parametrize("name", LAYERS)
 def test_any_layout_no_grad_and_nan(name):
     layer, x = layer_and_input(name, 9)

@@ -18,6 +18,7 @@
 #include "effort.hpp"
 #include "own_process.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/runtime/layer_detail.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
@@ -93,6 +94,30 @@ TEST_CASE("an exception reaches the caller and the pool goes on") {
   std::atomic<int> sum{0};
   parallel_for(90, 1, [&](std::int64_t b, std::int64_t e) { sum += static_cast<int>(e - b); });
   CHECK(sum == 90);
+}
+
+TEST_CASE("a team of OpenMP runs every task once, and hands an exception to the caller") {
+  static std::vector<unsigned> teams;
+  const Threads guard(3);
+  const detail::OpenMpScope scope([](void (*region)(void*), void* data, unsigned threads, unsigned) {
+    teams.push_back(threads);
+    std::vector<std::thread> others;
+    for (unsigned i = 1; i < threads; ++i) others.emplace_back(region, data);
+    region(data);
+    for (std::thread& other : others) other.join();
+  });
+
+  std::vector<int> visits(1000);
+  parallel_blocks(1000, 10, [&](std::int64_t, std::int64_t begin, std::int64_t end) {
+    parallel_blocks(end - begin, 1, [&](std::int64_t i, std::int64_t, std::int64_t) {
+      ++visits[static_cast<std::size_t>(begin + i)];
+    });
+  });
+  CHECK(visits == std::vector<int>(1000, 1));
+  CHECK(teams == std::vector<unsigned>{3});  // nested calls start none
+
+  const auto fail = [](std::int64_t, std::int64_t) { throw std::runtime_error("task"); };
+  CHECK_THROWS_AS(parallel_for(90, 1, fail), std::runtime_error);
 }
 
 TEST_CASE("nested and concurrent calls finish") {

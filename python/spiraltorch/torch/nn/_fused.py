@@ -9,8 +9,10 @@ to be differentiable.
 
 from __future__ import annotations
 
+import ctypes
 import functools
 import operator
+import os
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
@@ -31,6 +33,21 @@ if TYPE_CHECKING:
 core: Any = _core  # the stubs omit its private functions
 _is_graph_retained = getattr(torch._C._autograd, "_get_current_graph_task_keep_graph", lambda: True)
 _type_of = operator.attrgetter("dtype")
+
+
+def _openmp_of_pytorch() -> int:
+    """The address of `GOMP_parallel` in the OpenMP runtime that PyTorch is linked to, or 0."""
+    try:
+        parallel = ctypes.CDLL(torch._C.__file__).GOMP_parallel
+    except (AttributeError, OSError):
+        return 0
+    return ctypes.cast(parallel, ctypes.c_void_p).value or 0
+
+
+core._layer_use_openmp(_openmp_of_pytorch())
+if hasattr(os, "register_at_fork"):
+    # GNU's runtime would wait forever for the threads of the parent process.
+    os.register_at_fork(after_in_child=lambda: core._layer_use_openmp(0))
 
 
 class Fused(NamedTuple):
