@@ -106,8 +106,8 @@ CHANGES = [
     ),
     Change(
         "src/backend/cpu/allocator.cpp",
-        "c.bytes + size <= whole_memory() / 4",
-        "true",
+        "c.pages.shrink(whole_memory() / 4)",
+        "c.pages.shrink(SIZE_MAX)",
         "unit_cpu",
         "no bound for kept memory",
     ),

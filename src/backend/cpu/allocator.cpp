@@ -97,7 +97,6 @@ SmallBlocks& small_blocks() { return PerProcess<SmallBlocks>::get(); }
 struct Cache {
   std::mutex mutex;
   PageCache pages;
-  std::size_t bytes = 0;  // cached after the last call
   bool survives_fork() { return is_free_after_fork(mutex); }
 };
 Cache& cache() { return PerProcess<Cache>::get(); }
@@ -111,9 +110,7 @@ void* try_allocate(std::size_t bytes) {
   if (bytes < kLarge) return small_blocks().allocate(size_class(bytes));
   Cache& c = cache();
   const std::lock_guard lock(c.mutex);
-  void* memory = c.pages.allocate(bytes);
-  c.bytes = c.pages.cached();
-  return memory;
+  return c.pages.allocate(bytes);
 }
 
 [[noreturn]] void refuse(std::size_t bytes) {
@@ -143,20 +140,16 @@ void* allocate(std::size_t bytes) {
 
 void release(void* memory, std::size_t bytes) noexcept {
   if (bytes < kLarge) return small_blocks().release(memory, size_class(bytes));
-  const std::size_t size = size_class(bytes);  // at least its pages
   Cache& c = cache();
   const std::lock_guard lock(c.mutex);
-  const bool fits = c.bytes + size <= whole_memory() / 4;  // whatever the job's peak was
   c.pages.release(memory, bytes);
-  if (!fits) c.pages.shrink(whole_memory() / 4);
-  c.bytes = c.pages.cached();
+  c.pages.shrink(whole_memory() / 4);  // whatever the job's peak was
 }
 
 std::size_t trim() {
   Cache& c = cache();
   const std::lock_guard lock(c.mutex);
   const std::size_t freed = c.pages.trim() + small_blocks().trim();
-  c.bytes = c.pages.cached();
   system::trim_heap();  // else the blocks stay resident, as holes between those in use
   return freed;
 }
