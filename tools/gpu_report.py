@@ -61,7 +61,7 @@ library = next(pathlib.Path(st.__file__).parent.glob("*wgpu_native*"), "")
 print(json.dumps([found, versions, has_torch_gpu, str(library)]))
 """
 # The programs name "wgpu"; with another device, only that word changes.
-CONTRACT = """
+SESSION_PROGRAMS = """
 import pathlib, sys, spiraltorch as st
 for path in sorted(pathlib.Path("examples/session").glob("*.py")):
     with st.SpiralSession(device=sys.argv[1], seed=0):
@@ -149,7 +149,7 @@ class Machine:
     def devices(self) -> Iterator[Part]:
         yield Part("`devices --check`", [sys.executable, "-m", "spiraltorch", "devices", "--check"])
         for device in ("wgpu", "cuda", "hip"):
-            command = [sys.executable, "-W", "error", "-c", CONTRACT, device]
+            command = [sys.executable, "-W", "error", "-c", SESSION_PROGRAMS, device]
             strict = {"SPIRALTORCH_STRICT": "1"}
             yield Part(f"`examples/session` on {device}", command, [device], strict)
 

@@ -29,7 +29,7 @@ oldest     ^python/spiraltorch/torch/|torch_versions|^python/spiraltorch/(jax|sk
 newest     ^python/spiraltorch/torch/|torch_versions|^tools/check_newest
 browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
-threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/
+threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/|^src/zspace/(hypergrad|tape_)|^src/tensor/leaf_gradients
 fuzz       ^src/(io|data|hierarchy|embed/files)/|^src/base/(json|safetensors)|^tests/fuzz/
 gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)
 ranks      ^src/(dist|train/ranks|sharded)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks

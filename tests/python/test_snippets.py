@@ -180,7 +180,7 @@ def close(got, expected, tolerance=5e-6):
     assert got == pytest.approx(flat, abs=tolerance)
 
 
-def contract_program(name):
+def session_program(name):
     return (ROOT / "examples" / "session" / f"{name}.py").read_text(encoding="utf-8")
 
 
@@ -191,7 +191,7 @@ def find(root, marker, page):
 
 
 def test_hypergrad(root, capsys):
-    scope, _ = run(contract_program("hypergrad"))
+    scope, _ = run(session_program("hypergrad"))
     want = GOLDEN["README.block1"]["expected"]
     assert scope["wave"].shape() == (1, 38)
     close(scope["z"].data(), want["z"])
@@ -202,7 +202,7 @@ def test_hypergrad(root, capsys):
 def test_spiral(root, capsys):
     with open(root / "tests" / "golden" / "learning.json", encoding="utf-8") as file:
         want = json.load(file)["readme_block_5"]
-    scope, _ = run(contract_program("spiral"))
+    scope, _ = run(session_program("spiral"))
     assert capsys.readouterr().out.splitlines() == want["printed"]
     for name, rows in (
         ("spiral_tensor", "spiral_rows"),
@@ -219,7 +219,7 @@ def test_training(root, capsys):
     st.manual_seed(0)
     with open(root / "tests" / "golden" / "learning.json", encoding="utf-8") as file:
         want = json.load(file)["readme_block_3"]
-    scope, _ = run(contract_program("training"))
+    scope, _ = run(session_program("training"))
     assert capsys.readouterr().out.splitlines() == [want["printed"]]
     energy = scope["stats"].band_energy
     assert list(energy) == pytest.approx([1.43254054, 0, 0], abs=2e-6)
@@ -245,7 +245,7 @@ def test_rank_selection(root, capsys):
 
 
 def test_barycenter(root, capsys):
-    scope, _ = run(contract_program("barycenter"))
+    scope, _ = run(session_program("barycenter"))
     bary = scope["bary"]
     want = GOLDEN["README.block2"]["expected"]
     assert bary.objective == pytest.approx(want["objective"], abs=2e-6)
@@ -260,7 +260,7 @@ def test_barycenter(root, capsys):
 
 
 def test_trace(root, capsys):
-    scope, _ = run(contract_program("trace"))
+    scope, _ = run(session_program("trace"))
     r = scope["resonance"]
     want = GOLDEN["README.block4"]["expected"]
     close(r.homotopy_flow().data(), want["homotopy_flow"])
@@ -272,11 +272,11 @@ def test_trace(root, capsys):
 
 
 @pytest.mark.parametrize("name", ["hypergrad", "barycenter", "training", "trace", "spiral"])
-def test_a_contract_program_prints_what_the_guide_shows(name, capsys):
+def test_a_session_program_prints_what_the_guide_shows(name, capsys):
     page = (DOCS / "session.md").read_text(encoding="utf-8")
     cell = re.search(rf"examples/session/{name}\.py\) \|.*\| `(.+)` \|$", page, re.MULTILINE)[1]
     st.manual_seed(0)
-    run(contract_program(name))
+    run(session_program(name))
     shown, printed = (
         [float(number) for number in re.findall(r"-?\d+\.?\d*", text)]
         for text in (cell, capsys.readouterr().out)

@@ -56,7 +56,7 @@ def close(a, b, tolerance):
 
 
 @pytest.mark.parametrize("name", SNIPPETS)
-def test_contract_programs_with_an_adapter_and_without(root, wgpu, execute, name):
+def test_session_programs_with_an_adapter_and_without(root, wgpu, execute, name):
     source = program(root, name) + "\nimport sys\n"
     if name != "hypergrad":
         source += "print(session.device, session.requested_device, file=sys.stderr)\n"
