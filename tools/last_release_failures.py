@@ -10,11 +10,16 @@ from fnmatch import fnmatchcase
 
 import pytest
 
+NO_TAPE = r".* the model has a hyperbolic layer, but no tape for"
+LARGE_TARGETS = r".* the targets have a root mean square of"
+
 # A test that gets a new warning runs on without it. The patterns match the beginning of a message.
 NEW_WARNINGS = {
-    "test_golden.py::*": r".resonate. the input lies outside the ball",
-    "test_hierarchy_references.py::test_the_column_that_refers_to_other_records_*": (
-        r"the parents were taken from .* give another hierarchy"
+    "test_training_default_step.py::test_other_steps_are_those_of_sgd*": NO_TAPE,
+    "test_training_default_step.py::test_tapes_fit_a_regression_on_skewed_*": LARGE_TARGETS,
+    "test_training_default_step.py::test_the_advice_on_a_diverging_*": LARGE_TARGETS,
+    "test_embed_construction.py::test_auto_keeps_the_better_result*": (
+        r".*the embedding is approximate"
     ),
 }
 
@@ -23,42 +28,56 @@ FAILED_ASSERTIONS: Errors = AssertionError, pytest.fail.Exception  # the latter 
 LACKING_ENTRIES: Errors = KeyError, TypeError
 
 NEW_NAMES = "inventory of names: its table lacks the new ones"
-DEFAULT_STEP = "corrected result: the default step depended on the value of the loss"
+DEFAULT_STEP = "corrected result: the default step depended on how a model was written"
+SECOND_DERIVATIVES = "lifted refusal: all layers and operations have second derivatives"
 FATAL_WARNING = "new warning, which the test's module turns into an error"
 OTHER_ERRORS: dict[str, Errors] = {NEW_NAMES: LACKING_ENTRIES, FATAL_WARNING: (RuntimeWarning,)}
 
 # Each of these must fail in an assertion, or with one of the other errors of its reason.
 FAILURES = {
     "test_array_arguments.py::test_every_argument_has_a_case": NEW_NAMES,
-    **{
-        f"test_array_arguments.py::test_arrays_and_lists_give_equal_results?{name}?": NEW_NAMES
-        for name in (
-            "GatedFeedForward.forward",
-            "RMSNorm.forward",
-            "RotaryPositions.forward",
-            "SiLU.forward",
-            "positions",
-        )
-    },
+    "test_array_arguments.py::test_arrays_and_lists_give_equal_results?from_text?": NEW_NAMES,
+    "test_array_arguments.py::test_arrays_and_lists_give_equal_results?LogSoftmax.*": NEW_NAMES,
     "test_gpu_launches.py::test_every_operation_and_layer_has_a_case*": NEW_NAMES,
-    "test_kernels_page.py::test_every_operation_has_one_row": NEW_NAMES,
     "test_package.py::test_stubs_are_current": NEW_NAMES,
-    "test_round_trips.py::test_every_class_that_is_stored_has_an_example": NEW_NAMES,
+    "test_round_trips.py::test_every_plain_result_can_be_pickled": NEW_NAMES,
     "test_training_defaults.py::test_every_layer_has_a_model": NEW_NAMES,
     "test_package.py::test_the_wheel_declares_no_dependency_and_its_version": (
         "inventory of names: the version is new"
     ),
-    "test_hierarchy_layouts.py::test_a_level_beside_parents_or_groups_*": FATAL_WARNING,
-    "test_copies.py::test_uncopyable_objects_explain_the_refusal": (
-        "lifted refusal: a schedule can be pickled"
-    ),
-    "test_training_default_step.py::test_every_way_of_writing_takes_the_step_of_*": DEFAULT_STEP,
-    "test_training_default_step.py::test_lower_rates_may_take_steps_of_*": DEFAULT_STEP,
-    "test_training_default_step.py::test_a_schedule_shortens_bounded_steps": DEFAULT_STEP,
-    "test_training_default_step.py::test_ignored_rows_do_not_change_the_step": DEFAULT_STEP,
-    # A checkpoint with tapes trains on by the new step, and its next loss is 0.1% lower.
-    "test_compat.py::test_released_api_still_works?0.5.0-files?": DEFAULT_STEP,
+    **{
+        f"test_training_default_step.py::test_{name}*": DEFAULT_STEP
+        for name in (
+            "every_way_of_writing_takes_the_step_of_the_rule",
+            "a_sum_at_the_matching_rate_",
+            "accumulated_parts_",
+            "a_chain_of_backward_calls_",
+            "the_hyperbolic_layer_may_belong_to_the_loss",
+            "each_part_may_take_its_step_alone",
+            "a_gradient_that_is_cleared_and_assigned_again_",
+            "layers_behind_a_frozen_",
+            "a_checkpoint_between_backward_and_the_step_",
+            "other_rates_follow_the_same_rule",
+            "a_schedule_shortens_bounded_steps",
+            "ignored_rows_do_not_change_the_step",
+        )
+    },
+    # Their checkpoints with tapes train on by the new step.
+    "test_compat.py::test_released_api_still_works?0.[57].0-files?": DEFAULT_STEP,
     "test_torch_compat.py::test_released_bridges_still_work?0.5.0-files?": DEFAULT_STEP,
+    "test_prediction.py::test_a_class_that_gives_probabilities_is_pointed_out*": (
+        "corrected result: probabilities are read as such, so there is nothing to warn of"
+    ),
+    "test_embed_construction.py::test_auto_falls_back_to_training_and_says_why?dense?": (
+        "corrected result: the construction is tried, and the warning gives both scores"
+    ),
+    "test_hierarchy_layouts.py::test_labelled_texts_are_not_records": FATAL_WARNING,
+    "test_state_files.py::test_golden_malformed_files_are_rejected": (
+        "lifted refusal: spaces may precede the header of a safetensors file"
+    ),
+    "test_torch.py::test_bad_arguments_are_refused": SECOND_DERIVATIVES,
+    "test_torch.py::test_a_second_derivative_by_the_curvature_is_refused*": SECOND_DERIVATIVES,
+    "test_torch_nn.py::test_second_derivatives_raise_an_error*": SECOND_DERIVATIVES,
 }
 
 
