@@ -1,5 +1,6 @@
 #include "spiraltorch/data/data_loader.hpp"
 
+#include <atomic>
 #include <cmath>
 
 #include "data/batches.hpp"
@@ -7,6 +8,7 @@
 #include "data/iterator.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -51,6 +53,23 @@ std::uint32_t checked_epoch(const char* op, std::int64_t epoch) {
   return static_cast<std::uint32_t>(epoch);
 }
 
+// A loop that derives a new loader from a shuffled one in each epoch never gets another order.
+void warn_of_a_repeated_order(const Plan& plan, std::uint64_t epoch) {
+  const Order* shuffle = data::last_shuffle(plan.order);
+  if (shuffle == nullptr || shuffle->first_passes == nullptr) return;
+  if (epoch > 0) return shuffle->first_passes->store(0);
+
+  constexpr std::int64_t kEpochs = 10;
+  std::int64_t passes = ++*shuffle->first_passes;
+  for (const Order* one = plan.order.get(); one != shuffle; one = one->before.get()) {
+    passes = passes % one->world == 0 ? passes / one->world : 0;  // one process may read all shards
+  }
+  if (passes != kEpochs) return;
+  warn(text("DataLoader: at least ", kEpochs,
+            " passes in a row had the same shuffled order, because each new loader starts at epoch "
+            "0. Call shard, batched and the like once, before the loop, or call set_epoch(epoch)"));
+}
+
 }  // namespace
 
 DataLoader::DataLoader(std::shared_ptr<const SampleSource> source) {
@@ -62,12 +81,16 @@ DataLoader::DataLoader(std::shared_ptr<const SampleSource> source) {
 DataLoader::DataLoader(std::shared_ptr<const Plan> plan) noexcept : plan_(std::move(plan)) {}
 
 DataLoader DataLoader::shuffle(std::uint64_t seed, std::optional<std::int64_t> window) const {
-  if (!window) {
+  if (window) {
+    at_least("shuffle", "window", *window, 1);
+  } else {
     check_sized("shuffle", *plan_, "a window");
-    return DataLoader(ordered(plan_, {.kind = Order::Kind::shuffle, .seed = seed}));
   }
-  at_least("shuffle", "window", *window, 1);
-  return DataLoader(ordered(plan_, {.kind = Order::Kind::window, .seed = seed, .n = *window}));
+  return DataLoader(
+      ordered(plan_, {.kind = window ? Order::Kind::window : Order::Kind::shuffle,
+                      .seed = seed,
+                      .n = window.value_or(0),
+                      .first_passes = std::make_shared<std::atomic<std::int64_t>>(0)}));
 }
 
 DataLoader DataLoader::take(std::int64_t n) const {
@@ -210,6 +233,7 @@ DataIterator DataLoader::iter() const {
   do {
     (void)checked_epoch("iter", static_cast<std::int64_t>(epoch));
   } while (!plan_->epoch.compare_exchange_weak(epoch, epoch + 1));
+  warn_of_a_repeated_order(*plan_, epoch);
   return DataIterator(
       std::make_shared<DataIterator::State>(plan_, static_cast<std::uint32_t>(epoch)));
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -32,6 +33,8 @@ struct Order {
   enum class Epochs : std::uint8_t { all, first_only, later_only } epochs = Epochs::all;
   double fraction = 0.0;
   std::shared_ptr<const std::vector<std::int64_t>> chosen{};  // places, ascending
+  /// Of a shuffle: how many passes in a row have taken epoch 0, by all loaders that are made of it.
+  std::shared_ptr<std::atomic<std::int64_t>> first_passes{};
 };
 using OrderList = std::shared_ptr<const Order>;
 

@@ -272,7 +272,8 @@ struct PoolingLayerKernels {
 };
 
 /// `GOMP_parallel` of an OpenMP runtime, which calls `region(data)` once on each thread of a team.
-using OpenMpParallel = void (*)(void (*region)(void*), void* data, unsigned threads, unsigned flags);
+using OpenMpParallel = void (*)(void (*region)(void*), void* data, unsigned threads,
+                                unsigned flags);
 
 /// While it lives, this thread's parallel work runs on that runtime's threads. They spin for
 /// milliseconds after the other library's last operation, so ours would have to share their cores.

@@ -18,10 +18,10 @@
 #include "effort.hpp"
 #include "own_process.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/runtime/layer_detail.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
+#include "spiraltorch/runtime/layer_detail.hpp"
 
 using namespace spiraltorch;
 
@@ -99,13 +99,14 @@ TEST_CASE("an exception reaches the caller and the pool goes on") {
 TEST_CASE("a team of OpenMP runs every task once, and hands an exception to the caller") {
   static std::vector<unsigned> teams;
   const Threads guard(3);
-  const detail::OpenMpScope scope([](void (*region)(void*), void* data, unsigned threads, unsigned) {
-    teams.push_back(threads);
-    std::vector<std::thread> others;
-    for (unsigned i = 1; i < threads; ++i) others.emplace_back(region, data);
-    region(data);
-    for (std::thread& other : others) other.join();
-  });
+  const detail::OpenMpScope scope(
+      [](void (*region)(void*), void* data, unsigned threads, unsigned) {
+        teams.push_back(threads);
+        std::vector<std::thread> others;
+        for (unsigned i = 1; i < threads; ++i) others.emplace_back(region, data);
+        region(data);
+        for (std::thread& other : others) other.join();
+      });
 
   std::vector<int> visits(1000);
   parallel_blocks(1000, 10, [&](std::int64_t, std::int64_t begin, std::int64_t end) {
