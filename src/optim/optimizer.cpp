@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "optim/checks.hpp"
+#include "optim/given_parameters.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 
 namespace spiraltorch::optim {
@@ -65,6 +66,9 @@ Optimizer::Optimizer(std::string name, Rule rule, std::vector<ParamGroup> groups
   }
   require(!seen.empty(), Errc::empty_input, name_, "parameters must not be empty");
   slots_.resize(seen.size());
+  for (const ParamGroup& group : groups_) {
+    record_given(group.params);
+  }
 }
 
 // Turns are of the place, not of what is moved there.

@@ -16,6 +16,7 @@
 #include "tensor/early_gradients.hpp"
 #include "tensor/gradient_marks.hpp"
 #include "tensor/leaf_gradients.hpp"
+#include "tensor/recent_passes.hpp"
 #include "tensor/saved_foreign_memory.hpp"
 
 namespace spiraltorch {
@@ -315,6 +316,7 @@ class Pass : NonCopyable {
 
   void deliver() {
     std::erase_if(leaves_, [](const auto& found) { return !found.dense && found.rows.empty(); });
+    detail::record_pass(leaves_);
     detail::add_to_leaves(leaves_);
   }
 
@@ -555,11 +557,13 @@ bool has_history(const Tensor& target, const Tensor* source) {
 
 void check_change(std::string_view op, const Tensor& target, Extent extent) {
   check_defined(op, target);
-  const auto refuse = [op](std::string_view what) {
-    fail(Errc::graph, op, text("in-place change: got ", what, ", expected a free tensor"));
+  const auto refuse = [op](std::string_view what, std::string_view remedy = {}) {
+    fail(Errc::graph, op, text("in-place change: got ", what, ", expected a free tensor", remedy));
   };
   if (target.is_kept_by_graph() || (is_shared(target) && detail::overlaps_saved_memory(target))) {
-    refuse("a tensor saved by a live graph");
+    refuse("a tensor saved by a live graph",
+           ". A result that was computed from it still exists, and needs it for backward. Compute "
+           "results that you keep under no_grad (C++: NoGrad), or keep their detach() instead");
   }
   if (target.impl()->requires_grad && recording) refuse("a tracked leaf outside no_grad");
   detail::unshare(target);

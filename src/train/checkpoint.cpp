@@ -1,8 +1,8 @@
-// A checkpoint is a state file of kind "checkpoint": tensors model/<name>, tape/<name>,
-// optim/<slot>/<name>, best/<name>, other/<name> of parameters that only the optimiser has, and the
-// metadata `trainer`. An empty tape has no tensor. A tape with targets adds
-// target/<number>/<stage>/<name>. Several ranks add residual/<rank>/<name> and the metadata
-// `generators`.
+// A checkpoint is a state file of kind "checkpoint": tensors model/<name>, optim/<slot>/<name>,
+// best/<name>, other/<name> of parameters that only the optimiser has, and the metadata `trainer`.
+// A pending gradient is tape/<name> in a tape of the module, and otherwise grad/<name>. It may add
+// rows/<name> and path/<name>. A tape with targets adds target/<number>/<stage>/<name>. Several
+// ranks add residual/<rank>/<name> and the metadata `generators`.
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -19,11 +19,13 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/state_file.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/scheduler.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "train/checkpoint_json.hpp"
+#include "train/pending_gradient.hpp"
 #include "train/trainer_state.hpp"
 #include "zspace/tape_rows.hpp"
 
@@ -120,8 +122,6 @@ struct StoredTape {
   std::shared_ptr<Hypergrad> tape;
   double rate;
   std::int64_t step_count;
-  std::optional<Tensor> gradient{};
-  GradientPath path{};
 };
 
 // What resume will write, gathered and checked before anything changes.
@@ -129,6 +129,7 @@ struct Changes {
   std::vector<std::pair<nn::Parameter, Tensor>> values{};
   std::vector<std::pair<Tensor, Tensor>> buffers{};
   std::vector<StoredTape> tapes{};
+  std::vector<std::pair<nn::Parameter, train::PendingGradient>> gradients{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, std::vector<BarycenterIntermediate>>> targets{};
   std::optional<optim::OptimizerState> optimizer{};
   nn::StateDict best{};
@@ -138,21 +139,74 @@ std::string target_name(std::size_t number, std::size_t stage, const std::string
   return text("target/", number, '/', stage, '/', name);
 }
 
+std::string gradient_name(const std::string& name, const CheckpointFacts& facts) {
+  return text(facts.tape_rates.contains(name) ? "tape/" : "grad/", name);
+}
+
 void store_tape(const std::string& name, const Hypergrad& tape, nn::StateFile& file,
                 CheckpointFacts& facts) {
   const detail::TapeValues values = detail::TapeRows::values(tape);
   facts.tape_rates.emplace(name, values.learning_rate);
   facts.tape_steps.emplace(name, values.step_count);
-  if (!values.gradient.is_blank) {
-    file.tensors.emplace_back("tape/" + name, detail::TapeRows::whole(tape, values.gradient));
-    if (values.gradient.path.has_hyperbolic_layer) {
-      file.tensors.emplace_back("path/" + name, Tensor::eye(kPathShape.rows, kPathShape.cols));
-    }
-  }
   for (std::size_t i = 0; i < values.ways.size(); ++i) {
     for (std::size_t k = 0; k < values.ways[i].size(); ++k) {
       file.tensors.emplace_back(target_name(i, k, name), values.ways[i][k]);
     }
+  }
+}
+
+// Returns whether any parameter has a gradient.
+bool store_gradients(const nn::NamedParameters& all, const CheckpointFacts& facts,
+                     nn::StateFile& file) {
+  bool has_any = false;
+  for (const auto& [name, parameter] : all) {
+    const auto gradient = train::pending_gradient(parameter);
+    if (!gradient) {
+      continue;
+    }
+    has_any = true;
+    file.tensors.emplace_back(gradient_name(name, facts), gradient->values);
+    if (gradient->rows) {
+      file.tensors.emplace_back("rows/" + name, *gradient->rows);
+    }
+    if (gradient->path.has_hyperbolic_layer) {
+      file.tensors.emplace_back("path/" + name, Tensor::eye(kPathShape.rows, kPathShape.cols));
+    }
+  }
+  return has_any;
+}
+
+void warn_of_other_ranks(const train::Distribution& ranks) {
+  if (const auto group = ranks.group(); group && group->ranks() > 1) {
+    warn(
+        "[checkpoint] the gradients for the next step are stored for one rank only. With several "
+        "ranks, write a checkpoint right after apply_step");
+  }
+}
+
+// Only a tape refuses a gradient that is not finite. Another one is restored as it was, since a
+// loop may store a checkpoint after its optimiser has refused it.
+void gather_gradient(Reader& reader, const CheckpointFacts& facts, const std::string& name,
+                     const nn::Parameter& parameter, Changes& changes) {
+  const std::string key = gradient_name(name, facts);
+  if (!reader.has(key)) {
+    return;
+  }
+  const bool has_tape = parameter.tape() != nullptr;
+  const Tensor values = has_tape ? reader.take(key, parameter.shape()) : *reader.try_take(key);
+  check_same_shape("resume", key, values.shape(), parameter.shape());
+
+  train::PendingGradient gradient{values.to(parameter.device())};
+  if (reader.has("rows/" + name)) {
+    gradient.rows = reader.take("rows/" + name, {parameter.rows(), 1});
+  }
+  if (reader.has("path/" + name)) {
+    gradient.path.has_hyperbolic_layer = reader.take("path/" + name, kPathShape).at(0, 0) != 0;
+  }
+
+  // Earlier releases stored an empty tape as zeros.
+  if (!has_tape || gradient.rows || values.squared_l2_norm() > 0) {
+    changes.gradients.emplace_back(parameter, std::move(gradient));
   }
 }
 
@@ -168,16 +222,10 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
               parameter.tape() != nullptr ? "a tape, expected none as in the checkpoint"
                                           : "no tape, expected one as in the checkpoint"));
   }
+  gather_gradient(reader, facts, name, parameter, changes);
   if (parameter.tape() == nullptr) return;
 
-  StoredTape stored{parameter.tape(), rate->second, facts.tape_steps.at(name)};
-  if (reader.has("tape/" + name)) {
-    stored.gradient = reader.take("tape/" + name, parameter.shape()).to(parameter.device());
-  }
-  if (reader.has("path/" + name)) {
-    stored.path.has_hyperbolic_layer = reader.take("path/" + name, kPathShape).at(0, 0) != 0;
-  }
-  changes.tapes.push_back(std::move(stored));
+  changes.tapes.push_back({parameter.tape(), rate->second, facts.tape_steps.at(name)});
   for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
     auto& stages = changes.targets.emplace_back(parameter.tape(), 0).second;
     while (reader.has(target_name(i, stages.size(), name))) {
@@ -214,6 +262,7 @@ Changes gather(const std::string& path, const nn::StateFile& file, const Checkpo
     check_same_shape("resume", name, value->shape(), parameter.shape());
     check_inplace("resume", parameter);
     changes.values.emplace_back(parameter, value->to(parameter.device()));
+    gather_gradient(reader, facts, name, parameter, changes);
   }
   nn::StateDict changing = module.named_buffers();
   changing.insert(changing.end(), all.begin(), all.end());
@@ -255,12 +304,13 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
     parameter.copy_(value);
   }
   for (auto [buffer, value] : changes.buffers) buffer.copy_(value);
-  for (const auto& [tape, rate, step_count, gradient, path] : changes.tapes) {
+  for (const auto& [tape, rate, step_count] : changes.tapes) {
     tape->reset();
-    if (gradient && gradient->squared_l2_norm() > 0) tape->accumulate_wave(*gradient);
-    tape->set_gradient_path(path);
     tape->set_step_count(step_count);
     tape->schedule_rate(facts.scheduler ? tape->base_rate() : rate, rate);
+  }
+  for (auto [parameter, gradient] : changes.gradients) {
+    train::set_pending_gradient(parameter, gradient);
   }
   for (const auto& [tape, stages] : changes.targets) tape->accumulate_barycenter_path(stages);
   // Rates are those in force, which may have been set since the schedule's last step.
@@ -313,10 +363,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   facts.epoch = state_->epoch;
   facts.step = state_->step;
   facts.generator = rng_state();
-  facts.position = state_->position;
-  const auto& where = loader ? loader : state_->loader;
-  const bool resumed = state_->to_finish.has_value();  // and its place not taken up yet
-  if (!facts.position.in_epoch && !resumed && where) facts.position.loader_epoch = where->epoch();
+  facts.position = state_->position_in(loader ? loader : state_->loader);
   facts.fallback_rate = *state_->fallback_rate;
   facts.has_roundtable = state_->has_roundtable;
   for (const auto& [name, parameter] : named) {
@@ -327,9 +374,10 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
     file.tensors.emplace_back("model/" + name, buffer);
   }
   file.modules = nn::metadata_of(*module);
+  const auto all = train::all_parameters(*module, state_->options.optimizer.get());
+  const bool has_gradients = store_gradients(all, facts, file);
   if (const auto& optimizer = state_->options.optimizer; optimizer != nullptr) {
     const optim::OptimizerState state = optimizer->state();
-    const auto all = train::all_parameters(*module, optimizer.get());
     for (std::size_t i = named.size(); i < all.size(); ++i) {
       file.tensors.emplace_back("other/" + all[i].first, all[i].second);
     }
@@ -352,6 +400,9 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   file.metadata.emplace("trainer", train::to_json(facts));
   state_->ranks.write_checkpoint(file, StreamPath::output(path) == nullptr,
                                  [&] { nn::write_state_file("checkpoint", path, kKind, file); });
+  if (has_gradients) {
+    warn_of_other_ranks(state_->ranks);
+  }
 }
 
 void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
@@ -374,7 +425,11 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   state_->attach_scheduler(*module);
   write(changes, facts, *state_);
   nn::set_metadata_of(*module, file.modules);
-  if (loader) loader->set_epoch(static_cast<std::int64_t>(facts.position.loader_epoch));
+  if (loader) {
+    loader->set_epoch(static_cast<std::int64_t>(facts.position.loader_epoch));
+    state_->loader = loader;
+  }
+  state_->watch_for_own_loop();
   state_->ranks.residuals = std::move(own.residuals);
   state_->epoch = facts.epoch;
   state_->step = facts.step;
@@ -385,7 +440,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
     facts.fit->best_values = std::move(changes.best);
     state_->fit = std::make_shared<train::FitProgress>(*std::move(facts.fit));
   }
-  state_->to_finish = train::Interrupted{facts.position, state_->fit};
+  state_->to_finish = train::Interrupted{facts.position, state_->fit, facts.optimizer_step};
 }
 
 }  // namespace spiraltorch

@@ -11,6 +11,7 @@
 #include "spiraltorch/optim/clip.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/gradient_marks.hpp"
+#include "tensor/recent_passes.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"
@@ -139,6 +140,7 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   const Recording recording;
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
+  const std::uint64_t earlier_passes = detail::recorded_passes();
   const Tensor input = brought_to(batch.input, device_);
   Tensor output = module_.forward(input);
   const bool is_regression = output.shape() == batch.target.shape();
@@ -152,6 +154,7 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   // Tapes look at gradients in the backward pass, and schedules before it.
   const bool on_host = output.device() == DeviceId{} || schedule_ != nullptr || update_.has_tapes();
   on_host ? checked_first(work, result) : checked_last(work, result);
+  unlisted_ = detail::take_unlisted_since(earlier_passes, update_.is_listed());
   if (metrics != nullptr) metrics->add(output.detach(), here);
   update_.apply(result);
   return result;
@@ -177,7 +180,9 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     out.gradient = checked_gradient(work, out.result);
     return out;
   };
+  const std::uint64_t earlier_passes = detail::recorded_passes();
   return replica_->step(forward, metrics, [&](StepResult& result) {
+    unlisted_ = detail::take_unlisted_since(earlier_passes, update_.is_listed());
     update_.measure(result, text("batch ", index, ", gradient norm of all ranks"));
     update_.apply(result);
   });

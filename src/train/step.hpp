@@ -40,6 +40,8 @@ class Step {
   /// throws, only gradients and `metrics` may have changed.
   [[nodiscard]] std::span<StepResult> run(std::span<const Batch> batches, std::int64_t index,
                                           Gathered* metrics);
+  /// The parameters that the last `run` reached, and that neither module nor optimiser lists.
+  [[nodiscard]] std::vector<Tensor> take_unlisted() { return std::exchange(unlisted_, {}); }
 
  private:
   [[nodiscard]] std::optional<DenseSteps> dense(const Gathered* metrics) const;
@@ -75,7 +77,8 @@ class Step {
   Replica* replica_ = nullptr;
   Update update_;
   std::vector<StepResult> results_;  ///< of the last `run`
-  bool was_declined_ = false;        ///< whether the last `run` went by single operations
+  std::vector<Tensor> unlisted_;
+  bool was_declined_ = false;  ///< whether the last `run` went by single operations
 };
 
 }  // namespace spiraltorch::train

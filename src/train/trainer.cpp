@@ -15,6 +15,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/train/table_model.hpp"
+#include "tensor/recent_passes.hpp"
 #include "train/dense_steps.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/step.hpp"
@@ -218,8 +219,33 @@ void train::Position::convert_to(const DataLoader& loader) {
   batch_size = size;
 }
 
+void ModuleTrainer::State::watch_for_own_loop() {
+  has_own_steps = false;
+  loader_left_at = loader ? loader->epoch() : 0;
+}
+
+// A look at a batch alone, or a step alone, leaves an interrupted epoch to be finished.
+bool ModuleTrainer::State::has_own_loop_used(const DataLoader& data) const {
+  if (data.epoch() == 0 || data.epoch() == loader_left_at) {
+    return false;
+  }
+  return has_own_steps || (to_finish && options.optimizer != nullptr &&
+                           options.optimizer->state().step != to_finish->optimizer_step);
+}
+
+train::Position ModuleTrainer::State::position_in(const std::optional<DataLoader>& data) const {
+  const bool has_place = position.in_epoch || to_finish;
+  if (!data || (has_place && !has_own_loop_used(*data))) {
+    return position;
+  }
+  return {.loader_epoch = data->epoch()};
+}
+
 NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Replica* replica) {
   if (to_finish && source.loader()) {
+    if (has_own_loop_used(*source.loader())) {
+      to_finish->place = {.loader_epoch = source.loader()->epoch()};
+    }
     const auto convert = [&] { to_finish->place.convert_to(*source.loader()); };
     replica != nullptr ? ranks.group()->same(convert) : convert();
   }
@@ -233,6 +259,7 @@ NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Re
   const PhiloxState generator = rng_state();
   NextBatch next = replica != nullptr ? replica->next_epoch(source, done) : source.next_epoch();
   position.in_epoch = true;
+  watch_for_own_loop();
   if (from && from->in_epoch) {
     position = *from;  // what a checkpoint stores if the way there is interrupted
     for (std::int64_t i = 0; i < done && replica == nullptr; ++i) {
@@ -350,6 +377,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       sums.seconds = before + watch.seconds();
       advise(std::exchange(untrained, {}));  // the first batch refuses another network's optimiser
       advise_on_tapes(hooks.op, last);
+      advise(lost.after_step(hooks.op, *trained, work.take_unlisted()));
       whole = !hooks.after_batch || hooks.after_batch(last.loss, std::ssize(batches));
       if (interrupt_check) interrupt_check();
       check_interrupt();
@@ -459,6 +487,7 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
 
   train::Update update(kOp, *module, state_->options, state_->fallback_rate);
   const bool has_gradient = update.has_gradient();
+  const std::vector<Tensor> unlisted = detail::take_unlisted_beside(update.is_listed());
   train::StepResult result;
   try {
     if (const auto group = state_->ranks.group()) {
@@ -473,6 +502,7 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
     throw;
   }
   ++state_->step;
+  state_->has_own_steps = true;
   if (untrained.empty() && !has_gradient && result.norm == 0) {
     untrained =
         "[apply_step] no parameter of the module has a gradient, so nothing is trained. Call "
@@ -480,6 +510,7 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
   }
   state_->advise(untrained);
   state_->advise_on_tapes(kOp, result);
+  state_->advise(state_->lost.after_step(kOp, *module, unlisted));
   return result.norm;
 }
 

@@ -16,6 +16,7 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "train/advice.hpp"
 #include "train/batch.hpp"
+#include "train/lost_parameters.hpp"
 #include "train/ranks/distribution.hpp"
 
 namespace spiraltorch {
@@ -94,6 +95,7 @@ struct FitProgress {
 struct Interrupted {
   Position place{};
   std::shared_ptr<FitProgress> fit{};  ///< null outside a fit
+  std::optional<std::int64_t> optimizer_step{};
 };
 
 /// All that is trained: the module's parameters, then those that only the optimiser has, such as a
@@ -178,6 +180,10 @@ struct ModuleTrainer::State {
   std::optional<DataLoader> loader{};  ///< used last
   train::Position position{};
   std::optional<train::Interrupted> to_finish{};
+  /// Since the last resume or start of an epoch: whether `apply_step` was called, and the epoch at
+  /// which the trainer left its loader.
+  bool has_own_steps = false;
+  std::uint64_t loader_left_at = 0;
   std::shared_ptr<train::FitProgress> fit{};  ///< that a checkpoint takes along
   std::shared_ptr<train::FitProgress> last_fit{};
   bool in_epoch = false;               ///< while an epoch runs, validation included
@@ -188,6 +194,7 @@ struct ModuleTrainer::State {
   std::optional<train::TargetScale> target_scale{train::TargetScale()};
   std::set<std::string> told{};    ///< warnings of this trainer
   std::int64_t single_epochs = 0;  ///< by `train_epoch`
+  train::LostParameters lost{};
   std::vector<std::shared_ptr<Hypergrad>> scheduled_tapes{};
   std::vector<optim::RateHandle> scheduled{};  ///< theirs, then the fallback rate
 
@@ -211,6 +218,10 @@ struct ModuleTrainer::State {
   void publish_stats();
   /// The next epoch is a new one, also after a checkpoint.
   void forget_place();
+  /// Steps and batches from now on are those of the user's own loop.
+  void watch_for_own_loop();
+  /// Where training is in this loader, which the user's own loop may have advanced.
+  [[nodiscard]] train::Position position_in(const std::optional<DataLoader>& data) const;
   [[nodiscard]] double learning_rate() const;
   [[nodiscard]] EpochStats stats() const { return position.sums.stats(); }
   /// Sets `in_epoch` while the result lives; `invalid_value` where it is set.
@@ -229,6 +240,8 @@ struct ModuleTrainer::State {
   void advise_on_rate(std::string_view op);
 
  private:
+  /// Whether the user's own loop has trained on this loader since `watch_for_own_loop`.
+  [[nodiscard]] bool has_own_loop_used(const DataLoader& data) const;
   NextBatch begin_epoch(const EpochSource& source, train::Replica* replica);
   bool run_batches(const nn::ModulePtr& module, const nn::Loss& loss, const EpochSource& source,
                    const RoundtableSchedule* schedule, const train::EpochHooks& hooks,

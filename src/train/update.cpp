@@ -65,6 +65,12 @@ void Update::add_foreign_parameters() {
   }
 }
 
+detail::IsListed Update::is_listed() const {
+  return [this](std::uintptr_t identity) {
+    return std::ranges::find(parameters_, identity, &Tensor::identity) != parameters_.end();
+  };
+}
+
 // The parts of a model may have had backward passes of their own, and a frozen layer has none.
 bool Update::is_of_hyperbolic_model() const {
   return has_frozen_hyperbolic_layer_ || std::ranges::any_of(parameters_, [](const auto& p) {

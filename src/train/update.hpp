@@ -10,6 +10,7 @@
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/train/trainer.hpp"
+#include "tensor/recent_passes.hpp"
 #include "train/batch.hpp"
 
 namespace spiraltorch::train {
@@ -29,6 +30,8 @@ class Update {
   [[nodiscard]] const std::vector<nn::Parameter>& parameters() const noexcept {
     return parameters_;
   }
+  /// Tells whether a parameter is one of these. The function must not outlive this object.
+  [[nodiscard]] detail::IsListed is_listed() const;
   [[nodiscard]] bool has_tapes() const noexcept { return !on_tape_.empty(); }
   /// Whether it trains parameters of the module and no others.
   [[nodiscard]] bool trains_module() const noexcept { return !parameters_.empty() && !foreign_; }

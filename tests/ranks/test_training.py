@@ -486,3 +486,21 @@ def test_a_loop_of_ones_own_applies_the_mean_of_the_ranks_gradients(comm, make):
     np.testing.assert_allclose(
         together, run(dist.Communicator(), range(dist.world_size())), atol=1e-5
     )
+
+
+def test_a_lost_parameter_warns_on_every_rank(comm):
+    scale = nn.Parameter(st.Tensor.ones(1, 8))
+    net, trainer = plain(lambda x: x * scale)
+    trainer.distribute(comm)
+    with pytest.warns(RuntimeWarning, match=r"neither trained nor saved.*\(1, 8\)"):
+        trainer.train_epoch(net, nn.CrossEntropy(), DATA.batched(4))
+
+
+def test_a_checkpoint_warns_that_it_lacks_the_pending_gradients_of_other_ranks(comm, folder):
+    net, trainer = plain()
+    trainer.distribute(comm)
+    nn.CrossEntropy()(net(X), CLASSES).backward()
+    with pytest.warns(RuntimeWarning, match="for one rank only"):
+        trainer.checkpoint(folder / "pending", net)
+    trainer.apply_step(net)
+    trainer.checkpoint(folder / "applied", net)

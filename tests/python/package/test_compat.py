@@ -32,6 +32,7 @@ from conftest import skip_without
         ("check_api.py", "--include", "include", "--api", "tests/compat/0.7.0/api.json"),
         ("check_signatures.py", "--include", "include"),
         ("0.8.0/tapes.py",),
+        ("0.8.0/own_loops.py",),
         ("0.8.0/ancestor_counts.py",),
     ],
     ids=[
@@ -41,6 +42,7 @@ from conftest import skip_without
         *("0.4.0-files", "0.4.0-pickles", "0.4.0-api", "0.5.0-files", "0.5.0-api"),
         *("0.6.0-files", "0.6.0-api", "0.7.0-files", "0.7.0-api", "signatures"),
         "0.8.0-tapes",
+        "0.8.0-own-loops",
         "0.8.0-ancestor-counts",
     ],
 )

@@ -1,4 +1,4 @@
 spiraltorch_test(unit_train unit SOURCES predictions.cpp checkpoint.cpp functions.cpp tables.cpp
-  "default_step.cpp endings.cpp fit.cpp handling.cpp measures.cpp outputs.cpp roundtable.cpp sizes.cpp stats.cpp \
-tapes.cpp trainer.cpp values.cpp")
+  "default_step.cpp endings.cpp fit.cpp handling.cpp lost_parameters.cpp measures.cpp outputs.cpp roundtable.cpp \
+sizes.cpp stats.cpp tapes.cpp trainer.cpp values.cpp")
 spiraltorch_needs_toolkit(tables.cpp)

@@ -1,0 +1,95 @@
+#include "tensor/recent_passes.hpp"
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <thread>
+#include <utility>
+
+#include "base/per_process.hpp"
+#include "tensor/leaf_gradients.hpp"
+
+namespace spiraltorch::detail {
+namespace {
+
+// Enough for the networks and losses of one step. Accumulated batches repeat the same parameters.
+constexpr std::size_t kRecentPasses = 8;
+
+struct ReachedParameter {
+  std::uintptr_t identity;
+  std::weak_ptr<TensorImpl> parameter;
+};
+
+struct RecentPass {
+  std::uint64_t number = 0;  // counted from 1
+  std::thread::id thread;
+  std::vector<ReachedParameter> reached;
+};
+
+struct RecentPasses {
+  std::mutex mutex;
+  std::atomic<std::uint64_t> count{0};
+  std::array<RecentPass, kRecentPasses> passes;
+  bool survives_fork() { return is_free_after_fork(mutex); }
+};
+
+template <class IsWanted>
+std::vector<Tensor> take_unlisted(const IsWanted& is_wanted, const IsListed& is_listed) {
+  std::vector<Tensor> unlisted;
+  RecentPasses& recent = PerProcess<RecentPasses>::get();
+  const std::scoped_lock lock(recent.mutex);
+  for (RecentPass& pass : recent.passes) {
+    if (pass.reached.empty() || !is_wanted(pass)) {
+      continue;
+    }
+    for (const auto& [identity, parameter] : pass.reached) {
+      if (auto alive = is_listed(identity) ? nullptr : parameter.lock()) {
+        unlisted.emplace_back(std::move(alive));
+      }
+    }
+    pass.reached.clear();
+  }
+  return unlisted;
+}
+
+}  // namespace
+
+void record_pass(std::span<const FoundGradient> leaves) {
+  const auto is_parameter = [](const FoundGradient& found) { return found.leaf->sink != nullptr; };
+  if (std::ranges::none_of(leaves, is_parameter)) {
+    return;
+  }
+
+  RecentPasses& recent = PerProcess<RecentPasses>::get();
+  const std::scoped_lock lock(recent.mutex);
+  const std::uint64_t number = ++recent.count;
+  RecentPass& pass = recent.passes[number % kRecentPasses];
+  pass.number = number;
+  pass.thread = std::this_thread::get_id();
+  pass.reached.clear();
+  for (const FoundGradient& found : leaves) {
+    if (is_parameter(found)) {
+      pass.reached.push_back({reinterpret_cast<std::uintptr_t>(found.leaf.get()), found.leaf});
+    }
+  }
+}
+
+std::uint64_t recorded_passes() { return PerProcess<RecentPasses>::get().count; }
+
+std::vector<Tensor> take_unlisted_since(std::uint64_t count, const IsListed& is_listed) {
+  const auto is_wanted = [count](const RecentPass& pass) {
+    return pass.number > count && pass.thread == std::this_thread::get_id();
+  };
+  return take_unlisted(is_wanted, is_listed);
+}
+
+std::vector<Tensor> take_unlisted_beside(const IsListed& is_listed) {
+  const auto is_wanted = [&is_listed](const RecentPass& pass) {
+    return std::ranges::any_of(pass.reached, std::cref(is_listed), &ReachedParameter::identity);
+  };
+  return take_unlisted(is_wanted, is_listed);
+}
+
+}  // namespace spiraltorch::detail

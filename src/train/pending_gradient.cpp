@@ -1,0 +1,70 @@
+#include "train/pending_gradient.hpp"
+
+#include <cstdint>
+#include <vector>
+
+#include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/tensor/row_gradient.hpp"
+#include "tensor/leaf_gradients.hpp"
+#include "train/update.hpp"
+#include "zspace/tape_rows.hpp"
+
+namespace spiraltorch::train {
+namespace {
+
+Tensor column_of_rows(const IndexTensor& rows, std::int64_t count) {
+  std::vector<float> column(static_cast<std::size_t>(count));
+  for (const std::int64_t row : rows.data()) {
+    column[static_cast<std::size_t>(row)] = 1.0F;
+  }
+  return {count, 1, std::span<const float>(column), {.device = DeviceId{}}};
+}
+
+IndexTensor rows_in_column(const Tensor& column, DeviceId device) {
+  const std::vector<float> marks = column.data();
+  std::vector<std::int64_t> rows;
+  for (std::size_t row = 0; row < marks.size(); ++row) {
+    if (marks[row] != 0) {
+      rows.push_back(static_cast<std::int64_t>(row));
+    }
+  }
+  return IndexTensor::from_values(1, std::ssize(rows), rows, ElementType::i32, device);
+}
+
+}  // namespace
+
+std::optional<PendingGradient> pending_gradient(const nn::Parameter& parameter) {
+  if (parameter.tape() != nullptr && detail::TapeRows::is_blank(*parameter.tape())) {
+    return {};
+  }
+  const GradientPath path = pending_path(parameter);
+  if (const auto few = detail::row_gradient(parameter)) {
+    return PendingGradient{
+        detail::dense_gradient({few.get(), 1}, parameter.shape(), few->values.device()),
+        column_of_rows(few->rows, parameter.rows()), path};
+  }
+  if (const auto dense = parameter.grad()) {
+    return PendingGradient{*dense, {}, path};
+  }
+  return {};
+}
+
+void set_pending_gradient(nn::Parameter& parameter, const PendingGradient& gradient) {
+  if (gradient.rows) {
+    const IndexTensor rows = rows_in_column(*gradient.rows, parameter.device());
+    const Tensor values = rows.size() > 0 ? ops::index_select(gradient.values, rows)
+                                          : Tensor::empty(0, parameter.cols(), parameter.device());
+    detail::set_row_gradient(parameter, {rows, values});
+  } else {
+    parameter.set_grad(gradient.values);
+  }
+
+  if (const auto& tape = parameter.tape()) {
+    tape->set_gradient_path(gradient.path);
+  } else {
+    const detail::GradientLock lock;
+    parameter.impl()->path = gradient.path;
+  }
+}
+
+}  // namespace spiraltorch::train

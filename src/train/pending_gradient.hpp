@@ -1,0 +1,24 @@
+// The gradient that a parameter has gathered for its next step, as a part of a checkpoint.
+#pragma once
+
+#include <optional>
+
+#include "spiraltorch/nn/parameter.hpp"
+#include "spiraltorch/tensor/gradient_path.hpp"
+
+namespace spiraltorch::train {
+
+struct PendingGradient {
+  Tensor values;  ///< in the parameter's shape
+  /// If the gradient is of few rows, a column with 1 for each of them. A lazy optimiser leaves the
+  /// other rows alone.
+  std::optional<Tensor> rows{};
+  GradientPath path{};
+};
+
+/// Returns nothing if the parameter has no gradient. It leaves the gradient as it is.
+[[nodiscard]] std::optional<PendingGradient> pending_gradient(const nn::Parameter& parameter);
+/// Replaces the parameter's gradient. The values are on its device.
+void set_pending_gradient(nn::Parameter& parameter, const PendingGradient& gradient);
+
+}  // namespace spiraltorch::train
