@@ -316,6 +316,10 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   rows.truth = classes_in(name_, where + "target, ", batch.target, classes);
   rows.weights = weights_in(name_, where + "weight, ", batch, rows.count);
   rows.scores = as_logits(prediction);
+  const bool needs_logits = rows.cols == 1 || name_ == "log_loss";  // the others need the argmax
+  if (needs_logits && marked_scores(prediction) == Scores::logits) {
+    seen_.add(rows.scores.get(), rows.count, rows.cols);
+  }
   if (batch.target.cols() > 1) rows.shares = batch.target.host();
   classes_ = classes;
   cols_ = prediction.cols();

@@ -43,6 +43,7 @@ class ClassMetric : public Metric {
 
  private:
   std::string name_;
+  LogitsSeen seen_;
   std::int64_t classes_ = 0;  // 0 before the first batch
   std::int64_t cols_ = 0;
   std::int64_t batches_ = 0;

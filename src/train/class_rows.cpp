@@ -6,6 +6,7 @@
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch::train {
@@ -51,6 +52,24 @@ Scores marked_scores(const Tensor& outputs) {
       return Scores::log_probabilities;
     default:
       return Scores::logits;
+  }
+}
+
+void LogitsSeen::add(const float* scores, std::int64_t rows, std::int64_t cols) {
+  constexpr std::int64_t kEnough = 100;
+  constexpr float kNear = 0.05F;  // distance to 0 and 1 that a trained model reaches
+  for (std::int64_t i = 0; i < rows && like_probabilities_; ++i) {
+    const float* row = scores + i * cols;
+    like_probabilities_ = cols == 1 ? *row >= 0 && *row <= 1 : are_shares(row, cols);
+    least_ = std::min(least_, *std::min_element(row, row + cols));
+    most_ = std::max(most_, *std::max_element(row, row + cols));
+  }
+  rows_ += rows;
+  if (like_probabilities_ && rows_ >= kEnough && least_ <= kNear && most_ >= 1.0F - kNear) {
+    warn_once(
+        "outputs: got probabilities, it seems, and took them for logits. Let the module return "
+        "logits, make sigmoid or softmax its last operation, or give its outputs to a Prediction "
+        "whose scores are probabilities");
   }
 }
 

@@ -33,6 +33,20 @@ void check_numbers(std::string_view op, std::string_view where, const Tensor& x)
 /// What outputs are by their mark. Those without one are logits.
 [[nodiscard]] Scores marked_scores(const Tensor& outputs);
 
+/// Detects probabilities without a mark, such as a clamped sigmoid or a mean of several. As logits
+/// of one column, they would put every row into class 1.
+class LogitsSeen {
+ public:
+  /// Warns once in a process, when a hundred rows look like probabilities.
+  void add(const float* scores, std::int64_t rows, std::int64_t cols);
+
+ private:
+  bool like_probabilities_ = true;
+  std::int64_t rows_ = 0;
+  float least_ = 1.0F;
+  float most_ = 0.0F;
+};
+
 /// The argmax of a row; the first one for ties.
 [[nodiscard]] std::int64_t largest(const float* row, std::int64_t count);
 

@@ -33,6 +33,13 @@ std::string table_of(const Prediction& p, const std::vector<std::vector<std::str
   return out;
 }
 
+void check_scores(std::string_view op, const Tensor& outputs, Scores scores) {
+  train::check_numbers(op, "outputs, ", outputs);
+  if (scores == Scores::logits) {
+    train::LogitsSeen().add(outputs.host().get(), outputs.rows(), outputs.cols());
+  }
+}
+
 }  // namespace
 
 Prediction::Prediction(const Tensor& outputs, std::vector<std::string> names, Scores scores)
@@ -67,7 +74,11 @@ std::string Prediction::label_of(std::int64_t number) const {
 std::vector<std::int64_t> Prediction::classes() const {
   (void)count_classes("classes");
   const std::int64_t cols = outputs_.cols();
-  train::check_numbers("classes", "outputs, ", outputs_);
+  if (cols == 1) {
+    check_scores("classes", outputs_, scores_);
+  } else {  // the argmax is the same for any kind of scores
+    train::check_numbers("classes", "outputs, ", outputs_);
+  }
   const auto scores = outputs_.host();
   const float half = scores_ == Scores::logits          ? 0.0F
                      : scores_ == Scores::probabilities ? 0.5F
@@ -114,7 +125,7 @@ std::vector<double> Prediction::shares(std::int64_t row) const {
 
 Tensor Prediction::probabilities() const {
   const std::int64_t count = count_classes("probabilities");
-  train::check_numbers("probabilities", "outputs, ", outputs_);
+  check_scores("probabilities", outputs_, scores_);
   std::vector<float> out;
   out.reserve(at(rows() * count));
   for (std::int64_t i = 0; i < rows(); ++i) {
@@ -127,7 +138,7 @@ Tensor Prediction::probabilities() const {
 std::vector<std::vector<Choice>> Prediction::top(std::int64_t count) const {
   const std::int64_t all = count_classes("top");
   check_count("top", "count", count, 1);
-  train::check_numbers("top", "outputs, ", outputs_);
+  check_scores("top", outputs_, scores_);
   std::vector<std::int64_t> order(at(all));
   const auto most = at(std::min(count, all));
   std::vector<std::vector<Choice>> out(at(rows()));

@@ -354,6 +354,10 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   std::string untrained = train::advice_on_parameters(hooks.op, *trained, options.optimizer.get());
   advise_on_epoch(hooks.op, trained, loss, source, schedule);
   has_roundtable = schedule != nullptr;
+  if (target_scale_module != trained->instance_number()) {
+    target_scale_module = trained->instance_number();
+    target_scale.emplace();
+  }
   trained->train();
   adopt(hooks.op, trained);
   const InterruptScope interruptible(interrupt_check);

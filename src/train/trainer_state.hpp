@@ -190,8 +190,9 @@ struct ModuleTrainer::State {
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
   bool was_bounded = false;            ///< whether the last step was a bounded default step
   bool has_roundtable = false;         ///< whether the last epoch had a schedule
-  /// Gathered until the trainer's first epoch ends.
-  std::optional<train::TargetScale> target_scale{train::TargetScale()};
+  /// Gathered until the first epoch of the module with this `instance_number` ends.
+  std::optional<train::TargetScale> target_scale{};
+  std::uint64_t target_scale_module = 0;
   std::set<std::string> told{};    ///< warnings of this trainer
   std::int64_t single_epochs = 0;  ///< by `train_epoch`
   train::LostParameters lost{};

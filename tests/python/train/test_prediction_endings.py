@@ -1,6 +1,8 @@
 """A model's last sigmoid or softmax is read as such, however it is written."""
 
 import pickle
+import subprocess
+import sys
 import warnings
 
 import numpy as np
@@ -109,6 +111,42 @@ def test_logarithm_and_exponential_convert_probabilities(function, columns):
     assert st.ModuleTrainer().evaluate(
         model, lambda p, t: p.mean(), batches, metrics="accuracy"
     ).metrics == {"accuracy": 1}
+
+
+UNMARKED = """
+import spiraltorch as st
+from spiraltorch import nn
+x = st.Tensor(200, 1, [i / 10 - 10 for i in range(200)])
+model, y = nn.Sequential(lambda x: {ending}), st.where(x > 0, 1, 0)
+model.set_metadata("classes", '["no", "yes"]')
+batches = st.dataset.from_tensors(x, y).batched(10)
+for _ in range(2): {use}
+"""
+
+
+@pytest.mark.parametrize(
+    "use",
+    [
+        "st.predict(model, x).labels",
+        "st.predict(model, x).probabilities",
+        "st.ModuleTrainer().evaluate(model, nn.Huber(), batches, metrics='accuracy')",
+    ],
+)
+@pytest.mark.parametrize(
+    ("ending", "count"),
+    [
+        ("x.sigmoid().clamp(1e-6, 1 - 1e-6)", 1),
+        ("st.Tensor.cat_cols([-x, x]).softmax()[:, 1:]", 1),
+        ("(x.sigmoid() + (2 * x).sigmoid()) / 2", 1),
+        ("x.sigmoid()", 0),
+        ("x", 0),
+    ],
+)
+def test_probabilities_without_a_mark_are_pointed_out(ending, count, use):
+    """As logits they would all mean "yes". The warning comes once in a process."""
+    command = [sys.executable, "-W", "always", "-c", UNMARKED.format(ending=ending, use=use)]
+    done = subprocess.run(command, capture_output=True, text=True, check=True)
+    assert done.stderr.count("took them for logits") == count
 
 
 def test_stated_scores_count_more_than_the_mark():

@@ -373,6 +373,22 @@ def test_the_advice_on_a_diverging_default_step_names_only_the_data():
         session.trainer().train_epoch(model, nn.MeanSquaredError(), [(X, X), (X, X * 1e4)])
 
 
+@pytest.mark.parametrize("loop", ["fit", "train_epoch"])
+def test_large_targets_get_advice_after_the_trainer_has_trained_another_model(loop):
+    session = st.SpiralSession(device="cpu", hyper_learning_rate=1e-4)
+    trainer, batches = session.trainer(), [(X, st.Tensor.full(ROWS, DIM, 200))]
+
+    def train(model):
+        session.prepare_module(model)
+        if loop == "fit":
+            return trainer.fit(model, nn.Huber(), batches, 2, progress=False)
+        return trainer.train_epoch(model, nn.Huber(), batches)
+
+    train(nn.Linear(DIM, DIM))
+    with pytest.warns(RuntimeWarning, match="root mean square of 200"):
+        train(in_ball(nn.PoincareMLR(DIM, DIM)))
+
+
 def test_every_hyperbolic_layer_has_a_row():
     names = {name for name in nn.__all__ if name.startswith(("Poincare", "Lorentz", "Hyperbolic"))}
     layers = {name for name in names if issubclass(getattr(nn, name), nn.Module)}
