@@ -11,7 +11,8 @@ if(SPIRALTORCH_BUILD_TESTS)  # the library does the computing, and the tests wai
   add_compile_options($<$<CONFIG:Release>:-O0>)
 endif()
 
-set(sources around.cpp ball.cpp classifier.cpp first.cpp hello_session.cpp own_parts.cpp selection.cpp table.cpp)
+set(sources around.cpp ball.cpp classifier.cpp first.cpp generate.cpp hello_session.cpp own_parts.cpp selection.cpp
+  table.cpp)
 if(SPIRALTORCH_TOOLKIT)
   list(APPEND sources learning.cpp links.cpp service.cpp)
 endif()

@@ -43,6 +43,7 @@
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/nn/module_list.hpp"
+#include "spiraltorch/nn/open.hpp"
 #include "spiraltorch/nn/parameter.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/nn/poincare_fc.hpp"

@@ -8,7 +8,7 @@ from __future__ import annotations
 from weakref import WeakValueDictionary
 
 from . import _core
-from ._core import _parameter_identity  # type: ignore[attr-defined]
+from ._core import _layer_settings, _parameter_identity  # type: ignore[attr-defined]
 
 TYPE_CHECKING = False  # as typing has it, which takes a while to import
 if TYPE_CHECKING:
@@ -22,7 +22,6 @@ _ARGUMENTS = {
     "Euclidean": (),
     "LanguageWaveEncoder": ("curvature", "temperature"),
     "OpenTopos": ("curvature", "tolerance", "saturation", "max_depth", "max_volume"),
-    "ZSpaceProjector": ("topos", "text_encoder", "scale", "inverse"),
 }
 _PLAN = ("total_steps", "base_radius", "radial_growth", "base_height", "meso_gain", "micro_gain")
 # Layers that are made from other modules, and layers that make their own.
@@ -64,23 +63,12 @@ def _value(node: expr) -> Any:
     return getattr(_core, ast.unparse(node.func))(*map(_value, node.args), **options)
 
 
-def _arguments(thing: Any, name: str | None = None) -> tuple[list[Any], dict[str, Any]]:
-    """The constructor arguments that recreate an object, parsed from its repr. `name` is a layer's
-    name, which the repr contains unescaped."""
+def _arguments(thing: Any) -> tuple[list[Any], dict[str, Any]]:
+    """The constructor arguments that recreate a loss or a scheduler, parsed from its repr."""
     import ast
 
-    text = repr(thing)
-    if isinstance(thing, _WITH_BALLS):  # the balls are passed as objects
-        text = text.replace(f", ball={thing.ball!r}", "", 1)
-        text = text.replace(f", output_ball={thing.output_ball!r}", "", 1)
-    if name is not None:
-        text = text.replace(f", name='{name}'", "", 1)
-    call: Any = ast.parse(text, mode="eval").body
+    call: Any = ast.parse(repr(thing), mode="eval").body
     options = {option.arg: _value(option.value) for option in call.keywords}
-    if name is not None:
-        options["name"] = name
-    if isinstance(thing, _WITH_BALLS):
-        options |= {"ball": thing.ball, "output_ball": thing.output_ball}
     return [_value(argument) for argument in call.args], options
 
 
@@ -114,25 +102,31 @@ def _reduce_by_state(self: Any) -> tuple[Any, ...]:
     return _make_blank, (type(self).__name__,), self.__getstate__()
 
 
+def _object_arguments(layer: Module) -> dict[str, Any]:
+    """The arguments of a layer's constructor that are objects, which a copy may share."""
+    if isinstance(layer, _core.Sequential):
+        return {"layers": list(layer)}
+    if isinstance(layer, _core.ModuleList):
+        return {"modules": list(layer)}
+    if isinstance(layer, _core.Residual | _core.Packed):
+        return {"module": layer.module}
+    if isinstance(layer, _core.TiedLinear):
+        return {"embedding": layer.embedding}
+    if isinstance(layer, _WITH_BALLS):
+        return {"ball": layer.ball, "output_ball": layer.output_ball}
+    if isinstance(layer, _core.ZSpaceProjector):
+        return {"topos": layer.topos(), "encoder": layer.text_encoder()}
+    return {}
+
+
 def _reduce_layer(self: Module) -> tuple[Any, ...]:
-    name = type(self).__name__
-    made: tuple[Any, ...]
-    if isinstance(self, _core.Sequential | _core.ModuleList):
-        made = _make, (name, [list(self)], {})
-    elif isinstance(self, _core.Residual | _core.Packed):
-        keys = ("token_dim", "seq_len", "padding") if name == "Packed" else ()
-        made = _make, (name, [self.module], {key: getattr(self, key) for key in keys})
-    elif isinstance(self, _core.TiedLinear):
-        made = _make, (name, [self.embedding], {})
-    elif isinstance(self, _COMPOSITES):
-        made = _reduce_by_text(self)
-    elif name in _ARGUMENTS:
-        made = _reduce_by_attributes(self)
-    else:
-        parameters = self.named_parameters()
-        layer = parameters[0][0].rpartition("::")[0] if parameters else None
-        made = _make, (name, *_arguments(self, layer))
-    return *made, _core.Module.__getstate__(self)
+    """Uses the settings that a file stores. Those with a dot in their name describe an object."""
+    import json
+
+    settings = json.loads(_layer_settings(self))
+    options = {name: value for name, value in settings.items() if "." not in name}
+    made = type(self).__name__, list[Any](), options | _object_arguments(self)
+    return _make, made, _core.Module.__getstate__(self)
 
 
 def _own_buffers(module: Module) -> dict[str, _core.Tensor]:

@@ -64,11 +64,13 @@ from ._core import (
     positions,
     skip_init,
 )
+from ._core import open as open
 from ._functions_as_layers import Lambda
 
 ReLU = Relu
 GELU = Gelu
 
+# `open` is left out, so that `from spiraltorch.nn import *` does not hide the built-in function.
 __all__ = [
     "BinaryCrossEntropy",
     "CrossEntropy",

@@ -7,6 +7,7 @@
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/nn/open.hpp>
 #include <spiraltorch/nn/skip_init.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
 #include <string>
@@ -96,9 +97,16 @@ class PyModule final : public Module {
   }
 };
 
+// A module that C++ created, such as a layer of an opened model, may outlive its Python object. The
+// garbage collector must leave its parts alone.
+bool owns_module(PyObject* self) {
+  const auto [is_ready, is_destroyed_with_it] = nb::inst_state(self);
+  return is_ready && is_destroyed_with_it;
+}
+
 int traverse(PyObject* self, visitproc visit, void* arg) {
   Py_VISIT(Py_TYPE(self));
-  if (!nb::inst_ready(self)) return 0;
+  if (!owns_module(self)) return 0;
   for (Module* child : nb::inst_ptr<Module>(self)->exclusive_children()) {
     const nb::handle object = nb::find(child);
     Py_VISIT(object.ptr());
@@ -107,7 +115,7 @@ int traverse(PyObject* self, visitproc visit, void* arg) {
 }
 
 int clear(PyObject* self) {
-  if (nb::inst_ready(self)) nb::inst_ptr<Module>(self)->clear_parts();
+  if (owns_module(self)) nb::inst_ptr<Module>(self)->clear_parts();
   return 0;
 }
 
@@ -147,9 +155,9 @@ void set_parameter_state(Parameter& self, const AnyTuple& state) {
 
 void register_part(Module& module, const std::string& name, nb::handle part) {
   if (nb::isinstance<Parameter>(part)) {
-    module.register_parameter(name, nb::cast<const Parameter&>(part));
+    module.replace_parameter(name, nb::cast<const Parameter&>(part));
   } else if (nb::isinstance<Module>(part)) {
-    module.register_module(name, nb::cast<std::shared_ptr<Module>>(part));
+    module.replace_module(name, nb::cast<std::shared_ptr<Module>>(part));
   } else {
     module.register_buffer(name, nb::cast<const Tensor&>(part));
   }
@@ -325,7 +333,8 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
         "Copies values in by name, after all checks; strict wants exactly the own names. Returns "
         "the names left out.");
   c.def("save", on_file(&Module::save), "path"_a,
-        "Writes parameters, buffers and metadata as safetensors, atomically.");
+        "Writes parameters, buffers, metadata and the layers' settings as safetensors, atomically. "
+        "`nn.open` rebuilds a model from such a file.");
   c.def(
       "load",
       [](Module& module, GivenPath path, bool strict, bool cast, const std::string& prefix) {
@@ -335,7 +344,8 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
       },
       "path"_a, "strict"_a = true, "cast"_a = false, nb::kw_only(), "prefix"_a = "",
       "Reads safetensors with matching names, or a checkpoint's module, after all checks; cast "
-      "rounds other float types. Returns the names left out.");
+      "rounds other float types. Returns the names left out. Warns if a layer was saved with a "
+      "setting that gives other outputs.");
   c.def("share_parameter", share_parameter, "name"_a, "parameter"_a,
         "Ties a parameter to another module's, so that both train the same values.");
   c.def("register_buffer", register_buffer, "name"_a, "buffer"_a,
@@ -428,6 +438,50 @@ void bind_skip_init(nb::module_& m) {
       .def("__repr__", [](const SkipInitBlocks&) { return "skip_init()"; });
 }
 
+constexpr const char* kOpenDoc =
+    R"(Rebuilds a model of built-in layers from its file, and loads its weights.
+
+It runs no code from the file. Shared layers and tied weights stay shared.
+
+Parameters
+----------
+path : str or path-like
+    A file of `Module.save`, or a trainer's checkpoint, from version 0.8.0 on.
+
+Returns
+-------
+Module
+    The model, on the default device and in evaluation mode.
+
+Raises
+------
+Unsupported
+    If the model has a module or function of your own. Create such a model, and call `load`.
+FormatError
+    If the file does not describe its layers, or is damaged.
+
+Examples
+--------
+>>> import os, tempfile
+>>> from spiraltorch import nn
+>>> with tempfile.TemporaryDirectory() as folder:
+...     nn.Gelu("tanh").save(path := os.path.join(folder, "model.safetensors"))
+...     nn.open(path)
+Gelu(approximate='tanh'))";
+
+void bind_open(nb::module_& m) {
+  m.def(
+      "open",
+      [](GivenPath path) {
+        const std::string file = path_of(path);
+        const Unlock unlock;
+        return st::nn::open(file);
+      },
+      "path"_a, kOpenDoc);
+  m.def("_layer_settings", &st::detail::layer_settings_json, "layer"_a,
+        "The settings of a built-in layer as JSON, by the names of its constructor's parameters.");
+}
+
 }  // namespace
 
 std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows) {
@@ -487,4 +541,5 @@ void bind_nn(nb::module_& m) {
       .def("__repr__", &LoadReport::repr);
   bind_module_class(m);
   bind_skip_init(m);
+  bind_open(m);
 }

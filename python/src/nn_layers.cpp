@@ -140,8 +140,8 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
       .def(
           "__setitem__",
           [name](List& list, GivenInteger key, GivenLayer<List> layer) {
-            list.register_module(std::to_string(place_of(list, key)),
-                                 checked_layer<List>(name, layer));
+            list.replace_module(std::to_string(place_of(list, key)),
+                                checked_layer<List>(name, layer));
           },
           "key"_a, "layer"_a)
       .def("__iter__", [](const List& list) -> nb::typed<nb::iterator, Module> {

@@ -66,11 +66,15 @@ TiedLinear::TiedLinear(std::shared_ptr<Embedding> embedding) : embedding_(std::m
 }
 
 Tensor TiedLinear::forward(const Tensor& input) {
+  check_not_moved_from();
   check_columns("TiedLinear", input, embedding_->weight().cols());
   return ops::matmul(input, embedding_->weight(), false, true);
 }
 
-std::string TiedLinear::repr() const { return text("TiedLinear(", embedding_->repr(), ")"); }
+std::string TiedLinear::repr() const {
+  check_not_moved_from();
+  return text("TiedLinear(", embedding_->repr(), ")");
+}
 
 PoincareEmbedding::PoincareEmbedding(std::int64_t count, std::int64_t dim, double curvature,
                                      double init_radius, std::string name, double rim)

@@ -53,6 +53,7 @@ Tensor GraphLayer::propagate_sparse(const SparseMatrix& /*input*/,
 }
 
 void GraphLayer::check_graph(Shape input, DeviceId device, const SparseMatrix& adjacency) const {
+  check_not_moved_from();
   // Attention needs the features of each row's own node.
   if (adjacency.cols() != input.rows || (own_scores_ && adjacency.rows() > input.rows)) {
     check_same_shape(type_,

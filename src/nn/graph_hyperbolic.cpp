@@ -119,6 +119,7 @@ Tensor HyperbolicGraphLayer::transform(const Tensor& input, const Tensor* matrix
 }
 
 std::string HyperbolicGraphLayer::repr() const {
+  check_not_moved_from();
   return constructor_text(text(
       ", ball=", BallUnits(ball_).repr(),
       options_.output_ball ? text(", output_ball=", BallUnits(*options_.output_ball).repr()) : "",

@@ -155,7 +155,7 @@ PoincareBatchNorm::PoincareBatchNorm(std::int64_t dim, double curvature, std::st
       bias_(constant_weight(1, checked_dim(dim, options), 0.0), ball_) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::bias", bias_);
-  register_buffer("running_mean", Tensor(1, dim));
+  register_buffer("running_mean", initial_buffer({1, dim}, [](auto, auto) { return 0.0; }));
   register_buffer("running_variance", Tensor::ones(1, 1));
 }
 

@@ -15,6 +15,7 @@ namespace spiraltorch::nn {
 namespace {
 
 thread_local bool skips_init = false;
+thread_local bool skips_buffers = false;
 
 Tensor skipped_weight(std::int64_t rows, std::int64_t cols) {
   check_shape("init", rows, cols);
@@ -25,6 +26,14 @@ Tensor skipped_weight(std::int64_t rows, std::int64_t cols) {
 
 SkipInit::SkipInit() noexcept : before_(std::exchange(skips_init, true)) {}
 SkipInit::~SkipInit() { skips_init = before_; }
+
+SkipInitOfBuffers::SkipInitOfBuffers() noexcept : before_(std::exchange(skips_buffers, true)) {}
+SkipInitOfBuffers::~SkipInitOfBuffers() { skips_buffers = before_; }
+
+Tensor initial_buffer(Shape shape, const std::function<double(std::int64_t, std::int64_t)>& entry) {
+  return skips_buffers ? skipped_weight(shape.rows, shape.cols)
+                       : Tensor::from_fn(shape.rows, shape.cols, entry);
+}
 
 Tensor constant_weight(std::int64_t rows, std::int64_t cols, double value) {
   return skips_init ? skipped_weight(rows, cols) : Tensor::full(rows, cols, value);

@@ -1,10 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
 #include "base/checks.hpp"
+#include "base/non_copyable.hpp"
+#include "spiraltorch/nn/skip_init.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::nn {
@@ -12,6 +15,20 @@ namespace spiraltorch::nn {
 // Layers take all their first values from these functions, which give placeholders inside a
 // `SkipInit`.
 
+/// A `SkipInit` that leaves the buffers without values too, so that no size allocates anything.
+class SkipInitOfBuffers : NonCopyable {
+ public:
+  SkipInitOfBuffers() noexcept;
+  ~SkipInitOfBuffers();
+
+ private:
+  SkipInit of_parameters_;
+  bool before_;
+};
+
+/// A buffer whose element (i, j) is entry(i, j).
+[[nodiscard]] Tensor initial_buffer(Shape shape,
+                                    const std::function<double(std::int64_t, std::int64_t)>& entry);
 /// A weight or a bias whose elements are all equal.
 [[nodiscard]] Tensor constant_weight(std::int64_t rows, std::int64_t cols, double value);
 /// (rows, cols) symmetric about 0 within `bound`: fl32(bound·k·2⁻²³), k from the words of one

@@ -3,19 +3,38 @@
 #include <algorithm>
 #include <atomic>
 #include <set>
+#include <utility>
 
+#include "base/shown.hpp"
 #include "nn/repr.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
+namespace {
+
+// In `Linear(4, 4, {false})`, the braces make a name of one character, and not the options.
+void warn_of_options_as_name(std::string_view name) {
+  if (!name.ends_with("::weight") || static_cast<unsigned char>(name.front()) >= '\t') return;
+  warn(text("[register_parameter] the name '", shown(name),
+            "' begins with a control character. If that was meant as a layer's options, they have "
+            "no effect: name them, as in Linear(4, 4, {.bias = false})"));
+}
+
+}  // namespace
 
 Lambda::Lambda(std::function<Tensor(const Tensor&)> function) : function_(std::move(function)) {
   require(function_ != nullptr, Errc::invalid_value, "Lambda", "function is required");
+}
+
+Tensor Lambda::forward(const Tensor& input) {
+  check_not_moved_from();
+  return function_(input);
 }
 
 std::vector<ModulePtr> modules_of(std::initializer_list<AnyModule> modules) {
@@ -45,6 +64,21 @@ std::uint64_t Module::next_instance_number() noexcept {
   return ++count;
 }
 
+Module::Module(Module&& other) noexcept
+    : entries_(std::move(other.entries_)),
+      buffers_(std::move(other.buffers_)),
+      metadata_(std::move(other.metadata_)),
+      training_(other.training_),
+      is_moved_from_(std::exchange(other.is_moved_from_, true)),
+      input_warning_(std::move(other.input_warning_)),
+      instance_number_(other.instance_number_) {}
+
+void Module::check_not_moved_from() const {
+  require(!is_moved_from_, Errc::invalid_value, "Module",
+          "the module was moved from, and has lost its parts: use the module that it was moved to, "
+          "or share it with std::make_shared");
+}
+
 std::vector<Parameter> Module::parameters() const {
   std::vector<Parameter> out;
   for (const auto& [name, parameter] : named_parameters()) out.push_back(parameter);
@@ -70,6 +104,7 @@ NamedParameters Module::named_parameters() const {
 }
 
 std::vector<ModulePtr> Module::children() const {
+  check_not_moved_from();
   std::vector<ModulePtr> out;
   for (const Entry& entry : entries_) {
     const auto* module = std::get_if<ModulePtr>(&entry.part);
@@ -159,11 +194,33 @@ void Module::put(std::string_view op, std::string_view name,
   } else {
     entries_.push_back({std::string(name), std::move(part)});
   }
+  is_moved_from_ = false;  // a container can be filled again
+}
+
+void Module::warn_if_taken(std::string_view op, std::string_view name,
+                           const std::variant<Parameter, ModulePtr>& part) const {
+  const auto identity = [](const std::variant<Parameter, ModulePtr>& any) {
+    const auto* module = std::get_if<ModulePtr>(&any);
+    return module != nullptr ? reinterpret_cast<std::uintptr_t>(module->get())
+                             : std::get<Parameter>(any).identity();
+  };
+  const auto found = std::ranges::find(entries_, name, &Entry::name);
+  const bool is_buffer = std::ranges::count(buffers_, name, &StateDict::value_type::first) > 0;
+  if (!is_buffer && (found == entries_.end() || identity(found->part) == identity(part))) return;
+  warn(text('[', op, "] the name '", shown(name),
+            "' is registered twice, so its former part is neither trained nor saved. Give each "
+            "part its own name, or call replace_module or replace_parameter if that is intended"));
 }
 
 Parameter Module::register_parameter(std::string_view name, const Parameter& parameter) {
+  warn_of_options_as_name(name);
+  warn_if_taken("register_parameter", name, parameter);
   put("register_parameter", name, parameter);
   return parameter;
+}
+
+void Module::replace_parameter(std::string_view name, const Parameter& parameter) {
+  put("register_parameter", name, parameter);
 }
 
 void Module::share_parameter(std::string_view name, const Parameter& parameter) {
@@ -189,6 +246,12 @@ void Module::share_parameter(std::string_view name, const Parameter& parameter) 
 }
 
 void Module::register_module(std::string_view name, const ModulePtr& module) {
+  check_child("register_module", module);
+  warn_if_taken("register_module", name, module);
+  put("register_module", name, module);
+}
+
+void Module::replace_module(std::string_view name, const ModulePtr& module) {
   check_child("register_module", module);
   put("register_module", name, module);
 }
@@ -220,6 +283,7 @@ Tensor Module::register_buffer(std::string_view name, const Tensor& buffer) {
 }
 
 std::vector<std::pair<std::string, ModulePtr>> Module::named_descendants() const {
+  check_not_moved_from();
   std::vector<std::pair<std::string, ModulePtr>> out;
   std::set<const Module*> seen;
   std::vector<std::pair<std::string, ModulePtr>> pending;

@@ -59,6 +59,7 @@ void allow_own_cache(const Module& layer) {
 }  // namespace
 
 Tensor SequenceModule::operator()(const Tensor& input, const Sequences& lengths) {
+  check_not_moved_from();
   const SequenceScope scope(lengths);
   return forward(input);
 }
@@ -97,7 +98,7 @@ SinusoidalPositions::SinusoidalPositions(std::int64_t max_len, std::int64_t dim)
     const double angle = static_cast<double>(t) / std::pow(10000.0, power);
     return j % 2 == 0 ? std::sin(angle) : std::cos(angle);
   };
-  register_buffer("table", Tensor::from_fn(shape.rows, shape.cols, entry));
+  register_buffer("table", initial_buffer(shape, entry));
 }
 
 Tensor SinusoidalPositions::forward(const Tensor& input) {

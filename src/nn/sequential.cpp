@@ -20,6 +20,7 @@ Sequential::Sequential(const std::vector<ModulePtr>& layers) {
 
 // Linear and a Relu behind it are one operation: the same bits, without the sums in between.
 Tensor Sequential::forward(const Tensor& input) {
+  check_not_moved_from();
   Tensor x = input;
   for (std::size_t i = 0; i < size(); ++i) {
     const ModulePtr layer = std::get<ModulePtr>(entries()[i].part);

@@ -15,6 +15,8 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "nn/description.hpp"
+#include "nn/stored_state.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -458,6 +460,7 @@ void Module::save(const std::string& path) const {
   for (const auto& [name, buffer] : named_buffers()) file.tensors.emplace_back(name, buffer);
   file.modules = metadata_of(*this);
   file.hyperboloids = hyperboloids_of(named);
+  store_description(*this, named, file.metadata);
   write_state_file("save", path, "state_dict", file);
 }
 
@@ -468,23 +471,42 @@ LoadReport Module::load(std::istream& in, bool strict, bool cast, std::string_vi
 }
 
 LoadReport Module::load(const std::string& path, bool strict, bool cast, std::string_view prefix) {
-  const NoGrad guard;
-  const SafetensorsFile raw = map_safetensors("load", path);
+  return load_stored_state("load", path, map_safetensors("load", path), *this,
+                           {.strict = strict, .cast = cast, .prefix = prefix});
+}
+
+std::string_view scope_of_model(const SafetensorsFile& raw) {
   const auto has = [&](const char* key, std::string_view value) {
     const auto found = raw.metadata.find(key);
     return found != raw.metadata.end() && found->second == value;
   };
-  const bool checkpoint = has("format", "spiraltorch") && has("kind", "checkpoint");
-  const std::string scope = text(checkpoint ? "model/" : "", prefix);
+  return has("format", "spiraltorch") && has("kind", "checkpoint") ? "model/" : "";
+}
+
+std::map<std::string, Shape> shapes_of_model(std::string_view op, const SafetensorsFile& raw) {
+  const std::string_view scope = scope_of_model(raw);
+  std::map<std::string, Shape> out;
+  for (const SafetensorsEntry& entry : raw.entries) {
+    if (!entry.name.starts_with(scope)) continue;
+    out.emplace(entry.name.substr(scope.size()), shape_of(op, entry));
+  }
+  return out;
+}
+
+LoadReport load_stored_state(std::string_view op, const std::string& path,
+                             const SafetensorsFile& raw, Module& module,
+                             const LoadOptions& options) {
+  const NoGrad guard;
+  const std::string scope = text(scope_of_model(raw), options.prefix);
   std::vector<std::string> names;
   for (const SafetensorsEntry& entry : raw.entries) names.push_back(entry.name);
-  const OwnNames own(*this);
-  LoadReport left = compare_names("load", text("file '", path, "', names"), own,
-                                  names_below("load", scope, names), strict);
-  const NamedParameters named = named_parameters();
-  check_manifolds("load", numbers_in("load", path, raw, kManifolds), named, scope);
-  check_hyperboloids("load", numbers_in("load", path, raw, kHyperboloids), named, scope);
-  check_rims("load", numbers_in("load", path, raw, kRims), named, scope);
+  const OwnNames own(module);
+  LoadReport left = compare_names(op, text("file '", path, "', names"), own,
+                                  names_below(op, scope, names), options.strict);
+  const NamedParameters named = module.named_parameters();
+  check_manifolds(op, numbers_in(op, path, raw, kManifolds), named, scope);
+  check_hyperboloids(op, numbers_in(op, path, raw, kHyperboloids), named, scope);
+  check_rims(op, numbers_in(op, path, raw, kRims), named, scope);
   const std::set<std::string, std::less<>> foreign(left.unexpected.begin(), left.unexpected.end());
   StateDict state;
   for (const SafetensorsEntry& entry : raw.entries) {
@@ -492,15 +514,18 @@ LoadReport Module::load(const std::string& path, bool strict, bool cast, std::st
     const std::string name = entry.name.substr(scope.size());
     if (foreign.contains(name)) continue;
     check_interrupt();
-    state.emplace_back(name, tensor_of("load", entry, cast));
+    state.emplace_back(name, tensor_of(op, entry, options.cast));
     if (raw.mapped != nullptr) {  // so that the file does not stay in memory beside its tensors
       static_cast<const system::MappedFile*>(raw.mapped.get())->forget();
     }
   }
   const MetadataByPlace texts =
-      json_in<MetadataByPlace>("load", path, raw.metadata, kModules, "texts by module and key");
-  if (!state.empty()) (void)load_state(*this, state, strict, {}, Source::temporary);
-  set_metadata_of(*this, texts, prefix);
+      json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
+  if (options.compares_settings) {
+    warn_of_other_settings(op, path, raw.metadata, module, named, options.prefix);
+  }
+  if (!state.empty()) (void)load_state(module, state, options.strict, {}, Source::temporary);
+  set_metadata_of(module, texts, options.prefix);
   return left;
 }
 

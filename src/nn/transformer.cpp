@@ -85,6 +85,7 @@ MultiheadAttention::MultiheadAttention(std::int64_t dim, std::int64_t heads, boo
 Tensor MultiheadAttention::forward(const Tensor& input) { return self_attention(input); }
 
 Tensor MultiheadAttention::self_attention(const Tensor& input) const {
+  check_not_moved_from();
   const std::int64_t dim = in_->weight().rows();
   check_tokens("MultiheadAttention", input, dim);
   Tensor qkv = in_->forward(input);
@@ -103,6 +104,7 @@ Tensor MultiheadAttention::self_attention(const Tensor& input) const {
 Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& key,
                                            const Tensor& value,
                                            const std::optional<Sequences>& key_lengths) const {
+  check_not_moved_from();
   constexpr std::string_view kOp = "MultiheadAttention";
   const std::int64_t dim = in_->weight().rows(), key_dim = (in_->weight().cols() - dim) / 2;
   if (key.identity() == query.identity() && value.identity() == query.identity() && !key_lengths) {
@@ -146,6 +148,7 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
 }
 
 std::string MultiheadAttention::repr() const {
+  check_not_moved_from();
   return text("MultiheadAttention(", in_->weight().rows(), ", ", heads_,
               causal_ ? ", causal=True" : "", shown_options(options_), ")");
 }
@@ -165,12 +168,14 @@ GatedFeedForward::GatedFeedForward(std::int64_t dim, std::int64_t dim_feedforwar
 }
 
 Tensor GatedFeedForward::forward(const Tensor& input) {
+  check_not_moved_from();
   check_columns("GatedFeedForward", input, gate_->weight().rows());
   const Tensor hidden = activated(*gate_, options_.activation, input) * up_->forward(input);
   return down_->forward(dropout_->forward(hidden));
 }
 
 std::string GatedFeedForward::repr() const {
+  check_not_moved_from();
   return text("GatedFeedForward(", gate_->weight().rows(), ", ", gate_->weight().cols(),
               ", activation='", options_.activation, "'",
               options_.dropout == 0 ? "" : text(", dropout=", options_.dropout),
@@ -212,6 +217,7 @@ Tensor TransformerBlock::feed_forward(const Tensor& x) const {
 }
 
 Tensor TransformerBlock::forward(const Tensor& input) {
+  check_not_moved_from();
   check_tokens("TransformerBlock", input, dim_);
   const auto residual = [this](const Tensor& x, Module& norm, const auto& branch) {
     const Tensor sum = x + dropout_->forward(branch(options_.norm_first ? norm(x) : x));

@@ -78,6 +78,7 @@ const LanguageWaveEncoder& ZSpaceProjector::encoder() const {
 }
 
 Tensor ZSpaceProjector::forward(const Tensor& input) {
+  check_not_moved_from();
   const bool row_fits = input.cols() <= topos_.max_volume();
   const OpenTopos guard(curvature(), topos_.tolerance(), topos_.saturation(), topos_.max_depth(),
                         std::max(topos_.max_volume(), row_fits ? input.size() : 0));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <numeric>
+#include <utility>
 
 #include "base/checks.hpp"
 #include "ops/kv_cache_state.hpp"
@@ -47,11 +48,17 @@ KVCache& KVCache::operator=(const KVCache& other) {
   return *this;
 }
 
+// Containers move only what cannot throw. The one allocation is that of an empty state.
+KVCache::KVCache(KVCache&& other) noexcept : KVCache() {
+  std::swap(state_, other.state_);
+  std::swap(state_->cache, other.state_->cache);
+}
+
 KVCache::~KVCache() = default;
 
 KVCache* KVCache::active() noexcept {
   detail::KVCacheState* state = detail::KVCacheState::current();
-  return state != nullptr ? &state->cache : nullptr;
+  return state != nullptr ? state->cache : nullptr;
 }
 
 KVCache::Step::Step(KVCache& cache, const void* module, std::uint64_t instance)

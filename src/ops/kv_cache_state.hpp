@@ -52,7 +52,7 @@ struct CachedTokens {
 
 class KVCacheState {
  public:
-  KVCacheState(KVCache& of, std::int64_t capacity) : cache(of), reserved(capacity) {}
+  KVCacheState(KVCache& of, std::int64_t capacity) : cache(&of), reserved(capacity) {}
 
   /// The cache whose step this thread is taking, or null.
   [[nodiscard]] static KVCacheState*& current() noexcept;
@@ -80,7 +80,7 @@ class KVCacheState {
   [[nodiscard]] Tensor projected(Projection by, const Tensor& key, const Tensor& value,
                                  const std::function<Tensor()>& project);
 
-  KVCache& cache;
+  KVCache* cache;  ///< the owner, which changes with a move
   std::int64_t reserved;
   CachedTokens tokens;
   OneThread door;

@@ -37,9 +37,10 @@ enum Reader : std::uint8_t {
   wordnet,
   records,
   any_form,
-  training
+  training,
+  model
 };
-constexpr std::uint8_t kReaders = 7;
+constexpr std::uint8_t kReaders = 8;
 constexpr std::string_view kDamaged = "damaged data";
 constexpr char kBetween = '\f';  // stands between data.noun and index.noun
 
@@ -190,6 +191,7 @@ bool reads(std::string_view input) {
   if (static_cast<std::uint8_t>(input[0]) % kReaders == training) {
     return reads_to_train(std::string(input.substr(1)));
   }
+  if (static_cast<std::uint8_t>(input[0]) % kReaders == model) return opens_model(input.substr(1));
   std::optional<Hierarchy> h;
   try {
     h = read_by(static_cast<std::uint8_t>(input[0]), std::string(input.substr(1)));
@@ -276,6 +278,7 @@ std::vector<std::string> good_inputs() {
   add(any_table, "ancestor,descendant,depth\na,a,0\na,b,1\nb,c,1\na,c,2\n");
   add(json_keys, objects);
   for (const std::string& good : training_tables()) add(training, good);
+  for (const std::string& good : model_descriptions()) add(model, good);
   add(wordnet, nouns + kBetween + index);
   return out;
 }

@@ -16,6 +16,11 @@ bool reads(std::string_view input);
 bool reads_to_train(const std::string& bytes);
 [[nodiscard]] std::vector<std::string> training_tables();
 
+/// Whether an input opens as a model. Its first byte chooses the file's tensors, and the rest is
+/// the description of its layers.
+bool opens_model(std::string_view input);
+[[nodiscard]] std::vector<std::string> model_descriptions();
+
 /// Good inputs of every reader, and pieces that matter to some.
 [[nodiscard]] std::vector<std::string> good_inputs();
 [[nodiscard]] std::vector<std::string> tokens();

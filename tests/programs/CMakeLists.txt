@@ -35,6 +35,7 @@ endfunction()
 foreach(example IN ITEMS around ball classifier first hello_session own_parts selection)
   spiraltorch_example(${example})
 endforeach()
+spiraltorch_example(generate tests/compat/0.8.0/files/layers-counter.safetensors 4 6 7)
 if(SPIRALTORCH_TOOLKIT)
   spiraltorch_example(learning)
   spiraltorch_example(links)
@@ -48,5 +49,6 @@ add_test(NAME program.debug_build
 set_tests_properties(program.debug_build PROPERTIES LABELS long-compilers TIMEOUT 600
   PASS_REGULAR_EXPRESSION "^pass")
 
-# These sources are in no build: tests/python/package/test_cpp_traps.py checks their diagnostics.
-set_source_files_properties(traps.cpp released_statements.cpp PROPERTIES HEADER_FILE_ONLY ON)
+# These sources are in no build: tests/python/package/test_cpp_traps.py checks the diagnostics of the first two,
+# and tests/python/nn/test_nn_open.py runs the third.
+set_source_files_properties(traps.cpp released_statements.cpp open_layers.cpp PROPERTIES HEADER_FILE_ONLY ON)

@@ -190,3 +190,18 @@ void members_and_objects(Counter counter) {
   only_rows({counter, Counter()});
   only_rows({std::integral_constant<int, 1>(), 2});
 }
+
+// 10. Modules of 0.7.0.
+
+struct Parent : st::nn::Module {
+  void adopt(const std::shared_ptr<st::nn::Linear>& layer) { return register_module("a", layer); }
+};
+
+void names_in_braces(const std::string& name) {
+  (void)st::nn::Linear(2, 2, {});
+  (void)st::nn::Linear(2, 2, {"named"});
+  (void)st::nn::Linear(2, 2, {name});
+  (void)st::nn::LayerNorm(2, 1e-5, {});
+  (void)st::nn::HyperbolicGraphConv(2, 2, {}, {});
+  (void)Tensor(2, 2, {});
+}

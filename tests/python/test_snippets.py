@@ -160,6 +160,8 @@ def test_the_programs_in_cpp(root, folder):
     subprocess.run([*compiler, library, *LIBRARIES, "-o", "pages"], check=True)
     for number, program in enumerate(found):
         where = f"{program[0].page}:{program[0].line}"
+        for earlier in makers(program):
+            run("".join(piece.text for piece in earlier))
         command = ["./pages", str(number)]
         out = subprocess.run(command, input=QUESTIONS, capture_output=True, text=True, check=False)
         assert out.returncode == 0, f"{where}: {out.stderr}"

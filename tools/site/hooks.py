@@ -75,15 +75,17 @@ def python_modules() -> list[str]:
 
 
 def reference_page(module: str) -> str:
+    options = "    options: {heading_level: 3, show_root_heading: true, show_root_full_path: false}"
     if module != "spiraltorch":
-        return f"# {module}\n\n::: {module}\n"
+        # `nn.open` is public, but not in `__all__`.
+        more = f"\n::: {module}.open\n{options}\n" if module == "spiraltorch.nn" else ""
+        return f"# {module}\n\n::: {module}\n{more}"
     source = (ROOT / "python" / "spiraltorch" / "__init__.py").read_text("utf-8")
     topics: dict[str, list[str]] = {topic: [] for topic in TOPICS}
     for name in re.findall(r'"([A-Za-z]\w*)"', source.partition("__all__")[2]):
         if f"spiraltorch.{name}" not in python_modules():
             topics[next(t for t in TOPICS if re.fullmatch(TOPICS[t], name))].append(name)
     topics["Errors"] = topics.pop("Errors")  # last
-    options = "    options: {heading_level: 3, show_root_heading: true, show_root_full_path: false}"
     return "# spiraltorch\n" + "".join(
         f"\n## {topic}\n" + "".join(f"\n::: spiraltorch.{name}\n{options}\n" for name in names)
         for topic, names in topics.items()

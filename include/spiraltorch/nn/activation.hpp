@@ -28,6 +28,7 @@ class SPIRALTORCH_API Gelu final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   GeluKind kind_;
 };
 /// PyTorch's spelling.

@@ -50,6 +50,7 @@ class SPIRALTORCH_API Embedding final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_}; }
   std::string name_;
   double deviation_;
@@ -114,6 +115,7 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_}; }
   PoincareEmbedding(const Tensor& points, const PoincareBall& ball, std::string name);
   PoincareBall ball_;

@@ -53,6 +53,7 @@ class SPIRALTORCH_API GraphLayer : public Module {
   [[nodiscard]] std::string constructor_text(const std::string& more) const;
 
  private:
+  friend struct detail::BuiltInLayers;
   virtual Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) = 0;
   /// Throws `Unsupported`, unless it is overridden.
   virtual Tensor propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency);
@@ -78,6 +79,10 @@ class SPIRALTORCH_API GraphConv final : public GraphLayer {
   /// Throws `InvalidArgument` if a size is not positive.
   GraphConv(std::int64_t input_dim, std::int64_t output_dim, std::string name = "graph_conv",
             GraphConvOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  GraphConv(std::int64_t input_dim, std::int64_t output_dim, GraphConvOptions options)
+      : GraphConv(input_dim, output_dim, "graph_conv", options) {}
   [[nodiscard]] std::string repr() const override;
 
  private:
@@ -102,9 +107,14 @@ class SPIRALTORCH_API GraphAttention final : public GraphLayer {
   /// `dropout` is outside [0, 1).
   GraphAttention(std::int64_t input_dim, std::int64_t output_dim,
                  std::string name = "graph_attention", GraphAttentionOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  GraphAttention(std::int64_t input_dim, std::int64_t output_dim, GraphAttentionOptions options)
+      : GraphAttention(input_dim, output_dim, "graph_attention", options) {}
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) override;
   Tensor propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) override;
   /// Aggregates the rows of X·W.
@@ -164,6 +174,11 @@ class SPIRALTORCH_API HyperbolicGraphConv final : public HyperbolicGraphLayer {
   HyperbolicGraphConv(std::int64_t input_dim, std::int64_t output_dim,
                       AnyBall ball = PoincareBall(), std::string name = "hyperbolic_graph_conv",
                       HyperbolicGraphOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  HyperbolicGraphConv(std::int64_t input_dim, std::int64_t output_dim, const AnyBall& ball,
+                      const HyperbolicGraphOptions& options)
+      : HyperbolicGraphConv(input_dim, output_dim, ball, "hyperbolic_graph_conv", options) {}
 
  private:
   [[nodiscard]] Tensor aggregate(const PoincareBall& ball, const Tensor& h,
@@ -180,6 +195,12 @@ class SPIRALTORCH_API HyperbolicGraphAttention final : public HyperbolicGraphLay
                            AnyBall ball = PoincareBall(),
                            std::string name = "hyperbolic_graph_attention",
                            HyperbolicGraphOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  HyperbolicGraphAttention(std::int64_t input_dim, std::int64_t output_dim, const AnyBall& ball,
+                           const HyperbolicGraphOptions& options)
+      : HyperbolicGraphAttention(input_dim, output_dim, ball, "hyperbolic_graph_attention",
+                                 options) {}
 
  private:
   [[nodiscard]] Tensor aggregate(const PoincareBall& ball, const Tensor& h,

@@ -24,6 +24,11 @@ class SPIRALTORCH_API PoincareLinear final : public Module {
  public:
   PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,
                  std::string name = "poincare_linear", PoincareLinearOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature,
+                 PoincareLinearOptions options)
+      : PoincareLinear(input_dim, output_dim, curvature, "poincare_linear", options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return ball_.curvature(); }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
@@ -33,6 +38,7 @@ class SPIRALTORCH_API PoincareLinear final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
   PoincareBall ball_;
   std::string name_;
@@ -59,6 +65,10 @@ class SPIRALTORCH_API PoincareMLR final : public Module {
  public:
   PoincareMLR(std::int64_t dim, std::int64_t classes, double curvature = -1.0,
               std::string name = "poincare_mlr", PoincareMLROptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  PoincareMLR(std::int64_t dim, std::int64_t classes, double curvature, PoincareMLROptions options)
+      : PoincareMLR(dim, classes, curvature, "poincare_mlr", options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return ball_.curvature(); }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
@@ -66,6 +76,7 @@ class SPIRALTORCH_API PoincareMLR final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_, &offset_}; }
   PoincareBall ball_;
   std::string name_;

@@ -81,6 +81,7 @@ class SPIRALTORCH_API LearnableBall final : public Module {
   [[nodiscard]] double product_dist(const Tensor& x, const Tensor& y) const;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&log_curvature_}; }
   double first_;
   std::string name_;

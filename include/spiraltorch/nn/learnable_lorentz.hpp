@@ -63,6 +63,7 @@ class SPIRALTORCH_API LearnableLorentz final : public Module {
   [[nodiscard]] Tensor to_poincare_tangent(const Tensor& x, const Tensor& v) const;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&log_curvature_}; }
   double first_;
   std::string name_;

@@ -26,6 +26,10 @@ class SPIRALTORCH_API Linear final : public Module {
   /// Sizes ≥ 1, gain finite and > 0: `invalid_value`, `non_finite`.
   Linear(std::int64_t input_dim, std::int64_t output_dim, std::string name = "linear",
          LinearOptions options = {});
+  /// The same with the default name. As a template it yields to the first form, which keeps `{}`.
+  template <int = 0>
+  Linear(std::int64_t input_dim, std::int64_t output_dim, LinearOptions options)
+      : Linear(input_dim, output_dim, "linear", options) {}
 
   Tensor forward(const Tensor& input) override;
   /// Followed by Relu in the same operation.
@@ -38,6 +42,7 @@ class SPIRALTORCH_API Linear final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
   std::string name_;
   LinearOptions options_;

@@ -29,6 +29,11 @@ class SPIRALTORCH_API LorentzLinear final : public Module {
   /// (`curvature`) as `Lorentz`.
   LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,
                 std::string name = "lorentz_linear", LorentzLinearOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature,
+                LorentzLinearOptions options)
+      : LorentzLinear(input_dim, output_dim, curvature, "lorentz_linear", options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return hyperboloid_.curvature(); }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
@@ -38,6 +43,7 @@ class SPIRALTORCH_API LorentzLinear final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
   Lorentz hyperboloid_;
   std::string name_;
@@ -66,6 +72,10 @@ class SPIRALTORCH_API LorentzMLR final : public Module {
   /// (`curvature`) as `Lorentz`.
   LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature = -1.0,
              std::string name = "lorentz_mlr", LorentzMLROptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature, LorentzMLROptions options)
+      : LorentzMLR(dim, classes, curvature, "lorentz_mlr", options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return hyperboloid_.curvature(); }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
@@ -73,6 +83,7 @@ class SPIRALTORCH_API LorentzMLR final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_, &offset_}; }
   Lorentz hyperboloid_;
   std::string name_;

@@ -19,6 +19,11 @@
 #include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
+namespace spiraltorch::detail {
+struct BuiltInLayers;
+struct ModuleParts;
+}  // namespace spiraltorch::detail
+
 namespace spiraltorch::nn {
 
 class Module;
@@ -38,13 +43,15 @@ struct SPIRALTORCH_API LoadReport {
 
 /// A differentiable map with parameters. A class derived from it defines `forward` and registers
 /// its parameters and modules; ownership is shared, so that a layer may occur several times. A
-/// module can be moved, into a container say, but not copied: what it registers must not lie in it.
+/// module can be moved, into a container say, so what it registers must not lie in it or capture
+/// `this`. The module that was moved from can no longer be called, registered or saved. `deep_copy`
+/// (nn/open.hpp) copies a model of built-in layers.
 ///
 /// Names: a parameter's as registered, a child's with the prefix `name.`; native layers called L
 /// have `L::weight` and so on. A shared object appears once, at its first place.
 ///
-/// Errors: `invalid_value` for a cycle, a null child, a name registered twice, names that do not
-/// fit; `shape_mismatch`, `non_finite`, `graph` on loading. A call that throws changes nothing.
+/// Errors: `invalid_value` for a cycle, a null child, a moved-from module, names that do not fit;
+/// `shape_mismatch`, `non_finite`, `graph` on loading. A call that throws changes nothing.
 ///
 /// @code
 ///   auto net = sequential({Linear(4, 8), Relu(), Linear(8, 3)});
@@ -60,7 +67,10 @@ class SPIRALTORCH_API Module {
 
   /// The module's answer to a batch, which has a sample in each row.
   virtual Tensor forward(const Tensor& input) = 0;
-  Tensor operator()(const Tensor& input) { return forward(input); }
+  Tensor operator()(const Tensor& input) {
+    check_not_moved_from();
+    return forward(input);
+  }
 
   [[nodiscard]] std::vector<Parameter> parameters() const;
   [[nodiscard]] virtual NamedParameters named_parameters() const;
@@ -88,14 +98,15 @@ class SPIRALTORCH_API Module {
   LoadReport load_state_dict(const StateDict& state, bool strict = true,
                              std::string_view prefix = {});
 
-  /// Writes parameters, buffers and metadata as safetensors (nn/state_file.hpp), atomically; `io`.
+  /// Writes parameters, buffers, metadata and the layers' settings as safetensors
+  /// (nn/state_file.hpp), atomically; `io`. `nn::open` rebuilds a model from such a file.
   void save(const std::string& path) const;
   void save(std::ostream& out) const;
   /// Reads any valid safetensors file with the right names, by the rules of `load_state_dict`, and
   /// a trainer's checkpoint, of which it takes the module alone. A tensor of rank 1 is one row,
   /// other float types than F32 are rounded with `cast` only (`dtype` otherwise), recorded
   /// curvatures must match (`curvature_mismatch`). `FormatError` for malformed files. All checks
-  /// come first.
+  /// come first. It warns if a layer was saved with a setting that gives other outputs.
   LoadReport load(const std::string& path, bool strict = true, bool cast = false,
                   std::string_view prefix = {});
   LoadReport load(std::istream& in, bool strict = true, bool cast = false,
@@ -110,13 +121,14 @@ class SPIRALTORCH_API Module {
 
   /// What a class calls for its parts, and gets back to keep:
   /// `std::shared_ptr<Linear> inner_ = register_module("inner", Linear(8, 8));`
-  /// A name given again takes the new object at its old place.
+  /// A name given again takes the new object at its old place, with a warning, since the former
+  /// one is then neither trained nor saved.
   Parameter register_parameter(std::string_view name, const Parameter& parameter);
   /// Puts another module's parameter into the place of an own one, so that both train the same
   /// numbers: `decoder.share_parameter("linear::weight", encoder.weight())`. `out_of_range` for a
   /// name that this module itself has not; `shape_mismatch`; `curvature_mismatch`.
   void share_parameter(std::string_view name, const Parameter& parameter);
-  /// The same of a module.
+  /// Registers a module, as `register_parameter` does a parameter.
   void register_module(std::string_view name, const ModulePtr& module);
   template <std::move_constructible T>
   requires std::derived_from<T, Module> std::shared_ptr<T> register_module(std::string_view name,
@@ -125,6 +137,16 @@ class SPIRALTORCH_API Module {
     register_module(name, ModulePtr(shared));
     return shared;
   }
+  /// Registers a shared module, and returns it: `body_ = add_module("body", sequential({…}));`
+  template <std::derived_from<Module> T>
+  std::shared_ptr<T> add_module(std::string_view name, std::shared_ptr<T> module) {
+    register_module(name, ModulePtr(module));
+    return module;
+  }
+  /// Registers a parameter, without a warning if it takes the place of another part.
+  void replace_parameter(std::string_view name, const Parameter& parameter);
+  /// Registers a module, without a warning if it takes the place of another part.
+  void replace_module(std::string_view name, const ModulePtr& module);
   /// A tensor that is saved and loaded with the parameters but not trained: scales, points.
   /// `invalid_value` for one that is another buffer of this module.
   Tensor register_buffer(std::string_view name, const Tensor& buffer);
@@ -150,7 +172,7 @@ class SPIRALTORCH_API Module {
   [[nodiscard]] std::vector<Module*> exclusive_children() const;
 
  protected:
-  Module(Module&&) = default;
+  Module(Module&& other) noexcept;
 
   /// A registered part: a parameter or a module.
   struct Entry {
@@ -163,15 +185,21 @@ class SPIRALTORCH_API Module {
   [[nodiscard]] virtual std::vector<Parameter*> kept_parameters() { return {}; }
   /// `invalid_value` for null, this module, or one that holds it.
   void check_child(std::string_view op, const ModulePtr& module) const;
+  /// Throws `invalid_value` if this module's parts were moved to another one.
+  void check_not_moved_from() const;
 
  private:
   friend class detail::InputWarning;
+  friend struct detail::ModuleParts;
   void put(std::string_view op, std::string_view name, std::variant<Parameter, ModulePtr> part);
+  void warn_if_taken(std::string_view op, std::string_view name,
+                     const std::variant<Parameter, ModulePtr>& part) const;
   [[nodiscard]] static std::uint64_t next_instance_number() noexcept;
   std::vector<Entry> entries_;
   StateDict buffers_;
   std::map<std::string, std::string> metadata_;
   bool training_ = true;
+  bool is_moved_from_ = false;
   detail::InputWarning input_warning_;
   std::uint64_t instance_number_ = next_instance_number();
 };
@@ -189,7 +217,7 @@ concept ModuleValue = std::derived_from<T, Module> && std::move_constructible<T>
 class SPIRALTORCH_API Lambda final : public Module {
  public:
   explicit Lambda(std::function<Tensor(const Tensor&)> function);
-  Tensor forward(const Tensor& input) override { return function_(input); }
+  Tensor forward(const Tensor& input) override;
   [[nodiscard]] std::string repr() const override { return "Lambda()"; }
 
  private:

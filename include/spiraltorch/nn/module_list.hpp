@@ -28,6 +28,8 @@ class SPIRALTORCH_API ModuleList final : public Module {
   Tensor forward(const Tensor& input) override;
   /// Adds a module at the end.
   void append(const ModulePtr& module);
+  /// Appends a module that is given by value or by shared pointer.
+  void push_back(const AnyModule& module) { append(module.get()); }
   [[nodiscard]] std::size_t size() const noexcept { return entries().size(); }
   /// Returns module i. Throws `OutOfRange` if there is none.
   [[nodiscard]] ModulePtr at(std::size_t i) const;

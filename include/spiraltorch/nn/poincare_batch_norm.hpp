@@ -28,6 +28,10 @@ class SPIRALTORCH_API PoincareBatchNorm final : public Module {
   explicit PoincareBatchNorm(std::int64_t dim, double curvature = -1.0,
                              std::string name = "poincare_batch_norm",
                              PoincareBatchNormOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  PoincareBatchNorm(std::int64_t dim, double curvature, PoincareBatchNormOptions options)
+      : PoincareBatchNorm(dim, curvature, "poincare_batch_norm", options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return ball_.curvature(); }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
@@ -37,6 +41,7 @@ class SPIRALTORCH_API PoincareBatchNorm final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_, &bias_}; }
   [[nodiscard]] Tensor buffer(std::string_view name) const;
   void follow(const Tensor& mean, const Tensor& variance) const;

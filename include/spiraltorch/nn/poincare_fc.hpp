@@ -25,6 +25,11 @@ class SPIRALTORCH_API PoincareFC final : public Module {
  public:
   PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,
              std::string name = "poincare_fc", PoincareFCOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double curvature,
+             PoincareFCOptions options)
+      : PoincareFC(input_dim, output_dim, curvature, "poincare_fc", options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return ball_.curvature(); }
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
@@ -32,6 +37,7 @@ class SPIRALTORCH_API PoincareFC final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_, &offset_}; }
   PoincareBall ball_;
   std::string name_;

@@ -36,6 +36,10 @@ class SPIRALTORCH_API LayerNorm final : public Module {
   /// dim ≥ 1, eps finite and > 0.
   explicit LayerNorm(std::int64_t dim, double eps = 1e-5, std::string name = "layer_norm",
                      LayerNormOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  LayerNorm(std::int64_t dim, double eps, LayerNormOptions options)
+      : LayerNorm(dim, eps, "layer_norm", options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] const std::optional<Parameter>& weight() const noexcept SPIRALTORCH_BOUND {
     return weight_;
@@ -46,6 +50,7 @@ class SPIRALTORCH_API LayerNorm final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
   std::int64_t dim_;
   double eps_;
@@ -67,6 +72,10 @@ class SPIRALTORCH_API RMSNorm final : public Module {
   /// it or `dim` is not positive.
   explicit RMSNorm(std::int64_t dim, std::optional<double> eps = {}, std::string name = "rms_norm",
                    RMSNormOptions options = {});
+  /// The same with the default name.
+  template <int = 0>
+  RMSNorm(std::int64_t dim, std::optional<double> eps, RMSNormOptions options)
+      : RMSNorm(dim, eps, "rms_norm", options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] const std::optional<Parameter>& weight() const noexcept SPIRALTORCH_BOUND {
     return weight_;
@@ -74,6 +83,7 @@ class SPIRALTORCH_API RMSNorm final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
   std::int64_t dim_;
   std::optional<double> eps_;

@@ -40,6 +40,7 @@ class SPIRALTORCH_API LearnedPositions final : public SequenceModule {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_}; }
   std::string name_;
   double deviation_;
@@ -66,6 +67,7 @@ class SPIRALTORCH_API RotaryPositions final : public SequenceModule {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   std::int64_t head_dim_;
   double base_;
 };

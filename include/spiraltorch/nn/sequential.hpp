@@ -22,6 +22,8 @@ class SPIRALTORCH_API Sequential final : public Module {
 
   Tensor forward(const Tensor& input) override;
   void append(const ModulePtr& layer);
+  /// Appends anything that the constructor takes: a layer as a value, a shared one, or a function.
+  void push_back(const AnyModule& layer) { append(layer.get()); }
   [[nodiscard]] std::size_t size() const noexcept { return entries().size(); }
   /// In order, repeated ones repeatedly.
   [[nodiscard]] std::vector<ModulePtr> layers() const;

@@ -16,8 +16,8 @@ using MetadataByPlace = std::map<std::string, std::map<std::string, std::string>
 /// Tensors with what a state file records beside them. On disk: safetensors in canonical form, F32
 /// of shape [rows, cols], with metadata `format` "spiraltorch", `format_version` "1", `kind` and
 /// `manifolds`, a JSON object of the ball parameters' curvatures; `rims` has those of their rims
-/// that are not the usual ones, `modules` the modules' own metadata, and `hyperboloids` the
-/// curvatures of the parameters on hyperboloids.
+/// that are not the usual ones, `modules` the modules' own metadata, `hyperboloids` the
+/// curvatures of the parameters on hyperboloids, and `layers` their classes and settings.
 struct StateFile {
   std::map<std::string, double> manifolds{};
   std::map<std::string, double> rims{};

@@ -51,6 +51,7 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] Tensor self_attention(const Tensor& input) const;
 
   std::int64_t heads_;
@@ -76,6 +77,7 @@ class SPIRALTORCH_API GatedFeedForward final : public Module {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   GatedFeedForwardOptions options_;
   std::shared_ptr<Linear> gate_, up_, down_;
   std::shared_ptr<Dropout> dropout_;
@@ -111,6 +113,7 @@ class SPIRALTORCH_API TransformerBlock final : public SequenceModule {
   [[nodiscard]] std::string repr() const override;
 
  private:
+  friend struct detail::BuiltInLayers;
   [[nodiscard]] Tensor feed_forward(const Tensor& x) const;
   std::int64_t dim_, heads_;
   TransformerOptions options_;

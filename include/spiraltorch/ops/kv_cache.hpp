@@ -1,13 +1,17 @@
 // The key and value cache for generating text.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "spiraltorch/base/api.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/one_thread.hpp"
+#include "spiraltorch/ops/attention.hpp"
+#include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
@@ -31,8 +35,8 @@ class KVCacheState;
 ///
 /// @code
 ///   KVCache cache;
-///   Tensor logits = cache.forward(*model, prompt);
-///   logits = cache.forward(*model, ops::to_tensor(ops::sample_logits(logits.row(-1))));
+///   Tensor logits = cache.forward(model, prompt);
+///   logits = cache.forward(model, ops::sample_logits(logits.row(-1)));
 /// @endcode
 class SPIRALTORCH_API KVCache {
  public:
@@ -43,6 +47,8 @@ class SPIRALTORCH_API KVCache {
   /// A copy has its own tokens, and serves the same module. Throws `InvalidArgument` during a step.
   KVCache(const KVCache& other);
   KVCache& operator=(const KVCache& other);
+  /// Takes the tokens without copying them, and leaves `other` empty. An assignment always copies.
+  KVCache(KVCache&& other) noexcept;
 
   /// Returns the cache whose step this thread is taking, or null.
   [[nodiscard]] static KVCache* active() noexcept;
@@ -66,17 +72,32 @@ class SPIRALTORCH_API KVCache {
   };
 
   /// Returns module(input, more...) for tokens that follow those in the cache, and appends them.
-  /// `module` is a layer or a function; `more` may be the `Sequences` of a layer's new tokens.
+  /// `module` is a layer, a pointer to one, or a function; `more` may be the `Sequences` of the new
+  /// tokens.
   template <class Module, class... More>
   Tensor forward(Module& module, const Tensor& input, const More&... more) {
-    std::uint64_t instance = 0;
-    if constexpr (requires { instance = module.instance_number(); }) {
-      instance = module.instance_number();
+    if constexpr (requires { module(input, more...); }) {
+      std::uint64_t instance = 0;
+      if constexpr (requires { instance = module.instance_number(); }) {
+        instance = module.instance_number();
+      }
+      Step step(*this, std::addressof(module), instance);
+      Tensor out = module(input, more...);
+      step.commit();
+      return out;
+    } else if constexpr (requires { module->instance_number(); }) {
+      require(module != nullptr, Errc::invalid_value, "KVCache", "module is required");
+      return forward(*module, input, more...);
+    } else {
+      static_assert(sizeof...(More) == 1, "expected a module, its input, and perhaps Sequences");
+      const SequenceScope scope(more...);
+      return forward(module, input);
     }
-    Step step(*this, std::addressof(module), instance);
-    Tensor out = module(input, more...);
-    step.commit();
-    return out;
+  }
+  /// The same for token ids, such as those that `sample_logits` returns.
+  template <class Module, std::same_as<IndexTensor> Ids, class... More>
+  Tensor forward(Module& module, const Ids& input, const More&... more) {
+    return forward(module, ops::to_tensor(input), more...);
   }
 
   /// Returns the number of tokens of each sequence, without those of a step that is under way.

@@ -89,6 +89,12 @@ class SPIRALTORCH_API Tensor {
   /// The same, each number rounded to float32.
   Tensor(std::int64_t rows, std::int64_t cols, std::span<const double> data,
          TensorOptions options = {});
+  /// The same for integers, such as token ids. They are exact up to 2²⁴.
+  template <class T>
+  requires std::is_integral_v<T> Tensor(std::int64_t rows, std::int64_t cols,
+                                        const std::vector<T>& data, TensorOptions options = {})
+      : Tensor(rows, cols, std::span<const double>(std::vector<double>(data.begin(), data.end())),
+               options) {}
   /// Numbers in braces, of any type: {a, 1, 0.5F}.
   Tensor(std::int64_t rows, std::int64_t cols, std::initializer_list<detail::Number> data,
          TensorOptions options = {});

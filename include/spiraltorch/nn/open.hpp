@@ -1,0 +1,56 @@
+// Rebuilding a model of built-in layers, from its file or from another model.
+#pragma once
+
+#include <concepts>
+#include <iosfwd>
+#include <memory>
+#include <string>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/nn/module.hpp"
+
+namespace spiraltorch::detail {
+
+/// Implements `nn::deep_copy`. Throws `InvalidArgument` for null.
+[[nodiscard]] SPIRALTORCH_API nn::ModulePtr deep_copy_of(const nn::Module* module);
+
+/// Returns the settings that a file stores for one built-in layer, as a JSON object. Throws
+/// `Unsupported` for other modules.
+[[nodiscard]] SPIRALTORCH_API std::string layer_settings_json(const nn::Module& layer);
+
+}  // namespace spiraltorch::detail
+
+namespace spiraltorch::nn {
+
+/// Rebuilds the model that `Module::save` or a trainer's checkpoint stored, in C++ or in Python,
+/// and loads its weights. The model is on the default device and in evaluation mode. Shared layers
+/// and tied weights stay shared. It runs no code from the file, and draws no random numbers.
+///
+/// Throws `Unsupported` if the model has a module or function of the user's: create such a model,
+/// and call its `load`. Throws `FormatError` if the file does not describe its layers, as before
+/// version 0.8.0, or if the description does not fit its tensors, which is checked before any of
+/// them is allocated. A model may have 20,000 layers, nested 100 deep.
+///
+/// @code
+///   const ModulePtr model = nn::open("model.safetensors");
+///   const Tensor logits = (*model)(Tensor(1, 2, {0.9, 0.1}));
+/// @endcode
+[[nodiscard]] SPIRALTORCH_API ModulePtr open(const std::string& path);
+/// The same from a stream.
+[[nodiscard]] SPIRALTORCH_API ModulePtr open(std::istream& in);
+
+/// Returns a copy of a model of built-in layers that shares no values with it. It has the same
+/// devices, modes, metadata and frozen parameters, but no gradients or tapes. What is shared within
+/// the model is shared within the copy. Throws `Unsupported` for a module or function of the
+/// user's.
+template <std::derived_from<Module> T>
+[[nodiscard]] std::shared_ptr<T> deep_copy(const T& module) {
+  return std::static_pointer_cast<T>(detail::deep_copy_of(&module));
+}
+/// The same for a shared model.
+template <std::derived_from<Module> T>
+[[nodiscard]] std::shared_ptr<T> deep_copy(const std::shared_ptr<T>& module) {
+  return std::static_pointer_cast<T>(detail::deep_copy_of(module.get()));
+}
+
+}  // namespace spiraltorch::nn

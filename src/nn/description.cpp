@@ -1,0 +1,194 @@
+#include "nn/description.hpp"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "base/shown.hpp"
+#include "base/type.hpp"
+#include "nn/layer_types.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch::detail {
+
+std::vector<std::pair<std::string, nn::ModulePtr>> ModuleParts::modules(const nn::Module& module) {
+  std::vector<std::pair<std::string, nn::ModulePtr>> out;
+  for (const auto& [name, part] : module.entries_) {
+    if (const auto* child = std::get_if<nn::ModulePtr>(&part)) out.emplace_back(name, *child);
+  }
+  return out;
+}
+
+nn::NamedParameters ModuleParts::parameters(const nn::Module& module) {
+  nn::NamedParameters out;
+  for (const auto& [name, part] : module.entries_) {
+    if (const auto* own = std::get_if<nn::Parameter>(&part)) out.emplace_back(name, *own);
+  }
+  return out;
+}
+
+}  // namespace spiraltorch::detail
+
+namespace spiraltorch::nn {
+namespace {
+
+using detail::ModuleParts;
+
+constexpr const char* kLayersKey = "layers";
+constexpr int kDescriptionVersion = 1;
+
+// A class of Python states its name. One of C++ usually does not.
+std::string custom_class_name(const Module& module) {
+  const std::string stated = ModuleParts::type_name(module);
+  return stated == "Module" && has_type(module) ? short_class_name(typeid(module)) : stated;
+}
+
+class Describer {
+ public:
+  Describer(const Module& model, const NamedParameters& named) {
+    for (const auto& [name, parameter] : named) names_.emplace(parameter.identity(), name);
+    for (const auto& [name, buffer] : model.named_buffers())
+      names_.emplace(buffer.identity(), name);
+  }
+
+  // Returns the position of the module's record.
+  std::size_t add(const Module& module, DescribedModel& out) {
+    if (const auto found = positions_.find(&module); found != positions_.end()) {
+      return found->second;
+    }
+    LayerRecord record = record_of(module);
+    for (const auto& [name, part] : ModuleParts::modules(module)) {
+      record.parts.emplace_back(name, add(*part, out));
+    }
+    out.layers.push_back(std::move(record));
+    out.modules.push_back(&module);
+    return positions_[&module] = out.layers.size() - 1;
+  }
+
+ private:
+  [[nodiscard]] LayerRecord record_of(const Module& module) const {
+    const LayerType* type = layer_type_of(module);
+    if (type == nullptr) return {.type = custom_class_name(module), .is_custom = true};
+    LayerRecord record;
+    record.type = type->name;
+    record.settings = type->settings(module).all();
+    record.parameters = stored_names(ModuleParts::parameters(module));
+    record.buffers = stored_names(ModuleParts::buffers(module));
+    return record;
+  }
+
+  // A class that overrides `named_parameters` may leave some tensors out of the file.
+  template <class Tensors>
+  [[nodiscard]] std::map<std::string, std::string> stored_names(const Tensors& tensors) const {
+    std::map<std::string, std::string> out;
+    for (const auto& [own, tensor] : tensors) {
+      const auto found = names_.find(tensor.identity());
+      if (found != names_.end()) out.emplace(own, found->second);
+    }
+    return out;
+  }
+
+  std::map<std::uintptr_t, std::string> names_;
+  std::map<const Module*, std::size_t> positions_;
+};
+
+Json record_as_json(const LayerRecord& record) {
+  Json out = Json::object();
+  out.set(record.is_custom ? "custom" : "class", record.type);
+  if (!record.settings.empty()) out.set("settings", record.settings);
+  if (!record.parameters.empty()) out.set("parameters", record.parameters);
+  if (!record.buffers.empty()) out.set("buffers", record.buffers);
+
+  Json parts = Json::array();
+  for (const auto& [name, position] : record.parts) parts.push_back(Json::array({name, position}));
+  if (!parts.empty()) out.set("parts", std::move(parts));
+  return out;
+}
+
+// Parts precede their module, which rules out cycles.
+std::vector<std::pair<std::string, std::size_t>> parts_from_json(const Json& parts,
+                                                                 std::size_t position) {
+  std::vector<std::pair<std::string, std::size_t>> out;
+  for (const Json& part : parts) {
+    out.emplace_back(part.at(0).string(), part.at(1).get<std::size_t>());
+    if (out.back().second >= position) throw JsonError("a part that does not precede its module");
+  }
+  return out;
+}
+
+LayerRecord record_from_json(const Json& stored, std::size_t position) {
+  LayerRecord record;
+  record.is_custom = stored.contains("custom");
+  const std::string_view key_of_type = record.is_custom ? "custom" : "class";
+  record.type = stored.at(key_of_type).string();
+  for (const auto& [key, value] : stored.items()) {
+    if (key == "settings" && value.is_object()) {
+      record.settings = value;
+    } else if (key == "parameters") {
+      value.get_to(record.parameters);
+    } else if (key == "buffers") {
+      value.get_to(record.buffers);
+    } else if (key == "parts") {
+      record.parts = parts_from_json(value, position);
+    } else if (key != key_of_type) {
+      throw JsonError(text("an unexpected '", shown(key), "'"));
+    }
+  }
+  return record;
+}
+
+}  // namespace
+
+DescribedModel describe_model(const Module& model, const NamedParameters& named) {
+  DescribedModel out;
+  Describer(model, named).add(model, out);
+  return out;
+}
+
+void store_description(const Module& model, const NamedParameters& named,
+                       SafetensorsMetadata& metadata) {
+  const DescribedModel described = describe_model(model, named);
+  Json layers = Json::array();
+  for (const LayerRecord& record : described.layers) layers.push_back(record_as_json(record));
+  const Json whole{{"version", kDescriptionVersion}, {"layers", std::move(layers)}};
+  metadata[kLayersKey] = whole.dump({.repair = true});
+}
+
+std::optional<Description> stored_description(const SafetensorsMetadata& metadata) {
+  // Another program may use this key for something else.
+  const auto found = metadata.find(kLayersKey);
+  const auto format = metadata.find("format");
+  if (found == metadata.end() || format == metadata.end() || format->second != "spiraltorch") {
+    return {};
+  }
+
+  const Json whole = Json::parse(found->second, JsonNames::unique);
+  if (const int version = whole.at("version").get<int>(); version != kDescriptionVersion) {
+    throw JsonError(text("version ", version, ", which needs a later release"));
+  }
+  Description layers;
+  for (const Json& stored : whole.at("layers")) {
+    layers.push_back(record_from_json(stored, layers.size()));
+  }
+  if (layers.empty()) throw JsonError("no layer");
+  return layers;
+}
+
+std::string shown_layer(const Description& layers, std::size_t position) {
+  std::vector<std::string_view> upwards;
+  for (std::size_t inner = position, outer = position + 1; outer < layers.size(); ++outer) {
+    const auto& parts = layers[outer].parts;
+    const auto found =
+        std::ranges::find_if(parts, [inner](const auto& part) { return part.second == inner; });
+    if (found == parts.end()) continue;
+    upwards.push_back(found->first);
+    inner = outer;
+  }
+
+  std::string path;
+  for (auto name = upwards.rbegin(); name != upwards.rend(); ++name) {
+    path += text(path.empty() ? "" : ".", *name);
+  }
+  return text(shown(layers[position].type), path.empty() ? "" : text(" '", shown(path), "'"));
+}
+
+}  // namespace spiraltorch::nn

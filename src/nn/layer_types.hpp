@@ -1,0 +1,63 @@
+// The table of built-in layers: how each one states its settings, and is made from them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <typeinfo>
+#include <utility>
+#include <vector>
+
+#include "base/json.hpp"
+#include "spiraltorch/nn/module.hpp"
+
+namespace spiraltorch::nn {
+
+/// A layer's settings, by the names of its constructor's parameters in Python. The settings of an
+/// argument that is an object have names such as "topos.curvature".
+struct LayerSettings {
+  /// Those that the names and shapes of the weights show, or that have no effect in evaluation.
+  Json uncompared = Json::object();
+  /// Those that change the output of the same weights. Loading warns if one differs.
+  Json compared = Json::object();
+
+  [[nodiscard]] Json all() const;
+};
+
+/// What a layer is made from. Its functions throw `JsonError` for what is missing or of another
+/// type.
+struct LayerArguments {
+  const Json* settings;
+  std::vector<std::pair<std::string, ModulePtr>> parts{};
+  const Module* original = nullptr;  ///< of a deep copy
+
+  [[nodiscard]] std::int64_t integer(std::string_view name) const;
+  [[nodiscard]] double number(std::string_view name) const;
+  [[nodiscard]] bool flag(std::string_view name) const;
+  [[nodiscard]] const std::string& word(std::string_view name) const;
+  template <class T>
+  [[nodiscard]] std::optional<T> optional(std::string_view name) const {
+    const Json& value = settings->at(name);
+    return value.is_null() ? std::nullopt : std::optional(value.get<T>());
+  }
+};
+
+/// A row of the table.
+struct LayerType {
+  std::string_view name;
+  const std::type_info* type;
+  bool is_composite;  ///< whether its constructor creates its parts, instead of taking them
+  LayerSettings (*settings)(const Module&);
+  ModulePtr (*make)(const LayerArguments&);
+};
+
+/// Returns null for a module that is not built in.
+[[nodiscard]] const LayerType* layer_type_of(const Module& module);
+/// Returns null for an unknown name.
+[[nodiscard]] const LayerType* layer_type_named(std::string_view name);
+
+/// Returns the name of a C++ class, without its namespaces and template arguments.
+[[nodiscard]] std::string short_class_name(const std::type_info& type);
+
+}  // namespace spiraltorch::nn

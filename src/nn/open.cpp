@@ -1,0 +1,282 @@
+// A model is first built without values, and compared with its description. Only then does it get
+// memory, and no more than the file's tensors take.
+#include "spiraltorch/nn/open.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/shown.hpp"
+#include "base/stream_path.hpp"
+#include "nn/description.hpp"
+#include "nn/init.hpp"
+#include "nn/layer_types.hpp"
+#include "nn/stored_state.hpp"
+#include "ops/launch.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/detail.hpp"
+
+namespace spiraltorch::nn {
+namespace {
+
+// A shared layer counts at each of its places, since calls and names visit them all.
+constexpr std::size_t kMostLayers = 20'000;
+constexpr std::size_t kMostLevels = 100;
+
+void check_extent(const Description& layers) {
+  std::vector<std::size_t> sizes, levels;
+  for (const LayerRecord& layer : layers) {
+    std::size_t size = 1, level = 1;
+    for (const auto& [name, part] : layer.parts) {
+      size += sizes[part];
+      level = std::max(level, levels[part] + 1);
+    }
+    if (size > kMostLayers || sizes.size() == kMostLayers) {
+      throw JsonError(text("more than ", kMostLayers, " layers"));
+    }
+    if (level > kMostLevels) throw JsonError(text("layers nested over ", kMostLevels, " deep"));
+    sizes.push_back(size);
+    levels.push_back(level);
+  }
+}
+
+// Names the outermost module that is not built in, or returns nothing.
+std::string custom_module_in(const Description& layers) {
+  for (std::size_t i = layers.size(); i-- > 0;) {
+    if (layers[i].is_custom) return shown_layer(layers, i);
+  }
+  return {};
+}
+
+constexpr std::string_view kUseLoad = "Create the model in your program, and call its load";
+
+void refuse_custom_parts(const std::string& path, const Description& layers) {
+  const auto refuse = [&](const std::string& what, std::string_view remedy) {
+    fail(Errc::unsupported, "open", text("file '", path, "' has ", what, ". ", remedy));
+  };
+  const std::string custom = custom_module_in(layers);
+  if (custom == "TableModel") refuse("a TableModel", "Use TableModel.load (C++: TableModel::open)");
+  if (!custom.empty()) refuse(text(custom, ", which is not a built-in layer"), kUseLoad);
+  for (std::size_t i = 0; i < layers.size(); ++i) {
+    if (const Json* encoder = layers[i].settings.find("encoder.custom")) {
+      refuse(text(shown_layer(layers, i), ", whose ", shown(encoder->string()), " is not stored"),
+             kUseLoad);
+    }
+  }
+}
+
+// Builds the layers of a description without values. Throws `JsonError` if it is inconsistent, or
+// does not fit the shapes of the model's tensors.
+class ModelBuilder {
+ public:
+  ModelBuilder(const Description& layers, const std::map<std::string, Shape>& shapes,
+               const std::vector<const Module*>& originals = {})
+      : layers_(layers), built_(layers.size()) {
+    const SkipInitOfBuffers skip;
+    const auto make = [&](std::size_t i) {
+      for_layer(i, [&] { make_layer(i, originals.empty() ? nullptr : originals[i]); });
+    };
+
+    // Composite layers come first, from the outside in, because others may share their parts.
+    for (std::size_t i = layers.size(); i-- > 0;) {
+      if (!type_at(i).is_composite) continue;
+      make(i);
+      adopt_parts(i);
+    }
+    for (std::size_t i = 0; i < layers.size(); ++i) {
+      make(i);
+      for_layer(i, [&] { connect_tensors(i, shapes); });
+    }
+    check_against_description();
+  }
+
+  [[nodiscard]] const std::vector<ModulePtr>& modules() const { return built_; }
+  [[nodiscard]] const Tensor& tensor(const std::string& name) const { return tensors_.at(name); }
+
+ private:
+  // Adds the layer's name to what goes wrong.
+  template <class Work>
+  void for_layer(std::size_t i, const Work& work) const {
+    check_interrupt();
+    try {
+      work();
+    } catch (const JsonError& error) {
+      throw JsonError(text(shown_layer(layers_, i), " with ", error.what()));
+    } catch (const InvalidArgument& error) {
+      throw JsonError(text("an invalid ", shown_layer(layers_, i), " (", error.what(), ")"));
+    }
+  }
+
+  [[nodiscard]] const LayerType& type_at(std::size_t i) const {
+    const LayerType* type = layer_type_named(layers_[i].type);
+    if (type != nullptr) return *type;
+    throw JsonError(text(shown_layer(layers_, i), ", a class that this release does not have"));
+  }
+
+  void make_layer(std::size_t i, const Module* original) {
+    if (built_[i] != nullptr) return;
+    LayerArguments arguments{.settings = &layers_[i].settings, .original = original};
+    for (const auto& [name, part] : layers_[i].parts) {
+      arguments.parts.emplace_back(name, built_[part]);
+    }
+    built_[i] = type_at(i).make(arguments);
+  }
+
+  void adopt_parts(std::size_t i) {
+    const std::vector<ModulePtr> created = built_[i]->children();
+    const auto& listed = layers_[i].parts;
+    for (std::size_t k = 0; k < std::min(created.size(), listed.size()); ++k) {
+      built_[listed[k].second] = created[k];
+    }
+  }
+
+  // The first layer that names a tensor provides it, and later ones share it.
+  void connect_tensors(std::size_t i, const std::map<std::string, Shape>& shapes) {
+    Module& layer = *built_[i];
+    const auto stored_shape = [&](const std::string& name) {
+      const auto found = shapes.find(name);
+      if (found == shapes.end()) throw JsonError(text("the missing tensor '", shown(name), "'"));
+      return found->second;
+    };
+    const auto first_of_name = [&](const std::string& name, const Tensor& own) {
+      check_same_shape("open", shown(name), stored_shape(name), own.shape());
+      return tensors_.emplace(name, own).first->second;
+    };
+
+    for (const auto& [own, parameter] : detail::ModuleParts::parameters(layer)) {
+      const auto name = layers_[i].parameters.find(own);
+      if (name == layers_[i].parameters.end()) throw JsonError(text("no '", shown(own), "'"));
+      const auto shared = Parameter::of(first_of_name(name->second, parameter));
+      if (!shared) throw JsonError("a buffer as its parameter");
+      layer.share_parameter(own, *shared);
+    }
+
+    // Users may have added buffers to those that the layer creates.
+    const StateDict created = detail::ModuleParts::buffers(layer);
+    for (const auto& [own, name] : layers_[i].buffers) {
+      const auto found = std::ranges::find(created, own, &StateDict::value_type::first);
+      const Tensor buffer = first_of_name(
+          name, found != created.end() ? found->second
+                                       : ops::placeholder(stored_shape(name), default_device()));
+      if (Parameter::of(buffer)) throw JsonError("a parameter as its buffer");
+      layer.register_buffer(own, buffer);
+    }
+  }
+
+  // Nothing in a description is ignored: the model must describe itself in the same way.
+  void check_against_description() const {
+    const Module& model = *built_.back();
+    const Description made = describe_model(model, model.named_parameters()).layers;
+    if (made.size() != layers_.size()) throw JsonError("parts that its model does not have");
+    for (std::size_t i = 0; i < made.size(); ++i) {
+      for_layer(i, [&] { check_same_layer(layers_[i], made[i]); });
+    }
+  }
+
+  static void check_same_layer(const LayerRecord& stored, const LayerRecord& made) {
+    if (stored.type != made.type || stored.parts != made.parts) throw JsonError("misplaced parts");
+    if (stored.parameters != made.parameters || stored.buffers != made.buffers) {
+      throw JsonError("tensors that are not its own");
+    }
+    for (const auto& [name, value] : stored.settings.items()) {
+      const Json* own = made.settings.find(name);
+      if (own == nullptr) throw JsonError(text("the unknown setting '", shown(name), "'"));
+      if (!(*own == value)) throw JsonError(text("an inconsistent '", name, "'"));
+    }
+  }
+
+  const Description& layers_;
+  std::vector<ModulePtr> built_;
+  std::map<std::string, Tensor> tensors_;
+};
+
+ModulePtr model_without_values(const std::string& path, const SafetensorsFile& raw) try {
+  const std::optional<Description> layers = stored_description(raw.metadata);
+  if (!layers) {
+    throw FormatError("open", text("file '", path, "' does not describe its layers: it was not ",
+                                   "saved by a module, or before version 0.8.0. ", kUseLoad));
+  }
+  refuse_custom_parts(path, *layers);
+  check_extent(*layers);
+  return ModelBuilder(*layers, shapes_of_model("open", raw)).modules().back();
+} catch (const JsonError& error) {
+  throw FormatError("open", text("file '", path, "', metadata 'layers': got ", error.what(),
+                                 ", expected the description of a model"));
+}
+
+ModelBuilder builder_of_copy(const DescribedModel& described,
+                             const std::map<std::string, Shape>& shapes) try {
+  return {described.layers, shapes, described.modules};
+} catch (const JsonError& error) {
+  fail(Errc::unsupported, "deep_copy",
+       text("the parts of a built-in layer were changed: got ", error.what()));
+}
+
+void copy_parameter(const Parameter& from, Parameter to) {
+  to.move_to(from.device());
+  if (!ops::is_placeholder(from)) to.copy_(from.detach());
+  to.requires_grad_(from.requires_grad());
+}
+
+}  // namespace
+
+ModulePtr open(const std::string& path) {
+  const SafetensorsFile raw = map_safetensors("open", path);
+  ModulePtr model = model_without_values(path, raw);
+  load_stored_state("open", path, raw, *model, {.cast = true, .compares_settings = false});
+  model->eval();
+  return model;
+}
+
+ModulePtr open(std::istream& in) { return open(StreamPath(in)); }
+
+}  // namespace spiraltorch::nn
+
+namespace spiraltorch::detail {
+
+nn::ModulePtr deep_copy_of(const nn::Module* module) {
+  require(module != nullptr, Errc::invalid_value, "deep_copy", "module is required");
+  const nn::NamedParameters parameters = module->named_parameters();
+  const nn::StateDict buffers = module->named_buffers();
+  const nn::DescribedModel described = nn::describe_model(*module, parameters);
+  if (const std::string custom = nn::custom_module_in(described.layers); !custom.empty()) {
+    fail(Errc::unsupported, "deep_copy",
+         text(custom, " is not a built-in layer. Create a second model, and call its ",
+              "load_state_dict with the state_dict of this one"));
+  }
+
+  // Build the same layers.
+  std::map<std::string, Shape> shapes;
+  for (const auto& [name, parameter] : parameters) shapes.emplace(name, parameter.shape());
+  for (const auto& [name, buffer] : buffers) shapes.emplace(name, buffer.shape());
+  const nn::ModelBuilder copy = nn::builder_of_copy(described, shapes);
+
+  // Copy their state.
+  const NoGrad guard;
+  for (const auto& [name, parameter] : parameters) {
+    nn::copy_parameter(parameter, *nn::Parameter::of(copy.tensor(name)));
+  }
+  for (const auto& [name, buffer] : buffers) {
+    copy.tensor(name).impl()->storage = buffer.clone().impl()->storage;
+  }
+  for (std::size_t i = 0; i < described.modules.size(); ++i) {
+    nn::Module& layer = *copy.modules()[i];
+    ModuleParts::set_own_mode(layer, described.modules[i]->training());
+    for (const auto& [key, value] : described.modules[i]->metadata())
+      layer.set_metadata(key, value);
+  }
+  return copy.modules().back();
+}
+
+std::string layer_settings_json(const nn::Module& layer) {
+  const nn::LayerType* type = nn::layer_type_of(layer);
+  require(type != nullptr, Errc::unsupported, "settings", "the module is not a built-in layer");
+  return type->settings(layer).all().dump();
+}
+
+}  // namespace spiraltorch::detail

@@ -1,0 +1,33 @@
+// Loading a module from a file that is already open.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/nn/module.hpp"
+
+namespace spiraltorch::nn {
+
+/// The first three are those of `Module::load`.
+struct LoadOptions {
+  bool strict = true;
+  bool cast = false;
+  std::string_view prefix{};
+  bool compares_settings = true;
+};
+
+/// Returns what the names of the model's tensors begin with: "model/" in a checkpoint.
+[[nodiscard]] std::string_view scope_of_model(const SafetensorsFile& raw);
+
+/// Returns the shapes of the model's tensors, by the names that the model has for them.
+[[nodiscard]] std::map<std::string, Shape> shapes_of_model(std::string_view op,
+                                                           const SafetensorsFile& raw);
+
+/// Implements `Module::load`. `op` and `path` are for messages.
+LoadReport load_stored_state(std::string_view op, const std::string& path,
+                             const SafetensorsFile& raw, Module& module,
+                             const LoadOptions& options);
+
+}  // namespace spiraltorch::nn
