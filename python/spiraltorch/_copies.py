@@ -125,8 +125,8 @@ def _reduce_layer(self: Module) -> tuple[Any, ...]:
 
     settings = json.loads(_layer_settings(self))
     options = {name: value for name, value in settings.items() if "." not in name}
-    made = type(self).__name__, list[Any](), options | _object_arguments(self)
-    return _make, made, _core.Module.__getstate__(self)
+    options |= _object_arguments(self)
+    return _make, (type(self).__name__, [], options), _core.Module.__getstate__(self)
 
 
 def _own_buffers(module: Module) -> dict[str, _core.Tensor]:

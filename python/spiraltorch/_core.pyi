@@ -3282,11 +3282,13 @@ class Module:
         """
 
     def save(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes parameters, buffers and metadata as safetensors, atomically."""
+        """
+        Writes parameters, buffers, metadata and the layers' settings as safetensors, atomically. `nn.open` rebuilds a model from such a file.
+        """
 
     def load(self, path: spiraltorch.typing.AnyPath, strict: bool = True, cast: bool = False, *, prefix: str = '') -> LoadReport:
         """
-        Reads safetensors with matching names, or a checkpoint's module, after all checks; cast rounds other float types. Returns the names left out.
+        Reads safetensors with matching names, or a checkpoint's module, after all checks; cast rounds other float types. Returns the names left out. Warns if a layer was saved with a setting that gives other outputs.
         """
 
     def share_parameter(self, name: str, parameter: Parameter) -> None:
@@ -3336,6 +3338,39 @@ class skip_init:
     def __exit__(self, *exc_info: object) -> None: ...
 
     def __repr__(self) -> str: ...
+
+def open(path: spiraltorch.typing.AnyPath) -> Module:
+    """
+    Rebuilds a model of built-in layers from its file, and loads its weights.
+
+    It runs no code from the file. Shared layers and tied weights stay shared.
+
+    Parameters
+    ----------
+    path : str or path-like
+        A file of `Module.save`, or a trainer's checkpoint, from version 0.8.0 on.
+
+    Returns
+    -------
+    Module
+        The model, on the default device and in evaluation mode.
+
+    Raises
+    ------
+    Unsupported
+        If the model has a module or function of your own. Create such a model, and call `load`.
+    FormatError
+        If the file does not describe its layers, or is damaged.
+
+    Examples
+    --------
+    >>> import os, tempfile
+    >>> from spiraltorch import nn
+    >>> with tempfile.TemporaryDirectory() as folder:
+    ...     nn.Gelu("tanh").save(path := os.path.join(folder, "model.safetensors"))
+    ...     nn.open(path)
+    Gelu(approximate='tanh')
+    """
 
 class Linear(Module):
     """Y = XW + b; W is input_dim × output_dim."""

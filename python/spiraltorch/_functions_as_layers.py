@@ -2,7 +2,15 @@
 
 from __future__ import annotations
 
-from ._core import KVCache, Module, Tensor
+from ._core import (
+    KVCache,
+    LanguageWaveEncoder,
+    Module,
+    OpenTopos,
+    PoincareBall,
+    Tensor,
+    ZSpaceProjector,
+)
 
 TYPE_CHECKING = False  # as typing has it, which takes a while to import
 if TYPE_CHECKING:
@@ -98,3 +106,20 @@ class Lambda(Module):
 
     def __repr__(self) -> str:
         return f"Lambda({getattr(self.function, '__name__', self.function)})"
+
+
+def equivalent_layer(module: Module) -> Module | None:
+    """The built-in layer that a file describes in place of a ball's `expmap0` or `logmap0`."""
+    if type(module) is not Lambda:
+        return None
+    ball = getattr(module.function, "__self__", None)
+    name = getattr(module.function, "__name__", None)
+    if type(ball) is not PoincareBall or name not in ("expmap0", "logmap0"):
+        return None
+    curvature = ball.curvature()
+    if ball != PoincareBall(curvature):  # a projector has the default rim
+        return None
+
+    # Rows that reach the saturation are mapped to the boundary, with it and without.
+    topos = OpenTopos(curvature, saturation=max(1e6, 100 * ball.radius()))
+    return ZSpaceProjector(topos, LanguageWaveEncoder(curvature, 0.5), inverse=name == "logmap0")

@@ -47,7 +47,7 @@ nb::object with_active_cache(nb::handle self, const nb::tuple& args, const nb::d
 }
 
 // A module whose forward is written in Python.
-class PyModule final : public Module {
+class PyModule final : public Module, public st::detail::HasEquivalentLayer {
  public:
   NB_TRAMPOLINE(Module);
 
@@ -86,6 +86,13 @@ class PyModule final : public Module {
   [[nodiscard]] std::string repr() const override {
     const Lock lock;
     return nb::cast<std::string>(nb::repr(nb_trampoline.base()));
+  }
+
+  [[nodiscard]] st::nn::ModulePtr equivalent_layer() const override {
+    const Lock lock;
+    const nb::module_ helpers = nb::module_::import_("spiraltorch._functions_as_layers");
+    const nb::object layer = helpers.attr("equivalent_layer")(nb_trampoline.base());
+    return layer.is_none() ? nullptr : nb::cast<st::nn::ModulePtr>(layer);
   }
 
   [[nodiscard]] std::string own_repr() const { return Module::repr(); }

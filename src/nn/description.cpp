@@ -7,6 +7,7 @@
 #include "base/type.hpp"
 #include "nn/layer_types.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/open.hpp"
 
 namespace spiraltorch::detail {
 
@@ -55,6 +56,12 @@ class Describer {
     if (const auto found = positions_.find(&module); found != positions_.end()) {
       return found->second;
     }
+    const auto* replaceable = find_type<const detail::HasEquivalentLayer>(&module);
+    if (const ModulePtr layer = replaceable != nullptr ? replaceable->equivalent_layer() : nullptr) {
+      out.equivalents.push_back(layer);
+      return positions_[&module] = add(*layer, out);
+    }
+
     LayerRecord record = record_of(module);
     for (const auto& [name, part] : ModuleParts::modules(module)) {
       record.parts.emplace_back(name, add(*part, out));

@@ -53,6 +53,7 @@ using Description = std::vector<LayerRecord>;
 struct DescribedModel {
   Description layers{};
   std::vector<const Module*> modules{};
+  std::vector<ModulePtr> equivalents{};  ///< owns the layers that stand for other modules
 };
 
 /// `named` is the model's `named_parameters()`.

@@ -125,6 +125,9 @@ class ModelBuilder {
       arguments.parts.emplace_back(name, built_[part]);
     }
     built_[i] = type_at(i).make(arguments);
+    if (detail::ModuleParts::modules(*built_[i]).size() != arguments.parts.size()) {
+      throw JsonError("other parts than such a layer has");
+    }
   }
 
   void adopt_parts(std::size_t i) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/stream_path.hpp"
+#include "nn/description.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -374,6 +375,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
     file.tensors.emplace_back("model/" + name, buffer);
   }
   file.modules = nn::metadata_of(*module);
+  nn::store_description(*module, named, file.metadata);
   const auto all = train::all_parameters(*module, state_->options.optimizer.get());
   const bool has_gradients = store_gradients(all, facts, file);
   if (const auto& optimizer = state_->options.optimizer; optimizer != nullptr) {
@@ -421,6 +423,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
       state_->ranks.take_own(file, train::all_parameters(*module, state_->options.optimizer.get()));
   facts.generator = own.generator.value_or(facts.generator);
   Changes changes = gather(path, file, facts, *module, state_->options);
+  nn::warn_of_other_settings("resume", path, file.metadata, *module, module->named_parameters());
   state_->module = module;
   state_->attach_scheduler(*module);
   write(changes, facts, *state_);

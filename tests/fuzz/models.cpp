@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "readers.hpp"
+#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/spiraltorch.hpp"
 
 using namespace spiraltorch;
@@ -54,14 +55,14 @@ std::vector<nn::ModulePtr> make_models() {
   };
 }
 
-struct Sample {
+struct SavedModel {
   nn::ModulePtr model;
   SafetensorsFile file;
 };
 
-const std::vector<Sample>& samples() {
-  static const std::vector<Sample> kSamples = [] {
-    std::vector<Sample> out;
+const std::vector<SavedModel>& samples() {
+  static const std::vector<SavedModel> kSavedModels = [] {
+    std::vector<SavedModel> out;
     for (const nn::ModulePtr& model : make_models()) {
       const std::string bytes = saved(*model);
       const auto view = std::as_bytes(std::span(bytes));
@@ -69,7 +70,7 @@ const std::vector<Sample>& samples() {
     }
     return out;
   }();
-  return kSamples;
+  return kSavedModels;
 }
 
 // Replaces values by extreme ones, or by others of the description. Most changes of bytes would
@@ -105,7 +106,7 @@ bool succeeds(const Work& work) {
   }
 }
 
-bool opens_with(const Sample& sample, const std::string& description) {
+bool opens_with(const SavedModel& sample, const std::string& description) {
   SafetensorsMetadata metadata = sample.file.metadata;
   metadata["layers"] = description;
   std::string bytes;
@@ -132,7 +133,7 @@ bool opens_with(const Sample& sample, const std::string& description) {
 bool opens_model(std::string_view input) {
   if (input.empty()) return false;
   const WarningScope quiet([](std::string_view) {});
-  const Sample& sample = samples()[static_cast<std::uint8_t>(input[0]) % samples().size()];
+  const SavedModel& sample = samples()[static_cast<std::uint8_t>(input[0]) % samples().size()];
   const std::string description(input.substr(1));
   const bool opens = opens_with(sample, description);
 
@@ -147,7 +148,7 @@ bool opens_model(std::string_view input) {
 
 std::vector<std::string> model_descriptions() {
   std::vector<std::string> out;
-  for (const Sample& sample : samples()) {
+  for (const SavedModel& sample : samples()) {
     out.push_back(static_cast<char>(out.size()) + sample.file.metadata.at("layers"));
   }
   return out;

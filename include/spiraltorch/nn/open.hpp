@@ -11,6 +11,15 @@
 
 namespace spiraltorch::detail {
 
+/// A second base of modules that may compute the same as a built-in layer without weights. Their
+/// files then describe that layer. Python's functions as layers use it.
+class SPIRALTORCH_API HasEquivalentLayer {
+ public:
+  virtual ~HasEquivalentLayer() = default;
+  /// Returns null if there is no such layer.
+  [[nodiscard]] virtual nn::ModulePtr equivalent_layer() const = 0;
+};
+
 /// Implements `nn::deep_copy`. Throws `InvalidArgument` for null.
 [[nodiscard]] SPIRALTORCH_API nn::ModulePtr deep_copy_of(const nn::Module* module);
 

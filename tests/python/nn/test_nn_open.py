@@ -219,6 +219,24 @@ def test_cpp_opens_every_layer_with_equal_output(root, tmp_path):
         assert stem.with_suffix(".copy").read_bytes() == stem.with_suffix(".model").read_bytes()
 
 
+@pytest.mark.parametrize("curvature", [-1.0, -0.3, -1e-9])
+def test_the_maps_of_a_ball_are_opened_as_projectors(curvature, tmp_path):
+    ball, path = st.PoincareBall(curvature), tmp_path / "model"
+    model = nn.Sequential(ball.expmap0, nn.PoincareLinear(3, 3, curvature), ball.logmap0)
+    model.save(path)
+    x = st.Tensor.randn(5, 3, seed=0) * 0.5 * ball.radius()
+    assert nn.open(path)(x).tolist() == model(x).tolist()
+    assert nn.open(path)[0](x * 1e9).allclose(ball.expmap0(x * 1e9))
+
+    model.load(path)
+    with pytest.warns(RuntimeWarning, match="inverse=false, but was saved with inverse=true"):
+        nn.Sequential(ball.expmap0, model[1], ball.expmap0).load(path)
+    for function in st.PoincareBall(curvature, 0.9).expmap0, ball.project:
+        nn.Sequential(function).save(path)
+        with pytest.raises(st.Unsupported, match="Lambda '0'"):
+            nn.open(path)
+
+
 def test_the_guide_serves_a_model_in_ten_lines_of_cpp():
     pieces = [program[0].text for program in programs("cpp", [DOCS / "nn.md"])]
     (serving,) = (text for text in pieces if 'open("first.safetensors")' in text)
