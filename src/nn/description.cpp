@@ -57,7 +57,8 @@ class Describer {
       return found->second;
     }
     const auto* replaceable = find_type<const detail::HasEquivalentLayer>(&module);
-    if (const ModulePtr layer = replaceable != nullptr ? replaceable->equivalent_layer() : nullptr) {
+    if (const ModulePtr layer =
+            replaceable != nullptr ? replaceable->equivalent_layer() : nullptr) {
       out.equivalents.push_back(layer);
       return positions_[&module] = add(*layer, out);
     }

@@ -29,10 +29,11 @@ CHECKSUM = "spiraltorch.checksum"
 
 
 def without_checksum(data):
-    """The same file in the canonical form, as it was before files had one."""
+    """The same file in the canonical form, as it was before files had one, or a description."""
     length = int.from_bytes(data[:8], "little")
     header = json.loads(data[8 : 8 + length])
     assert len(header["__metadata__"].pop(CHECKSUM)) == 16
+    header["__metadata__"].pop("layers", None)
     text = json.dumps(header, separators=(",", ":"), ensure_ascii=False).encode()
     text += b" " * (-len(text) % 8)
     return struct.pack("<Q", len(text)) + text + data[8 + length :]

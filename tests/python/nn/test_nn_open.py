@@ -45,7 +45,12 @@ CHANGED = {
     **{"max_len": [9], "heads": [1], "head_dim": [2], "dim_feedforward": [3], "kv_heads": [1]},
     **{"bias": [False], "affine": [False], "relu": [False], "causal": [True], "gated": [True]},
     **{"norm_first": [True], "inverse": [True], "euclidean_input": [True]},
-    **{"name": ["it's \"é\""], "init": ["xavier", "zeros"], "approximate": ["tanh"], "norm": ["rms"]},
+    **{
+        "name": ['it\'s "é"'],
+        "init": ["xavier", "zeros"],
+        "approximate": ["tanh"],
+        "norm": ["rms"],
+    },
     **{"activation": ["gelu", "gelu_tanh"], "gain": [0.1 + 0.2], "std": [0.02], "p": [1 / 3]},
     **{"dropout": [0.25], "momentum": [0.5], "eps": [0.01], "layer_norm_eps": [0.01]},
     **{"curvature": [-1 / 3], "rim": [0.3], "init_radius": [0.1], "logit_scale": [10.0]},
@@ -269,7 +274,10 @@ def test_what_cannot_be_rebuilt_is_named(tmp_path):
     large = nn.ZSpaceProjector(st.OpenTopos(-1.0), st.NgramEncoder(8, -1.0, words))
     table_model = st.fit_table({"x": [1, 2, 3, 4] * 5, "y": [0.5, 1.5] * 10}, "y", epochs=1).model
     for model, said in [
-        (nn.Sequential(nn.Relu(), nn.Residual(Block())), "Block '1.module', which is not a built-in"),
+        (
+            nn.Sequential(nn.Relu(), nn.Residual(Block())),
+            "Block '1.module', which is not a built-in",
+        ),
         (nn.Sequential(abs), "Lambda '0', which is not a built-in layer"),
         (Linear(), "has Linear, which is not a built-in layer"),
         (nn.Sequential(large), "ZSpaceProjector '0', whose NgramEncoder with over 100000 n-grams"),
@@ -296,17 +304,57 @@ def first():
         (Block(activation=nn.Tanh), Block(), {}, "Relu 'activation' was saved as Tanh"),
         (nn.ModuleList([Block(), Block(0.5)]), Block(), {"prefix": "1."}, "scale=0.5"),
         (nn.ModuleList([Block(), Block(0.5)]), Block(), {"prefix": "0."}, None),
-        (nn.Sequential(first(), nn.Dropout(), nn.Tanh()), nn.Sequential(first(), nn.Relu()), {}, "Tanh"),
-        (nn.Sequential(first(), nn.Dropout(), nn.Relu()), nn.Sequential(first(), nn.Relu()), {}, None),
-        (nn.Sequential(first(), projector(2)), nn.Sequential(first(), projector(1), nn.Tanh()), {}, "scale=2"),
-        (nn.Sequential(first(), nn.Relu()), nn.Sequential(first(), nn.Relu(), nn.Softmax()), {}, None),
+        (
+            nn.Sequential(first(), nn.Dropout(), nn.Tanh()),
+            nn.Sequential(first(), nn.Relu()),
+            {},
+            "Tanh",
+        ),
+        (
+            nn.Sequential(first(), nn.Dropout(), nn.Relu()),
+            nn.Sequential(first(), nn.Relu()),
+            {},
+            None,
+        ),
+        (
+            nn.Sequential(first(), projector(2)),
+            nn.Sequential(first(), projector(1), nn.Tanh()),
+            {},
+            "scale=2",
+        ),
+        (
+            nn.Sequential(first(), nn.Relu()),
+            nn.Sequential(first(), nn.Relu(), nn.Softmax()),
+            {},
+            None,
+        ),
         (nn.Sequential(first(), abs), nn.Sequential(first(), nn.Relu()), {}, None),
-        (nn.Sequential(nn.PoincareMLR(2, 2, logit_scale=3)), nn.PoincareMLR(2, 2), {}, "logit_scale=3"),
+        (
+            nn.Sequential(nn.PoincareMLR(2, 2, logit_scale=3)),
+            nn.PoincareMLR(2, 2),
+            {},
+            "logit_scale=3",
+        ),
         (nn.PoincareFC(2, 2, name="a"), nn.PoincareMLR(2, 2, name="a"), {}, "saved as PoincareFC"),
-        (nn.TransformerBlock(8, 4), nn.MultiheadAttention(8, 2), {"prefix": "self_attn."}, "heads=4"),
-        (nn.TransformerBlock(8, 4), nn.TransformerBlock(8, 2, 32, kv_heads=2), {}, r"saved with heads=4\. "),
+        (
+            nn.TransformerBlock(8, 4),
+            nn.MultiheadAttention(8, 2),
+            {"prefix": "self_attn."},
+            "heads=4",
+        ),
+        (
+            nn.TransformerBlock(8, 4),
+            nn.TransformerBlock(8, 2, 32, kv_heads=2),
+            {},
+            r"saved with heads=4\. ",
+        ),
         (nn.LayerNorm(2, st.Tensor([[1e-5]]).item()), nn.LayerNorm(2), {}, None),
-        (nn.Sequential([nn.Relu() for _ in range(7)]), nn.Sequential([nn.Tanh() for _ in range(7)]), {}, "and 3 more"),
+        (
+            nn.Sequential([nn.Relu() for _ in range(7)]),
+            nn.Sequential([nn.Tanh() for _ in range(7)]),
+            {},
+            "and 3 more",
+        ),
     ],
 )
 def test_layers_are_paired_by_their_weights_or_their_place(saved, own, options, said, tmp_path):
@@ -344,7 +392,9 @@ def with_description(path, description):
 
 
 def chain_of(length, width):
-    links = ({"class": "Sequential", "parts": [[str(k), i] for k in range(width)]} for i in range(length))
+    links = (
+        {"class": "Sequential", "parts": [[str(k), i] for k in range(width)]} for i in range(length)
+    )
     return [{"class": "Relu"}, *links]
 
 
@@ -355,7 +405,10 @@ def changed(layer, **settings):
 @pytest.mark.parametrize(
     ("damage", "said"),
     [
-        (changed(0, input_dim=2**20, output_dim=2**20), r"invalid Linear '0'.*\(1048576, 1048576\)"),
+        (
+            changed(0, input_dim=2**20, output_dim=2**20),
+            r"invalid Linear '0'.*\(1048576, 1048576\)",
+        ),
         (changed(1, max_len=2**38), "invalid SinusoidalPositions '1'"),
         (changed(2, dim=2**39), "invalid PoincareBatchNorm '2'"),
         (changed(0, gain=-1), "gain"),
@@ -364,9 +417,15 @@ def changed(layer, **settings):
         (changed(0, init="ones"), "unknown option 'ones'"),
         (changed(0, dilation=2), "unknown setting 'dilation'"),
         (lambda layers: layers[0]["settings"].pop("gain"), "no 'gain'"),
-        (lambda layers: layers[0].update({"class": "os.system"}), "class that this release does not"),
+        (
+            lambda layers: layers[0].update({"class": "os.system"}),
+            "class that this release does not",
+        ),
         (lambda layers: layers[0].update(hook=1), "unexpected 'hook'"),
-        (lambda layers: layers[0]["parameters"].update({"linear::bias": "b"}), "missing tensor 'b'"),
+        (
+            lambda layers: layers[0]["parameters"].update({"linear::bias": "b"}),
+            "missing tensor 'b'",
+        ),
         (lambda layers: layers[-1]["parts"].append(["3", 3]), "does not precede"),
         (lambda layers: layers[-1]["parts"].pop(), "parts that its model does not have"),
         (lambda layers: layers.clear(), "no layer"),
