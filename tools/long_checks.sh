@@ -30,7 +30,7 @@ newest     ^python/spiraltorch/torch/|torch_versions|^tools/check_newest
 browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
 threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/|^src/zspace/(hypergrad|tape_)|^src/tensor/leaf_gradients
-fuzz       ^src/(io|data|hierarchy|embed/files)/|^src/base/(json|safetensors)|^tests/fuzz/
+fuzz       ^src/(io|data|hierarchy|embed/files)/|^src/base/(json|safetensors)|^src/nn/(open|description|layer_types|other_settings)|^tests/fuzz/
 gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)
 ranks      ^src/(dist|train/ranks|sharded)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^src/base/atomic_file|^examples/

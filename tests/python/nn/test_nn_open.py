@@ -198,6 +198,17 @@ def test_what_is_shared_stays_shared(tmp_path):
             assert mine.grad.tolist() == theirs.grad.tolist() and mine.manifold == theirs.manifold
 
 
+def test_a_model_is_opened_on_the_default_device(wgpu, tmp_path):
+    model = nn.Sequential(nn.Linear(4, 4), nn.SinusoidalPositions(3, 4))
+    model.save(tmp_path / "model")
+    with st.SpiralSession(device=wgpu):
+        other = nn.open(tmp_path / "model")
+        x = st.Tensor.randn(3, 4, seed=0)
+    tensors = [*other.parameters(), *dict(other.named_buffers()).values()]
+    assert {tensor.device for tensor in tensors} == {x.device} != {"cpu"}
+    assert other(x).to("cpu").allclose(model(x.to("cpu")), atol=1e-5)
+
+
 @pytest.mark.skipif(shutil.which("g++") is None, reason="no C++ compiler on the path")
 def test_cpp_opens_every_layer_with_equal_output(root, tmp_path):
     library = root / "build" / "dev" / "libspiraltorch.a"
