@@ -83,7 +83,7 @@ install_wheel() {
   rm -f build/dist/*-linux_*.whl
   "$python" -m pip wheel -q --disable-pip-version-check --no-deps --no-build-isolation -w build/dist \
     --config-settings=build-dir=build/dev --config-settings=build.targets=python_package \
-    --config-settings=wheel.py-api= \
+    --config-settings=wheel.py-api= --config-settings=cmake.version=">=3.25" \
     --config-settings=cmake.define.SPIRALTORCH_BUILD_TESTS=ON --config-settings=cmake.define.SPIRALTORCH_INSTALL=ON .
   "${1:-$python}" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
 }
