@@ -1,7 +1,8 @@
 """A pytest plug-in that marks the tests of the last release which this build is expected to fail.
 
-The only reasons are an inventory of names, a corrected result, a new warning, a lifted refusal and
-a private function. Any other failure is a break. `tools/check_last_release.sh` uses it.
+The only reasons are an inventory of names, a corrected result, a new warning, a lifted refusal, a
+further entry in a file and a private function. Any other failure is a break.
+`tools/check_last_release.sh` uses it.
 """
 
 import gc
@@ -74,6 +75,9 @@ FAILURES = {
     "test_hierarchy_layouts.py::test_labelled_texts_are_not_records": FATAL_WARNING,
     "test_state_files.py::test_golden_malformed_files_are_rejected": (
         "lifted refusal: spaces may precede the header of a safetensors file"
+    ),
+    "test_state_files.py::test_golden_files_are_written_to_the_byte*": (
+        "further entry: a module's file describes its layers"
     ),
     "test_torch.py::test_bad_arguments_are_refused": SECOND_DERIVATIVES,
     "test_torch.py::test_a_second_derivative_by_the_curvature_is_refused*": SECOND_DERIVATIVES,
