@@ -8,6 +8,7 @@ ADAPTERS = {
     "batched": lambda loader: [loader.batched(8)],
     "prefetch": lambda loader: [loader.prefetch(1)],
     "map": lambda loader: [loader.map(lambda x, y: (x, y))],
+    "take": lambda loader: [loader.take(30)],
     "one shard": lambda loader: [loader.shard(1, 3)],
     "all shards": lambda loader: [loader.shard(rank, 16) for rank in range(16)],
 }
@@ -51,3 +52,10 @@ def test_a_search_over_batch_sizes_and_a_loader_without_a_shuffle_are_quiet():
         assert order_of([batches]) != order_of([batches])
     plain = st.dataset.from_tensors(rows, rows)
     assert {order_of([plain.batched(size)]) for size in range(1, 30)} == {tuple(range(50))}
+
+
+def test_different_parts_of_one_shuffled_loader_are_quiet():
+    loader = shuffled()
+    folds = [order_of([loader.skip(5 * fold).take(5)]) for fold in range(10)]
+    assert sorted(value for fold in folds for value in fold) == list(range(50))
+    assert len({order_of([loader.take(size)]) for size in range(1, 30)}) == 29
