@@ -116,10 +116,12 @@ def equivalent_layer(module: Module) -> Module | None:
     name = getattr(module.function, "__name__", None)
     if type(ball) is not PoincareBall or name not in ("expmap0", "logmap0"):
         return None
+    if "forward" in vars(module) or module.state_dict():  # it is more than its function
+        return None
     curvature = ball.curvature()
     if ball != PoincareBall(curvature):  # a projector has the default rim
         return None
 
     # Rows that reach the saturation are mapped to the boundary, with it and without.
-    topos = OpenTopos(curvature, saturation=max(1e6, 100 * ball.radius()))
+    topos = OpenTopos(curvature, saturation=max(1e6, 100 * ball.radius()), max_volume=2**40)
     return ZSpaceProjector(topos, LanguageWaveEncoder(curvature, 0.5), inverse=name == "logmap0")

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -89,6 +90,7 @@ class SettingsComparison {
         own_weights_(weight_names(own.layers)),
         saved_weights_(weight_names(saved)) {
     pair_by_weights(prefix);
+    skip_layers_before_new_weights(prefix);
     if (const auto root = module_at(saved, prefix)) pair_by_place(own_.size() - 1, *root);
   }
 
@@ -137,6 +139,26 @@ class SettingsComparison {
       if (is_composite && namesakes.empty()) continue;
       if (!is_covered[i]) compare(i, namesakes.empty() ? found->second : namesakes);
       for (const auto& [name, part] : own_[i].parts) is_covered[part] = is_composite;
+    }
+  }
+
+  // A layer that the file lacks, such as a new head, is yet to be trained on whatever precedes it.
+  void skip_layers_before_new_weights(std::string_view prefix) {
+    const std::set<std::string_view> stored(saved_weights_.begin(), saved_weights_.end());
+
+    // Of each layer that has weights at any depth: whether the file lacks the first ones.
+    std::vector<std::optional<bool>> is_new(own_.size());
+    for (std::size_t i = 0; i < own_.size(); ++i) {
+      const bool is_chain = is_built_in(own_[i], "Sequential");
+      for (std::size_t k = own_[i].parts.size(); k-- > 0;) {
+        const std::size_t part = own_[i].parts[k].second;
+        if (is_new[part].has_value()) {
+          is_new[i] = is_new[part];
+        } else if (is_chain && is_new[i].value_or(false)) {
+          visited_.insert(part);
+        }
+      }
+      if (!own_weights_[i].empty()) is_new[i] = !stored.contains(text(prefix, own_weights_[i]));
     }
   }
 

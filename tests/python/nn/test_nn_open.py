@@ -253,6 +253,27 @@ def test_the_maps_of_a_ball_are_opened_as_projectors(curvature, tmp_path):
             nn.open(path)
 
 
+def test_an_opened_map_takes_rows_of_any_width(tmp_path):
+    layer, x = nn.Lambda(st.PoincareBall().expmap0), st.Tensor.ones(1, 2**20 + 1) * 1e-3
+    layer.save(tmp_path / "model")
+    assert nn.open(tmp_path / "model")(x).allclose(layer(x))
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda layer: setattr(layer, "forward", abs),
+        lambda layer: setattr(layer, "weight", nn.Parameter(st.Tensor(1, 1))),
+        lambda layer: layer.register_buffer("note", st.Tensor(1, 1)),
+    ],
+)
+def test_a_changed_lambda_is_not_described_as_a_projector(change, tmp_path):
+    change(layer := nn.Lambda(st.PoincareBall().expmap0))
+    layer.save(tmp_path / "model")
+    with pytest.raises(st.Unsupported, match="Lambda, which is not a built-in layer"):
+        nn.open(tmp_path / "model")
+
+
 def test_the_guide_serves_a_model_in_ten_lines_of_cpp():
     pieces = [program[0].text for program in programs("cpp", [DOCS / "nn.md"])]
     (serving,) = (text for text in pieces if 'open("first.safetensors")' in text)
@@ -376,6 +397,18 @@ def test_layers_are_paired_by_their_weights_or_their_place(saved, own, options, 
     with pytest.warns(RuntimeWarning, match=said) as caught:
         own.load(tmp_path / "model", **options)
     assert len(caught) == 1
+
+
+@pytest.mark.parametrize("wrap", [lambda head: head, nn.Sequential])
+def test_the_layers_before_a_new_head_may_differ(wrap, tmp_path):
+    def model(activation, *head):
+        return nn.Sequential(first(), activation, nn.Linear(2, 2, "second"), *head)
+
+    model(nn.Relu(), nn.Relu(), nn.Linear(2, 5, "head")).save(path := tmp_path / "model")
+    head = st.PoincareBall().expmap0, wrap(nn.PoincareMLR(2, 3))
+    assert len(model(nn.Relu(), *head).load(path, strict=False).missing) == 2
+    with pytest.warns(RuntimeWarning, match=r"': Tanh '1' was saved as Relu\. "):
+        model(nn.Tanh(), *head).load(path, strict=False)
 
 
 def test_a_checkpoint_is_opened_and_compared(tmp_path):
