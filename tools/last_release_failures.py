@@ -32,7 +32,14 @@ NEW_NAMES = "inventory of names: its table lacks the new ones"
 DEFAULT_STEP = "corrected result: the default step depended on how a model was written"
 SECOND_DERIVATIVES = "lifted refusal: all layers and operations have second derivatives"
 FATAL_WARNING = "new warning, which the test's module turns into an error"
-OTHER_ERRORS: dict[str, Errors] = {NEW_NAMES: LACKING_ENTRIES, FATAL_WARNING: (RuntimeWarning,)}
+LEADING_SPACE = "lifted refusal: spaces may precede the header of a safetensors file"
+TRIED_CONSTRUCTION = "corrected result: the construction is tried, and the warning has both scores"
+OTHER_ERRORS: dict[str, Errors] = {
+    NEW_NAMES: LACKING_ENTRIES,
+    FATAL_WARNING: (RuntimeWarning,),
+    LEADING_SPACE: (ValueError,),  # the file is read, but has other tensors than the module
+    TRIED_CONSTRUCTION: (RuntimeWarning,),
+}
 
 # Each of these must fail in an assertion, or with one of the other errors of its reason.
 FAILURES = {
@@ -63,6 +70,7 @@ FAILURES = {
             "ignored_rows_do_not_change_the_step",
         )
     },
+    "test_training_row_gradients.py::test_the_default_step_does_not_*read?Embedding?": DEFAULT_STEP,
     # Their checkpoints with tapes train on by the new step.
     "test_compat.py::test_released_api_still_works?0.[57].0-files?": DEFAULT_STEP,
     "test_torch_compat.py::test_released_bridges_still_work?0.5.0-files?": DEFAULT_STEP,
@@ -70,12 +78,10 @@ FAILURES = {
         "corrected result: probabilities are read as such, so there is nothing to warn of"
     ),
     "test_embed_construction.py::test_auto_falls_back_to_training_and_says_why?dense?": (
-        "corrected result: the construction is tried, and the warning gives both scores"
+        TRIED_CONSTRUCTION
     ),
     "test_hierarchy_layouts.py::test_labelled_texts_are_not_records": FATAL_WARNING,
-    "test_state_files.py::test_golden_malformed_files_are_rejected": (
-        "lifted refusal: spaces may precede the header of a safetensors file"
-    ),
+    "test_state_files.py::test_golden_malformed_files_are_rejected": LEADING_SPACE,
     "test_state_files.py::test_golden_files_are_written_to_the_byte*": (
         "further entry: a module's file describes its layers"
     ),
@@ -95,6 +101,14 @@ def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
             if fnmatchcase(name, tests):
                 raises = FAILED_ASSERTIONS + OTHER_ERRORS.get(reason, ())
                 item.add_marker(pytest.mark.xfail(reason=reason, raises=raises, strict=True))
+
+
+@pytest.fixture(autouse=True)
+def new_warnings_of_ranks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The ranks run their tests in processes of their own."""
+    if request.node.name.startswith("test_every_rank_passes_its_tests"):
+        message = "[train_epoch] the targets have a root mean square of"
+        monkeypatch.setenv("PYTEST_ADDOPTS", f"-W 'ignore:{message}'")
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

@@ -2097,7 +2097,7 @@ class Hypergrad:
         """
 
     def set_step_count(self, count: int) -> None:
-        """Replaces that number."""
+        """Sets the number of steps taken to count."""
 
     def accumulate_wave(self, tensor: spiraltorch.typing.TensorLike) -> None:
         """Adds a Euclidean differential."""
@@ -3244,7 +3244,7 @@ class Module:
 
     def requires_grad_(self, requires_grad: bool = True) -> Self:
         """
-        Sets whether the parameters here and below are trained; False freezes them. Returns the module.
+        Sets requires_grad of the parameters here and below; False freezes them. Returns the module.
         """
 
     def backward(self, input: spiraltorch.typing.TensorLike, grad_output: spiraltorch.typing.TensorLike) -> Tensor:
@@ -3283,7 +3283,7 @@ class Module:
 
     def save(self, path: spiraltorch.typing.AnyPath) -> None:
         """
-        Writes parameters, buffers, metadata and the layers' settings as safetensors, atomically. `nn.open` rebuilds a model from such a file.
+        Writes parameters, buffers, metadata and the layers' settings to path as safetensors, atomically. `nn.open` rebuilds a model from such a file.
         """
 
     def load(self, path: spiraltorch.typing.AnyPath, strict: bool = True, cast: bool = False, *, prefix: str = '') -> LoadReport:

@@ -340,8 +340,8 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
         "Copies values in by name, after all checks; strict wants exactly the own names. Returns "
         "the names left out.");
   c.def("save", on_file(&Module::save), "path"_a,
-        "Writes parameters, buffers, metadata and the layers' settings as safetensors, atomically. "
-        "`nn.open` rebuilds a model from such a file.");
+        "Writes parameters, buffers, metadata and the layers' settings to path as safetensors, "
+        "atomically. `nn.open` rebuilds a model from such a file.");
   c.def(
       "load",
       [](Module& module, GivenPath path, bool strict, bool cast, const std::string& prefix) {
@@ -395,7 +395,7 @@ void bind_module_class(nb::module_& m) {
         return nb::borrow(self);
       },
       "requires_grad"_a = true,
-      "Sets whether the parameters here and below are trained; False freezes them. Returns the "
+      "Sets requires_grad of the parameters here and below; False freezes them. Returns the "
       "module.");
   c.def("backward", &Module::backward, "input"_a, "grad_output"_a, Unlocked(),
         "Forward, then the vector-Jacobian product: accumulates the parameters' gradients, returns "

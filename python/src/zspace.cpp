@@ -291,7 +291,8 @@ void bind_tape(nb::module_& m) {
       .def("step_count", &Hypergrad::step_count,
            "The number of steps that this tape has taken. The bound of the default step falls with "
            "it.")
-      .def("set_step_count", &Hypergrad::set_step_count, "count"_a, "Replaces that number.")
+      .def("set_step_count", &Hypergrad::set_step_count, "count"_a,
+           "Sets the number of steps taken to count.")
       .def("accumulate_wave", &Hypergrad::accumulate_wave, "tensor"_a,
            "Adds a Euclidean differential.")
       .def("accumulate_complex_wave", &Hypergrad::accumulate_complex_wave, "wave"_a,
