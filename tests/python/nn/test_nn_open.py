@@ -28,7 +28,7 @@ LAYERS = {
     if kind not in (nn.Module, st.TableModel)
 }
 
-# For the parameters without a default. A function makes an object anew for each layer.
+# For the parameters without a default. A function creates a new object for each layer.
 REQUIRED = {
     **{"input_dim": 8, "output_dim": 6, "dim": 8, "classes": 3, "count": 5, "max_len": 7},
     **{"heads": 2, "head_dim": 4, "dim_feedforward": 10},

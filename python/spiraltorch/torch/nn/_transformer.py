@@ -164,11 +164,8 @@ class LorentzTransformerEncoderLayer(Layer):
             part = parts[name]
             if not is_plain(part, kind) or part._modules["manifold"] is not parts["manifold"]:
                 return False
-        if (
-            not parts["norm1"].num_features
-            == parts["norm2"].num_features
-            == parts["self_attn"].embed_dim
-        ):
+        width = parts["self_attn"].embed_dim
+        if parts["norm1"].num_features != width or parts["norm2"].num_features != width:
             return False
         return bool(parts["residual1"].mode == parts["residual2"].mode == "sum")
 
