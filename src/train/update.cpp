@@ -46,6 +46,9 @@ Update::Update(std::string_view op, const nn::Module& module, const TrainerOptio
   } else if (!plain.empty()) {
     fallback_ = std::make_unique<optim::SGD>(std::move(plain), optim::SgdOptions{});
   }
+
+  for (const auto& parameter : parameters_) identities_.push_back(parameter.identity());
+  std::ranges::sort(identities_);
 }
 
 // The optimiser updates them too, so they are measured and clipped with the module's.
@@ -66,9 +69,8 @@ void Update::add_foreign_parameters() {
 }
 
 detail::IsListed Update::is_listed() const {
-  return [this](std::uintptr_t identity) {
-    return std::ranges::find(parameters_, identity, &Tensor::identity) != parameters_.end();
-  };
+  return
+      [this](std::uintptr_t identity) { return std::ranges::binary_search(identities_, identity); };
 }
 
 // The parts of a model may have had backward passes of their own, and a frozen layer has none.

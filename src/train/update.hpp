@@ -63,6 +63,7 @@ class Update {
   nn::NamedParameters named_;
   nn::NamedParameters foreign_named_;  ///< by their positions in the optimiser
   std::vector<nn::Parameter> parameters_;
+  std::vector<std::uintptr_t> identities_;  ///< of `parameters_`, sorted
   std::vector<nn::Parameter> on_tape_;
   bool has_frozen_hyperbolic_layer_ = false;
   bool foreign_ = false;  ///< whether the optimizer has parameters beside the module's
