@@ -7,11 +7,11 @@ through two layers to a head. The measure is the mean tree distance between the 
 the true one (0: right, 2: another of the same chapter, more: elsewhere). Measured, 5 epochs, seed
 0, tree distance and share found right:
 
-    Euclidean softmax                        1.311  50.4 %
+    Euclidean softmax                        1.310  50.4 %
     Euclidean softmax, tree-soft targets     1.113  57.9 %
-    PoincareMLR                              1.756  40.3 %
-    flat prototypes, soft                    1.234  52.1 %
-    hyperbolic prototypes, soft              1.333  47.8 %
+    PoincareMLR                              1.677  44.4 %
+    flat prototypes, soft                    1.230  52.4 %
+    hyperbolic prototypes, soft              1.320  48.6 %
     LanguageWaveEncoder, softmax             2.824   6.7 %
     always the same section                  2.743  10.1 %
 
