@@ -106,7 +106,8 @@ def test_the_calls_are_bounded(name, learnable, path, monkeypatch):
 def test_a_layer_is_one_recorded_function(name, learnable):
     """Before it there may be a copy of the input, and a view of that."""
     layer, inputs = layer_and_inputs(name, learnable)
-    names, nodes = [], [layer(*inputs).grad_fn]
+    result = layer(*inputs)  # in PyTorch 2.4, a function's node lives only as long as its result
+    names, nodes = [], [result.grad_fn]
     while nodes:
         node = nodes.pop()
         names.append(node.name())

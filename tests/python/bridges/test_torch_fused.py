@@ -285,6 +285,13 @@ def with_other_strides(layer, x):
         return layer(x)
 
 
+def softmax_reads_other_strides():
+    """In PyTorch 2.4, the gradient of a softmax assumes that its saved result is contiguous."""
+    x = torch.arange(6.0).reshape(2, 3).sin().requires_grad_()
+    results = with_other_strides(lambda x: x.softmax(-1), x), x.softmax(-1)
+    return torch.allclose(*(torch.autograd.grad(y.sin().sum(), x)[0] for y in results))
+
+
 def then_masked(layer, x):
     y = layer(x)
     x[:, 0] = 0
@@ -296,6 +303,8 @@ def then_masked(layer, x):
 @pytest.mark.parametrize("call", [checkpointed, with_other_strides])
 def test_gradients_do_not_depend_on_how_tensors_are_saved(name, path, call):
     if name == "attention" and call is with_other_strides:
+        if not softmax_reads_other_strides():
+            pytest.skip("this PyTorch's own softmax misreads saved tensors with other strides")
         call = sdpa_kernel(SDPBackend.MATH)(call)  # PyTorch's fused kernel misreads such tensors
     with path():
         found, expected = (gradients_of(name, f) for f in (call, lambda layer, x: layer(x)))
