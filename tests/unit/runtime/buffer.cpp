@@ -23,7 +23,9 @@ TEST_CASE("bytes go in and out of a buffer") {
 TEST_CASE("a large block is reused after its release and is aligned") {
   void* first = Buffer::allocate({}, std::size_t{5} << 20)->native();
   const auto second = Buffer::allocate({}, std::size_t{5} << 20);
+#ifndef __SANITIZE_ADDRESS__  // with the sanitizer, no block is cached
   CHECK(second->native() == first);
+#endif
   CHECK(reinterpret_cast<std::uintptr_t>(first) % 64 == 0);
 }
 
