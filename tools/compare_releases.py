@@ -32,6 +32,7 @@ from typing import NamedTuple
 LARGEST_RATIO = 1.3
 ROUNDS, FURTHER_ROUNDS = 2, 2
 NUMBER = r"(-?\d+(?:\.\d+)?)"
+END_OF_NAME = r"\s+\d+\.\d|\s{2,}\d+\s|\| \d|[:±]"  # where a line's measured numbers begin
 
 
 class Kind(NamedTuple):
@@ -64,10 +65,11 @@ class Program:
     command: str
     figures: dict[str, Kind] = dataclasses.field(default_factory=dict)
     has_fixed_work: bool = True  # or else it repeats its calls for some time
+    hidden: Sequence[str] = ()  # peers that it would time too, if it could import them
 
 
-def benchmark(command: str, figures: dict[str, Kind]) -> Program:
-    return Program(f"bench/{command}", figures, has_fixed_work=False)
+def benchmark(command: str, figures: dict[str, Kind], hidden: Sequence[str] = ()) -> Program:
+    return Program(f"bench/{command}", figures, has_fixed_work=False, hidden=hidden)
 
 
 PROGRAMS = [
@@ -77,7 +79,7 @@ PROGRAMS = [
     benchmark("bench_optim.py 1", {r"spiraltorch +# ms": TIME}),
     benchmark("bench_loops.py", {r": # µs": TIME, r" # µs$": TIME}),
     benchmark("bench_data.py", {r"^spiraltorch(?: +| map in Python +)# ms": TIME}),
-    benchmark("bench_train.py 1", {r"spiraltorch +# M": SPEED}),
+    benchmark("bench_train.py 1", {r"spiraltorch +# M": SPEED}, hidden=("torch", "numpy", "jax")),
     benchmark(
         "bench_tapes.py --rehearse",
         {r"# times": TIME, r"accuracies.*tapes #": SCORE, r"losses.*tapes #": LOSS},
@@ -129,7 +131,7 @@ def printed_figures(program: Program, output: str) -> Figures:
     for pattern, kind in program.figures.items():
         for line in output.splitlines():
             for match in re.finditer(pattern.replace("#", NUMBER), line):
-                name = re.split(r"\s+\d+\.\d|\s{2,}\d+\s|[:±]", line.strip("| "))[0].strip("| ")
+                name = re.split(END_OF_NAME, line.strip("| "))[0].strip("| ")
                 for value in match.groups():
                     counts[name] += 1
                     found[f"{' '.join(name.split())} ({counts[name]})", kind] = float(value)
@@ -140,11 +142,16 @@ def run(program: Program, package: pathlib.Path, folder: pathlib.Path) -> Figure
     """Raises a RuntimeError if the program fails, or prints none of its figures."""
     threads = dict.fromkeys(("SPIRALTORCH", "OMP", "OPENBLAS", "MKL"), "1")
     environment = os.environ | {f"{name}_NUM_THREADS": one for name, one in threads.items()}
-    with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as log:
+    with (
+        tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as log,
+        tempfile.TemporaryDirectory() as stubs,
+    ):
+        for name in program.hidden:
+            pathlib.Path(stubs, f"{name}.py").write_text("raise ImportError", encoding="utf-8")
         process = subprocess.Popen(
             [sys.executable, *program.command.split()],
             cwd=folder,
-            env=environment | {"PYTHONPATH": str(package)},
+            env=environment | {"PYTHONPATH": f"{package}{os.pathsep}{stubs}"},
             stdin=subprocess.DEVNULL,
             stdout=log,
             stderr=subprocess.STDOUT,

@@ -13,6 +13,7 @@ BENCHMARK = """
 import spiraltorch as st
 memory = bytearray(b"x") * (st.MEGABYTES << 20)
 print(f"Embedding: 0.009 ms a step, {st.RATIO} times SGD's")
+print(f"| 8 rows | {round(100 * st.RATIO)} | 1.0 times |")
 print(f"graph_accuracies: no model 0.390, Adam 0.724, tapes {st.ACCURACY}")
 print(f"transformer_losses: no model 3.032, Adam 2.377, tapes {st.LOSS}")
 """
