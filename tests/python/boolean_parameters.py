@@ -61,6 +61,8 @@ def flags_of(things):
         for function, member in members.items():
             if function.startswith("_") and function not in ("__init__", "__call__"):
                 continue
+            if inspect.isfunction(member) and member.__module__.startswith("sklearn."):
+                continue  # scikit-learn adds methods such as set_fit_request to its subclasses
             for parameters in overloads(member):
                 for flag, annotation, _ in parameters:
                     if "bool" in re.sub(r"\[.*\]", "", annotation).split(" | "):
