@@ -35,6 +35,8 @@ constexpr std::size_t kLarge = std::size_t{256} << 10;
 constexpr std::size_t kSmallKept = std::size_t{64} << 20;
 #endif
 constexpr std::size_t kSmallSpare = std::size_t{4} << 20;  // may stay cached beyond the peak
+// Trimming a heap costs less than the page faults of so many fresh bytes.
+constexpr std::size_t kGrowthBetweenTrims = std::size_t{32} << 20;
 
 // Released blocks below kLarge, a list for each size; a block holds the next one's address. A
 // training step asks for the same few sizes again and again.
@@ -97,6 +99,7 @@ SmallBlocks& small_blocks() { return PerProcess<SmallBlocks>::get(); }
 struct Cache {
   std::mutex mutex;
   PageCache pages;
+  std::size_t mapped_at_trim = 0;  // when the C library's heap was last trimmed
   bool survives_fork() { return is_free_after_fork(mutex); }
 };
 Cache& cache() { return PerProcess<Cache>::get(); }
@@ -110,7 +113,14 @@ void* try_allocate(std::size_t bytes) {
   if (bytes < kLarge) return small_blocks().allocate(size_class(bytes));
   Cache& c = cache();
   const std::lock_guard lock(c.mutex);
-  return c.pages.allocate(bytes);
+  void* memory = c.pages.allocate(bytes);
+
+  // Large blocks cannot reuse what the heap has free, so the heap gives that back while they grow.
+  if (c.pages.mapped() - c.mapped_at_trim >= std::max(kGrowthBetweenTrims, c.pages.held() / 8)) {
+    c.mapped_at_trim = c.pages.mapped();
+    system::trim_heap();
+  }
+  return memory;
 }
 
 [[noreturn]] void refuse(std::size_t bytes) {

@@ -17,20 +17,51 @@ std::size_t rounded_up(std::size_t bytes, std::size_t unit) {
   return (bytes + unit - 1) / unit * unit;
 }
 
+// Returns the whole chunks that hold one or more blocks of this size with little left over. They
+// exceed one block by at most four chunks.
+std::size_t room_for_several(std::size_t size) {
+  std::size_t best = rounded_up(size, kChunk);
+  for (std::size_t whole = best; whole - size <= 4 * kChunk && best % size > best / 8;
+       whole += kChunk) {
+    if (whole % size * best < best % size * whole) best = whole;
+  }
+  return best;
+}
+
 }  // namespace
+
+// The rest of a mapping's last huge page is resident, and serves a block of the same size only if
+// the next mapping adjoins it. While mappings do not adjoin, each takes several blocks instead.
+std::size_t PageCache::map_for(std::size_t size) {
+  const std::size_t least = rounded_up(size, kChunk);
+  std::size_t whole = is_scattered_ ? room_for_several(size) : least;
+  auto* fresh = static_cast<std::byte*>(system::map_pages(whole, kChunk));
+  if (fresh == nullptr && whole > least) {
+    whole = least;
+    fresh = static_cast<std::byte*>(system::map_pages(whole, kChunk));
+  }
+  if (fresh == nullptr) {
+    return 0;
+  }
+
+  is_scattered_ = last_mapping_ != nullptr && fresh + whole != last_mapping_;
+  last_mapping_ = fresh;
+  mapped_ += whole;
+  merge({whole, fresh});
+  return whole;
+}
 
 void* PageCache::allocate(std::size_t bytes) {
   const std::size_t size = rounded_up(bytes, system::page_bytes());
   auto fit = by_size_.lower_bound({size, nullptr});
   const bool is_miss = fit == by_size_.end();
+  bool has_room_ahead = false;
   if (is_miss) {
-    const std::size_t whole = rounded_up(size, kChunk);
-    auto* fresh = static_cast<std::byte*>(system::map_pages(whole, kChunk));
-    if (fresh == nullptr) {
+    const std::size_t whole = map_for(size);
+    if (whole == 0) {
       return nullptr;
     }
-    mapped_ += whole;
-    merge({whole, fresh});
+    has_room_ahead = whole > rounded_up(size, kChunk);
     fit = by_size_.lower_bound({size, nullptr});
     if (fit == by_size_.end()) {
       return nullptr;
@@ -39,8 +70,9 @@ void* PageCache::allocate(std::size_t bytes) {
 
   // Systems tend to map new pages below the last ones, so the rest of a range stays at its low end.
   const Range range = *fit;
+  const Range rest{range.size - size, range.begin};
   erase(range);
-  insert({range.size - size, range.begin});
+  if (!has_room_ahead) insert(rest);
   used_ += size;
   const bool is_growing = used_ > peak_;
   peak_ = std::max(peak_, used_);
@@ -51,6 +83,7 @@ void* PageCache::allocate(std::size_t bytes) {
     const std::size_t spare = std::max(is_growing ? peak_ / 8 : peak_ / 2, 4 * kChunk);
     shrink(peak_ + spare - used_);
   }
+  if (has_room_ahead) insert(rest);  // it is for the next blocks, and its pages are still untouched
   return range.end() - size;
 }
 

@@ -37,6 +37,8 @@ class PageCache {
     }
   };
 
+  /// Maps free pages for a block of this size. Returns their bytes, or 0 if the system refuses.
+  [[nodiscard]] std::size_t map_for(std::size_t size);
   void insert(Range range) noexcept;
   void erase(Range range) noexcept;
   void merge(Range range) noexcept;
@@ -45,6 +47,8 @@ class PageCache {
   std::map<std::byte*, std::size_t> by_address_;
   std::set<Range> by_size_;
   std::size_t used_ = 0, cached_ = 0, peak_ = 0, mapped_ = 0;
+  const std::byte* last_mapping_ = nullptr;
+  bool is_scattered_ = false;  // whether the last two mappings did not adjoin
 };
 
 }  // namespace spiraltorch::cpu
