@@ -165,7 +165,8 @@ class LogLoss final : public ClassMetric {
     if (rows.shares == nullptr) return sum - z[truth];
     double loss = 0.0;
     for (std::int64_t j = 0; j < rows.cols; ++j) {
-      loss += double{rows.shares.get()[i * rows.cols + j]} * (sum - z[j]);
+      const double share = rows.shares.get()[i * rows.cols + j];
+      if (share > 0) loss += share * (sum - z[j]);  // a masked class has an infinite term
     }
     return loss;
   }
@@ -309,7 +310,7 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
     fail(Errc::shape_mismatch, name_,
          text(where, "target: got ", batch.target.rows(), " rows, expected ", prediction.rows()));
   }
-  check_numbers(name_, where + "prediction, ", prediction);
+  check_class_scores(name_, where + "prediction, ", prediction, marked_scores(prediction));
   ClassRows rows;
   rows.count = prediction.rows();
   rows.cols = prediction.cols();

@@ -42,6 +42,14 @@ void check_shares(std::string_view op, std::string_view where, std::int64_t row,
             ", expected probabilities with sum 1"));
 }
 
+[[noreturn]] void refuse_number(std::string_view op, std::string_view where, const Tensor& x,
+                                std::int64_t position) {
+  const std::int64_t row = position / x.cols(), column = position % x.cols();
+  fail(Errc::non_finite, op,
+       text(where, "row ", row, ", column ", column, ": got ", x.host().get()[position],
+            ", expected a finite number"));
+}
+
 }  // namespace
 
 Scores marked_scores(const Tensor& outputs) {
@@ -130,11 +138,32 @@ void check_numbers(std::string_view op, std::string_view where, const Tensor& x)
   const float* end = numbers.get() + x.size();
   const float* bad = std::find_if(static_cast<const float*>(numbers.get()), end,
                                   [](float v) { return !std::isfinite(v); });
-  if (bad == end) return;
-  const std::int64_t at = bad - numbers.get();
-  fail(Errc::non_finite, op,
-       text(where, "row ", at / x.cols(), ", column ", at % x.cols(), ": got ", *bad,
-            ", expected a finite number"));
+  if (bad != end) refuse_number(op, where, x, bad - numbers.get());
+}
+
+std::int64_t first_invalid_score(const Tensor& outputs, Scores scores) {
+  const auto numbers = outputs.host();
+  const std::int64_t cols = outputs.cols();
+  const auto is_finite = [](float score) { return std::isfinite(score); };
+  for (std::int64_t i = 0; i < outputs.rows(); ++i) {
+    const float* row = numbers.get() + i * cols;
+    if (std::all_of(row, row + cols, is_finite)) continue;
+
+    // One column of log-probabilities leaves the whole probability to class 0.
+    const bool has_other_class = std::any_of(row, row + cols, is_finite) ||
+                                 (cols == 1 && scores == Scores::log_probabilities);
+    const bool may_mask = scores != Scores::probabilities && has_other_class;
+    for (std::int64_t j = 0; j < cols; ++j) {
+      if (!is_finite(row[j]) && !(may_mask && row[j] < 0)) return i * cols + j;
+    }
+  }
+  return -1;
+}
+
+void check_class_scores(std::string_view op, std::string_view where, const Tensor& outputs,
+                        Scores scores) {
+  const std::int64_t position = first_invalid_score(outputs, scores);
+  if (position >= 0) refuse_number(op, where, outputs, position);
 }
 
 }  // namespace spiraltorch::train

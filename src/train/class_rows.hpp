@@ -33,6 +33,13 @@ void check_numbers(std::string_view op, std::string_view where, const Tensor& x)
 /// What outputs are by their mark. Those without one are logits.
 [[nodiscard]] Scores marked_scores(const Tensor& outputs);
 
+/// Returns the position of the first score that no class can have, or -1. Among the logits or
+/// log-probabilities of several classes, −∞ masks a class, if the row has a finite number too.
+[[nodiscard]] std::int64_t first_invalid_score(const Tensor& outputs, Scores scores);
+/// Throws `non_finite` with the row and column of that score.
+void check_class_scores(std::string_view op, std::string_view where, const Tensor& outputs,
+                        Scores scores);
+
 /// Detects probabilities without a mark, such as a clamped sigmoid or a mean of several. As logits
 /// of one column, they would put every row into class 1.
 class LogitsSeen {

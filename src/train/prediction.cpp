@@ -34,7 +34,7 @@ std::string table_of(const Prediction& p, const std::vector<std::vector<std::str
 }
 
 void check_scores(std::string_view op, const Tensor& outputs, Scores scores) {
-  train::check_numbers(op, "outputs, ", outputs);
+  train::check_class_scores(op, "outputs, ", outputs, scores);
   if (scores == Scores::logits) {
     train::LogitsSeen().add(outputs.host().get(), outputs.rows(), outputs.cols());
   }
@@ -77,7 +77,7 @@ std::vector<std::int64_t> Prediction::classes() const {
   if (cols == 1) {
     check_scores("classes", outputs_, scores_);
   } else {  // the argmax is the same for any kind of scores
-    train::check_numbers("classes", "outputs, ", outputs_);
+    train::check_class_scores("classes", "outputs, ", outputs_, scores_);
   }
   const auto scores = outputs_.host();
   const float half = scores_ == Scores::logits          ? 0.0F
@@ -177,9 +177,9 @@ std::string Prediction::repr() const {
   const std::int64_t seen = std::min(rows(), kMostShownRows);
   const Prediction first(outputs_.slice({0, seen}, {}), names_, scores_);
   const auto numbers = first.outputs_.data();
-  const bool finite = std::ranges::all_of(numbers, [](float v) { return std::isfinite(v); });
+  const bool is_valid = train::first_invalid_score(first.outputs_, scores_) < 0;
   std::vector<std::vector<std::string>> cells;
-  if (finite && (!names_.empty() || outputs_.cols() > 1)) {
+  if (is_valid && (!names_.empty() || outputs_.cols() > 1)) {
     cells.push_back({"row", names_.empty() ? "class" : "label", "probability"});
     const auto best = first.top(1);
     for (std::size_t i = 0; i < best.size(); ++i) {
