@@ -50,11 +50,18 @@ PyDataLoader from_csv(GivenPath path, GivenColumns inputs, GivenColumns targets,
   return {st::dataset::from_csv(file, x, y, options)};
 }
 
+// Whether it is a NumPy array or a pandas Series whose items are Python objects.
+bool is_column_of_objects(nb::handle object) {
+  const nb::object kind = nb::getattr(nb::getattr(object, "dtype", nb::none()), "kind", nb::none());
+  return kind.equal(nb::str("O")) && nb::getattr(object, "ndim", nb::none()).equal(nb::int_(1));
+}
+
 bool is_list_of_tensors_or_numbers(nb::handle object) {
-  if (PySequence_Check(object.ptr()) == 0 || nb::hasattr(object, "shape")) {
-    return false;
-  }
-  return nb::len(object) == 0 || nb::isinstance<Tensor>(object[0]) || !is_array_like(object[0]);
+  const bool is_plain = PySequence_Check(object.ptr()) != 0 && !nb::hasattr(object, "shape");
+  if (!is_plain && !is_column_of_objects(object)) return false;
+  if (nb::len(object) == 0) return true;
+  const nb::object first = nb::borrow(*nb::iter(object));  // a Series takes [0] as a label
+  return nb::isinstance<Tensor>(first) || !is_array_like(first);
 }
 
 // A row for each text, as `from_tensors` takes them, or else a tensor or a number for each.
