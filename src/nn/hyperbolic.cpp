@@ -181,16 +181,17 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
   check_columns(kBatchNorm, input, bias_.cols());
   check_same_device(kBatchNorm, {&input, &bias_});
   check_space(*this, input, {curvature()});
-  if (training() && input.rows() < 2) {
+  const bool uses_batch = training() && (weight_.requires_grad() || bias_.requires_grad());
+  if (uses_batch && input.rows() < 2) {
     fail(Errc::invalid_value, kBatchNorm,
          text("input: got a batch of ", input.rows(),
               ", expected at least 2 rows in training: leave out a smaller last batch (drop_last), "
               "or call eval()"));
   }
-  const Tensor mean = training() ? ball_.frechet_mean(input) : running_mean();
+  const Tensor mean = uses_batch ? ball_.frechet_mean(input) : running_mean();
   const Tensor variance =
-      training() ? ops::mean(ball_.dist(mean, input, true)) : running_variance();
-  if (training() && !is_tracing()) follow(mean, variance);
+      uses_batch ? ops::mean(ball_.dist(mean, input, true)) : running_variance();
+  if (uses_batch && !is_tracing()) follow(mean, variance);
   const Tensor eps = Tensor::full(1, 1, options_.eps, {.device = input.device()});
   const Tensor factor = ops::div(weight_, ops::sqrt(ops::add(variance, eps)));
   const Tensor vectors = ball_.parallel_transport(mean, bias_, ball_.logmap(mean, input));

@@ -21,8 +21,9 @@ struct PoincareBatchNormOptions {
 /// initially 1, and the bias b is a point, initially 0.
 ///
 /// Training updates the buffers `running_mean` (along the geodesic) and `running_variance`, which
-/// replace μ and v in evaluation. `forward` throws `InvalidArgument` if a training batch has fewer
-/// than two rows.
+/// replace μ and v in evaluation. If both parameters are frozen, the layer uses and keeps these
+/// statistics in training mode too. `forward` throws `InvalidArgument` if a batch that gives the
+/// statistics has fewer than two rows.
 class SPIRALTORCH_API PoincareBatchNorm final : public Module {
  public:
   explicit PoincareBatchNorm(std::int64_t dim, double curvature = -1.0,
