@@ -2,12 +2,12 @@ set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/nn)
 target_sources(spiraltorch
   PRIVATE activation.cpp doubtful.cpp embedding.cpp entry_loss.cpp hyperbolic.cpp
           hyperbolic_loss.cpp init.cpp learnable_ball.cpp linear.cpp loss.cpp loss_parts.cpp module.cpp
-          parameter.cpp regularise.cpp curvatures.cpp
+          modes.cpp parameter.cpp regularise.cpp curvatures.cpp
           sequence.cpp sequential.cpp state_file.cpp transformer.cpp zspace_projector.cpp
           entailment_cones.cpp graph.cpp graph_hyperbolic.cpp hyperplanes.cpp learnable_lorentz.cpp lorentz.cpp
           description.cpp layer_types.cpp open.cpp other_settings.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/activation.hpp ${inc}/embedding.hpp ${inc}/hyperbolic.hpp
+         FILES ${inc}/activation.hpp ${inc}/detail.hpp ${inc}/embedding.hpp ${inc}/hyperbolic.hpp
                ${inc}/hyperbolic_loss.hpp ${inc}/learnable_ball.hpp ${inc}/linear.hpp
                ${inc}/loss.hpp ${inc}/module.hpp ${inc}/module_list.hpp ${inc}/parameter.hpp
                ${inc}/poincare_batch_norm.hpp ${inc}/poincare_fc.hpp ${inc}/regularise.hpp

@@ -63,6 +63,7 @@ std::string Embedding::repr() const {
 
 TiedLinear::TiedLinear(std::shared_ptr<Embedding> embedding) : embedding_(std::move(embedding)) {
   register_module("embedding", ModulePtr(embedding_));
+  fix_modules();
 }
 
 Tensor TiedLinear::forward(const Tensor& input) {

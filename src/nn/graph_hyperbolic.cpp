@@ -74,6 +74,7 @@ HyperbolicGraphLayer::HyperbolicGraphLayer(const char* type, Shape weight, AnyBa
   };
   register_ball("ball", ball_);
   if (options_.output_ball) register_ball("output_ball", *options_.output_ball);
+  fix_modules();
 }
 
 Tensor HyperbolicGraphLayer::dropped_weight() const {

@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "nn/description.hpp"
 #include "nn/repr.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
@@ -24,6 +26,22 @@ void warn_of_options_as_name(std::string_view name) {
   warn(text("[register_parameter] the name '", shown(name),
             "' begins with a control character. If that was meant as a layer's options, they have "
             "no effect: name them, as in Linear(4, 4, {.bias = false})"));
+}
+
+std::uintptr_t identity_of(const std::variant<Parameter, ModulePtr>& part) {
+  const auto* module = std::get_if<ModulePtr>(&part);
+  return module != nullptr ? reinterpret_cast<std::uintptr_t>(module->get())
+                           : std::get<Parameter>(part).identity();
+}
+
+// Throws unless the parameter can take the place of the former one in a layer.
+void check_like(std::string_view op, std::string_view name, const Parameter& parameter,
+                const Parameter& before) {
+  check_same_shape(op, name, parameter.shape(), before.shape());
+  if (parameter.manifold() == before.manifold()) return;
+  fail(Errc::curvature_mismatch, op,
+       text("'", name, "': got a parameter on ", to_text(parameter.manifold()), ", expected ",
+            to_text(before.manifold())));
 }
 
 }  // namespace
@@ -68,7 +86,9 @@ Module::Module(Module&& other) noexcept
     : entries_(std::move(other.entries_)),
       buffers_(std::move(other.buffers_)),
       metadata_(std::move(other.metadata_)),
+      fixed_entries_(std::exchange(other.fixed_entries_, 0)),
       training_(other.training_),
+      is_mode_default_(other.is_mode_default_),
       is_moved_from_(std::exchange(other.is_moved_from_, true)),
       input_warning_(std::move(other.input_warning_)),
       instance_number_(other.instance_number_) {}
@@ -130,6 +150,7 @@ std::vector<ModulePtr> Module::descendants() const {
 
 void Module::train(bool mode) {
   training_ = mode;
+  is_mode_default_ = false;
   for (const ModulePtr& child : children()) child->train(mode);
 }
 
@@ -183,12 +204,36 @@ void Module::check_child(std::string_view op, const ModulePtr& module) const {
   require(!cycle, Errc::invalid_value, op, "a module cannot contain itself");
 }
 
+// Prepares for an entry's part to go. Either the layer then computes with its successor, or this
+// throws, so that a layer never saves other weights than it computes with.
+void Module::release_part(std::string_view op, const Entry& entry, const Parameter* successor) {
+  const auto* before = std::get_if<Parameter>(&entry.part);
+  std::vector<Parameter*> handles = kept_parameters();
+  std::erase_if(handles, [before](const Parameter* kept) {
+    return before == nullptr || kept->identity() != before->identity();
+  });
+  const bool is_fixed_module =
+      before == nullptr && std::cmp_less(&entry - entries_.data(), fixed_entries_);
+  if (is_fixed_module || (!handles.empty() && successor == nullptr)) {
+    fail(Errc::unsupported, op,
+         text("the part '", shown(entry.name),
+              "' cannot be replaced or removed, because its layer computes with it. Load other "
+              "weights into it, or write a module of your own"));
+  }
+
+  if (!handles.empty()) check_like(op, entry.name, *successor, *before);
+  for (Parameter* handle : handles) *handle = *successor;
+}
+
 void Module::put(std::string_view op, std::string_view name,
                  std::variant<Parameter, ModulePtr> part) {
   require(!name.empty(), Errc::invalid_value, op, "the name is empty");
-  std::erase_if(buffers_, [&](const auto& buffer) { return buffer.first == name; });
   const auto same = [&](const Entry& entry) { return entry.name == name; };
   const auto found = std::find_if(entries_.begin(), entries_.end(), same);
+  if (found != entries_.end() && identity_of(found->part) != identity_of(part)) {
+    release_part(op, *found, std::get_if<Parameter>(&part));
+  }
+  std::erase_if(buffers_, [&](const auto& buffer) { return buffer.first == name; });
   if (found != entries_.end()) {
     found->part = std::move(part);
   } else {
@@ -199,14 +244,10 @@ void Module::put(std::string_view op, std::string_view name,
 
 void Module::warn_if_taken(std::string_view op, std::string_view name,
                            const std::variant<Parameter, ModulePtr>& part) const {
-  const auto identity = [](const std::variant<Parameter, ModulePtr>& any) {
-    const auto* module = std::get_if<ModulePtr>(&any);
-    return module != nullptr ? reinterpret_cast<std::uintptr_t>(module->get())
-                             : std::get<Parameter>(any).identity();
-  };
   const auto found = std::ranges::find(entries_, name, &Entry::name);
   const bool is_buffer = std::ranges::count(buffers_, name, &StateDict::value_type::first) > 0;
-  if (!is_buffer && (found == entries_.end() || identity(found->part) == identity(part))) return;
+  if (!is_buffer && (found == entries_.end() || identity_of(found->part) == identity_of(part)))
+    return;
   warn(text('[', op, "] the name '", shown(name),
             "' is registered twice, so its former part is neither trained nor saved. Give each "
             "part its own name, or call replace_module or replace_parameter if that is intended"));
@@ -220,7 +261,7 @@ Parameter Module::register_parameter(std::string_view name, const Parameter& par
 }
 
 void Module::replace_parameter(std::string_view name, const Parameter& parameter) {
-  put("register_parameter", name, parameter);
+  put("replace_parameter", name, parameter);
 }
 
 void Module::share_parameter(std::string_view name, const Parameter& parameter) {
@@ -233,12 +274,7 @@ void Module::share_parameter(std::string_view name, const Parameter& parameter) 
          text("name: got '", name, "', expected that of a parameter of this module itself"));
   }
   const Parameter before = std::get<Parameter>(found->part);
-  check_same_shape(kName, name, parameter.shape(), before.shape());
-  if (!(parameter.manifold() == before.manifold())) {
-    fail(Errc::curvature_mismatch, kName,
-         text("'", name, "': got a parameter on ", to_text(parameter.manifold()), ", expected ",
-              to_text(before.manifold())));
-  }
+  check_like(kName, name, parameter, before);
   for (Parameter* kept : kept_parameters()) {
     if (kept->identity() == before.identity()) *kept = parameter;
   }
@@ -253,7 +289,7 @@ void Module::register_module(std::string_view name, const ModulePtr& module) {
 
 void Module::replace_module(std::string_view name, const ModulePtr& module) {
   check_child("register_module", module);
-  put("register_module", name, module);
+  put("replace_module", name, module);
 }
 
 Tensor Module::register_buffer(std::string_view name, const Tensor& buffer) {
@@ -335,9 +371,16 @@ void Module::set_metadata(std::string_view key, std::string value) {
 }
 
 bool Module::unregister(std::string_view name) {
+  if (const auto found = std::ranges::find(entries_, name, &Entry::name); found != entries_.end()) {
+    release_part("unregister", *found, nullptr);
+  }
   const auto buffers = std::erase_if(buffers_, [&](const auto& own) { return own.first == name; });
   const auto parts = std::erase_if(entries_, [&](const Entry& own) { return own.name == name; });
   return buffers + parts > 0;
 }
 
 }  // namespace spiraltorch::nn
+
+spiraltorch::nn::StateDict spiraltorch::detail::own_buffers(const nn::Module& module) {
+  return ModuleParts::buffers(module);
+}

@@ -80,6 +80,7 @@ MultiheadAttention::MultiheadAttention(std::int64_t dim, std::int64_t heads, boo
   const LinearOptions small{
       .bias = options.bias, .init = Init::xavier, .gain = 1.0 / std::sqrt(3.0)};
   out_ = register_module("out_proj", Linear(dim, dim, "linear", small));
+  fix_modules();
 }
 
 Tensor MultiheadAttention::forward(const Tensor& input) { return self_attention(input); }
@@ -165,6 +166,7 @@ GatedFeedForward::GatedFeedForward(std::int64_t dim, std::int64_t dim_feedforwar
   up_ = register_module("up_proj", Linear(dim, dim_feedforward, "linear", linear));
   down_ = register_module("down_proj", Linear(dim_feedforward, dim, "linear", linear));
   dropout_ = register_module("dropout", Dropout(options_.dropout));
+  fix_modules();
 }
 
 Tensor GatedFeedForward::forward(const Tensor& input) {
@@ -207,6 +209,7 @@ TransformerBlock::TransformerBlock(std::int64_t dim, std::int64_t heads, Transfo
   register_module("norm1", norm1_);
   register_module("norm2", norm2_);
   dropout_ = register_module("dropout", Dropout(o.dropout));
+  fix_modules();
 }
 
 Tensor TransformerBlock::feed_forward(const Tensor& x) const {

@@ -21,6 +21,7 @@
 
 namespace spiraltorch::detail {
 struct BuiltInLayers;
+struct ModeAccess;
 struct ModuleParts;
 }  // namespace spiraltorch::detail
 
@@ -143,9 +144,11 @@ class SPIRALTORCH_API Module {
     register_module(name, ModulePtr(module));
     return module;
   }
-  /// Registers a parameter, without a warning if it takes the place of another part.
+  /// Registers a parameter, without a warning if it takes the place of another part. A built-in
+  /// layer computes with the new one, which needs the shape and the manifold of the former.
   void replace_parameter(std::string_view name, const Parameter& parameter);
-  /// Registers a module, without a warning if it takes the place of another part.
+  /// Registers a module, without a warning if it takes the place of another part. `unsupported` for
+  /// a part of a built-in layer that is no container. A class of your own updates its own handles.
   void replace_module(std::string_view name, const ModulePtr& module);
   /// A tensor that is saved and loaded with the parameters but not trained: scales, points.
   /// `invalid_value` for one that is another buffer of this module.
@@ -164,7 +167,7 @@ class SPIRALTORCH_API Module {
   }
   /// All below this one, each at its first place, with the path there: "0.", "0.inner.".
   [[nodiscard]] std::vector<std::pair<std::string, ModulePtr>> named_descendants() const;
-  /// Whether there was such a name.
+  /// Whether there was such a name. `unsupported` for a part that a built-in layer computes with.
   bool unregister(std::string_view name);
   /// Lets go of every part.
   void clear_parts() noexcept { entries_.clear(); }
@@ -187,18 +190,25 @@ class SPIRALTORCH_API Module {
   void check_child(std::string_view op, const ModulePtr& module) const;
   /// Throws `invalid_value` if this module's parts were moved to another one.
   void check_not_moved_from() const;
+  /// Refuses from now on to replace or unregister the modules that are registered here. A layer
+  /// calls it if it computes with handles of its own.
+  void fix_modules() noexcept { fixed_entries_ = entries_.size(); }
 
  private:
   friend class detail::InputWarning;
+  friend struct detail::ModeAccess;
   friend struct detail::ModuleParts;
   void put(std::string_view op, std::string_view name, std::variant<Parameter, ModulePtr> part);
+  void release_part(std::string_view op, const Entry& entry, const Parameter* successor);
   void warn_if_taken(std::string_view op, std::string_view name,
                      const std::variant<Parameter, ModulePtr>& part) const;
   [[nodiscard]] static std::uint64_t next_instance_number() noexcept;
   std::vector<Entry> entries_;
   StateDict buffers_;
   std::map<std::string, std::string> metadata_;
+  std::size_t fixed_entries_ = 0;  // the first ones, whose modules cannot be replaced
   bool training_ = true;
+  bool is_mode_default_ = false;  // whether the library chose the evaluation mode, not the user
   bool is_moved_from_ = false;
   detail::InputWarning input_warning_;
   std::uint64_t instance_number_ = next_instance_number();

@@ -16,6 +16,7 @@
 #include "spiraltorch/nn/hyperbolic.hpp"
 #include "spiraltorch/nn/lorentz.hpp"
 #include "spiraltorch/nn/module_list.hpp"
+#include "spiraltorch/nn/open.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/nn/poincare_fc.hpp"
 #include "spiraltorch/nn/sequential.hpp"
@@ -175,4 +176,51 @@ TEST_CASE("a module that was moved from throws") {
   const ModuleList list({std::move(chain)});
   chain.push_back(Tanh());  // NOLINT(bugprone-use-after-move)
   CHECK(chain(Tensor::ones(1, 1)).item() == doctest::Approx(0.7615942));
+}
+
+TEST_CASE("a built-in layer computes with a replaced parameter, or refuses it") {
+  const Tensor x = Tensor::randn(3, 4) * 0.1;
+  const std::vector<ModulePtr> layers =
+      modules_of({Linear(4, 4), LayerNorm(4), RMSNorm(4), PoincareLinear(4, 4), PoincareMLR(4, 4),
+                  PoincareFC(4, 4), PoincareBatchNorm(4)});
+  for (const ModulePtr& layer : layers) {
+    CAPTURE(layer->repr());
+    layer->eval();
+    for (const auto& [name, before] : layer->named_parameters()) {
+      const std::string own = name;
+      const Tensor values = Tensor::randn(before.rows(), before.cols()) * 0.1;
+      const std::vector<float> former = (*layer)(x).data();
+      layer->replace_parameter(own, Parameter(values, before.manifold()));
+      std::stringstream file;
+      layer->save(file);
+      CHECK((*layer)(x).data() != former);
+      CHECK((*layer)(x).data() == (*nn::open(file))(x).data());
+
+      const Parameter wider(Tensor(before.rows(), before.cols() + 1), before.manifold());
+      check_error(Errc::shape_mismatch, [&] { layer->replace_parameter(own, wider); });
+      check_error(Errc::unsupported, [&] { layer->replace_module(own, std::make_shared<Relu>()); });
+      check_error(Errc::unsupported, [&] { layer->unregister(own); });
+    }
+  }
+}
+
+TEST_CASE("a container computes with a replaced module, and other built-in layers refuse it") {
+  const Tensor x = Tensor::randn(3, 4);
+  const auto layer = std::make_shared<Linear>(4, 4);
+  Residual residual(std::make_shared<Relu>());
+  residual.replace_module("module", layer);
+  CHECK(residual(x).data() == (x + (*layer)(x)).data());
+
+  const std::vector<ModulePtr> composites =
+      modules_of({TransformerBlock(4, 2), MultiheadAttention(4, 2), GatedFeedForward(4, 8),
+                  TiedLinear(std::make_shared<Embedding>(5, 4))});
+  for (const ModulePtr& composite : composites) {
+    const std::vector<ModulePtr> parts = composite->children();
+    for (const auto& [path, part] : composite->named_descendants()) {
+      const std::string name = path.substr(0, path.find('.'));
+      check_error(Errc::unsupported, [&] { composite->replace_module(name, layer); });
+      check_error(Errc::unsupported, [&] { composite->unregister(name); });
+    }
+    CHECK(composite->children() == parts);
+  }
 }

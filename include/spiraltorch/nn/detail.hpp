@@ -1,0 +1,37 @@
+// What copies of modules and parameters carry along. Not part of the stable API.
+#pragma once
+
+#include <cstdint>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/nn/module.hpp"
+
+namespace spiraltorch::detail {
+
+/// Tells the evaluation mode that `nn::open` or `fit_table` chose from one that the user set.
+/// Trainers keep only the user's.
+struct ModeAccess {
+  [[nodiscard]] static bool is_default(const nn::Module& module) noexcept {
+    return module.is_mode_default_;
+  }
+  static void set_is_default(nn::Module& module, bool is_default) noexcept {
+    module.is_mode_default_ = is_default;
+  }
+};
+
+/// Returns the step count with which a new tape of this parameter starts: that of its present tape,
+/// or else the steps of its optimisers and former tapes. Loading raises it.
+[[nodiscard]] SPIRALTORCH_API std::int64_t steps_taken(const nn::Parameter& parameter);
+/// Sets that count. Throws `invalid_value` if it is negative.
+SPIRALTORCH_API void set_steps_taken(const nn::Parameter& parameter, std::int64_t count);
+
+/// Returns whether projecting points has changed them by rounding alone. Copies and loaded models
+/// then keep the points as they were, so that their outputs are identical.
+[[nodiscard]] inline bool is_rounding_of(const Tensor& projected, const Tensor& points) {
+  return projected.allclose(points, 1e-6, 0.0);
+}
+
+/// Returns the buffers that are registered in this module itself.
+[[nodiscard]] SPIRALTORCH_API nn::StateDict own_buffers(const nn::Module& module);
+
+}  // namespace spiraltorch::detail
