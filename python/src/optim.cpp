@@ -210,6 +210,7 @@ AnyDict state_of(const Optimizer& optimizer) {
   out["learning_rates"] = nb::cast(state.learning_rates);
   out["slots"] = nb::cast(state.slots);
   out["base_rates"] = nb::cast(state.base_rates);
+  if (!state.parameter_steps.empty()) out["parameter_steps"] = nb::cast(state.parameter_steps);
   return out;
 }
 
@@ -228,6 +229,9 @@ void load_state(Optimizer& optimizer, const AnyDict& state) {
   next.learning_rates = entry<std::vector<double>>(state, "learning_rates");
   if (state.contains("base_rates")) {  // states of former releases have none
     next.base_rates = entry<std::vector<double>>(state, "base_rates");
+  }
+  if (state.contains("parameter_steps")) {
+    next.parameter_steps = entry<std::vector<std::int64_t>>(state, "parameter_steps");
   }
   for (const nb::handle item : entry<nb::list>(state, "slots")) {
     auto& types = next.slots.emplace_back();
@@ -288,7 +292,8 @@ void bind_base(nb::module_& m) {
       .def("base_rate", &Optimizer::base_rate, "group"_a = 0,
            "The base learning rate, as it was given or last set, before any schedule.")
       .def("state_dict", state_of,
-           "Copies: step, learning_rates, slots (a dict a parameter), base_rates.")
+           "Copies: step, learning_rates, slots (a dict a parameter), base_rates. Adam adds "
+           "parameter_steps if a parameter has missed some steps.")
       .def("load_state_dict", load_state, "state"_a, "Checks everything, then writes.")
       .def("__repr__", &Optimizer::repr);
 }

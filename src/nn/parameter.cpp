@@ -1,7 +1,10 @@
 #include "spiraltorch/nn/parameter.hpp"
 
+#include <algorithm>
 #include <utility>
 
+#include "base/checks.hpp"
+#include "nn/parameter_history.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -9,6 +12,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/leaf_gradients.hpp"
 #include "zspace/tape_rows.hpp"
+#include "zspace/tape_step.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -57,6 +61,8 @@ class State final : public detail::GradientSink {
 
   Manifold manifold;
   std::shared_ptr<Hypergrad> tape;
+  std::int64_t steps = 0;  // taken so far; a tape counts them while there is one
+  std::optional<std::uint64_t> stores_when_used;  // by the last step of an optimiser
 };
 
 // Only parameters have a sink, and theirs is a State.
@@ -104,10 +110,14 @@ void Parameter::attach_tape(std::shared_ptr<Hypergrad> tape) {
     tape->set_hyperboloid(*hyperboloid);
   impl()->grad.reset();
   impl()->row_grad.reset();
+  if (tape->step_count() == 0) tape->set_step_count(detail::steps_taken(*this));
   state_of(*this).tape = std::move(tape);
 }
 
-void Parameter::detach_tape() { state_of(*this).tape.reset(); }
+void Parameter::detach_tape() {
+  state_of(*this).steps = detail::steps_taken(*this);
+  state_of(*this).tape.reset();
+}
 
 void Parameter::move_to(DeviceId device) {
   const NoGrad guard;
@@ -130,4 +140,42 @@ std::string Parameter::repr() const {
   return text("Parameter(", values, ", ", to_text(manifold()), ")");
 }
 
+void record_steps(std::span<const Parameter* const> parameters, std::int64_t count) {
+  const detail::GradientLock lock;
+  for (const Parameter* parameter : parameters) {
+    State& state = state_of(*parameter);
+    state.stores_when_used = state.stores;
+    if (count > 0) {
+      const std::int64_t steps = detail::steps_taken(*parameter) + count;
+      detail::set_steps_taken(*parameter, std::min(steps, detail::kMostTapeSteps));
+    }
+  }
+}
+
+bool is_gradient_used(const Parameter& parameter) {
+  const detail::GradientLock lock;
+  return state_of(parameter).stores_when_used == state_of(parameter).stores;
+}
+
+void record_loading(const Parameter& parameter) {
+  detail::set_steps_taken(parameter,
+                          std::max(detail::steps_taken(parameter), detail::kStepsToLeastBound));
+}
+
 }  // namespace spiraltorch::nn
+
+namespace spiraltorch::detail {
+
+std::int64_t steps_taken(const nn::Parameter& parameter) {
+  const auto& tape = parameter.tape();
+  return tape != nullptr ? tape->step_count() : nn::state_of(parameter).steps;
+}
+
+void set_steps_taken(const nn::Parameter& parameter, std::int64_t count) {
+  if (const auto& tape = parameter.tape()) return tape->set_step_count(count);
+  if (count < 0 || count > kMostTapeSteps)
+    check_count("Parameter", "steps", count, 0, kMostTapeSteps);
+  nn::state_of(parameter).steps = count;
+}
+
+}  // namespace spiraltorch::detail

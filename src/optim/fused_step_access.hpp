@@ -14,17 +14,18 @@ namespace spiraltorch::optim {
 /// It holds the optimiser for this thread while it lives.
 class FusedStepAccess {
  public:
-  /// Whether it is a built-in optimiser with one parameter group and dense updates.
+  /// Whether it is a built-in optimiser with one parameter group, one step count and dense
+  /// updates.
   [[nodiscard]] static bool supports(const Optimizer& optimizer);
   explicit FusedStepAccess(Optimizer& optimizer);
 
   [[nodiscard]] OptimStepCall rule() const;
-  [[nodiscard]] std::int64_t steps() const noexcept { return optimizer_.steps_; }
+  [[nodiscard]] std::int64_t steps() const noexcept { return optimizer_.parameter_steps_.front(); }
   /// The parameter's buffer, followed by those of its moments. Empty if the optimiser does not have
   /// the parameter.
   [[nodiscard]] std::vector<const Buffer*> buffers_of(const nn::Parameter& parameter);
   /// Adds `taken` to the step count. For 0, the optimiser is restored to its former state.
-  void record_steps(std::int64_t taken) noexcept;
+  void record_steps(std::int64_t taken);
 
  private:
   Optimizer& optimizer_;

@@ -66,6 +66,7 @@ Optimizer::Optimizer(std::string name, Rule rule, std::vector<ParamGroup> groups
   }
   require(!seen.empty(), Errc::empty_input, name_, "parameters must not be empty");
   slots_.resize(seen.size());
+  parameter_steps_.resize(seen.size());
   for (const ParamGroup& group : groups_) {
     record_given(group.params);
   }
@@ -78,6 +79,7 @@ Optimizer::Optimizer(Optimizer&& other) noexcept
       groups_(std::move(other.groups_)),
       base_rates_(std::move(other.base_rates_)),
       slots_(std::move(other.slots_)),
+      parameter_steps_(std::move(other.parameter_steps_)),
       steps_(other.steps_),
       rates_set_(other.rates_set_) {}
 

@@ -1,11 +1,13 @@
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <typeinfo>
 #include <utility>
 
 #include "base/type.hpp"
+#include "nn/parameter_history.hpp"
 #include "optim/checks.hpp"
 #include "optim/fused_step_access.hpp"
 #include "optim/gradient.hpp"
@@ -90,7 +92,39 @@ bool is_of_library(const Optimizer& optimizer) {
          type == typeid(RiemannianSGD) || type == typeid(RiemannianAdam);
 }
 
+// The counts that a state without `parameter_steps` stands for.
+std::vector<std::int64_t> implied_steps(const OptimizerState& state) {
+  std::vector<std::int64_t> out;
+  for (const auto& slots : state.slots) out.push_back(slots.empty() ? 0 : state.step);
+  return out;
+}
+
+std::vector<std::int64_t> checked_steps(std::string_view op, const OptimizerState& state) {
+  if (state.parameter_steps.empty()) return implied_steps(state);
+  if (state.parameter_steps.size() != state.slots.size()) {
+    fail(Errc::length_mismatch, op,
+         text("parameter_steps: got ", state.parameter_steps.size(), " counts, expected ",
+              state.slots.size()));
+  }
+  for (const std::int64_t count : state.parameter_steps) {
+    check_setting(op, "parameter_steps", static_cast<double>(count),
+                  count >= 0 && count <= state.step, "counts from 0 to step");
+  }
+  return state.parameter_steps;
+}
+
 }  // namespace
+
+// The parameters that have a gradient, also if it is of no row, and their places in parameters().
+struct Optimizer::Reached {
+  std::vector<const nn::Parameter*> parameters;
+  std::vector<std::size_t> indices;
+
+  void add(const nn::Parameter& parameter, std::size_t index) {
+    parameters.push_back(&parameter);
+    indices.push_back(index);
+  }
+};
 
 // One parameter of a step.
 struct Optimizer::Work {
@@ -130,18 +164,23 @@ struct Optimizer::Work {
 };
 
 // The parameters with a gradient, their state made ready beside what is in force.
-std::vector<Optimizer::Work> Optimizer::prepare(bool trusted) const {
+std::vector<Optimizer::Work> Optimizer::prepare(bool trusted, Reached& reached) const {
   std::vector<Work> all;
+  all.reserve(slots_.size());
+  reached.parameters.reserve(slots_.size());
+  reached.indices.reserve(slots_.size());
   std::size_t index = 0;
   for (const ParamGroup& group : groups_) {
     for (const nn::Parameter& p : group.params) {
       const std::size_t at = index++;
       if (!p.requires_grad()) continue;
       if (const auto rows = rows_of(rule_, group, p)) {
+        reached.add(p, at);
         if (rows->empty()) continue;
         check_inplace("step", p);
         all.push_back({&group, p, at, rows->values, rows->rows, slots_[at]});
       } else if (const auto gradient = gradient_of(p)) {
+        reached.add(p, at);
         check_inplace("step", p);
         check_same_device("step", {&p, &*gradient});
         all.push_back({&group, p, at, *gradient, std::nullopt, slots_[at]});
@@ -158,7 +197,7 @@ std::vector<Optimizer::Work> Optimizer::prepare(bool trusted) const {
   for (Work& w : all) {
     if (!trusted) w.check_finite();
     make_slots(rule_, *w.group, w.parameter, w.slots);
-    w.plan_hyperboloid_step(rule_, static_cast<double>(steps_ + 1));
+    w.plan_hyperboloid_step(rule_, static_cast<double>(parameter_steps_[w.index] + 1));
   }
   return all;
 }
@@ -167,12 +206,23 @@ void Optimizer::run(bool trusted) {
   const NoInterrupt whole;
   const auto turn = turns_.take_turn();
   const NoGrad guard;
-  std::vector<Work> all = prepare(trusted);
-  const auto t = static_cast<double>(++steps_);
+  Reached reached;
+  std::vector<Work> all;
+  try {
+    all = prepare(trusted, reached);
+  } catch (const Error& error) {
+    // Other errors leave gradients that a later step can use.
+    if (error.code() == Errc::non_finite) nn::record_steps(reached.parameters, 0);
+    throw;
+  }
+
+  ++steps_;
+  for (const std::size_t index : reached.indices) ++parameter_steps_[index];
+  nn::record_steps(reached.parameters, 1);
   for (Work& w : all) {
     const ParamGroup& g = *w.group;
     const double kappa = -curvature_of(w.parameter.manifold());
-    OptimStepCall call = call_of(rule_, g, t);
+    OptimStepCall call = call_of(rule_, g, static_cast<double>(parameter_steps_[w.index]));
     call.listed = w.rows.has_value();
     std::vector<KernelOperand> in{detail::operand_of(w.gradient)};
     if (w.rows) in.push_back(w.rows->operand());
@@ -207,7 +257,12 @@ double Optimizer::step(const std::function<Tensor()>& loss) {
 void Optimizer::step_finite() { is_of_library(*this) ? run(true) : step(); }
 
 bool FusedStepAccess::supports(const Optimizer& optimizer) {
-  return is_of_library(optimizer) && optimizer.groups_.size() == 1 && !optimizer.groups_[0].lazy;
+  const auto& counts = optimizer.parameter_steps_;
+  const bool has_one_count =
+      optimizer.rule_ == Rule::sgd ||
+      std::ranges::adjacent_find(counts, std::not_equal_to()) == counts.end();
+  return is_of_library(optimizer) && optimizer.groups_.size() == 1 && !optimizer.groups_[0].lazy &&
+         has_one_count;
 }
 
 FusedStepAccess::FusedStepAccess(Optimizer& optimizer)
@@ -235,10 +290,16 @@ std::vector<const Buffer*> FusedStepAccess::buffers_of(const nn::Parameter& para
   return {};
 }
 
-void FusedStepAccess::record_steps(std::int64_t taken) noexcept {
+void FusedStepAccess::record_steps(std::int64_t taken) {
   if (taken == 0) return;
   optimizer_.steps_ += taken;
+  for (std::int64_t& count : optimizer_.parameter_steps_) count += taken;
   optimizer_.slots_.swap(slots_);
+
+  std::vector<const nn::Parameter*> parameters;
+  for (const nn::Parameter& parameter : optimizer_.groups_[0].params)
+    parameters.push_back(&parameter);
+  nn::record_steps(parameters, taken);
 }
 
 OptimizerState Optimizer::state() const {
@@ -251,6 +312,9 @@ OptimizerState Optimizer::state() const {
     Slots copies;
     for (const auto& [name, value] : slots) copies.emplace(name, value.clone());
     out.slots.push_back(std::move(copies));
+  }
+  if (rule_ != Rule::sgd && parameter_steps_ != implied_steps(out)) {
+    out.parameter_steps = parameter_steps_;
   }
   return out;
 }
@@ -271,6 +335,7 @@ void Optimizer::load_state(const OptimizerState& state) {
   }
   for (const double lr : state.learning_rates) check_setting(kName, "lr", lr, lr >= 0.0, ">= 0");
   for (const double lr : bases) check_setting(kName, "base_rates", lr, lr >= 0.0, ">= 0");
+  std::vector<std::int64_t> counts = checked_steps(kName, state);
   const auto parameters = this->parameters();
   std::vector<Slots> next(slots_.size());
   for (std::size_t i = 0; i < next.size(); ++i) {
@@ -291,6 +356,7 @@ void Optimizer::load_state(const OptimizerState& state) {
   }
   const auto turn = turns_.take_turn();
   steps_ = state.step;
+  parameter_steps_ = std::move(counts);
   for (std::size_t i = 0; i < groups_.size(); ++i) groups_[i].lr = state.learning_rates[i];
   base_rates_ = bases;
   if (!state.base_rates.empty()) ++rates_set_;  // else they may be a schedule's work

@@ -61,10 +61,8 @@ class Contribution {
     return same && leaf_->row_grad == before_.rows;
   }
   void store() {
-    if (sink_) {
-      ++leaf_->sink->stores;
-      return sink_();
-    }
+    if (leaf_->sink != nullptr) ++leaf_->sink->stores;
+    if (sink_) return sink_();
     leaf_->path = before_.dense || before_.rows != nullptr ? path_.merge(leaf_->path) : path_;
     std::swap(leaf_->grad, next_.dense);
     std::swap(leaf_->row_grad, next_.rows);
@@ -101,6 +99,7 @@ void store_gradient(TensorImpl& leaf, StoredGradient gradient) {
   const GradientLock lock;
   std::swap(leaf.grad, gradient.dense);  // what was there goes with the caller's, after the lock
   std::swap(leaf.row_grad, gradient.rows);
+  if (leaf.sink != nullptr) ++leaf.sink->stores;
 }
 
 Tensor sink_gradient(const TensorImpl& leaf) {

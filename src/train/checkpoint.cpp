@@ -3,6 +3,7 @@
 // A pending gradient is tape/<name> in a tape of the module, and otherwise grad/<name>. It may add
 // rows/<name> and path/<name>. A tape with targets adds target/<number>/<stage>/<name>. Several
 // ranks add residual/<rank>/<name> and the metadata `generators`.
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -21,6 +22,7 @@
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/nn/detail.hpp"
 #include "spiraltorch/nn/state_file.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/scheduler.hpp"
@@ -115,6 +117,9 @@ optim::OptimizerState optimizer_state(Reader& reader, const CheckpointFacts& fac
         slots.emplace(slot, *tensor);
       }
     }
+    if (const auto& counts = facts.optimizer_parameter_steps; counts.contains(name)) {
+      state.parameter_steps.push_back(counts.at(name));
+    }
   }
   return state;
 }
@@ -130,6 +135,7 @@ struct Changes {
   std::vector<std::pair<nn::Parameter, Tensor>> values{};
   std::vector<std::pair<Tensor, Tensor>> buffers{};
   std::vector<StoredTape> tapes{};
+  std::vector<std::pair<nn::Parameter, std::int64_t>> steps{};  ///< of parameters without a tape
   std::vector<std::pair<nn::Parameter, train::PendingGradient>> gradients{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, std::vector<BarycenterIntermediate>>> targets{};
   std::optional<optim::OptimizerState> optimizer{};
@@ -152,6 +158,22 @@ void store_tape(const std::string& name, const Hypergrad& tape, nn::StateFile& f
   for (std::size_t i = 0; i < values.ways.size(); ++i) {
     for (std::size_t k = 0; k < values.ways[i].size(); ++k) {
       file.tensors.emplace_back(target_name(i, k, name), values.ways[i][k]);
+    }
+  }
+}
+
+void store_optimizer(const optim::Optimizer& optimizer, const nn::NamedParameters& all,
+                     nn::StateFile& file, CheckpointFacts& facts) {
+  const optim::OptimizerState state = optimizer.state();
+  const auto names = optimizer_names(optimizer, all);
+  facts.optimizer_step = state.step;
+  facts.group_rates = state.learning_rates;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    for (const auto& [slot, tensor] : state.slots[i]) {
+      file.tensors.emplace_back(text("optim/", slot, "/", names[i]), tensor);
+    }
+    if (!state.parameter_steps.empty()) {
+      facts.optimizer_parameter_steps.emplace(names[i], state.parameter_steps[i]);
     }
   }
 }
@@ -221,10 +243,16 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
     fail(Errc::invalid_value, "resume",
          text("parameter '", name, "': got ",
               parameter.tape() != nullptr ? "a tape, expected none as in the checkpoint"
-                                          : "no tape, expected one as in the checkpoint"));
+                                          : "no tape, expected one as in the checkpoint: call the "
+                                            "session's prepare_module first"));
   }
   gather_gradient(reader, facts, name, parameter, changes);
-  if (parameter.tape() == nullptr) return;
+  if (parameter.tape() == nullptr) {
+    const auto own = facts.other_steps.find(name);
+    const std::int64_t usual = std::clamp<std::int64_t>(facts.step, 0, detail::kMostTapeSteps);
+    changes.steps.emplace_back(parameter, own != facts.other_steps.end() ? own->second : usual);
+    return;
+  }
 
   changes.tapes.push_back({parameter.tape(), rate->second, facts.tape_steps.at(name)});
   for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
@@ -310,6 +338,7 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
     tape->set_step_count(step_count);
     tape->schedule_rate(facts.scheduler ? tape->base_rate() : rate, rate);
   }
+  for (const auto& [parameter, count] : changes.steps) detail::set_steps_taken(parameter, count);
   for (auto [parameter, gradient] : changes.gradients) {
     train::set_pending_gradient(parameter, gradient);
   }
@@ -369,7 +398,11 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   facts.has_roundtable = state_->has_roundtable;
   for (const auto& [name, parameter] : named) {
     file.tensors.emplace_back("model/" + name, parameter);
-    if (parameter.tape() != nullptr) store_tape(name, *parameter.tape(), file, facts);
+    if (parameter.tape() != nullptr) {
+      store_tape(name, *parameter.tape(), file, facts);
+    } else if (detail::steps_taken(parameter) != facts.step) {
+      facts.other_steps.emplace(name, detail::steps_taken(parameter));
+    }
   }
   for (const auto& [name, buffer] : module->named_buffers()) {
     file.tensors.emplace_back("model/" + name, buffer);
@@ -379,18 +412,10 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   const auto all = train::all_parameters(*module, state_->options.optimizer.get());
   const bool has_gradients = store_gradients(all, facts, file);
   if (const auto& optimizer = state_->options.optimizer; optimizer != nullptr) {
-    const optim::OptimizerState state = optimizer->state();
     for (std::size_t i = named.size(); i < all.size(); ++i) {
       file.tensors.emplace_back("other/" + all[i].first, all[i].second);
     }
-    const auto names = optimizer_names(*optimizer, all);
-    facts.optimizer_step = state.step;
-    facts.group_rates = state.learning_rates;
-    for (std::size_t i = 0; i < names.size(); ++i) {
-      for (const auto& [slot, tensor] : state.slots[i]) {
-        file.tensors.emplace_back(text("optim/", slot, "/", names[i]), tensor);
-      }
-    }
+    store_optimizer(*optimizer, all, file, facts);
   }
   if (state_->options.scheduler != nullptr) facts.scheduler = state_->options.scheduler->state();
   if (state_->fit != nullptr) {

@@ -114,6 +114,15 @@ CheckpointFacts facts_of(const Json& j) {
     }
     f.tape_steps.emplace(name, count);
   }
+  if (const Json* counts = j.find("other_steps")) counts->get_to(f.other_steps);
+  for (const auto& [name, count] : f.other_steps) {
+    if (count < 0 || count > detail::kMostTapeSteps) {
+      throw JsonError("a parameter's count of steps that is out of range");
+    }
+  }
+  if (const Json* counts = j.find("optimizer_parameter_steps")) {
+    counts->get_to(f.optimizer_parameter_steps);
+  }
   f.has_roundtable = j.value<bool>("roundtable", f.position.sums.energy.has_value());
   FactReader::read(j.at("optimizer_step"), f.optimizer_step);
   FactReader::read(j.at("scheduler"), f.scheduler);
@@ -138,6 +147,10 @@ std::string to_json(const CheckpointFacts& f) {
            {"scheduler", FactWriter::json_of(f.scheduler)},
            {"fit", FactWriter::json_of(f.fit)}};
   if (!f.tape_steps.empty()) out.set("tape_steps", f.tape_steps);
+  if (!f.other_steps.empty()) out.set("other_steps", f.other_steps);
+  if (!f.optimizer_parameter_steps.empty()) {
+    out.set("optimizer_parameter_steps", f.optimizer_parameter_steps);
+  }
   if (f.has_roundtable) out.set("roundtable", true);
   if (f.position.of_other_ranks != 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
   if (f.position.dealt_to_others != 0)

@@ -23,9 +23,13 @@ struct CheckpointFacts {
   double fallback_rate = 0.0;
   std::map<std::string, double> tape_rates{};        ///< by parameter
   std::map<std::string, std::int64_t> tape_steps{};  ///< of the same parameters
+  /// The steps that the parameters without a tape have taken, where they differ from `step`.
+  std::map<std::string, std::int64_t> other_steps{};
   bool has_roundtable = false;
   std::vector<double> group_rates{};
   std::optional<std::int64_t> optimizer_step{};
+  /// Adam's counts by parameter, if `optimizer_step` does not imply them.
+  std::map<std::string, std::int64_t> optimizer_parameter_steps{};
   std::optional<optim::SchedulerState> scheduler{};
   std::optional<FitProgress> fit{};  ///< without the parameters
 };

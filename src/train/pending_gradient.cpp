@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "nn/parameter_history.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/tensor/row_gradient.hpp"
 #include "tensor/leaf_gradients.hpp"
@@ -35,6 +36,9 @@ IndexTensor rows_in_column(const Tensor& column, DeviceId device) {
 
 std::optional<PendingGradient> pending_gradient(const nn::Parameter& parameter) {
   if (parameter.tape() != nullptr && detail::TapeRows::is_blank(*parameter.tape())) {
+    return {};
+  }
+  if (nn::is_gradient_used(parameter)) {
     return {};
   }
   const GradientPath path = pending_path(parameter);

@@ -16,7 +16,8 @@ struct PendingGradient {
   GradientPath path{};
 };
 
-/// Returns nothing if the parameter has no gradient. It leaves the gradient as it is.
+/// Returns nothing if the parameter has no gradient, or one that an optimiser has used or refused.
+/// It leaves the gradient as it is.
 [[nodiscard]] std::optional<PendingGradient> pending_gradient(const nn::Parameter& parameter);
 /// Replaces the parameter's gradient. The values are on its device.
 void set_pending_gradient(nn::Parameter& parameter, const PendingGradient& gradient);

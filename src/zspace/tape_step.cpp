@@ -22,6 +22,7 @@ constexpr double kFirstBound = 0.02;
 constexpr double kStepsToHalfBound = 30;
 constexpr double kLeastBound = 0.001;
 constexpr double kLeastEntry = 0.05;
+static_assert(kFirstBound / (1 + kStepsToLeastBound / kStepsToHalfBound) <= kLeastBound);
 
 // The Riemannian length of each row's gradient, as a column.
 Tensor gradient_lengths(const Manifold& manifold, const Tensor& points, const Tensor& gradient) {

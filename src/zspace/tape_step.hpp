@@ -1,12 +1,16 @@
 // A step of one tape, and the bound of the default step.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/zspace/hypergrad.hpp"
 
 namespace spiraltorch::detail {
+
+/// A step count from which on the default step has its least bound. Loaded parameters start there.
+inline constexpr std::int64_t kStepsToLeastBound = 600;
 
 struct TapeStepOptions {
   bool is_bounded = false;    ///< whether it is the default step of a hyperbolic model

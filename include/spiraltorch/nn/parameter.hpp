@@ -40,7 +40,8 @@ class SPIRALTORCH_API Parameter : public Tensor {
   [[nodiscard]] const Manifold& manifold() const noexcept SPIRALTORCH_BOUND;
   [[nodiscard]] const std::shared_ptr<Hypergrad>& tape() const noexcept SPIRALTORCH_BOUND;
   /// Drops gradient and former tape. `shape_mismatch`, `curvature_mismatch`, `invalid_value`
-  /// (null).
+  /// (null). A tape that has counted no step continues the count of this parameter's steps, in
+  /// which loaded values count as trained.
   void attach_tape(std::shared_ptr<Hypergrad> tape);
   /// Without a tape: nothing.
   void detach_tape();

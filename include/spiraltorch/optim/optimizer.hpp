@@ -37,6 +37,9 @@ struct OptimizerState {
   /// "second_max". On the ball "second" is (r,1). Absent while zero.
   std::vector<std::map<std::string, Tensor>> slots;
   std::vector<double> base_rates{};  ///< before any schedule; none: the learning rates
+  /// Adam's count of steps for each parameter, in the order of `parameters()`. If it is empty, the
+  /// count is `step`, or 0 for a parameter without slots.
+  std::vector<std::int64_t> parameter_steps{};
 };
 
 /// Settings of `SGD`, for all its parameters; `ParamGroup` explains them.
@@ -134,14 +137,16 @@ class SPIRALTORCH_API Optimizer {
   friend class FusedStepAccess;
   using Slots = std::map<std::string, Tensor>;
   struct Work;
-  [[nodiscard]] std::vector<Work> prepare(bool trusted) const;
+  struct Reached;
+  [[nodiscard]] std::vector<Work> prepare(bool trusted, Reached& reached) const;
   void run(bool trusted);
 
   std::string name_;
   Rule rule_;
   std::vector<ParamGroup> groups_;
-  std::vector<double> base_rates_;  // of each group
-  std::vector<Slots> slots_;        // in the order of parameters()
+  std::vector<double> base_rates_;             // of each group
+  std::vector<Slots> slots_;                   // in the order of parameters()
+  std::vector<std::int64_t> parameter_steps_;  // in the same order
   std::int64_t steps_ = 0;
   std::int64_t rates_set_ = 0;
   mutable OneThread turns_;  // steps of several threads take turns
@@ -164,7 +169,8 @@ class SPIRALTORCH_API SGD : public Optimizer {
 };
 
 /// Kingma & Ba 2015, with amsgrad Reddi et al. 2018; on the ball Bécigneul & Ganea 2019, one second
-/// moment a row. Weight decay joins the gradient.
+/// moment a row. Weight decay joins the gradient. The bias correction counts the steps in which a
+/// parameter had a gradient, so one that is unfrozen later starts as in a new optimiser.
 class SPIRALTORCH_API Adam : public Optimizer {
  public:
   explicit Adam(std::vector<nn::Parameter> params, const AdamOptions& options = {});
