@@ -1,10 +1,11 @@
-"""The time to load SmolLM2-135M beside transformers, and that of `randn` beside PyTorch.
+"""The cost of loading SmolLM2-135M beside transformers, and that of `randn` beside PyTorch.
 
     python bench/bench_loading.py [MODEL] [--rounds 6]
 
 MODEL is what `examples/llama.py` takes. Each load has a process of its own, which has imported its
 libraries, and finds the file in the page cache. Both sides end with float32 weights in memory.
-Times are the least CPU times of alternating rounds, on one thread. It needs transformers.
+Times are the least CPU times of alternating rounds, on one thread. Memory is what loading adds to
+the process's peak. It needs transformers and Linux.
 """
 
 import argparse
@@ -36,17 +37,20 @@ load = lambda folder: kind.from_pretrained(folder, dtype=torch.float32)
 """
 TIMED = """
 import sys, time
-start = time.process_time()
+def megabytes(kind):
+    return int(open("/proc/self/status").read().split(kind + ":")[1].split()[0]) / 1024
+before, start = megabytes("VmRSS"), time.process_time()
 net = load(sys.argv[1])
-print(time.process_time() - start)
+print(time.process_time() - start, megabytes("VmHWM") - before)
 """
 
 
-def seconds_to_load(program: str, folder: str) -> float:
+def cost_of_loading(program: str, folder: str) -> tuple[float, float]:
+    """Returns the seconds and the megabytes."""
     command = [sys.executable, "-c", program + TIMED, folder]
-    return float(
-        subprocess.check_output(command, env=os.environ | {"SPIRALTORCH_NUM_THREADS": "1"})
-    )
+    output = subprocess.check_output(command, env=os.environ | {"SPIRALTORCH_NUM_THREADS": "1"})
+    seconds, megabytes = map(float, output.split())
+    return seconds, megabytes
 
 
 def compare_loading(model: str, rounds: int) -> None:
@@ -57,12 +61,13 @@ def compare_loading(model: str, rounds: int) -> None:
         cases = [(OURS, published), (THEIRS, published), (OURS, saved)]
 
         # The order changes, since the cost of page faults depends on the process before.
-        times: dict[tuple[str, str], list[float]] = {case: [] for case in cases}
+        costs: dict[tuple[str, str], list[tuple[float, float]]] = {case: [] for case in cases}
         for order in itertools.islice(itertools.cycle(itertools.permutations(cases)), rounds):
             for case in order:
-                times[case].append(seconds_to_load(*case))
-    ours, theirs, own = map(min, times.values())
+                costs[case].append(cost_of_loading(*case))
+    (ours, our_peak), (theirs, their_peak), (own, _) = map(min, costs.values())
     print(f"published: {ours:.2f} s, {ours / theirs:.2f} times transformers' {theirs:.2f} s")
+    print(f"peak: {our_peak:.0f} MB, and transformers' {their_peak:.0f} MB")
     print(f"saved by llama_finetune.py: {own:.2f} s, {own / ours:.2f} times the published one's")
 
 

@@ -46,22 +46,38 @@ std::uint64_t finished(std::uint64_t sum, const std::byte* at, std::size_t left)
 
 }  // namespace
 
-std::uint64_t checksum_of(std::span<const std::byte> bytes, std::uint64_t seed) {
-  const std::byte* at = bytes.data();
-  std::size_t left = bytes.size();
-  if (left < 32) return finished(seed + kPrime5 + bytes.size(), at, left);
-  std::array<std::uint64_t, 4> lanes{seed + kPrime1 + kPrime2, seed + kPrime2, seed,
-                                     seed - kPrime1};
+RunningChecksum::RunningChecksum(std::uint64_t seed)
+    : seed_(seed), lanes_{seed + kPrime1 + kPrime2, seed + kPrime2, seed, seed - kPrime1} {}
+
+void RunningChecksum::add(std::span<const std::byte> piece) {
+  const std::byte* at = piece.data();
+  std::size_t left = piece.size();
+  std::array<std::uint64_t, 4> lanes = lanes_;
   for (; left >= 32; left -= 32, at += 32) {  // written out, so that the lanes stay in registers
     __builtin_prefetch(at + std::min(left, kPrefetchedBytes));
     lanes = {round(lanes[0], read<std::uint64_t>(at)), round(lanes[1], read<std::uint64_t>(at + 8)),
              round(lanes[2], read<std::uint64_t>(at + 16)),
              round(lanes[3], read<std::uint64_t>(at + 24))};
   }
-  std::uint64_t sum = std::rotl(lanes[0], 1) + std::rotl(lanes[1], 7) + std::rotl(lanes[2], 12) +
-                      std::rotl(lanes[3], 18);
-  for (const std::uint64_t lane : lanes) sum = (sum ^ round(0, lane)) * kPrime1 + kPrime4;
-  return finished(sum + bytes.size(), at, left);
+  lanes_ = lanes;
+  std::copy_n(at, left, rest_.begin());
+  size_ += piece.size();
+}
+
+std::uint64_t RunningChecksum::value() const {
+  const auto left = static_cast<std::size_t>(size_ % 32);
+  if (size_ < 32) return finished(seed_ + kPrime5 + size_, rest_.data(), left);
+  std::uint64_t sum = std::rotl(lanes_[0], 1) + std::rotl(lanes_[1], 7) + std::rotl(lanes_[2], 12) +
+                      std::rotl(lanes_[3], 18);
+  for (const std::uint64_t lane : lanes_) sum = (sum ^ round(0, lane)) * kPrime1 + kPrime4;
+  return finished(sum + size_, rest_.data(), left);
+}
+
+std::uint64_t checksum_of(std::span<const std::byte> bytes, std::uint64_t seed) {
+  if (bytes.size() < 32) return finished(seed + kPrime5 + bytes.size(), bytes.data(), bytes.size());
+  RunningChecksum sum(seed);
+  sum.add(bytes);
+  return sum.value();
 }
 
 std::string hex_digits(std::uint64_t number, std::size_t digits) {

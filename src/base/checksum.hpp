@@ -1,6 +1,7 @@
 // Checksums of stored files.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -14,6 +15,21 @@ namespace spiraltorch {
 [[nodiscard]] inline std::uint64_t checksum_of(std::string_view text, std::uint64_t seed = 0) {
   return checksum_of(std::as_bytes(std::span(text)), seed);
 }
+
+/// Computes `checksum_of` for bytes that arrive in pieces.
+class RunningChecksum {
+ public:
+  explicit RunningChecksum(std::uint64_t seed);
+  /// The size of every piece but the last must be a multiple of 32.
+  void add(std::span<const std::byte> piece);
+  [[nodiscard]] std::uint64_t value() const;
+
+ private:
+  std::uint64_t seed_;
+  std::uint64_t size_ = 0;
+  std::array<std::uint64_t, 4> lanes_;
+  std::array<std::byte, 32> rest_{};
+};
 
 /// The number's lowest hexadecimal digits, the highest of them first.
 [[nodiscard]] std::string hex_digits(std::uint64_t number, std::size_t digits = 16);

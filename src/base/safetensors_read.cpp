@@ -10,6 +10,7 @@
 
 #include "base/checksum.hpp"
 #include "base/json.hpp"
+#include "base/safetensors_reader.hpp"
 #include "base/safetensors_types.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
@@ -19,7 +20,6 @@
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/safetensors.hpp"
-#include "spiraltorch/base/safetensors_header.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 #include "system/file.hpp"
@@ -28,7 +28,7 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::size_t kPrefix = 8;
+constexpr std::size_t kPrefix = kLengthBytes;
 constexpr std::string_view kMetadata = "__metadata__";
 
 // Files with a checksum are read whatever the length of their header: earlier versions put lists of
@@ -42,27 +42,55 @@ bool is_long_metadata(const SafetensorsEntry& entry) {
   return entry.dtype == "U8" && entry.name.starts_with(kLongMetadata);
 }
 
-enum class Wanted : std::uint8_t { tensors, header };
+// An entry, and where its bytes are among those of all tensors.
+struct PlacedEntry : SafetensorsEntry {
+  std::uint64_t begin = 0;
+  std::uint64_t size = 0;
+};
 
 class Parser {
  public:
+  // `bytes` are the first ones of a file of this size.
   Parser(std::string_view op, const std::string& path, std::span<const std::byte> bytes,
-         std::optional<system::FileStamp> stamp = {})
-      : op_(op), path_(path), bytes_(bytes), stamp_(stamp) {}
+         std::uint64_t size)
+      : op_(op), path_(path), bytes_(bytes), size_(size) {}
 
-  SafetensorsFile run(Wanted wanted = Wanted::tensors) {
+  SafetensorsLayout layout() {
     const Json header = parse(header_text());
-    SafetensorsFile file;
+    SafetensorsLayout out;
+    std::vector<PlacedEntry> entries;
     for (const JsonMember* member : header.sorted_items()) {
       if (member->name == kMetadata) {
-        file.metadata = metadata(member->value);
+        out.file.metadata = metadata(member->value);
       } else {
-        file.entries.push_back(entry(member->name, member->value));
+        entries.push_back(entry(member->name, member->value));
       }
     }
-    check_layout(file.entries);
-    if (wanted == Wanted::tensors || std::ranges::any_of(file.entries, is_long_metadata)) {
-      check_sum(file);
+    check_layout(entries);
+    for (PlacedEntry& e : entries) {
+      out.sizes.push_back(e.size);
+      out.file.entries.push_back(std::move(static_cast<SafetensorsEntry&>(e)));
+    }
+    out.has_checksum = has_checksum();
+    out.has_long_metadata = std::ranges::any_of(out.file.entries, is_long_metadata);
+    return out;
+  }
+
+  // Parses a file of which all bytes were given.
+  SafetensorsFile whole_file(const std::optional<system::FileStamp>& stamp = {}) {
+    SafetensorsLayout parsed = layout();
+    SafetensorsFile file = std::move(parsed.file);
+    const auto start = bytes_.first(size_ - data_size_);
+    std::uint64_t next = start.size();
+    for (std::size_t i = 0; i < file.entries.size(); next += parsed.sizes[i++]) {
+      file.entries[i].bytes = bytes_.subspan(next, parsed.sizes[i]);
+    }
+
+    if (parsed.has_checksum) {
+      const auto verify = [&] {
+        compare_checksum(op_, path_, file, safetensors_checksum(start, file.entries));
+      };
+      stamp ? verify_once(*stamp, checksum_of(start, 0), verify) : verify();
     }
     take_long_metadata(file);
     return file;
@@ -86,7 +114,7 @@ class Parser {
     if (length > bytes_.size() - kPrefix) {
       malformed(text("a header length ", length, " that exceeds the file"));
     }
-    data_ = bytes_.subspan(kPrefix + length);
+    data_size_ = size_ - kPrefix - length;
     const std::string_view header(reinterpret_cast<const char*>(bytes_.data()) + kPrefix, length);
     const std::size_t first = header.find_first_not_of(" \t\n\r");
     if (first == std::string_view::npos || header[first] != '{') {
@@ -154,9 +182,9 @@ class Parser {
     return all / 8;
   }
 
-  SafetensorsEntry entry(const std::string& name, const Json& value) const {
+  PlacedEntry entry(const std::string& name, const Json& value) const {
     if (!value.is_object()) malformed(name, "a value that is not an object");
-    SafetensorsEntry out{name, {}, {}, {}};
+    PlacedEntry out{{name, {}, {}, {}}};
     const Json& dtype = field(name, value, "dtype");
     const Json& shape = field(name, value, "shape");
     const Json& offsets = field(name, value, "data_offsets");
@@ -170,54 +198,40 @@ class Parser {
     const std::uint64_t begin = unsigned_number(name, offsets[0], "offset");
     const std::uint64_t end = unsigned_number(name, offsets[1], "offset");
     if (begin > end) malformed(name, "begin after end");
-    if (end > data_.size()) malformed(name, text("end past the data, ", end));
+    if (end > data_size_) malformed(name, text("end past the data, ", end));
     if (end - begin != size) {
       malformed(name, text("a span length ", end - begin, " for ", size, " bytes"));
     }
-    out.bytes = data_.subspan(begin, size);
+    out.begin = begin;
+    out.size = size;
     return out;
   }
 
   // Entries lie one after the other and fill the data.
-  void check_layout(std::vector<SafetensorsEntry>& entries) const {
-    const auto begin_of = [&](const SafetensorsEntry& e) {
-      return static_cast<std::size_t>(e.bytes.data() - data_.data());
-    };
-    std::stable_sort(entries.begin(), entries.end(), [&](const auto& a, const auto& b) {
-      return std::pair(begin_of(a), a.bytes.size()) < std::pair(begin_of(b), b.bytes.size());
+  void check_layout(std::vector<PlacedEntry>& entries) const {
+    std::stable_sort(entries.begin(), entries.end(), [](const auto& a, const auto& b) {
+      return std::pair(a.begin, a.size) < std::pair(b.begin, b.size);
     });
-    std::size_t next = 0;
-    for (const SafetensorsEntry& e : entries) {
-      const std::size_t begin = begin_of(e);
-      if (begin < next) malformed(e.name, "overlap with the tensor before it");
-      if (begin > next) {
+    std::uint64_t next = 0;
+    for (const PlacedEntry& e : entries) {
+      if (e.begin < next) malformed(e.name, "overlap with the tensor before it");
+      if (e.begin > next) {
         malformed(e.name, next == 0 ? "a hole before the first tensor" : "a hole before it");
       }
-      next = begin + e.bytes.size();
+      next = e.begin + e.size;
     }
-    if (next != data_.size()) {
-      malformed(text(data_.size() - next, " bytes after the last tensor"));
+    if (next != data_size_) {
+      malformed(text(data_size_ - next, " bytes after the last tensor"));
     }
   }
 
-  void check_sum(const SafetensorsFile& file) const {
-    const auto start = bytes_.first(bytes_.size() - data_.size());
-    const std::string_view header(reinterpret_cast<const char*>(start.data()), start.size());
+  [[nodiscard]] bool has_checksum() const {
+    const std::string_view header(reinterpret_cast<const char*>(bytes_.data()), size_ - data_size_);
     const std::string_view begin = header.substr(kPrefix, kSealed.size());
     std::size_t others = kSealed.size() - begin.size();
     for (std::size_t i = 0; i < begin.size(); ++i) others += begin[i] != kSealed[i] ? 1 : 0;
     if (others == 1) malformed("a checksum's name with one changed byte (the file is damaged)");
-    if (others > 0) return;
-
-    const auto verify = [&] {
-      const std::string sum = safetensors_checksum(start, file.entries);
-      const std::string& written = file.metadata.at(kSafetensorsChecksum);
-      if (sum == written) return;
-      throw FormatError(
-          op_, text("file '", path_, "': got contents with the checksum ", sum, ", expected ",
-                    shown(written), ", which they had when they were saved (the file is damaged)"));
-    };
-    stamp_ ? verify_once(*stamp_, checksum_of(start, 0), verify) : verify();
+    return others == 0;
   }
 
   void take_long_metadata(SafetensorsFile& file) const {
@@ -235,8 +249,8 @@ class Parser {
   std::string_view op_;
   const std::string& path_;
   std::span<const std::byte> bytes_;
-  std::optional<system::FileStamp> stamp_;
-  std::span<const std::byte> data_{};
+  std::uint64_t size_;
+  std::uint64_t data_size_ = 0;  // of all tensors
 };
 
 // Appends the next bytes; fewer at the end. Past the stream's own state, which another may read
@@ -284,7 +298,7 @@ std::vector<std::byte> one_file(std::string_view op, std::istream& in) {
 }
 
 // Reads what cannot be mapped, which also says what is wrong with a path.
-SafetensorsFile map_or_read(std::string_view op, const std::string& path, Wanted wanted) {
+SafetensorsFile map_or_read(std::string_view op, const std::string& path) {
   const bool is_file = StreamPath::input(path) == nullptr && path.find('\0') == std::string::npos &&
                        !system::is_device(path);  // a pipe must not be opened twice
   const int opened = is_file ? system::open_to_read(path) : -1;
@@ -297,31 +311,47 @@ SafetensorsFile map_or_read(std::string_view op, const std::string& path, Wanted
   if (map.data() == nullptr) return read_safetensors(op, path);
 
   const auto mapped = std::make_shared<const system::MappedFile>(std::move(map));
-  SafetensorsFile file =
-      Parser(op, path, std::as_bytes(std::span(mapped->data(), mapped->size())), stamp).run(wanted);
+  const auto bytes = std::as_bytes(std::span(mapped->data(), mapped->size()));
+  SafetensorsFile file = Parser(op, path, bytes, bytes.size()).whole_file(stamp);
   file.mapped = mapped;
   return file;
 }
 
 }  // namespace
 
+std::optional<std::uint64_t> start_of_tensors(std::span<const std::byte> first,
+                                              std::uint64_t file_size) {
+  if (first.size() < kPrefix) return {};
+  std::uint64_t length = 0;
+  std::memcpy(&length, first.data(), kPrefix);
+  if (is_too_long(length, first) || length > file_size - kPrefix) return {};
+  return kPrefix + length;
+}
+
+SafetensorsLayout parse_layout(std::string_view op, const std::string& path,
+                               std::span<const std::byte> start, std::uint64_t file_size) {
+  return Parser(op, path, start, file_size).layout();
+}
+
+void compare_checksum(std::string_view op, const std::string& path, const SafetensorsFile& file,
+                      const std::string& sum) {
+  const std::string& written = file.metadata.at(kSafetensorsChecksum);
+  if (sum == written) return;
+  throw FormatError(
+      op, text("file '", path, "': got contents with the checksum ", sum, ", expected ",
+               shown(written), ", which they had when they were saved (the file is damaged)"));
+}
+
 SafetensorsFile parse_safetensors(std::string_view op, const std::string& path,
                                   std::vector<std::byte> bytes) {
   const auto storage = std::make_shared<const std::vector<std::byte>>(std::move(bytes));
-  SafetensorsFile file = Parser(op, path, *storage).run();
+  SafetensorsFile file = Parser(op, path, *storage, storage->size()).whole_file();
   file.storage = storage;
   return file;
 }
 
 SafetensorsFile map_safetensors(std::string_view op, const std::string& path) {
-  return system::MappedFile::lets_replace() ? map_or_read(op, path, Wanted::tensors)
-                                            : read_safetensors(op, path);
-}
-
-SafetensorsFile detail::read_safetensors_header(std::string_view op, const std::string& path) {
-  SafetensorsFile file = map_or_read(op, path, Wanted::header);
-  for (SafetensorsEntry& entry : file.entries) entry.bytes = {};
-  return {.metadata = std::move(file.metadata), .entries = std::move(file.entries)};
+  return system::MappedFile::lets_replace() ? map_or_read(op, path) : read_safetensors(op, path);
 }
 
 SafetensorsFile read_safetensors(const std::string& path) {
@@ -347,6 +377,7 @@ SafetensorsFile read_safetensors(std::string_view op, const std::string& path) {
     bytes.resize(done + part);
     in.read(reinterpret_cast<char*>(bytes.data() + done), static_cast<std::streamsize>(part));
   }
+  if (!error && in.eof()) refuse_changed_file(op, path);
   if (error || !in)
     fail_to_open(op, path, error ? error : std::make_error_code(std::errc::io_error));
   return parse_safetensors(op, path, std::move(bytes));

@@ -38,6 +38,32 @@ inline constexpr std::uint64_t kMaxHeader = 100'000'000;
 /// A metadata value that the header has no room for is a U8 tensor, named by this and its key.
 inline constexpr std::string_view kLongMetadata = "spiraltorch.metadata.";
 
+/// The size of the number with which a file begins: the length of its header.
+inline constexpr std::size_t kLengthBytes = 8;
+
+/// A parsed header. Its entries have no bytes, and are in the order of their data, which has no
+/// gaps.
+struct SafetensorsLayout {
+  SafetensorsFile file{};
+  std::vector<std::uint64_t> sizes{};  ///< of the entries, in bytes
+  bool has_checksum = false;
+  bool has_long_metadata = false;
+};
+
+/// Returns how many bytes precede the tensors, or nothing if `first`, the beginning of a file of
+/// this size, gives an invalid length. `first` should reach past `kSealed`.
+[[nodiscard]] std::optional<std::uint64_t> start_of_tensors(std::span<const std::byte> first,
+                                                            std::uint64_t file_size);
+/// Parses the header with which `start` begins. Throws `FormatError`.
+[[nodiscard]] SafetensorsLayout parse_layout(std::string_view op, const std::string& path,
+                                             std::span<const std::byte> start,
+                                             std::uint64_t file_size);
+/// Throws `FormatError` unless `sum` is the checksum that the file's metadata have.
+void compare_checksum(std::string_view op, const std::string& path, const SafetensorsFile& file,
+                      const std::string& sum);
+
+/// The seed of the first entry's checksum, for a file that begins with `start`.
+[[nodiscard]] std::uint64_t header_checksum(std::span<const std::byte> start);
 /// The checksum of a file that begins with `start` and goes on with these entries.
 [[nodiscard]] std::string safetensors_checksum(std::span<const std::byte> start,
                                                const std::vector<SafetensorsEntry>& entries);

@@ -116,10 +116,14 @@ std::string start_of(std::string_view op, std::vector<SafetensorsEntry>& entries
 
 }  // namespace
 
+std::uint64_t header_checksum(std::span<const std::byte> start) {
+  const std::uint64_t sum = checksum_of(start.first(kChecksumAt), 0);
+  return checksum_of(start.subspan(std::min(start.size(), kChecksumAt + kNoChecksum.size())), sum);
+}
+
 std::string safetensors_checksum(std::span<const std::byte> start,
                                  const std::vector<SafetensorsEntry>& entries) {
-  std::uint64_t sum = checksum_of(start.first(kChecksumAt), 0);
-  sum = checksum_of(start.subspan(std::min(start.size(), kChecksumAt + kNoChecksum.size())), sum);
+  std::uint64_t sum = header_checksum(start);
   for (const SafetensorsEntry& entry : entries) sum = checksum_of(entry.bytes, sum);
   return hex_digits(sum);
 }

@@ -12,6 +12,7 @@
 #include "nn/description.hpp"
 #include "nn/init.hpp"
 #include "nn/layer_types.hpp"
+#include "nn/modes.hpp"
 #include "nn/stored_state.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -224,16 +225,19 @@ void copy_parameter(const Parameter& from, Parameter to) {
   to.move_to(from.device());
   if (!ops::is_placeholder(from)) to.copy_(from.detach());
   to.requires_grad_(from.requires_grad());
+  detail::set_steps_taken(to, detail::steps_taken(from));
 }
 
 }  // namespace
 
 ModulePtr open(const std::string& path) {
-  const SafetensorsFile raw = map_safetensors("open", path);
-  ModulePtr model = model_without_values(path, raw);
-  load_stored_state("open", path, raw, *model, {.cast = true, .compares_settings = false});
-  model->eval();
-  return model;
+  SafetensorsReader reader("open", path);
+  return reader.checked([&] {
+    ModulePtr model = model_without_values(path, reader.header());
+    load_stored_state("open", path, reader, *model, {.cast = true, .compares_settings = false});
+    evaluate_by_default(*model);
+    return model;
+  });
 }
 
 ModulePtr open(std::istream& in) { return open(StreamPath(in)); }
@@ -270,6 +274,7 @@ nn::ModulePtr deep_copy_of(const nn::Module* module) {
   for (std::size_t i = 0; i < described.modules.size(); ++i) {
     nn::Module& layer = *copy.modules()[i];
     ModuleParts::set_own_mode(layer, described.modules[i]->training());
+    ModeAccess::set_is_default(layer, ModeAccess::is_default(*described.modules[i]));
     for (const auto& [key, value] : described.modules[i]->metadata())
       layer.set_metadata(key, value);
   }

@@ -16,6 +16,7 @@
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
 #include "nn/description.hpp"
+#include "nn/parameter_history.hpp"
 #include "nn/stored_state.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -28,8 +29,7 @@
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
-#include "spiraltorch/tensor/exchange.hpp"
-#include "system/mapped_file.hpp"
+#include "tensor/stored_numbers.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -74,8 +74,10 @@ Tensor checked_value(const std::string& name, const Parameter& parameter, const 
   check_inplace("load_state_dict", parameter);
   detail::warn_of_other_manifold("load_state_dict", value, parameter.manifold());
   Tensor here = value.detach().to(parameter.device());
-  if (const auto* hyperboloid = std::get_if<Lorentz>(&parameter.manifold()))
-    return hyperboloid->project(here);
+  if (const auto* hyperboloid = std::get_if<Lorentz>(&parameter.manifold())) {
+    Tensor points = hyperboloid->project(here);
+    return detail::is_rounding_of(points, here) ? here : points;
+  }
   const auto* ball = std::get_if<PoincareBall>(&parameter.manifold());
   if (ball == nullptr) return here;
   Tensor points = ball->project(here);
@@ -223,6 +225,7 @@ LoadReport load_state(const Module& module, const StateDict& state, bool strict,
     } else {
       own.copy_(value);
     }
+    if (const auto parameter = Parameter::of(own)) record_loading(*parameter);
   }
   return left;
 }
@@ -262,12 +265,9 @@ std::map<std::string, double> numbers_in(std::string_view op, const std::string&
   return json_in<std::map<std::string, double>>(op, path, file.metadata, key, "numbers by name");
 }
 
-NumberType type_of(std::string_view op, const SafetensorsEntry& entry, bool cast) {
-  if (entry.dtype == "F32") return NumberType::float32;
-  if (cast && entry.dtype == "F64") return NumberType::float64;
-  if (cast && entry.dtype == "F16") return NumberType::float16;
-  if (cast && entry.dtype == "BF16") return NumberType::bfloat16;
+void check_type(std::string_view op, const SafetensorsEntry& entry, bool cast) {
   const bool is_float = entry.dtype == "F64" || entry.dtype == "F16" || entry.dtype == "BF16";
+  if (entry.dtype == "F32" || (cast && is_float)) return;
   fail(Errc::dtype, op,
        text("entry '", entry.name, "': got ", entry.dtype, ", expected F32",
             is_float ? " (cast=True rounds it)" : ""));
@@ -283,10 +283,13 @@ Shape shape_of(std::string_view op, const SafetensorsEntry& entry) {
        text("entry '", entry.name, "': got shape [", got, "], expected [rows, cols]"));
 }
 
-Tensor tensor_of(std::string_view op, const SafetensorsEntry& entry, bool cast) {
+// Adds the tensor of an entry to a state, and returns the function that fills it.
+SafetensorsReader::Take add_entry(std::string_view op, const SafetensorsEntry& entry,
+                                  const std::string& name, bool cast, StateDict& state) {
   const Shape shape = shape_of(op, entry);
-  return from_array({entry.bytes.data(), type_of(op, entry, cast), shape.rows, shape.cols},
-                    kOnHost);
+  check_type(op, entry, cast);
+  state.emplace_back(name, Tensor::empty(shape.rows, shape.cols, DeviceId{}));
+  return detail::filler_of(state.back().second, entry.dtype);
 }
 
 template <class Space>
@@ -368,8 +371,11 @@ void write_state_file(std::string_view op, const std::string& path, std::string_
   write_safetensors(op, path, std::move(entries), metadata);
 }
 
-StateFile read_state_file(std::string_view op, const std::string& path, std::string_view kind) {
-  const SafetensorsFile raw = read_safetensors(op, path);
+namespace {
+
+StateFile read_state(std::string_view op, const std::string& path, std::string_view kind,
+                     SafetensorsReader& reader) {
+  const SafetensorsFile& raw = reader.header();
   const auto expect = [&](const char* key, std::string_view value) {
     const auto found = raw.metadata.find(key);
     if (found != raw.metadata.end() && found->second == value) return;
@@ -386,11 +392,18 @@ StateFile read_state_file(std::string_view op, const std::string& path, std::str
   out.rims = numbers_in(op, path, raw, kRims);
   out.modules =
       json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
-  for (const SafetensorsEntry& entry : raw.entries) {
-    out.tensors.emplace_back(entry.name, tensor_of(op, entry, false));
-  }
+  reader.read([&](const SafetensorsEntry& entry) {
+    return add_entry(op, entry, entry.name, false, out.tensors);
+  });
   out.metadata = raw.metadata;
   return out;
+}
+
+}  // namespace
+
+StateFile read_state_file(std::string_view op, const std::string& path, std::string_view kind) {
+  SafetensorsReader reader(op, path);
+  return reader.checked([&] { return read_state(op, path, kind, reader); });
 }
 
 std::map<std::string, double> manifolds_of(const NamedParameters& named, std::string_view prefix) {
@@ -471,8 +484,11 @@ LoadReport Module::load(std::istream& in, bool strict, bool cast, std::string_vi
 }
 
 LoadReport Module::load(const std::string& path, bool strict, bool cast, std::string_view prefix) {
-  return load_stored_state("load", path, map_safetensors("load", path), *this,
-                           {.strict = strict, .cast = cast, .prefix = prefix});
+  SafetensorsReader reader("load", path);
+  return reader.checked([&] {
+    return load_stored_state("load", path, reader, *this,
+                             {.strict = strict, .cast = cast, .prefix = prefix});
+  });
 }
 
 std::string_view scope_of_model(const SafetensorsFile& raw) {
@@ -494,9 +510,10 @@ std::map<std::string, Shape> shapes_of_model(std::string_view op, const Safetens
 }
 
 LoadReport load_stored_state(std::string_view op, const std::string& path,
-                             const SafetensorsFile& raw, Module& module,
+                             SafetensorsReader& reader, Module& module,
                              const LoadOptions& options) {
   const NoGrad guard;
+  const SafetensorsFile& raw = reader.header();
   const std::string scope = text(scope_of_model(raw), options.prefix);
   std::vector<std::string> names;
   for (const SafetensorsEntry& entry : raw.entries) names.push_back(entry.name);
@@ -509,16 +526,12 @@ LoadReport load_stored_state(std::string_view op, const std::string& path,
   check_rims(op, numbers_in(op, path, raw, kRims), named, scope);
   const std::set<std::string, std::less<>> foreign(left.unexpected.begin(), left.unexpected.end());
   StateDict state;
-  for (const SafetensorsEntry& entry : raw.entries) {
-    if (!entry.name.starts_with(scope)) continue;
+  reader.read([&](const SafetensorsEntry& entry) -> SafetensorsReader::Take {
+    if (!entry.name.starts_with(scope)) return {};
     const std::string name = entry.name.substr(scope.size());
-    if (foreign.contains(name)) continue;
-    check_interrupt();
-    state.emplace_back(name, tensor_of(op, entry, options.cast));
-    if (raw.mapped != nullptr) {  // so that the file does not stay in memory beside its tensors
-      static_cast<const system::MappedFile*>(raw.mapped.get())->forget();
-    }
-  }
+    if (foreign.contains(name)) return {};
+    return add_entry(op, entry, name, options.cast, state);
+  });
   const MetadataByPlace texts =
       json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
   if (options.compares_settings) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/safetensors_reader.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/nn/module.hpp"
 
@@ -27,7 +28,6 @@ struct LoadOptions {
 
 /// Implements `Module::load`. `op` and `path` are for messages.
 LoadReport load_stored_state(std::string_view op, const std::string& path,
-                             const SafetensorsFile& raw, Module& module,
-                             const LoadOptions& options);
+                             SafetensorsReader& reader, Module& module, const LoadOptions& options);
 
 }  // namespace spiraltorch::nn

@@ -15,7 +15,8 @@ namespace spiraltorch::system {
 /// the one before.
 struct FileStamp {
   std::uint64_t device = 0, inode = 0, size = 0;
-  std::int64_t changed = 0;  ///< the status, in nanoseconds since 1970; programs cannot set it
+  std::int64_t changed = 0;   ///< the status, in nanoseconds since 1970; programs cannot set it
+  std::int64_t modified = 0;  ///< the contents, in the same unit
   bool operator==(const FileStamp&) const = default;
 };
 /// Nothing where the system keeps no such time.

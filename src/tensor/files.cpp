@@ -5,6 +5,7 @@
 #include <bit>
 #include <cmath>
 #include <cstring>
+#include <functional>
 #include <limits>
 #include <map>
 #include <numeric>
@@ -27,7 +28,7 @@
 #include "spiraltorch/tensor/exchange.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
-#include "system/mapped_file.hpp"
+#include "tensor/stored_numbers.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -87,7 +88,7 @@ std::optional<std::string> rounded_integer(const std::byte* bytes, std::int64_t 
   return {};
 }
 
-// Converts `count` numbers of a type that `entry_as_tensor` accepts.
+// Converts `count` numbers of a type that `tensor_for` accepts.
 Tensor converted(std::string_view dtype, const std::byte* bytes, std::int64_t count) {
   if (const auto type = type_of(dtype)) {
     return from_array({bytes, *type, 1, count}, kOnHost);
@@ -99,24 +100,19 @@ Tensor converted(std::string_view dtype, const std::byte* bytes, std::int64_t co
   return {1, count, std::span<const float>(values), kOnHost};
 }
 
-void warn_of_rounded_integers(std::string_view op, const std::string& path,
-                              const SafetensorsEntry& entry, std::int64_t count) {
-  const std::byte* bytes = entry.bytes.data();
-  const auto found = entry.dtype == "I64"   ? rounded_integer<std::int64_t>(bytes, count)
-                     : entry.dtype == "U64" ? rounded_integer<std::uint64_t>(bytes, count)
-                     : entry.dtype == "I32" ? rounded_integer<std::int32_t>(bytes, count)
-                     : entry.dtype == "U32" ? rounded_integer<std::uint32_t>(bytes, count)
-                                            : std::nullopt;
-  if (found) {
-    warn(text("[", op, "] file '", path, "', entry '", shown(entry.name), "': the integer ", *found,
-              " is rounded, since float32 is exact only up to 2^24. Read this entry with the "
-              "safetensors package"));
-  }
+// Returns the first integer in a piece of an entry that float32 does not hold.
+std::optional<std::string> rounded_integer(std::string_view dtype,
+                                           std::span<const std::byte> piece) {
+  const std::byte* bytes = piece.data();
+  return dtype == "I64"   ? rounded_integer<std::int64_t>(bytes, std::ssize(piece) / 8)
+         : dtype == "U64" ? rounded_integer<std::uint64_t>(bytes, std::ssize(piece) / 8)
+         : dtype == "I32" ? rounded_integer<std::int32_t>(bytes, std::ssize(piece) / 4)
+         : dtype == "U32" ? rounded_integer<std::uint32_t>(bytes, std::ssize(piece) / 4)
+                          : std::nullopt;
 }
 
-// Converts an entry piece by piece, so that a mapped file does not stay in memory beside it.
-Tensor entry_as_tensor(std::string_view op, const std::string& path, const SafetensorsFile& file,
-                       const SafetensorsEntry& entry) {
+// Allocates the tensor of an entry.
+Tensor tensor_for(std::string_view op, const std::string& path, const SafetensorsEntry& entry) {
   if (!type_of(entry.dtype) && entry.dtype != "F8_E4M3" && entry.dtype != "F8_E5M2") {
     throw FormatError(
         op,
@@ -128,23 +124,34 @@ Tensor entry_as_tensor(std::string_view op, const std::string& path, const Safet
     shape = {shape.size(), side};
     check_axes(op, shape.rows, shape.cols);
   }
+  return Tensor::empty(shape.rows, shape.cols, default_device());
+}
 
-  warn_of_rounded_integers(op, path, entry, shape.size());
+// Reads the entries for which `is_wanted` holds.
+std::map<std::string, Tensor> read_tensors(
+    std::string_view op, const std::string& path, SafetensorsReader& reader,
+    const std::function<bool(const SafetensorsEntry&)>& is_wanted) {
+  std::map<std::string, Tensor> out;
+  std::map<std::string, std::string> rounded;
+  reader.read([&](const SafetensorsEntry& entry) -> SafetensorsReader::Take {
+    if (!is_wanted(entry)) return {};
+    const Tensor& tensor = out.emplace(entry.name, tensor_for(op, path, entry)).first->second;
+    return [&, fill = detail::filler_of(tensor, entry.dtype)](std::span<const std::byte> piece) {
+      fill(piece);
+      if (const auto found = rounded_integer(entry.dtype, piece))
+        rounded.emplace(entry.name, *found);
+    };
+  });
 
-  constexpr std::int64_t kPiece = 1 << 20;
-  Tensor out = Tensor::empty(shape.rows, shape.cols, default_device());
-  for (std::int64_t first = 0; first < out.size(); first += kPiece) {
-    check_interrupt();
-    const std::int64_t count = std::min(kPiece, out.size() - first);
-    const std::byte* bytes = entry.bytes.data() + first * (std::ssize(entry.bytes) / out.size());
-    const auto piece = converted(entry.dtype, bytes, count).host();
-    upload(*out.buffer(), static_cast<std::size_t>(first) * sizeof(float), piece.get(),
-           static_cast<std::size_t>(count) * sizeof(float));
-    if (file.mapped != nullptr) {
-      static_cast<const system::MappedFile*>(file.mapped.get())->forget();
-    }
+  for (const auto& [name, integer] : rounded) {
+    warn(text("[", op, "] file '", path, "', entry '", shown(name), "': the integer ", integer,
+              " is rounded, since float32 is exact only up to 2^24. Read this entry with the "
+              "safetensors package"));
   }
-  return detail::in_space(std::move(out), detail::stored_space(file, entry.name));
+  for (auto& [name, tensor] : out) {
+    tensor = detail::in_space(std::move(tensor), detail::stored_space(reader.header(), name));
+  }
+  return out;
 }
 
 // A matrix has a shape whose first axes multiply to its rows, and whose others to its columns.
@@ -170,6 +177,20 @@ void check_stored_shape(const std::string& name, const std::vector<std::int64_t>
 
 }  // namespace
 
+SafetensorsReader::Take detail::filler_of(const Tensor& tensor, std::string_view dtype) {
+  const auto width = static_cast<std::size_t>(bits_of_type(dtype).value_or(8) / 8);
+  return [buffer = tensor.buffer(), dtype = std::string(dtype), width,
+          done = std::size_t{0}](std::span<const std::byte> piece) mutable {
+    const std::size_t count = piece.size() / width;
+    const auto floats =
+        dtype == "F32" ? nullptr
+                       : converted(dtype, piece.data(), static_cast<std::int64_t>(count)).host();
+    const void* from = floats != nullptr ? static_cast<const void*>(floats.get()) : piece.data();
+    upload(*buffer, done * sizeof(float), from, count * sizeof(float));
+    done += count;
+  };
+}
+
 SafetensorsHeader load_safetensors_header(const std::string& path) {
   SafetensorsFile file = detail::read_safetensors_header("load_safetensors_header", path);
   SafetensorsHeader out{.metadata = std::move(file.metadata)};
@@ -187,14 +208,16 @@ std::string SafetensorsHeader::repr() const {
 
 std::map<std::string, Tensor> load_safetensors(const std::string& path, std::string_view prefix) {
   constexpr std::string_view kOp = "load_safetensors";
-  const SafetensorsFile file = map_safetensors(kOp, path);
-  std::map<std::string, Tensor> out;
+  SafetensorsReader reader(kOp, path);
   std::vector<std::string> names;
-  for (const SafetensorsEntry& entry : file.entries) {
+  const auto has_prefix = [&](const SafetensorsEntry& entry) {
     names.push_back(entry.name);
-    if (entry.name.starts_with(prefix)) {
-      out.emplace(entry.name.substr(prefix.size()), entry_as_tensor(kOp, path, file, entry));
-    }
+    return entry.name.starts_with(prefix);
+  };
+  std::map<std::string, Tensor> out;
+  for (auto& [name, tensor] :
+       reader.checked([&] { return read_tensors(kOp, path, reader, has_prefix); })) {
+    out.emplace(name.substr(prefix.size()), std::move(tensor));
   }
   if (out.empty() && !prefix.empty()) {
     fail(Errc::invalid_value, kOp,
@@ -276,20 +299,30 @@ void Tensor::save(const std::string& path) const {
 }
 
 Tensor Tensor::load(const std::string& path) {
-  SafetensorsFile file = read_safetensors("load", path);
+  SafetensorsReader reader("load", path);
+  const SafetensorsFile& file = reader.header();
+
   // The matrix of a saved embedding is its vectors, whether or not it contains its hierarchy.
-  if (file.metadata["format"].starts_with("spiraltorch.embedding/")) {
-    warn_if_unfinished("load", file, path);
-    std::erase_if(file.entries, [](const auto& e) { return e.name.starts_with("hierarchy."); });
-  }
-  if (file.entries.size() != 1 || file.entries[0].shape.size() > 2) {
-    throw FormatError(
-        "load",
-        text("file '", path, "': got ", file.entries.size(), " tensors",
-             file.entries.size() == 1 ? " of more than two axes" : "",
-             ", expected one matrix (Module::load reads a model's, and load_safetensors any)"));
-  }
-  return entry_as_tensor("load", path, file, file.entries[0]);
+  const auto format = file.metadata.find("format");
+  const bool is_embedding =
+      format != file.metadata.end() && format->second.starts_with("spiraltorch.embedding/");
+  const auto is_wanted = [is_embedding](const SafetensorsEntry& entry) {
+    return !is_embedding || !entry.name.starts_with("hierarchy.");
+  };
+
+  return reader.checked([&] {
+    const auto count = std::ranges::count_if(file.entries, is_wanted);
+    if (count != 1 || std::ranges::find_if(file.entries, is_wanted)->shape.size() > 2) {
+      throw FormatError(
+          "load",
+          text("file '", path, "': got ", count, " tensors",
+               count == 1 ? " of more than two axes" : "",
+               ", expected one matrix (Module::load reads a model's, and load_safetensors any)"));
+    }
+    Tensor out = read_tensors("load", path, reader, is_wanted).begin()->second;
+    if (is_embedding) warn_if_unfinished("load", file, path);
+    return out;
+  });
 }
 
 }  // namespace spiraltorch

@@ -17,6 +17,7 @@ bool copy_access_list(const char* former, int file) {
 }
 
 timespec status_change_of(const struct stat& status) { return status.st_ctim; }
+timespec modification_of(const struct stat& status) { return status.st_mtim; }
 
 int extend(int file, std::uint64_t bytes) {
   return ::posix_fallocate(file, 0, static_cast<off_t>(bytes));

@@ -17,6 +17,7 @@ bool copy_access_list(const char* former, int file) {
 }
 
 timespec status_change_of(const struct stat& status) { return status.st_ctimespec; }
+timespec modification_of(const struct stat& status) { return status.st_mtimespec; }
 
 int extend(int file, std::uint64_t bytes) {
   const off_t former = ::lseek(file, 0, SEEK_END);

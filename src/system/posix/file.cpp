@@ -86,10 +86,12 @@ std::array<std::uint64_t, 2> identity_of(const std::string& path) {
 std::optional<FileStamp> stamp_of(int file) {
   struct stat found {};
   if (::fstat(file, &found) != 0) return {};
-  const timespec changed = status_change_of(found);
+  const auto nanoseconds = [](const timespec& time) {
+    return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
+  };
   return FileStamp{static_cast<std::uint64_t>(found.st_dev), found.st_ino,
-                   static_cast<std::uint64_t>(found.st_size),
-                   std::int64_t{changed.tv_sec} * 1'000'000'000 + changed.tv_nsec};
+                   static_cast<std::uint64_t>(found.st_size), nanoseconds(status_change_of(found)),
+                   nanoseconds(modification_of(found))};
 }
 
 void give_rights(int file, const std::string& former_path, const FileFacts& former) {

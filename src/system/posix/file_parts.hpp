@@ -12,5 +12,6 @@ namespace spiraltorch::system {
 /// Extends a file and allocates its space. Returns 0 or an errno value.
 [[nodiscard]] int extend(int file, std::uint64_t bytes);
 [[nodiscard]] timespec status_change_of(const struct stat& status);
+[[nodiscard]] timespec modification_of(const struct stat& status);
 
 }  // namespace spiraltorch::system

@@ -36,30 +36,27 @@ def settled_file(path, rows):
     return path
 
 
-def megabytes_touched(call):
-    """The pages of a mapped file count as resident once they are read."""
+def megabytes_read(call):
+    def total():
+        return int(pathlib.Path("/proc/self/io").read_text().split("rchar:")[1].split()[0])
 
-    def peak():
-        return int(pathlib.Path("/proc/self/status").read_text().split("VmHWM:")[1].split()[0])
-
-    pathlib.Path("/proc/self/clear_refs").write_text("5")
-    before = peak()
+    before = total()
     call()
-    return (peak() - before) / 1024
+    return (total() - before) / 2**20
 
 
 @on_linux
 @pytest.mark.parametrize("read", [read_with_prefix, read_into_a_module])
 def test_an_unchanged_file_is_verified_once(tmp_path, read):
     path = settled_file(tmp_path / "file", 8192)
-    assert megabytes_touched(lambda: read(path)) > 24
-    assert megabytes_touched(lambda: read(path)) < 8
+    assert megabytes_read(lambda: read(path)) > 24
+    assert megabytes_read(lambda: read(path)) < 8
 
 
 @on_linux
 def test_a_header_is_read_without_the_tensors(tmp_path):
     path = settled_file(tmp_path / "file", 8192)
-    assert megabytes_touched(lambda: st.load_safetensors_header(path)) < 8
+    assert megabytes_read(lambda: st.load_safetensors_header(path)) < 8
 
 
 @pytest.mark.parametrize("read", [read_with_prefix, read_into_a_module])

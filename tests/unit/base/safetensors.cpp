@@ -2,11 +2,16 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstring>
+#include <filesystem>
+#include <fstream>
 #include <string>
+#include <vector>
 
+#include "base/safetensors_reader.hpp"
 #include "base/verified_files.hpp"
 #include "check_error.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -111,4 +116,44 @@ TEST_CASE("a file is verified once, unless a change might not have altered its s
   // Whole seconds are from a file system that may count in steps of two.
   const auto now = std::chrono::ceil<std::chrono::seconds>(std::chrono::system_clock::now());
   CHECK(verifications(std::chrono::nanoseconds(now.time_since_epoch()).count(), 7) == 3);
+}
+
+TEST_CASE("a file that is cut or rewritten while it is read is refused, and a renamed one is not") {
+  const TemporaryFolder folder;
+  const std::string path = folder.file("changing");
+  const std::vector<float> ones(200'001, 1.0F), twos(ones.size(), 2.0F);
+  const auto file_of = [](const std::vector<float>& values, bool has_checksum) {
+    return pack_safetensors(
+        "test", {{"x", "F32", {std::ssize(values)}, std::as_bytes(std::span(values))}},
+        has_checksum ? SafetensorsMetadata{{kSafetensorsChecksum, ""}} : SafetensorsMetadata{});
+  };
+  const auto store = [&](const std::vector<std::byte>& bytes) {
+    write_file("test", path, std::array{std::span<const std::byte>(bytes)});
+  };
+
+  for (const bool has_checksum : {false, true}) {
+    // Changes the file after the first piece, and returns all that was read.
+    const auto read_during = [&](const auto& change) {
+      store(file_of(ones, has_checksum));
+      std::filesystem::last_write_time(
+          path, std::filesystem::last_write_time(path) - std::chrono::seconds(5));
+      std::vector<std::byte> all;
+      SafetensorsReader("test", path).read([&](const SafetensorsEntry&) {
+        return [&](std::span<const std::byte> piece) {
+          if (all.empty()) change();
+          all.insert(all.end(), piece.begin(), piece.end());
+        };
+      });
+      return all;
+    };
+    const std::vector<std::byte> other = file_of(twos, has_checksum);
+    const auto cut = [&] { std::filesystem::resize_file(path, 1000); };
+    const auto rewrite = [&] {
+      std::fstream(path, std::ios::in | std::ios::out | std::ios::binary)
+          .write(reinterpret_cast<const char*>(other.data()), std::ssize(other));
+    };
+    CHECK_THROWS_AS(read_during(cut), FormatError);
+    CHECK_THROWS_AS(read_during(rewrite), FormatError);
+    CHECK(std::ranges::equal(read_during([&] { store(other); }), std::as_bytes(std::span(ones))));
+  }
 }
