@@ -8,7 +8,14 @@ from __future__ import annotations
 from weakref import WeakValueDictionary
 
 from . import _core
-from ._core import _layer_settings, _parameter_identity  # type: ignore[attr-defined]
+from ._core import (  # type: ignore[attr-defined]
+    _is_mode_default,
+    _layer_settings,
+    _own_buffers,
+    _parameter_identity,
+    _set_is_mode_default,
+    _tensor_identity,
+)
 
 TYPE_CHECKING = False  # as typing has it, which takes a while to import
 if TYPE_CHECKING:
@@ -53,6 +60,39 @@ def _one_handle(parameter: Parameter) -> Parameter:
     return _handles.setdefault(_parameter_identity(parameter), parameter)
 
 
+def _same(parameter: Parameter) -> Parameter:
+    return parameter
+
+
+def _reduce_parameter(self: Parameter, protocol: int) -> Any:
+    handle = _one_handle(self)
+    return object.__reduce_ex__(self, protocol) if handle is self else (_same, (handle,))
+
+
+_copy_own_values = _core.Parameter.__deepcopy__
+
+
+def _copy_parameter(self: Parameter, memo: Any) -> Parameter:
+    import copy
+
+    handle = _one_handle(self)
+    return _copy_own_values(self, memo) if handle is self else copy.deepcopy(handle, memo)
+
+
+class _Buffer:
+    """Stands for all handles of one buffer, so that modules that share it share its copy."""
+
+    def __init__(self, tensor: _core.Tensor) -> None:
+        self.tensor = tensor
+
+
+_buffers: WeakValueDictionary[int, _Buffer] = WeakValueDictionary()
+
+
+def _one_buffer(tensor: _core.Tensor) -> _Buffer:
+    return _buffers.setdefault(_tensor_identity(tensor), _Buffer(tensor))
+
+
 def _value(node: expr) -> Any:
     """Evaluates an argument of a repr: a literal, or another constructor call."""
     import ast
@@ -74,12 +114,9 @@ def _arguments(thing: Any) -> tuple[list[Any], dict[str, Any]]:
 
 # Pickles hold the names of this module and of the functions below that make something: they stay.
 def _make(name: str, arguments: list[Any], options: dict[str, Any]) -> Any:
-    """Constructs an object of the core without advancing the global random generator."""
-    before = _core.rng_state()
-    try:
+    """Constructs an object of the core. A layer draws no weights, because its state has them."""
+    with _core.skip_init():
         return getattr(_core, name)(*arguments, **options)
-    finally:
-        _core.set_rng_state(before)
 
 
 def _reduce_by_text(self: Any) -> tuple[Any, ...]:
@@ -129,10 +166,6 @@ def _reduce_layer(self: Module) -> tuple[Any, ...]:
     return _make, (type(self).__name__, [], options), _core.Module.__getstate__(self)
 
 
-def _own_buffers(module: Module) -> dict[str, _core.Tensor]:
-    return {name: buffer for name, buffer in module.named_buffers() if "." not in name}
-
-
 def _module_state(self: Module) -> dict[str, Any]:
     native = type(self).__module__ == _core.__name__ and type(self) is not _core.Module
     holds = isinstance(self, _CONTAINERS + _COMPOSITES)
@@ -142,9 +175,11 @@ def _module_state(self: Module) -> dict[str, Any]:
     state: dict[str, Any] = {
         "training": self.training,
         "metadata": self.metadata(),
-        "buffers": _own_buffers(self),
+        "buffers": {name: _one_buffer(buffer) for name, buffer in _own_buffers(self)},
         "parameters": {name: _one_handle(parameter) for name, parameter in own},
     }
+    if _is_mode_default(self):
+        state["is_mode_default"] = True
     if isinstance(self, _COMPOSITES):
         state["parts"] = [_module_state(part) for part in self.children()]
     if not native:
@@ -166,15 +201,25 @@ def _set_module_state(self: Module, state: dict[str, Any]) -> None:
     for name, parameter in state["parameters"].items():
         _core.Module.share_parameter(self, name, parameter)
     for name, buffer in state["buffers"].items():
-        _core.Module.register_buffer(self, name, buffer)
+        tensor = buffer.tensor if isinstance(buffer, _Buffer) else buffer  # as before 0.9.0
+        _core.Module.register_buffer(self, name, tensor)
     for key, text in state["metadata"].items():
         _core.Module.set_metadata(self, key, text)
-    # `train` sets the mode below as well, where each part has its own already.
-    modes = [module.training for module in self.modules()]
-    modes[0] = state["training"]
-    for module, mode in zip(self.modules(), modes, strict=True):
-        if module.training != mode:
-            module.train(mode)
+    modes = _modes_of(self)
+    modes[0] = state["training"], state.get("is_mode_default", False)
+    _set_modes(self, modes)
+
+
+def _modes_of(model: Module) -> list[tuple[bool, bool]]:
+    return [(module.training, _is_mode_default(module)) for module in model.modules()]
+
+
+def _set_modes(model: Module, modes: list[tuple[bool, bool]]) -> None:
+    """Gives each module its own mode. Owners go first, because `train` sets those below too."""
+    for module, (training, is_default) in zip(model.modules(), modes, strict=True):
+        if module.training != training:
+            module.train(training)
+        _set_is_mode_default(module, is_default)
 
 
 def _make_optimizer(
@@ -241,7 +286,9 @@ def _copy_semantic_index(self: _core.SemanticIndex, memo: Any = None) -> _core.S
     return self
 
 
-def _make_table_model(content: bytes, parts: list[Any] | None = None) -> TableModel:
+def _make_table_model(
+    content: bytes, parts: list[Any] | None = None, modes: list[tuple[bool, bool]] | None = None
+) -> TableModel:
     """A model from the bytes of its file. `parts` has each module's mode and own parameters, which
     a copied optimiser shares; pickles of earlier releases lack it."""
     model = _from_file_bytes("TableModel", "open", content)
@@ -251,6 +298,8 @@ def _make_table_model(content: bytes, parts: list[Any] | None = None) -> TableMo
             for name, parameter in parameters.items():
                 module.share_parameter(name, parameter)
         model._move_buffers(model.parameters()[0])
+    if modes is not None:
+        _set_modes(model, modes)
     return model  # type: ignore[no-any-return]
 
 
@@ -261,7 +310,7 @@ def _layer_parameters(module: Module) -> dict[str, Parameter]:
 
 def _reduce_table_model(self: TableModel) -> tuple[Any, ...]:
     parts = [(module.training, _layer_parameters(module)) for module in self.modules()]
-    return _make_table_model, (_file_bytes(self), parts)
+    return _make_table_model, (_file_bytes(self), parts, _modes_of(self))
 
 
 def _copy_table_model(self: TableModel) -> TableModel:
@@ -329,6 +378,8 @@ def install() -> None:
     core: Any = _core
     core.Module.__getstate__ = _module_state
     core.Module.__setstate__ = _set_module_state
+    core.Parameter.__reduce_ex__ = _reduce_parameter
+    core.Parameter.__deepcopy__ = _copy_parameter
     core.Optimizer.__reduce__ = _reduce_optimizer
     core.Scheduler.__reduce__ = _reduce_scheduler
     core.Loss.__reduce__ = _reduce_by_text

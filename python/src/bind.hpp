@@ -61,6 +61,7 @@ void bind_rank(nb::module_& m);
 void bind_sot(nb::module_& m);
 void bind_dataset(nb::module_& m);
 void bind_nn(nb::module_& m);
+void bind_nn_copies(nb::module_& m);
 void bind_nn_layers(nb::module_& m);
 void bind_nn_ball(nb::module_& m);
 void bind_nn_lorentz(nb::module_& m);

@@ -28,6 +28,7 @@ NB_MODULE(_core, m) {
   bind_tensor_files(m);
   bind_sparse(m);
   bind_nn(m);
+  bind_nn_copies(m);
   bind_nn_layers(m);
   bind_nn_ball(m);
   bind_nn_sequences(m);

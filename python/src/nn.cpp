@@ -7,9 +7,11 @@
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/nn/detail.hpp>
 #include <spiraltorch/nn/open.hpp>
 #include <spiraltorch/nn/skip_init.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
+#include <spiraltorch/tensor/autograd.hpp>
 #include <string>
 #include <vector>
 
@@ -135,17 +137,32 @@ void set_plain(nb::handle self, nb::handle name, nb::handle value) {
 }
 
 // Pickled: as a tensor, then the curvature and the rim of its ball. A curvature of 0 is flat space,
-// and a rim of 1, which no ball has, is the hyperboloid.
+// and a rim of 1, which no ball has, is the hyperboloid. The count of its steps follows, unless 0.
 AnyTuple parameter_state(const Parameter& p) {
   const auto values = p.data();
-  return nb::make_tuple(p.rows(), p.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
-                        p.requires_grad(), st::curvature_of(p.manifold()),
-                        st::rim_of(p.manifold()));
+  const nb::tuple state =
+      nb::make_tuple(p.rows(), p.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
+                     p.requires_grad(), st::curvature_of(p.manifold()), st::rim_of(p.manifold()));
+  const std::int64_t steps = st::detail::steps_taken(p);
+  return steps == 0 ? state : nb::tuple(state + nb::make_tuple(steps));
+}
+
+Parameter restored_parameter(const Tensor& values, const st::Manifold& manifold, bool requires_grad,
+                             std::int64_t steps) {
+  Parameter out(values, manifold, requires_grad);
+  st::detail::set_steps_taken(out, steps);
+
+  // The constructor computes the time coordinate again, which a step may have rounded otherwise.
+  const st::NoGrad guard;
+  if (std::holds_alternative<st::Lorentz>(manifold) && st::detail::is_rounding_of(out, values)) {
+    out.copy_(values);
+  }
+  return out;
 }
 
 void set_parameter_state(Parameter& self, const AnyTuple& state) {
-  st::require(state.size() == 4 || state.size() == 6, st::Errc::invalid_value, "Parameter",
-              "the pickled state is damaged");
+  st::require(state.size() == 4 || state.size() == 6 || state.size() == 7, st::Errc::invalid_value,
+              "Parameter", "the pickled state is damaged");
   const auto bytes = nb::cast<nb::bytes>(state[2]);
   std::vector<float> values(bytes.size() / sizeof(float));
   std::memcpy(values.data(), bytes.data(), values.size() * sizeof(float));
@@ -157,7 +174,8 @@ void set_parameter_state(Parameter& self, const AnyTuple& state) {
     const auto rim = nb::cast<double>(state[5]);
     manifold = rim == 1.0 ? st::Manifold(st::Lorentz(curvature)) : st::PoincareBall(curvature, rim);
   }
-  new (&self) Parameter(tensor, manifold, nb::cast<bool>(state[3]));
+  const std::int64_t steps = state.size() > 6 ? nb::cast<std::int64_t>(state[6]) : 0;
+  new (&self) Parameter(restored_parameter(tensor, manifold, nb::cast<bool>(state[3]), steps));
 }
 
 void register_part(Module& module, const std::string& name, nb::handle part) {
@@ -271,7 +289,8 @@ void bind_parameter(nb::module_& m) {
       .def(
           "__deepcopy__",
           [](const Parameter& p, GivenMemo) {
-            return Parameter(p.detach(), p.manifold(), p.requires_grad());
+            return restored_parameter(p.detach(), p.manifold(), p.requires_grad(),
+                                      st::detail::steps_taken(p));
           },
           "memo"_a)
       .def("__repr__", &Parameter::repr);
