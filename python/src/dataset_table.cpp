@@ -296,7 +296,17 @@ void bind_dataset_table(nb::module_& m) {
             const auto& encoding = d.loader.encoding();
             return encoding ? std::optional(*encoding) : std::nullopt;
           },
-          "How the rows of a table became these samples; None for other sources.");
+          "How the rows of a table became these samples; None for other sources.")
+      .def(
+          "encoded_as",
+          [](const PyDataLoader& d, const TableEncoding& encoding) {
+            return PyDataLoader{unlocked([&] { return d.loader.encoded_as(encoding); }),
+                                d.functions};
+          },
+          "encoding"_a,
+          "The same rows of a table in another encoding, such as that of a trained model.\n\n"
+          "Trainers do this themselves, so it is for loops of your own. It raises InvalidArgument\n"
+          "for a missing column or an unknown class.");
   bind_encoding(m);
   bind_table_class(m);
   m.def("from_table", from_table, "rows"_a, "target"_a, nb::kw_only(), "kinds"_a = nb::none(),

@@ -95,7 +95,7 @@ std::optional<Sample> peek_sample(DataLoader& loader) {
 bool repeats_shuffle(const DataLoader& earlier, const DataLoader& next) {
   const DataLoader::Plan& a = DataLoader::Plan::of(earlier);
   const DataLoader::Plan& b = DataLoader::Plan::of(next);
-  if (&a == &b || a.source != b.source || a.epoch != b.epoch + 1) return false;
+  if (&a == &b || a.source != b.source || *a.epoch != *b.epoch + 1) return false;
   const auto settings = [](const Order& o) {
     return std::tie(o.kind, o.seed, o.n, o.world, o.fraction, o.chosen);
   };

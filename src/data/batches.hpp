@@ -30,7 +30,9 @@ struct DataLoader::Plan {
   std::int64_t depth = 0;
   std::shared_ptr<const dataset::TableEncoding> encoding{};
   std::int64_t first_batch = 0, batch_stride = 1;  ///< of `shard_batches`: no adapter follows
-  mutable std::atomic<std::uint64_t> epoch{0};
+  /// The next epoch. A loader shares it with those that a trainer makes of it in another encoding.
+  std::shared_ptr<std::atomic<std::uint64_t>> epoch =
+      std::make_shared<std::atomic<std::uint64_t>>(0);
 
   Plan() = default;
   // A new loader begins at epoch 0.

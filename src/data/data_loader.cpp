@@ -225,7 +225,7 @@ bool DataLoader::is_empty() const {
 std::int64_t DataLoader::batch_size() const noexcept { return plan_->batch; }
 bool DataLoader::drop_last() const noexcept { return plan_->drop_last; }
 std::int64_t DataLoader::prefetch_depth() const noexcept { return plan_->depth; }
-std::uint64_t DataLoader::epoch() const noexcept { return plan_->epoch; }
+std::uint64_t DataLoader::epoch() const noexcept { return *plan_->epoch; }
 
 const std::shared_ptr<const dataset::TableEncoding>& DataLoader::encoding() const noexcept {
   return plan_->encoding;
@@ -244,17 +244,17 @@ std::string DataLoader::repr() const {
 }
 
 DataIterator DataLoader::iter() const {
-  std::uint64_t epoch = plan_->epoch;
+  std::uint64_t epoch = *plan_->epoch;
   do {
     (void)checked_epoch("iter", static_cast<std::int64_t>(epoch));
-  } while (!plan_->epoch.compare_exchange_weak(epoch, epoch + 1));
+  } while (!plan_->epoch->compare_exchange_weak(epoch, epoch + 1));
   warn_of_a_repeated_order(*plan_, epoch);
   return DataIterator(
       std::make_shared<DataIterator::State>(plan_, static_cast<std::uint32_t>(epoch)));
 }
 
 void DataLoader::set_epoch(std::int64_t epoch) const {
-  plan_->epoch = checked_epoch("set_epoch", epoch);
+  *plan_->epoch = checked_epoch("set_epoch", epoch);
 }
 
 DataIterator DataLoader::at_epoch(std::int64_t epoch) const {

@@ -113,7 +113,7 @@ DataLoader DataLoader::from_parts(const Parts& parts) {
     settings.at("batch").get_to(plan->batch);
     settings.at("drop_last").get_to(plan->drop_last);
     settings.at("prefetch").get_to(plan->depth);
-    plan->epoch = settings.at("epoch").get<std::uint32_t>();
+    *plan->epoch = settings.at("epoch").get<std::uint32_t>();
     if (const Json* encoding = settings.find("encoding")) {
       plan->encoding = std::make_shared<const dataset::TableEncoding>(
           dataset::TableEncoding::from_json(encoding->string()));

@@ -115,6 +115,10 @@ class SPIRALTORCH_API DataLoader {
   /// The same loader, which knows how a table's rows became its samples.
   [[nodiscard]] DataLoader with_encoding(
       std::shared_ptr<const dataset::TableEncoding> encoding) const;
+  /// Returns the same rows of a table in another encoding, such as `table_encoding_of(model)`.
+  /// Trainers do this themselves. Throws `invalid_value` for a missing column, an unknown class,
+  /// and a loader that does not come from `from_table`.
+  [[nodiscard]] DataLoader encoded_as(const dataset::TableEncoding& encoding) const;
   [[nodiscard]] std::string repr() const;
 
   /// Sets the counter that copies of this loader share: how training goes on where it was.

@@ -23,15 +23,6 @@ void store(char* to, T value) {
   std::memcpy(to, &value, sizeof value);
 }
 
-void store_text(const Tensor& row, char* to) {
-  const auto from = row.host();
-  // Rows have norm 1; this scale gives their columns the variance of standardised numbers.
-  const float scale = std::sqrt(static_cast<float>(kTextWidth));
-  for (std::int64_t i = 0; i < kTextWidth; ++i) {
-    store(to + i * static_cast<std::ptrdiff_t>(sizeof(float)), scale * from.get()[i]);
-  }
-}
-
 // The stored mark decides. A cell that only the other mark can read is read with that one. So is
 // "1,143" where the file's delimiter goes with that mark and only that reading is near the
 // training rows' numbers.
@@ -71,6 +62,15 @@ class Joined final : public io::ByteSource {
 };
 
 }  // namespace
+
+void pack_text(const NgramEncoder& encoder, std::string_view text, char* to) {
+  const auto from = encoder.encode(text).host();
+  // Rows have norm 1; this scale gives their columns the variance of standardised numbers.
+  const float scale = std::sqrt(static_cast<float>(kTextWidth));
+  for (std::int64_t i = 0; i < kTextWidth; ++i) {
+    store(to + i * static_cast<std::ptrdiff_t>(sizeof(float)), scale * from.get()[i]);
+  }
+}
 
 std::int32_t Names::number_of(std::string_view text) {
   if (last_ >= 0 && text == texts_[static_cast<std::size_t>(last_)]) return last_;
@@ -178,7 +178,7 @@ void Packer::pack(Field& field, char* to) {
     case ColumnKind::date:
       return store(to, missing ? std::numeric_limits<double>::quiet_NaN() : value_of(field, text));
     case ColumnKind::text:
-      if (!missing) return store_text(texts_.encode(text), to);
+      if (!missing) return pack_text(texts_, text, to);
       std::memset(to, 0, field.bytes());
       return;
     case ColumnKind::category:
@@ -199,17 +199,18 @@ void Packer::refuse(const Field& field, std::string_view text) const {
                       : spiraltorch::text(": gaps=[\"", shown(text), "\"] treats it as missing")));
 }
 
-RecordStore::RecordStore(const char* op, Packer& packer, std::size_t in_memory)
-    : record_(packer.record()) {
-  std::string_view piece = packer.next();
-  for (; !piece.empty() && held_.size() < in_memory; piece = packer.next()) held_.append(piece);
+RecordStore::RecordStore(const char* op, io::ByteSource& source, std::size_t record,
+                         std::size_t in_memory)
+    : record_(record) {
+  std::string_view piece = source.next();
+  for (; !piece.empty() && held_.size() < in_memory; piece = source.next()) held_.append(piece);
   if (piece.empty()) {
     data_ = held_.data();
     rows_ = static_cast<std::int64_t>(held_.size() / record_);
     return;
   }
   held_.append(piece);
-  Joined all(std::exchange(held_, {}), packer);
+  Joined all(std::exchange(held_, {}), source);
   file_ = std::make_unique<const io::File>(op, all);
   const std::uint64_t bytes = file_->size();
   rows_ = static_cast<std::int64_t>(bytes / record_);

@@ -81,6 +81,9 @@ template <class T>
   return out;
 }
 
+/// Writes the `kTextWidth` floats of a text column.
+void pack_text(const NgramEncoder& encoder, std::string_view text, char* to);
+
 /// Turns rows into records, a piece at a time.
 class Packer final : public io::ByteSource {
  public:
@@ -113,8 +116,13 @@ class Packer final : public io::ByteSource {
 /// The records, in memory or, where they are many, in a file without a name. Any thread may read.
 class RecordStore {
  public:
+  static constexpr std::size_t kInMemory = std::size_t{1} << 26;
+
   /// Takes all that the packer gives; more than `in_memory` bytes go to a file.
-  RecordStore(const char* op, Packer& packer, std::size_t in_memory = std::size_t{1} << 26);
+  RecordStore(const char* op, Packer& packer, std::size_t in_memory = kInMemory)
+      : RecordStore(op, packer, packer.record(), in_memory) {}
+  /// The same for any source of records with `record` bytes each.
+  RecordStore(const char* op, io::ByteSource& source, std::size_t record, std::size_t in_memory);
 
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
   [[nodiscard]] std::size_t record() const noexcept { return record_; }

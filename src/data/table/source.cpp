@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/non_copyable.hpp"
+#include "base/type.hpp"
 
 namespace spiraltorch::table {
 namespace {
@@ -18,8 +19,11 @@ class TableSource final : public SampleSource {
               std::shared_ptr<const Rows> rows)
       : state_(std::move(state)),
         width_(encoding->width),
-        encoder_(std::move(encoding), state_->inputs),
+        encoding_(std::move(encoding)),
+        encoder_(encoding_, state_->inputs),
         rows_(std::move(rows)) {}
+
+  [[nodiscard]] EncodedRows parts() const { return {state_, encoding_, rows_}; }
 
   [[nodiscard]] std::int64_t size() const override {
     return rows_ ? std::ssize(*rows_) : state_->records->rows();
@@ -84,6 +88,7 @@ class TableSource final : public SampleSource {
 
   std::shared_ptr<const Table::State> state_;
   std::int64_t width_;
+  std::shared_ptr<const TableEncoding::State> encoding_;
   Encoder encoder_;
   std::shared_ptr<const Rows> rows_;  // null for all rows
 };
@@ -94,6 +99,11 @@ std::shared_ptr<const SampleSource> source_of(std::shared_ptr<const Table::State
                                               std::shared_ptr<const TableEncoding::State> encoding,
                                               std::shared_ptr<const Rows> rows) {
   return std::make_shared<TableSource>(std::move(state), std::move(encoding), std::move(rows));
+}
+
+std::optional<EncodedRows> rows_in(const SampleSource& source) {
+  const auto* table = find_type<const TableSource>(&source);
+  return table != nullptr ? std::optional(table->parts()) : std::nullopt;
 }
 
 }  // namespace spiraltorch::table

@@ -27,6 +27,9 @@ struct dataset::Table::State {
   std::vector<std::string> classes{};    // in order
   std::vector<std::int32_t> class_of{};  // of the target's names
   std::vector<TableColumn> columns{};
+  /// Inputs that look like texts or ids, read as names too. A trained model may know them as
+  /// categories, which few rows do not show.
+  std::vector<table::Field> as_names{};
 };
 
 namespace table {
@@ -38,6 +41,15 @@ using Rows = std::vector<std::int64_t>;
     std::shared_ptr<const dataset::Table::State> state,
     std::shared_ptr<const dataset::TableEncoding::State> encoding,
     std::shared_ptr<const Rows> rows);
+
+/// The arguments of `source_of`.
+struct EncodedRows {
+  std::shared_ptr<const dataset::Table::State> table;
+  std::shared_ptr<const dataset::TableEncoding::State> encoding;
+  std::shared_ptr<const Rows> rows;
+};
+/// Returns what a source was made of, or nothing if `source_of` did not make it.
+[[nodiscard]] std::optional<EncodedRows> rows_in(const SampleSource& source);
 
 /// Warns of rows without a target. `first`: the first such cell that is not empty.
 void warn_of_left_out(const dataset::Table::State& state, const std::string& first);

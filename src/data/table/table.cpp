@@ -1,5 +1,6 @@
 // `dataset::Table` and `from_table`: reads all rows into records, and makes loaders of them.
 #include <algorithm>
+#include <iterator>
 #include <numeric>
 #include <tuple>
 #include <utility>
@@ -160,6 +161,22 @@ Field checked_weight(Field weight) {
             " in column '", shown(weight.name), "', expected a number >= 0 in every row"));
 }
 
+// The fields of `Table::State::as_names`. In a long table, the first rows tell categories from
+// texts.
+std::vector<Field> fields_as_names(const Table::State& state, const NamedRows& rows) {
+  std::vector<Field> out;
+  for (const FoundColumn& found : state.found.inputs) {
+    const bool is_lost =
+        found.format.kind == ColumnKind::text || found.format.kind == ColumnKind::skip;
+    const bool is_chosen = state.choices.kinds.contains(found.name) ||
+                           std::ranges::count(state.choices.skip, found.name) > 0;
+    if (!is_lost || is_chosen || !(rows.complete() || found.provisional)) continue;
+    out.push_back(field_of(found));
+    out.back().format.kind = ColumnKind::category;
+  }
+  return out;
+}
+
 // Reads all rows into records. Returns the first missing target that is not empty.
 std::string read_records(Table::State& state, NamedRows& rows) {
   std::vector<FoundColumn>& inputs = state.found.inputs;
@@ -172,8 +189,11 @@ std::string read_records(Table::State& state, NamedRows& rows) {
   for (const FoundColumn& found : inputs) {
     if (found.provisional) fields.push_back(trial_of(found));
   }
+  const auto first_as_names = std::ssize(fields);
+  std::ranges::move(fields_as_names(state, rows), std::back_inserter(fields));
   Packer packer(rows, fields, std::ssize(inputs));
   state.records = std::make_unique<const RecordStore>(kName, packer);
+  std::move(fields.begin() + first_as_names, fields.end(), std::back_inserter(state.as_names));
   state.left_out = packer.left_out();
   if (state.found.weight) state.weight = checked_weight(std::move(fields[inputs.size() + 1]));
   state.target = std::move(fields[inputs.size()]);

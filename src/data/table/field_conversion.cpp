@@ -1,0 +1,110 @@
+#include "data/table/field_conversion.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <cstring>
+#include <limits>
+
+#include "io/number_cell.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch::table {
+namespace {
+
+constexpr double kMissingNumber = std::numeric_limits<double>::quiet_NaN();
+
+template <class T>
+void put_value(char* to, T value) {
+  std::memcpy(to, &value, sizeof value);
+}
+
+std::optional<double> number_in(std::string_view text, const CellFormat& format) {
+  if (const auto number = read_number(text, format.decimal)) return number;
+  if (const auto number = read_number(text, format.other_decimal())) return number;
+  return read_truth(text);
+}
+
+}  // namespace
+
+FieldConversion::FieldConversion(const Field& from, const CellFormat& format)
+    : from_(&from), to_(from) {
+  to_.format = format;
+}
+
+std::optional<FieldConversion> FieldConversion::find(const Field& from, const CellFormat& format,
+                                                     const std::vector<std::string>& known) {
+  FieldConversion out(from, format);
+  if (from.format.has_names()) return out.read_names() ? std::optional(out) : std::nullopt;
+  const bool names_numbers = from.format.kind == ColumnKind::number && format.has_names();
+  if (from.format.kind != format.kind && !names_numbers) return {};
+  if (from.format.kind == ColumnKind::number) out.index_numbers(known);
+  return out;
+}
+
+// Returns whether every name is a value of the model's format.
+bool FieldConversion::read_names() {
+  const CellFormat& format = to_.format;
+  for (const std::string& name : from_->names.texts()) {
+    std::optional<double> value = 0.0;
+    if (format.is_missing(name)) {
+      value = kMissingNumber;
+    } else if (format.kind == ColumnKind::number) {
+      value = number_in(name, format);
+    } else if (format.kind == ColumnKind::date) {
+      const auto moment = read_date(name, format.order);
+      value = moment ? std::optional(moment->seconds) : std::nullopt;
+    }
+    if (!value) return false;
+    values_.push_back(*value);
+  }
+  return true;
+}
+
+void FieldConversion::index_numbers(const std::vector<std::string>& known) {
+  for (const std::string& marker : to_.format.missing_values) {
+    if (const auto number = read_number(marker, '.')) missing_values_.push_back(*number);
+  }
+  for (const std::string& name : known) {
+    const auto number = number_in(name, to_.format);
+    if (!number) continue;
+    const auto [place, is_new] = spellings_.emplace(*number, name);
+    if (!is_new) place->second.reset();
+  }
+}
+
+std::int32_t FieldConversion::name_of(double number) {
+  if (std::isnan(number)) return -1;
+  const auto found = spellings_.find(number);
+  if (found != spellings_.end() && found->second) return to_.names.number_of(*found->second);
+  return to_.names.number_of(name_of_number(to_text(number)));
+}
+
+void FieldConversion::convert_name(std::int32_t name, char* to) const {
+  const auto index = static_cast<std::size_t>(name);
+  const double value = name < 0 ? kMissingNumber : values_[index];
+  if (to_.format.has_names()) {
+    put_value(to, name >= 0 && std::isnan(value) ? std::int32_t{-1} : name);
+  } else if (to_.format.kind != ColumnKind::text) {
+    put_value(to, value);
+  } else if (std::isnan(value)) {
+    std::memset(to, 0, to_.bytes());
+  } else {
+    pack_text(texts_, from_->names.texts()[index], to);
+  }
+}
+
+void FieldConversion::convert(const char* record, char* converted) {
+  const char* from = record + from_->offset;
+  char* to = converted + to_.offset;
+  if (from_->format.has_names()) return convert_name(load<std::int32_t>(from), to);
+  if (from_->format.kind != ColumnKind::number) {
+    std::memcpy(to, from, to_.bytes());
+    return;
+  }
+
+  const auto given = load<double>(from);
+  const double number = std::ranges::count(missing_values_, given) > 0 ? kMissingNumber : given;
+  to_.format.has_names() ? put_value(to, name_of(number)) : put_value(to, number);
+}
+
+}  // namespace spiraltorch::table
