@@ -14,7 +14,11 @@ import numpy
 from numpy.typing import NDArray
 from typing_extensions import Self
 
-from spiraltorch._copies import _copy_table_model as __copy__
+from spiraltorch._copies import (
+    _copy_parameter as __deepcopy__,
+    _copy_table_model as __copy__,
+    _reduce_parameter as __reduce_ex__
+)
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
 from spiraltorch._shape import ShapeAttribute
@@ -3200,8 +3204,6 @@ class Parameter(Tensor):
 
     def __copy__(self) -> Parameter: ...
 
-    def __deepcopy__(self, memo: dict[int, Any]) -> Parameter: ...
-
     def __repr__(self) -> str: ...
 
 class LoadReport:
@@ -5315,7 +5317,9 @@ class Optimizer:
         """
 
     def state_dict(self) -> dict[str, Any]:
-        """Copies: step, learning_rates, slots (a dict a parameter), base_rates."""
+        """
+        Copies: step, learning_rates, slots (a dict a parameter), base_rates. Adam adds parameter_steps if a parameter has missed some steps.
+        """
 
     def load_state_dict(self, state: dict[str, Any]) -> None:
         """Checks everything, then writes."""
@@ -5815,6 +5819,14 @@ class DataLoader:
     @property
     def encoding(self) -> TableEncoding | None:
         """How the rows of a table became these samples; None for other sources."""
+
+    def encoded_as(self, encoding: TableEncoding) -> DataLoader:
+        """
+        The same rows of a table in another encoding, such as that of a trained model.
+
+        Trainers do this themselves, so it is for loops of your own. It raises InvalidArgument
+        for a missing column or an unknown class.
+        """
 
 def from_vec(samples: Iterable[Sequence[Tensor]]) -> DataLoader:
     """
@@ -6582,7 +6594,7 @@ class ModuleTrainer:
 
     def __repr__(self) -> str: ...
 
-    def fit(self, module: Module, loss: spiraltorch.typing.AnyLoss, loader: spiraltorch.typing.Batches, epochs: int, validation: spiraltorch.typing.Batches | None = None, *, schedule: RoundtableSchedule | None = None, progress: bool | Callable[[ProgressEvent], Any] = True, callbacks: Iterable[spiraltorch.typing.Callback] = (), early_stopping: EarlyStopping | None = None, metrics: spiraltorch.typing.Metrics = ()) -> History:
+    def fit(self, module: Module, loss: spiraltorch.typing.AnyLoss, loader: spiraltorch.typing.Batches, epochs: int, validation: spiraltorch.typing.Batches | None = None, *, schedule: RoundtableSchedule | None = None, progress: bool | Callable[[ProgressEvent], Any] = True, callbacks: Iterable[spiraltorch.typing.Callback] = (), early_stopping: EarlyStopping | None = None, metrics: spiraltorch.typing.Metrics = (), new_encoding: bool = False) -> History:
         """
         Several epochs, with a validation after each. Returns a History.
 
@@ -6592,6 +6604,8 @@ class ModuleTrainer:
         - `callbacks`: objects with on_epoch_end or other hooks, which get the FitState.
         - `early_stopping`: an EarlyStopping; without one all epochs are done.
         - `metrics`: names such as 'accuracy' (`metric_names` has all), or functions of (prediction, target).
+        - `new_encoding`: True stores the encoding of a table's loader in the module. By default, a module that
+          was trained on the same columns and target gets the rows in its own encoding.
         """
 
     def train_epoch(self, module: Module, loss: spiraltorch.typing.AnyLoss, batches: spiraltorch.typing.Batches, schedule: RoundtableSchedule | None = None) -> EpochStats:

@@ -38,7 +38,9 @@ constexpr const char* kFit = R"(Several epochs, with a validation after each. Re
 - `progress`: True shows how far the training is; a function gets each ProgressEvent.
 - `callbacks`: objects with on_epoch_end or other hooks, which get the FitState.
 - `early_stopping`: an EarlyStopping; without one all epochs are done.
-- `metrics`: names such as 'accuracy' (`metric_names` has all), or functions of (prediction, target).)";
+- `metrics`: names such as 'accuracy' (`metric_names` has all), or functions of (prediction, target).
+- `new_encoding`: True stores the encoding of a table's loader in the module. By default, a module that
+  was trained on the same columns and target gets the rows in its own encoding.)";
 
 // Such as on_epoch_begin, the name elsewhere.
 bool is_like_a_hook(const std::string& name) {
@@ -105,7 +107,8 @@ using GivenCallbacks = Given<"collections.abc.Iterable[spiraltorch.typing.Callba
 History fit(nb::handle self, const st::nn::ModulePtr& module, GivenLoss loss, GivenBatches loader,
             GivenInteger epochs, GivenBatches validation, const st::RoundtableSchedule* schedule,
             GivenFitProgress progress, GivenCallbacks callbacks,
-            std::optional<st::EarlyStopping> early_stopping, GivenMetrics metrics) {
+            std::optional<st::EarlyStopping> early_stopping, GivenMetrics metrics,
+            bool new_encoding) {
   auto& trainer = nb::cast<ModuleTrainer&>(self);
   const auto function = loss_of(loss);
   const st::EpochSource source = epoch_source_of(loader);
@@ -116,6 +119,7 @@ History fit(nb::handle self, const st::nn::ModulePtr& module, GivenLoss loss, Gi
   options.progress = fit_progress_of(progress);
   options.early_stopping = early_stopping;
   options.metrics = metrics_from(metrics);
+  options.new_encoding = new_encoding;
   if (schedule != nullptr) options.schedule = *schedule;
   for (const nb::handle callback : nb::iter(callbacks)) {
     options.callbacks.push_back(std::make_shared<PyCallback>(self, callback));
@@ -210,7 +214,7 @@ void bind_trainer_fit(nb::class_<ModuleTrainer>& c) {
   c.def("fit", fit, "module"_a, "loss"_a, "loader"_a, "epochs"_a, "validation"_a = nb::none(),
         nb::kw_only(), "schedule"_a = nb::none(), "progress"_a = true,
         "callbacks"_a = nb::make_tuple(), "early_stopping"_a = nb::none(),
-        "metrics"_a = nb::make_tuple(), kFit);
+        "metrics"_a = nb::make_tuple(), "new_encoding"_a = false, kFit);
 }
 
 void bind_train_fit(nb::module_& m) {

@@ -36,8 +36,6 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
                                          const train::EvalHooks& hooks) {
   const InterruptScope interruptible(interrupt_check);
   const train::Stopwatch watch;
-  const bool is_first = !hooks.strict || fit == nullptr || fit->history.empty();
-  if (is_first) advise(train::advice_on_encoding(hooks.op, *evaluated, batches));
   train::Gathered gathered(metrics, loss);
   train::Sums sums;
   std::string bad;  // describes the first non-finite value
@@ -89,7 +87,8 @@ EvalStats ModuleTrainer::evaluate(const nn::ModulePtr& module, const nn::AnyLoss
   const auto alone = hold("evaluate");
   require(module != nullptr, Errc::invalid_value, "evaluate", "module is required");
   train::check_metrics("evaluate", metrics);
-  return state_->evaluate(module, *loss, batches, metrics, {});
+  const EpochSource source = train::to_evaluate("evaluate", *module, batches, state_->adviser());
+  return state_->evaluate(module, *loss, source, metrics, {});
 }
 
 }  // namespace spiraltorch

@@ -1,5 +1,6 @@
 #include "spiraltorch/train/fit.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <map>
 #include <mutex>
@@ -116,6 +117,7 @@ class Fit {
   void take_up() {
     progress_ = state_.to_finish->fit;
     progress_->stopped.reset();
+    forget_other_costs();
     const auto& early = options_.early_stopping;
     if (early && progress_->bad > 0 && progress_->bad >= early->patience) {
       progress_->stopped = StopReason::early;
@@ -124,6 +126,23 @@ class Fit {
       state_.advise(text("[fit] epochs: got ", epochs_, ", as many as the resumed fit had done: ",
                          "nothing is trained. They count from its beginning"));
     }
+  }
+
+  // A resumed fit may have judged its epochs by another monitor, or without a validation. Then its
+  // best cost is not what this fit computes for that epoch, and the comparison begins again.
+  void forget_other_costs() {
+    FitProgress& fit = *progress_;
+    if (!fit.best_epoch || std::isnan(fit.best)) return;
+    if (*fit.best_epoch >= 0 && *fit.best_epoch < done()) {
+      const HistoryEntry& entry = fit.history[static_cast<std::size_t>(*fit.best_epoch)];
+      const bool has_same_rows = entry.validation.has_value() == validation_.has_value();
+      if (has_same_rows && find_cost(entry) == fit.best) return;
+    }
+    const std::scoped_lock quiet(state_.published);
+    fit.best_epoch.reset();
+    fit.watched.reset();
+    fit.bad = 0;
+    fit.best_values.clear();
   }
 
   // What checkpoints and `last_history` read is this fit's, also before its first batch.
@@ -139,7 +158,10 @@ class Fit {
     for (const auto& callback : options_.callbacks) {
       (callback.get()->*hook)(seen_);
       // It may have trained, or gone back to a checkpoint.
-      if (state_.to_finish && state_.to_finish->fit) progress_ = state_.to_finish->fit;
+      if (state_.to_finish && state_.to_finish->fit && progress_ != state_.to_finish->fit) {
+        progress_ = state_.to_finish->fit;
+        forget_other_costs();
+      }
       remember();
     }
     if (has_callbacks_) seen_.stop = group_->agree("the end of callbacks", seen_.stop);
@@ -212,20 +234,26 @@ class Fit {
   }
 
   // What is to be small: the loss, or what early stopping monitors.
-  [[nodiscard]] double cost_of(const HistoryEntry& entry) const {
+  [[nodiscard]] std::optional<double> find_cost(const HistoryEntry& entry) const {
     const auto& early = options_.early_stopping;
     if (!early || early->monitor.empty()) return loss_of(entry);
     const auto& values = entry.validation ? entry.validation->metrics : entry.train.metrics;
-    for (std::size_t i = 0; i < values.size(); ++i) {
-      const auto& [name, value] = values[i];
-      if (name != early->monitor) continue;
-      if (!std::isfinite(value)) {
-        fail(Errc::non_finite, "fit",
-             text(name, ", epoch ", done(), ": got ", value, ", expected a finite number"));
-      }
-      return options_.metrics[i]->higher_is_better() ? -value : value;
-    }
-    return std::nan("");  // an epoch that was resumed without a batch left
+    const auto found = std::ranges::find(values, early->monitor, &MetricValues::value_type::first);
+    if (found == values.end()) return {};
+    const auto metric = std::ranges::find_if(
+        options_.metrics, [&](const auto& one) { return one->name() == early->monitor; });
+    return (*metric)->higher_is_better() ? -found->second : found->second;
+  }
+  [[nodiscard]] double cost_of(const HistoryEntry& entry) const {
+    const auto cost = find_cost(entry);
+    if (!cost) return std::nan("");  // an epoch that was resumed without a batch left
+    const auto& early = options_.early_stopping;
+    if (std::isfinite(*cost) || !early || early->monitor.empty()) return *cost;
+    const auto& values = entry.validation ? entry.validation->metrics : entry.train.metrics;
+    const auto found = std::ranges::find(values, early->monitor, &MetricValues::value_type::first);
+    fail(Errc::non_finite, "fit",
+         text(early->monitor, ", epoch ", done(), ": got ", found->second,
+              ", expected a finite number"));
   }
   [[nodiscard]] static double loss_of(const HistoryEntry& entry) {
     return entry.validation ? entry.validation->mean_loss : entry.train.mean_loss;
@@ -416,8 +444,14 @@ History ModuleTrainer::fit(const nn::ModulePtr& module, const nn::AnyLoss& loss,
     require(callback != nullptr, Errc::invalid_value, "fit", "callback is required");
   }
   require(!state_->in_epoch, Errc::invalid_value, "fit", train::kAmidEpoch);
-  train::describe(*module, batches);
-  return Fit(*this, *state_, module, *loss, batches, epochs, validation, options).run();
+
+  History out;
+  state_->train_with("fit", module, batches, options.new_encoding, [&](const EpochSource& source) {
+    std::optional<EpochSource> checks;
+    if (validation) checks = train::to_evaluate("fit", *module, *validation, state_->adviser());
+    out = Fit(*this, *state_, module, *loss, source, epochs, checks, options).run();
+  });
+  return out;
 }
 
 }  // namespace spiraltorch

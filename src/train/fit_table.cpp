@@ -9,6 +9,7 @@
 
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
+#include "nn/modes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -225,7 +226,7 @@ TableFit fit_table(const Table& table, const FitTableOptions& options) {
   if (loaders.second) examine(out.model, *loaders.second, out.report);
   out.report.untested_classes = classes;
   if (out.report.confusion) describe_classes(classes, *loaders.second, out.report);
-  out.model->eval();
+  nn::evaluate_by_default(*out.model);
   out.report.seconds = watch.seconds();
   return out;
 }

@@ -2,17 +2,19 @@
 #include "spiraltorch/train/outputs.hpp"
 
 #include <unordered_map>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
 #include "base/long_call.hpp"
 #include "base/non_copyable.hpp"
+#include "nn/modes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/one_thread.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "train/batch.hpp"
+#include "train/model_encoding.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -21,7 +23,7 @@ namespace {
 // last restores them.
 struct Evaluation {
   int calls = 0;
-  std::vector<std::pair<nn::Module*, bool>> modes{};
+  std::vector<nn::SavedMode> modes{};
 };
 
 // Keeps a module in evaluation mode while it lives, also if several threads evaluate it.
@@ -31,8 +33,7 @@ class Evaluated : NonCopyable {
     const auto turn = door().take_turn();
     Evaluation& own = running()[module_];
     if (own.calls++ > 0) return;
-    std::unordered_set<const nn::Module*> seen;
-    note(module, seen, own.modes);
+    own.modes = nn::modes_of(module);
     try {
       module.eval();
     } catch (...) {
@@ -53,9 +54,9 @@ class Evaluated : NonCopyable {
     }
     // `train` also sets submodules, so owners go first, and each module ends with its own flag.
     while (!modes_.empty()) {
-      const auto [module, mode] = modes_.back();
+      const nn::SavedMode mode = modes_.back();
       modes_.pop_back();
-      module->train(mode);
+      mode.restore();
     }
   }
 
@@ -67,14 +68,6 @@ class Evaluated : NonCopyable {
   static std::unordered_map<nn::Module*, Evaluation>& running() {
     static std::unordered_map<nn::Module*, Evaluation> all;
     return all;
-  }
-
-  // Lists each module once, after all its submodules.
-  static void note(nn::Module& module, std::unordered_set<const nn::Module*>& seen,
-                   std::vector<std::pair<nn::Module*, bool>>& modes) {
-    if (!seen.insert(&module).second) return;
-    for (const auto& child : module.children()) note(*child, seen, modes);
-    modes.emplace_back(&module, module.training());
   }
 
   void leave() {
@@ -89,7 +82,7 @@ class Evaluated : NonCopyable {
 
   nn::Module* module_;
   bool inside_ = true;
-  std::vector<std::pair<nn::Module*, bool>> modes_;  // the flags that are still to be restored
+  std::vector<nn::SavedMode> modes_;  // the flags that are still to be restored
 };
 
 }  // namespace
@@ -120,7 +113,8 @@ void each_output(const nn::ModulePtr& module, const EpochSource& batches,
   require(visit != nullptr, Errc::invalid_value, "each_output",
           "visit must be a function, not null");
   const LongCall passing("each_output", train::known_batches(batches));
-  train::each_output_on(train::device_of(*module), *module, batches, visit);
+  train::each_output_on(train::device_of(*module), *module,
+                        train::to_evaluate("each_output", *module, batches, warn), visit);
 }
 
 }  // namespace spiraltorch

@@ -69,11 +69,10 @@ EpochSource parts_of(const nn::ModulePtr& module, const Tensor& rows) {
 Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
   std::vector<std::string> names = class_names_of(*module);
-  const std::string advice = train::advice_on_encoding("predict", *module, batches);
-  if (!advice.empty()) warn(advice);
+  const EpochSource source = train::to_predict("predict", *module, batches, warn);
   std::vector<Tensor> outputs;
   const LongCall predicting("predict", train::known_batches(batches));
-  train::each_output_on(train::device_of(*module), *module, batches,
+  train::each_output_on(train::device_of(*module), *module, source,
                         [&outputs](const Tensor& output, const Batch& batch) {
                           const Tensor here = output.detach().to({});
                           const bool is_input =

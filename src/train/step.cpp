@@ -26,7 +26,8 @@ Step::Step(nn::Module& module, const nn::Loss& loss, const RoundtableSchedule* s
       schedule_(schedule),
       options_(options),
       device_(device),
-      update_("train_epoch", module, options, std::move(fallback_rate)) {}
+      update_("train_epoch", module, options, std::move(fallback_rate)),
+      statistics_(module) {}
 
 std::string Step::first_bad(const Work& work) const {
   for (const auto& [name, parameter] : update_.named()) {
@@ -123,6 +124,7 @@ bool Step::takes_several(const Batch& first, const Gathered* metrics) const {
 std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t index,
                                 Gathered* metrics) {
   results_.clear();
+  if (replica_ == nullptr) update_.refresh();  // ranks agree on their parameters once in an epoch
   if (was_declined_) batches = batches.first(1);  // each attempt uploads all that it is given
   if (const auto steps = dense(metrics)) {
     for (const auto& [loss, norm] : steps->take(batches, options_.clip_norm)) {
@@ -132,7 +134,15 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
     }
   }
   was_declined_ = results_.empty();
-  if (was_declined_) results_.push_back(by_operations(batches.front(), index, metrics));
+  if (!was_declined_) return results_;
+
+  statistics_.save();
+  try {
+    results_.push_back(by_operations(batches.front(), index, metrics));
+  } catch (...) {
+    statistics_.restore();
+    throw;
+  }
   return results_;
 }
 

@@ -16,6 +16,7 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "train/batch.hpp"
 #include "train/dense_steps.hpp"
+#include "train/rollback.hpp"
 #include "train/update.hpp"
 
 namespace spiraltorch::train {
@@ -76,6 +77,7 @@ class Step {
   DeviceId device_;
   Replica* replica_ = nullptr;
   Update update_;
+  SavedStatistics statistics_;
   std::vector<StepResult> results_;  ///< of the last `run`
   std::vector<Tensor> unlisted_;
   bool was_declined_ = false;  ///< whether the last `run` went by single operations

@@ -7,15 +7,16 @@
 
 #include "base/json.hpp"
 #include "base/stream_path.hpp"
+#include "nn/modes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
-#include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/embedding.hpp"
 #include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/nn/regularise.hpp"
 #include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/nn/skip_init.hpp"
 #include "spiraltorch/nn/state_file.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "train/random_stream.hpp"
@@ -63,12 +64,9 @@ nn::ModulePtr hidden_layer(std::int64_t inputs, std::int64_t outputs, const std:
 }
 
 nn::ModulePtr embedding_layer(std::int64_t count, std::int64_t width, train::RandomStream* random) {
-  const PhiloxState before = rng_state();
+  if (random == nullptr) return std::make_shared<nn::Embedding>(count, width);
+  const nn::SkipInit skip;
   auto out = std::make_shared<nn::Embedding>(count, width);
-  if (random == nullptr) return out;
-  // The constructor always draws. Its numbers are given back unless another thread drew as well.
-  const auto blocks = static_cast<std::uint64_t>((count * width + 3) / 4);
-  if (rng_state().block == before.block + blocks) set_rng_state(before);
   random->fill_normal(out->weight());
   return out;
 }
@@ -90,6 +88,7 @@ TableModel::TableModel(TableEncoding encoding, TableModelOptions options,
                                        nn::LinearOptions{.init = nn::Init::zeros});
   register_module("wide", wide_);
   if (!options_.hidden.empty()) add_hidden(inputs, outputs, random);
+  fix_modules();
   if (encoding_.classes().empty()) {
     mean_ = number(encoding_.target().mean);
     deviation_ = number(encoding_.target().deviation);
@@ -200,7 +199,7 @@ std::shared_ptr<TableModel> TableModel::open(const std::string& path) {
   auto model = train::SeededTableModel(TableEncoding::from_json(entry(kTable)), options, 0).model();
   model->load_state_dict(file.tensors);
   nn::set_metadata_of(*model, file.modules);  // including metadata that others have added
-  model->eval();
+  nn::evaluate_by_default(*model);
   return model;
 }
 
@@ -230,19 +229,6 @@ std::string TableModel::repr() const {
 void describe_table(nn::Module& module, const TableEncoding& encoding) {
   module.set_metadata(kTable, encoding.to_json());
   module.set_metadata(kClasses, encoding.classes().empty() ? "" : Json(encoding.classes()).dump());
-}
-
-std::string train::advice_on_encoding(std::string_view op, const nn::Module& module,
-                                      const EpochSource& source) {
-  const auto own = module.metadata().find(kTable);
-  if (own == module.metadata().end() || !source.loader()) return {};
-  const auto encoding = source.loader()->encoding();
-  if (encoding == nullptr || encoding->agrees_with(TableEncoding::from_json(own->second)))
-    return {};
-  return text("[", op,
-              "] the loader has other columns, scales or classes than the module was trained with, "
-              "so its results are not valid. Pass the rows themselves to predict, or take both "
-              "loaders from one holdout or parts");
 }
 
 TableEncoding table_encoding_of(const nn::Module& module) {

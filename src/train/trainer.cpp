@@ -8,16 +8,17 @@
 #include "base/checks.hpp"
 #include "base/long_call.hpp"
 #include "data/batch_sharding.hpp"
+#include "nn/modes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
-#include "spiraltorch/train/table_model.hpp"
 #include "tensor/recent_passes.hpp"
 #include "train/dense_steps.hpp"
 #include "train/ranks/replica.hpp"
+#include "train/rollback.hpp"
 #include "train/step.hpp"
 #include "train/trainer_state.hpp"
 
@@ -45,11 +46,6 @@ void check_module(std::string_view op, const nn::ModulePtr& module) {
 }
 
 }  // namespace
-
-void train::describe(nn::Module& module, const EpochSource& source) {
-  if (!source.loader() || source.loader()->encoding() == nullptr) return;
-  describe_table(module, *source.loader()->encoding());
-}
 
 ModuleTrainer::ModuleTrainer(TrainerOptions options) : state_(std::make_unique<State>()) {
   state_->options = checked(std::move(options));
@@ -301,6 +297,31 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
   return last;
 }
 
+void ModuleTrainer::State::train_with(std::string_view op, const nn::ModulePtr& trained,
+                                      const EpochSource& batches, bool is_new_encoding,
+                                      const std::function<void(const EpochSource&)>& train) {
+  const train::SavedSettings before(trained);
+  const std::int64_t first_step = step;
+  evaluated_parts.clear();
+  try {
+    train(train::to_train(op, *trained, batches, is_new_encoding, adviser()));
+  } catch (...) {
+    if (step == first_step) before.restore();
+    throw;
+  }
+}
+
+// A callback may leave the whole model in evaluation mode, which says nothing about its parts.
+void ModuleTrainer::State::set_training_mode(nn::Module& trained) {
+  if (trained.training()) {
+    const std::vector<nn::ModulePtr> parts = nn::parts_in_evaluation(trained);
+    evaluated_parts.assign(parts.begin(), parts.end());
+  }
+  std::vector<nn::ModulePtr> parts;
+  for (const auto& part : evaluated_parts) parts.push_back(part.lock());
+  nn::train_all_but(trained, parts);
+}
+
 bool ModuleTrainer::State::run_epoch(const nn::ModulePtr& trained, const nn::Loss& loss,
                                      const EpochSource& source, const RoundtableSchedule* schedule,
                                      const train::EpochHooks& hooks) {
@@ -358,7 +379,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
     target_scale_module = trained->instance_number();
     target_scale.emplace();
   }
-  trained->train();
+  set_training_mode(*trained);
   adopt(hooks.op, trained);
   const InterruptScope interruptible(interrupt_check);
   train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));
@@ -446,9 +467,10 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
   state_->fit.reset();
   state_->first_loss.reset();
   state_->advise_on_steps();
-  train::describe(*module, batches);
-  const LongCall passing("train_epoch", state_->steps_of(batches, train::known_batches(batches)));
-  state_->run_epoch(module, *loss, batches, schedule, {});
+  state_->train_with("train_epoch", module, batches, false, [&](const EpochSource& source) {
+    const LongCall passing("train_epoch", state_->steps_of(source, train::known_batches(source)));
+    state_->run_epoch(module, *loss, source, schedule, {});
+  });
   state_->end_epoch();
   ++state_->single_epochs;
   return *state_->last_stats;

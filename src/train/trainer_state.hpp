@@ -17,6 +17,7 @@
 #include "train/advice.hpp"
 #include "train/batch.hpp"
 #include "train/lost_parameters.hpp"
+#include "train/model_encoding.hpp"
 #include "train/ranks/distribution.hpp"
 
 namespace spiraltorch {
@@ -138,12 +139,6 @@ struct EvalHooks {
 /// `empty_input` without a batch, `invalid_value` where no row counts.
 void require_batches(std::string_view op, const Sums& sums);
 void check_metrics(std::string_view op, const std::vector<std::shared_ptr<const Metric>>& metrics);
-/// Of a table's loader, so that the module's file tells how new rows become inputs, and what its
-/// outputs mean.
-void describe(nn::Module& module, const EpochSource& source);
-/// A warning where a table's loader encodes rows otherwise than the module's training did, or "".
-[[nodiscard]] std::string advice_on_encoding(std::string_view op, const nn::Module& module,
-                                             const EpochSource& source);
 [[nodiscard]] History history_of(const FitProgress& fit);
 inline constexpr std::string_view kAmidEpoch =
     "the trainer is in the middle of an epoch: a callback may train with another trainer, or in "
@@ -193,6 +188,9 @@ struct ModuleTrainer::State {
   /// Gathered until the first epoch of the module with this `instance_number` ends.
   std::optional<train::TargetScale> target_scale{};
   std::uint64_t target_scale_module = 0;
+  /// The parts that the user had in evaluation mode when the model was last seen in training mode,
+  /// during this call of `fit` or `train_epoch`.
+  std::vector<std::weak_ptr<nn::Module>> evaluated_parts{};
   std::set<std::string> told{};    ///< warnings of this trainer
   std::int64_t single_epochs = 0;  ///< by `train_epoch`
   train::LostParameters lost{};
@@ -210,6 +208,10 @@ struct ModuleTrainer::State {
   /// `apply_step` with the mean of the ranks' gradients.
   [[nodiscard]] train::StepResult apply_with_ranks(distributed::Group& group,
                                                    train::Update& update);
+  /// Calls `train` with the batches in the encoding that the module keeps or takes. If that fails
+  /// before a step, the module's encoding and modes are as before.
+  void train_with(std::string_view op, const nn::ModulePtr& trained, const EpochSource& batches,
+                  bool is_new_encoding, const std::function<void(const EpochSource&)>& train);
   /// Whether the epoch ran to its end.
   bool run_epoch(const nn::ModulePtr& module, const nn::Loss& loss, const EpochSource& source,
                  const RoundtableSchedule* schedule, const train::EpochHooks& hooks);
@@ -233,6 +235,9 @@ struct ModuleTrainer::State {
                      const train::EvalHooks& hooks);
   /// Warns of it unless this trainer has; an empty text says nothing.
   void advise(const std::string& message);
+  [[nodiscard]] train::Advise adviser() {
+    return [this](const std::string& message) { advise(message); };
+  }
   /// Warns once if the step lacked tapes.
   void advise_on_tapes(std::string_view op, const train::StepResult& result);
   /// Of a schedule that only `fit` would step.
@@ -243,6 +248,7 @@ struct ModuleTrainer::State {
  private:
   /// Whether the user's own loop has trained on this loader since `watch_for_own_loop`.
   [[nodiscard]] bool has_own_loop_used(const DataLoader& data) const;
+  void set_training_mode(nn::Module& trained);
   NextBatch begin_epoch(const EpochSource& source, train::Replica* replica);
   bool run_batches(const nn::ModulePtr& module, const nn::Loss& loss, const EpochSource& source,
                    const RoundtableSchedule* schedule, const train::EpochHooks& hooks,

@@ -30,18 +30,37 @@ GradientPath pending_path(const nn::Parameter& parameter) {
 Update::Update(std::string_view op, const nn::Module& module, const TrainerOptions& options,
                std::shared_ptr<const double> fallback_rate)
     : op_(op),
+      module_(module),
       options_(options),
       fallback_rate_(std::move(fallback_rate)),
       named_(module.named_parameters()) {
+  list_parameters();
+}
+
+void Update::refresh() {
+  const auto is_trained = [](const auto& entry) { return entry.second.requires_grad(); };
+  if (std::ranges::equal(named_, is_trained_, {}, is_trained)) return;
+  is_trained_.clear();
+  foreign_named_.clear();
+  parameters_.clear();
+  identities_.clear();
+  on_tape_.clear();
+  foreign_ = false;
+  fallback_.reset();
+  list_parameters();
+}
+
+void Update::list_parameters() {
   std::vector<nn::Parameter> plain;
   for (const auto& [name, parameter] : named_) {
+    is_trained_.push_back(parameter.requires_grad());
     if (!parameter.requires_grad()) continue;
     parameters_.push_back(parameter);
     (parameter.tape() != nullptr ? on_tape_ : plain).push_back(parameter);
   }
   has_frozen_hyperbolic_layer_ =
-      parameters_.size() < named_.size() && nn::has_frozen_hyperbolic_layer(module);
-  if (options.optimizer != nullptr) {
+      parameters_.size() < named_.size() && nn::has_frozen_hyperbolic_layer(module_);
+  if (options_.optimizer != nullptr) {
     add_foreign_parameters();
   } else if (!plain.empty()) {
     fallback_ = std::make_unique<optim::SGD>(std::move(plain), optim::SgdOptions{});
@@ -153,7 +172,7 @@ void Update::step_tapes(bool is_bounded) {
 }
 
 void Update::clear() {
-  for (nn::Parameter& parameter : parameters_) parameter.zero_grad();
+  for (auto& [name, parameter] : named_) parameter.zero_grad();
   if (foreign_) options_.optimizer->zero_grad();
 }
 

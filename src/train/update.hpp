@@ -25,6 +25,9 @@ class Update {
   Update(std::string_view op, const nn::Module& module, const TrainerOptions& options,
          std::shared_ptr<const double> fallback_rate);
 
+  /// Takes note of parameters that were frozen or unfrozen since, for example by a callback.
+  void refresh();
+
   [[nodiscard]] const nn::NamedParameters& named() const noexcept { return named_; }
   /// The parameters that require gradients: the module's, then the optimiser's others.
   [[nodiscard]] const std::vector<nn::Parameter>& parameters() const noexcept {
@@ -51,6 +54,7 @@ class Update {
   void clear();
 
  private:
+  void list_parameters();
   void add_foreign_parameters();
   [[nodiscard]] bool is_of_hyperbolic_model() const;
   void step_tapes(bool is_bounded);
@@ -58,9 +62,11 @@ class Update {
   void check_reached() const;
 
   std::string_view op_;
+  const nn::Module& module_;
   const TrainerOptions& options_;
   std::shared_ptr<const double> fallback_rate_;
   nn::NamedParameters named_;
+  std::vector<bool> is_trained_;       ///< for each of `named_`
   nn::NamedParameters foreign_named_;  ///< by their positions in the optimiser
   std::vector<nn::Parameter> parameters_;
   std::vector<std::uintptr_t> identities_;  ///< of `parameters_`, sorted

@@ -61,7 +61,7 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
   /// Predicts for encoded rows.
   [[nodiscard]] Prediction predict(const Tensor& rows) const;
 
-  /// Returns the encoding of raw rows, from the last `fit` or `load`.
+  /// Returns the encoding of raw rows, which `fit` keeps and `load` replaces.
   [[nodiscard]] dataset::TableEncoding encoding() const;
   /// Returns the names of the classes; empty if the target is a number.
   [[nodiscard]] std::vector<std::string> classes() const { return encoding().classes(); }
@@ -100,7 +100,8 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
 };
 
 /// Stores an encoding and its class names in a module's metadata ("table" and "classes"), which is
-/// saved with it. `fit` does this for a table's loader.
+/// saved with it. `fit` does this for a table's loader, unless the module has an encoding for that
+/// table's columns and target.
 SPIRALTORCH_API void describe_table(nn::Module& module, const dataset::TableEncoding& encoding);
 /// Returns the encoding in a module's metadata. Throws `Unsupported` if there is none.
 [[nodiscard]] SPIRALTORCH_API dataset::TableEncoding table_encoding_of(const nn::Module& module);

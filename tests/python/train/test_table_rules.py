@@ -167,10 +167,9 @@ def test_rows_and_classes_with_names_are_joined_by_name():
     prediction = model.predict(part)
     expected = metrics.confusion_matrix(y[:8], prediction.labels, labels=model.classes)
     assert st.confusion_matrix(prediction, other).counts == expected.tolist()
-    with pytest.warns(RuntimeWarning, match="other columns, scales or classes"):
-        st.predict(model, other)
-    with pytest.warns(RuntimeWarning, match="other columns, scales or classes"):
-        st.ModuleTrainer().evaluate(model, st.nn.CrossEntropy(), other)
+    assert st.predict(model, other.batched(8)).outputs.tolist() == prediction.outputs.tolist()
+    found = st.ModuleTrainer().evaluate(model, st.nn.CrossEntropy(), other, metrics=["accuracy"])
+    assert found.metrics["accuracy"] == metrics.accuracy_score(y[:8], prediction.labels)
 
 
 # No row is left out without a warning.

@@ -221,3 +221,23 @@ TEST_CASE("points of an embedding lie in the unit ball, whatever its manifold") 
     CHECK(most > 0.5);  // a ball of curvature −4 has the radius 1/2
   }
 }
+
+TEST_CASE("a model keeps its encoding for a later table, unless a new one is asked for") {
+  const DataLoader first = from_table(clouds(90), "kind").loader();
+  const ColumnBatch rows = clouds(40, 2);
+  const DataLoader later = from_table(rows, "kind").loader().batched(40);
+  const auto model = std::make_shared<nn::Linear>(first.encoding()->width(), 2);
+  ModuleTrainer trainer;
+  trainer.fit(model, nn::CrossEntropy(), first.batched(30), 1, {}, {.progress = {}});
+
+  trainer.fit(model, nn::CrossEntropy(), later, 1, later, {.progress = {}});
+  CHECK(table_encoding_of(*model).agrees_with(*first.encoding()));
+  const Tensor inputs = first.encoding()->encode(rows);
+  CHECK(later.encoded_as(*first.encoding()).iter().next()->input.data() == inputs.data());
+  each_output(model, later, [&](const Tensor&, const Batch& batch) {
+    CHECK(batch.input.data() == inputs.data());
+  });
+
+  trainer.fit(model, nn::CrossEntropy(), later, 1, {}, {.progress = {}, .new_encoding = true});
+  CHECK(table_encoding_of(*model).agrees_with(*later.encoding()));
+}

@@ -1,0 +1,38 @@
+// Undoing what training has changed in a module when a call or a step fails.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "nn/modes.hpp"
+#include "spiraltorch/nn/module.hpp"
+
+namespace spiraltorch::train {
+
+/// What a trainer sets before its first step: the modes, and the encoding in the metadata.
+class SavedSettings {
+ public:
+  explicit SavedSettings(nn::ModulePtr module);
+  void restore() const;
+
+ private:
+  std::vector<nn::ModulePtr> modules_;  // the model last; a callback may remove a part from it
+  std::vector<nn::SavedMode> modes_;
+  std::map<std::string, std::string> metadata_;
+};
+
+/// The running statistics of a model's batch norms, which a forward pass updates before the loss
+/// and the gradients of its batch are checked.
+class SavedStatistics {
+ public:
+  explicit SavedStatistics(const nn::Module& module);
+  void save();
+  void restore();
+
+ private:
+  std::vector<std::pair<Tensor, Tensor>> buffers_;  // each with its saved values
+};
+
+}  // namespace spiraltorch::train

@@ -1,0 +1,231 @@
+"""A model that was trained on a table gets later tables in its own encoding."""
+
+import json
+import pickle
+import random
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn, optim
+from spiraltorch.dataset import TableEncoding, from_table
+
+pytestmark = pytest.mark.filterwarnings("error")
+
+WORDS = [f"{a}{b}" for a in "bcdfghjk" for b in ("ar", "en", "il", "om", "us")]
+PHRASES = [f"{a} and {b}" for a in WORDS for b in WORDS]
+
+# The first table's values, the later one's, and the kinds that are inferred for them.
+COLUMNS = {
+    "codes among few rows": ([7, 8, 9] * 80, [9, 7, 8, 9] * 6, "category", "number"),
+    "padded codes": (["007", "008", "009"] * 80, [9, 7] * 12, "category", "number"),
+    "amounts with few values": (list(np.arange(240) % 50), [3, 4, 5] * 24, "number", "category"),
+    "names that all differ": (WORDS * 6, WORDS[:24], "category", "skip"),
+    "names that mostly differ": (WORDS * 6, WORDS[:20] + WORDS[:4], "category", "text"),
+    "texts that repeat": (PHRASES[:240], PHRASES[:3] * 8, "text", "category"),
+    "texts": (PHRASES[:240], PHRASES[300:324], "text", "text"),
+    "a constant": (WORDS[:3] * 80, WORDS[2:3] * 24, "category", "skip"),
+    "no numbers": ([0.5, 1.5, None] * 80, [None] * 24, "number", "skip"),
+    "an unknown name": (WORDS[:3] * 80, WORDS[2:5] * 8, "category", "category"),
+    "dates": (
+        [f"2021-{1 + i % 12:02}-11" for i in range(240)],
+        ["2022-03-01", "2022-03-02"] * 12,
+        "date",
+        "date",
+    ),
+}
+
+
+def rows_with(values, classes=("a", "b", "c"), seed=0):
+    draw = random.Random(seed)
+    count = len(values)
+    return {
+        "column": values,
+        "size": [draw.gauss(seed, 1 + seed) for _ in values],
+        "weight": [draw.random() for _ in values],
+        "y": [classes[i % len(classes)] for i in range(count)],
+    }
+
+
+class Recorder(nn.Module):
+    def __init__(self, width, outputs):
+        super().__init__()
+        self.linear, self.seen = nn.Linear(width, outputs), []
+
+    def forward(self, x):
+        self.seen.append(x.tolist())
+        return self.linear(x)
+
+
+def fit(model, loader, loss=None, lr=1e-3, **options):
+    trainer = st.ModuleTrainer(optimizer=optim.Adam(model.parameters(), lr))
+    return trainer.fit(model, loss or nn.CrossEntropy(), loader, 1, progress=False, **options)
+
+
+def trained(rows, **choices):
+    loader = from_table(rows, "y", **choices).loader()
+    model = Recorder(loader.encoding.width, len(loader.encoding.classes) or 1)
+    fit(model, loader.batched(1000), None if loader.encoding.classes else nn.MeanSquaredError())
+    return model
+
+
+def encoding_of(model):
+    return TableEncoding.from_json(model.metadata()["table"])
+
+
+@pytest.mark.parametrize(
+    ("name", "categories"),
+    [(name, "indicators") for name in COLUMNS]
+    + [(name, "indices") for name in COLUMNS if COLUMNS[name][2] == "category"],
+)
+def test_every_entrance_gives_the_rows_that_prediction_gives(name, categories):
+    first, later, first_kind, later_kind = COLUMNS[name]
+    model = trained(rows_with(first), categories=categories, weight="weight")
+    rows = rows_with(later, ("c", "b"), seed=1)
+    table, metadata = from_table(rows, "y", weight="weight"), model.metadata()
+    assert (encoding_of(model).columns[0].kind, table.columns[0].kind) == (first_kind, later_kind)
+
+    expected = encoding_of(model).encode(rows).tolist()
+    loader, loss = table.loader().batched(1000), nn.CrossEntropy()
+    for call in (
+        lambda: fit(model, loader),
+        lambda: fit(model, loader.map(lambda x, y: (x, y))),
+        lambda: fit(model, loader, validation=loader),
+        lambda: st.ModuleTrainer().train_epoch(model, loss, loader),
+        lambda: st.ModuleTrainer().evaluate(model, loss, loader),
+        lambda: st.predict(model, loader),
+    ):
+        call()
+        assert model.seen[-1] == expected
+        assert model.metadata() == metadata
+
+    [(x, y, weight)] = loader.encoded_as(encoding_of(model))
+    assert x.tolist() == expected
+    assert y.data() == ["abc".index(label) for label in rows["y"]]
+    assert weight.data() == pytest.approx(rows["weight"])
+
+
+@pytest.mark.parametrize(
+    ("first", "later", "expected"),
+    [
+        (np.arange(240) / 7, [2, 4] * 12, [2, 4] * 12),  # numbers that look like classes
+        (
+            list(range(10, 20)) * 24,
+            [19, 12, 15, 10],
+            [9, 2, 5, 0],
+        ),  # classes that look like numbers
+    ],
+)
+def test_a_target_keeps_its_kind(first, later, expected):
+    model = trained({"x": np.arange(240) / 3, "y": first})
+    loader = from_table({"x": np.arange(len(later)) / 3, "y": later}, "y").loader().batched(100)
+    assert bool(loader.encoding.classes) != bool(encoding_of(model).classes)
+    seen = []
+    fit(model, loader, lambda output, target: seen.extend(target.data()) or output.sum())
+    assert seen == expected
+
+
+def test_the_first_tables_markers_of_missing_values_count():
+    model = trained(rows_with([1.5, 2.5, -999] * 80), gaps=["-999"])
+    rows = rows_with([-999, 0.5] * 12)
+    st.predict(model, from_table(rows, "y").loader().batched(100))
+    assert model.seen[-1] == encoding_of(model).encode(rows).tolist()
+
+
+def test_the_order_of_a_holdout_and_of_epochs_is_the_loaders():
+    model = trained(rows_with(WORDS[:3] * 80))
+    table = from_table(rows_with(WORDS[2:0:-1] * 20, seed=1), "y")
+    loader = table.holdout(0.25)[0].shuffle(3).batched(100)
+    own = loader.encoded_as(encoding_of(model))
+    trainer = st.ModuleTrainer()
+    for epoch in range(3):
+        trainer.train_epoch(model, nn.CrossEntropy(), loader)
+        assert (loader.epoch, own.epoch) == (epoch + 1, epoch)
+        assert [model.seen[-1]] == [x.tolist() for x, _ in own]
+    assert len(model.seen[-1]) == 30
+
+
+def test_a_table_model_keeps_the_unit_of_its_target(tmp_path):
+    first = {"x": np.arange(100.0), "y": 300 + 5 * np.arange(100.0) + 0.5}
+    model = st.fit_table(first, "y", epochs=5).model
+    before = model.predict(first).values
+    later = from_table({"x": first["x"][60:], "y": first["y"][60:]}, "y")
+    fit(model, later.loader().batched(8), nn.MeanSquaredError(), lr=1e-12)
+    model.save(tmp_path / "model")
+    assert st.TableModel.open(tmp_path / "model").predict(first).values == pytest.approx(before)
+
+
+FIRST = rows_with(WORDS[:3] * 80)
+LATER = rows_with([WORDS[2]] * 12 + WORDS[:3] * 4, seed=1)
+
+
+@pytest.mark.parametrize(
+    ("table", "options"),
+    [
+        (lambda: from_table(LATER, "y"), {"new_encoding": True}),
+        (lambda: from_table({"z" if k == "y" else k: v for k, v in LATER.items()}, "z"), {}),
+        (lambda: from_table({"z" if k == "size" else k: v for k, v in LATER.items()}, "y"), {}),
+    ],
+    ids=["on purpose", "another target", "another column"],
+)
+def test_a_new_task_takes_a_new_encoding(table, options):
+    model, loader = trained(FIRST), table().loader().batched(100)
+    fit(model, loader, **options)
+    assert model.metadata()["table"] == loader.encoding.to_json()
+    assert model.seen[-1] == next(iter(loader))[0].tolist()
+
+
+@pytest.mark.parametrize(
+    ("rows", "choices"),
+    [
+        (rows_with(WORDS[:2] * 12), {}),
+        (rows_with(WORDS[:3] * 8, ("b", "c")), {}),
+        (LATER, {"skip": ["size"]}),
+        (LATER, {"categories": "indices"}),
+        (LATER, {"kinds": {"column": "text"}}),
+        ({**LATER, "more": LATER["size"]}, {}),
+    ],
+)
+def test_a_module_with_new_layers_for_the_new_table_takes_its_encoding(rows, choices):
+    model, loader = trained(FIRST), from_table(rows, "y", **choices).loader().batched(100)
+    model.linear = nn.Linear(loader.encoding.width, len(loader.encoding.classes))
+    fit(model, loader)
+    assert model.metadata()["table"] == loader.encoding.to_json()
+    assert len(st.predict(model, rows).labels) == 24
+
+
+def test_a_column_that_was_constant_is_no_new_task():
+    model = trained({**FIRST, "year": [2020] * 240})
+    metadata = model.metadata()
+    fit(model, from_table({**LATER, "year": [2020.5, 2021.5] * 12}, "y").loader().batched(100))
+    assert model.metadata() == metadata
+
+
+def test_an_unknown_class_is_named():
+    model = trained(FIRST)
+    loader = from_table(rows_with(WORDS[:3] * 8, ("a", "b", "zebra")), "y").loader().batched(100)
+    with pytest.raises(st.InvalidArgument, match="unknown class 'zebra'"):
+        loader.encoded_as(encoding_of(model))
+    with pytest.warns(RuntimeWarning, match="not valid.*unknown class 'zebra'"):
+        st.ModuleTrainer().evaluate(model, nn.CrossEntropy(), loader)
+    st.predict(model, loader)  # it needs no target
+    with pytest.warns(RuntimeWarning, match="unknown class 'zebra'"):
+        fit(model, loader)
+    assert json.loads(model.metadata()["classes"]) == ["a", "b", "zebra"]
+
+
+def test_a_loader_without_its_table_is_reported():
+    model = trained(FIRST)
+    loader = pickle.loads(pickle.dumps(from_table(LATER, "y").loader().batched(100)))
+    with pytest.warns(RuntimeWarning, match="after pickling"):
+        fit(model, loader)
+
+
+def test_batches_without_an_encoding_are_refused_where_one_is_needed():
+    model = trained(FIRST)
+    loader = st.dataset.from_tensors(st.Tensor(4, encoding_of(model).width), st.Tensor(4, 1))
+    with pytest.raises(st.InvalidArgument, match="new_encoding"):
+        fit(model, loader, new_encoding=True)
+    with pytest.raises(st.InvalidArgument, match="from_table"):
+        loader.encoded_as(encoding_of(model))
