@@ -48,6 +48,7 @@ nav:
       - graphs.md
       - embedding-tables.md
       - training.md
+      - fine-tuning.md
       - top-k.md
       - zspace.md
       - pytorch.md
