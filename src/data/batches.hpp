@@ -14,6 +14,9 @@
 #include "spiraltorch/data/sample.hpp"
 
 namespace spiraltorch {
+namespace data {
+class TextEncoding;
+}
 
 /// The transformations of samples, first to last.
 struct MapList {
@@ -28,6 +31,7 @@ struct DataLoader::Plan {
   std::int64_t batch = 1;
   bool drop_last = false;
   std::int64_t depth = 0;
+  std::shared_ptr<const data::TextEncoding> text_encoding{};
   std::shared_ptr<const dataset::TableEncoding> encoding{};
   std::int64_t first_batch = 0, batch_stride = 1;  ///< of `shard_batches`: no adapter follows
   mutable std::atomic<std::uint64_t> epoch{0};
@@ -41,6 +45,7 @@ struct DataLoader::Plan {
         batch(o.batch),
         drop_last(o.drop_last),
         depth(o.depth),
+        text_encoding(o.text_encoding),
         encoding(o.encoding) {}
   Plan& operator=(const Plan&) = delete;
   ~Plan() = default;

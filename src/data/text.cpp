@@ -4,6 +4,7 @@
 
 #include "data/file_source.hpp"
 #include "data/records.hpp"
+#include "data/text_encoding.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -36,6 +37,9 @@ class TextSource final : public SampleSource {
       fail(Errc::length_mismatch, kName,
            text("targets: got ", targets_->size(), ", expected ", texts_.size()));
     }
+  }
+  [[nodiscard]] std::shared_ptr<const data::TextEncoding> encoding() const {
+    return std::make_shared<data::TextEncoding>(encoder_, width_);
   }
   [[nodiscard]] std::int64_t size() const override { return std::ssize(texts_); }
   [[nodiscard]] Sample at(std::int64_t index) const override {
@@ -135,8 +139,9 @@ class TextFileSource final : public data::RecordSource {
 DataLoader dataset::from_text(std::vector<std::string> texts, const TextEncoder& encoder,
                               std::optional<std::vector<Tensor>> targets,
                               std::optional<std::int64_t> width) {
-  return DataLoader(
-      std::make_shared<TextSource>(std::move(texts), encoder, std::move(targets), width));
+  const auto source =
+      std::make_shared<TextSource>(std::move(texts), encoder, std::move(targets), width);
+  return data::with_text_encoding(DataLoader(source), source->encoding());
 }
 
 DataLoader dataset::from_text_file(const std::string& path, const TextEncoder& encoder,
@@ -148,9 +153,11 @@ DataLoader dataset::from_text_file(const std::string& path, const TextEncoder& e
   }
   check_width(*width);
   LineForm form{encoder.clone(), std::move(targets), *width};
-  return DataLoader(data::follow_files(kName, {path}, [form = std::move(form)](const auto& paths) {
+  auto encoding = std::make_shared<data::TextEncoding>(form.encoder, *width);
+  auto source = data::follow_files(kName, {path}, [form = std::move(form)](const auto& paths) {
     return std::make_shared<TextFileSource>(paths[0], form);
-  }));
+  });
+  return data::with_text_encoding(DataLoader(std::move(source)), std::move(encoding));
 }
 
 }  // namespace spiraltorch
