@@ -6,6 +6,7 @@
 #include <spiraltorch/train/confusion.hpp>
 #include <spiraltorch/train/learning_curve.hpp>
 #include <spiraltorch/train/prediction.hpp>
+#include <spiraltorch/train/text_model.hpp>
 #include <spiraltorch/train/trainer.hpp>
 #include <string>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "dataset.hpp"
 #include "drawing.hpp"
 #include "lists.hpp"
+#include "objects.hpp"
 #include "stated.hpp"
 #include "tables.hpp"
 #include "train.hpp"
@@ -36,7 +38,7 @@ constexpr const char* kPredictDoc =
     "rows : array, DataLoader or iterable of batches\n"
     "    The inputs. A loader gives its epoch 0. A module that was trained with a\n"
     "    table's loader also takes a path, a data frame, a dict of columns or a list of\n"
-    "    dicts.\n\n"
+    "    dicts. One that was trained with a loader of `from_text` takes a list of texts.\n\n"
     "Returns\n-------\n"
     "Prediction\n"
     "    The outputs, with classes and probabilities where they apply.";
@@ -123,21 +125,43 @@ void bind_prediction(nb::module_& m) {
       .def("__repr__", &Prediction::repr);
 }
 
-using GivenRows = Given<"spiraltorch.typing.AnyRows">;
-
-template <class Predict>
-Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&& predict) {
-  auto encoded = encoded_rows(*module, rows);
-  const auto source = encoded ? std::move(*encoded) : rows_to_predict(rows);
-  const Unlock unlock;
-  return std::visit(predict, source);
-}
+using GivenRows = Given<"spiraltorch.typing.AnyRows | spiraltorch.typing.ListLike[str]">;
 
 bool has_names(nb::handle targets) {
   if (nb::isinstance<Tensor>(targets) || !nb::hasattr(targets, "__len__")) return false;
   if (nb::len(targets) == 0) return false;
   for (const nb::handle first : nb::iter(targets)) return PyUnicode_Check(first.ptr()) != 0;
   return false;
+}
+
+// Encodes a list, an array or a column of texts, for a module that was trained on texts.
+std::optional<Tensor> encoded_texts(const st::nn::Module& module, nb::handle rows) {
+  if (!st::detail::has_text_encoding(module) || nb::isinstance<PyDataLoader>(rows)) return {};
+  if (nb::isinstance<nb::str>(rows) && !st::detail::has_table_encoding(module)) {
+    raise_type_error("[predict] rows: got a str, expected a list of texts, such as [text]");
+  }
+  const bool is_table = nb::isinstance<nb::str>(rows) || nb::isinstance<nb::dict>(rows) ||
+                        nb::hasattr(rows, "columns");
+  const nb::object listed = without_arrow(rows);
+  if (is_table || !has_names(listed)) return {};
+
+  std::vector<std::string> texts;
+  for (const nb::handle item : nb::iter(listed)) {
+    if (!nb::isinstance<nb::str>(item)) fail_type("predict", item, "a str for each text", "rows");
+    texts.push_back(utf8_bytes("predict", "text", item));
+  }
+  return unlocked([&] { return st::encode_texts(module, texts); });
+}
+
+template <class Predict>
+Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&& predict) {
+  const bool may_be_raw = !nb::isinstance<Tensor>(rows);
+  auto encoded = may_be_raw ? encoded_texts(*module, rows) : std::nullopt;
+  if (may_be_raw && !encoded) encoded = encoded_rows(*module, rows);
+  const auto source =
+      encoded ? st::detail::batches_to_predict(module, *encoded) : rows_to_predict(rows);
+  const Unlock unlock;
+  return std::visit(predict, source);
 }
 
 // With classes "1", "2" and "3" a 2 may be the second or the third. A Tensor, as a loader gives it,

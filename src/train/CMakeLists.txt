@@ -19,4 +19,9 @@ target_sources(spiraltorch
   PRIVATE fit_table.cpp random_stream.cpp table_loss.cpp table_model.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/fit_table.hpp ${inc}/table_model.hpp)
+
+# The encodings that a model carries.
+target_sources(spiraltorch
+  PRIVATE preprocessing.cpp
+  PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include FILES ${inc}/text_model.hpp)
 add_subdirectory(ranks)

@@ -11,10 +11,14 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/sequence.hpp"
+#include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/prediction.hpp"
+#include "spiraltorch/train/text_model.hpp"
 #include "spiraltorch/train/trainer.hpp"
 #include "train/batch.hpp"
+#include "train/preprocessing.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -22,9 +26,26 @@ namespace {
 
 constexpr std::int64_t kRowsAtOnce = 4096;  // bounds the memory of the layers' activations
 
+// The first layer of a container, if the others only turn its logits into probabilities; else null.
+const nn::Module* wrapped_classifier(const nn::Module& module) {
+  const auto* chain = train::as_layer<nn::Sequential>(module);
+  if (chain == nullptr || chain->size() == 0) return nullptr;
+  for (std::size_t i = 1; i < chain->size(); ++i) {
+    const nn::Module& layer = *(*chain)[i];
+    const bool keeps_classes = train::as_layer<nn::Softmax>(layer) != nullptr ||
+                               train::as_layer<nn::LogSoftmax>(layer) != nullptr ||
+                               train::as_layer<nn::Sigmoid>(layer) != nullptr;
+    if (!keeps_classes) return nullptr;
+  }
+  return (*chain)[0].get();
+}
+
 std::vector<std::string> class_names_of(const nn::Module& module) {
   const auto found = module.metadata().find("classes");
-  if (found == module.metadata().end()) return {};
+  if (found == module.metadata().end()) {
+    const nn::Module* inner = wrapped_classifier(module);
+    return inner != nullptr ? class_names_of(*inner) : std::vector<std::string>();
+  }
   try {
     return Json::parse(found->second).get<std::vector<std::string>>();
   } catch (const JsonError& error) {
@@ -47,12 +68,14 @@ std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
   parts.push_back(module);
   const bool mixes_rows = std::any_of(parts.begin(), parts.end(), [](const nn::ModulePtr& part) {
     return find_type<const nn::SequenceModule>(part.get()) != nullptr ||
-           find_type<const nn::Packed>(part.get()) != nullptr;
+           train::as_layer<nn::Packed>(*part) != nullptr;
   });
   return mixes_rows ? rows.rows() : kRowsAtOnce;
 }
 
-EpochSource parts_of(const nn::ModulePtr& module, const Tensor& rows) {
+}  // namespace
+
+EpochSource detail::batches_to_predict(const nn::ModulePtr& module, const Tensor& rows) {
   return EpochSource([rows, most = rows_at_once(module, rows)]() -> NextBatch {
     return [rows, most, begin = std::int64_t{0}]() mutable -> std::optional<Batch> {
       if (begin >= rows.rows()) return {};
@@ -64,10 +87,9 @@ EpochSource parts_of(const nn::ModulePtr& module, const Tensor& rows) {
   });
 }
 
-}  // namespace
-
 Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
+  train::warn_of_other_text_encoding("predict", *module, batches);
   std::vector<std::string> names = class_names_of(*module);
   const std::string advice = train::advice_on_encoding("predict", *module, batches);
   if (!advice.empty()) warn(advice);
@@ -85,11 +107,13 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
 }
 
 Prediction predict(const nn::ModulePtr& module, const Tensor& rows) {
-  return predict(module, parts_of(module, rows));
+  if (module != nullptr) train::warn_of_raw_numbers(*module, rows);
+  return predict(module, detail::batches_to_predict(module, rows));
 }
 
 Prediction ModuleTrainer::predict(const nn::ModulePtr& module, const Tensor& rows) {
-  return predict(module, parts_of(module, rows));
+  if (module != nullptr) train::warn_of_raw_numbers(*module, rows);
+  return predict(module, detail::batches_to_predict(module, rows));
 }
 
 Prediction ModuleTrainer::predict(const nn::ModulePtr& module, const EpochSource& batches) {

@@ -1,0 +1,44 @@
+// Predictions from texts, by the encoder that a model was trained with.
+#pragma once
+
+#include <string>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/base/list.hpp"
+#include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/train/epoch_source.hpp"
+#include "spiraltorch/train/prediction.hpp"
+
+namespace spiraltorch {
+
+/// Encodes texts as the rows of a module's input. Training on a loader of `from_text` stores its
+/// `NgramEncoder` or `LanguageWaveEncoder` in the module's metadata "text_encoding", and so in its
+/// file. Throws `Unsupported` if neither the module nor a container's first layer has one.
+[[nodiscard]] SPIRALTORCH_API Tensor encode_texts(const nn::Module& module,
+                                                  List<std::string> texts);
+
+/// Predicts for the rows that `encode_texts` gives.
+///
+/// @code
+///   predict_texts(nn::open("topics.safetensors"), {"green tea", "claw hammer"}).classes();
+/// @endcode
+[[nodiscard]] SPIRALTORCH_API Prediction predict_texts(const nn::ModulePtr& module,
+                                                       List<std::string> texts);
+
+}  // namespace spiraltorch
+
+namespace spiraltorch::detail {
+
+/// Whether a module, or the first layer of a container, stores the encoding of a table or of texts.
+[[nodiscard]] SPIRALTORCH_API bool has_table_encoding(const nn::Module& module);
+[[nodiscard]] SPIRALTORCH_API bool has_text_encoding(const nn::Module& module);
+
+/// Divides rows that the library has encoded into the batches of `predict`, which then does not
+/// look for raw numbers in them.
+[[nodiscard]] SPIRALTORCH_API EpochSource batches_to_predict(const nn::ModulePtr& module,
+                                                             const Tensor& rows);
+/// Predicts for such rows.
+[[nodiscard]] SPIRALTORCH_API Prediction predict_encoded(const nn::Module& module,
+                                                         const Tensor& rows);
+
+}  // namespace spiraltorch::detail

@@ -1,0 +1,152 @@
+#include "train/preprocessing.hpp"
+
+#include <algorithm>
+#include <list>
+#include <mutex>
+#include <utility>
+
+#include "base/per_process.hpp"
+#include "base/shown.hpp"
+#include "data/table/raw_numbers.hpp"
+#include "data/text_encoding.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/nn/transformer.hpp"
+#include "spiraltorch/train/text_model.hpp"
+
+namespace spiraltorch {
+namespace {
+
+constexpr const char* kTextEncodingKey = "text_encoding";
+
+// The encodings that were used last, by their texts. So a change of a module's metadata takes
+// effect at once, and copies of a model share an entry.
+template <class Encoding>
+class ParsedEncodings {
+ public:
+  template <class Parse>
+  static Encoding get(std::string_view key, const Parse& parse) {
+    ParsedEncodings& self = PerProcess<ParsedEncodings>::get();
+    std::unique_lock lock(self.mutex_);
+    auto& entries = self.entries_;
+    const auto found = std::ranges::find(entries, key, &Entry::first);
+    if (found != entries.end()) {
+      entries.splice(entries.begin(), entries, found);
+      return found->second;
+    }
+
+    lock.unlock();
+    Encoding parsed = parse();
+    lock.lock();
+    entries.emplace_front(key, parsed);
+    if (entries.size() > kKept) entries.pop_back();
+    return parsed;
+  }
+
+  bool survives_fork() { return is_free_after_fork(mutex_); }
+
+ private:
+  using Entry = std::pair<std::string, Encoding>;
+  static constexpr std::size_t kKept = 32;
+  std::mutex mutex_;
+  std::list<Entry> entries_;
+};
+
+const data::TextEncoding* text_encoding_in(const EpochSource& batches) {
+  return batches.loader() ? data::text_encoding_of(*batches.loader()) : nullptr;
+}
+
+bool has_other_text_encoding(const nn::Module& module, const data::TextEncoding& given) {
+  const std::string* own = train::input_metadata(module, kTextEncodingKey);
+  return own != nullptr &&
+         data::TextEncoding::identity_of(*own) != data::TextEncoding::identity_of(given.to_json());
+}
+
+}  // namespace
+
+const std::string* train::input_metadata(const nn::Module& module, const std::string& key) {
+  if (const auto own = module.metadata().find(key); own != module.metadata().end()) {
+    return &own->second;
+  }
+  if (const auto* residual = as_layer<nn::Residual>(module)) {
+    return input_metadata(*residual->module(), key);
+  }
+  const auto* chain = as_layer<nn::Sequential>(module);
+  return chain != nullptr && chain->size() > 0 ? input_metadata(*(*chain)[0], key) : nullptr;
+}
+
+dataset::TableEncoding train::parsed_table_encoding(const std::string& json) {
+  return ParsedEncodings<dataset::TableEncoding>::get(
+      json, [&] { return dataset::TableEncoding::from_json(json); });
+}
+
+void train::describe_text(nn::Module& module, const EpochSource& batches) {
+  const data::TextEncoding* given = text_encoding_in(batches);
+  if (given == nullptr) return;
+  if (has_other_text_encoding(module, *given)) {
+    warn(
+        "[fit] the loader has another text encoder or width than the module was trained with, so "
+        "the same text now gives another input. The module takes the loader's. To continue its "
+        "training, give from_text the former encoder");
+  } else if (module.metadata().contains(kTextEncodingKey)) {
+    return;
+  }
+  module.set_metadata(kTextEncodingKey, given->to_json());
+}
+
+void train::warn_of_other_text_encoding(std::string_view op, const nn::Module& module,
+                                        const EpochSource& batches) {
+  const data::TextEncoding* given = text_encoding_in(batches);
+  if (given == nullptr || !has_other_text_encoding(module, *given)) return;
+  warn(text('[', op, "] the loader has another text encoder or width than the module was trained ",
+            "with, so its results are not valid. Pass the texts themselves to predict"));
+}
+
+void train::warn_of_raw_numbers(const nn::Module& module, const Tensor& rows) {
+  const std::string* json = input_metadata(module, "table");
+  if (json == nullptr) return;
+  std::optional<std::string> column;
+  try {
+    column = table::column_of_raw_numbers(parsed_table_encoding(*json), rows);
+  } catch (const FormatError&) {
+    return;  // the user keeps something else under this key
+  }
+  if (!column || !detail::InputWarning::claim(module)) return;
+  warn(text("[predict] rows: got numbers on the scale of the raw table, as in the column '",
+            shown(*column), "', but the module takes an array as standardised rows. Pass a data ",
+            "frame, a dict of columns or a path (C++: a ColumnBatch), which it encodes"));
+}
+
+bool detail::has_table_encoding(const nn::Module& module) {
+  return train::input_metadata(module, "table") != nullptr;
+}
+
+bool detail::has_text_encoding(const nn::Module& module) {
+  return train::input_metadata(module, kTextEncodingKey) != nullptr;
+}
+
+Prediction detail::predict_encoded(const nn::Module& module, const Tensor& rows) {
+  // Evaluation restores every flag that it changes.
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast)
+  const nn::ModulePtr unowned(nn::ModulePtr(), const_cast<nn::Module*>(&module));
+  return predict(unowned, batches_to_predict(unowned, rows));
+}
+
+Tensor encode_texts(const nn::Module& module, List<std::string> texts) {
+  const std::string* json = train::input_metadata(module, kTextEncodingKey);
+  require(json != nullptr, Errc::unsupported, "predict",
+          "the module was not trained with a loader of from_text, so it takes a Tensor, not texts");
+  const auto encoding = ParsedEncodings<std::shared_ptr<const data::TextEncoding>>::get(
+      data::TextEncoding::identity_of(*json), [&] { return data::TextEncoding::from_json(*json); });
+  return encoding->encode(texts);
+}
+
+Prediction predict_texts(const nn::ModulePtr& module, List<std::string> texts) {
+  require(module != nullptr, Errc::invalid_value, "predict", "module is required");
+  return detail::predict_encoded(*module, encode_texts(*module, texts));
+}
+
+}  // namespace spiraltorch

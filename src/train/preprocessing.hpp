@@ -1,0 +1,41 @@
+// The encodings of tables and texts that a model carries in its metadata.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <typeinfo>
+
+#include "base/type.hpp"
+#include "spiraltorch/data/table_encoding.hpp"
+#include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/train/epoch_source.hpp"
+
+namespace spiraltorch::train {
+
+/// `find_type` for a final class, at a tenth of the cost, which a prediction for one row notices.
+template <class Layer>
+[[nodiscard]] const Layer* as_layer(const nn::Module& module) noexcept {
+  static_assert(std::is_final_v<Layer>);
+  const bool is_one = has_type(module) && typeid(module) == typeid(Layer);
+  return is_one ? static_cast<const Layer*>(&module) : nullptr;
+}
+
+/// Returns the metadata of the module, or else of the layer that gets a container's input; null if
+/// there is none.
+[[nodiscard]] const std::string* input_metadata(const nn::Module& module, const std::string& key);
+
+/// Parses a table's encoding, unless it is among those that were parsed last.
+[[nodiscard]] dataset::TableEncoding parsed_table_encoding(const std::string& json);
+
+/// Stores the encoder of a loader of `from_text` in the module. Warns if it replaces another one.
+void describe_text(nn::Module& module, const EpochSource& batches);
+
+/// Warns if the loader encodes texts otherwise than the module's training did.
+void warn_of_other_text_encoding(std::string_view op, const nn::Module& module,
+                                 const EpochSource& batches);
+
+/// Warns once for each module if it expects standardised numbers, and the rows plainly are raw.
+void warn_of_raw_numbers(const nn::Module& module, const Tensor& rows);
+
+}  // namespace spiraltorch::train
