@@ -1,6 +1,7 @@
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/train/fit_table.hpp>
+#include <spiraltorch/train/text_model.hpp>
 #include <string>
 
 #include "aliases.hpp"
@@ -103,7 +104,7 @@ Prediction predict(const TableModel& model,
   const st::Tensor encoded =
       encode_table_rows("predict", model.encoding(), rows, encoding, decimal);
   const Unlock unlock;
-  return model.predict(encoded);
+  return st::detail::predict_encoded(model, encoded);
 }
 
 void bind_model(nb::module_& m) {
@@ -248,7 +249,7 @@ bool has_columns(nb::handle rows) {
 
 std::optional<st::Tensor> encoded_rows(const st::nn::Module& module, nb::handle object) {
   // A frame of numbers is an array too, which other modules take.
-  const bool frame = nb::hasattr(object, "columns") && module.metadata().contains("table");
+  const bool frame = nb::hasattr(object, "columns") && st::detail::has_table_encoding(module);
   if (!frame && !has_columns(object)) return {};
   return encode_table_rows("predict", st::table_encoding_of(module), object, {}, {});
 }

@@ -18,6 +18,8 @@
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/state_file.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/train/text_model.hpp"
+#include "train/preprocessing.hpp"
 #include "train/random_stream.hpp"
 #include "train/trainer_state.hpp"
 
@@ -211,13 +213,13 @@ Prediction TableModel::predict(const Tensor& rows) const {
   return spiraltorch::predict(nn::ModulePtr(std::shared_ptr<void>(), self), rows);
 }
 Prediction TableModel::predict(const std::string& path) const {
-  return predict(encoding().encode(path));
+  return detail::predict_encoded(*this, encoding().encode(path));
 }
 Prediction TableModel::predict(const dataset::ColumnBatch& rows) const {
-  return predict(encoding().encode(rows));
+  return detail::predict_encoded(*this, encoding().encode(rows));
 }
 Prediction TableModel::predict(ArrowArrayStream* rows) const {
-  return predict(encoding().encode(rows));
+  return detail::predict_encoded(*this, encoding().encode(rows));
 }
 
 std::string TableModel::repr() const {
@@ -246,20 +248,20 @@ std::string train::advice_on_encoding(std::string_view op, const nn::Module& mod
 }
 
 TableEncoding table_encoding_of(const nn::Module& module) {
-  const auto found = module.metadata().find(kTable);
-  require(found != module.metadata().end(), Errc::unsupported, "predict",
+  const std::string* json = train::input_metadata(module, kTable);
+  require(json != nullptr, Errc::unsupported, "predict",
           "the module was not trained with a loader of from_table, so it takes a Tensor, not a "
           "table");
-  return TableEncoding::from_json(found->second);
+  return train::parsed_table_encoding(*json);
 }
 
 Prediction predict(const nn::ModulePtr& module, const std::string& path) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
-  return predict(module, table_encoding_of(*module).encode(path));
+  return detail::predict_encoded(*module, table_encoding_of(*module).encode(path));
 }
 Prediction predict(const nn::ModulePtr& module, const dataset::ColumnBatch& rows) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
-  return predict(module, table_encoding_of(*module).encode(rows));
+  return detail::predict_encoded(*module, table_encoding_of(*module).encode(rows));
 }
 
 }  // namespace spiraltorch

@@ -17,6 +17,7 @@
 #include "spiraltorch/train/table_model.hpp"
 #include "tensor/recent_passes.hpp"
 #include "train/dense_steps.hpp"
+#include "train/preprocessing.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/step.hpp"
 #include "train/trainer_state.hpp"
@@ -47,6 +48,7 @@ void check_module(std::string_view op, const nn::ModulePtr& module) {
 }  // namespace
 
 void train::describe(nn::Module& module, const EpochSource& source) {
+  describe_text(module, source);
   if (!source.loader() || source.loader()->encoding() == nullptr) return;
   describe_table(module, *source.loader()->encoding());
 }

@@ -1,0 +1,149 @@
+"""A model carries the encoding of its table or its texts, also in its file and in a container."""
+
+import json
+import random
+import warnings
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn
+
+TEXTS = ["green tea", "black tea", "mint tea", "claw hammer", "sledge hammer", "rubber hammer"]
+NEW = ["jasmine tea", "a hammer for nails, with a long handle"]
+
+
+def fitted(model, loader, epochs=20):
+    trainer = st.ModuleTrainer(optimizer=st.optim.Adam(model.parameters(), lr=0.05))
+    trainer.fit(model, nn.CrossEntropy(), loader.shuffle(0).batched(16), epochs, progress=False)
+    return model
+
+
+def shipped(model, folder):
+    model.save(folder / "model")
+    return nn.open(folder / "model")
+
+
+def text_loader(encoder, **options):
+    return st.dataset.from_text(TEXTS, encoder, [0, 0, 0, 1, 1, 1], **options)
+
+
+def many_ngrams():
+    draw = random.Random(0)
+    words = ["".join(draw.choices("abcdefghijklmnopqrstuvwxyz", k=50)) for _ in range(3000)]
+    return st.NgramEncoder(32, -1.0, TEXTS + words)
+
+
+@pytest.mark.parametrize(
+    ("make", "options", "width"),
+    [
+        (lambda: st.NgramEncoder(32), {}, 32),
+        (lambda: st.NgramEncoder(32, -0.5, TEXTS), {"width": 16}, 16),
+        (many_ngrams, {}, 32),
+        (lambda: st.LanguageWaveEncoder(-1.0, 0.25), {}, 2 * len("sledge hammer")),
+    ],
+)
+def test_a_model_of_texts_predicts_from_texts_after_open(make, options, width, tmp_path):
+    encoder = make()
+    model = fitted(nn.Sequential(nn.Linear(width, 2)), text_loader(encoder, **options))
+    rows = st.Tensor.cat_rows([encoder.encode_z_space(text, width) for text in NEW])
+    for other in model, shipped(model, tmp_path), shipped(nn.Sequential([model]), tmp_path):
+        for texts in NEW, tuple(NEW), np.array(NEW):
+            assert st.predict(other, texts).outputs.tolist() == model(rows).tolist()
+        assert st.ModuleTrainer().predict(other, NEW).outputs.tolist() == model(rows).tolist()
+        assert st.predict(other, rows).outputs.tolist() == model(rows).tolist()
+
+
+def test_the_lines_of_a_file_store_their_encoder_but_a_map_does_not(tmp_path):
+    (path := tmp_path / "texts.txt").write_text("\n".join(TEXTS))
+    encoder = st.NgramEncoder(64, -1.0, TEXTS)
+    loader = st.dataset.from_text(path, encoder, [0, 0, 0, 1, 1, 1])
+    model = fitted(nn.Linear(64, 2), loader)
+    assert st.predict(model, NEW).outputs.tolist() == model(encoder.encode_rows(NEW)).tolist()
+    assert not fitted(nn.Linear(64, 2), loader.map(lambda x, y: (2 * x, y))).metadata()
+
+
+def test_another_text_encoder_and_wrong_texts_are_reported():
+    model = fitted(nn.Linear(32, 2), text_loader(st.NgramEncoder(32, -1.0, TEXTS)))
+    fitted(model, text_loader(st.NgramEncoder(32, -1.0, TEXTS)))
+    with pytest.raises(TypeError, match=r"list of texts, such as \[text\]"):
+        st.predict(model, "green tea")
+    with pytest.raises(TypeError, match="a str for each text"):
+        st.predict(model, ["green tea", None])
+
+    other = st.NgramEncoder(32)
+    with pytest.warns(RuntimeWarning, match=r"\[predict\] the loader has another text encoder"):
+        st.predict(model, text_loader(other))
+    with pytest.warns(RuntimeWarning, match="takes the loader's"):
+        fitted(model, text_loader(other))
+    assert st.predict(model, NEW).outputs.tolist() == model(other.encode_rows(NEW)).tolist()
+
+    stored = json.loads(model.metadata()["text_encoding"])
+    model.set_metadata("text_encoding", json.dumps(stored | {"counts": "A" * 16}))
+    with pytest.raises(st.FormatError, match="damaged counts"):
+        st.predict(model, NEW)
+    model.set_metadata("text_encoding", json.dumps({"version": 1, "custom": "SentenceEncoder"}))
+    with pytest.raises(st.Unsupported, match="does not store its SentenceEncoder"):
+        st.predict(model, NEW)
+
+
+def measurements(mean, deviation):
+    draw = random.Random(0)
+    rows = {name: [draw.gauss(mean, deviation) for _ in range(200)] for name in ("mass", "length")}
+    return rows | {"kind": ["large" if mass > mean else "small" for mass in rows["mass"]]}
+
+
+def table_model(rows):
+    loader = st.dataset.from_table(rows, "kind").holdout(0.1)[0]
+    return fitted(nn.Sequential(nn.Linear(2, 2)), loader, 5), loader.encoding
+
+
+@pytest.mark.parametrize(
+    "wrap",
+    [lambda m: nn.Sequential(m, nn.Softmax()), lambda m: nn.Sequential([nn.Sequential([m])])],
+)
+def test_a_container_has_the_encoding_and_the_classes_of_its_first_layer(wrap, tmp_path):
+    pd = pytest.importorskip("pandas")
+    rows = measurements(4000, 300)
+    model, _ = table_model(rows)
+    wrapped, expected = shipped(wrap(model), tmp_path), st.predict(model, rows).labels
+    assert st.predict(wrapped, pd.DataFrame(rows)[["length", "mass"]]).labels == expected
+    assert st.predict(wrapped, rows).labels == expected
+    assert st.predict(nn.Sequential(model, nn.Linear(2, 2)), rows).names == []
+
+
+def test_a_changed_encoding_takes_effect_at_once():
+    rows = measurements(4000, 300)
+    (model, _), (other, encoding) = table_model(rows), table_model(measurements(3000, 300))
+    st.predict(model, rows)
+    model.set_metadata("table", other.metadata()["table"])
+    assert st.predict(model, rows).outputs.tolist() == model(encoding.encode(rows)).tolist()
+
+
+@pytest.mark.parametrize(("mean", "deviation"), [(4000, 300), (6, 1), (0, 50)])
+@pytest.mark.parametrize("wrap", [lambda m: m, lambda m: nn.Sequential(m, nn.Softmax())])
+def test_raw_numbers_in_an_array_get_one_warning(mean, deviation, wrap, tmp_path):
+    rows = measurements(mean, deviation)
+    model, encoding = table_model(rows)
+    model = shipped(wrap(model), tmp_path)
+    raw, encoded = np.array([rows["mass"], rows["length"]]).T, encoding.encode(rows)
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        for given in encoded, *encoded, rows, {"mass": [1e6], "length": [-1e6]}:
+            st.predict(model, given)
+    with pytest.warns(RuntimeWarning, match="scale of the raw table") as caught:
+        for _ in range(2):
+            st.predict(model, raw)
+    assert len(caught) == 1
+
+
+def test_rows_that_the_model_encodes_itself_are_never_taken_for_raw():
+    """Far beyond the training rows, an encoded day is a number that could be a raw one."""
+    table = {"day": list(range(200)), "sales": [2.0 * day for day in range(200)]}
+    model, later = st.fit_table(table, "sales", epochs=2).model, {"day": [900, 901]}
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        assert model.predict(later).values == st.predict(model, later).values
+    with pytest.warns(RuntimeWarning, match="column 'day'"):
+        model.predict(np.array([[100.0], [150.0]]))
