@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 
 #include "base/shown.hpp"
 #include "base/type.hpp"
 #include "nn/layer_types.hpp"
+#include "nn/recorded/rows.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/open.hpp"
 
@@ -16,7 +19,34 @@ std::vector<std::pair<std::string, nn::ModulePtr>> ModuleParts::modules(const nn
   for (const auto& [name, part] : module.entries_) {
     if (const auto* child = std::get_if<nn::ModulePtr>(&part)) out.emplace_back(name, *child);
   }
+  if (const auto* outer = RecordedLayers::outer(module)) out.emplace_back(kOuterMember, *outer);
   return out;
+}
+
+std::vector<std::string> ModuleParts::names(const nn::Module& module) {
+  std::vector<std::string> out;
+  for (const auto& [name, part] : module.entries_) out.push_back(name);
+  for (const auto& [name, buffer] : module.buffers_) out.push_back(name);
+  return out;
+}
+
+Member ModuleParts::member(const nn::Module& module, std::string_view name) {
+  for (const auto& [own, part] : module.entries_) {
+    if (own == name) return {std::get_if<nn::ModulePtr>(&part), std::get_if<nn::Parameter>(&part)};
+  }
+  for (const auto& [own, buffer] : module.buffers_) {
+    if (own == name) return {.tensor = &buffer};
+  }
+  return name == kOuterMember ? Member{RecordedLayers::outer(module)} : Member{};
+}
+
+const Tensor* ModuleParts::first_parameter(const nn::Module& module) {
+  for (const auto& [name, part] : module.entries_) {
+    const auto* child = std::get_if<nn::ModulePtr>(&part);
+    const Tensor* found = child != nullptr ? first_parameter(**child) : &std::get<0>(part);
+    if (found != nullptr) return found;
+  }
+  return nullptr;
 }
 
 nn::NamedParameters ModuleParts::parameters(const nn::Module& module) {
@@ -63,6 +93,9 @@ class Describer {
       return positions_[&module] = add(*layer, out);
     }
 
+    require(entered_.insert(&module).second, Errc::unsupported, "save",
+            "a layer of a container calls a module that contains this container. Call that module "
+            "outside the container");
     LayerRecord record = record_of(module);
     for (const auto& [name, part] : ModuleParts::modules(module)) {
       record.parts.emplace_back(name, add(*part, out));
@@ -97,11 +130,13 @@ class Describer {
 
   std::map<std::uintptr_t, std::string> names_;
   std::map<const Module*, std::size_t> positions_;
+  std::set<const Module*> entered_;
 };
 
 Json record_as_json(const LayerRecord& record) {
   Json out = Json::object();
-  out.set(record.is_custom ? "custom" : "class", record.type);
+  const bool is_custom = record.is_custom || layer_type_named(record.type)->is_after_first_format;
+  out.set(is_custom ? "custom" : "class", record.type);
   if (!record.settings.empty()) out.set("settings", record.settings);
   if (!record.parameters.empty()) out.set("parameters", record.parameters);
   if (!record.buffers.empty()) out.set("buffers", record.buffers);
@@ -125,8 +160,8 @@ std::vector<std::pair<std::string, std::size_t>> parts_from_json(const Json& par
 
 LayerRecord record_from_json(const Json& stored, std::size_t position) {
   LayerRecord record;
-  record.is_custom = stored.contains("custom");
-  const std::string_view key_of_type = record.is_custom ? "custom" : "class";
+  const std::string_view key_of_type = stored.contains("custom") ? "custom" : "class";
+  record.is_custom = key_of_type == "custom" && !stored.contains("settings");
   record.type = stored.at(key_of_type).string();
   for (const auto& [key, value] : stored.items()) {
     if (key == "settings" && value.is_object()) {

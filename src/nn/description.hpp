@@ -1,4 +1,4 @@
-// What a model's file says about its layers. docs/nn.md has the format.
+// What a model's file says about its layers. docs/saving.md has the format.
 #pragma once
 
 #include <cstddef>
@@ -15,15 +15,27 @@
 
 namespace spiraltorch::detail {
 
+/// Points to what a module holds under one name. Both are null if there is nothing.
+struct Member {
+  const nn::ModulePtr* module = nullptr;
+  const Tensor* tensor = nullptr;
+};
+
 /// What a module has registered itself, without what its parts have.
 struct ModuleParts {
-  /// With their names, and repeated ones repeatedly.
+  /// With their names, and repeated ones repeatedly. A `RecordedModule` may also have a part that
+  /// holds what it uses of enclosing modules.
   [[nodiscard]] static std::vector<std::pair<std::string, nn::ModulePtr>> modules(
       const nn::Module& module);
   [[nodiscard]] static nn::NamedParameters parameters(const nn::Module& module);
   [[nodiscard]] static const nn::StateDict& buffers(const nn::Module& module) {
     return module.buffers_;
   }
+  /// Returns the names of the modules and parameters in their order, and then those of the buffers.
+  [[nodiscard]] static std::vector<std::string> names(const nn::Module& module);
+  [[nodiscard]] static Member member(const nn::Module& module, std::string_view name);
+  /// Also looks into the parts. Returns null if there is no parameter.
+  [[nodiscard]] static const Tensor* first_parameter(const nn::Module& module);
   [[nodiscard]] static std::string type_name(const nn::Module& module) {
     return module.type_name();
   }

@@ -13,6 +13,7 @@
 
 #include "base/shown.hpp"
 #include "base/type.hpp"
+#include "nn/recorded/rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/activation.hpp"
@@ -578,6 +579,8 @@ constexpr std::array kLayerTypes{
     layer_row<LogSoftmax>("LogSoftmax"),
     layer_row<LorentzLinear>("LorentzLinear"),
     layer_row<LorentzMLR>("LorentzMLR"),
+    LayerType{"ManifoldMap", &typeid(ManifoldMap), false, detail::RecordedLayers::settings_of_map,
+              detail::RecordedLayers::map_from_settings, true},
     layer_row<MeanPooling>("MeanPooling"),
     layer_row<ModuleList>("ModuleList"),
     layer_row<MultiheadAttention>("MultiheadAttention", kComposite),
@@ -588,6 +591,8 @@ constexpr std::array kLayerTypes{
     layer_row<PoincareLinear>("PoincareLinear"),
     layer_row<PoincareMLR>("PoincareMLR"),
     layer_row<RMSNorm>("RMSNorm"),
+    LayerType{"RecordedModule", &typeid(RecordedModule), false, detail::RecordedLayers::settings,
+              detail::RecordedLayers::from_settings, true},
     layer_row<Relu>("Relu"),
     layer_row<Residual>("Residual"),
     layer_row<RotaryPositions>("RotaryPositions"),

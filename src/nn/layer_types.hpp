@@ -50,6 +50,9 @@ struct LayerType {
   bool is_composite;  ///< whether its constructor creates its parts, instead of taking them
   LayerSettings (*settings)(const Module&);
   ModulePtr (*make)(const LayerArguments&);
+  /// Whether version 0.8.0 lacks it. Files then name it under "custom", so that the `load` of that
+  /// version does not report it as another class.
+  bool is_after_first_format = false;
 };
 
 /// Returns null for a module that is not built in.

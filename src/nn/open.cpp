@@ -12,6 +12,7 @@
 #include "nn/description.hpp"
 #include "nn/init.hpp"
 #include "nn/layer_types.hpp"
+#include "nn/recorded/program.hpp"
 #include "nn/stored_state.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -27,6 +28,7 @@ namespace {
 // A shared layer counts at each of its places, since calls and names visit them all.
 constexpr std::size_t kMostLayers = 20'000;
 constexpr std::size_t kMostLevels = 100;
+constexpr std::size_t kMostOperations = 1'000'000;  // in one call of a model
 
 void check_extent(const Description& layers) {
   std::vector<std::size_t> sizes, levels;
@@ -61,7 +63,11 @@ void refuse_custom_parts(const std::string& path, const Description& layers) {
   };
   const std::string custom = custom_module_in(layers);
   if (custom == "TableModel") refuse("a TableModel", "Use TableModel.load (C++: TableModel::open)");
-  if (!custom.empty()) refuse(text(custom, ", which is not a built-in layer"), kUseLoad);
+  if (!custom.empty()) {
+    refuse(text(custom, ", which is not a built-in layer"),
+           "Save the model in Python with save(path, example=x), which records its forward. Or "
+           "create the model in your program, and call its load");
+  }
   for (std::size_t i = 0; i < layers.size(); ++i) {
     if (const Json* encoder = layers[i].settings.find("encoder.custom")) {
       refuse(text(shown_layer(layers, i), ", whose ", shown(encoder->string()), " is not stored"),
@@ -198,6 +204,13 @@ class ModelBuilder {
   std::map<std::string, Tensor> tensors_;
 };
 
+// Recorded modules that call their parts repeatedly could multiply the work at each level.
+void check_operations(const Module& model) {
+  if (detail::count_operations(model, kMostOperations) > kMostOperations) {
+    throw JsonError(text("more than ", kMostOperations, " operations in one call"));
+  }
+}
+
 ModulePtr model_without_values(const std::string& path, const SafetensorsFile& raw) try {
   const std::optional<Description> layers = stored_description(raw.metadata);
   if (!layers) {
@@ -206,7 +219,9 @@ ModulePtr model_without_values(const std::string& path, const SafetensorsFile& r
   }
   refuse_custom_parts(path, *layers);
   check_extent(*layers);
-  return ModelBuilder(*layers, shapes_of_model("open", raw)).modules().back();
+  ModulePtr model = ModelBuilder(*layers, shapes_of_model("open", raw)).modules().back();
+  check_operations(*model);
+  return model;
 } catch (const JsonError& error) {
   throw FormatError("open", text("file '", path, "', metadata 'layers': got ", error.what(),
                                  ", expected the description of a model"));
@@ -274,6 +289,23 @@ nn::ModulePtr deep_copy_of(const nn::Module* module) {
       layer.set_metadata(key, value);
   }
   return copy.modules().back();
+}
+
+nn::ModulePtr as_opened(const nn::Module& module) try {
+  const nn::Description layers = nn::describe_model(module, module.named_parameters()).layers;
+  for (std::size_t i = 0; i < layers.size(); ++i) {
+    if (!layers[i].is_custom && !layers[i].settings.contains("encoder.custom")) continue;
+    fail(Errc::unsupported, "save",
+         text("nn.open cannot rebuild ", nn::shown_layer(layers, i),
+              ", so an example is of no use. Save the model without one, and load it"));
+  }
+  nn::check_extent(layers);
+  nn::ModulePtr copy = deep_copy_of(&module);
+  nn::check_operations(*copy);
+  copy->eval();
+  return copy;
+} catch (const JsonError& error) {
+  fail(Errc::unsupported, "save", text("nn.open refuses a model of ", error.what()));
 }
 
 std::string layer_settings_json(const nn::Module& layer) {

@@ -11,6 +11,7 @@
 #include "base/shown.hpp"
 #include "nn/description.hpp"
 #include "nn/layer_types.hpp"
+#include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 
@@ -37,11 +38,26 @@ bool settings_agree(const Json& a, const Json& b) {
   return std::abs(a.get<double>() - b.get<double>()) <= kTolerance * std::abs(a.get<double>());
 }
 
-// For each layer the name of one of its weights, or nothing. Containers have none of their own.
+// Version 0.8.0 stored a ball's `expmap0` and `logmap0` as projectors.
+bool stands_for_map(const LayerRecord& projector, const LayerRecord& map) {
+  if (!is_built_in(projector, "ZSpaceProjector") || !is_built_in(map, "ManifoldMap")) return false;
+  const auto setting = [](const Json& settings, std::string_view name) {
+    return settings.contains(name) ? settings.at(name) : Json();
+  };
+  const Json ball{{"class", "PoincareBall"},
+                  {"curvature", setting(projector.settings, "topos.curvature")},
+                  {"rim", kBallMax}};
+  const bool is_inverse = setting(projector.settings, "inverse") == true;
+  return setting(projector.settings, "scale") == 1.0 && setting(map.settings, "manifold") == ball &&
+         setting(map.settings, "method") == (is_inverse ? "logmap0" : "expmap0");
+}
+
+// For each layer the name of one of its weights, or nothing. Containers have none of their own, and
+// neither has a recorded module, which stands for a class of the user's.
 std::vector<std::string_view> weight_names(const Description& layers) {
   std::vector<std::string_view> out;
   for (const LayerRecord& layer : layers) {
-    if (!layer.parameters.empty()) {
+    if (!layer.parameters.empty() && !is_built_in(layer, "RecordedModule")) {
       out.emplace_back(layer.parameters.rbegin()->second);
     } else if (creates_its_parts(layer) && !layer.parts.empty()) {
       out.push_back(out[layer.parts.front().second]);
@@ -100,8 +116,16 @@ class SettingsComparison {
  private:
   // Returns nothing if the two built-in layers agree.
   [[nodiscard]] std::string difference(std::size_t own, std::size_t saved) const {
+    if (stands_for_map(own_[own], saved_[saved]) || stands_for_map(saved_[saved], own_[own])) {
+      return "";
+    }
     if (own_[own].type != saved_[saved].type) {
       return text("was saved as ", shown(saved_[saved].type));
+    }
+    if (const Json* program = own_[own].settings.find("program")) {
+      const Json* stored = saved_[saved].settings.find("program");
+      const bool are_recorded = !program->is_null() && stored != nullptr && !stored->is_null();
+      return are_recorded && !(*program == *stored) ? "was saved with another forward" : "";
     }
     const Module& layer = *modules_[own];
     const Json compared = layer_type_of(layer)->settings(layer).compared;
@@ -167,7 +191,9 @@ class SettingsComparison {
     const LayerRecord& theirs = saved_[saved];
     if (!own_weights_[own].empty() || !saved_weights_[saved].empty()) return;
     if (!visited_.insert(own).second) return;
-    if (!mine.is_custom && !theirs.is_custom &&
+    const bool has_one_recording =
+        is_built_in(mine, "RecordedModule") != is_built_in(theirs, "RecordedModule");
+    if (!mine.is_custom && !theirs.is_custom && !has_one_recording &&
         (mine.type == theirs.type || (mine.parts.empty() && theirs.parts.empty()))) {
       compare(own, {saved});
     }

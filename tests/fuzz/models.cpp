@@ -31,6 +31,34 @@ nn::ModulePtr opened(const std::string& bytes) {
   return nn::open(in);
 }
 
+// A program with each kind of operand, in a module with each kind of member.
+nn::ModulePtr recorded_model() {
+  using detail::Recordings;
+  const auto ball = std::make_shared<nn::LearnableBall>(-0.5);
+  const nn::Parameter points(Tensor::full(2, 4, 0.1), PoincareBall());
+  std::string constants = Recordings::constant_json(Tensor::ones(1, 4));
+  constants += ',' + Recordings::constant_json(IndexTensor({1, 0}));
+  constants += ',' + Recordings::constant_json(Tensor::eye(2, 4) > 0.0);
+  constants += ',' + Recordings::constant_json(SparseMatrix::from_edges({{0, 1}}));
+  const std::string program = R"({"version":1,"inputs":[{"type":"tensor","rows":null,"cols":4}],
+    "steps":[["call",{"member":["a"]},[{"value":0}],1,null],
+    ["where",{"constant":2},{"value":1},{"constant":0}],
+    ["sparse.matmul",{"constant":3},{"value":2}],["clamp",{"value":3},"-inf",0.5],
+    ["index",{"value":4},{"constant":1},{"slice":[0,null,1]}],
+    ["manifold.expmap0",{"member":["^","0"]},{"value":5}],
+    ["manifold.dist_matrix",{"manifold":{"class":"PoincareBall","curvature":-1.0,"rim":0.9}},
+     {"value":6},{"member":["points"]}],["cat_cols",[{"value":7},{"member":["shift"]}]],
+    ["call",{"layer":{"class":"Gelu","settings":{"approximate":"tanh"}}},[{"value":8}],null,null],
+    ["reshape",{"value":9},-1,2],["topk",{"value":10},1,true,"last"],
+    ["gather",{"value":10},1,{"value":12}]],"output":{"tuple":[{"value":13}]},"constants":[)";
+  const Recordings::Members members{{"a", std::make_shared<nn::Linear>(4, 4)},
+                                    {"points", points},
+                                    {"shift", Tensor::ones(2, 2)},
+                                    {"^", Recordings::make("", {{"0", ball}}, "null")}};
+  return nn::sequential({Recordings::make("Net", members, program + constants + "]}"),
+                         nn::ManifoldMap(ball, "to_unit"), nn::ManifoldMap(Lorentz(), "lift")});
+}
+
 // Together they have every kind of part, setting and tensor.
 std::vector<nn::ModulePtr> make_models() {
   const auto tokens = std::make_shared<nn::Embedding>(5, 4);
@@ -52,6 +80,7 @@ std::vector<nn::ModulePtr> make_models() {
       nn::sequential({nn::GraphConv(4, 2), nn::GraphAttention(2, 2),
                       nn::HyperbolicGraphConv(2, 2, ball),
                       nn::HyperbolicGraphAttention(2, 2, ball)}),
+      recorded_model(),
   };
 }
 

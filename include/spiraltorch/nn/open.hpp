@@ -1,4 +1,4 @@
-// Rebuilding a model of built-in layers, from its file or from another model.
+// Rebuilding a model, from its file or from another model.
 #pragma once
 
 #include <concepts>
@@ -11,8 +11,9 @@
 
 namespace spiraltorch::detail {
 
-/// A second base of modules that may compute the same as a built-in layer without weights. Their
-/// files then describe that layer. Python's functions as layers use it.
+/// A second base of modules that may compute the same as a built-in layer with the same members.
+/// Their files then describe that layer. Python's modules use it for their `ManifoldMap` or their
+/// `RecordedModule`.
 class SPIRALTORCH_API HasEquivalentLayer {
  public:
   virtual ~HasEquivalentLayer() = default;
@@ -22,6 +23,10 @@ class SPIRALTORCH_API HasEquivalentLayer {
 
 /// Implements `nn::deep_copy`. Throws `InvalidArgument` for null.
 [[nodiscard]] SPIRALTORCH_API nn::ModulePtr deep_copy_of(const nn::Module* module);
+
+/// Returns the model that `nn::open` would make of this one's file. Throws `Unsupported` if it
+/// would refuse that file.
+[[nodiscard]] SPIRALTORCH_API nn::ModulePtr as_opened(const nn::Module& module);
 
 /// Returns the settings that a file stores for one built-in layer, as a JSON object. Throws
 /// `Unsupported` for other modules.
@@ -35,7 +40,8 @@ namespace spiraltorch::nn {
 /// and loads its weights. The model is on the default device and in evaluation mode. Shared layers
 /// and tied weights stay shared. It runs no code from the file, and draws no random numbers.
 ///
-/// Throws `Unsupported` if the model has a module or function of the user's: create such a model,
+/// A class or function of Python opens as a `RecordedModule` if it was saved with an example.
+/// Throws `Unsupported` for any other module or function of the user's: create such a model,
 /// and call its `load`. Throws `FormatError` if the file does not describe its layers, as before
 /// version 0.8.0, or if the description does not fit its tensors, which is checked before any of
 /// them is allocated. A model may have 20,000 layers, nested 100 deep.

@@ -1,0 +1,532 @@
+// The table of the operations that a recorded `forward` may use. Files keep their names and the
+// order of their parameters forever, so a changed operation needs a new name. Parameters are named
+// as in Python, where the recorder reads this table, and null stands for Python's default.
+#include <algorithm>
+#include <string>
+#include <type_traits>
+
+#include "nn/recorded/program.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/geometry/sampled_dist.hpp"
+#include "spiraltorch/nn/entailment_cones.hpp"
+#include "spiraltorch/nn/hyperbolic_loss.hpp"
+#include "spiraltorch/nn/sequence.hpp"
+#include "spiraltorch/ops/compare.hpp"
+#include "spiraltorch/ops/elementwise.hpp"
+#include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/ops/indices.hpp"
+#include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/ops/rank.hpp"
+#include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/ops/sampled.hpp"
+#include "spiraltorch/ops/sampling.hpp"
+#include "spiraltorch/ops/statistics.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+
+namespace spiraltorch::detail {
+namespace {
+
+using OperationTable = std::map<std::string, Operation, std::less<>>;
+using Integers = std::vector<std::int64_t>;
+
+// Arguments that several operations read alike.
+
+std::int64_t integer_at(const StepCall& c, std::size_t i, std::int64_t otherwise = 0) {
+  return c.literal<std::int64_t>(i).value_or(otherwise);
+}
+
+bool flag_at(const StepCall& c, std::size_t i) { return c.literal<bool>(i).value_or(false); }
+
+Axis axis_at(const StepCall& c, std::size_t i) {
+  if (c.is(i, "null")) return Axis::all;
+  const std::int64_t axis = integer_at(c, i);
+  require(axis >= -2 && axis <= 1, Errc::out_of_range, "axis", "axis must be 0 or 1");
+  return axis % 2 == 0 ? Axis::rows : Axis::cols;
+}
+
+template <class T>
+std::vector<T> literals_at(const StepCall& c, std::size_t i) {
+  std::vector<T> out;
+  for (const Operand& item : c[i].items) {
+    require(item.literal.is_number(), Errc::non_finite, "forward", "a list's entry is not finite");
+    out.push_back(item.literal.get<T>());
+  }
+  return out;
+}
+
+std::vector<Tensor> tensors_at(const StepCall& c, std::size_t i) {
+  std::vector<Tensor> out;
+  for (const Operand& item : c[i].items) out.push_back(c.tensor(item));
+  return out;
+}
+
+std::optional<Tensor> optional_tensor_at(const StepCall& c, std::size_t i) {
+  return c.is(i, "null") ? std::nullopt : std::optional(c.tensor(i));
+}
+
+Scalars scalars_at(const StepCall& c, std::size_t i) {
+  return c.is(i, "tensor") ? Scalars(c.tensor(i)) : Scalars(c.number(i).value_or(0.0));
+}
+
+Weights weights_at(const StepCall& c, std::size_t i) {
+  if (c.is(i, "null")) return {};
+  return c.is(i, "tensor") ? Weights(c.tensor(i)) : Weights(literals_at<double>(c, i));
+}
+
+std::optional<Sequences> lengths_at(const StepCall& c, std::size_t i, const AnyTensor& tokens) {
+  if (c.is(i, "null")) return {};
+  if (c.is(i, "list")) return Sequences(literals_at<std::int64_t>(c, i));
+  const std::int64_t rows = std::visit([](const auto& x) { return x.rows(); }, tokens);
+  return Sequences::uniform(rows, integer_at(c, i));
+}
+
+// Indexing, as by Python's `x[rows, cols]`.
+
+Slice slice_at(const StepCall& c, std::size_t i, std::int64_t length) {
+  if (!c.is(i, "int")) return c[i].slice;
+  return ops::index_slice("index", i == 1 ? "row" : "column", integer_at(c, i), length);
+}
+
+// Returns nothing for a number or a slice. Negative positions count from the end.
+std::optional<Integers> positions_at(const StepCall& c, std::size_t i, std::int64_t length) {
+  if (c.is(i, "mask")) {
+    const Mask& mask = c.mask(i);
+    require(mask.size() == length && (mask.rows() == 1 || mask.cols() == 1), Errc::shape_mismatch,
+            "index", "a mask needs one truth value for each position of its axis");
+    return mask.positions().data();
+  }
+  if (!c.is(i, "indices")) return {};
+  Integers out = c.indices(i).data();
+  for (std::int64_t& position : out) {
+    if (position < -length || position >= length) {
+      fail(Errc::out_of_range, "index",
+           text("got ", position, ", expected a position in an axis of ", length));
+    }
+    if (position < 0) position += length;
+  }
+  return out;
+}
+
+Tensor indexed(const StepCall& c) {
+  const Tensor& x = c.tensor(0);
+  const auto list = [&](const Integers& all) {
+    const ElementType type = x.size() <= INT32_MAX ? ElementType::i32 : ElementType::i64;
+    return IndexTensor::from_values(1, std::ssize(all), all, type, x.device());
+  };
+
+  // A mask alone selects elements if it has the tensor's shape, and columns if it is one row.
+  const bool is_wide_mask = c.is(1, "mask") && c.is(2, "null") && c.mask(1).cols() != 1;
+  if (is_wide_mask && c.mask(1).shape() == x.shape()) return ops::masked_select(x, c.mask(1));
+  auto rows = is_wide_mask ? std::nullopt : positions_at(c, 1, x.rows());
+  const auto cols = positions_at(c, is_wide_mask ? 1 : 2, x.cols());
+
+  if (rows && cols) {
+    require(rows->size() == cols->size(), Errc::shape_mismatch, "index",
+            "lists of rows and of columns must have equal lengths");
+    for (std::size_t i = 0; i < rows->size(); ++i) (*rows)[i] = (*rows)[i] * x.cols() + (*cols)[i];
+    return ops::take(x, list(*rows));
+  }
+  if (rows) {
+    const Tensor selected = ops::index_select(x, list(*rows));
+    const Slice part = slice_at(c, 2, x.cols());
+    return !part.start && !part.stop && part.step == 1 ? selected : selected.slice({}, part);
+  }
+  if (!cols) return x.slice(slice_at(c, 1, x.rows()), slice_at(c, 2, x.cols()));
+  const Tensor columns = x.slice(slice_at(c, 1, x.rows()), {}).transpose();
+  return ops::index_select(columns, list(*cols)).transpose();
+}
+
+IndexTensor indexed_indices(const StepCall& c) {
+  const IndexTensor x = c.indices(0);
+  if (c.is(1, "indices")) return ops::select_index_rows(x, c.indices(1));
+  return ops::slice_indices(x, slice_at(c, 1, x.rows()), slice_at(c, 2, x.cols()));
+}
+
+// Sizes that `reshape` takes from a tensor's shape. Each is an index tensor of one element.
+
+std::int64_t size_at(const StepCall& c, std::size_t i) {
+  return c.is(i, "int") ? integer_at(c, i) : c.indices(i).item();
+}
+
+IndexTensor as_size(std::int64_t size) {
+  return IndexTensor::from_values(1, 1, {size}, ElementType::i64, {});
+}
+
+IndexTensor size_of_axis(const StepCall& c) {
+  const Shape shape = std::visit([](const auto& x) { return x.shape(); }, c.any(c[0]));
+  return as_size(axis_at(c, 1) == Axis::rows ? shape.rows : shape.cols);
+}
+
+// Python's arithmetic, whose division rounds down.
+IndexTensor computed_size(const StepCall& c, char sign) {
+  constexpr std::int64_t kLargestSize = std::int64_t{1} << 31;  // so that products fit
+  const std::int64_t a = size_at(c, 0), b = size_at(c, 1);
+  require(std::max(a, b) <= kLargestSize && std::min(a, b) >= -kLargestSize, Errc::invalid_shape,
+          "reshape", "a size in its arithmetic exceeds 2^31");
+  if (sign == '+' || sign == '-') return as_size(sign == '+' ? a + b : a - b);
+  if (sign == '*') return as_size(a * b);
+  require(b != 0, Errc::invalid_shape, "reshape", "a size is divided by 0");
+  const std::int64_t remainder = (a % b + b) % b;
+  return as_size(sign == '%' ? remainder : (a - remainder) / b);
+}
+
+// Operations that need more than one expression.
+
+// As in Python, a tensor that is not tracked counts as its number.
+template <Tensor (*by_tensor)(const Tensor&, const Tensor&),
+          Tensor (*by_number)(const Tensor&, double)>
+Tensor with_factor(const StepCall& c) {
+  if (!c.is(1, "tensor")) return by_number(c.tensor(0), c.number(1).value_or(0.0));
+  const Tensor& factor = c.tensor(1);
+  return factor.size() == 1 && is_recorded({&factor}) ? by_tensor(c.tensor(0), factor)
+                                                      : by_number(c.tensor(0), factor.item());
+}
+
+template <Tensor (*along_rows)(const Tensor&)>
+Tensor along_axis(const StepCall& c) {
+  return axis_at(c, 1) == Axis::rows ? along_rows(c.tensor(0).transpose()).transpose()
+                                     : along_rows(c.tensor(0));
+}
+
+template <RankResult (*select)(const Tensor&, std::int64_t, const RankOptions&)>
+Tensor selection(StepCall& c) {
+  const RankOptions options{
+      .sorted = c.literal<bool>(2).value_or(true),
+      .nan = parse_nan_policy("topk", c.literal<std::string>(3).value_or("last"))};
+  RankResult found = select(c.tensor(0), integer_at(c, 1), options);
+  c.second = std::move(found.indices);
+  return found.values;
+}
+
+Tensor products_of_rows(StepCall& c) {
+  ops::SampledProducts found = ops::sampled_products(c.tensor(0), c.tensor(1), c.indices(2));
+  c.second = std::move(found.squared_norms);
+  return found.dots;
+}
+
+Tensor attended(const StepCall& c) {
+  return ops::attention(c.tensor(0), c.tensor(1), c.tensor(2),
+                        {integer_at(c, 3, 1), lengths_at(c, 4, c.tensor(0)), flag_at(c, 5),
+                         lengths_at(c, 6, c.tensor(1)), c.literal<std::int64_t>(7)});
+}
+
+Tensor token_positions_of(const StepCall& c) {
+  const SequenceScope scope(lengths_at(c, 1, c.tensor(0)));
+  return nn::positions(c.tensor(0));
+}
+
+Tensor cone_energy(const StepCall& c) {
+  const double aperture = c.number(3).value_or(0.1);
+  const nn::AnyManifold ball = c.is(2, "null") ? PoincareBall() : c.manifold(2);
+  if (const auto* learnable = std::get_if<std::shared_ptr<nn::LearnableBall>>(&ball)) {
+    return nn::learnable_entailment_energy(c.tensor(0), c.tensor(1), **learnable, aperture);
+  }
+  return nn::entailment_energy(c.tensor(0), c.tensor(1), std::get<PoincareBall>(ball), aperture);
+}
+
+Tensor means_of_groups(const StepCall& c) {
+  const geometry::GroupMeansOptions options{weights_at(c, 3), c.number(4).value_or(1e-9),
+                                            integer_at(c, 5, 1000)};
+  const nn::AnyManifold ball = c.manifold(0);
+  if (const auto* learnable = std::get_if<std::shared_ptr<nn::LearnableBall>>(&ball)) {
+    return (*learnable)->group_means(c.tensor(1), c.indices(2), options);
+  }
+  return geometry::group_means(c.tensor(1), c.indices(2), std::get<PoincareBall>(ball), options);
+}
+
+Normalization normalization_at(const StepCall& c, std::size_t i) {
+  const std::string kind = c.literal<std::string>(i).value_or("symmetric");
+  require(kind == "row" || kind == "symmetric", Errc::invalid_value, "normalize",
+          "kind must be 'row' or 'symmetric'");
+  return kind == "row" ? Normalization::row : Normalization::symmetric;
+}
+
+Tensor layer_output(const StepCall& c) {
+  const std::vector<Operand>& given = c[1].items;
+  if (given.size() == 1 && given[0].types.front() == "tensor" && c.is(2, "null")) {
+    return c.layer(0).forward(c.tensor(given[0]));
+  }
+
+  std::vector<AnyTensor> inputs;
+  inputs.reserve(given.size());
+  for (const Operand& input : given) inputs.push_back(c.any(input));
+  const SequenceScope scope(inputs.empty() ? std::nullopt : lengths_at(c, 2, inputs.front()));
+  const auto key_lengths = inputs.empty() ? std::nullopt : lengths_at(c, 3, inputs.back());
+  const std::vector<AnyTensor> outputs = call_layer(c.layer(0), std::move(inputs), key_lengths);
+  require(outputs.size() == 1 && std::holds_alternative<Tensor>(outputs[0]), Errc::unsupported,
+          "RecordedModule", "a layer that it calls does not return one Tensor");
+  return std::get<Tensor>(outputs[0]);
+}
+
+// Applies `method` to the manifold that is the first argument.
+template <class Method>
+Tensor on_manifold(const StepCall& c, const Method& method) {
+  const auto apply = [&](const auto& manifold) -> Tensor {
+    if constexpr (std::is_invocable_v<Method, decltype(manifold), const StepCall&>) {
+      return method(manifold, c);
+    } else if constexpr (requires { method(*manifold, c); }) {
+      return method(*manifold, c);
+    } else {
+      fail(Errc::unsupported, "RecordedModule", "a manifold was replaced by another kind");
+    }
+  };
+  return std::visit(apply, c.manifold(0));
+}
+
+// The table.
+
+std::vector<std::string_view> pieces(std::string_view whole, char separator) {
+  std::vector<std::string_view> out;
+  for (std::size_t start = 0; start < whole.size();) {
+    const std::size_t end = std::min(whole.find(separator, start), whole.size());
+    out.push_back(whole.substr(start, end - start));
+    start = end + 1;
+  }
+  return out;
+}
+
+// A signature reads "name:type|type name -> type type". Parameters and the result are tensors
+// unless it says otherwise.
+Operation operation_of(std::string_view signature, AnyTensor (*run)(StepCall&)) {
+  const std::size_t arrow = std::min(signature.find(" -> "), signature.size());
+  Operation out{{}, {"tensor"}, run};
+  if (arrow < signature.size()) out.results = pieces(signature.substr(arrow + 4), ' ');
+  for (const std::string_view parameter : pieces(signature.substr(0, arrow), ' ')) {
+    const auto halves = pieces(parameter, ':');
+    out.parameters.push_back({halves[0], pieces(halves.size() > 1 ? halves[1] : "tensor", '|')});
+  }
+  return out;
+}
+
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names and whole expressions
+#define ROW(name, signature, ...) \
+  table.emplace(name, operation_of(signature, [](StepCall& c) -> AnyTensor { return __VA_ARGS__; }))
+#define UNARY(name) ROW(#name, "input", c.tensor(0).name())
+#define BINARY(name) ROW(#name, "input other", ops::name(c.tensor(0), c.tensor(1)))
+#define COMPARISON(name) ROW(#name, "input other -> mask", ops::name(c.tensor(0), c.tensor(1)))
+#define REDUCTION(name, result) \
+  ROW(#name, "input axis:int|null -> " result, ops::name(c.tensor(0), axis_at(c, 1)))
+#define MANIFOLD(name, signature, ...)                                  \
+  ROW("manifold." #name, "manifold:" signature,                         \
+      on_manifold(c,                                                    \
+                  [](const auto& m, [[maybe_unused]] const StepCall& s) \
+                      -> decltype(m.name(__VA_ARGS__)) { return m.name(__VA_ARGS__); }))
+// NOLINTEND(bugprone-macro-parentheses)
+
+void add_elementwise(OperationTable& table) {
+  UNARY(abs);
+  UNARY(acos);
+  UNARY(acosh);
+  UNARY(asin);
+  UNARY(asinh);
+  UNARY(atanh);
+  UNARY(cos);
+  UNARY(cosh);
+  UNARY(exp);
+  UNARY(expm1);
+  UNARY(log);
+  UNARY(log1p);
+  UNARY(neg);
+  UNARY(relu);
+  UNARY(sigmoid);
+  UNARY(sin);
+  UNARY(sinh);
+  UNARY(softplus);
+  UNARY(sqrt);
+  UNARY(tanh);
+  BINARY(add);
+  BINARY(atan2);
+  BINARY(div);
+  BINARY(maximum);
+  BINARY(minimum);
+  BINARY(mul);
+  BINARY(sub);
+  COMPARISON(equal);
+  COMPARISON(greater);
+  COMPARISON(greater_equal);
+  COMPARISON(less);
+  COMPARISON(less_equal);
+  COMPARISON(not_equal);
+  ROW("clamp", "input min:number|null max:number|null",
+      c.tensor(0).clamp(c.number(1), c.number(2)));
+  ROW("leaky_relu", "input negative_slope:number|null",
+      c.tensor(0).leaky_relu(c.number(1).value_or(0.01)));
+  ROW("pow", "input exponent:number|tensor", with_factor<ops::pow, ops::pow>(c));
+  ROW("scale", "input value:number|tensor", with_factor<ops::mul, ops::scale>(c));
+  ROW("where", "mask:mask a b", ops::where(c.mask(0), c.tensor(1), c.tensor(2)));
+}
+
+void add_reductions(OperationTable& table) {
+  REDUCTION(amax, "tensor");
+  REDUCTION(amin, "tensor");
+  REDUCTION(argmax, "indices");
+  REDUCTION(argmin, "indices");
+  REDUCTION(cumsum, "tensor");
+  REDUCTION(max, "tensor");
+  REDUCTION(mean, "tensor");
+  REDUCTION(min, "tensor");
+  REDUCTION(norm, "tensor");
+  REDUCTION(sum, "tensor");
+  ROW("std", "input axis:int|null ddof:number|null",
+      ops::stddev(c.tensor(0), axis_at(c, 1), c.number(2).value_or(0.0)));
+  ROW("var", "input axis:int|null ddof:number|null",
+      ops::var(c.tensor(0), axis_at(c, 1), c.number(2).value_or(0.0)));
+  ROW("log_softmax", "input axis:int|null", along_axis<ops::log_softmax>(c));
+  ROW("softmax", "input axis:int|null", along_axis<ops::softmax>(c));
+
+  constexpr auto kSelection = "tensor k:int sorted:flag|null nan:word|null -> tensor indices";
+  ROW("bottomk", kSelection, selection<bottomk>(c));
+  ROW("midk", kSelection, selection<midk>(c));
+  ROW("topk", kSelection, selection<topk>(c));
+}
+
+void add_rearrangements(OperationTable& table) {
+  UNARY(clone);
+  UNARY(detach);
+  UNARY(transpose);
+  ROW("cat_cols", "tensors:[tensor]", Tensor::cat_cols(tensors_at(c, 0)));
+  ROW("cat_rows", "tensors:[tensor]", Tensor::cat_rows(tensors_at(c, 0)));
+  ROW("gather", "input axis:int index:indices|tensor",
+      ops::gather(c.tensor(0), axis_at(c, 1), c.indices(2)));
+  ROW("index", "input rows:int|slice|indices|mask cols:int|slice|indices|mask|null", indexed(c));
+  ROW("index_add", "input rows:indices source",
+      ops::index_add(c.tensor(0), c.indices(1), c.tensor(2)));
+  ROW("index_select", "input rows:indices", ops::index_select(c.tensor(0), c.indices(1)));
+  ROW("reshape", "input rows:int|indices cols:int|indices",
+      c.tensor(0).reshape(size_at(c, 1), size_at(c, 2)));
+
+  constexpr auto kTwoSizes = "a:int|indices b:int|indices -> indices";
+  ROW("size.add", kTwoSizes, computed_size(c, '+'));
+  ROW("size.floordiv", kTwoSizes, computed_size(c, '/'));
+  ROW("size.mod", kTwoSizes, computed_size(c, '%'));
+  ROW("size.mul", kTwoSizes, computed_size(c, '*'));
+  ROW("size.of", "input:tensor|indices|mask|sparse axis:int -> indices", size_of_axis(c));
+  ROW("size.sub", kTwoSizes, computed_size(c, '-'));
+
+  ROW("indices.from", "data:indices|tensor -> indices", c.indices(0));
+  ROW("indices.index", "input:indices rows:int|slice|indices cols:int|slice|null -> indices",
+      indexed_indices(c));
+  ROW("indices.to_tensor", "input:indices", ops::to_tensor(c.indices(0)));
+
+  ROW("mask.and", "input:mask other:mask -> mask", c.mask(0) & c.mask(1));
+  ROW("mask.not", "input:mask -> mask", ~c.mask(0));
+  ROW("mask.or", "input:mask other:mask -> mask", c.mask(0) | c.mask(1));
+  ROW("mask.to_tensor", "input:mask", c.mask(0).to_tensor(c.device()));
+  ROW("mask.xor", "input:mask other:mask -> mask", c.mask(0) ^ c.mask(1));
+}
+
+void add_sparse(OperationTable& table) {
+  ROW("sparse.col_indices", "input:sparse -> indices", c.sparse(0).col_indices());
+  ROW("sparse.index_select", "input:sparse rows:indices|tensor -> sparse",
+      c.sparse(0).index_select(c.indices(1)));
+  ROW("sparse.matmul", "input:sparse x", c.sparse(0).matmul(c.tensor(1)));
+  ROW("sparse.normalize", "input:sparse kind:word|null -> sparse",
+      c.sparse(0).normalize(normalization_at(c, 1)));
+  ROW("sparse.rmatmul", "input:sparse x",
+      c.sparse(0).transpose().matmul(c.tensor(1).transpose()).transpose());
+  ROW("sparse.row_indices", "input:sparse -> indices", c.sparse(0).row_indices());
+  ROW("sparse.softmax", "input:sparse -> sparse", c.sparse(0).softmax());
+  ROW("sparse.to_dense", "input:sparse", c.sparse(0).to_dense());
+  ROW("sparse.transpose", "input:sparse -> sparse", c.sparse(0).transpose());
+  ROW("sparse.values", "input:sparse", c.sparse(0).values());
+  ROW("sparse.with_self_loops", "input:sparse -> sparse", c.sparse(0).with_self_loops());
+  ROW("sparse.with_values", "input:sparse values -> sparse", c.sparse(0).with_values(c.tensor(1)));
+}
+
+void add_functions(OperationTable& table) {
+  ROW("attention",
+      "q k v heads:int|null lengths:int|[int]|null causal:flag|null key_lengths:int|[int]|null "
+      "kv_heads:int|null",
+      attended(c));
+  ROW("call",
+      "layer:layer inputs:[tensor]|[indices]|[mask]|[sparse] lengths:int|[int]|null "
+      "key_lengths:int|[int]|null",
+      layer_output(c));
+  ROW("entailment_energy", "parent child ball:ball|null aperture:number|null", cone_energy(c));
+  ROW("fermi_dirac", "distance radius:number|null temperature:number|null",
+      nn::fermi_dirac(c.tensor(0), c.number(1).value_or(2.0), c.number(2).value_or(1.0)));
+  ROW("matmul", "input other", c.tensor(0).matmul(c.tensor(1)));
+  ROW("positions", "tokens lengths:int|[int]|null", token_positions_of(c));
+  ROW("project_to_poincare", "input curvature:number",
+      c.tensor(0).project_to_poincare(c.number(1).value_or(0.0)));
+  ROW("sampled_dist", "queries table rows:indices|tensor manifold:fixed squared:flag|null",
+      geometry::sampled_dist(c.tensor(0), c.tensor(1), c.indices(2), c[3].manifold, flag_at(c, 4)));
+  ROW("sampled_products", "queries table rows:indices|tensor -> tensor tensor",
+      products_of_rows(c));
+}
+
+void add_manifolds(OperationTable& table) {
+  MANIFOLD(conformal_factor, "ball|lorentz x", s.tensor(1));
+  MANIFOLD(dist, "ball|lorentz|euclidean x y squared:flag|null", s.tensor(1), s.tensor(2),
+           flag_at(s, 3));
+  MANIFOLD(dist_matrix, "ball|lorentz|euclidean x y:tensor|null", s.tensor(1),
+           optional_tensor_at(s, 2));
+  MANIFOLD(egrad2rgrad, "ball|lorentz x g", s.tensor(1), s.tensor(2));
+  MANIFOLD(expmap, "ball|lorentz x v", s.tensor(1), s.tensor(2));
+  MANIFOLD(expmap0, "ball|lorentz|euclidean v", s.tensor(1));
+  MANIFOLD(frechet_mean,
+           "ball|lorentz x weights:[number]|tensor|null tol:number|null max_iter:int|null",
+           s.tensor(1), weights_at(s, 2), s.number(3).value_or(1e-9), integer_at(s, 4, 1000));
+  MANIFOLD(geodesic, "ball|lorentz x y t:number|tensor", s.tensor(1), s.tensor(2),
+           scalars_at(s, 3));
+  MANIFOLD(gyration, "ball|lorentz a b v", s.tensor(1), s.tensor(2), s.tensor(3));
+  MANIFOLD(gyromidpoint, "ball|lorentz x weights:[number]|tensor|null", s.tensor(1),
+           weights_at(s, 2));
+  MANIFOLD(logmap, "ball|lorentz x y", s.tensor(1), s.tensor(2));
+  MANIFOLD(logmap0, "ball|lorentz|euclidean y", s.tensor(1));
+  MANIFOLD(mobius_add, "ball|lorentz x y", s.tensor(1), s.tensor(2));
+  MANIFOLD(mobius_matvec, "ball|lorentz m x", s.tensor(1), s.tensor(2));
+  MANIFOLD(mobius_scalar, "ball|lorentz t:number|tensor x", scalars_at(s, 1), s.tensor(2));
+  MANIFOLD(parallel_transport, "ball|lorentz x y v", s.tensor(1), s.tensor(2), s.tensor(3));
+  MANIFOLD(project, "ball|lorentz x", s.tensor(1));
+
+  ROW("manifold.group_means",
+      "manifold:ball x groups:indices|tensor weights:[number]|tensor|null tol:number|null "
+      "max_iter:int|null",
+      means_of_groups(c));
+  MANIFOLD(to_lorentz, "ball x", s.tensor(1));
+
+  MANIFOLD(drop, "lorentz t", s.tensor(1));
+  MANIFOLD(from_poincare, "lorentz p", s.tensor(1));
+  MANIFOLD(from_poincare_tangent, "lorentz p w", s.tensor(1), s.tensor(2));
+  MANIFOLD(lift, "lorentz t", s.tensor(1));
+  MANIFOLD(to_poincare, "lorentz x", s.tensor(1));
+  MANIFOLD(to_poincare_tangent, "lorentz x v", s.tensor(1), s.tensor(2));
+
+  MANIFOLD(from_unit, "learnable x", s.tensor(1));
+  MANIFOLD(to_unit, "learnable x", s.tensor(1));
+  ROW("manifold.curvature", "manifold:learnable",
+      on_manifold(c, [](const auto& m, const StepCall&) -> decltype(m.curvature().clone()) {
+        return m.curvature();
+      }));
+  ROW("manifold.radius", "manifold:learnable",
+      on_manifold(c, [](const auto& m, const StepCall&) -> decltype(m.radius().clone()) {
+        return m.radius();
+      }));
+}
+
+#undef MANIFOLD
+#undef REDUCTION
+#undef COMPARISON
+#undef BINARY
+#undef UNARY
+#undef ROW
+
+}  // namespace
+
+const OperationTable& operations() {
+  static const OperationTable all = [] {
+    OperationTable table;
+    add_elementwise(table);
+    add_reductions(table);
+    add_rearrangements(table);
+    add_sparse(table);
+    add_functions(table);
+    add_manifolds(table);
+    return table;
+  }();
+  return all;
+}
+
+}  // namespace spiraltorch::detail

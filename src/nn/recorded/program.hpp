@@ -1,0 +1,171 @@
+// The recorded operations of a `forward`, and the table of all operations. docs/saving.md has the
+// format.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/json.hpp"
+#include "nn/description.hpp"
+#include "nn/layer_types.hpp"
+#include "nn/recorded/rows.hpp"
+#include "spiraltorch/nn/manifold_map.hpp"
+#include "spiraltorch/nn/recorded_module.hpp"
+#include "spiraltorch/ops/attention.hpp"
+
+namespace spiraltorch::detail {
+
+using nn::AnyTensor;
+class StepCall;
+
+/// The types of `AnyTensor`, in its order.
+inline constexpr std::array<std::string_view, 4> kTensorTypes{"tensor", "indices", "mask",
+                                                              "sparse"};
+
+/// A parameter of an operation, with the types that it takes. "[int]" is a list of integers.
+struct OperationParameter {
+  std::string_view name;
+  std::vector<std::string_view> types;
+};
+
+/// A row of the table.
+struct Operation {
+  std::vector<OperationParameter> parameters;
+  std::vector<std::string_view> results;
+  AnyTensor (*run)(StepCall&);
+};
+
+/// Returns the operations by name.
+[[nodiscard]] const std::map<std::string, Operation, std::less<>>& operations();
+
+/// An argument of a step, or an output.
+struct Operand {
+  enum class Source : std::uint8_t { literal, value, constant, member, list };
+  Source source = Source::literal;
+  std::vector<std::string_view> types{};  ///< all that it counts as, the most specific first
+  std::size_t index = 0;                  ///< of a value or a constant
+  std::vector<std::string> path{};        ///< to a member of the module, or of one of its parts
+  std::vector<Operand> items{};
+  Json literal{};
+  Slice slice{};
+  Manifold manifold{};
+  nn::ModulePtr layer{};  ///< one without weights that is no member
+};
+
+/// A program is immutable, so threads and copies of a model may share it. It finds members by their
+/// names in each run, and so follows layers and parameters that were replaced.
+class Program {
+ public:
+  /// Checks every step against the table and against the members of `owner`. Throws `JsonError`.
+  Program(Json stored, const nn::Module& owner);
+
+  [[nodiscard]] const Json& json() const noexcept { return stored_; }
+  [[nodiscard]] std::size_t step_count() const noexcept { return steps_.size(); }
+  /// Returns the layers that it calls, once for each call.
+  [[nodiscard]] std::vector<const nn::Module*> called_layers(const nn::Module& owner) const;
+
+  /// `name` begins the messages of errors.
+  [[nodiscard]] std::vector<AnyTensor> run(std::string_view name, const nn::Module& owner,
+                                           std::vector<AnyTensor> values) const;
+  /// The same for one input and one output.
+  [[nodiscard]] Tensor forward(std::string_view name, const nn::Module& owner,
+                               const Tensor& input) const;
+
+ private:
+  friend class StepCall;
+  class Reader;
+  struct Input {
+    std::size_t type;                        // a position in kTensorTypes
+    std::optional<std::int64_t> rows, cols;  // if the steps hold for this size alone
+  };
+  struct Step {
+    const Operation* operation;
+    std::vector<Operand> arguments{};
+    std::vector<std::size_t> released{};  // the values that no later step reads
+  };
+
+  void check_inputs(std::string_view name, std::vector<AnyTensor>& inputs) const;
+  void run_steps(StepCall& call, std::vector<AnyTensor>& values) const;
+  [[nodiscard]] const std::vector<AnyTensor>& constants_on(DeviceId device) const;
+
+  Json stored_;
+  std::vector<Input> inputs_;
+  std::vector<AnyTensor> constants_;  // on the host
+  std::vector<Step> steps_;
+  std::vector<Operand> outputs_;
+  std::size_t value_count_ = 0;
+  bool refuses_cache_ = false;
+  mutable std::mutex uploading_;
+  mutable std::list<std::pair<DeviceId, std::vector<AnyTensor>>> uploaded_;
+};
+
+/// Gives an operation its arguments, by their positions. The program has checked their types.
+class StepCall {
+ public:
+  StepCall(const Program& program, const nn::Module& owner, const std::vector<AnyTensor>& values);
+
+  [[nodiscard]] const Operand& operator[](std::size_t i) const { return arguments[i]; }
+  [[nodiscard]] bool is(std::size_t i, std::string_view type) const {
+    return arguments[i].types.front() == type;
+  }
+  [[nodiscard]] AnyTensor any(const Operand& operand) const;
+  [[nodiscard]] const Tensor& tensor(const Operand& operand) const;
+  [[nodiscard]] const Tensor& tensor(std::size_t i) const { return tensor(arguments[i]); }
+  [[nodiscard]] const Mask& mask(std::size_t i) const { return std::get<Mask>(held(arguments[i])); }
+  [[nodiscard]] const SparseMatrix& sparse(std::size_t i) const {
+    return std::get<SparseMatrix>(held(arguments[i]));
+  }
+  /// Converts a tensor of whole numbers.
+  [[nodiscard]] IndexTensor indices(std::size_t i) const;
+  [[nodiscard]] nn::Module& layer(std::size_t i) const;
+  [[nodiscard]] nn::AnyManifold manifold(std::size_t i) const;
+  [[nodiscard]] DeviceId device() const noexcept { return device_; }
+
+  // These return nothing for null.
+  [[nodiscard]] std::optional<double> number(std::size_t i) const;
+  template <class T>
+  [[nodiscard]] std::optional<T> literal(std::size_t i) const {
+    const Json& value = arguments[i].literal;
+    return value.is_null() ? std::nullopt : std::optional(value.get<T>());
+  }
+
+  std::span<const Operand> arguments;
+  AnyTensor second;  ///< where an operation of two results leaves the other one
+
+ private:
+  [[nodiscard]] const AnyTensor& held(const Operand& operand) const {
+    return (operand.source == Operand::Source::value ? values_ : constants_)[operand.index];
+  }
+
+  const nn::Module& owner_;
+  const std::vector<AnyTensor>& values_;
+  DeviceId device_;
+  const std::vector<AnyTensor>& constants_;
+};
+
+/// Follows a path of names from `owner`.
+[[nodiscard]] Member member_at(const nn::Module& owner, std::span<const std::string> path);
+
+/// Implements `nn::call`. `key_lengths` is for cross-attention.
+[[nodiscard]] std::vector<AnyTensor> call_layer(nn::Module& layer, std::vector<AnyTensor> inputs,
+                                                const std::optional<Sequences>& key_lengths = {});
+
+/// Returns the number of operations in one call of a model, or more than `most`.
+[[nodiscard]] std::size_t count_operations(const nn::Module& model, std::size_t most);
+
+// The JSON of constants and of fixed manifolds. The readers throw `JsonError` or `InvalidArgument`.
+[[nodiscard]] Json constant_as_json(const AnyTensor& constant);
+[[nodiscard]] AnyTensor constant_from_json(const Json& stored);
+[[nodiscard]] Json manifold_as_json(const Manifold& manifold);
+[[nodiscard]] Manifold manifold_from_json(const Json& stored);
+
+}  // namespace spiraltorch::detail

@@ -1,0 +1,190 @@
+// Runs a program.
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "base/shown.hpp"
+#include "base/type.hpp"
+#include "nn/recorded/program.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/indices.hpp"
+#include "spiraltorch/ops/kv_cache.hpp"
+
+namespace spiraltorch::detail {
+namespace {
+
+constexpr std::array<std::string_view, 4> kTensorClasses{"a Tensor", "an IndexTensor", "a Mask",
+                                                         "a SparseMatrix"};
+
+// Constants go where the model's weights are, or else where its input is.
+DeviceId device_of_run(const nn::Module& owner, const std::vector<AnyTensor>& inputs) {
+  if (const Tensor* weight = ModuleParts::first_parameter(owner)) return weight->device();
+  for (const AnyTensor& input : inputs) {
+    if (const auto* tensor = std::get_if<Tensor>(&input)) return tensor->device();
+    if (const auto* sparse = std::get_if<SparseMatrix>(&input)) return sparse->device();
+  }
+  return default_device();
+}
+
+[[noreturn]] void refuse_member(const Operand& operand) {
+  fail(Errc::invalid_value, "RecordedModule",
+       text("the recorded forward uses '", shown(operand.path.back()),
+            "', which was removed or replaced by another kind of object"));
+}
+
+}  // namespace
+
+Member member_at(const nn::Module& owner, std::span<const std::string> path) {
+  Member found;
+  const nn::Module* holder = &owner;
+  for (const std::string& name : path) {
+    if (holder == nullptr) return {};
+    found = ModuleParts::member(*holder, name);
+    holder = found.module != nullptr ? found.module->get() : nullptr;
+  }
+  return found;
+}
+
+StepCall::StepCall(const Program& program, const nn::Module& owner,
+                   const std::vector<AnyTensor>& values)
+    : owner_(owner),
+      values_(values),
+      device_(device_of_run(owner, values)),
+      constants_(program.constants_on(device_)) {}
+
+AnyTensor StepCall::any(const Operand& operand) const {
+  return operand.source == Operand::Source::member ? tensor(operand) : held(operand);
+}
+
+const Tensor& StepCall::tensor(const Operand& operand) const {
+  if (operand.source != Operand::Source::member) return std::get<Tensor>(held(operand));
+  const Tensor* member = member_at(owner_, operand.path).tensor;
+  if (member == nullptr) refuse_member(operand);
+  return *member;
+}
+
+IndexTensor StepCall::indices(std::size_t i) const {
+  return is(i, "tensor") ? ops::to_indices(tensor(i)) : std::get<IndexTensor>(held(arguments[i]));
+}
+
+nn::Module& StepCall::layer(std::size_t i) const {
+  if (arguments[i].layer != nullptr) return *arguments[i].layer;
+  const nn::ModulePtr* module = member_at(owner_, arguments[i].path).module;
+  if (module == nullptr) refuse_member(arguments[i]);
+  return **module;
+}
+
+nn::AnyManifold StepCall::manifold(std::size_t i) const {
+  if (arguments[i].source == Operand::Source::literal) {
+    return std::visit([](const auto& fixed) { return nn::AnyManifold(fixed); },
+                      arguments[i].manifold);
+  }
+  // The owner keeps it alive during the call.
+  nn::Module* module = &layer(i);
+  if (auto* ball = find_type<nn::LearnableBall>(module)) {
+    return std::shared_ptr<nn::LearnableBall>(nn::ModulePtr(), ball);
+  }
+  auto* hyperboloid = find_type<nn::LearnableLorentz>(module);
+  if (hyperboloid == nullptr) refuse_member(arguments[i]);
+  return std::shared_ptr<nn::LearnableLorentz>(nn::ModulePtr(), hyperboloid);
+}
+
+std::optional<double> StepCall::number(std::size_t i) const {
+  const Json& value = arguments[i].literal;
+  return value.is_string() ? std::strtod(value.string().c_str(), nullptr) : literal<double>(i);
+}
+
+const std::vector<AnyTensor>& Program::constants_on(DeviceId device) const {
+  if (device.is_cpu() || constants_.empty()) return constants_;
+  const auto find = [&]() -> const std::vector<AnyTensor>* {
+    const std::lock_guard lock(uploading_);
+    const auto found = std::ranges::find(uploaded_, device, [](auto& pair) { return pair.first; });
+    return found != uploaded_.end() ? &found->second : nullptr;
+  };
+  if (const auto* known = find()) return *known;
+
+  // An upload may run Python's signal handlers, so it holds no lock.
+  std::vector<AnyTensor> copies = constants_;
+  for (AnyTensor& copy : copies) {
+    std::visit(
+        [device](auto& x) {
+          if constexpr (requires { x.to(device); }) x = x.to(device);
+        },
+        copy);
+  }
+  const std::lock_guard lock(uploading_);
+  return uploaded_.emplace_back(device, std::move(copies)).second;
+}
+
+void Program::check_inputs(std::string_view name, std::vector<AnyTensor>& inputs) const {
+  if (inputs.size() != inputs_.size()) {
+    fail(Errc::invalid_value, name,
+         text("inputs: got ", inputs.size(), ", expected ", inputs_.size()));
+  }
+  require(!refuses_cache_ || KVCache::active() == nullptr, Errc::unsupported, name,
+          "its forward has a parameter `cache`, and was recorded without a cache. Remove that "
+          "parameter and save the model again: layers and nn.positions find the cache themselves");
+
+  for (std::size_t i = 0; i < inputs.size(); ++i) {
+    const auto& [type, rows, cols] = inputs_[i];
+    AnyTensor& input = inputs[i];
+
+    // Loaders give row numbers as tensors, and samplers give them as index tensors.
+    if (input.index() == 0 && type == 1) input = ops::to_indices(std::get<Tensor>(input));
+    if (input.index() == 1 && type == 0) input = ops::to_tensor(std::get<IndexTensor>(input));
+    if (input.index() != type) {
+      fail(Errc::invalid_value, name,
+           text("input ", i, ": got ", kTensorClasses.at(input.index()), ", expected ",
+                kTensorClasses.at(type)));
+    }
+
+    if (!rows && !cols) continue;
+    const Shape shape = std::visit([](const auto& x) { return x.shape(); }, input);
+    const Shape expected{rows.value_or(shape.rows), cols.value_or(shape.cols)};
+    if (shape == expected) continue;
+    fail(Errc::shape_mismatch, name,
+         text("input ", i, ": got shape ", to_text(shape), ", expected ", to_text(expected),
+              ", because forward reads the shape of a tensor and was recorded with this size"));
+  }
+}
+
+void Program::run_steps(StepCall& call, std::vector<AnyTensor>& values) const {
+  for (const Step& step : steps_) {
+    call.arguments = step.arguments;
+    values.push_back(step.operation->run(call));
+    if (step.operation->results.size() == 2) values.push_back(std::exchange(call.second, {}));
+    for (const std::size_t value : step.released) values[value].emplace<Tensor>();
+  }
+}
+
+std::vector<AnyTensor> Program::run(std::string_view name, const nn::Module& owner,
+                                    std::vector<AnyTensor> values) const {
+  check_inputs(name, values);
+  values.reserve(value_count_);
+  StepCall call(*this, owner, values);
+  run_steps(call, values);
+
+  std::vector<AnyTensor> out;
+  out.reserve(outputs_.size());
+  for (const Operand& output : outputs_) out.push_back(values[output.index]);
+  return out;
+}
+
+Tensor Program::forward(std::string_view name, const nn::Module& owner, const Tensor& input) const {
+  if (inputs_.size() != 1 || outputs_.size() != 1 || outputs_[0].types.front() != "tensor") {
+    fail(Errc::unsupported, name,
+         text("a model of ", inputs_.size(), " inputs and ", outputs_.size(),
+              " outputs was used where one Tensor must give one Tensor. Call it directly, in C++ "
+              "with nn::call"));
+  }
+  std::vector<AnyTensor> values;
+  values.reserve(value_count_);
+  values.emplace_back(input);
+  check_inputs(name, values);
+  StepCall call(*this, owner, values);
+  run_steps(call, values);
+  return std::get<Tensor>(std::move(values[outputs_[0].index]));
+}
+
+}  // namespace spiraltorch::detail
