@@ -3281,9 +3281,29 @@ class Module:
         Copies values in by name, after all checks; strict wants exactly the own names. Returns the names left out.
         """
 
-    def save(self, path: spiraltorch.typing.AnyPath) -> None:
+    def save(self, path: spiraltorch.typing.AnyPath, *, example: Any | None = None, other_example: Any | None = None) -> None:
         """
-        Writes parameters, buffers, metadata and the layers' settings to path as safetensors, atomically. `nn.open` rebuilds a model from such a file.
+        Writes the parameters, buffers, metadata and the layers' settings as safetensors, atomically.
+
+        `nn.open` rebuilds a model of built-in layers from such a file, in Python and in C++. With an
+        example, the file also stores what the `forward` of your own classes and functions computes.
+
+        Parameters
+        ----------
+        path : str or path-like
+            The file to write.
+        example : Tensor, array or tuple, optional
+            An input, on which `forward` is recorded in evaluation mode. A tuple is the arguments of one
+            call. A few rows suffice, and the opened model takes any number.
+        other_example : Tensor, array or tuple, optional
+            An input with other values and another number of rows, by which the recording is checked. By
+            default it is derived from `example`.
+
+        Raises
+        ------
+        Unsupported
+            If `forward` cannot be recorded, for example because it branches on a tensor's values. The
+            message names the line, and an existing file stays as it is.
         """
 
     def load(self, path: spiraltorch.typing.AnyPath, strict: bool = True, cast: bool = False, *, prefix: str = '') -> LoadReport:
@@ -3341,9 +3361,10 @@ class skip_init:
 
 def open(path: spiraltorch.typing.AnyPath) -> Module:
     """
-    Rebuilds a model of built-in layers from its file, and loads its weights.
+    Rebuilds a model from its file, and loads its weights.
 
-    It runs no code from the file. Shared layers and tied weights stay shared.
+    It runs no code from the file. Shared layers and tied weights stay shared. A class or function of
+    your own that was saved with an example becomes a `RecordedModule`.
 
     Parameters
     ----------
@@ -3358,7 +3379,7 @@ def open(path: spiraltorch.typing.AnyPath) -> Module:
     Raises
     ------
     Unsupported
-        If the model has a module or function of your own. Create such a model, and call `load`.
+        If the model has a module or function of your own, and was saved without an example.
     FormatError
         If the file does not describe its layers, or is damaged.
 
@@ -5172,6 +5193,63 @@ def entailment_energy(parent: spiraltorch.typing.TensorLike, child: spiraltorch.
         The angles, in radians.
     """
 
+class RecordedModule(Module):
+    """
+    What `nn.open` returns for a class of your own that was saved with an example.
+
+    It has the same layers, parameters and buffers under the same names, and repeats the operations of
+    that class's `forward`. It can be trained, saved and copied like any built-in layer.
+
+    Examples
+    --------
+    >>> import os, tempfile
+    >>> from spiraltorch import nn
+    >>> with tempfile.TemporaryDirectory() as folder:
+    ...     path = os.path.join(folder, "model.safetensors")
+    ...     nn.Lambda(lambda x: x * x + 1).save(path, example=Tensor(2, 1))
+    ...     nn.open(path)(Tensor([[3.0]])).tolist()
+    [[10.0]]
+    """
+
+    def forward(self, *inputs: Any) -> Any:
+        """
+        Takes the `inputs` by position, as the example gave them, and returns what the recorded `forward` returns.
+        """
+
+    @property
+    def class_name(self) -> str:
+        """The name of the class that was recorded."""
+
+class ManifoldMap(Module):
+    """
+    A method of a manifold that takes one tensor and returns one, as a layer.
+
+    A `Sequential` may also hold the method itself, as in `Sequential(ball.expmap0)`. Its file then
+    describes this layer, so `nn.open` needs no example.
+
+    Parameters
+    ----------
+    manifold : PoincareBall, Lorentz, Euclidean, LearnableBall or LearnableLorentz
+        A learnable one is a part of the layer, and may be shared with other layers.
+    method : str
+        The name of the method, such as 'expmap0', 'logmap0', 'lift' or 'to_unit'.
+
+    Examples
+    --------
+    >>> ManifoldMap(Lorentz(), "lift")(Tensor([[1.0, 2.0]])).tolist()
+    [[0.0, 1.0, 2.0]]
+    """
+
+    def __init__(self, manifold: Euclidean | PoincareBall | Lorentz | LearnableBall | LearnableLorentz, method: str) -> None: ...
+
+    @property
+    def manifold(self) -> Euclidean | PoincareBall | Lorentz | LearnableBall | LearnableLorentz:
+        """The manifold whose method it applies."""
+
+    @property
+    def method(self) -> str:
+        """The name of that method."""
+
 def sampled_products(queries: spiraltorch.typing.TensorLike, table: spiraltorch.typing.TensorLike, rows: spiraltorch.typing.RowNumbers | Tensor) -> tuple[Tensor, Tensor]:
     """
     Inner products of each query with its own k rows of a table, and those rows' squared norms.
@@ -6639,7 +6717,7 @@ class ModuleTrainer:
         Takes a checkpoint back; the next train_epoch or fit finishes the interrupted epoch.
         """
 
-    def predict(self, module: Module, rows: spiraltorch.typing.AnyRows) -> Prediction:
+    def predict(self, module: Module, rows: spiraltorch.typing.AnyRows | spiraltorch.typing.ListLike[str]) -> Prediction:
         """
         Runs a module in evaluation mode, without recording gradients.
 
@@ -6650,7 +6728,7 @@ class ModuleTrainer:
         rows : array, DataLoader or iterable of batches
             The inputs. A loader gives its epoch 0. A module that was trained with a
             table's loader also takes a path, a data frame, a dict of columns or a list of
-            dicts.
+            dicts. One that was trained with a loader of `from_text` takes a list of texts.
 
         Returns
         -------
@@ -6745,7 +6823,7 @@ class Prediction:
 
     def __setstate__(self, arg: tuple[tuple[Any, ...], int], /) -> None: ...
 
-def predict(module: Module, rows: spiraltorch.typing.AnyRows) -> Prediction:
+def predict(module: Module, rows: spiraltorch.typing.AnyRows | spiraltorch.typing.ListLike[str]) -> Prediction:
     """
     Runs a module in evaluation mode, without recording gradients.
 
@@ -6756,7 +6834,7 @@ def predict(module: Module, rows: spiraltorch.typing.AnyRows) -> Prediction:
     rows : array, DataLoader or iterable of batches
         The inputs. A loader gives its epoch 0. A module that was trained with a
         table's loader also takes a path, a data frame, a dict of columns or a list of
-        dicts.
+        dicts. One that was trained with a loader of `from_text` takes a list of texts.
 
     Returns
     -------

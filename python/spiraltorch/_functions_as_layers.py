@@ -2,22 +2,28 @@
 
 from __future__ import annotations
 
-from ._core import (
+from contextvars import ContextVar
+
+from ._core import (  # type: ignore[attr-defined]
+    Euclidean,
+    InvalidArgument,
     KVCache,
-    LanguageWaveEncoder,
+    ManifoldMap,
     Module,
-    OpenTopos,
-    PoincareBall,
     Tensor,
-    ZSpaceProjector,
+    _members,
 )
 
 TYPE_CHECKING = False  # as typing has it, which takes a while to import
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from typing import Any
 
     from ._cache_argument import CacheParameter
     from .typing import TensorLike
+
+# While a model is saved with an example: the recording of each of its modules, by that one's id.
+recorded_modules: ContextVar[dict[int, Module] | None] = ContextVar("recorded", default=None)
 
 
 class _Stored:
@@ -108,20 +114,22 @@ class Lambda(Module):
         return f"Lambda({getattr(self.function, '__name__', self.function)})"
 
 
-def equivalent_layer(module: Module) -> Module | None:
-    """The built-in layer that a file describes in place of a ball's `expmap0` or `logmap0`."""
-    if type(module) is not Lambda:
+def manifold_map(module: Module) -> ManifoldMap | None:
+    """The built-in layer for a `Lambda` of a manifold's method, or None for any other module."""
+    if type(module) is not Lambda or "forward" in vars(module):
         return None
-    ball = getattr(module.function, "__self__", None)
-    name = getattr(module.function, "__name__", None)
-    if type(ball) is not PoincareBall or name not in ("expmap0", "logmap0"):
+    function = module.function
+    if type(function).__module__ != "nanobind":  # a subclass of a manifold may override a method
         return None
-    if "forward" in vars(module) or module.state_dict():  # it is more than its function
+    is_euclidean = function in (Euclidean.expmap0, Euclidean.logmap0)  # static methods
+    manifold: Any = Euclidean() if is_euclidean else getattr(function, "__self__", None)
+    try:
+        layer = ManifoldMap(manifold, getattr(function, "__name__", ""))
+    except (TypeError, InvalidArgument):
         return None
-    curvature = ball.curvature()
-    if ball != PoincareBall(curvature):  # a projector has the default rim
-        return None
+    return layer if _members(layer) == _members(module) else None  # or it has been given more
 
-    # Rows that reach the saturation are mapped to the boundary, with it and without.
-    topos = OpenTopos(curvature, saturation=max(1e6, 100 * ball.radius()), max_volume=2**40)
-    return ZSpaceProjector(topos, LanguageWaveEncoder(curvature, 0.5), inverse=name == "logmap0")
+
+def equivalent_layer(module: Module) -> Module | None:
+    """The built-in layer that a file describes in place of a module that is written in Python."""
+    return (recorded_modules.get() or {}).get(id(module), manifold_map(module))

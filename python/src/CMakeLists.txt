@@ -12,6 +12,7 @@ spiraltorch_sources(_core
   "metrics.cpp train_predictions.cpp train_rows.cpp"
   "cells.cpp dataset_table.cpp table_rows.cpp"
   train_table.cpp "embed_construction.cpp embed_growth.cpp" "hierarchy_queries.cpp node_arguments.cpp"
+  "nn_recorded.cpp observer.cpp"
   nn_sequences.cpp "semantic.cpp serve.cpp"
   "embed_predictions.cpp embed_points.cpp point_rows.cpp search.cpp"
   "nn_ball.cpp nn_graph.cpp nn_lorentz.cpp autograd.cpp integer_arrays.cpp sparse.cpp"

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "bind.hpp"
+#include "observer.hpp"
 
 /// What one export by the buffer protocol says: a two-dimensional, C-contiguous matrix.
 struct BufferLayout {
@@ -34,6 +35,7 @@ inline int refuse_buffer(Py_buffer* view, const char* why) {
 template <class T, auto get>
 int get_constructed_buffer(PyObject* self, Py_buffer* view, int flags) {
   if (!nb::inst_ready(self)) return refuse_buffer(view, "the object was never constructed");
+  observe_export(self);
   return get(*nb::inst_ptr<T>(self), self, view, flags);
 }
 

@@ -4,6 +4,8 @@
 #include "classify.hpp"
 #include "dist.hpp"
 #include "dlpack.hpp"
+#include "nn_recorded.hpp"
+#include "observer.hpp"
 #include "paired_results.hpp"
 #include "sampled.hpp"
 
@@ -35,6 +37,7 @@ NB_MODULE(_core, m) {
   bind_nn_losses(m);
   bind_nn_lorentz(m);
   bind_nn_graph(m);
+  bind_nn_recorded(m);
   bind_sampled(m);
   bind_optim(m);
   bind_sot(m);
@@ -61,4 +64,5 @@ NB_MODULE(_core, m) {
   bind_command(m);
   bind_result_copies();
   install_columnar_codec();
+  bind_observer(m);
 }

@@ -16,8 +16,8 @@
 #include "arrays.hpp"
 #include "nn_collections.hpp"
 #include "objects.hpp"
+#include "observer.hpp"
 #include "rank.hpp"
-#include "stored.hpp"
 
 using st::Tensor;
 using st::nn::LoadReport;
@@ -53,9 +53,11 @@ class PyModule final : public Module, public st::detail::HasEquivalentLayer {
 
   Tensor forward(const Tensor& input) override {
     const Lock lock;
-    const nb::object out = st::KVCache::active() == nullptr
-                               ? nb_trampoline.base().attr("forward")(input)
-                               : with_active_cache(nb_trampoline.base(), nb::make_tuple(input), {});
+    const nb::handle self = nb_trampoline.base(), recorder = thread_recorder();
+    const nb::object out = recorder.is_valid() ? recorder.attr("on_layer")(self, input)
+                           : st::KVCache::active() == nullptr
+                               ? self.attr("forward")(input)
+                               : with_active_cache(self, nb::make_tuple(input), {});
     if (const Tensor* tensor = tensor_in(out)) return *tensor;
     throw nb::type_error("[forward] result: expected a Tensor");
   }
@@ -328,6 +330,43 @@ bool takes_cache(nb::handle self) {
   return nb::cast<bool>(helpers.attr("takes_cache")(self.attr("forward")));
 }
 
+constexpr const char* kSaveDoc =
+    R"(Writes the parameters, buffers, metadata and the layers' settings as safetensors, atomically.
+
+`nn.open` rebuilds a model of built-in layers from such a file, in Python and in C++. With an
+example, the file also stores what the `forward` of your own classes and functions computes.
+
+Parameters
+----------
+path : str or path-like
+    The file to write.
+example : Tensor, array or tuple, optional
+    An input, on which `forward` is recorded in evaluation mode. A tuple is the arguments of one
+    call. A few rows suffice, and the opened model takes any number.
+other_example : Tensor, array or tuple, optional
+    An input with other values and another number of rows, by which the recording is checked. By
+    default it is derived from `example`.
+
+Raises
+------
+Unsupported
+    If `forward` cannot be recorded, for example because it branches on a tensor's values. The
+    message names the line, and an existing file stays as it is.)";
+
+void save_module(nb::handle_t<Module> self, GivenPath path, Given<"typing.Any"> example,
+                 Given<"typing.Any"> other_example) {
+  const std::string file = path_of(path);
+  if (!example.is_none()) {
+    nb::module_::import_("spiraltorch._recording").attr("save")(self, path, example, other_example);
+    return;
+  }
+  st::require(other_example.is_none(), st::Errc::invalid_value, "save",
+              "other_example checks the recording of an example, so give example too");
+  const auto& module = nb::cast<const Module&>(self);
+  const Unlock unlock;
+  module.save(file);
+}
+
 void bind_parts(nb::class_<Module, PyModule>& c) {
   c.def("parameters", &Module::parameters, "Every parameter once, in definition order.");
   c.def("named_parameters", &Module::named_parameters, "(name, parameter) pairs.");
@@ -339,9 +378,8 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
   c.def("load_state_dict", load_state, "state"_a, "strict"_a = true, nb::kw_only(), "prefix"_a = "",
         "Copies values in by name, after all checks; strict wants exactly the own names. Returns "
         "the names left out.");
-  c.def("save", on_file(&Module::save), "path"_a,
-        "Writes parameters, buffers, metadata and the layers' settings to path as safetensors, "
-        "atomically. `nn.open` rebuilds a model from such a file.");
+  c.def("save", save_module, "path"_a, nb::kw_only(), "example"_a.none() = nb::none(),
+        "other_example"_a.none() = nb::none(), kSaveDoc);
   c.def(
       "load",
       [](Module& module, GivenPath path, bool strict, bool cast, const std::string& prefix) {
@@ -446,9 +484,10 @@ void bind_skip_init(nb::module_& m) {
 }
 
 constexpr const char* kOpenDoc =
-    R"(Rebuilds a model of built-in layers from its file, and loads its weights.
+    R"(Rebuilds a model from its file, and loads its weights.
 
-It runs no code from the file. Shared layers and tied weights stay shared.
+It runs no code from the file. Shared layers and tied weights stay shared. A class or function of
+your own that was saved with an example becomes a `RecordedModule`.
 
 Parameters
 ----------
@@ -463,7 +502,7 @@ Module
 Raises
 ------
 Unsupported
-    If the model has a module or function of your own. Create such a model, and call `load`.
+    If the model has a module or function of your own, and was saved without an example.
 FormatError
     If the file does not describe its layers, or is damaged.
 

@@ -50,5 +50,6 @@ set_tests_properties(program.debug_build PROPERTIES LABELS long-compilers TIMEOU
   PASS_REGULAR_EXPRESSION "^pass")
 
 # These sources are in no build: tests/python/package/test_cpp_traps.py checks the diagnostics of the first two,
-# and tests/python/nn/test_nn_open.py runs the third.
-set_source_files_properties(traps.cpp released_statements.cpp open_layers.cpp PROPERTIES HEADER_FILE_ONLY ON)
+# and tests/python/nn/test_nn_open.py and test_nn_papers.py run the others.
+set_source_files_properties(traps.cpp released_statements.cpp open_layers.cpp open_recorded.cpp
+  PROPERTIES HEADER_FILE_ONLY ON)

@@ -36,6 +36,13 @@ def hierarchy_of(rng, size, odd=("a b", "é"), weighted=True, merges=0):
     )
 
 
+def recorded_module(size):
+    model = nn.Sequential(nn.Linear(3, size), lambda x: x * size)
+    with tempfile.TemporaryDirectory() as folder:
+        model.save(f"{folder}/model", example=st.Tensor(2, 3))
+        return nn.open(f"{folder}/model")[1]
+
+
 def embedding_of(rng, size, odd=ODD, **options):
     embedding = HierarchyEmbedding(**{"dim": 3, "epochs": 1, "burn_in": 0} | options)
     embedding.fit(hierarchy_of(rng, size, odd, weighted=False))
@@ -131,6 +138,7 @@ MAKERS = [
     lambda rng, n: classifier_of(rng, 200).predict_many(names_of(rng, n)),
     lambda rng, n: core.SemanticIndex(hierarchy_of(rng, 30)).match(hierarchy_of(rng, 30)),
     lambda rng, n: nn.Sequential([nn.Embedding(n, 3), nn.Linear(3, n)]),
+    lambda rng, n: [nn.ManifoldMap(st.Lorentz(-1 / n), "lift"), recorded_module(n)],
     lambda rng, n: nn.TiedLinear(nn.Embedding(n, 3)),
     lambda rng, n: nn.ModuleList([nn.Linear(3, 2, name=f"l{i}") for i in range(n // 20)]),
     lambda rng, n: nn.ZSpaceProjector(TOPOS, WAVES, scale=0.5, inverse=True),

@@ -42,6 +42,7 @@ REFUSED = {
     "PoincareEmbedding": lambda c: nn.PoincareEmbedding(5, DIM, c),
 }
 TRAINED = {"LearnableBall", "LearnableLorentz"}
+GIVEN = {"ManifoldMap"}  # it stands for a method of a manifold that the user has chosen
 
 
 class Own(nn.Module):
@@ -57,7 +58,7 @@ def test_every_layer_with_a_curvature_has_a_row():
         if inspect.isclass(kind) and issubclass(kind, nn.Module)
         if re.search("curvature|ball|topos|manifold", f"{kind.__init__.__doc__} {dir(kind)}", re.I)
     }
-    assert layers == {*WARNED, *REFUSED, *TRAINED}
+    assert layers == {*WARNED, *REFUSED, *TRAINED, *GIVEN}
 
 
 @pytest.mark.parametrize(("wrap", "path"), [(lambda layer: layer, ""), (Own, " 'parts.1'")])
@@ -192,7 +193,7 @@ def test_every_layer_and_loss_with_a_curvature_is_given_points():
         if inspect.isclass(kind) and issubclass(kind, nn.Module | nn.Loss)
         if re.search("curvature|ball|topos|manifold", f"{kind.__init__.__doc__} {dir(kind)}", re.I)
     }
-    assert found == {*TAKERS, *TAKE_NO_POINTS}
+    assert found == {*TAKERS, *TAKE_NO_POINTS, *GIVEN}
 
 
 def points_of(space, columns):

@@ -25,7 +25,7 @@ LAYERS = {
     name: kind
     for name, kind in vars(core).items()
     if isinstance(kind, type) and issubclass(kind, nn.Module)
-    if kind not in (nn.Module, st.TableModel)
+    if kind not in (nn.Module, st.TableModel, nn.RecordedModule)  # test_nn_recording.py has that
 }
 
 # For the parameters without a default. A function creates a new object for each layer.
@@ -36,6 +36,7 @@ REQUIRED = {
     "embedding": lambda: nn.Embedding(5, 8),
     "topos": lambda: st.OpenTopos(-1.0),
     "encoder": lambda: st.LanguageWaveEncoder(-1.0, 0.5),
+    **{"manifold": st.PoincareBall, "method": "expmap0"},
 }
 BASE = {"Packed": {"module": nn.MeanPooling}}
 
@@ -61,6 +62,8 @@ CHANGED = {
     "layers": [lambda: [nn.Linear(8, 3), nn.Relu(), nn.Linear(3, 2)]],
     "modules": [lambda: [nn.Linear(8, 3), nn.Tanh()]],
     "module": [nn.Sigmoid],
+    "manifold": [lambda: st.PoincareBall(-0.5), nn.Euclidean, lambda: nn.LearnableBall(-0.5)],
+    "method": ["logmap0"],
     "embedding": [lambda: nn.Embedding(3, 8)],
     "topos": [lambda: st.OpenTopos(-1.0, 1e-3, 0.05, 9, 99)],
     "encoder": [
@@ -133,7 +136,7 @@ def test_every_setting_is_stored_opened_and_pickled(name, change, tmp_path):
     layer, x = layer_and_input(name, change)
     layer.save(path := tmp_path / "model")
     stored = description_of(path)["layers"][-1]
-    assert stored["class"] == name
+    assert stored.get("class", stored.get("custom")) == name
     for key, value in change.items():
         assert callable(value) or stored["settings"][key] == value
 
@@ -236,7 +239,7 @@ def test_cpp_opens_every_layer_with_equal_output(root, tmp_path):
 
 
 @pytest.mark.parametrize("curvature", [-1.0, -0.3, -1e-9])
-def test_the_maps_of_a_ball_are_opened_as_projectors(curvature, tmp_path):
+def test_the_maps_of_a_ball_are_opened_as_built_in_layers(curvature, tmp_path):
     ball, path = st.PoincareBall(curvature), tmp_path / "model"
     model = nn.Sequential(ball.expmap0, nn.PoincareLinear(3, 3, curvature), ball.logmap0)
     model.save(path)
@@ -245,12 +248,11 @@ def test_the_maps_of_a_ball_are_opened_as_projectors(curvature, tmp_path):
     assert nn.open(path)[0](x * 1e9).allclose(ball.expmap0(x * 1e9))
 
     model.load(path)
-    with pytest.warns(RuntimeWarning, match="inverse=false, but was saved with inverse=true"):
+    with pytest.warns(RuntimeWarning, match='"expmap0", but was saved with method="logmap0"'):
         nn.Sequential(ball.expmap0, model[1], ball.expmap0).load(path)
     for function in st.PoincareBall(curvature, 0.9).expmap0, ball.project:
         nn.Sequential(function).save(path)
-        with pytest.raises(st.Unsupported, match="Lambda '0'"):
-            nn.open(path)
+        assert nn.open(path)(x * 9).tolist() == function(x * 9).tolist()
 
 
 def test_an_opened_map_takes_rows_of_any_width(tmp_path):
@@ -267,7 +269,7 @@ def test_an_opened_map_takes_rows_of_any_width(tmp_path):
         lambda layer: layer.register_buffer("note", st.Tensor(1, 1)),
     ],
 )
-def test_a_changed_lambda_is_not_described_as_a_projector(change, tmp_path):
+def test_a_changed_lambda_is_not_described_as_a_built_in_layer(change, tmp_path):
     change(layer := nn.Lambda(st.PoincareBall().expmap0))
     layer.save(tmp_path / "model")
     with pytest.raises(st.Unsupported, match="Lambda, which is not a built-in layer"):
@@ -275,7 +277,7 @@ def test_a_changed_lambda_is_not_described_as_a_projector(change, tmp_path):
 
 
 def test_the_guide_serves_a_model_in_ten_lines_of_cpp():
-    pieces = [program[0].text for program in programs("cpp", [DOCS / "nn.md"])]
+    pieces = [program[0].text for program in programs("cpp", [DOCS / "saving.md"])]
     (serving,) = (text for text in pieces if 'open("first.safetensors")' in text)
     lines = [line for line in serving.splitlines() if line and not line.startswith("//")]
     assert "int main() {" in lines and len(lines) <= 10

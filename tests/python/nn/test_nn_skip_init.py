@@ -46,7 +46,7 @@ LAYERS = {
 WITHOUT_WEIGHTS = """
     Dropout FirstTokenPooling Gelu Lambda LastTokenPooling LearnableBall LearnableLorentz
     MeanPooling Module ModuleList Packed Relu Residual RotaryPositions Sequential Sigmoid SiLU
-    SinusoidalPositions Softmax LogSoftmax Tanh ZSpaceProjector
+    SinusoidalPositions Softmax LogSoftmax Tanh ZSpaceProjector ManifoldMap RecordedModule
 """
 
 

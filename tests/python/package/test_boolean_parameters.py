@@ -30,6 +30,11 @@ def tree():
     return st.Hierarchy.from_edges(EDGES)
 
 
+def recorded():
+    nn.Lambda(abs).save("recorded.safetensors", example=points())
+    return nn.open("recorded.safetensors")
+
+
 def classifier():
     made = st.PathClassifier(dim=32, epochs=1)
     made.fit(["one", "two"], ["a", "b"])
@@ -76,6 +81,7 @@ FURTHER = {"fit_table": {"target": "kind", "epochs": 1}, "load": {"path": "edges
 INSTANCES = {
     "Tensor": points,
     "Module": BY_TYPE["Module"],
+    "RecordedModule": recorded,
     "RankPlan": BY_TYPE["RankPlan"],
     "SoT3DPlan": lambda: st.sot.generate_plan(4),
     "DataLoader": lambda: st.dataset.from_tensors(points(), points()),

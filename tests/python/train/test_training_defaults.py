@@ -1,6 +1,7 @@
 """Every native layer trains with a session's default tapes and with default Adam."""
 
 import pickle
+import tempfile
 import warnings
 
 import numpy as np
@@ -45,6 +46,14 @@ def of_tokens(*layers):
     return [nn.Packed(inner, token_dim=DIM // 2)]
 
 
+def recorded(layers):
+    outer = nn.Lambda(lambda x: layers(x))
+    outer.layers = layers
+    with tempfile.TemporaryDirectory() as folder:
+        outer.save(f"{folder}/model", example=st.Tensor(2, DIM))
+        return nn.open(f"{folder}/model")
+
+
 def attention():
     return nn.Residual(nn.MultiheadAttention(DIM, 2))
 
@@ -59,6 +68,8 @@ MODELS = {
     "PoincareFC": lambda: in_ball(nn.PoincareFC(DIM, DIM)),
     "PoincareBatchNorm": lambda: in_ball(nn.PoincareBatchNorm(DIM)),
     "LearnableBall": lambda: [nn.LearnableBall(), nn.PoincareMLR(DIM, CLASSES)],
+    "ManifoldMap": lambda: [nn.ManifoldMap(st.PoincareBall(), "expmap0"), *in_ball()[1:]],
+    "RecordedModule": lambda: [recorded(nn.Sequential(in_ball()))],
     "LorentzMLR": on_hyperboloid,
     "LorentzLinear": lambda: on_hyperboloid(nn.LorentzLinear(DIM, DIM)),
     "GraphConv": lambda: flat(OnGraph(nn.GraphConv(DIM, DIM))),

@@ -1,0 +1,112 @@
+"""What each function of the core means to a recording: an operation, a fact, or a refusal.
+
+The operations themselves are in the core's table. A function that is named nowhere is refused too,
+if it gets a tensor that the recording follows.
+"""
+
+from __future__ import annotations
+
+import functools
+import json
+from typing import Any
+
+from . import _core
+from ._shape import ShapeAttribute
+
+_native: Any = _core
+
+# For each operation, its parameters with the types that they take.
+OPERATIONS: dict[str, dict[str, list[str]]] = json.loads(_native._operations())
+
+# How the names of each class's operations begin. Functions have the class "".
+PREFIXES = {"": "", "Tensor": "", "IndexTensor": "indices.", "Mask": "mask."}
+PREFIXES |= {"SparseMatrix": "sparse.", "Euclidean": "manifold."}
+PREFIXES |= dict.fromkeys(
+    ("PoincareBall", "Lorentz", "LearnableBall", "LearnableLorentz"), "manifold."
+)
+
+# Python's other names for operations. Those of `REFLECTED` take their operands in reverse.
+REFLECTED = {"Tensor.__radd__", "Tensor.__rsub__", "Tensor.__rmul__", "Tensor.__rtruediv__"}
+REFLECTED |= {"Tensor.__rmatmul__"}
+_SPELLINGS = {
+    **{"__add__": "add", "__sub__": "sub", "__mul__": "mul", "__truediv__": "div"},
+    **{"__radd__": "add", "__rsub__": "sub", "__rmul__": "mul", "__rtruediv__": "div"},
+    **{"__matmul__": "matmul", "__pow__": "pow", "__neg__": "neg", "__abs__": "abs"},
+    **{"__lt__": "less", "__le__": "less_equal", "__gt__": "greater", "__ge__": "greater_equal"},
+    **{"eq": "equal", "ne": "not_equal", "hadamard": "mul", "T": "transpose"},
+    **{"__and__": "and", "__or__": "or", "__xor__": "xor", "__invert__": "not"},
+    **{"__getitem__": "index", "__init__": "from"},
+    **{"Tensor.__rmatmul__": "matmul", "SparseMatrix.__rmatmul__": "rmatmul"},
+}
+
+SIZES = {"rows", "cols", "shape", "__len__"}
+# These return the same values. An opened model keeps all of them on one device.
+ALIASES = {"to", "__copy__"}
+# These neither read a tensor's numbers nor compute any. `x += y` leaves its work to `x + y`.
+FACTS = {"device", "dtype", "ndim", "requires_grad", "is_leaf", "manifold", "rim", "log_curvature"}
+FACTS |= {"__repr__", "__eq__", "__ne__", "__iadd__", "__isub__", "__imul__", "__itruediv__"}
+
+READS_VALUES = (
+    "reads a tensor's values into Python, so what follows may depend on them. Compute with "
+    "tensors instead, and choose between them with st.where"
+)
+LEAVES_LIBRARY = (
+    "passes a tensor to NumPy or another library, whose work cannot be recorded. Use the methods "
+    "of Tensor, and convert NumPy's constants with Tensor() or float() first"
+)
+LOOPS = "loops over the rows of a tensor. Compute with all rows at once"
+WRITES = "changes a tensor in place. Compute a new one, as with st.where or Tensor.cat_cols"
+DRAWS = "draws random numbers. Draw them only in training mode, or outside the model"
+HAS_NO_OPERATION = "is not among the operations that a file can store. Call it outside the model"
+
+_REFUSED_NAMES = {
+    READS_VALUES: "item tolist data sum_axis0 squared_l2_norm allclose hyperbolic_distance nnz "
+    "product_dist frozen distance state_dict any all count Mask.sum Mask.__getitem__ band_split "
+    "__bool__ __int__ __float__ __index__ __contains__ __getstate__ __deepcopy__",
+    LEAVES_LIBRARY: "numpy to_scipy __array__ __array_interface__ __array_ufunc__ __jax_array__ "
+    "__dlpack__ __dlpack_device__",
+    LOOPS: "__iter__",
+    WRITES: "__setitem__ add_row_inplace add_scaled_inplace copy_ fill_",
+    DRAWS: "rand randn multinomial sample_logits sample_neighbors sample_negative_edges "
+    "split_edges",
+    "builds a sparse matrix from the model's tensors. Give the matrix to forward as an input, or "
+    "use with_values of a fixed one": "from_coo from_csr from_edges from_edge_index "
+    "from_hierarchy from_scipy",
+    "creates a tensor from another one. Use that one itself, or its clone()": "Tensor.__init__ "
+    "Parameter.__init__ from_array from_dlpack from_rows eye full ones zeros",
+    "computes or changes gradients. Do that outside forward": "backward grad requires_grad_ "
+    "zero_grad attach_tape detach_tape tape",
+    "is an autograd.Function, whose backward is Python code. Write it with the methods of Tensor, "
+    "and stop gradients with detach()": "_record_function",
+    HAS_NO_OPERATION: "save load view rank compact_range filtered_ranks __setstate__",
+}
+_REFUSALS = {name: why for why, names in _REFUSED_NAMES.items() for name in names.split()}
+
+
+def refusal_of(owner: str, name: str) -> str | None:
+    """Why a function is refused by name."""
+    return _REFUSALS.get(f"{owner}.{name}", _REFUSALS.get(name))
+
+
+def operation_of(owner: str, name: str) -> str | None:
+    """The name of a function in the core's table."""
+    if owner not in PREFIXES:
+        return None
+    found = PREFIXES[owner] + _SPELLINGS.get(f"{owner}.{name}", _SPELLINGS.get(name, name))
+    return found if found in OPERATIONS else None
+
+
+@functools.cache
+def function_names() -> dict[int, tuple[str, str]]:
+    """The class and the name of each function of the core, by its id. A property's have no name."""
+    names = {}
+    for name, thing in vars(_core).items():
+        names[id(thing)] = "", name
+        for own, member in vars(thing).items() if isinstance(thing, type) else ():
+            if isinstance(member, property):
+                names[id(member.fget)] = name, own
+                names[id(member.fset)] = name, own + "_"
+            else:
+                function = member.method if isinstance(member, ShapeAttribute) else member
+                names[id(function)] = name, own
+    return names

@@ -1,0 +1,198 @@
+"""`Module.save` with an example: records a model on two inputs, checks the result, and saves it."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import warnings
+from collections.abc import Iterator
+from typing import Any
+
+from . import _core
+from ._autograd import no_grad, set_grad_enabled
+from ._cache_argument import cache_parameter_of_function
+from ._core import IndexTensor, InvalidArgument, Mask, Module, SparseMatrix, Tensor, Unsupported
+from ._flags import user_level
+from ._functions_as_layers import Lambda, manifold_map, recorded_modules
+from ._recorded_modules import OUTER_MEMBER
+from ._recorder import Recorder, is_built_in, leaves, type_of
+from ._traces import common_program
+
+_native: Any = _core
+
+Arguments = tuple[Any, ...]
+
+
+def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
+    """Implements `Module.save`. The file is written last, so an error leaves it alone."""
+    first = _arguments_of("example", example)
+    with _evaluated(model):
+        if other_example is None:
+            second = _derived_arguments(model, first)
+        else:
+            second = _arguments_of("other_example", other_example)
+            _check_same_types(first, second)
+
+        recorder = Recorder(model)
+        with set_grad_enabled(True):  # so that a `no_grad` of the model's own is seen
+            recorder.record(first)
+            recorder.record(second)
+        with _described_by(_recordings(recorder)):
+            _check_outputs(model, _native._as_opened(model), (first, second))
+            if recorder.reads_mode:
+                warnings.warn(
+                    f"[save] {recorder.reads_mode} reads `training`. The file has what forward "
+                    "computes in evaluation mode, and only built-in layers follow the mode of the "
+                    "opened model",
+                    RuntimeWarning,
+                    stacklevel=user_level(),
+                )
+            Module.save(model, path)
+
+
+@contextlib.contextmanager
+def _evaluated(model: Module) -> Iterator[None]:
+    modes = [(module, module.training) for module in Module.modules(model)]
+    try:
+        if any(mode for _, mode in modes):
+            Module.eval(model)
+        yield
+    finally:
+        # `train` also sets the parts, and a shared one has several owners.
+        while changed := [pair for pair in modes if pair[0].training != pair[1]]:
+            for module, mode in changed:
+                Module.train(module, mode)
+
+
+@contextlib.contextmanager
+def _described_by(recordings: dict[int, Module]) -> Iterator[None]:
+    token = recorded_modules.set(recordings)
+    try:
+        yield
+    finally:
+        recorded_modules.reset(token)
+
+
+# The two inputs.
+
+
+def _mapped(arguments: Arguments, function: Any) -> Arguments:
+    """Applies a function to each input. An argument may be a list or a tuple of several."""
+    return tuple(
+        (tuple if isinstance(x, tuple) else list)(map(function, x))
+        if _native._holds_inputs(x)
+        else function(x)
+        for x in arguments
+    )
+
+
+def _arguments_of(name: str, example: Any) -> Arguments:
+    """Gives each input an object of its own, even if the same tensor is given twice."""
+    try:
+        return _mapped(example if isinstance(example, tuple) else (example,), _native._new_input)
+    except TypeError as error:
+        raise TypeError(
+            f"[save] {name}: {str(error).partition(': ')[2]}. Give any other argument of forward "
+            "a default, or make it an attribute of the model"
+        ) from None
+
+
+def _check_same_types(first: Arguments, second: Arguments) -> None:
+    expected, got = (_mapped(arguments, type_of) for arguments in (first, second))
+    if got != expected:
+        raise InvalidArgument(f"[save] other_example: got {got}, expected {expected} as in example")
+
+
+def _other_values(x: Tensor) -> Tensor:
+    """Whole numbers may be ids, so they stay whole and within their range if they can."""
+    values = x.data()
+    if not all(value.is_integer() for value in values):
+        return x * 0.75
+    halves = [value // 2 for value in values]
+    return Tensor(*x.shape(), halves if any(values) else [1] * len(values), device=x.device)
+
+
+def _doubled(x: Any, row_counts: set[int], changes_values: bool) -> Any:
+    """An input with each row twice. A graph becomes two copies that share no node."""
+    rows = [*range(x.rows)] * 2
+    if isinstance(x, SparseMatrix):
+        if x.cols not in row_counts:  # its columns are features
+            return x.index_select(rows)
+        i, j = x.row_indices().data(), x.col_indices().data()
+        i, j = i + [n + x.rows for n in i], j + [n + x.cols for n in j]
+        values = Tensor.cat_rows([x.values()] * 2)
+        return SparseMatrix.from_coo(i, j, values, (2 * x.rows, 2 * x.cols))
+    if not changes_values or isinstance(x, Mask):
+        return x[rows]
+    if isinstance(x, IndexTensor):
+        return IndexTensor([[n // 2 for n in row] for row in x[rows].tolist()], device=x.device)
+    return _other_values(x[rows])
+
+
+def _derived_arguments(model: Module, first: Arguments) -> Arguments:
+    """An input with twice the rows that the model accepts, if possible with other values."""
+    row_counts = {x.rows for x in leaves(first)}
+    failure: Exception | None = None
+    with no_grad():
+        for changes_values in True, False:
+            try:
+                second = _mapped(first, lambda x, c=changes_values: _doubled(x, row_counts, c))
+                Recorder(model).record(second)
+            except Exception as error:
+                failure = error
+            else:
+                return second
+        Recorder(model).record(first)  # an error of the example itself comes first
+    raise InvalidArgument(
+        "[save] the recording is checked on a second input, but the model fails for one with "
+        f"twice the example's rows ({type(failure).__name__}: {failure}). Pass other_example, with "
+        "other values and, if the model allows it, another number of rows"
+    ) from failure
+
+
+# The modules that stand for those of Python.
+
+
+def _names_cache(module: Module) -> bool:
+    forward = module.function if isinstance(module, Lambda) else module.forward
+    parameter = cache_parameter_of_function(forward)
+    return parameter.is_keyword or parameter.position is not None
+
+
+def _recordings(recorder: Recorder) -> dict[int, Module]:
+    """One for each module of Python. One that only other Python code calls needs no program."""
+    recordings = {}
+    for module in Module.modules(recorder.model):
+        if is_built_in(module) or manifold_map(module) is not None:
+            continue
+        program = None
+        if id(module) in recorder.traces:
+            program = common_program(recorder.traces[id(module)])
+            if any(_names_cache(part) for part in Module.modules(module) if not is_built_in(part)):
+                program["refuses_cache"] = True
+
+        members = dict(_native._members(module))
+        if outer := recorder.outer.get(id(module)):
+            numbered = {str(number): member for number, member in enumerate(outer.values())}
+            members[OUTER_MEMBER] = _native._recorded_module("", numbered, "null")
+        name = type(module).__name__
+        recordings[id(module)] = _native._recorded_module(name, members, json.dumps(program))
+    return recordings
+
+
+def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...]) -> None:
+    """Compares the bits of all outputs."""
+
+    def outputs(module: Module, arguments: Arguments) -> list[str]:
+        found = leaves(module(*arguments))
+        parts = (x for y in found for x in (y if isinstance(y, _core.RankResult) else [y]))
+        return [_native._constant_json(x) for x in parts]
+
+    with no_grad():
+        if all(outputs(model, x) == outputs(opened, x) for x in inputs):
+            return
+    raise Unsupported(
+        "[save] the recording gives other outputs than the model. Its forward must depend only on "
+        "its inputs, parameters, buffers and constants, and not on earlier calls, on random "
+        "numbers or on whether gradients are enabled"
+    )

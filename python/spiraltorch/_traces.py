@@ -1,0 +1,238 @@
+"""What one call of a `forward` did, and the program on which several such traces agree."""
+
+from __future__ import annotations
+
+import dataclasses
+import itertools
+import json
+import linecache
+import operator
+import os
+import sys
+from typing import Any, NamedTuple
+
+from ._core import Unsupported
+from ._recorded_calls import OPERATIONS
+
+_PACKAGE = os.path.dirname(__file__) + os.sep
+
+
+def user_line() -> str:
+    """Names the innermost line of the call stack that is not this package's or NumPy's."""
+    frame = sys._getframe(1)
+    while frame.f_back is not None and (
+        frame.f_code.co_filename.startswith(_PACKAGE)
+        or frame.f_globals.get("__name__", "").startswith("numpy.")
+    ):
+        frame = frame.f_back
+    file, line = frame.f_code.co_filename, frame.f_lineno
+    source = linecache.getline(file, line, frame.f_globals).strip()
+    return f"{os.path.basename(file)}, line {line}" + (f" (`{source}`)" if source else "")
+
+
+def refusal(line: str, what: str) -> Unsupported:
+    """The error for a `forward` that cannot be recorded. `what` continues the word "it"."""
+    return Unsupported(f"[save] forward cannot be recorded at {line}: it {what}")
+
+
+class Event(NamedTuple):
+    """An operation with its arguments, or the note of a size.
+
+    "use" has the sizes that an integer came from. "len" has the number of its value, and its size.
+    """
+
+    name: str
+    arguments: list[Any]
+    line: str
+    shape: tuple[int, int] = (0, 0)  # of the result
+
+
+@dataclasses.dataclass
+class Trace:
+    """One call of a module. Its values are numbered: the inputs, and then the results."""
+
+    module: Any
+    inputs: list[tuple[str, int, int]] = dataclasses.field(default_factory=list)
+    events: list[Event] = dataclasses.field(default_factory=list)
+    lengths: dict[int, int] = dataclasses.field(default_factory=dict)  # a value's, for `len`
+    value_count: int = 0
+    output: Any = None
+    reads_sizes: bool = False
+
+    def add_size(self, formula: Any) -> Any:
+        """Adds the steps of a size's formula, and returns the argument that stands for it."""
+        if not isinstance(formula, tuple):
+            return formula
+        self.events.append(Event(formula[0], [*map(self.add_size, formula[1:])], user_line()))
+        self.value_count += 1
+        return {"value": self.value_count - 1}
+
+
+class Size:
+    """Stands for a number of rows or columns, or for an integer computed from such numbers.
+
+    `reshape` records its formula. Every other use is noted, so that `if x.rows > 100` is noticed
+    even though no example has that many rows. It is no subclass of int, because `range` and its
+    like would read one without a call.
+    """
+
+    def __init__(self, value: int, trace: Trace, formula: Any, sources: list[int]) -> None:
+        self.value, self.trace, self.sources = value, trace, sources
+        self.formula = formula  # an operation and its arguments, which may be formulas
+
+    def used(self) -> int:
+        """Returns the number, and notes that it was used."""
+        self.trace.events.append(Event("use", self.sources, user_line()))
+        return self.value
+
+    @property  # type: ignore[misc]
+    def __class__(self) -> type:  # for `isinstance`
+        return int
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.used(), name)
+
+    def __array__(self, *arguments: Any, **options: Any) -> Any:
+        return sys.modules["numpy"].array(self.used(), *arguments, **options)
+
+    def __repr__(self) -> str:
+        return repr(self.value)
+
+    def __format__(self, specification: str) -> str:
+        return format(self.value, specification)
+
+    def __reduce_ex__(self, protocol: Any) -> tuple[Any, ...]:
+        return int, (self.used(),)
+
+
+def _define_operator(name: str, function: Any, is_reflected: bool = False) -> None:
+    operation = f"size.{function.__name__}"
+
+    def method(size: Size, *others: Any) -> Any:
+        operands = (*others, size) if is_reflected else (size, *others)
+        sizes = [x for x in operands if type(x) is Size and x.trace is size.trace]
+        if operation not in OPERATIONS or len(sizes) + [*map(type, operands)].count(int) < 2:
+            return function(*(x.used() if type(x) is Size else x for x in operands))
+        value = function(*(x.value if type(x) is Size else x for x in operands))
+        formula = (operation, *(x.formula if type(x) is Size else x for x in operands))
+        return Size(value, size.trace, formula, [n for x in sizes for n in x.sources])
+
+    setattr(Size, f"__{name}__", method)
+
+
+_BINARY = "add sub mul floordiv mod truediv pow and or xor lshift rshift"
+_WITHOUT_REFLECTION = "lt le gt ge eq ne neg pos abs index"
+for _name in _BINARY.split():
+    _define_operator(_name, getattr(operator, f"__{_name}__"))
+    _define_operator(f"r{_name}", getattr(operator, f"__{_name}__"), is_reflected=True)
+for _name in _WITHOUT_REFLECTION.split():
+    _define_operator(_name, getattr(operator, f"__{_name}__"))
+for _function in bool, int, float, hash, round, divmod:
+    _define_operator(_function.__name__, _function)
+
+_USES_ROWS = (
+    "uses the number of rows, which differs between inputs, in a loop, a condition or a constant. "
+    "Only reshape may use it. Compute with all rows at once: a tensor of one row broadcasts, and "
+    "mean(axis=0) divides by their number"
+)
+_OTHER_CONSTANT = (
+    "uses a constant that differs between calls. It was read from the input's shape, or it is "
+    "state or comes from outside the model. Compute it from the input with the methods of Tensor, "
+    "or make it an input"
+)
+_OTHER_CALLS = (
+    "makes other calls for another input, as a loop over the rows does. Compute with all rows at "
+    "once"
+)
+
+
+_UNCLEAR_LEN = "uses len(), which cannot be followed here. Write x.rows instead"
+
+
+def _common_reshape(
+    events: tuple[Event, ...], lengths: dict[int, tuple[Event, ...]], has_one_input: bool
+) -> list[Any]:
+    """`len` gives a plain integer, so a side that varies is recognised by its values.
+
+    `lengths` has the calls of `len` that vary, by the number of their value.
+    """
+    first = events[0]
+    sides = first.arguments[1:]
+    for axis in 0, 1:
+        given = [event.arguments[1 + axis] for event in events]
+        if all(side == given[0] for side in given):
+            continue
+        equal = [n for n, reads in lengths.items() if [e.arguments[1] for e in reads] == given]
+        other_sides = {event.shape[1 - axis] for event in events}
+        if len(equal) == 1:
+            sides[axis] = {"value": equal[0]}
+        elif has_one_input and len(other_sides) == 1:  # it is inferred
+            return [first.arguments[0], *([-1, *other_sides] if axis == 0 else [*other_sides, -1])]
+        else:
+            raise refusal(first.line, _UNCLEAR_LEN if lengths else _OTHER_CONSTANT)
+    return [first.arguments[0], *sides]
+
+
+def _common_steps(traces: list[Trace]) -> list[list[Any]]:
+    steps = []
+    lengths: dict[int, tuple[Event, ...]] = {}
+    unexplained: dict[int, str] = {}  # the lines of those that went into no reshape
+    has_one_input = len(traces[0].inputs) == 1
+    for events in itertools.zip_longest(*(trace.events for trace in traces)):
+        if len({event and event.name for event in events}) > 1:
+            raise refusal(next(e for e in reversed(events) if e).line, _OTHER_CALLS)
+        name, arguments, line, _ = events[0]
+        varies = any(event.arguments != arguments for event in events)
+
+        if varies and name == "len":
+            lengths[arguments[0]], unexplained[arguments[0]] = events, line
+        elif varies and name == "reshape" and all(e.arguments[0] == arguments[0] for e in events):
+            arguments = _common_reshape(events, lengths, has_one_input)
+            for number in list(unexplained):
+                if has_one_input or {"value": number} in arguments:
+                    del unexplained[number]
+        elif varies:
+            raise refusal(line, _USES_ROWS if name == "use" else _OTHER_CONSTANT)
+        if name in OPERATIONS:
+            steps.append([name, *arguments])
+
+    for line in unexplained.values():
+        raise refusal(line, _USES_ROWS)
+    return steps
+
+
+def _common_inputs(traces: list[Trace]) -> list[dict[str, Any]]:
+    """If `forward` reads any size, the program holds only for the sizes that no trace varies."""
+    reads_sizes = any(trace.reads_sizes for trace in traces)
+    inputs = []
+    for seen in zip(*(trace.inputs for trace in traces), strict=True):
+        types, rows, cols = map(set, zip(*seen, strict=True))
+        fixed = [sizes.pop() if reads_sizes and len(sizes) == 1 else None for sizes in (rows, cols)]
+        inputs.append({"type": types.pop(), "rows": fixed[0], "cols": fixed[1]})
+    return inputs
+
+
+def common_program(traces: list[Trace]) -> dict[str, Any]:
+    """The program of a module's traces. Raises `Unsupported` unless they agree."""
+    steps = _common_steps(traces)
+    if any(trace.output != traces[0].output for trace in traces):
+        raise refusal(f"the end of {type(traces[0].module).__name__}", _OTHER_CALLS)
+
+    # Equal constants are stored once.
+    constants: dict[str, int] = {}
+
+    def numbered(argument: Any) -> Any:
+        if isinstance(argument, list):
+            return [numbered(item) for item in argument]
+        if isinstance(argument, dict) and "constant" in argument:
+            return {"constant": constants.setdefault(argument["constant"], len(constants))}
+        return argument
+
+    steps = numbered(steps)
+    return {
+        "version": 1,
+        "inputs": _common_inputs(traces),
+        "constants": [json.loads(constant) for constant in constants],
+        "steps": steps,
+        "output": traces[0].output,
+    }

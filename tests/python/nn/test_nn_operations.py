@@ -1,0 +1,175 @@
+"""The table of operations: each public operation is recorded exactly, or is refused by name.
+
+Operations are discovered, so a new one fails here until it has a row in
+src/nn/recorded/operations.cpp and a case below, or a refusal in spiraltorch/_recorded_calls.py.
+"""
+
+import copy
+import json
+
+import numpy as np
+import pytest
+from recorded_models import Model, bits, flat, ring, shipped, weights
+
+import spiraltorch as st
+from spiraltorch import _core as core
+from spiraltorch import _recorded_calls as calls
+from spiraltorch import nn
+
+CLASSES = [st.Tensor, nn.Parameter, st.IndexTensor, st.Mask, st.SparseMatrix, nn.Euclidean]
+CLASSES += [st.PoincareBall, st.Lorentz, nn.LearnableBall, nn.LearnableLorentz]
+WITHOUT_TENSORS = {"__new__", "__hash__", "__reduce__", "__init__"}  # of manifolds and masks
+
+
+def public_operations():
+    for kind in CLASSES:
+        for name, member in vars(kind).items():
+            is_function = callable(member) or isinstance(member, property) or name == "shape"
+            if is_function and (
+                name not in WITHOUT_TENSORS or calls.refusal_of(kind.__name__, name)
+            ):
+                yield kind.__name__, name
+
+    # Functions that return tensors and take some.
+    for module in st, nn, st.geometry:
+        for name in module.__all__:
+            for signature, *_ in getattr(getattr(module, name), "__nb_signature__", []):
+                arguments, _, result = signature.partition(") -> ")
+                if "Tensor" in arguments and ("Tensor" in result or "RankResult" in result):
+                    yield "", name
+
+
+def test_every_public_operation_is_in_the_table_or_is_refused_by_name():
+    found = set(public_operations())
+    assert {("Tensor", "relu"), ("Tensor", "T"), ("", "topk"), ("Lorentz", "lift")} <= found
+    for owner, name in sorted(found):
+        meanings = [calls.operation_of(owner, name), calls.refusal_of(owner, name)]
+        meanings.append(name in calls.SIZES | calls.ALIASES | calls.FACTS)
+        assert sum(map(bool, meanings)) == 1, (owner, name, meanings)
+
+
+UNARY = "abs acos asin asinh atanh cos cosh exp expm1 log log1p relu sigmoid sin sinh softplus sqrt"
+UNARY += " tanh clone detach transpose leaky_relu softmax log_softmax"
+REDUCTIONS = "sum mean max min amax amin norm var std argmax argmin"
+BINARY = "add sub hadamard maximum minimum atan2 eq ne"
+
+# x is the (r, 4) input and h = x * m.w, both in (0, 0.45). i has (r, 2) indices, and g is a graph.
+CASES = [
+    *(f"h.{name}()" for name in UNARY.split()),
+    *(f"h.{name}({axis})" for name in REDUCTIONS.split() for axis in ("", "0", "axis=1", "dim=-2")),
+    *(f"h.{name}({other})" for name in BINARY.split() for other in ("x", "0.25", "[[1, 2, 3, 4]]")),
+    *(f"h {sign} {other}" for sign in ("+", "-", "*", "/", "<", "<=", ">", ">=") for other in "x3"),
+    *(f"0.3 {sign} h" for sign in ("+", "-", "*", "/", "<")),
+    *"""
+    (h + 1).acosh(); -h; abs(h); h.T; h ** 2; h ** 0.3; h ** m.s; h.scale(0.1); h.scale(m.s)
+    h * np.sqrt(2); h * np.float32(0.1); h.add(np.ones((1, 4))); h.to('cpu'); copy.copy(h)
+    h @ m.m; h.matmul(m.m); [[1.0, 2.0, 3.0, 4.0]] @ m.m; h.leaky_relu(0.3); h.leaky_relu(2)
+    h.clamp(0.1); h.clamp(max=0.2); h.clamp(0.1, float('inf')); h.project_to_poincare(-0.5)
+    h.softmax(0); h.log_softmax(axis=0); h.var(1, ddof=1); h.std(ddof=1); h.sum(1, keepdim=True)
+    h.cumsum(0); st.cumsum(h, dim=1); st.cumsum(input=h, axis=-1); h.gather(1, i)
+    h.gather(i, axis=1); st.gather(h, 0, [[0, 1, 1, 0]]); h.gather(1, i.to_tensor())
+    h.reshape(-1, 2); h.reshape(x.rows * 2, 2); h.reshape(len(x), -1); h.reshape(2, 2 * x.rows)
+    h.reshape(1 + x.rows - 1, 13 % (x.cols + 5)); (g @ h).reshape(g.rows, -1)
+    h.reshape((0 - 4 * x.rows) // -2, 2); (h @ x.T).reshape(x.rows * i.rows, 1)
+    h.reshape(*x.shape); h / x.cols; h[:, : x.shape[1] // 2]; sum(row for row in m.m) * h
+    st.Tensor.cat_cols([h, x]); st.Tensor.cat_rows((h, m.w, [[1, 2, 3, 4]]))
+    h[0]; h[-1]; h[1:]; h[::-1]; h[:, 1]; h[:, -2:]; h[0, 1:]; h[[1, -1]]; h[:, [3, 0]]
+    h[[0, 1], [2, 3]]; h[[1, 0], 1:]; h[1:, np.array([3, -1])]; m.m[i]; h[:, i[0]]; h[h > 0.05]
+    h[h[:, :1] > 0]; h[m.w > 0]; h[:, [True, False, True, True]]; m.m[[True, False, True, True]]
+    m.m.index_select(i[:, 0]); h.index_select([1, 0]); m.m.index_add(i[:, :1], h)
+    st.where(h > 0.1, h, 0); st.where(h > 0.1, float('-inf'), h); st.where([[True] * 4], h, x)
+    st.topk(h, 2); st.topk(h, 2).values; st.bottomk(h, k=3, sorted=False)[1]; st.midk(h, 2, dim=1)
+    st.topk(h, 1, nan='largest').indices; h.gather(1, st.topk(x, 2).indices)
+    st.IndexTensor(i.to_tensor()); st.IndexTensor(i); i[1:]; i[:, -1]; i[[1, 0]]; i.to('cpu')
+    ~(h > 0.1); (h > 0.1) & (x < 0.3); (h > 0.1) | (x < 0.3); (h > 0.1) ^ (x < 0.3)
+    h * (x > 0.2); h[:, :2] + i; st.Tensor.cat_cols([h, i]); nn.Tanh()(x > 0.2); h / np.sqrt(x.cols)
+    h * 2 ** x.cols; h * isinstance(x.cols, int); x.cols * h; h + st.Tensor.ones(1, x.cols)
+    (h > 0.1).to_tensor(); g @ h; g.matmul(h); h.T @ g; g.T; g.transpose(); g.softmax()
+    g.normalize(); g.normalize('row'); g.with_self_loops(); g.to_dense(); g.index_select([1, 0])
+    g.with_values(g.values() * m.s); g.row_indices(); g.col_indices(); ring(4) @ m.m
+    st.attention(h, x, h); st.attention(h, x[:, :2], h[:, :2], heads=2, kv_heads=1, causal=True)
+    st.attention(h, h, h, lengths=1, key_lengths=1); nn.positions(h); nn.positions(m.m, [1, 3])
+    nn.fermi_dirac(h); nn.fermi_dirac(h, 1, temperature=0.5); nn.entailment_energy(h, x)
+    nn.entailment_energy(h, x, m.ball, 0.05); nn.entailment_energy(h, x, st.PoincareBall(-0.5))
+    st.sampled_products(h, m.m, i); st.geometry.sampled_dist(h, m.m / 9, i, st.PoincareBall(), True)
+    nn.Euclidean.dist(h, x, squared=True); nn.Euclidean().dist_matrix(h); nn.Euclidean.expmap0(h)
+    nn.Euclidean.logmap0(h); st.geometry.expmap0(h, st.PoincareBall(-2.0, 0.5)); nn.Gelu('tanh')(h)
+    """.replace("\n", ";").split(";"),
+]
+
+# p and q are points of the manifold s, and v is a tangent vector at p.
+SHARED = """
+    expmap0(t); logmap0(p); project(p); expmap(p, v); logmap(p, q); mobius_add(p, q); dist(p, q)
+    dist(p, q, True); dist(y=p, x=q, squared=True); dist_matrix(p); dist_matrix(p, q)
+    geodesic(p, q, 0.3); geodesic(p, q, h[:, :1]); mobius_scalar(2, p); mobius_scalar(m.s, p)
+    mobius_matvec(m.m, p); gyration(p, q, v); parallel_transport(p, q, v); conformal_factor(p)
+    egrad2rgrad(p, v); gyromidpoint(p); gyromidpoint(p, x[:, :1]); gyromidpoint(p[:2], [0.1, 0.7])
+    frechet_mean(p); frechet_mean(p[:2], np.array([1, 2]), tol=1e-7, max_iter=90)"""
+OF_BALLS = "; to_lorentz(p); group_means(p[:2], [1, 0]); group_means(p, x[:, :1] * 0, x[:, 1:2])"
+OF_HYPERBOLOIDS = """; lift(h); drop(p); from_poincare(h); to_poincare(p)
+    from_poincare_tangent(h, x); to_poincare_tangent(p, v)"""
+OF_LEARNABLE = "; to_unit(p); from_unit(p); curvature(); radius()"
+METHODS = {
+    "st.PoincareBall(-0.7)": SHARED + OF_BALLS,
+    "st.Lorentz(-0.7)": SHARED + OF_HYPERBOLOIDS,
+    "m.ball": SHARED + OF_BALLS + OF_LEARNABLE,
+    "m.lorentz": SHARED + OF_HYPERBOLOIDS + OF_LEARNABLE,
+}
+CASES = [("None", case.strip()) for case in CASES if case.strip()]
+for space, methods in METHODS.items():
+    CASES += [
+        (space, f"s.{call.strip()}") for call in methods.strip().replace("\n", ";").split(";")
+    ]
+
+
+def model_of(space, expression):
+    def forward(m, x, i, g):
+        names = {"st": st, "nn": nn, "np": np, "copy": copy, "ring": ring}
+        names |= {"m": m, "x": x, "i": i, "g": g, "h": x * m.w}
+        if s := eval(space, names):  # noqa: S307
+            lift = getattr(s, "lift", lambda v: v)
+            p, q = s.expmap0(lift(names["h"])), s.expmap0(lift(x))
+            names |= {"s": s, "p": p, "q": q, "v": s.logmap(p, q), "t": lift(x)}
+        return eval(expression, names)  # noqa: S307
+
+    st.manual_seed(0)
+    return Model(
+        forward,
+        w=nn.Parameter(0.5 + 0.4 * st.Tensor.rand(1, 4)),
+        m=weights(4, 4),
+        s=nn.Parameter(st.Tensor([[0.7]])),
+        ball=nn.LearnableBall(-0.7),
+        lorentz=nn.LearnableLorentz(-0.7),
+    )
+
+
+def inputs(rows):
+    indices = st.IndexTensor([[n % 4, (3 * n + 1) % 4] for n in range(rows)])
+    return 0.05 + 0.4 * st.Tensor.rand(rows, 4, seed=rows), indices, ring(rows)
+
+
+def gradients(model, outputs):
+    """The gradient of each parameter, or None."""
+    tracked = [x.values() if isinstance(x, st.SparseMatrix) else x for x in flat(outputs)]
+    for x in tracked:
+        if isinstance(x, st.Tensor) and x.requires_grad:
+            x.backward(st.Tensor.rand(*x.shape(), seed=0), retain_graph=True)
+    return [None if p.grad is None else bits(p.grad) for p in model.parameters()]
+
+
+@pytest.mark.parametrize(("space", "expression"), CASES)
+def test_an_operation_is_replayed_with_equal_values_and_gradients(space, expression, tmp_path):
+    model = model_of(space, expression)
+    opened = shipped(model, tmp_path / "model", inputs(3))
+    expected, found = model(*inputs(7)), opened(*inputs(7))
+    assert bits(found) == bits(expected)
+    assert gradients(opened, found) == gradients(model, expected)
+
+
+def test_the_cases_use_every_operation(tmp_path):
+    used = set()
+    for case in CASES:
+        model_of(*case).save(path := tmp_path / "model", example=inputs(3))
+        layers = json.loads(st.load_safetensors_header(path).metadata["layers"])["layers"]
+        used |= {step[0] for step in layers[-1]["settings"]["program"]["steps"]}
+    assert used == set(json.loads(core._operations()))
