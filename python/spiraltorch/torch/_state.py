@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import torch
 
 from .. import _core, nn
-from .._core import _parameter_identity  # type: ignore[attr-defined]
+from .._core import _members, _parameter_identity  # type: ignore[attr-defined]
+from .._recorded_modules import OUTER_MEMBER
 from ._curvature import FIXED_CURVATURE
 
 if TYPE_CHECKING:
@@ -19,6 +20,8 @@ if TYPE_CHECKING:
 
 # Matrices that PyTorch has the other way round: (outputs, inputs).
 _TURNED = {"Linear", "LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareLinear", "PoincareMLR"}
+# Layers whose counterparts in `spiraltorch.torch.nn` have their curvature in their state.
+_WITH_MANIFOLD = {"LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareMLR"}
 
 
 class _Place(NamedTuple):
@@ -29,6 +32,11 @@ class _Place(NamedTuple):
     is_turned: bool = False
     is_vector: bool = False
     curvature: float | None = None  # of its layer, if that has a fixed one
+    has_manifold: bool = False  # whether PyTorch's layer reads that curvature
+
+    @property
+    def curvature_name(self) -> str:
+        return f"{self.name[: self.name.rfind('.') + 1]}manifold.{FIXED_CURVATURE}"
 
     def to_torch(self) -> torch.Tensor:
         tensor = torch.from_dlpack(self.value.detach().to("cpu").clone())
@@ -46,12 +54,15 @@ class _Place(NamedTuple):
 def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
     """The parameters of a native layer, whose names are "layer::weight"."""
     is_turned = type(layer).__name__ in _TURNED
+    has_twin = type(layer).__name__ in _WITH_MANIFOLD
     curvature = getattr(layer, "curvature", lambda: None)()
     fixed = curvature if isinstance(curvature, float) else None
     for name, parameter in layer.named_parameters():
         short = name.rpartition("::")[2]
-        is_matrix = short == "weight" and not isinstance(layer, nn.LayerNorm)
-        yield _Place(prefix + short, parameter, is_matrix and is_turned, not is_matrix, fixed)
+        is_matrix = short == "weight" and not isinstance(layer, nn.LayerNorm | nn.RMSNorm)
+        yield _Place(
+            prefix + short, parameter, is_matrix and is_turned, not is_matrix, fixed, has_twin
+        )
 
 
 def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:
@@ -63,7 +74,8 @@ def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:
 
 
 def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
-    is_native = type(module).__module__ == _core.__name__
+    is_recorded = isinstance(module, nn.RecordedModule)
+    is_native = type(module).__module__ == _core.__name__ and not is_recorded
     if isinstance(module, nn.Sequential | nn.ModuleList):
         for number, part in enumerate(module):
             yield from _places(part, f"{prefix}{number}.")
@@ -79,8 +91,8 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
     elif is_native:
         yield from _layer_places(module, prefix)
     else:
-        for name, value in vars(module).items():
-            if isinstance(value, nn.Module):
+        for name, value in _members(module) if is_recorded else vars(module).items():
+            if isinstance(value, nn.Module) and name != OUTER_MEMBER:
                 yield from _places(value, f"{prefix}{name}.")
             elif isinstance(value, nn.Parameter):
                 curvature = getattr(value.manifold, "curvature", lambda: None)()
@@ -93,8 +105,8 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
 def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, Any]) -> None:
     """A native layer keeps its curvature, so weights of another one compute something else."""
     own = {
-        f"{name[: name.rfind('.') + 1]}manifold.{FIXED_CURVATURE}": place.curvature
-        for name, place in places.items()
+        place.curvature_name: place.curvature
+        for place in places.values()
         if place.curvature is not None
     }
     for key in sorted(own.keys() & state.keys()):
@@ -110,9 +122,15 @@ def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, 
 def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
     """Copies the weights of a SpiralTorch `module` for the same model in PyTorch.
 
-    The result has PyTorch's names and layouts, and is what its `load_state_dict` takes.
+    The result has PyTorch's names and layouts, and is what its `load_state_dict` takes. It has
+    the curvature of each layer that `spiraltorch.torch.nn` has too, whose manifold adopts it.
     """
-    return {place.name: place.to_torch() for place in _places(module)}
+    state = {}
+    for place in _places(module):
+        state[place.name] = place.to_torch()
+        if place.has_manifold:
+            state[place.curvature_name] = torch.tensor(place.curvature, dtype=torch.float64)
+    return state
 
 
 def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:

@@ -1,0 +1,53 @@
+"""`state_to_torch` gives each weight its shape in PyTorch, and each manifold its curvature."""
+
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn
+
+torch = pytest.importorskip("torch")
+
+from spiraltorch.torch import nn as layers  # noqa: E402
+from spiraltorch.torch import state_from_torch, state_to_torch  # noqa: E402
+
+
+def assert_equal_outputs(ours, theirs, x):
+    expected = torch.from_dlpack(ours(x).detach())
+    torch.testing.assert_close(theirs(torch.from_dlpack(x)), expected, atol=1e-5, rtol=1e-4)
+
+
+def test_rms_norm_goes_to_pytorch_and_back():
+    ours, theirs, back = nn.RMSNorm(8), torch.nn.RMSNorm(8), nn.RMSNorm(8)
+    ours.load_state_dict({"rms_norm::weight": st.Tensor.randn(1, 8, seed=0)})
+    theirs.load_state_dict(state_to_torch(ours))
+    state_from_torch(back, theirs.state_dict())
+    for layer in ours, back:
+        assert_equal_outputs(layer, theirs, st.Tensor.randn(3, 8, seed=1))
+
+
+@pytest.mark.parametrize("name", ["LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareMLR"])
+@pytest.mark.parametrize("is_nested", [False, True])
+def test_a_layer_of_the_default_curvature_adopts_ours(name, is_nested):
+    ours, theirs = getattr(nn, name)(4, 3, -4.0), getattr(layers, name)(4, 3)
+    if is_nested:
+        ours, theirs = nn.Sequential([ours]), torch.nn.Sequential(theirs)
+    theirs.load_state_dict(state_to_torch(ours))
+    v, space = 0.2 * st.Tensor.randn(5, 4, seed=0), st.Lorentz(-4.0)
+    x = space.expmap0(space.lift(v)) if "Lorentz" in name else st.PoincareBall(-4.0).expmap0(v)
+    assert_equal_outputs(ours, theirs, x)
+    state_from_torch(ours, state_to_torch(ours))
+
+
+def test_an_opened_model_has_the_state_of_its_class(tmp_path):
+    class Scaled(nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.body = nn.Sequential(nn.Linear(2, 2), lambda h: h * self.gain)
+            self.gain = nn.Parameter(st.Tensor.full(1, 2, 3))
+
+        def forward(self, x):
+            return self.body(x)
+
+    model = Scaled()
+    model.save(tmp_path / "model", example=st.Tensor(2, 2))
+    torch.testing.assert_close(state_to_torch(nn.open(tmp_path / "model")), state_to_torch(model))
