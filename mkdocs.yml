@@ -45,6 +45,7 @@ nav:
       - session.md
       - tensors.md
       - nn.md
+      - saving.md
       - graphs.md
       - embedding-tables.md
       - training.md

@@ -33,7 +33,7 @@ def makers(program):
     """The page's earlier programs that save a file which this one names."""
     text = "".join(piece.text for piece in program)
     for earlier in programs("python", [p for p in PAGES if p.name == program[0].page]):
-        saved = re.findall(r'save\(("[^"]+")\)', "".join(piece.text for piece in earlier))
+        saved = re.findall(r'save\(("[^"]+")[,)]', "".join(piece.text for piece in earlier))
         if earlier[0].line < program[0].line and any(name in text for name in saved):
             yield earlier
 
