@@ -9,7 +9,9 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/train/table_model.hpp"
+#include "spiraltorch/train/text_model.hpp"
 #include "train/batch.hpp"
+#include "train/preprocessing.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -24,13 +26,14 @@ struct Encodings {
 
 std::optional<Encodings> encodings_of(const nn::Module& module, const EpochSource& batches) {
   auto of_loader = batches.loader() ? table::encoding_of_rows(*batches.loader()) : std::nullopt;
-  if (!of_loader || !module.metadata().contains("table")) return {};
+  if (!of_loader || !detail::has_table_encoding(module)) return {};
   return Encodings{table_encoding_of(module), *std::move(of_loader)};
 }
 
 EpochSource in_encoding_of(std::string_view op, const nn::Module& module,
                            const EpochSource& batches, table::Targets targets,
                            const Advise& advise) {
+  warn_of_other_text_encoding(op, module, batches);
   const auto both = encodings_of(module, batches);
   if (!both || both->of_loader.agrees_with(both->of_module)) return batches;
   const auto [loader, obstacle] = table::reencoded(*batches.loader(), both->of_module, targets);
@@ -94,10 +97,15 @@ EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource&
   // Continue the module's task.
   const auto both = is_new_encoding ? std::nullopt : encodings_of(module, batches);
   if (both && table::has_same_task(*batches.loader(), both->of_module)) {
-    if (both->of_loader.agrees_with(both->of_module)) return batches;
     const auto [loader, obstacle] =
-        table::reencoded(*batches.loader(), both->of_module, table::Targets::encoded);
-    if (loader && !was_rebuilt(module, *both, *loader)) return *loader;
+        both->of_loader.agrees_with(both->of_module)
+            ? table::Reencoding{batches.loader()}
+            : table::reencoded(*batches.loader(), both->of_module, table::Targets::encoded);
+    if (loader && !was_rebuilt(module, *both, *loader)) {
+      // The encoding may be that of a container's first layer.
+      if (!module.metadata().contains("table")) describe_table(module, both->of_module);
+      return *loader;
+    }
     if (!loader) {
       advise(
           text("[", op,
@@ -109,6 +117,7 @@ EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource&
   }
 
   // Begin a new one.
+  describe_text(module, batches);
   if (encoding != nullptr) describe_table(module, *encoding);
   return batches;
 }

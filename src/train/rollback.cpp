@@ -9,7 +9,7 @@ namespace spiraltorch::train {
 
 SavedSettings::SavedSettings(nn::ModulePtr module)
     : modules_(module->descendants()), modes_(nn::modes_of(*module)) {
-  for (const char* key : {"table", "classes"}) {
+  for (const char* key : {"table", "classes", "text_encoding"}) {
     const auto found = module->metadata().find(key);
     metadata_.emplace(key, found != module->metadata().end() ? found->second : "");
   }

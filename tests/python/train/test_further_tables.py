@@ -229,3 +229,11 @@ def test_batches_without_an_encoding_are_refused_where_one_is_needed():
         fit(model, loader, new_encoding=True)
     with pytest.raises(st.InvalidArgument, match="from_table"):
         loader.encoded_as(encoding_of(model))
+
+
+def test_a_container_takes_the_encoding_of_its_first_layer():
+    body, loader = trained(FIRST), from_table(LATER, "y").loader().batched(100)
+    model = nn.Sequential(body, nn.Linear(3, 3, name="head"))
+    fit(model, loader)
+    assert body.seen[-1] == encoding_of(body).encode(LATER).tolist()
+    assert model.metadata() == body.metadata()
