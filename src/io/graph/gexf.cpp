@@ -19,14 +19,6 @@ class GexfTable final : public DrawnTable, private XmlEvents {
       : DrawnTable(o), reader_(o.op, o.path, std::move(o.bytes), o.options, *this) {}
 
  private:
-  struct Edge {
-    std::string from;
-    std::string to;
-    std::string relation;
-    std::string weight;
-    bool directed = false;
-  };
-
   bool parse_next() override { return reader_.next(); }
 
   void begin(XmlName name, const XmlAttributes& attributes) override {
@@ -58,7 +50,7 @@ class GexfTable final : public DrawnTable, private XmlEvents {
     if (name.local == "node") {
       nodes_.pop_back();
     } else if (name.local == "edge") {
-      const Edge& edge = edges_.back();
+      const OpenEdge& edge = edges_.back();
       draw_edge(edge.from, edge.to, edge.directed, edge.relation, edge.weight);
       edges_.pop_back();
     }
@@ -81,7 +73,7 @@ class GexfTable final : public DrawnTable, private XmlEvents {
 
   void begin_edge(const XmlAttributes& attributes) {
     const auto text = [&](std::string_view name) { return std::string(attributes.value(name)); };
-    Edge edge{text("source"), text("target"), text("kind"), text("weight")};
+    OpenEdge edge{text("source"), text("target"), text("kind"), text("weight")};
     if (edge.relation.empty()) edge.relation = text("label");
     if (edge.from.empty() || edge.to.empty())
       refuse("an edge without two ends", "source and target");
@@ -95,7 +87,7 @@ class GexfTable final : public DrawnTable, private XmlEvents {
   std::unordered_set<std::string> relations_;  // ids of attributes that name an edge's relation
   bool directed_ = false;
   std::vector<std::string> nodes_;  // the open node elements
-  std::vector<Edge> edges_;         // the open edge element
+  std::vector<OpenEdge> edges_;     // the open edge element
 };
 
 }  // namespace

@@ -136,6 +136,15 @@ class GraphTable : public Table {
   bool finished_ = false;
 };
 
+/// An edge element of XML, whose parts are collected until it ends.
+struct OpenEdge {
+  std::string from;
+  std::string to;
+  std::string relation;
+  std::string weight;
+  bool directed = false;
+};
+
 // The base class for graph formats with explicit edges, such as GraphML, GEXF and JSON graphs. It
 // counts undirected edges, and uses the nesting of nodes as the hierarchy if a file has no edges.
 

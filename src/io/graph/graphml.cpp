@@ -28,12 +28,7 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
     std::string label;
     std::size_t rank = std::string::npos;  // precedence of the attribute that gave the label
   };
-  struct Edge {
-    std::string from;
-    std::string to;
-    std::string relation;
-    std::string weight;
-    bool directed = true;
+  struct Edge : OpenEdge {
     std::size_t rank = std::string::npos;  // precedence of the attribute that gave the relation
 
     void take(std::string_view attribute, const std::string& text) {
