@@ -6,6 +6,7 @@
 #include "hierarchy/node_iris.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "io/flat_table.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -267,7 +268,11 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
 void mark_records(const Evidence& e, TableLayout& layout, bool has_ids) {
   const std::size_t above = layout.parents[0];
   const ColumnTitle &child = e.words[layout.child], &parent = e.words[above];
-  const bool wide = e.sample.columns() > 2;
+  // A weight or a row index does not turn edges between numbered nodes into records.
+  const bool edges = child.role == Role::child && e[layout.child].whole;
+  const auto is_index = [](const auto& name) { return name.empty() || io::is_frame_index(name); };
+  const auto further = std::ranges::count_if(e.titles, is_index) + (layout.weight ? 1 : 0);
+  const bool wide = std::cmp_greater(e.sample.columns(), 2 + (edges ? further : 0));
   // a table of nodes, not of edges
   const bool records = child.is_id() && child.role != Role::child;
   const bool several = records && parent.is_id() &&

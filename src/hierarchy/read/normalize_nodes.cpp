@@ -147,14 +147,18 @@ class NodeNormalizer {
     }
     if (stands_for_none("-1")) move(builder_.names().find("-1"), kGone);
     if (!layout_.own_records) return;
-    for (const std::string_view mark : {"0", "NA"}) {  // R's missing value, or Namibia
-      if (stands_for_none(mark)) move(builder_.names().find(mark), kGone);
-    }
+    if (stands_for_none("0")) skip_root_mark(builder_.names().find("0"));
+    // "NA" is R's missing value, or Namibia.
+    if (stands_for_none("NA")) move(builder_.names().find("NA"), kGone);
     const std::int32_t word = word_among_numbers();
-    if (word < 0 || !is_no_parent_word(name(word))) return;
-    move(word, kGone);
-    const auto below = std::ranges::count(builder_.edges(), word, &Edge::parent);
-    builder_.add_skipped(text("parent '", shown(name(word)), "' (marks roots)"), below);
+    if (word >= 0 && is_no_parent_word(name(word))) skip_root_mark(word);
+  }
+
+  // Removes a marker that might be a node, and lists it in the report.
+  void skip_root_mark(std::int32_t mark) {
+    move(mark, kGone);
+    const auto below = std::ranges::count(builder_.edges(), mark, &Edge::parent);
+    builder_.add_skipped(text("parent '", shown(name(mark)), "' (marks roots)"), below);
   }
 
   // Finds a root marker such as "NO_MANAGER" or "(blank)": the only parent that has no record and
