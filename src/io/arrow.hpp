@@ -74,6 +74,7 @@ class ArrowTable final : public Table {
   [[nodiscard]] std::string_view format() const noexcept override { return "Arrow"; }
   [[nodiscard]] Place place() const noexcept override { return {rows_.number() + 1, 0}; }
   [[nodiscard]] std::string where(std::optional<std::size_t> cell = {}) const override;
+  [[nodiscard]] const ArrowSchema& field(std::size_t i) const { return *schema_->children[i]; }
   /// Declares that this column's strings are lists and objects encoded as JSON.
   void mark_as_json(std::size_t column) { columns_.at(column).is_json = true; }
 

@@ -21,7 +21,8 @@ class Finder {
  public:
   Finder(const NamedRows& rows, const TableChoices& choices) : rows_(rows), choices_(choices) {
     for (std::size_t i = 0; i < rows.names().size(); ++i) {
-      const auto kind = given(rows.names()[i]);
+      auto kind = given(rows.names()[i]);
+      if (!kind && rows.declared(i).is_categorical) kind = ColumnKind::category;
       const ColumnProfile& usual = looks_.emplace_back(rows, i, choices, false);
       const bool measured = kind ? kind == ColumnKind::number || kind == ColumnKind::date
                                  : usual.mostly_numbers() || usual.dates();
@@ -245,6 +246,10 @@ void Finder::find_out(FoundColumn& column) const {
     column.provisional = !rows_.complete();
     return;
   }
+  if (rows_.declared(column.place).is_categorical) {
+    column.why = "a categorical column";
+    return settle(column, ColumnKind::category);
+  }
   const bool all_differ = different == look.filled() && different >= kFewest;
   if (look.dates()) {
     column.why = "dates";
@@ -328,6 +333,8 @@ FoundColumn Finder::target(std::size_t place) const {
     classes = *choices_.task == "classes";
   } else if (kind != choices_.kinds.end() && kind->second != ColumnKind::skip) {
     classes = kind->second != ColumnKind::number;
+  } else if (rows_.declared(place).is_categorical) {
+    classes = true;
   } else {
     classes = requests_classes(out);
     out.provisional = classes && look.numbers() && !look.inexact();

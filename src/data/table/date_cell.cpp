@@ -146,7 +146,6 @@ std::optional<Date> after_month(Cursor& text, int month) {
 
 // Parses "+01:00", "-0530" or "Z" as the offset from UTC in seconds.
 std::optional<double> zone(Cursor& text) {
-  text.blanks();
   if (text.done() || text.take('Z')) return 0.0;
   const bool west = text.at_hand() == '-';
   if (!text.take('+') && !text.take('-')) {
@@ -251,6 +250,8 @@ std::optional<Moment> read_date(std::string_view written, DateOrder order) {
   if (!text.take('T') && !text.take(' ')) return {};
   text.blanks();
   const auto time = time_of(text, text.digits());
+  text.blanks();
+  out.zone = !text.done();
   const auto ahead = time ? zone(text) : std::nullopt;
   if (!ahead || !text.done()) return {};
   out.seconds += *time - *ahead;

@@ -19,6 +19,7 @@ struct Moment {
       0.0;            ///< since 1970, in UTC where a zone is given; of a time alone since midnight
   bool day = false;   ///< a date is given
   bool time = false;  ///< a time of the day is given
+  bool zone = false;  ///< a time zone is given
 };
 
 /// "2023-01-15", "20230115", "15.01.2023", "1/15/2023", "15 Jan 2023", "Jan 15, 2023", "2023-01",

@@ -26,6 +26,21 @@ float* put_cycle(double turns, bool missing, float* to) {
   return to;
 }
 
+void warn_of_other_zones(const LearntColumn& column, const Field& field) {
+  if (!column.zones) {
+    warn_of_mixed_zones("encode", field);
+    return;
+  }
+  const std::int64_t others = *column.zones ? field.without_zone : field.with_zone;
+  if (others == 0) return;
+  warn(text(
+      "[encode] column '", shown(column.name), "': got ", others, others == 1 ? " time" : " times",
+      *column.zones ? " without a zone, but the training's had zones. They are read as UTC: "
+                      "add their zone (in pandas, by dt.tz_localize)"
+                    : " with a zone, but the training's had none. They are converted to UTC: "
+                      "pass the training's clock times (in pandas, by dt.tz_localize(None))"));
+}
+
 /// Looks up texts in a list of names. The first of equal names wins.
 class Places {
  public:
@@ -65,6 +80,13 @@ class Places {
 };
 
 }  // namespace
+
+void warn_of_mixed_zones(std::string_view op, const Field& field) {
+  if (field.with_zone == 0 || field.without_zone == 0) return;
+  warn(text("[", op, "] column '", shown(field.name), "': got a zone for ", field.with_zone, " of ",
+            field.with_zone + field.without_zone,
+            " times. The others are read as UTC: give all of them a zone, or none"));
+}
 
 std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
                                     const std::vector<std::string>& names, bool by_value) {
@@ -163,6 +185,9 @@ float* Encoder::encode_name(const Step& step, std::int32_t name, float* to) {
 void Encoder::warn_of_unknown(std::span<const Field> fields) const {
   for (const Step& step : steps_) {
     const LearntColumn& column = *step.column;
+    if (column.format.kind == ColumnKind::date) {
+      warn_of_other_zones(column, *std::ranges::find(fields, column.name, &Field::name));
+    }
     // Users expect a model to interpolate between numbers, which it cannot do for categories.
     const bool counts =
         column.format.numeric && (!column.others || column.categories.size() <= kMostCodes);

@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -28,6 +30,8 @@ struct LearntColumn {
   bool years = false;           ///< adds sine and cosine of the day of the year
   bool weeks = false;           ///< adds the same for the day of the week
   bool days = false;            ///< adds the same for the time of day
+  /// Whether the dates had time zones. It is unknown if only some had, and before version 0.9.0.
+  std::optional<bool> zones{};
   std::vector<std::string> categories{};
   bool others = false;   ///< an input column marks values that are no category
   bool indices = false;  ///< one input column has the category's number, from 1
@@ -48,6 +52,9 @@ struct LearntColumn {
 /// What a message about a text that names no point ends in: "; did you mean 'pug'?", or nothing.
 [[nodiscard]] std::string point_meant(const std::string& text, const dataset::NamedPoints& points);
 
+/// Warns if some of a field's times have a zone and others have none.
+void warn_of_mixed_zones(std::string_view op, const Field& field);
+
 /// Encodes packed records as rows of model input.
 class Encoder {
  public:
@@ -56,7 +63,9 @@ class Encoder {
           std::span<const Field> fields);
   /// `to` has room for the encoding's width.
   void encode(const char* record, float* to) const;
-  /// Warns of texts in the fields that name no point, and of numbers that are no known category.
+  /// Warns of values that the training has not seen: texts in the fields that name no point,
+  /// numbers that are no known category, and times that differ from the training's in having a
+  /// zone.
   void warn_of_unknown(std::span<const Field> fields) const;
 
  private:

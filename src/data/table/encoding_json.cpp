@@ -81,6 +81,7 @@ Json written(const LearntColumn& column) {
            {"decimal", std::string(1, column.format.decimal)},
            {"month first", column.format.order != DateOrder::day_first}};
   if (column.format.order == DateOrder::month_always) out.set("month always", true);
+  if (column.zones) out.set("zones", *column.zones);
   // Values that are false, 0 or empty are omitted.
   each_member(column, [&out](const char* name, const auto& value) {
     Json json(value);
@@ -111,6 +112,7 @@ LearntColumn column_of(const Json& json, bool first_version) {
   out.format.decimal = json.at("decimal").string() == "," ? ',' : '.';
   if (json.at("month first").get<bool>()) out.format.order = DateOrder::month_first;
   if (json.find("month always") != nullptr) out.format.order = DateOrder::month_always;
+  if (const Json* zones = json.find("zones")) out.zones = zones->get<bool>();
   each_member(out, [&json](const char* name, auto& value) {
     if (const Json* found = json.find(name)) found->get_to(value);
   });

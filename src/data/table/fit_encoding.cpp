@@ -202,6 +202,9 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
     LearntColumn column{.name = fields[f].name, .format = fields[f].format};
     if (column.format.kind == ColumnKind::number)
       column.format.set_range(fields[f].least, fields[f].most);
+    if ((fields[f].with_zone > 0) != (fields[f].without_zone > 0)) {
+      column.zones = fields[f].with_zone > 0;
+    }
     switch (column.format.kind) {
       case ColumnKind::number:
       case ColumnKind::date:

@@ -149,6 +149,10 @@ double Packer::value_of(Field& field, std::string_view text) const {
   } else if (const auto moment = read_date(text, field.format.order)) {
     const bool as_date = field.format.by_value && !moment->day && rows_.format() == "Excel";
     value = as_date ? as_sheet_date(moment->seconds) : moment->seconds;
+    if (moment->day) {
+      const bool has_zone = moment->zone || rows_.declared(field.place).has_zone;
+      ++(has_zone ? field.with_zone : field.without_zone);
+    }
   }
   if (!value) {
     if (!field.lenient) refuse(field, text);

@@ -56,9 +56,11 @@ struct Field {
   std::int64_t missing_values = 0;
   double least = std::numeric_limits<double>::infinity();
   double most = -std::numeric_limits<double>::infinity();
-  bool written = false;     ///< some number was parsed from text
-  bool lenient = false;     ///< a cell that cannot be read is counted in `unread`, not refused
-  std::int64_t unread = 0;  ///< of a lenient field that is skipped: all cells with a value
+  bool written = false;        ///< some number was parsed from text
+  bool lenient = false;        ///< a cell that cannot be read is counted in `unread`, not refused
+  std::int64_t unread = 0;     ///< of a lenient field that is skipped: all cells with a value
+  std::int64_t with_zone = 0;  ///< counts the dates that have a time zone
+  std::int64_t without_zone = 0;
   // These members are used only for new rows.
   bool foreign = false;  ///< the file's delimiter suggests the other decimal mark
   DecimalNotes notes{};

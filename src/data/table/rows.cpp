@@ -1,11 +1,13 @@
 #include "data/table/rows.hpp"
 
+#include <unordered_map>
 #include <unordered_set>
 #include <utility>
 
 #include "base/shown.hpp"
 #include "data/records.hpp"
 #include "data/table/date_cell.hpp"
+#include "io/arrow.hpp"
 #include "io/number_cell.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -113,6 +115,25 @@ void take_no_header(NamedRows& rows) {
   rows.number_columns(first);
 }
 
+// The types of the columns with these names. In Arrow, a categorical column has a dictionary, and a
+// time zone follows the colon of a format such as "tsu:".
+std::vector<DeclaredType> declared_types(const io::Table& source, const io::Titles& names) {
+  const auto* arrow = dynamic_cast<const io::ArrowTable*>(&source);
+  if (arrow == nullptr) return {};
+  std::unordered_map<std::string_view, DeclaredType> by_name;
+  for (std::size_t i = 0; i < source.names().size(); ++i) {
+    const ArrowSchema& field = arrow->field(i);
+    const char* written = (field.dictionary != nullptr ? *field.dictionary : field).format;
+    const std::string_view format = written != nullptr ? written : "";
+    by_name[source.names()[i]] = {.is_categorical = field.dictionary != nullptr,
+                                  .has_zone = format.starts_with("ts") && !format.ends_with(':')};
+  }
+  std::vector<DeclaredType> out;
+  out.reserve(names.size());
+  for (const std::string& name : names) out.push_back(by_name[name]);
+  return out;
+}
+
 }  // namespace
 
 NamedRows::NamedRows(const char* op, std::string path, std::unique_ptr<io::Table> table,
@@ -121,6 +142,7 @@ NamedRows::NamedRows(const char* op, std::string path, std::unique_ptr<io::Table
              static_cast<std::size_t>(std::max<std::int64_t>(most_columns, 1))),
       head_(op, std::move(path), Errc::io, table_, {.rows = 1U << 16U, .bytes = 1U << 25U}),
       names_(seen() == 0 ? table_.source().names() : table_.names()),
+      declared_(declared_types(table_.source(), names_)),
       named_(sparse() || !table_.source().names().empty()) {
   table_.fix_columns();
   std::unordered_set<std::string_view> different;

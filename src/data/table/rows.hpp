@@ -30,6 +30,12 @@ void select_columns(io::Table& table, F&& wanted) {
 /// The generated name of a column whose header is blank.
 [[nodiscard]] std::string name_of_column(std::size_t column);
 
+/// What the type of a data frame's column says beyond the texts of its cells.
+struct DeclaredType {
+  bool is_categorical = false;
+  bool has_zone = false;  ///< its times have a zone, and their texts are in UTC
+};
+
 /// The rows of an `io::FlatTable` below its header. The first records can be examined before
 /// reading begins. Cells that a sparse row omits are "0".
 class NamedRows {
@@ -68,6 +74,9 @@ class NamedRows {
   /// The names are "0", "1", …; rows begin at that record.
   void number_columns(std::size_t first);
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
+  [[nodiscard]] DeclaredType declared(std::size_t column) const noexcept {
+    return column < declared_.size() ? declared_[column] : DeclaredType{};
+  }
   /// The first record that is a row.
   [[nodiscard]] std::size_t first_row() const noexcept { return first_; }
 
@@ -108,6 +117,7 @@ class NamedRows {
   io::TableHead head_;
   const io::Table* row_ = &head_;  // which of the two holds the current row
   std::vector<std::string> names_;
+  std::vector<DeclaredType> declared_;  // empty unless the source is Arrow
   bool named_;
   std::size_t first_ = 0;
 };

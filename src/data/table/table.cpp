@@ -249,6 +249,7 @@ Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
   if (state->target.format.kind == ColumnKind::category) sort_classes(*state);
   describe(*state);
   warn_of_spellings(*state);
+  for (const Field& field : state->inputs) warn_of_mixed_zones(kName, field);
   warn_of_unused_choices(*state, rows);
   return Table(std::move(state));
 }

@@ -36,6 +36,7 @@ from conftest import skip_without
         ("0.8.0/own_loops.py",),
         ("0.8.0/ancestor_counts.py",),
         ("check_api.py", "--include", "include", "--api", "tests/compat/0.8.0/api.json"),
+        ("0.9.0/time_zones.py",),
     ],
     ids=[
         *("997f6e4-files", "997f6e4-api", "997f6e4-program"),
@@ -48,6 +49,7 @@ from conftest import skip_without
         "0.8.0-own-loops",
         "0.8.0-ancestor-counts",
         "0.8.0-api",
+        "0.9.0-time-zones",
     ],
 )
 def test_released_api_still_works(root, check):
