@@ -41,10 +41,12 @@ AREAS = {
     "nn": Area(
         "nn optim",
         modules="nn optim state_files",
-        needs=f"{ENCODER} {VULKAN} networkx scikit-learn",
+        needs=f"{ENCODER} {VULKAN} cloudpickle networkx scikit-learn",
     ),
     "data": Area(
-        "data", modules="dataset dataset_arrow dataset_files", needs=f"{TABLES} scikit-learn"
+        "data",
+        modules="dataset dataset_arrow dataset_files",
+        needs=f"{TABLES} safetensors scikit-learn",
     ),
     "train": Area("train", modules="train", needs=f"{VULKAN} {TABLES} scikit-learn"),
     "io": Area("io formats", needs=f"{TABLES} biopython networkx pydot rdflib"),

@@ -35,7 +35,7 @@ gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fak
 ranks      ^src/(dist|train/ranks|sharded)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/files)/
-clusters   ^docs/data-frames|^python/spiraltorch/_(columnar|copies)|^src/classify/answers|^src/hierarchy/write/|test_clusters
+clusters   ^docs/data-frames|^python/spiraltorch/_(columnar|copies|metaclass)|^src/classify/answers|^src/hierarchy/write/|test_clusters
 openrefine ^src/serve/|test_serve_(openrefine|standards)
 mutations  ^tools/check_tests'
 

@@ -3,7 +3,7 @@
 from ._namesake import Watch
 
 with Watch():
-    from . import _copies, _core, _shape, _signature, _table_model
+    from . import _copies, _core, _metaclass, _shape, _signature, _table_model
     from ._autograd import no_grad, set_grad_enabled
     from ._core import (
         BarycenterIntermediate,
@@ -252,4 +252,4 @@ _signature.install(_core)
 _shape.install(_core)
 _copies.install()
 _table_model.install()
-del _copies, _core, _shape, _signature, _table_model, Watch
+del _copies, _core, _metaclass, _shape, _signature, _table_model, Watch

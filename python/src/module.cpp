@@ -7,6 +7,19 @@
 #include "paired_results.hpp"
 #include "sampled.hpp"
 
+namespace {
+
+// nanobind's metaclass names a module that does not exist. It is immutable, so its dictionary is
+// written directly. With NB_DOMAIN, no other library shares it.
+void make_metaclass_importable(const nb::module_& m) {
+  const nb::handle metaclass = nb::object(m.attr("Module")).type();
+  const nb::object members = owned(PyObject_GenericGetDict(metaclass.ptr(), nullptr));
+  members["__module__"] = "spiraltorch._metaclass";
+  PyType_Modified(reinterpret_cast<PyTypeObject*>(metaclass.ptr()));
+}
+
+}  // namespace
+
 NB_MODULE(_core, m) {
   m.doc() = "SpiralTorch's native core. Import spiraltorch instead.";
   m.attr("__version__") = SPIRALTORCH_VERSION;
@@ -61,4 +74,5 @@ NB_MODULE(_core, m) {
   bind_command(m);
   bind_result_copies();
   install_columnar_codec();
+  make_metaclass_importable(m);
 }

@@ -1,6 +1,7 @@
 """The guide's programs for Spark and Dask give the predictions of one process."""
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -28,11 +29,44 @@ sys.addaudithook(note)
 """
 
 
-def run_program(engine, folder, **environment):
-    """Returns its predictions, and the worker process of each unpickled model."""
-    pytest.importorskip({"spark": "pyspark", "dask": "dask.distributed"}[engine])
+# Stands where the guide's programs load their classifier, and has its method.
+OWN_MODULE = """
+import pandas as pd
+import spiraltorch as st
+
+
+class Lengths(st.nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.layer = st.nn.Linear(1, 1, bias=False)
+        self.layer.load_state_dict({"linear::weight": [[0.25]]})
+
+    def forward(self, x):
+        return self.layer(x)
+
+    def predict_many(self, titles):
+        lengths = [[len(title)] for title in titles]
+        self.found = [] if titles.empty else self(st.Tensor(lengths)).data()
+        self.titles = titles
+        return self
+
+    def to_pandas(self):
+        return pd.DataFrame({"path": self.titles, "confidence": pd.array(self.found, "float64")})
+
+"""
+
+
+def program_of(engine):
     found = programs("python", [DOCS / "data-frames.md"])
     (program,) = (p[0].text for p in found if f'"by_{engine}"' in p[0].text)
+    return program
+
+
+def run_program(engine, folder, program=None, **environment):
+    """Returns its predictions, and the worker process of each unpickled model."""
+    pytest.importorskip({"spark": "pyspark", "dask": "dask.distributed"}[engine])
+    program = program or program_of(engine)
+    (folder / "loads").touch()
     (folder / "program.py").write_text(program)
     (folder / "sitecustomize.py").write_text(WATCH.format(path=str(folder / "loads")))
     environment |= {
@@ -88,3 +122,35 @@ def test_an_encoder_from_a_copied_cache(engine, tmp_path):
         engine, tmp_path, HF_HUB_CACHE=str(tmp_path / "cache"), HF_HUB_OFFLINE="1"
     )
     pd.testing.assert_frame_equal(result, expected, atol=1e-5)
+
+
+def with_a_filter(engine):
+    """The guide's program on the rows from 6 on, which leaves three of eight partitions empty."""
+    program = program_of(engine)
+    read = 'read.parquet("items.parquet")' if engine == "spark" else 'read_parquet("items.parquet")'
+    assert read in program
+    kept = '.where("id >= 6")' if engine == "spark" else ".map_partitions(lambda p: p[p.id >= 6])"
+    return program.replace(read, read + kept)
+
+
+@pytest.mark.parametrize("engine", ["spark", "dask"])
+def test_empty_partitions(engine, tmp_path):
+    model = PathClassifier()
+    model.fit(["claw hammer", "green tea"], ["Tools > Hammers", "Food > Tea"])
+    expected = prepare(tmp_path, model, ["hammer", "tea"] * 8)[6:].reset_index(drop=True)
+    result, _ = run_program(engine, tmp_path, with_a_filter(engine))
+    pd.testing.assert_frame_equal(result, expected)
+
+
+@pytest.mark.parametrize("engine", ["spark", "dask"])
+def test_a_module_class_of_the_script(engine, tmp_path):
+    titles = ["x" * (i + 1) for i in range(16)]
+    model = PathClassifier()
+    model.fit(["a", "b"], ["c", "d"])
+    prepare(tmp_path, model, titles)
+    program, count = re.subn(
+        r"(st\.)?PathClassifier.load\(.*?\)", "Lengths()", with_a_filter(engine)
+    )
+    assert count == 1
+    result, _ = run_program(engine, tmp_path, OWN_MODULE + program)
+    assert result["confidence"].tolist() == [len(title) / 4 for title in titles[6:]]
