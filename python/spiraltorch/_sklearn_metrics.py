@@ -28,7 +28,15 @@ def labels_of(y: Any) -> Any:
         return list(zip(*(column.to_pylist() for column in y.itercolumns()), strict=True))
     if hasattr(y, "to_pylist"):
         return y.to_pylist()
-    return y.to_numpy() if hasattr(y, "to_numpy") else y
+    if not hasattr(y, "to_numpy"):
+        return y
+    array = y.to_numpy()
+    # Integers become floats beside a missing value or a column of floats, which rounds long ids.
+    if array.dtype.kind != "f" or not (abs(array) >= 2**53).any():
+        return array
+    if array.ndim == 1:
+        return y.to_list()
+    return list(y.itertuples(index=False, name=None) if hasattr(y, "itertuples") else y.iter_rows())
 
 
 def paths_of(y: Any, separator: str, hierarchy: Hierarchy | None = None) -> list[Path]:

@@ -82,7 +82,8 @@ def _hierarchy_of(given: GivenHierarchy) -> _core.Hierarchy:
     if not hasattr(given, "columns") and not hasattr(given, "is_directed"):
         parents = np.asarray(given)
         if parents.ndim == 1 and parents.dtype.kind in "iu":
-            return _core.Hierarchy.from_parents(parents.astype(np.int64))
+            has_labels = hasattr(given, "iloc")
+            return _core.Hierarchy.from_parents(given if has_labels else parents.astype(np.int64))
     return _core.Hierarchy.from_edges(given)
 
 
@@ -132,6 +133,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
     hierarchy : Hierarchy, path, edges or dict of parents, default=None
         What relates the categories: a file, what `Hierarchy.from_edges` takes, a dict
         that gives each node its parent or a list of them, or the row of each node's parent.
+        A pandas Series of these is read by label, as by `Hierarchy.from_parents`.
         Without one all categories of `fit` are siblings.
     embedding : HierarchyEmbedding or path, default=None
         A trained embedding, used as it is; or one that is not trained, whose settings `fit` takes.

@@ -10,7 +10,7 @@ spiraltorch_sources(_core
   "embed_exchange.cpp embed_report.cpp module.cpp optim_schedulers.cpp trace.cpp train_inputs.cpp"
   "train_copies.cpp train_roundtable.cpp"
   "metrics.cpp train_predictions.cpp train_rows.cpp"
-  "cells.cpp dataset_table.cpp table_rows.cpp"
+  "cells.cpp dataset_table.cpp frames.cpp sequences.cpp table_rows.cpp"
   train_table.cpp "embed_construction.cpp embed_growth.cpp" "hierarchy_queries.cpp node_arguments.cpp"
   nn_sequences.cpp "semantic.cpp serve.cpp"
   "embed_predictions.cpp embed_points.cpp point_rows.cpp search.cpp"

@@ -80,7 +80,8 @@ std::optional<InterfaceArray> try_interface(const char* op, nb::handle object) {
   if (!type) {
     const bool is_real =
         name.size() > 1 && std::string_view("fiu").find(name[1]) != std::string::npos;
-    if (is_real) return {};  // of another byte order or width: through their list
+    // Numbers of another byte order or width, and Python's objects, are read from their list.
+    if (is_real || (name == "|O" && nb::hasattr(object, "tolist"))) return {};
     fail_dtype(op, st::text("type '", name, "'"));
   }
   const auto rows = axes == 2 ? nb::cast<std::int64_t>(shape[0]) : 1;

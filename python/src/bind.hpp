@@ -151,19 +151,6 @@ struct nanobind::detail::type_caster<double> {
 /// is.
 [[nodiscard]] nb::object without_arrow(nb::handle object);
 
-/// Lets a column of pyarrow stand for any list of strings.
-template <>
-struct nanobind::detail::type_caster<std::vector<std::string>>
-    : list_caster<std::vector<std::string>, std::string> {
-  bool from_python(handle src, std::uint32_t flags, cleanup_list* cleanup) noexcept {
-    try {
-      return list_caster::from_python(without_arrow(src), flags, cleanup);
-    } catch (const std::exception&) {
-      return false;
-    }
-  }
-};
-
 /// For functions that compute and touch no Python object.
 using Unlocked = nb::call_guard<Unlock>;
 

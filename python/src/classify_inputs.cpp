@@ -6,6 +6,7 @@
 #include "arrays.hpp"
 #include "cells.hpp"
 #include "objects.hpp"
+#include "sequences.hpp"
 
 namespace {
 
@@ -116,5 +117,6 @@ st::TextRows Inputs::label_rows(nb::handle given, bool has_hierarchy) {
 }
 
 std::vector<std::string> column_names(const char* op, const char* what, nb::handle names) {
-  return names.is_none() ? std::vector<std::string>() : cells_of(op, what, names);
+  if (names.is_none()) return {};
+  return cells_of(op, what, column_items(op, what, names));
 }

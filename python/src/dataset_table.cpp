@@ -1,5 +1,6 @@
 #include <nanobind/stl/map.h>
 
+#include <algorithm>
 #include <map>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
@@ -10,7 +11,9 @@
 #include <vector>
 
 #include "dataset.hpp"
+#include "frames.hpp"
 #include "rank.hpp"
+#include "sequences.hpp"
 #include "table_rows.hpp"
 
 using st::dataset::ColumnKind;
@@ -39,17 +42,17 @@ constexpr const char* kFromTableDoc =
     "    The unnamed index of a frame is no feature. A dict of Series or of dicts is\n"
     "    joined by row label.\n"
     "target : str or int\n"
-    "    The column to predict, by name or number.\n"
+    "    The column to predict, by name or position. An integer is always a position.\n"
     "kinds : dict, optional\n"
     "    The type of a column by its name: 'number', 'category', 'date', 'text' or\n"
-    "    'skip'. By default, integers are categories in an id column such as parent_id,\n"
-    "    and in a column with three to six distinct values.\n"
+    "    'skip'. By default a categorical column is a category. So are integers in an id\n"
+    "    column such as parent_id, and in a column with three to six distinct values.\n"
     "skip : list of str, optional\n"
     "    Columns that are no inputs.\n"
     "weight : str, optional\n"
     "    The column of sample weights. `fit_table` divides them by their training mean.\n"
     "task : {'classes', 'number'}, optional\n"
-    "    What an integer target is.\n"
+    "    What an integer target is. A categorical one has classes by default.\n"
     "categories : {'indicators', 'indices'}, default 'indicators'\n"
     "    One-hot columns, or one column of indices for an `Embedding`.\n"
     "points : dict, optional\n"
@@ -125,13 +128,41 @@ std::vector<std::string> texts_of(const char* what, nb::handle given) {
   if (given.is_none()) return {};
   if (PyUnicode_Check(given.ptr())) return {nb::cast<std::string>(given)};
   std::vector<std::string> out;
-  for (nb::handle one : given) {
+  for (nb::handle one : column_items(kName, what, given)) {
     if (!PyUnicode_Check(one.ptr())) {
       raise_type_error("[from_table] ", what, ": expected strings");
     }
     out.push_back(nb::cast<std::string>(one));
   }
   return out;
+}
+
+st::dataset::Column target_of(nb::handle rows, nb::handle given) {
+  const auto columns = columns_of(kName, "target", given);
+  if (columns.size() != 1) throw nb::type_error("[from_table] target: expected one column");
+  const auto* position = std::get_if<std::int64_t>(&columns.front());
+  if (position == nullptr) return columns.front();
+  warn_of_integer_names(kName, "target", rows, columns);
+  return nb::cast<std::int64_t>(frames_function("position_from_start")(rows, *position));
+}
+
+// A `ColumnBatch` has no categorical type, so such columns get their kind by the choices, unless
+// these decide it already.
+void declare_categories(nb::handle rows, const std::vector<std::string>& names,
+                        const st::dataset::Column& target, TableChoices& choices) {
+  const auto is_target = [&](const std::string& name) {
+    const auto position = std::ranges::find(names, name) - names.begin();
+    using Column = st::dataset::Column;
+    return target == Column(name) || target == Column(position) ||
+           target == Column(position - std::ssize(names));
+  };
+  const nb::object found = frames_function("categorical_columns")(rows);
+  for (const std::string& name : nb::cast<std::vector<std::string>>(found)) {
+    const bool is_decided = std::ranges::count(choices.skip, name) > 0 ||
+                            choices.points.contains(name) || name == choices.weight ||
+                            (choices.task && is_target(name));
+    if (!is_decided) choices.kinds.try_emplace(name, ColumnKind::category);
+  }
 }
 
 using GivenNames = Given<"str | collections.abc.Iterable[str]">;
@@ -159,10 +190,13 @@ Table from_table(GivenTable rows, GivenColumn target,
                        .decimal = character(kName, "decimal", decimal),
                        .encoding = encoding};
   choices.default_gaps = default_gaps.value_or(gaps.is_none() || !choices.gaps.empty());
-  const auto column = columns_of(kName, "target", target);
-  if (column.size() != 1) throw nb::type_error("[from_table] target: expected one column");
-  return with_rows(rows_of(kName, rows), [&](const auto& from) {
-    return st::dataset::from_table(from, column[0], choices);
+  const st::dataset::Column column = target_of(rows, target);
+  PyRows source = rows_of(kName, rows);
+  if (const auto* batch = std::get_if<st::dataset::ColumnBatch>(&source)) {
+    declare_categories(rows, batch->names(), column, choices);
+  }
+  return with_rows(std::move(source), [&](const auto& from) {
+    return st::dataset::from_table(from, column, choices);
   });
 }
 

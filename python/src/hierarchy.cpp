@@ -10,8 +10,10 @@
 #include "aliases.hpp"
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
+#include "frames.hpp"
 #include "hierarchy_edges.hpp"
 #include "rank.hpp"
+#include "sequences.hpp"
 #include "stored.hpp"
 #include "tables.hpp"
 
@@ -118,6 +120,9 @@ Hierarchy read_any(GivenPaths path, const std::optional<std::vector<ColumnOrPair
 Hierarchy from_arrow(GivenArrowStream source, const st::ArrowEdgeColumn& child,
                      const st::ArrowEdgeColumn& parent,
                      const std::optional<st::ArrowEdgeColumn>& weight) {
+  warn_of_integer_names("from_arrow", "child", source, {&child, 1});
+  warn_of_integer_names("from_arrow", "parent", source, {&parent, 1});
+  if (weight) warn_of_integer_names("from_arrow", "weight", source, {&*weight, 1});
   ArrowArrayStream stream = export_arrow_stream("from_arrow", source);
   const Unlock unlock;
   return Hierarchy::from_arrow(&stream, child, parent, weight);
@@ -358,11 +363,13 @@ void bind_hierarchy(nb::module_& m) {
                   "Columns, by name or number, of any object with __arrow_c_stream__. Names are "
                   "strings, integers or dictionaries of either.")
       .def_static("from_parents", from_parents<std::int64_t>, nb::arg("parents").noconvert(),
-                  "Node i named by its number, parents[i] = -1 for a root.")
+                  "Node i is named by its number, and parents[i] is its parent, or -1 for a root. "
+                  "A pandas Series is read by label, so its labels must be the nodes' numbers.")
       .def_static("from_parents", from_parents<std::int32_t>, nb::arg("parents").noconvert())
       .def_static(
           "from_parents",
-          [](const std::vector<std::int64_t>& parents) {
+          [](const ByLabel<std::int64_t>& given) {
+            const auto parents = given.values("from_parents", "parents", Labels::numbers);
             const Unlock unlock;
             return Hierarchy::from_parents(parents);
           },

@@ -1,5 +1,6 @@
 #include "hierarchy_edges.hpp"
 
+#include <algorithm>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <utility>
@@ -8,7 +9,9 @@
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
 #include "cells.hpp"
+#include "frames.hpp"
 #include "objects.hpp"
+#include "sequences.hpp"
 
 using st::Hierarchy;
 using st::NamedEdge;
@@ -90,7 +93,8 @@ class Edges {
           st::Errc::length_mismatch, kName,
           st::text(where, ": got ", parts, " parts, expected child, parent and perhaps a weight"));
     }
-    const auto part = [&](Py_ssize_t i) { return owned(PySequence_GetItem(o, i)); };
+    const nb::object all = owned(PySequence_Tuple(o));  // a row of a frame has labels
+    const auto part = [&](Py_ssize_t i) { return owned(PySequence_GetItem(all.ptr(), i)); };
     add(where, part(0), part(1), parts == 3 ? weight_of(where, part(2)) : 1.0);
   }
 
@@ -164,7 +168,7 @@ bool lists_children(nb::handle mapping, const Hierarchy& h) {
 
 // A data frame as its columns say; `source` may lack what its Arrow stream needs, as pandas does
 // without pyarrow, and a column of mixed objects has none.
-Hierarchy of_frame(nb::handle source, st::ReadOptions options) {
+Hierarchy of_columns(nb::handle source, st::ReadOptions options) {
   std::optional<ArrowArrayStream> stream;
   try {
     stream = export_arrow_stream(kName, source);
@@ -181,6 +185,37 @@ Hierarchy of_frame(nb::handle source, st::ReadOptions options) {
   options.delimiter = ',';
   const Unlock unlock;
   return Hierarchy::read_text(text, options);
+}
+
+// Warns of ambiguous positions among the columns that the options name. Returns whether there are
+// any columns.
+bool check_given_columns(nb::handle source, const st::ReadOptions& options) {
+  bool has_any = false;
+  const auto check = [&](const char* what, std::span<const NamedOrNumbered> columns) {
+    has_any = has_any || !columns.empty();
+    warn_of_integer_names("read", what, source, columns);
+  };
+  check("columns", options.columns);
+  check("label", options.label);
+  for (const auto& label : options.level_labels) {
+    if (label) check("columns", {&*label, 1});
+  }
+  if (options.id) check("id", {&*options.id, 1});
+  if (options.definition) check("definition", {&*options.definition, 1});
+  return has_any;
+}
+
+// pandas exports an index as further columns. Unless it names the nodes, it must not affect the
+// layout, nor make the table one of records, in which 0 marks the roots.
+Hierarchy of_frame(nb::handle source, const st::ReadOptions& options) {
+  if (check_given_columns(source, options)) return of_columns(source, options);
+  const nb::object table = frames_function("without_row_numbers")(source);
+  Hierarchy out = of_columns(table, options);
+  const auto is_mark = [](const auto& skipped) { return skipped.first.ends_with("(marks roots)"); };
+  if (std::ranges::none_of(out.report().skipped, is_mark)) return out;
+  const nb::object plain =
+      frames_function("without_unused_index")(table, out.report().unused_columns);
+  return plain.is(table) ? out : of_columns(plain, options);
 }
 
 // A networkx graph, or one made like it.

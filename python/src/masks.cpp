@@ -158,6 +158,14 @@ std::optional<Mask> mask_of_list(nb::handle object) {
   return Mask(count, cols, std::move(values));
 }
 
+// An array of the type `object` holds Python's truth values, as pandas leaves them after a merge.
+std::optional<Mask> mask_of_any_array(nb::handle object) {
+  const nb::object kind = nb::getattr(nb::getattr(object, "dtype", nb::none()), "kind", nb::none());
+  if (!nb::str("O").equal(kind) || !nb::hasattr(object, "tolist")) return mask_of_array(object);
+  const nb::object items = object.attr("tolist")();
+  return PyList_Check(items.ptr()) != 0 ? mask_of_list(items) : std::nullopt;
+}
+
 // Of an array or a column of a data frame, with Python's own truth values.
 nb::list items_of(nb::handle key) {
   if (nb::hasattr(key, "tolist")) return nb::list(nb::object(key.attr("tolist")()));
@@ -184,13 +192,13 @@ std::vector<std::int64_t> true_ones(const Mask& mask, const char* axis, std::int
 std::optional<Mask> try_mask(nb::handle object) {
   if (nb::isinstance<Mask>(object)) return nb::cast<const Mask&>(object);
   if (PyList_Check(object.ptr()) != 0) return mask_of_list(object);
-  if (auto mask = mask_of_array(object)) return mask;
+  if (auto mask = mask_of_any_array(object)) return mask;
   // Frames and their columns. What has a buffer has shown its elements already.
   if (PyObject_CheckBuffer(object.ptr()) != 0 || PyType_Check(object.ptr()) != 0 ||
       !nb::hasattr(object, "__array__")) {
     return {};
   }
-  return mask_of_array(nb::object(object.attr("__array__")()));
+  return mask_of_any_array(nb::object(object.attr("__array__")()));
 }
 
 std::vector<std::int64_t> positions_in(nb::handle key, const char* axis, std::int64_t length) {

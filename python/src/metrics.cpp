@@ -11,6 +11,7 @@
 #include "arrays.hpp"
 #include "dataset.hpp"
 #include "objects.hpp"
+#include "sequences.hpp"
 #include "train_rows.hpp"
 
 using st::Metric;
@@ -197,7 +198,9 @@ std::vector<std::shared_ptr<const Metric>> metrics_from(nb::handle objects) {
   const bool is_list = PyUnicode_Check(objects.ptr()) == 0 && !nb::isinstance<Metric>(objects) &&
                        PyCallable_Check(objects.ptr()) == 0 && nb::hasattr(objects, "__iter__");
   if (!is_list) return {metric_from(objects)};
-  for (const nb::handle object : nb::iter(objects)) out.push_back(metric_from(object));
+  for (const nb::handle object : column_items("metrics", "argument", objects)) {
+    out.push_back(metric_from(object));
+  }
   return out;
 }
 

@@ -15,6 +15,7 @@
 #include "objects.hpp"
 #include "point_rows.hpp"
 #include "rank.hpp"
+#include "sequences.hpp"
 
 using st::nn::Module;
 using st::nn::ModulePtr;
@@ -217,7 +218,8 @@ void bind_regularisers(nb::module_& m) {
 }
 
 // A (nested) sequence of integers: one row, or rows of equal length.
-st::IndexTensor integers_of(nb::handle object, std::int64_t rows) {
+st::IndexTensor integers_of(nb::handle given, std::int64_t rows) {
+  const nb::object object = unframed(given);
   if (auto array = try_integer_array("Embedding", object)) return *std::move(array);
   if (PySequence_Check(object.ptr()) == 0 || PyUnicode_Check(object.ptr())) {
     throw nb::type_error(
@@ -230,12 +232,12 @@ st::IndexTensor integers_of(nb::handle object, std::int64_t rows) {
     }
   };
   const auto length = nb::len(object);
-  const bool nested = length > 0 && PySequence_Check(nb::object(object[0]).ptr()) != 0;
+  const bool nested = length > 0 && PySequence_Check(first_item(object).ptr()) != 0;
   if (!nested) {
     take(object);
     return st::IndexTensor::from_values(1, std::ssize(values), values, st::ElementType::i64);
   }
-  const auto width = nb::len(nb::object(object[0]));
+  const auto width = nb::len(first_item(object));
   for (nb::handle row : object) {
     if (nb::len(row) != width) {
       st::fail(st::Errc::length_mismatch, "Embedding",

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "nn.hpp"
+#include "sequences.hpp"
 #include "train_rows.hpp"
 
 using st::nn::Loss;
@@ -49,14 +50,18 @@ void bind_nn_losses(nb::module_& m) {
   nb::class_<st::nn::CrossEntropy, Loss>(
       m, "CrossEntropy", nb::is_final(),
       "Of softmax(prediction) and a column of class numbers, or rows of probabilities. Rows of the "
-      "class ignore_index are left out.")
+      "class ignore_index are left out.\n\n"
+      "`class_weights` has a weight for each class. A pandas Series, such as\n"
+      "`1 / y.value_counts()`, is read by label: its labels must be the class numbers, or\n"
+      "else be in ascending order.")
       .def(
           "__init__",
-          [](st::nn::CrossEntropy* self, std::optional<std::vector<double>> class_weights,
+          [](st::nn::CrossEntropy* self, const std::optional<ByLabel<double>>& given,
              double label_smoothing, std::optional<std::int64_t> ignore_index) {
-            new (self)
-                st::nn::CrossEntropy(std::move(class_weights).value_or(std::vector<double>{}),
-                                     label_smoothing, ignore_index);
+            auto weights =
+                given ? given->values("CrossEntropy", "class_weights", Labels::numbers_or_ascending)
+                      : std::vector<double>();
+            new (self) st::nn::CrossEntropy(std::move(weights), label_smoothing, ignore_index);
           },
           "class_weights"_a = nb::none(), "label_smoothing"_a = 0.0, "ignore_index"_a = nb::none());
   nb::class_<st::nn::MeanAbsoluteError, Loss>(m, "MeanAbsoluteError", nb::is_final(),

@@ -1,5 +1,7 @@
 #include "node_arguments.hpp"
 
+#include "sequences.hpp"
+
 using st::Hierarchy;
 
 // Arrays convert their elements far faster than iteration does.
@@ -9,7 +11,7 @@ nb::list elements_of(nb::handle nodes) {
   for (const char* method : {"tolist", "to_list", "to_pylist"}) {
     if (nb::hasattr(nodes, method)) return nb::list(nodes.attr(method)());
   }
-  return nb::list(nodes);
+  return nb::list(column_items("nodes", "argument", nodes));
 }
 
 std::shared_ptr<const Hierarchy> hierarchy_in(nb::handle given) {

@@ -9,7 +9,9 @@
 #include "arrays.hpp"
 #include "hierarchy_edges.hpp"
 #include "masks.hpp"
+#include "objects.hpp"
 #include "point_rows.hpp"
+#include "sequences.hpp"
 #include "stored.hpp"
 
 using st::search::Among;
@@ -102,12 +104,18 @@ Index::Found nearest_to(const Index& index, const Name& requested, std::int64_t 
 
 using GivenQueries = Given<"spiraltorch.typing.Points | collections.abc.Sequence[str]">;
 
+// Whether it is a list or a column of names. An array of numbers is not iterated.
+bool lists_names(nb::handle queries) {
+  if (!is_sequence(queries) || is_frame(queries) || nb::inst_check(queries)) return false;
+  return !axes_of(queries) && length_or_zero(queries) > 0 &&
+         PyUnicode_Check(first_item(queries).ptr()) != 0;
+}
+
 Pair nearest(const Index& index, GivenQueries given, std::int64_t k, bool ancestors, Rows rows) {
   const nb::object requested = without_arrow(given);
   constexpr const char* kOp = "nearest";
   const Among among = among_of(index, ancestors, std::move(rows));
-  const bool is_list = PyList_Check(requested.ptr()) != 0 || PyTuple_Check(requested.ptr()) != 0;
-  if (is_list && nb::len(requested) > 0 && PyUnicode_Check(nb::object(requested[0]).ptr()) != 0) {
+  if (lists_names(requested)) {
     std::vector<std::string> names;
     for (nb::handle name : requested) names.push_back(node_name(kOp, name));
     const Unlock unlock;

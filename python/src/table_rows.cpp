@@ -11,6 +11,7 @@
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
 #include "cells.hpp"
+#include "frames.hpp"
 #include "objects.hpp"
 
 using st::dataset::ColumnBatch;
@@ -40,10 +41,30 @@ TypedCell real_cell(const char* op, nb::handle value) {
   return {utf8_of(op, nb::int_(value)), true};
 }
 
+// The Python values of an array, a column or one of their scalars; any other object as it is.
+nb::object python_values(nb::handle given) {
+  if (!nb::hasattr(given, "tolist")) return without_arrow(given);
+  const nb::object kind = nb::getattr(nb::getattr(given, "dtype", nb::none()), "kind", nb::none());
+  const bool has_times = nb::str("m").equal(kind) || nb::str("M").equal(kind);
+  const bool is_numpy = has_times && nb::hasattr(given.type(), "__array_interface__");
+  const nb::object values =
+      is_numpy ? frames_function("with_python_times")(given) : nb::borrow(given);
+  return values.attr("tolist")();
+}
+
+// Whether it is a scalar of pyarrow, or a span of time of NumPy, neither of which prints its value.
+bool is_foreign_scalar(nb::handle value) {
+  PyObject* o = value.ptr();
+  if (PyUnicode_Check(o) || PyLong_Check(o) || PyFloat_Check(o) || value.is_none()) return false;
+  const std::string type = class_name(value);
+  return type == "timedelta64" || (type.ends_with("Scalar") && nb::hasattr(value, "as_py"));
+}
+
 // A cell by its own type, whatever its neighbours are: the text "1.234" may be a thousand, the
 // number never is. Spans of time are seconds, as Arrow has them; dates print themselves.
-TypedCell cell_of(const char* op, nb::handle value) {
+TypedCell cell_of(const char* op, nb::handle given) {
   using Kind = PyCell::Kind;
+  const nb::object value = is_foreign_scalar(given) ? python_values(given) : nb::borrow(given);
   const PyCell cell(value);
   if (cell.kind() == Kind::missing) return {};
   if (cell.kind() == Kind::whole_float || cell.kind() == Kind::other_float) {
@@ -81,9 +102,7 @@ void add_cells(const char* op, ColumnBatch& to, std::string name, const nb::list
 
 nb::list cells_of(nb::handle values) {
   if (PyDict_Check(values.ptr())) return nb::borrow<nb::dict>(values).values();
-  // NumPy's and pandas' own numbers become Python's.
-  const nb::object cells =
-      nb::hasattr(values, "tolist") ? nb::object(values.attr("tolist")()) : nb::borrow(values);
+  const nb::object cells = python_values(values);
   if (!PyUnicode_Check(cells.ptr()) && nb::hasattr(cells, "__iter__")) return nb::list(cells);
   nb::list one;
   one.append(cells);
@@ -201,14 +220,16 @@ PyRows rows_of(const char* op, nb::handle object) {
   }
   if (nb::hasattr(object, "__arrow_c_stream__")) {
     try {
-      return export_arrow_stream(op, object);
+      if (!nb::hasattr(object, "iloc")) return export_arrow_stream(op, object);
+      return export_arrow_stream(op, frames_function("with_intervals_as_texts")(object));
     } catch (nb::python_error&) {
       // pandas has no stream without pyarrow, nor has a column of mixed objects one.
       if (!nb::hasattr(object, "columns")) throw;
     }
   }
   if (nb::hasattr(object, "columns") && nb::hasattr(object, "__getitem__")) {
-    return of_columns(op, object.attr("columns"), object);
+    const nb::object frame = frames_function("with_named_index")(object);
+    return of_columns(op, frame.attr("columns"), frame);
   }
   if (PyList_Check(object.ptr()) || PyTuple_Check(object.ptr())) return of_records(op, object);
   raise_type_error("[", op, "] rows: got ", nb::type_name(object.type()).c_str(),

@@ -6,6 +6,7 @@
 #include "arrays.hpp"
 #include "data_loader.hpp"
 #include "objects.hpp"
+#include "sequences.hpp"
 
 using st::Tensor;
 
@@ -61,7 +62,9 @@ st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
 Tensor rows_or_column(nb::handle object) {
   const bool flat = is_flat(object);
   Tensor out = import_array(object, CopyPolicy::if_needed);
-  return flat && out.cols() > 1 ? out.reshape(out.cols(), 1) : out;
+  // A column of vectors has one axis too, and already a row for each item.
+  const bool is_row = flat && out.rows() == 1 && out.cols() > 1 && length_or_zero(object) != 1;
+  return is_row ? out.reshape(out.cols(), 1) : out;
 }
 
 Tensor samples_in(const char* op, nb::handle object) {

@@ -8,6 +8,7 @@
 #include "barycenter.hpp"
 #include "drawing.hpp"
 #include "objects.hpp"
+#include "sequences.hpp"
 #include "stored.hpp"
 
 using st::Tensor;
@@ -85,7 +86,8 @@ Tensor encode_stream(const st::LanguageWaveEncoder& encoder,
                      std::int64_t hop, std::optional<std::int64_t> dim) {
   const bool is_whole = PyUnicode_Check(chunks.ptr()) != 0;
   const nb::iterator end = nb::iterator::sentinel();
-  nb::iterator next = is_whole ? nb::iter(nb::make_tuple(chunks)) : nb::iter(without_arrow(chunks));
+  nb::iterator next = is_whole ? nb::iter(nb::make_tuple(chunks))
+                               : nb::iter(column_items("encode_stream", "chunks", chunks));
   return encoder.encode_stream(
       [&]() -> std::optional<std::string> {
         if (next == end) return {};
@@ -101,7 +103,7 @@ std::vector<std::string> texts_of(const char* op, nb::handle texts) {
     raise_type_error("[", op, "] texts: expected a sequence of str");
   }
   std::vector<std::string> out;
-  for (nb::handle text : without_arrow(texts)) out.push_back(utf8(op, text));
+  for (nb::handle text : column_items(op, "texts", texts)) out.push_back(utf8(op, text));
   return out;
 }
 

@@ -1,0 +1,193 @@
+"""What the index, the labels and the types of a data frame say beyond its cells."""
+
+from __future__ import annotations
+
+import importlib
+from numbers import Integral
+from typing import Any
+
+from ._core import InvalidArgument
+
+_UNNAMED_INDEX = "__index_level_"  # begins the name that pandas gives it in Arrow
+
+
+def _is_pandas_frame(given: Any) -> bool:
+    return hasattr(type(given), "iloc") and hasattr(type(given), "columns")
+
+
+def label_order(op: str, what: str, series: Any, may_ascend: bool) -> list[int]:
+    """The positions of a Series in the order of its labels, which number classes or nodes."""
+    index = series.index
+    positions = {label: i for i, label in enumerate(index.tolist())}
+    if all(number in positions for number in range(len(index))):
+        return [positions[number] for number in range(len(index))]
+    if may_ascend and index.is_unique and index.tolist() == _sorted(index.tolist()):
+        return list(range(len(index)))
+    labels = ", ".join(map(repr, index[:3].tolist())) + (" …" if len(index) > 3 else "")
+    remedy = (
+        "call sort_index() if the classes are numbered in the order of their labels"
+        if may_ascend
+        else "pass to_dict() as edges if the labels are ids"
+    )
+    raise InvalidArgument(
+        f"[{op}] {what}: got a Series with the labels {labels}, expected the labels 0 to "
+        f"{len(index) - 1} in any order: {remedy}, or tolist() to read it by position"
+    )
+
+
+def _sorted(labels: list[Any]) -> list[Any] | None:
+    try:
+        return sorted(labels)
+    except TypeError:
+        return None
+
+
+def other_column_named(table: Any, positions: list[int]) -> tuple[int, str] | None:
+    """The first position that is also the name of another column, and the name of its own."""
+    if isinstance(table, list | tuple) and table:
+        table = table[0]
+    if not isinstance(table, dict) and not _is_pandas_frame(table):
+        return None
+    names = list(table)
+    integers = {name for name in names if isinstance(name, Integral)}
+    for position in positions:
+        is_column = -len(names) <= position < len(names)
+        if is_column and position in integers and names[position] != position:
+            name = names[position]
+            return position, repr(name) if isinstance(name, str) else str(name)
+    return None
+
+
+def position_from_start(table: Any, position: int) -> int:
+    """A negative position counts from the last column, though Arrow has the index behind it."""
+    if _is_pandas_frame(table) and -len(table.columns) <= position < 0:
+        return position + len(table.columns)
+    return position
+
+
+def with_intervals_as_texts(frame: Any) -> Any:
+    """Names the categories of `pandas.cut` as they are printed. Arrow has them as pairs."""
+    out = frame
+    for name, dtype in frame.dtypes.items():
+        if getattr(dtype, "categories", dtype).__class__.__name__.startswith("Interval"):
+            out = frame.copy(deep=False) if out is frame else out
+            out[name] = frame[name].astype("category").cat.rename_categories(str)
+    return out
+
+
+def with_named_index(frame: Any) -> Any:
+    """Appends the named levels of a pandas index as columns, as its export to Arrow does."""
+    if not _is_pandas_frame(frame) or type(frame.index).__name__ == "RangeIndex":
+        return frame
+    out = frame.copy(deep=False)
+    for level, name in enumerate(frame.index.names):
+        if name is not None and name not in frame.columns:
+            out[name] = frame.index.get_level_values(level)
+    return out
+
+
+def _is_categorical(column: Any) -> bool:
+    kind = type(column.dtype if hasattr(column, "dtype") else getattr(column, "type", None))
+    return kind.__name__ in ("CategoricalDtype", "Categorical", "Enum", "DictionaryType")
+
+
+def categorical_columns(table: Any) -> list[str]:
+    """The names of the categorical columns of a frame, or of a dict of columns."""
+    if isinstance(table, dict):
+        return [str(name) for name, column in table.items() if _is_categorical(column)]
+    if not hasattr(table, "columns"):
+        return []
+    table = with_named_index(table)
+    return [str(name) for name in table.columns if _is_categorical(table[name])]
+
+
+def with_python_times(values: Any) -> Any:
+    """NumPy's times in a unit that `tolist` turns into Python's times, and not into integers."""
+    unit = importlib.import_module("numpy").datetime_data(values.dtype)[0]
+    if values.dtype.kind == "m":
+        return values.astype("timedelta64[us]")
+    return values.astype("datetime64[us]") if unit in ("ns", "ps", "fs", "as") else values
+
+
+def _index_columns(table: Any) -> list[str]:
+    """The columns of an Arrow table that hold the index of a pandas frame."""
+    facts = getattr(getattr(table, "schema", None), "pandas_metadata", None) or {}
+    stored = [name for name in facts.get("index_columns", ()) if isinstance(name, str)]
+    return [name for name in stored if name in table.schema.names]
+
+
+def _without(table: Any, names: list[str]) -> Any:
+    return table.select([i for i, name in enumerate(table.column_names) if name not in names])
+
+
+def _integers(column: Any) -> list[int | None] | None:
+    try:
+        values: list[int | None] = column.cast("int64").to_pylist()
+    except (ValueError, TypeError, NotImplementedError):
+        return None
+    return values
+
+
+def _refers_to(parents: list[int | None], nodes: list[int | None]) -> bool:
+    known = set(parents) - {None}
+    return 2 * len(known.intersection(nodes)) >= len(known) > 0
+
+
+def _has_cycle(parents: dict[int | None, int | None]) -> bool:
+    checked: set[int | None] = set()
+    for start in parents:
+        node, path = start, set()
+        while node in parents and node not in checked:
+            if node in path:
+                return True
+            path.add(node)
+            node = parents[node]
+        checked |= path
+    return False
+
+
+def _holds_ids(index: list[int | None], columns: list[list[int | None]]) -> bool:
+    """Whether a column of parents refers to the index rather than to another column.
+
+    Small numbers are among row numbers by chance, but then lead in circles.
+    """
+    keys = [column for column in columns if len(set(column)) == len(column)]
+    for parents in columns:
+        if any(key is not parents and _refers_to(parents, key) for key in keys):
+            return False
+    for parents in columns:
+        has_rival = any(key is not parents for key in keys)
+        # A root may be given as its own parent.
+        links = {a: b for a, b in zip(index, parents, strict=True) if a != b or has_rival}
+        if _refers_to(parents, index) and not _has_cycle(links):
+            return True
+    return False
+
+
+def without_row_numbers(frame: Any) -> Any:
+    """A table for `Hierarchy.read`, without the unnamed index that sorting and filtering leave.
+
+    An index with the ids of the nodes stays. A pandas frame with an index becomes an Arrow table.
+    """
+    table = frame
+    if _is_pandas_frame(frame) and type(frame.index).__name__ != "RangeIndex":
+        try:
+            table = importlib.import_module("pyarrow").table(frame)
+        except (ImportError, ValueError, TypeError, NotImplementedError, OverflowError):
+            return frame
+    if not hasattr(table, "itercolumns"):
+        return table
+    names = [name for name in _index_columns(table) if name.startswith(_UNNAMED_INDEX)]
+    rest = _without(table, names)
+    if len(names) != 1 or rest.num_columns < 2 or "int" not in str(table[names[0]].type):
+        return table
+    columns = [values for values in map(_integers, rest.itercolumns()) if values is not None]
+    return table if columns and _holds_ids(table[names[0]].to_pylist(), columns) else rest
+
+
+def without_unused_index(table: Any, unused: list[str]) -> Any:
+    """The result of `without_row_numbers`, without the levels of its index that are in `unused`."""
+    if not hasattr(table, "itercolumns"):
+        return table
+    names = [name for name in _index_columns(table) if repr(name) in unused]
+    return _without(table, names) if names else table
