@@ -10,8 +10,10 @@
 
 #include "arrow_stream.hpp"
 #include "dataset.hpp"
+#include "frames.hpp"
 #include "objects.hpp"
 #include "rank.hpp"
+#include "sequences.hpp"
 #include "train_rows.hpp"
 
 using st::Tensor;
@@ -96,7 +98,7 @@ PyDataLoader from_text(GivenTextsOrFile texts, const st::TextEncoder& encoder, G
     return {st::dataset::from_text_file(path, encoder, size, std::move(given))};
   }
   std::vector<std::string> list;
-  for (nb::handle text : nb::cast<nb::iterable>(without_arrow(texts)))
+  for (nb::handle text : nb::cast<nb::iterable>(column_items("from_text", "texts", texts)))
     list.push_back(text_of(text));
   const Unlock unlock;
   return {st::dataset::from_text(std::move(list), encoder, std::move(given), size)};
@@ -149,6 +151,8 @@ using GivenArrowSource = Given<
 PyDataLoader from_arrow(GivenArrowSource source, GivenColumns inputs, GivenColumns targets) {
   const auto x = columns_of("from_arrow", "inputs", inputs);
   const auto y = columns_of("from_arrow", "targets", targets);
+  warn_of_integer_names("from_arrow", "inputs", source, x);
+  warn_of_integer_names("from_arrow", "targets", source, y);
   if (nb::hasattr(source, "__arrow_c_stream__") && nb::hasattr(source, "__next__")) {
     return from_iterator(source, x, y);
   }
@@ -224,7 +228,7 @@ std::vector<Column> columns_of(const char* op, const char* what, nb::handle obje
     out.push_back(column_of(op, what, object));
     return out;
   }
-  for (nb::handle item : object) out.push_back(column_of(op, what, item));
+  for (nb::handle item : column_items(op, what, object)) out.push_back(column_of(op, what, item));
   return out;
 }
 
