@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Whether the wheels of tools/build_wheels.py do the main job where nothing of ours is installed: with every Python that
 # they promise, in fresh roots of Debian 12 and 13, on 64-bit ARM under QEMU and on Windows under Wine, where a
-# program in C++ does the job too. The oldest and the newest Python also run the tests.
+# program in C++ does the job too. The oldest and the newest Python also run the tests, and
+# 3.11 and 3.12 those of data frames.
 # macOS can't be run anywhere but on a Mac: its module is inspected.
 #
 # tools/check_wheels.sh [TARGET...]: targets of tools/build_wheels.py, by default all.
@@ -63,8 +64,11 @@ assert core.__file__.endswith(wanted), core.__file__"
     bash "$out/job.sh" "$environment/bin/python"
   done
 
-  for version in "${pythons[0]}" "${pythons[-1]}"; do
-    say "The tests of ./test.sh on Python $version"
+  # The stable ABI begins with 3.12, so the wheels on either side of it must read columns and frames alike.
+  for version in "${pythons[0]}" 3.11 3.12 "${pythons[-1]}"; do
+    tests=(tests/python)
+    [[ $version != 3.1[12] ]] || tests=(tests/python/data/test_holders.py tests/python/data/test_frames.py)
+    say "The tests of ./test.sh on Python $version: ${tests[*]}"
     environment=$out/tests-$version
     [ -d "$environment" ] || micromamba create -y -q -p "$environment" -c conda-forge "python=$version" pip
     # Where a pinned version has no wheel for this Python, another serves, and may deprecate what tests use.
@@ -73,7 +77,7 @@ assert core.__file__.endswith(wanted), core.__file__"
         "$environment/bin/python" -m pip install -q --prefer-binary "${pinned%==*}"
     done
     "$environment/bin/python" -m pip install -q --no-index --force-reinstall --find-links "$dist" spiraltorch-cpp
-    SPIRALTORCH_TEST_RELEASE_WHEEL=1 python=$environment/bin/python python_tests --tier test tests/python \
+    SPIRALTORCH_TEST_RELEASE_WHEEL=1 python=$environment/bin/python python_tests --tier test "${tests[@]}" \
       --max-worker-restart 0 -W default::DeprecationWarning -W default::FutureWarning
   done
 

@@ -1,0 +1,307 @@
+"""A data frame means what it shows: its index, its labels and the types of its columns."""
+
+import datetime
+import io
+import json
+import warnings
+
+import numpy as np
+import pandas as pd
+import polars as pl
+import pyarrow as pa
+import pyarrow.feather
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn
+from spiraltorch.dataset import from_table
+from spiraltorch.sklearn import HierarchicalClassifier, HierarchyEncoder, hierarchical_f1
+
+# A complete ternary tree whose root 0 has no row.
+TREE = [(i + 1, i // 3) for i in range(120)]
+CHANGES = {
+    "shuffled": lambda f: f.sample(frac=1, random_state=0),
+    "sorted": lambda f: f.sort_values(f.columns[1], ascending=False, kind="stable"),
+    "filtered": lambda f: f.drop(index=[len(f) - 3, len(f) - 7]),
+    "concatenated": lambda f: pd.concat([f[:9], f[9:].reset_index(drop=True)]),
+    "named": lambda f: f.sample(frac=1, random_state=0).rename_axis("row"),
+    "labelled": lambda f: f.set_axis([f"r{i}" for i in range(len(f))]),
+    "Arrow": lambda f: pa.table(f.sample(frac=1, random_state=0)),
+}
+
+
+def edges_of(table):
+    frame = table.to_pandas() if isinstance(table, pa.Table) else table
+    return {(str(a), str(b)) for a, b in zip(frame.iloc[:, 0], frame.iloc[:, 1], strict=True)}
+
+
+@pytest.mark.parametrize("change", CHANGES)
+@pytest.mark.parametrize("titles", [["child", "parent"], ["node", "parent"], ["source", "target"]])
+def test_an_index_does_not_delete_the_root_0(titles, change):
+    frame = CHANGES[change](pd.DataFrame(TREE, columns=titles))
+    assert set(st.Hierarchy.from_edges(frame).edges_by_name()) == edges_of(frame)
+
+
+@pytest.mark.parametrize("change", ["shuffled", "sorted", "filtered", "concatenated", "Arrow"])
+@pytest.mark.parametrize(
+    "frame",
+    [
+        pd.DataFrame(TREE),
+        pd.DataFrame([(f"n{a}", f"n{b}") for a, b in TREE]),
+        pd.DataFrame([(1000 + i, i * i % 7 + 1) for i in range(40)], columns=["item", "parent"]),
+    ],
+    ids=["numbers", "names", "groups"],
+)
+@pytest.mark.filterwarnings("ignore:.*(roots|levels|flat|parts)")
+def test_row_numbers_are_no_nodes(frame, change):
+    frame = CHANGES[change](frame)
+    assert set(st.Hierarchy.read(frame).edges_by_name()) == edges_of(frame)
+
+
+@pytest.mark.parametrize("root", [None, -1])
+@pytest.mark.parametrize("others", [{}, {"name": list("abcde")}, {"salary": [90, 70, 75, 50, 55]}])
+def test_an_unnamed_index_may_hold_the_ids(others, root):
+    frame = pd.DataFrame({"parent": [root, 4, 4, 9, 9], **others}, index=[4, 9, 2, 7, 5])
+    expected = {("9", "4"), ("2", "4"), ("7", "9"), ("5", "9")}
+    assert set(st.Hierarchy.read(frame).edges_by_name()) == expected
+
+
+@pytest.mark.parametrize("has_index", [False, True])
+def test_a_weight_does_not_delete_the_root_0(tmp_path, has_index):
+    frame = pd.DataFrame(TREE, columns=["child", "parent"]).assign(weight=1.5)
+    frame.to_csv(tmp_path / "edges.csv", index=has_index)
+    pa.feather.write_feather(frame[::-1].drop(index=118), tmp_path / "edges.feather")
+    assert set(st.Hierarchy.read(tmp_path / "edges.csv").edges_by_name()) == edges_of(frame)
+    assert len(st.Hierarchy.read(tmp_path / "edges.feather").edges) == 119
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "id,parent_id\n1,0\n2,1\n3,1\n",
+        "id,parent_id,weight\n1,0,1\n2,1,1\n3,1,1\n",
+        "child,parent,name\n1,0,all\n2,1,dog\n3,1,cat\n",
+        "child,parent,weight\nall,0,1\ndog,all,1\ncat,all,1\n",
+    ],
+)
+def test_0_still_marks_the_roots_of_records_and_is_listed(tmp_path, text):
+    (tmp_path / "tree.csv").write_text(text)
+    shuffled = pd.read_csv(io.StringIO(text)).iloc[[2, 0, 1]]
+    for tree in st.Hierarchy.read(tmp_path / "tree.csv"), st.Hierarchy.read(shuffled):
+        assert len(tree) == 3 and "0" not in tree.nodes
+        assert tree.report()["skipped"] == {"parent '0' (marks roots)": 1}
+
+
+def test_class_weights_are_read_by_label():
+    logits, classes = [[0.0, 1.0], [2.0, 0.0], [0.0, 3.0], [1.0, 1.0]], [1, 1, 1, 0]
+    losses = np.log(np.exp(logits).sum(axis=1)) - np.array(logits)[range(4), classes]
+    balanced = (losses[:3].mean() + losses[3]) / 2
+    names = pd.Series(["yes", "yes", "yes", "no"]).value_counts()
+    by_number = [pd.Series(classes, dtype=t).value_counts() for t in (int, bool, "category")]
+    for counts in *by_number, names.sort_index():
+        assert nn.CrossEntropy(1 / counts)(logits, classes).item() == pytest.approx(balanced)
+    with pytest.raises(st.InvalidArgument, match=r"labels 'yes', 'no'.*sort_index"):
+        nn.CrossEntropy(1 / names)
+
+
+@pytest.mark.parametrize(
+    "read",
+    [
+        st.Hierarchy.from_parents,
+        lambda parents: HierarchyEncoder(parents, method="ancestors").fit([[3]]).hierarchy_,
+    ],
+)
+def test_parents_are_read_by_label(read):
+    parents = {0: -1, 1: 0, 2: 0, 5: 2, 3: 1, 6: 2, 4: 1}
+    expected = {(str(node), str(parent)) for node, parent in parents.items() if node}
+    assert set(read(pd.Series(parents)).edges_by_name()) == expected
+    with pytest.raises(st.InvalidArgument, match=r"labels 1, 2, 3 …, expected the labels 0 to 3"):
+        read(pd.Series([-1, 1, 1, 2], index=[1, 2, 3, 4]))
+
+
+MASK = [False, False, True, False, True, True]
+
+
+@pytest.mark.parametrize("mask", [pd.Series(MASK, dtype=object), np.array(MASK, dtype=object)])
+def test_a_mask_of_objects_is_a_mask(mask):
+    index = st.search.Index([[i / 10, 0.0] for i in range(6)], names=list("abcdef"))
+    assert [name for name, _ in index.nearest("a", 3, rows=mask)] == ["c", "e", "f"]
+    assert [name for name, _ in index.within("a", 9.0, rows=mask)] == ["c", "e", "f"]
+    assert st.where(mask, 1, 0).data() == MASK
+
+
+@pytest.mark.parametrize("hold", [lambda n: pd.Series(n, index=[1, 0]), np.array, pl.Series])
+def test_an_index_takes_a_column_of_names(hold):
+    index = st.search.Index([[i / 10, 0.0] for i in range(6)], names=list("abcdef"))
+    assert index.nearest(hold(["f", "a"]), 1)[0].tolist() == [[4], [1]]
+
+
+@pytest.mark.parametrize("count", [1, 3])
+@pytest.mark.parametrize("hold", [pd.Series, pl.Series, pa.array])
+def test_a_column_of_vectors_is_a_matrix(hold, count):
+    vectors = [[1.0, 2.0], [3.0, 4.0], [5.0, 6.0]][:count]
+    loader = st.dataset.from_tensors(hold(vectors), hold([0.5] * count)).batched(count)
+    assert [part.tolist() for part in next(iter(loader))] == [vectors, [[0.5]] * count]
+
+
+def test_an_array_of_objects_is_read_like_its_list():
+    assert st.Tensor(np.array([[1, 2.5]], dtype=object)).tolist() == [[1, 2.5]]
+    with pytest.raises(st.DTypeError, match="got str"):
+        st.Tensor(np.array([[1, "a"]], dtype=object))
+
+
+CODES = [i * 7 % 30 * 3 for i in range(90)]
+MIXED = [1, "XL"] * 45  # Arrow has no type for it
+CATEGORICAL = {
+    "pandas": lambda rest: pd.DataFrame({"code": pd.Categorical(CODES), **rest}),
+    "pandas, texts": lambda rest: pd.DataFrame({"code": pd.Categorical(map(str, CODES)), **rest}),
+    "pandas, mixed": lambda rest: pd.DataFrame({"code": pd.Categorical(CODES), **rest, "m": MIXED}),
+    "Polars": lambda rest: pl.DataFrame(
+        {"code": pl.Series(map(str, CODES), dtype=pl.Categorical), **rest}
+    ),
+    "Arrow": lambda rest: pa.table({"code": pa.array(CODES).dictionary_encode(), **rest}),
+    "dict of pandas": lambda rest: {"code": pd.Series(CODES, dtype="category"), **rest},
+    "dict of Arrow": lambda rest: {"code": pa.array(CODES).dictionary_encode(), **rest},
+}
+
+
+@pytest.mark.parametrize("holder", CATEGORICAL)
+def test_a_categorical_column_is_a_category_and_such_a_target_has_classes(holder):
+    rows = CATEGORICAL[holder]({"y": [i / 7 for i in range(90)]})
+    names = [str(code) for code in sorted(set(CODES))]
+    column = from_table(rows, "y").loader().encoding.columns[0]
+    assert (column.kind, sorted(column.categories, key=int)) == ("category", names)
+    assert from_table(rows, "code").classes == from_table(rows, 0).classes == names
+
+    # The caller's choices come first.
+    assert from_table(rows, "y", kinds={"code": "number"}).columns[0].kind == "number"
+    assert from_table(rows, "y", skip=["code"]).columns[0].kind == "skip"
+    assert from_table(rows, "code", task="number").classes == []
+    assert from_table(rows, 0, task="number").classes == []
+
+
+def test_the_bins_of_cut_are_categories():
+    x = np.arange(30.0)
+    frame = pd.DataFrame({"bin": pd.cut(x, [-1, 9, 19, 29]), "y": x})
+    encoding = from_table(frame, "y").loader().encoding
+    assert encoding.columns[0].categories == ["(-1, 9]", "(19, 29]", "(9, 19]"]
+    expected = [[1, 0, 0], [0, 0, 1], [0, 1, 0]]
+    for rows in frame[::10], {"bin": frame["bin"][::10]}, frame[::10].astype({"bin": "interval"}):
+        assert encoding.encode(rows).tolist() == expected
+    assert isinstance(frame["bin"][0], pd.Interval)
+
+
+CLOCK = pd.Series(pd.date_range("2023-01-01 01:00", periods=40, freq="7h"))
+TIMES = {
+    "pandas": lambda t: pd.DataFrame({"t": t, "y": np.arange(40) / 3}),
+    "Polars": lambda t: pl.from_pandas(TIMES["pandas"](t)),
+    "objects": lambda t: {"t": [x.to_pydatetime() for x in t], "y": np.arange(40) / 3},
+    "texts": lambda t: {"t": [x.isoformat() for x in t], "y": np.arange(40) / 3},
+}
+
+
+@pytest.mark.parametrize("later", TIMES)
+@pytest.mark.parametrize("first", TIMES)
+def test_times_with_and_without_a_zone_are_not_mixed_silently(first, later):
+    aware = CLOCK.dt.tz_localize("Etc/GMT-10")
+    for trained, same, other, words in [
+        (CLOCK, CLOCK, aware, "40 times with a zone"),
+        (aware, aware.dt.tz_convert("UTC"), CLOCK, "40 times without a zone"),
+    ]:
+        encoding = from_table(TIMES[first](trained), "y").loader().encoding
+        encoding = st.dataset.TableEncoding.from_json(encoding.to_json())
+        expected = encoding.encode(TIMES[first](trained)).tolist()
+        assert encoding.encode(TIMES[later](same)).tolist() == expected
+        with pytest.warns(RuntimeWarning, match=f"column 't': got {words}"):
+            encoding.encode(TIMES[later](other))
+
+
+def test_a_column_that_mixes_zones_warns():
+    rows = {
+        "t": ["2023-01-01 10:00+02:00", "2023-01-02 11:00", "2023-01-03 09:00"],
+        "y": [1.5, 2, 4],
+    }
+    with pytest.warns(RuntimeWarning, match="column 't': got a zone for 1 of 3 times"):
+        encoding = from_table(rows, "y").loader().encoding
+    assert "zones" not in json.loads(encoding.to_json())["columns"][0]
+    with pytest.warns(RuntimeWarning, match="got a zone for 1 of 3 times"):
+        encoding.encode(rows)
+
+
+NUMBERED = pd.DataFrame([(9, a, b, a + 500) for a, b in TREE]).drop(columns=0)
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        lambda frame, one: from_table(frame, one),
+        lambda frame, one: from_table(frame.to_dict("list"), one),
+        lambda frame, one: from_table(frame.to_dict("records"), one),
+        lambda frame, one: st.dataset.from_arrow(frame, [one], ["3"]),
+        lambda frame, one: st.dataset.from_arrow(frame, ["3"], one),
+        lambda frame, one: st.Hierarchy.read(frame, columns=[one, "3"]),
+        lambda frame, one: st.Hierarchy.from_arrow(frame, "3", one),
+    ],
+)
+def test_an_integer_that_names_another_column_warns(call):
+    def said(frame, column):
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.simplefilter("always")
+            call(frame, column)
+        return [str(one.message) for one in caught if "position" in str(one.message)]
+
+    (message,) = said(NUMBERED, 1)
+    assert message.endswith('column named 2. For the column named 1, pass the text "1"')
+    assert said(NUMBERED, "1") == said(NUMBERED.set_axis([0, 1, 3], axis=1), 1) == []
+
+
+def test_the_last_column_is_not_the_index():
+    frame = pd.DataFrame({"x": [1.5, 2, 4], "y": [3.5, 1, 2]}).rename_axis("row").iloc[[2, 0, 1]]
+    assert (from_table(frame, -1).target, from_table(frame, -2).target) == ("y", "x")
+
+
+def test_a_mixed_column_does_not_hide_the_named_index():
+    frame = pd.DataFrame({"group": ["u", "v", "u"] * 30, "size": MIXED, "y": np.arange(90) / 7})
+    assert [c.name for c in from_table(frame.set_index("group"), "y").columns] == ["size", "group"]
+
+
+@pytest.mark.parametrize("unit", ["ns", "us", "s"])
+def test_a_dict_of_arrays_is_read_as_its_table(unit):
+    spans = np.array([90, 3600, 5, 700], "timedelta64[s]").astype(f"timedelta64[{unit}]")
+    columns = {
+        "span": spans,
+        "time": np.datetime64("2024-03-01T08:00:00") + 1000 * spans,
+        "colour": pa.chunked_array([["u", None], ["v", "u"]]),
+        "size": pa.chunked_array([[1.5, None], [2.0, 7.0]]),
+    }
+    lists = {
+        "span": [90, 3600, 5, 700],
+        "time": [
+            datetime.datetime.fromisoformat("2024-03-01 08:00") + datetime.timedelta(0, 1000 * s)
+            for s in (90, 3600, 5, 700)
+        ],
+        "colour": ["u", None, "v", "u"],
+        "size": [1.5, None, 2.0, 7.0],
+    }
+    encoding = from_table(lists | {"y": [0.5, 1, 2, 4]}, "y").loader().encoding
+    scalars = {name: list(column) for name, column in columns.items()}
+    for rows in pa.table(columns), columns, scalars:
+        assert encoding.encode(rows).tolist() == encoding.encode(lists).tolist()
+
+
+@pytest.mark.parametrize(
+    "hold",
+    [
+        lambda ids: pd.Series(ids, dtype="Int64"),
+        lambda ids: pd.Series(ids, dtype="Int64").astype("category"),
+        pl.Series,
+        lambda ids: pl.DataFrame({"id": ids}),
+    ],
+)
+def test_long_ids_beside_a_missing_value_keep_their_digits(hold):
+    a, b, c = 2**53 + 3, 2**53 + 4, 2**53 + 5
+    assert hierarchical_f1(hold([a, b, None]), hold([b, a, None])) == 0
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # of the row without a label
+        model = HierarchicalClassifier(ngrams=1000).fit(list("wxyz"), hold([a, b, c, None]))
+    assert [int(label) for label in model.classes_] == [a, b, c]
