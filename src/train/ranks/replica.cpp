@@ -129,11 +129,11 @@ void add_rank(StepResult& sum, const StepResult& one, double share) {
 }  // namespace
 
 Buckets::Buckets(distributed::Group& group, Distribution& kept,
-                 const nn::NamedParameters& parameters)
-    : group_(group), kept_(kept), tables_(group, kept, parameters) {
+                 const nn::NamedParameters& parameters, const Tables::Identities& tables)
+    : group_(group), kept_(kept), tables_(group, kept, parameters, tables) {
   const std::int64_t room = std::min(kept.options.bucket_bytes, kLargestBucket) / 4;
   for (const auto& [name, parameter] : parameters) {
-    if (!parameter.requires_grad() || Tables::is_one(parameter, kept) ||
+    if (!parameter.requires_grad() || tables.contains(parameter.identity()) ||
         !by_leaf_.emplace(parameter.identity(), entries_.size()).second)
       continue;
     if (buckets_.empty() || buckets_.back().size + parameter.size() > room) {
@@ -405,13 +405,28 @@ void Replica::end_epoch() const {
   take_first(module_.named_buffers());
 }
 
+std::string Replica::describe_buffers() const {
+  std::string out = "a step";
+  for (const auto& [name, x] : module_.named_buffers()) {
+    out += text("\nthe buffer '", name, "' of ", to_text(x.shape()));
+  }
+  return out;
+}
+
+void Replica::share_buffers() const {
+  if (const nn::StateDict buffers = module_.named_buffers(); !buffers.empty()) {
+    take_first(buffers);
+  }
+}
+
 std::string Replica::follow_freezing() {
+  const auto tables = Tables::find(parameters_, state_.options.optimizer.get(), state_.ranks);
   std::string now;
   for (const auto& [name, x] : parameters_) {
-    now += Tables::is_one(x, state_.ranks) ? 'T' : x.requires_grad() ? '1' : '0';
+    now += tables.contains(x.identity()) ? 'T' : x.requires_grad() ? '1' : '0';
   }
   if (std::exchange(trained_, now) != now || !buckets_)
-    buckets_.emplace(group_, state_.ranks, parameters_);
+    buckets_.emplace(group_, state_.ranks, parameters_, tables);
   return text("requires_grad ", now, ", last parameter first");
 }
 

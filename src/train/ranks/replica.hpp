@@ -24,8 +24,10 @@ namespace spiraltorch::train {
 /// the backward pass has filled it.
 class Buckets {
  public:
-  /// `parameters` are in the order in which their gradients are expected.
-  Buckets(distributed::Group& group, Distribution& kept, const nn::NamedParameters& parameters);
+  /// `parameters` are in the order in which their gradients are expected. The `tables` among them
+  /// are sent as rows.
+  Buckets(distributed::Group& group, Distribution& kept, const nn::NamedParameters& parameters,
+          const Tables::Identities& tables);
 
   /// Runs this rank's backward pass, if it has an `output`, and leaves in each parameter the sum
   /// over the ranks of `share` times their gradient. An Error of any rank is thrown on all.

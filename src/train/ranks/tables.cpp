@@ -1,8 +1,11 @@
 #include "train/ranks/tables.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
+#include "tensor/leaf_gradients.hpp"
 #include "train/batch.hpp"
+#include "train/update.hpp"
 #include "zspace/tape_rows.hpp"
 
 namespace spiraltorch::train {
@@ -25,27 +28,69 @@ RowGradient take_rows(Packet& from, DeviceId device) {
           values.to(device)};
 }
 
+GradientForm form_of(const nn::Parameter& table) {
+  if (table.tape() != nullptr && TapeRows::is_blank(*table.tape())) {
+    return GradientForm::none;
+  }
+  if (detail::row_gradient(table) != nullptr) {
+    return GradientForm::rows;
+  }
+  return table.tape() != nullptr || table.grad() ? GradientForm::dense : GradientForm::none;
+}
+
+void set_pending_path(const nn::Parameter& table, GradientPath path) {
+  if (const auto& tape = table.tape()) {
+    tape->set_gradient_path(path);
+    return;
+  }
+  const detail::GradientLock lock;
+  table.impl()->path = path;
+}
+
+Tensor whole_gradient(const nn::Parameter& table) {
+  if (const auto& tape = table.tape()) {
+    return TapeRows::whole(*tape, TapeRows::held(*tape));
+  }
+  const auto gradient = table.grad();
+  return gradient ? *gradient : Tensor(table.rows(), table.cols(), {.device = table.device()});
+}
+
 }  // namespace
 
-bool Tables::is_one(const nn::Parameter& parameter, const Distribution& ranks) {
-  return parameter.requires_grad() && parameter.tape() != nullptr &&
-         parameter.rows() >= kLeastTableRows && !ranks.options.compression;
+Tables::Identities Tables::find(const nn::NamedParameters& parameters,
+                                const optim::Optimizer* optimizer, const Distribution& ranks) {
+  Identities out;
+  const auto add = [&](const nn::Parameter& parameter) {
+    if (parameter.requires_grad() && parameter.rows() >= kLeastTableRows &&
+        !ranks.options.compression) {
+      out.insert(parameter.identity());
+    }
+  };
+  for (const auto& [name, parameter] : parameters) {
+    if (parameter.tape() != nullptr) add(parameter);
+  }
+  if (optimizer == nullptr) return out;
+  for (const optim::ParamGroup& group : optimizer->param_groups()) {
+    if (group.lazy) std::ranges::for_each(group.params, add);
+  }
+  return out;
 }
 
 Tables::Tables(distributed::Group& group, Distribution& ranks,
-               const nn::NamedParameters& parameters)
+               const nn::NamedParameters& parameters, const Identities& tables)
     : group_(group), ranks_(ranks), tables_(parameters) {
-  std::erase_if(tables_, [&](const auto& named) { return !is_one(named.second, ranks); });
+  std::erase_if(tables_,
+                [&](const auto& named) { return !tables.contains(named.second.identity()); });
 }
 
 void Tables::weigh(double share) {
   for (auto& [name, table] : tables_) {
-    if (!TapeRows::is_blank(*table.tape())) {
-      if (const auto rows = detail::row_gradient(table)) {
-        detail::set_row_gradient(table, {rows->rows, rows->values.scale(share)});
-      } else {
-        table.set_grad(brought_to(*table.grad(), table.device()).scale(share));
-      }
+    const GradientForm form = form_of(table);
+    if (form == GradientForm::rows) {
+      const auto rows = detail::row_gradient(table);
+      detail::set_row_gradient(table, {rows->rows, rows->values.scale(share)});
+    } else if (form == GradientForm::dense) {
+      table.set_grad(brought_to(whole_gradient(table), table.device()).scale(share));
     }
 
     // An earlier training with compression may have left a residual.
@@ -58,14 +103,11 @@ void Tables::weigh(double share) {
 
 void Tables::put(Packet& own) const {
   for (const auto& [name, table] : tables_) {
-    own.put(TapeRows::pending_path(*table.tape()));
-    if (TapeRows::is_blank(*table.tape())) {
-      own.put(GradientForm::none);
-      continue;
-    }
-    const auto rows = detail::row_gradient(table);
-    own.put(rows != nullptr ? GradientForm::rows : GradientForm::dense);
-    if (rows != nullptr) {
+    const GradientForm form = form_of(table);
+    own.put(pending_path(table));
+    own.put(form);
+    if (form == GradientForm::rows) {
+      const auto rows = detail::row_gradient(table);
       const std::vector<std::int64_t> numbers = rows->rows.data();
       put_tensor(own, rows->values);
       own.put(numbers.data(), numbers.size());
@@ -90,10 +132,9 @@ void Tables::sum(Packets& all) {
       }
     }
 
-    table.tape()->set_gradient_path(path);
+    set_pending_path(table, path);
     if (is_dense) {
-      const Tensor own = TapeRows::whole(*table.tape(), TapeRows::held(*table.tape()));
-      const Tensor total = brought_to(own, group_.memory()).clone();
+      const Tensor total = brought_to(whole_gradient(table), group_.memory()).clone();
       group_.reduce(total.buffer(), static_cast<std::size_t>(total.size()), distributed::Fold::sum);
       ranks_.traffic.bytes_sent += 8 * total.size() * (group_.ranks() - 1) / group_.ranks();
       group_.same([&] { table.set_grad(brought_to(total, table.device())); });

@@ -1,28 +1,37 @@
-// Sums the gradients of large tables with tapes over the ranks, as the rows that were read.
+// Sums the gradients of large tables over the ranks, as the rows that were read.
 #pragma once
 
+#include <cstdint>
+#include <unordered_set>
 #include <vector>
 
 #include "dist/group.hpp"
 #include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/optim/optimizer.hpp"
 #include "train/ranks/distribution.hpp"
 
 namespace spiraltorch::train {
 
-/// These parameters stay out of the buckets: a backward pass leaves their gradients in their tapes.
+/// These parameters stay out of the buckets: a backward pass leaves their gradients in themselves,
+/// or in their tapes.
 class Tables {
  public:
-  /// Whether a parameter may be a table that is worth an exchange of its own. Compression selects
-  /// among all entries of a bucket, so with it there is none.
-  [[nodiscard]] static bool is_one(const nn::Parameter& parameter, const Distribution& ranks);
+  using Identities = std::unordered_set<std::uintptr_t>;
 
-  Tables(distributed::Group& group, Distribution& ranks, const nn::NamedParameters& parameters);
+  /// Returns the large parameters whose step reads only the rows with a gradient: those with a tape
+  /// or a lazy optimiser. Compression selects among all entries of a bucket, so it leaves none.
+  [[nodiscard]] static Identities find(const nn::NamedParameters& parameters,
+                                       const optim::Optimizer* optimizer,
+                                       const Distribution& ranks);
 
-  /// Before the backward pass: weights what the tapes hold already by this rank's share.
+  Tables(distributed::Group& group, Distribution& ranks, const nn::NamedParameters& parameters,
+         const Identities& tables);
+
+  /// Before the backward pass: weights the pending gradients by this rank's share.
   void weigh(double share);
   /// After it: writes this rank's rows.
   void put(Packet& own) const;
-  /// Leaves the sum of all ranks' gradients in the tapes. If one of them is dense, all are.
+  /// Leaves the sum of all ranks' gradients in each table. If one of them is dense, all are.
   void sum(Packets& all);
 
  private:
