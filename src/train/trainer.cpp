@@ -463,7 +463,8 @@ train::StepResult ModuleTrainer::State::apply_with_ranks(distributed::Group& gro
     constexpr std::int64_t kStepsBetweenComparisons = 1000;
     train::Replica replica(group, *this, *module);
     const bool follows_own_step = std::exchange(ranks.next_own_step, -1) == step;
-    if (group.agree("apply_step", !follows_own_step || step % kStepsBetweenComparisons == 0)) {
+    const bool is_due = !follows_own_step || step % kStepsBetweenComparisons == 0;
+    if (group.agree(replica.describe_buffers(), is_due)) {
       replica.synchronise(nullptr);
     }
     replica.begin_step(true);
@@ -472,6 +473,7 @@ train::StepResult ModuleTrainer::State::apply_with_ranks(distributed::Group& gro
       update.measure(result, "gradient norm of all ranks");
       update.apply(result);
     });
+    replica.share_buffers();
   });
   ranks.next_own_step = step + 1;
   return out;

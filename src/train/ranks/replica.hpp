@@ -107,6 +107,10 @@ class Replica {
                                 const std::function<void(StepResult&)>& update);
   /// Checks that the ranks' parameters are equal, and copies rank 0's buffers.
   void end_epoch() const;
+  /// Returns lines that the ranks must agree on before `share_buffers`.
+  [[nodiscard]] std::string describe_buffers() const;
+  /// Copies rank 0's buffers. Nothing is sent for a module without buffers.
+  void share_buffers() const;
 
  private:
   void take_first(const nn::StateDict& tensors) const;
