@@ -131,6 +131,7 @@ StepLR::StepLR(std::int64_t step_size, double gamma, Interval interval, std::int
       step_size_(in_steps("StepLR", "step_size", step_size, batches)),
       gamma_(gamma) {
   check_setting("StepLR", "gamma", gamma, gamma > 0.0, "> 0");
+  set_batches_per_epoch(batches);
   start(1.0);
 }
 double StepLR::factor_at(std::int64_t t) const {
@@ -145,6 +146,7 @@ CosineLR::CosineLR(std::int64_t total, double floor, Interval interval, std::int
       total_(in_steps("CosineLR", "total", total, batches)),
       floor_(floor) {
   check_fraction("CosineLR", "floor", floor);
+  set_batches_per_epoch(batches);
   start(1.0);
 }
 double CosineLR::factor_at(std::int64_t t) const {
@@ -170,6 +172,7 @@ WarmupLR::WarmupLR(std::int64_t steps, double start, Shared<const Scheduler> the
         "WarmupLR: `then` counts batches and the warm-up epochs; both count epochs. With "
         "interval='step' for the warm-up, or `batches`, both count batches");
   }
+  set_batches_per_epoch(std::max(batches, then_ != nullptr ? then_->batches_per_epoch() : 0));
   this->start(factor_at(0));
 }
 double WarmupLR::factor_at(std::int64_t t) const {
@@ -186,6 +189,7 @@ BurnInLR::BurnInLR(std::int64_t steps, double factor, Interval interval, std::in
       steps_(in_steps("BurnInLR", "steps", steps, batches)),
       factor_(factor) {
   check_setting("BurnInLR", "factor", factor, factor > 0.0, "> 0");
+  set_batches_per_epoch(batches);
   start(factor);
 }
 double BurnInLR::factor_at(std::int64_t t) const { return t < steps_ ? factor_ : 1.0; }

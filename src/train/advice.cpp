@@ -99,6 +99,27 @@ std::string advice_on_schedule(const optim::Scheduler& scheduler, std::int64_t d
               batches, " batches; a loader's len counts rows");
 }
 
+std::string advice_on_ranks(const optim::Scheduler& scheduler, std::int64_t done,
+                            std::int64_t steps, std::int64_t ranks) {
+  if (ranks < 2 || scheduler.needs_metric() || scheduler.interval() != optim::Interval::step) {
+    return {};
+  }
+  const std::string start = text("[fit] scheduler: got ", scheduler.repr(), ", which ");
+  const std::string end =
+      text(". A step takes a batch on each of the ", ranks, " ranks, so an epoch has ", steps,
+           steps == 1 ? " step" : " steps", ": give the schedule in epochs, with batches=", steps);
+  if (const std::int64_t batches = scheduler.batches_per_epoch(); batches > 0) {
+    const bool counts_all = batches > steps && (batches - 1) / ranks + 1 == steps;
+    return counts_all ? text(start, "counts ", batches, " steps for an epoch", end) : "";
+  }
+
+  // A schedule that was given in steps is judged by its length.
+  const auto length = length_of(scheduler);
+  const bool lasts_for_all = length && 2 * *length >= (ranks + 1) * done && *length <= ranks * done;
+  if (!lasts_for_all) return {};
+  return text(start, "takes ", *length, " steps, for a fit that ends after ", done, end);
+}
+
 std::string advice_on_gradient(std::string_view op, const EpochStats& stats) {
   if (stats.grad_norm != 0 || stats.total_loss == 0) return {};
   return text("[", op, "] gradient: got 0 in all ", stats.batches,

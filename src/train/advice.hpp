@@ -23,6 +23,10 @@ namespace spiraltorch::train {
 /// Warns if a fit ends after `done` steps, which are only a small part of its schedule.
 [[nodiscard]] std::string advice_on_schedule(const optim::Scheduler& scheduler, std::int64_t done,
                                              std::int64_t batches);
+/// Warns if a schedule counts batches, though each step of several `ranks` takes one for each rank.
+/// The fit ends after `done` steps, of which an epoch has `steps`.
+[[nodiscard]] std::string advice_on_ranks(const optim::Scheduler& scheduler, std::int64_t done,
+                                          std::int64_t steps, std::int64_t ranks);
 /// Warns of an epoch whose gradients were all 0, though its loss was not.
 [[nodiscard]] std::string advice_on_gradient(std::string_view op, const EpochStats& stats);
 /// Warns of a loss that grew a thousandfold since the first batch. A bounded step is hardly

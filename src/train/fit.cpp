@@ -273,9 +273,13 @@ class Fit {
   // After the first epoch, when its number of batches is known and most of the time is still to go.
   void advise_on_schedule(const optim::Scheduler& scheduler, std::int64_t batches) {
     const std::int64_t left = epochs_ - done();
-    if (std::exchange(schedule_seen_, true) || left == 0) return;
+    if (std::exchange(schedule_seen_, true)) return;
     const std::int64_t each = scheduler.interval() == optim::Interval::step ? batches : 1;
-    state_.advise(train::advice_on_schedule(scheduler, scheduler.state().t + left * each, batches));
+    const std::int64_t last = scheduler.state().t + left * each;
+    const auto advice =
+        train::advice_on_ranks(scheduler, last, batches, group_ ? group_->ranks() : 1);
+    if (advice.empty() && left == 0) return;
+    state_.advise(advice.empty() ? train::advice_on_schedule(scheduler, last, batches) : advice);
   }
 
   // What training changes, by name: a module may adapt its buffers as well.

@@ -1,6 +1,7 @@
 """Trainings of several ranks against one process, and against NumPy."""
 
 import math
+import warnings
 
 import numpy as np
 import pyarrow as pa
@@ -74,6 +75,18 @@ def with_a_dense_gradient_of_that_table():
     return with_the_tape_of_a_large_table(is_tied=True)
 
 
+def with_a_large_lazy_table(is_tied=False):
+    net, _, loss, data = with_the_tape_of_a_large_table(is_tied)
+    for parameter in net.parameters():
+        parameter.detach_tape()
+    optimizer = optim.RiemannianAdam(net.parameters(), lr=0.01, eps=1e-2, lazy=True)
+    return net, st.ModuleTrainer(optimizer=optimizer, clip_norm=0.5), loss, data
+
+
+def with_a_dense_gradient_of_a_lazy_table():
+    return with_a_large_lazy_table(is_tied=True)
+
+
 def with_padded_sequences():
     st.manual_seed(0)
     ids = np.float32([[(i + j) % 3 + 1 if j <= i % 5 else 0 for j in range(5)] for i in range(131)])
@@ -105,6 +118,8 @@ def with_parameters_in_the_loss():
         with_a_table,
         with_the_tape_of_a_large_table,
         with_a_dense_gradient_of_that_table,
+        with_a_large_lazy_table,
+        with_a_dense_gradient_of_a_lazy_table,
         with_padded_sequences,
         with_parameters_in_the_loss,
     ],
@@ -461,14 +476,24 @@ def test_the_metrics_of_all_ranks_read_a_final_sigmoid(comm):
     assert [stats.metrics["accuracy"] for stats in history[0]] == [1, 1]
 
 
-def test_the_tape_of_a_table_sends_only_its_rows(comm):
-    net, trainer, loss, data = with_the_tape_of_a_large_table()
+@pytest.mark.parametrize("make", [with_the_tape_of_a_large_table, with_a_large_lazy_table])
+def test_a_large_table_sends_only_its_rows(comm, make):
+    net, trainer, loss, data = make()
     trainer.distribute(comm)
     trainer.train_epoch(net, loss, data.batched(8))
     assert trainer.traffic.bytes_sent / trainer.step < 0.1 * 4 * net[0].weight.rows * 3
 
 
-@pytest.mark.parametrize("make", [with_tapes, with_the_tape_of_a_large_table, with_a_table])
+@pytest.mark.parametrize(
+    "make",
+    [
+        with_tapes,
+        with_the_tape_of_a_large_table,
+        with_a_table,
+        with_a_large_lazy_table,
+        with_a_dense_gradient_of_a_lazy_table,
+    ],
+)
 def test_a_loop_of_ones_own_applies_the_mean_of_the_ranks_gradients(comm, make):
     def run(group, ranks):
         net, trainer, loss, data = make()
@@ -486,6 +511,73 @@ def test_a_loop_of_ones_own_applies_the_mean_of_the_ranks_gradients(comm, make):
     np.testing.assert_allclose(
         together, run(dist.Communicator(), range(dist.world_size())), atol=1e-5
     )
+
+
+def test_a_lazy_table_sums_rows_a_dense_gradient_and_none(comm):
+    """Rank 0 has a dense gradient in the second step, and none in the third."""
+
+    def run(group, ranks):
+        st.manual_seed(0)
+        table = nn.Embedding(2000, 3)
+        optimizer = optim.Adam(table.parameters(), lr=0.1, eps=1.0, lazy=True)
+        trainer = st.ModuleTrainer(optimizer=optimizer)
+        trainer.distribute(group)
+        for step in range(3):
+            for rank in ranks:
+                read = table.weight if (rank, step) == (0, 1) else table([rank, 7, 100 * step])
+                if (rank, step) != (0, 2):
+                    ((read**2).sum() / len(ranks)).backward()
+            trainer.apply_step(table)
+        return weights(table)
+
+    together = run(comm, [comm.rank])
+    assert is_everywhere(together)
+    alone = run(dist.Communicator(), range(comm.world_size))
+    np.testing.assert_allclose(together, alone, rtol=0, atol=1e-6)
+
+
+def test_a_loop_of_ones_own_has_the_buffers_of_rank_0_after_each_step(comm):
+    net, trainer = plain(st.PoincareBall().expmap0, nn.PoincareBatchNorm(8))
+    net.register_buffer("seen", st.Tensor(1, 1))
+    for x, y in DATA.take(128).batched(8).shard(comm.rank, comm.world_size, even=True):
+        nn.CrossEntropy()(net(x), y).backward()
+        dict(net.named_buffers())["seen"].copy_(x.sum())
+        local = np.concatenate([buffer.numpy().ravel() for _, buffer in net.named_buffers()])
+        of_first = dist.all_gather(local).numpy()[0]
+        assert not is_everywhere(local)
+        trainer.apply_step(net)
+        found = np.concatenate([buffer.numpy().ravel() for _, buffer in net.named_buffers()])
+        np.testing.assert_array_equal(found, of_first)
+
+
+SCHEDULES = {
+    "warm-up": lambda n: optim.WarmupLR(1, then=optim.CosineLR(3, batches=n), batches=n),
+    "longer": lambda n: optim.CosineLR(40, batches=n),
+    "stairs": lambda n: optim.StepLR(2, batches=n),
+    "burn-in": lambda n: optim.BurnInLR(1, batches=n),
+    "in steps": lambda n: optim.CosineLR(4 * n, interval="step"),
+}
+
+
+@pytest.mark.parametrize("name", SCHEDULES)
+@pytest.mark.filterwarnings("ignore:.*a loader's len counts rows")
+def test_the_trainer_says_how_a_schedule_in_epochs_ends_as_in_one_process(comm, name):
+    loader = DATA.batched(4)
+
+    def last_factor(group, batches):
+        net, schedule = nn.Linear(4, 3), SCHEDULES[name](batches)
+        trainer = st.ModuleTrainer(optimizer=optim.SGD(net.parameters()), scheduler=schedule)
+        trainer.distribute(group)
+        trainer.fit(net, nn.CrossEntropy(), loader, 4, progress=False)
+        return schedule.factor
+
+    steps = math.ceil(loader.num_batches() / comm.world_size)
+    with pytest.warns(RuntimeWarning, match=rf"{comm.world_size} ranks.* batches={steps}$"):
+        last_factor(comm, loader.num_batches())
+    with warnings.catch_warnings():
+        warnings.filterwarnings("error", ".*ranks")
+        found = last_factor(comm, steps)
+    assert found == pytest.approx(last_factor(dist.Communicator(), loader.num_batches()))
 
 
 def test_a_lost_parameter_warns_on_every_rank(comm):

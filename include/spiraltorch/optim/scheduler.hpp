@@ -57,6 +57,8 @@ class SPIRALTORCH_API Scheduler {
   /// missing there, `non_finite`; others do not read it.
   void step(std::optional<double> metric = {});
   [[nodiscard]] Interval interval() const noexcept { return interval_; }
+  /// The `batches` that it was given for an epoch, or 0.
+  [[nodiscard]] std::int64_t batches_per_epoch() const noexcept { return batches_per_epoch_; }
   [[nodiscard]] const SchedulerState& state() const SPIRALTORCH_BOUND;
   /// Checks, then writes, and sets the rates. `length_mismatch` where both it and the state are
   /// attached, to another number of rates.
@@ -76,6 +78,7 @@ class SPIRALTORCH_API Scheduler {
   Scheduler(Scheduler&&) = default;
   /// Sets the state that stands for t = 0.
   void start(double factor) { state_.factor = factor; }
+  void set_batches_per_epoch(std::int64_t batches) noexcept { batches_per_epoch_ = batches; }
   /// The state one step later.
   [[nodiscard]] virtual SchedulerState advanced(std::optional<double> metric) const;
   [[nodiscard]] std::string end_of_repr() const;
@@ -84,6 +87,7 @@ class SPIRALTORCH_API Scheduler {
   void set_rates() const;
   void read_bases() const;
   Interval interval_;
+  std::int64_t batches_per_epoch_ = 0;
   mutable SchedulerState state_;  // base rates are read anew where they may be set by hand
   std::vector<RateHandle> rates_;
 };
