@@ -257,7 +257,9 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
                                       integer("shard", "world", world), even));
       },
       "rank"_a, "world"_a, "even"_a = false,
-      "Positions rank, rank + world, …; even: equally many for every rank.");
+      "Takes the positions rank, rank + world, … With `even`, up to world - 1 samples at the end "
+      "are left out, so that all ranks have equally many batches, as a loop with `apply_step` "
+      "needs.");
   c.def(
       "map", map, "fn"_a,
       "Applies fn(input, target) -> (input, target) when a sample is drawn. A weight stays, unless "

@@ -122,8 +122,11 @@ constexpr const char* kApplyStepDoc =
     R"(Updates a module in a loop of your own, after one or more calls of `backward`.
 
 It clips or bounds the gradients, applies them and clears them, as after a batch of
-`train_epoch`. Several ranks all call it, and apply the mean of their gradients. Call a
-scheduler's `step` yourself.
+`train_epoch`. Call a scheduler's `step` yourself.
+
+Several ranks apply the mean of their gradients, and then take rank 0's buffers, such as
+running statistics. All must call it equally often, so divide the data by
+`loader.shard(rank, world, even=True)`.
 
 Parameters
 ----------
@@ -198,7 +201,9 @@ void bind_trainer(nb::module_& m) {
         self.resume(file, module, where);
       },
       "path"_a, "module"_a = nb::none(), "loader"_a = nb::none(),
-      "Takes a checkpoint back; the next train_epoch or fit finishes the interrupted epoch.");
+      "Takes a checkpoint back; the next train_epoch or fit finishes the interrupted epoch.\n\n"
+      "It restores the random generators. Ranks that the checkpoint lacks get that of rank 0, so\n"
+      "in a loop of your own, seed each rank again after resuming with more ranks.");
 }
 
 }  // namespace

@@ -99,8 +99,9 @@ class SPIRALTORCH_API ModuleTrainer {
   EpochStats train_epoch(const nn::ModulePtr& module, const nn::AnyLoss& loss,
                          const EpochSource& batches, const RoundtableSchedule* schedule = nullptr);
   /// The update of a loop of your own, after one or more calls of `backward`: clips or bounds the
-  /// gradients, applies them and clears them, as after a batch of `train_epoch`. Several ranks all
-  /// call it, and apply the mean of their gradients. Call a scheduler's `step` yourself.
+  /// gradients, applies them and clears them, as after a batch of `train_epoch`. Call a scheduler's
+  /// `step` yourself. Several ranks apply the mean of their gradients, and then take rank 0's
+  /// buffers. All must call it equally often, so divide the data by `shard(rank, world, true)`.
   ///
   /// Returns the gradients' norm before clipping. Throws `non_finite` if that is not finite; the
   /// parameters are then unchanged, and the gradients cleared.

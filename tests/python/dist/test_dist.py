@@ -16,6 +16,7 @@ import time
 
 import pytest
 from conftest import ROOT, build_fake_gpu
+from manual_programs import DOCS, programs
 
 import spiraltorch as st
 
@@ -109,6 +110,17 @@ def test_every_rank_passes_its_tests(mpi, count):
         ],
     )
     assert done.returncode == 0 and done.stdout.count(" passed") == count, done.stdout
+
+
+def test_the_manuals_own_loop_runs_on_three_ranks_with_unequal_shards(tmp_path, monkeypatch):
+    """Of its 145 rows, one rank would get 49, which make a fourth batch."""
+    found = programs("python", [DOCS / "distributed.md"])
+    (program,) = (pieces[0] for pieces in found if "apply_step" in pieces[0].text)
+    assert "randn(145," in program.text and "batched(16)" in program.text
+    monkeypatch.chdir(tmp_path)
+    done = run("openmpi", 3, [sys.executable, "-W", "error", "-c", program.text])
+    assert done.returncode == 0, done.stdout
+    program.check(done.stdout)
 
 
 @pytest.mark.parametrize("count", COUNTS)
