@@ -36,7 +36,7 @@ constexpr const char* kPredictDoc =
     "rows : array, DataLoader or iterable of batches\n"
     "    The inputs. A loader gives its epoch 0. A module that was trained with a\n"
     "    table's loader also takes a path, a data frame, a dict of columns or a list of\n"
-    "    dicts.\n\n"
+    "    dicts. An empty table is an error, so skip empty partitions.\n\n"
     "Returns\n-------\n"
     "Prediction\n"
     "    The outputs, with classes and probabilities where they apply.";

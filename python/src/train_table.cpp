@@ -137,7 +137,7 @@ void bind_model(nb::module_& m) {
            "Parameters\n----------\n"
            "rows : path, data frame, dict of columns, list of dicts, or encoded rows\n"
            "    Columns are matched by name, in any order. The header determines a file's\n"
-           "    delimiter.\n"
+           "    delimiter. An empty table is an error, so skip empty partitions.\n"
            "encoding : str, optional\n"
            "    By default that of the training, or UTF-8.\n"
            "decimal : {',', '.'}, optional\n"
