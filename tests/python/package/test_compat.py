@@ -38,6 +38,7 @@ from conftest import skip_without
         ("0.8.0/ancestor_counts.py",),
         ("check_api.py", "--include", "include", "--api", "tests/compat/0.8.0/api.json"),
         ("0.9.0/further_training.py",),
+        ("0.9.0/time_zones.py",),
     ],
     ids=[
         *("997f6e4-files", "997f6e4-api", "997f6e4-program"),
@@ -52,6 +53,7 @@ from conftest import skip_without
         "0.8.0-ancestor-counts",
         "0.8.0-api",
         "0.9.0-further-training",
+        "0.9.0-time-zones",
     ],
 )
 def test_released_api_still_works(root, check):
