@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 import operator
 from typing import TYPE_CHECKING, Any
 
@@ -21,7 +22,7 @@ from ._curvature_gradient import curvature_gradient, radial_parts
 from ._formulas import by_formula
 from ._native import call, dense, gpu_of
 from ._operands import layout_of
-from ._recomputation import gradients_by_formula
+from ._recomputation import gradients_by_formula, needs_formula
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -129,6 +130,16 @@ def _with_curvature_gradient(
     ]
 
 
+def _recomputed(
+    operation: Call, dtype: torch.dtype, curvature: Any, *operands: torch.Tensor
+) -> torch.Tensor:
+    """The formula at the curvature of the forward pass, which a step may have changed since."""
+    name, rim, value, _ = operation
+    if isinstance(curvature, torch.Tensor):
+        curvature = curvature - curvature.detach() + value
+    return by_formula(name, rim, curvature, operands).to(dtype)
+
+
 class _Apply(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, operation: Call, curvature: Any, *operands: torch.Tensor) -> torch.Tensor:
@@ -151,12 +162,10 @@ class _Apply(torch.autograd.Function):
             _refuse_tangents(operation[0], "gradient", arriving)
 
         (result, version), ctx.result = ctx.result or (None, 0), None
-        if torch.is_grad_enabled():
-
-            def formula(own_curvature: Any, *own: torch.Tensor) -> torch.Tensor:
-                return by_formula(operation[0], operation[1], own_curvature, own).to(arriving.dtype)
-
-            return None, *gradients_by_formula(formula, (curvature, *operands), arriving)
+        if needs_formula(arriving):
+            formula = functools.partial(_recomputed, operation, arriving.dtype)
+            inputs = curvature, *operands
+            return None, *gradients_by_formula(formula, inputs, ctx.needs_input_grad[1:], arriving)
 
         if operation[3] is not None:  # hooks may have changed their strides
             given = [x.contiguous() for x in given]

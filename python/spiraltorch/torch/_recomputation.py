@@ -23,21 +23,28 @@ if TYPE_CHECKING:
 
 def needs_formula(arriving: Tensor) -> bool:
     """Whether this backward pass is recorded, or has batched gradients as a vectorised Jacobian
-    does, which take no operations in place."""
+    does, which have no memory for a kernel and take no operations in place."""
     if torch.compiler.is_compiling():
         return False
     return bool(torch.is_grad_enabled() or not torch._C._has_storage(arriving))
 
 
+def _alias(x: Tensor) -> Tensor:
+    """A view that has a gradient of its own, also if other inputs depend on x."""
+    return x.view_as(x) if x.requires_grad else x.detach().requires_grad_()
+
+
 def gradients_by_formula(
-    formula: Callable[..., Any], inputs: Sequence[Any], arriving: Any
+    formula: Callable[..., Any], inputs: Sequence[Any], is_wanted: Sequence[bool], arriving: Any
 ) -> tuple[Tensor | None, ...]:
-    """The gradient of `formula(*inputs)` by each input, or None for one that needs none."""
+    """The gradients of `formula(*inputs)` with respect to the wanted inputs, and None for others.
+
+    `is_wanted` comes from `ctx.needs_input_grad`. The `requires_grad` of a saved input would be
+    wrong if the caller has changed it since the forward pass, as `detach_()` does.
+    """
     is_recorded = torch.is_grad_enabled()
-    is_wanted = [isinstance(x, Tensor) and x.requires_grad for x in inputs]
     with torch.enable_grad():
-        # Views keep inputs apart that depend on each other.
-        views = [x.view_as(x) if wanted else x for x, wanted in zip(inputs, is_wanted, strict=True)]
+        views = [_alias(x) if wanted else x for x, wanted in zip(inputs, is_wanted, strict=True)]
         results = formula(*views)
 
     # Of several results, some may be constants.
@@ -59,8 +66,9 @@ class _SecondDerivative(torch.autograd.Function):
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
-        if torch.is_grad_enabled():
-            return None, None, *gradients_by_formula(ctx.formula, ctx.saved_tensors, arriving)
+        if torch.is_grad_enabled():  # PyTorch's own backward pass takes batched gradients
+            inputs, wanted = ctx.saved_tensors, ctx.needs_input_grad[2:]
+            return None, None, *gradients_by_formula(ctx.formula, inputs, wanted, arriving)
         return arriving, *(None for _ in ctx.needs_input_grad[1:])
 
 

@@ -34,7 +34,7 @@ from .._modes import (
 from .._operands import can_wait_for
 from .._recomputation import with_second_derivative
 from ._centroids import normalize
-from ._fused import Fused, apply, empty_like, has_kernel, run
+from ._fused import Fused, Wanted, apply, empty_like, has_kernel, run
 from ._layer import (
     Layer,
     checked_fraction,
@@ -146,7 +146,7 @@ def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _
     return results, ()
 
 
-def _rows_backward(arriving: tuple[Tensor, ...], kappa: float, *operands: Any) -> Any:
+def _rows_backward(arriving: tuple[Tensor, ...], wanted: Wanted, kappa: float, *operands: Any) -> Any:
     calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
     parts = [
         run("attention_rows_gradient", *each) for each in zip(calls, arriving, found, strict=True)

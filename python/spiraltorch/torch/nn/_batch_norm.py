@@ -22,7 +22,7 @@ from .._elementary import cosh, divisor, dot, norm, sinh
 from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
-from ._fused import Fused, core, empty_like, has_kernel, is_by_hand, matrix, run
+from ._fused import Fused, Wanted, core, empty_like, has_kernel, is_by_hand, matrix, run
 from ._powers import times
 from ._precision import cast, widened, widest_type
 
@@ -197,10 +197,11 @@ class _Normalized(torch.autograd.Function):
         inputs, terms = values[:6], _Terms(*values[6:])
         if arriving is None:
             return (None,) * len(inputs)
+        wanted = ctx.needs_input_grad
         if needs_formula(arriving):
-            return gradients_by_formula(lambda *own: _normalized(*own)[0], inputs, arriving)
+            return gradients_by_formula(lambda *own: _normalized(*own)[0], inputs, wanted, arriving)
         with without_autocast(arriving):
-            return _gradients(arriving, inputs, terms, ctx.needs_input_grad)
+            return _gradients(arriving, inputs, terms, wanted)
 
 
 def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> tuple[Any, ...]:
@@ -346,7 +347,7 @@ def _forward(
 
 
 def _backward(
-    arriving: Tensor, kappa: float, points: Tensor, weight: Tensor, bias: Tensor, *others: Any
+    arriving: Tensor, wanted: Wanted, kappa: float, points: Tensor, weight: Tensor, bias: Tensor, *others: Any
 ) -> Any:
     by_points, by_bias = empty_like(points), empty_like(bias)
     call = _call(kappa, points, weight, bias, *others)

@@ -14,7 +14,7 @@ from .._elementary import dot, hypot, norm
 from .._modes import is_exporting
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
-from ._fused import Fused, apply, empty_like, has_kernel, is_by_hand, private, run
+from ._fused import Fused, Wanted, apply, empty_like, has_kernel, is_by_hand, private, run
 from ._lift import lift_formula, time_and_space
 from ._powers import times
 from ._precision import cast, widened
@@ -62,7 +62,7 @@ class _Normalize(torch.autograd.Function):
     def backward(ctx: Any, arriving: Tensor) -> Any:
         total, inverse = ctx.saved_tensors
         if needs_formula(arriving):
-            return gradients_by_formula(_normalized, (total,), arriving)
+            return gradients_by_formula(_normalized, (total,), ctx.needs_input_grad, arriving)
         point = total * inverse
         along = dot(arriving, point)
         point[..., :1].neg_()
@@ -80,7 +80,7 @@ def _normalize_forward(kappa: float, total: Tensor, _: None) -> Any:
     return points, ()
 
 
-def _normalize_backward(arriving: Tensor, kappa: float, total: Tensor, _: None) -> Any:
+def _normalize_backward(arriving: Tensor, wanted: Wanted, kappa: float, total: Tensor, _: None) -> Any:
     by_total = empty_like(total)
     return run("normalize_gradient", total, kappa, arriving, by_total), by_total
 
@@ -147,7 +147,7 @@ def _forward(kappa: float, x: Tensor, weights: Tensor | None, windows: Windows |
 
 
 def _backward(
-    arriving: Tensor, kappa: float, x: Tensor, weights: Tensor | None, windows: Windows | None
+    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weights: Tensor | None, windows: Windows | None
 ) -> Any:
     found = empty_like(x), empty_like(weights)
     return run("centroids_gradient", _call(kappa, x, windows), arriving, (weights, *found)), *found

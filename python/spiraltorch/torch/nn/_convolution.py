@@ -18,7 +18,7 @@ from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._recomputation import needs_formula
 from . import _exported
 from ._centroids import Windows, centroids
-from ._fused import Fused, apply, empty_like, is_autocast_off, is_by_hand, memory_like, run
+from ._fused import Fused, Wanted, apply, empty_like, is_autocast_off, is_by_hand, memory_like, run
 from ._layer import Layer, checked_size
 from ._lift import lift_formula, time_and_space
 from ._linear import for_weight
@@ -170,14 +170,15 @@ def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
 
 
 def _convolution_gradients(
-    arriving: Tensor, space: Tensor, weight: Tensor, windows: Windows, is_space_wanted: bool
+    arriving: Tensor, space: Tensor, weight: Tensor, windows: Windows, wanted: Wanted
 ) -> tuple[Tensor | None, Tensor | None]:
     """By the spatial coordinates, with channels last as in `arriving`, and by the weight."""
     # With a learnable curvature, the points of an image need a gradient. For so few channels
     # PyTorch's kernel takes up to five times as long as a matrix product.
+    is_space_wanted, is_weight_wanted = wanted[:2]
     is_image = is_space_wanted and weight.ndim == 4 and weight.shape[1] < 4
-    wanted = [is_space_wanted and not is_image, weight.requires_grad, False]
-    options = *windows[1:], False, [0] * len(windows.size), 1, wanted
+    mask = [is_space_wanted and not is_image, is_weight_wanted, False]
+    options = *windows[1:], False, [0] * len(windows.size), 1, mask
     by_space, by_weight, _ = torch.ops.aten.convolution_backward.default(
         arriving.movedim(-1, 1), space, weight, None, *options
     )
@@ -185,10 +186,10 @@ def _convolution_gradients(
         size, stride, padding, dilation = windows
         patches = weight.flatten(1).t() @ arriving.flatten(1, 2).mT
         by_space = functional.fold(patches, space.shape[2:], size, dilation, padding, stride)
-    return by_space.movedim(1, -1) if is_space_wanted else None, by_weight if wanted[1] else None
+    return by_space.movedim(1, -1) if is_space_wanted else None, by_weight if mask[1] else None
 
 
-def _backward(arriving: Tensor, kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
+def _backward(arriving: Tensor, wanted: Wanted, kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
     bias, time_weight, windows, space, time, products = others
     out = memory_like(products), empty_like(bias), empty_like(time), empty_like(time_weight)
     call = products, kappa, False, bias, time, time_weight
@@ -196,7 +197,7 @@ def _backward(arriving: Tensor, kappa: float, points: Tensor, weight: Tensor, *o
     by_products, by_bias, by_time, by_time_weight = out
 
     by_space, by_weight = _convolution_gradients(
-        by_products, space, weight, windows, points.requires_grad
+        by_products, space, weight, windows, wanted
     )
     by_points = None if by_space is None else empty_like(points)
     grids = points, kappa, *windows.axes(points)

@@ -23,12 +23,14 @@ from torch.nn import Parameter
 
 from ... import _core
 from .._modes import is_eager, is_portable
-from .._recomputation import gradients_by_formula
+from .._recomputation import gradients_by_formula, needs_formula
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from ._powers import Curvature
+
+Wanted = tuple[bool, ...]  # whether each operand needed a gradient in the forward pass
 
 core: Any = _core  # the stubs omit its private functions
 _is_graph_retained = getattr(torch._C._autograd, "_get_current_graph_task_keep_graph", lambda: True)
@@ -60,8 +62,8 @@ class Fused(NamedTuple):
     forward : callable
         Maps κ and the operands to the result, and tensors to save.
     backward : callable
-        Maps the gradient by the result, κ, the operands and the saved tensors to the gradients by
-        log κ and by the operands that are tensors.
+        Maps the gradient with respect to the result, which operands need one, κ, the operands and
+        the saved tensors to the gradients with respect to log κ and the operands that are tensors.
     fits : callable or None
         Whether the kernels take these operands, whose shapes they do not check.
     """
@@ -166,17 +168,17 @@ class _Apply(torch.autograd.Function):
                 return _Apply.backward(ctx, *gradients)
         operation, curvature, settings, count, types = ctx.call
         saved, arriving = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
-        tensors, results = saved[:count], saved[count:]
+        tensors, results, wanted = saved[:count], saved[count:], ctx.needs_input_grad
 
-        # Batched gradients, as of a vectorised Jacobian, have no memory that a kernel could read,
-        # and hooks may return what was saved in another type.
+        # Hooks may return what was saved in another type.
         is_readable = has_kernel(*gradients, *tensors) and [*map(_type_of, results)] == types
-        if is_grad_enabled() or not is_readable:
+        if needs_formula(gradients[0]) or not is_readable:
             formula = functools.partial(_recomputed, operation, curvature, settings)
             inputs = curvature.source, *tensors
-            return None, None, *gradients_by_formula(formula, inputs, arriving), None
+            return None, None, *gradients_by_formula(formula, inputs, wanted[2:-1], arriving), None
 
-        found = operation.backward(arriving, curvature.value, *tensors, settings, *results)
+        operands = *tensors, settings, *results
+        found = operation.backward(arriving, wanted[3:], curvature.value, *operands)
         by_source = None if curvature.source is None else curvature.gradient(found[0])
         return None, None, by_source, *found[1:], None
 

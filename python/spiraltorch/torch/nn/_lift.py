@@ -13,7 +13,7 @@ from .._elementary import dot, hypot, norm
 from .._modes import is_eager, is_exporting
 from .._recomputation import needs_formula
 from . import _exported
-from ._fused import Fused, apply, empty_like, is_by_hand, run
+from ._fused import Fused, Wanted, apply, empty_like, is_by_hand, run
 from ._precision import HALF_TYPES
 
 if TYPE_CHECKING:
@@ -100,7 +100,7 @@ def _lift_forward(kappa: float, space: Tensor, _: bool) -> Any:
     return points, ()
 
 
-def _lift_backward(arriving: Tensor, kappa: float, space: Tensor, _: bool) -> Any:
+def _lift_backward(arriving: Tensor, wanted: Wanted, kappa: float, space: Tensor, _: bool) -> Any:
     by_space, call = empty_like(space), (space, kappa, False, None, None, None)
     return run("lift_gradient", call, arriving, (by_space, None, None, None)), by_space
 
@@ -152,7 +152,7 @@ def _rectify_forward(kappa: float, x: Tensor, _: None) -> Any:
     return points, ()
 
 
-def _rectify_backward(arriving: Tensor, kappa: float, x: Tensor, _: None) -> Any:
+def _rectify_backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: None) -> Any:
     by_x, call = empty_like(x), (x, kappa, True, None, None, None)
     return run("lift_gradient", call, arriving, (by_x, None, None, None)), by_x
 

@@ -13,7 +13,7 @@ from torch.nn import functional
 from ..._flags import check_flags
 from .._loading import Loadable
 from .._manifolds import Lorentz
-from ._fused import Fused, apply, empty_like, is_autocast_off, matrix, memory_like, run
+from ._fused import Fused, Wanted, apply, empty_like, is_autocast_off, matrix, memory_like, run
 from ._layer import Layer, checked_size, has_global_hooks, is_plain
 from ._lift import lift, lift_formula
 from ._precision import HALF_TYPES
@@ -52,16 +52,16 @@ def _forward(
     return points, (products,)
 
 
-def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
+def _backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
     bias, options, products = others
     by_products, by_bias = memory_like(products), empty_like(bias)
     call, out = (products, kappa, options[0], bias, None, None), (by_products, by_bias, None, None)
     by_log_kappa = run("lift_gradient", call, arriving, out)
     by_x = by_weight = None
-    if x.requires_grad:
+    if wanted[0]:
         by_x = torch.mm(by_products, weight)
         by_x = by_x if x.ndim == 2 else by_x.view(x.shape)
-    if weight.requires_grad:
+    if wanted[1]:
         by_weight = torch.mm(by_products.t(), matrix(x))
     return by_log_kappa, by_x, by_weight, by_bias
 

@@ -20,7 +20,7 @@ from .._elementary import asinh, at_least, at_most, cosh, divisor, dot, hypot, n
 from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._operands import can_wait_for
 from .._recomputation import gradients_by_formula, needs_formula
-from ._fused import Fused, core, empty_like, is_by_hand, matrix, memory_like, run
+from ._fused import Fused, Wanted, core, empty_like, is_by_hand, matrix, memory_like, run
 from ._lift import squared_norm, time_and_space, time_of
 from ._powers import times
 from ._precision import (
@@ -206,7 +206,8 @@ class _Logits(torch.autograd.Function):
         length, inverse, cosine, sine, scale = of_planes
         gain = ctx.gain or gain
         if needs_formula(arriving):
-            return gradients_by_formula(_logits, (s, z, a, gain, gains, arriving.dtype), arriving)
+            inputs = s, z, a, gain, gains, arriving.dtype
+            return gradients_by_formula(_logits, inputs, ctx.needs_input_grad, arriving)
 
         # Sums over the hyperplanes for each point, and over the points for each hyperplane.
         by_s = by_gains = None
@@ -332,7 +333,7 @@ def _forward(
     return points, (notes, distances, logits)
 
 
-def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
+def _backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
     offset, settings, notes, distances, *sines = others
     by_log_kappa = 0.0
     if sines:
@@ -345,8 +346,8 @@ def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others
     rows, normals, kernel = _rows(x, settings), weight, "logits_gradient"
     if distances.dtype is torch.float64:
         rows, normals, kernel = rows.double(), weight.double(), "wide_logits_gradient"
-    by_x = rows.new_empty(x.shape) if x.requires_grad else None
-    by_weight = empty_like(normals) if weight.requires_grad else None
+    by_x = rows.new_empty(x.shape) if wanted[0] else None
+    by_weight = empty_like(normals) if wanted[1] else None
     weighted, by_offset = memory_like(distances), empty_like(offset)
     call, out = (kappa, *settings[:6], offset, notes), (weighted, by_x, by_weight, by_offset)
     by_log_kappa += run(kernel, call, (rows, normals, distances), arriving, out)

@@ -14,7 +14,7 @@ from ..._flags import check_flags
 from .._manifolds import Lorentz
 from .._modes import is_transforming
 from ._batch_norm import BATCH_NORM, Statistics
-from ._fused import Fused, apply, empty_like, private, run
+from ._fused import Fused, Wanted, apply, empty_like, private, run
 from ._layer import Layer, checked_fraction, checked_positive, checked_size
 from ._lift import lift_formula
 from ._precision import cast
@@ -49,7 +49,7 @@ def _forward(kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Setting
 
 
 def _backward(
-    arriving: Tensor, kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Settings
+    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Settings
 ) -> Any:
     call = x, kappa, settings.eps, weight, bias
     found = empty_like(x), empty_like(weight), empty_like(bias)

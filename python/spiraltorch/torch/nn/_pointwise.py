@@ -19,7 +19,7 @@ from .._mix_ups import refuse_native
 from .._modes import is_exporting
 from .._operations import operate
 from . import _exported
-from ._fused import Fused, apply, empty_like, private, run
+from ._fused import Fused, Wanted, apply, empty_like, private, run
 from ._layer import (
     Layer,
     checked_fraction,
@@ -197,7 +197,7 @@ def _expmap_forward(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
     return points, ()
 
 
-def _expmap_backward(arriving: Tensor, kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
+def _expmap_backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
     by_x = empty_like(x)
     return run("expmap_gradient", _expmap_call(kappa, x, settings), arriving, by_x), by_x
 

@@ -18,7 +18,7 @@ from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting
 from .._recomputation import gradients_by_formula, needs_formula
 from . import _exported
-from ._fused import Fused, apply, empty_like, has_kernel, is_by_hand, private, run
+from ._fused import Fused, Wanted, apply, empty_like, has_kernel, is_by_hand, private, run
 from ._layer import Layer, check_broadcast, checked_positive
 from ._lift import lift_formula, time_of
 from ._powers import times
@@ -57,7 +57,8 @@ class _Midpoint(torch.autograd.Function):
     def backward(ctx: Any, arriving: Tensor) -> Any:
         x, y, w, radius, ratio, angular, slope, factor = ctx.saved_tensors
         if needs_formula(arriving):
-            return gradients_by_formula(_midpoint, (x, y, w, radius, ctx.scale), arriving)
+            inputs = x, y, w, radius, ctx.scale
+            return gradients_by_formula(_midpoint, inputs, ctx.needs_input_grad, arriving)
 
         # `against` is −2 times the gradient by the square under the root.
         direct = arriving * factor
@@ -114,7 +115,7 @@ def _forward(kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any) 
 
 
 def _backward(
-    arriving: Tensor, kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any
+    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any
 ) -> Any:
     by_x, by_y, value = empty_like(x), empty_like(y), weight.item()
     call = _call(kappa, x, y, value, settings)

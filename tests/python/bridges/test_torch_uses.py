@@ -1,0 +1,136 @@
+"""Every layer, loss and operation in the ways in which training programs use autograd.
+
+The expected values are those of one plain call in float64, which other tests compare with formulas.
+"""
+
+import copy
+
+import pytest
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch.nn.utils import parametrizations, parametrize, prune  # noqa: E402
+from torch.optim.swa_utils import AveragedModel  # noqa: E402
+from torch.utils import checkpoint  # noqa: E402
+from torch_deployment_rows import LAYERS, ROWS, Model, loss_of  # noqa: E402
+from torch_nn_cases import Formulas, relative_error  # noqa: E402
+
+from spiraltorch.torch import Lorentz, PoincareBall, nn  # noqa: E402
+
+pytestmark = pytest.mark.filterwarnings("ignore:There is a performance drop")
+
+
+def model_and_inputs(name, dtype=torch.float32):
+    torch.manual_seed(0)
+    model, inputs = Model(ROWS[name], learnable=True).to(dtype), ROWS[name].inputs_of(3, 6)
+    return model, [x.to(dtype).requires_grad_() if x.is_floating_point() else x for x in inputs]
+
+
+def leaves_of(model, inputs):
+    return [x for x in (*inputs, *model.parameters()) if x.requires_grad]
+
+
+def gradients_of(loss, leaves, **options):
+    return list(torch.autograd.grad(loss, leaves, materialize_grads=True, **options))
+
+
+def plain(model, inputs):
+    return gradients_of(loss_of(model(inputs)), leaves_of(model, inputs))
+
+
+def detached_afterwards(model, inputs, **options):
+    """As a recurrent state is, to truncate the next step's backpropagation."""
+    operands = [x.clone() for x in model.operands_of(inputs)]
+    results = model.part(*operands)
+    results = results if isinstance(results, tuple) else (results,)
+    for x in operands:
+        x.detach_()
+    loss = loss_of([y for y in results if y is not None])
+    return gradients_of(loss, leaves_of(model, inputs), **options)
+
+
+def detached_and_recorded(model, inputs):
+    return detached_afterwards(model, inputs, create_graph=True)
+
+
+def detached_on_the_path_of_a_gpu(model, inputs):
+    with Formulas():
+        return detached_and_recorded(model, inputs)
+
+
+def batched(model, inputs):
+    """As in a vectorised Jacobian."""
+    leaves, factors = leaves_of(model, inputs), torch.tensor([3.0, -2.0])
+    options = {"is_grads_batched": True, "allow_unused": True}
+    found = torch.autograd.grad(loss_of(model(inputs)), leaves, factors, **options)
+    return [0 * x if by is None else by.sum(0) for x, by in zip(leaves, found, strict=True)]
+
+
+def called_twice(model, inputs):
+    loss = 3 * loss_of(model(inputs)) - 2 * loss_of(model(inputs))
+    return gradients_of(loss, leaves_of(model, inputs))
+
+
+def with_hooks(model, inputs):
+    for part in model.modules():
+        part.register_forward_hook(lambda *_: None)
+    return plain(model, inputs)
+
+
+def recorded_and_then_plain(model, inputs):
+    loss, leaves = loss_of(model(inputs)), leaves_of(model, inputs)
+    gradients_of(loss, leaves, create_graph=True)
+    return gradients_of(loss, leaves)
+
+
+def in_a_reentrant_checkpoint(model, inputs):
+    def loss(factor, *given):
+        return factor * loss_of(model(given))
+
+    one = torch.ones((), requires_grad=True)  # this kind needs an input with a gradient
+    checkpoint.checkpoint(loss, one, *inputs, use_reentrant=True).backward()
+    return [0 * x if x.grad is None else x.grad for x in leaves_of(model, inputs)]
+
+
+def in_a_checkpoint_that_keeps_products(model, inputs):
+    def contexts():
+        products = [torch.ops.aten.mm.default, torch.ops.aten.convolution.default]
+        return checkpoint.create_selective_checkpoint_contexts(products)
+
+    if not hasattr(checkpoint, "create_selective_checkpoint_contexts"):
+        pytest.skip("this PyTorch has no selective checkpoints")
+    results = checkpoint.checkpoint(model, inputs, use_reentrant=False, context_fn=contexts)
+    return gradients_of(loss_of(results), leaves_of(model, inputs))
+
+
+USES = [detached_afterwards, detached_and_recorded, detached_on_the_path_of_a_gpu, batched]
+USES += [called_twice, with_hooks, recorded_and_then_plain]
+USES += [in_a_reentrant_checkpoint, in_a_checkpoint_that_keeps_products]
+
+
+@pytest.mark.parametrize("use", USES)
+@pytest.mark.parametrize("name", ROWS)
+def test_gradients_are_those_of_a_plain_call(name, use):
+    found, expected = use(*model_and_inputs(name)), plain(*model_and_inputs(name, torch.float64))
+    assert relative_error([x.detach() for x in found], expected) < 1e-4
+
+
+@pytest.mark.parametrize("name", ROWS)
+def test_an_arriving_gradient_may_be_one_expanded_number(name):
+    found = []
+    for dtype in torch.float32, torch.float64:
+        model, inputs = model_and_inputs(name, dtype)
+        found.append(gradients_of(model(inputs)[0].sum(), leaves_of(model, inputs)))
+    assert relative_error(*found) < 1e-4
+
+
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
+@pytest.mark.parametrize("create_graph", [False, True])
+def test_a_curvature_may_change_between_the_passes(kind, create_graph):
+    found = []
+    for change in 0.0, -1.0:
+        curvature, x = torch.tensor(-0.7, requires_grad=True), torch.eye(3).requires_grad_()
+        loss = kind(curvature).dist(x / 2, -x / 3).sum()
+        curvature.detach().add_(change)
+        found.append(gradients_of(loss, [x, curvature], create_graph=create_graph))
+    torch.testing.assert_close(*found)
