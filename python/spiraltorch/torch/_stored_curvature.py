@@ -100,7 +100,7 @@ class StoredCurvature(Loadable):
     @property
     def curvature(self) -> float | torch.Tensor:
         """A negative number; a tensor where it has a gradient."""
-        if "log_curvature" in self._parameters:
+        if "log_curvature" in self._parameters or self._is_parametrized():
             return -self.log_curvature.exp()
         buffer = self._buffers.get(FIXED_CURVATURE)
         if buffer is not None and buffer is not self._own_buffer:
@@ -125,8 +125,12 @@ class StoredCurvature(Loadable):
         return self.curvature
 
     def _is_fixed(self) -> bool:
-        given = self.given_curvature
-        return not self._parameters and (given is None or not given.requires_grad)
+        given, is_learnable = self.given_curvature, self._parameters or self._is_parametrized()
+        return not is_learnable and (given is None or not given.requires_grad)
+
+    def _is_parametrized(self) -> bool:
+        """Whether `torch.nn.utils.parametrize` has turned the parameter into a property."""
+        return "parametrizations" in self._modules and hasattr(type(self), "log_curvature")
 
     def _save_to_state_dict(self, destination: Any, prefix: str, keep_vars: bool) -> None:
         super()._save_to_state_dict(destination, prefix, keep_vars)

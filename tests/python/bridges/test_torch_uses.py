@@ -134,3 +134,91 @@ def test_a_curvature_may_change_between_the_passes(kind, create_graph):
         curvature.detach().add_(change)
         found.append(gradients_of(loss, [x, curvature], create_graph=create_graph))
     torch.testing.assert_close(*found)
+
+
+# Tools that replace a module's parameters and buffers
+
+
+class Doubled(torch.nn.Module):
+    def forward(self, x):
+        return 2 * x
+
+
+def doubled(part, key):
+    getattr(part, key).detach().div_(2)
+    parametrize.register_parametrization(part, key, Doubled())
+
+
+def pruned(part, key):
+    if not isinstance(part, Lorentz | PoincareBall):  # nothing calls a manifold, or its hooks
+        prune.identity(part, key)
+
+
+def normalised(part, key):
+    if getattr(part, key).ndim > 1:
+        parametrizations.weight_norm(part, key)
+
+
+@pytest.mark.parametrize("change", [doubled, pruned, normalised])
+@pytest.mark.parametrize("name", [name for name in LAYERS if name != "HyperbolicEmbedding"])
+def test_every_parameter_may_be_computed_from_others(name, change):
+    """Each of these changes keeps the parameter's value."""
+    model, inputs = model_and_inputs(name)
+    expected = model(inputs)
+    for part in list(model.modules()):
+        for key, _ in list(part.named_parameters(recurse=False)):
+            change(part, key)
+    torch.testing.assert_close(model(inputs), expected, rtol=1e-4, atol=1e-4)
+
+
+@pytest.mark.parametrize("name", LAYERS)
+def test_an_average_of_equal_models_is_that_model(name):
+    model, inputs = model_and_inputs(name)
+    average = AveragedModel(model)
+    for _ in range(2):
+        average.update_parameters(model)
+    torch.testing.assert_close(average(inputs), model(inputs))
+
+
+def test_the_unclipped_weight_can_be_pruned_spectrally_normalised_and_tied():
+    torch.manual_seed(0)
+    head, x = nn.HyperbolicHead(4, 3, max_norm=None), torch.randn(5, 4)
+    weight, mask = head.weight.detach(), torch.arange(12).view(3, 4) % 3 != 1
+    table = torch.nn.Embedding(3, 4)
+
+    def tied(layer, key):
+        setattr(layer, key, table.weight)
+
+    changes = [
+        (lambda *target: prune.custom_from_mask(*target, mask), weight * mask),
+        (
+            lambda *target: parametrizations.spectral_norm(*target, n_power_iterations=300),
+            weight / torch.linalg.matrix_norm(weight, 2),
+        ),
+        (tied, table.weight.detach()),
+    ]
+    for change, expected in changes:
+        changed, assigned = copy.deepcopy(head), copy.deepcopy(head)
+        change(changed, "unclipped_weight")
+        assigned.weight = torch.nn.Parameter(expected)
+        torch.testing.assert_close(changed(x), assigned(x))
+
+
+@pytest.mark.parametrize("convert", [copy.deepcopy, torch.nn.SyncBatchNorm.convert_sync_batchnorm])
+def test_a_loop_that_resets_every_batch_norm_averages_the_batches(convert):
+    """Lightning's `StochasticWeightAveraging` does this before its last epoch."""
+    torch.manual_seed(0)
+    layer, batches = convert(nn.LorentzBatchNorm(4)), nn.add_time(torch.randn(3, 8, 4) + 1)
+    expected = nn.LorentzBatchNorm(4)
+    torch.optim.swa_utils.update_bn(batches, expected)
+
+    layer(batches[0])
+    for part in layer.modules():
+        if isinstance(part, torch.nn.modules.batchnorm._BatchNorm):
+            part.running_mean = torch.zeros_like(part.running_mean)
+            part.running_var = torch.ones_like(part.running_var)
+            part.num_batches_tracked *= 0
+            part.momentum = None
+    for x in batches:
+        layer(x)
+    torch.testing.assert_close(layer.state_dict(), expected.state_dict())

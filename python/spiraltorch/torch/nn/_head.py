@@ -97,12 +97,16 @@ class HyperbolicHead(_Hyperplanes):
             self.register_parameter("offset", None)
 
     def _weight_key(self) -> str:
-        return _UNCLIPPED_WEIGHT if _UNCLIPPED_WEIGHT in self._parameters else "weight"
+        """The constructor sets `max_norm` after it has made the weight."""
+        return _UNCLIPPED_WEIGHT if self.__dict__.get("max_norm", 1.0) is None else "weight"
 
     def __getattr__(self, name: str) -> Any:
         key = self._weight_key() if name == "weight" else name
         found = self.__dict__.get("_parameters", {}).get(key)  # saves a call of Python
-        return super().__getattr__(key) if found is None else found
+        if found is not None:
+            return found
+        # Pruning and parametrisations turn a parameter into another kind of attribute.
+        return super().__getattr__(key) if key == name else getattr(self, key)
 
     def __setattr__(self, name: str, value: Any) -> None:
         if name == "max_norm" and (value is None) != (vars(self).get(name, value) is None):

@@ -141,13 +141,15 @@ def _settings() -> torch.nn.Module:
     `update_bn` sets its momentum to None, `convert_sync_batchnorm` replaces it, and loops that
     freeze batch norms call its `eval`."""
     batch_norm = torch.nn.modules.batchnorm._BatchNorm(1, affine=False, track_running_stats=False)
-    return _with_unused_weights(batch_norm)
+    return _with_unused_tensors(batch_norm)
 
 
-def _with_unused_weights(settings: torch.nn.Module) -> torch.nn.Module:
-    """Initialisers write to the weight and the bias of every batch norm that they find."""
-    for name in ("weight", "bias"):
+def _with_unused_tensors(settings: torch.nn.Module) -> torch.nn.Module:
+    """Initialisers write to the weight and the bias of every batch norm that they find, and
+    Lightning's weight averaging resets its statistics. None of these is part of a state."""
+    for name in ("weight", "bias", "running_mean", "running_var", "num_batches_tracked"):
         settings._parameters.pop(name, None)
+        settings._buffers.pop(name, None)
         setattr(settings, name, torch.zeros(1, device="cpu"))
     return settings
 
@@ -205,7 +207,11 @@ class LorentzBatchNorm(Layer):
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         super().__setstate__(state)
-        self._modules.setdefault("settings", _settings().train(self.training))  # of old pickles
+        settings = self._modules.get("settings")  # old pickles lack it, or its statistics
+        if settings is None:
+            self.settings = _settings().train(self.training)
+        elif settings.running_mean is None:
+            _with_unused_tensors(settings)
 
     def __setattr__(self, name: str, value: Any) -> None:
         super().__setattr__(name, value)
@@ -215,7 +221,7 @@ class LorentzBatchNorm(Layer):
     def add_module(self, name: str, module: torch.nn.Module | None) -> None:
         """Adds a child `module` under `name`, as `convert_sync_batchnorm` does."""
         if name == "settings" and module is not None:
-            module = _with_unused_weights(module).train(self.settings.training)
+            module = _with_unused_tensors(module).train(self.settings.training)
         super().add_module(name, module)
 
     def reset_parameters(self) -> None:

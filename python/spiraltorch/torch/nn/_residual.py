@@ -221,7 +221,12 @@ class BlockResidual(LorentzResidual):
         self._parameters[_WEIGHT_NAMES[mode]] = self._parameters.popitem()[1]
 
     def __getattr__(self, name: str) -> Any:
-        return super().__getattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name)
+        # Pruning and parametrisations turn a parameter into another kind of attribute.
+        key = _WEIGHT_NAMES[self.mode] if name == "weight" else name
+        found = self.__dict__.get("_parameters", {}).get(key)
+        if found is not None:
+            return found
+        return super().__getattr__(key) if key == name else getattr(self, key)
 
     def __setattr__(self, name: str, value: Any) -> None:
         super().__setattr__(_WEIGHT_NAMES[self.mode] if name == "weight" else name, value)
