@@ -23,10 +23,4 @@ run_tests() { OMP_NUM_THREADS=1 "$python" -m pytest -q -rsf -n "$workers" --dist
 failed=0
 run_tests --tier test tests/python/bridges/test_torch*.py "$@" || failed=1
 run_tests --tier deployment tests/python/bridges/test_torch*.py "$@" || failed=1
-
-# geoopt is the reference of some tests, but needs torch.jit.script. They get a copy without that decorator.
-rm -rf $environment/reference && mkdir $environment/reference
-cp -r $environment/lib/*/site-packages/geoopt $environment/reference
-find $environment/reference -name '*.py' -exec sed -i '/@torch.jit.script$/d' {} +
-PYTHONPATH=$PWD/$environment/reference run_tests --tier test tests/python/bridges/test_torch_{compat,geoopt,spellings}.py "$@" || failed=1
 exit $failed

@@ -1,6 +1,8 @@
 """What tests need of PyTorch. The manual names the oldest versions, and tools/check_oldest.sh
 installs them."""
 
+import importlib
+
 import pytest
 import torch
 
@@ -15,10 +17,6 @@ needs_torchscript = pytest.mark.skipif(
 
 
 def real_geoopt():
-    """geoopt itself, whose import needs `torch.jit.script`."""
-    try:
-        return pytest.importorskip("geoopt", reason="geoopt is not installed")
-    except AttributeError as error:
-        if hasattr(torch.jit, "script"):
-            raise
-        pytest.skip(f"geoopt cannot be imported: {error}", allow_module_level=True)
+    """geoopt itself. Our package imports it also where PyTorch has no `torch.jit.script`."""
+    importlib.import_module("spiraltorch.torch")
+    return pytest.importorskip("geoopt", reason="geoopt is not installed")

@@ -15,6 +15,7 @@ Stored pickles name them, so they keep their names.
 - `_recomputation` gives second derivatives to kernels and to backward passes written by hand.
 - `_curvature` handles curvatures that are tensors, and `_curvature_gradient` their gradients.
 - `_stored_curvature` saves and loads a manifold's curvature.
+- `_torchscript` lets geoopt be imported where PyTorch has no `torch.jit.script`.
 - `_loading` and `_constants` install hooks for loaders and for `DistributedDataParallel`, and
   `_functional_calls` wraps two methods of PyTorch when the first manifold is made.
 """

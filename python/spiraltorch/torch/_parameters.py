@@ -12,6 +12,7 @@ import torch
 
 from ._mix_ups import is_native_manifold, native_manifold_message
 from ._operands import checked
+from ._torchscript import script_provided
 
 if TYPE_CHECKING:
     from ._manifolds import Manifold
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
 # Where geoopt is installed its optimisers know these parameters by their class. It warns when it is
 # imported, and fails with versions of PyTorch that it does not know.
 GEOOPT_ERROR = ""  # why an installed geoopt cannot be imported
-with warnings.catch_warnings():
+with warnings.catch_warnings(), script_provided():
     warnings.simplefilter("ignore")
     try:
         from geoopt import ManifoldParameter as _Parameter

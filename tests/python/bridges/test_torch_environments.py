@@ -1,5 +1,6 @@
 """The bridge without TorchScript and beside a broken geoopt, and the optimisers' advice."""
 
+import math
 import subprocess
 import sys
 import warnings
@@ -68,6 +69,81 @@ for call in "geoopt.Sphere", "geoopt.PoincareBall.__scaling__", "dist0(x, k=torc
 print(geoopt.PoincareBall().dist(x, x).item())
 """
     assert printed(program) == ["True", "True", "True", "0.0"]
+
+
+def test_an_installed_geoopt_provides_the_rest_without_torchscript():
+    real_geoopt()
+    program = """
+import torch
+vars(torch.jit).pop("script", None)
+import spiraltorch.torch
+print(hasattr(torch.jit, "script"))
+spiraltorch.torch.geoopt.install()
+from geoopt import PoincareBall, ProductManifold, Sphere, linalg
+space = ProductManifold((PoincareBall(), 2), (Sphere(), 2))
+print(space.dist(torch.tensor([0.0, 0, 1, 0]), torch.tensor([0.5, 0, 0, 1])).item())
+print(linalg.sym_logm(torch.tensor([[2.0, 0], [0, 3]])).trace().item())
+print(torch.jit.script(abs) is abs)
+"""
+    is_defined, distance, trace, is_unchanged = printed(program)
+    assert (is_defined, is_unchanged) == ("False", "True")
+    assert float(distance) == pytest.approx(math.hypot(math.log(3), math.pi / 2), rel=1e-4)
+    assert float(trace) == pytest.approx(math.log(6), rel=1e-4)
+
+
+def test_what_geoopt_has_pickled_resumes_without_geoopt(tmp_path):
+    peer, path = real_geoopt(), tmp_path / "model.pt"
+    spaces = peer.PoincareBall(0.25), peer.Lorentz(2.0)
+    start = [space.expmap0(torch.tensor([[0.0, 1.0]])) for space in spaces]
+    points = [peer.ManifoldParameter(*pair) for pair in zip(start, spaces, strict=True)]
+    optimizer = peer.optim.RiemannianAdam(points, lr=0.01)
+    sum(x.manifold.dist0(x).sum() for x in points).backward()
+    optimizer.step()
+    torch.save((points, optimizer, peer.ManifoldTensor(start[0], manifold=spaces[0])), path)
+
+    program = f"""
+import sys, torch
+sys.modules["geoopt"] = None
+import spiraltorch.torch
+spiraltorch.torch.geoopt.install()
+points, optimizer, constant = torch.load({str(path)!r}, weights_only=False)
+sum(x.manifold.dist0(x).sum() for x in points).backward()
+optimizer.step()
+for x in *points, constant:
+    print(x.manifold.dist0(x).item())
+"""
+    # Each of Adam's steps has the length lr. In the ball, expmap0 doubles a length.
+    assert list(map(float, printed(program))) == pytest.approx([1.98, 0.98, 2], abs=1e-3)
+
+
+@pytest.mark.parametrize("kind", [geoopt.optim.RiemannianAdam, geoopt.optim.RiemannianSGD])
+def test_a_subclass_of_an_optimiser_finds_what_geoopts_base_has(kind):
+    class SignSteps(kind):
+        @torch.no_grad()
+        def step(self):
+            for group in self.param_groups:
+                for x in group["params"]:
+                    x.copy_(self._default_manifold.retr(x, -group["lr"] * x.grad.sign()))
+                self.stabilize_group(group)
+
+    flat = torch.nn.Parameter(torch.ones(1))
+    point = geoopt.ManifoldParameter(torch.tensor([0.9]), geoopt.PoincareBall())
+    flat.grad, point.grad = torch.ones(1), -torch.ones(1)
+    SignSteps([flat, point], lr=0.25).step()
+    assert (flat.item(), point.item()) == pytest.approx((0.75, 0.996))  # geoopt's boundary
+
+
+@pytest.mark.parametrize("kind", [geoopt.optim.RiemannianAdam, geoopt.optim.RiemannianSGD])
+def test_steps_call_the_stabilize_group_of_a_subclass(kind):
+    class Counting(kind):
+        def stabilize_group(self, group):
+            group["calls"] = group.get("calls", 0) + 1
+
+    point = geoopt.ManifoldParameter(torch.zeros(1), geoopt.PoincareBall())
+    optimizer, point.grad = Counting([point], lr=0.1, stabilize=2), torch.ones(1)
+    for _ in range(5):
+        optimizer.step()
+    assert optimizer.param_groups[0]["calls"] == 2
 
 
 OPTIMISERS = [

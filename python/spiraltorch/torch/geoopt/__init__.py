@@ -6,6 +6,7 @@ come from geoopt, if it is installed.
 
 import sys
 
+from .._torchscript import provide_script
 from . import manifolds, optim, tensor, utils
 from ._borrowed import fallback
 from .manifolds import Euclidean, Lorentz, Manifold, PoincareBall, PoincareBallExact
@@ -31,7 +32,12 @@ __all__ = [
 
 
 def install() -> None:
-    """Makes `import geoopt` and the imports of its modules give this package from now on."""
+    """Makes `import geoopt` and the imports of its modules give this package from now on.
+
+    Where PyTorch has no `torch.jit.script`, it also defines that as a decorator which changes
+    nothing. geoopt's matrix functions and many programs that were written for geoopt call it.
+    """
+    provide_script()
     for name, module in list(sys.modules.items()):
         if name == __name__ or name.startswith(f"{__name__}."):
             sys.modules["geoopt" + name.removeprefix(__name__)] = module

@@ -9,12 +9,14 @@ import sys
 from typing import TYPE_CHECKING, Any
 
 from .._parameters import GEOOPT_ERROR  # that module imports geoopt, if it is installed
+from .._torchscript import script_provided
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 if sys.modules.get("geoopt") is not None:
-    with contextlib.suppress(ImportError):  # `install` hides the folder in which it is found
+    # `install` hides the folder in which this module is found.
+    with contextlib.suppress(ImportError), script_provided():
         importlib.import_module("geoopt.layers.stereographic")
 THEIRS = {name: x for name, x in sys.modules.items() if x and name.partition(".")[0] == "geoopt"}
 if GEOOPT_ERROR:

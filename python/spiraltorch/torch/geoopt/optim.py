@@ -12,9 +12,12 @@ import torch
 from .. import _optim
 from .._functions import HAS_CUSTOM_OPS
 from ._borrowed import fallback
+from .manifolds import Euclidean
 
 
 class _Geoopt(_optim._Riemannian):
+    _default_manifold = Euclidean()  # subclasses with their own step use it for plain parameters
+
     def __init__(self, *args: Any, stabilize: int | None = None, **options: Any) -> None:
         super().__init__(*args, **options)
         for settings in (self.defaults, *self.param_groups):
@@ -22,9 +25,13 @@ class _Geoopt(_optim._Riemannian):
 
     def stabilize(self) -> None:
         """Projects all points onto their manifolds, and their momenta onto the tangent spaces."""
-        for x in (x for group in self.param_groups for x in group["params"]):
-            if self._is_curved(x):
-                self._project(x)
+        for group in self.param_groups:
+            self.stabilize_group(group)
+
+    def stabilize_group(self, group: _optim.Group) -> None:
+        """Does the same as `stabilize` for one `group` of parameters."""
+        for x in filter(self._is_curved, group["params"]):
+            self._project(x)
 
     def _is_curved(self, parameter: torch.Tensor) -> bool:
         """A subclass of `Euclidean` with steps of its own counts as curved."""
@@ -45,7 +52,12 @@ class _Geoopt(_optim._Riemannian):
         """Projects a group's points every `stabilize` steps, also those without a gradient."""
         for group in (group for group in self.param_groups if group.get("stabilize")):
             group["unstabilized"] = (group.get("unstabilized", 0) + 1) % group["stabilize"]
-            for x in () if group["unstabilized"] else filter(self._is_curved, group["params"]):
+            if group["unstabilized"]:
+                continue
+            if type(self).stabilize_group is not _Geoopt.stabilize_group:
+                self.stabilize_group(group)
+                continue
+            for x in filter(self._is_curved, group["params"]):  # a kernel's step has projected it
                 if x.grad is None or not _optim.steps_by_kernels(x.manifold.__class__):
                     self._project(x)
 

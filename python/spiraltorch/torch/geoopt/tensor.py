@@ -60,4 +60,10 @@ class ManifoldParameter(ManifoldTensor, _parameters.ManifoldParameter):
         return ManifoldTensor.__new__(cls, data, manifold=manifold, requires_grad=requires_grad)
 
 
+def _rebuild_manifold_tensor(*stored: Any, build_fn: Any) -> Any:
+    """The pickles that geoopt writes name this function, with these arguments."""
+    *of_tensor, _, kind, manifold, requires_grad = stored
+    return _parameters.on_manifold(kind, build_fn(*of_tensor), manifold, requires_grad)
+
+
 __getattr__ = fallback(__name__)
