@@ -5,7 +5,7 @@ bypass them, because their dispatch costs more than a small operation."""
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import torch
 
@@ -13,8 +13,11 @@ from .. import _bridge
 from ._functions import evaluate, gradients, laid_out
 from ._operands import layout_of
 
+if TYPE_CHECKING:
+    from collections.abc import Sequence
 
-def _call(name: str, rim: float | None, curvature: float, operands: list[torch.Tensor]) -> Any:
+
+def _call(name: str, rim: float | None, curvature: float, operands: Sequence[torch.Tensor]) -> Any:
     operation = name, rim, curvature, layout_of(name, rim is None, *(x.shape for x in operands))
     return operation, laid_out(operation, operands)
 
@@ -30,6 +33,9 @@ def geometry(
     name: str, rim: float | None, curvature: float, operands: list[torch.Tensor]
 ) -> torch.Tensor:
     """An operation of the ball with this rim, or without one of the hyperboloid."""
+    if operands[0].ndim == 3:  # a batch of `dist_matrix`, whose size the graph leaves open
+        batch = zip(*operands, strict=True)
+        return torch.stack([evaluate(*_call(name, rim, curvature, own)) for own in batch])
     return evaluate(*_call(name, rim, curvature, operands))
 
 
@@ -47,13 +53,22 @@ def _geometry_backward(
     arriving: torch.Tensor,
 ) -> list[torch.Tensor]:
     """The wanted gradients by the operands."""
-    operation, given = _call(name, rim, curvature, operands)
-    found = gradients(operation, given, wanted, arriving)
-    return [gradient for gradient in found if gradient is not None]
+
+    def of_matrices(own_arriving: torch.Tensor, *own: torch.Tensor) -> list[torch.Tensor]:
+        operation, given = _call(name, rim, curvature, own)
+        found = gradients(operation, given, wanted, own_arriving)
+        return [gradient for gradient in found if gradient is not None]
+
+    if arriving.ndim < 3:
+        return of_matrices(arriving, *operands)
+    batch = [of_matrices(*own) for own in zip(arriving, *operands, strict=True)]
+    return [torch.stack(parts) for parts in zip(*batch, strict=True)]
 
 
 @geometry.register_fake
 def _empty_result(name: str, rim: Any, curvature: Any, operands: Any) -> Any:
+    if operands[0].ndim == 3:
+        return operands[0].new_empty((*operands[0].shape[:2], operands[1].shape[1]))
     return operands[0].new_empty(_bridge.result_shape(name, operands))
 
 

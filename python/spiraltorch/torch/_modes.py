@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 # In older versions, `torch.compile` also answers True to `torch.compiler.is_exporting()`.
 _HAS_EXACT_IS_EXPORTING = torch.__version__ >= "2.13"
-_COMPILER_KNOWS_TRANSFORMATIONS = torch.__version__ >= "2.9"
+_HAS_SUPPORTED_COMPILER = torch.__version__ >= "2.9"
 
 # PyTorch is removing TorchScript, so each of its names may be missing.
 _JIT = getattr(torch, "jit", None)
@@ -56,7 +56,7 @@ def is_exporting_to_onnx() -> bool:
 
 def is_transforming() -> bool:
     """Whether this call is inside a transformation of `torch.func`."""
-    if not _COMPILER_KNOWS_TRANSFORMATIONS and is_compiling():
+    if not _HAS_SUPPORTED_COMPILER and is_compiling():
         return False
     return bool(_are_functorch_transforms_active())
 
@@ -71,6 +71,17 @@ def is_portable() -> bool:
 def is_eager() -> bool:
     """Whether operations run as they are called, on tensors whose values can be read."""
     return not (is_compiling() or _is_tracing() or _are_functorch_transforms_active())
+
+
+def specialized(number: float) -> float:
+    """The number as a constant of a compiled graph, which another value compiles again.
+
+    `torch.compile` makes a float symbolic with `dynamic=True`, or once it has seen two values. A
+    branch of `torch.cond` cannot capture such a number.
+    """
+    if not torch.compiler.is_dynamo_compiling() or not _HAS_SUPPORTED_COMPILER:
+        return number
+    return float(torch.fx.experimental.symbolic_shapes.guard_scalar(number))
 
 
 def without_autocast(x: torch.Tensor) -> Any:

@@ -128,6 +128,28 @@ def _check_and_operate(
     return result if has_one_axis else result.reshape(*leading, result.shape[-1])
 
 
+def dist_matrices(
+    rim: Rim, curvature: float | torch.Tensor, x: torch.Tensor, y: torch.Tensor
+) -> torch.Tensor:
+    """`dist_matrix` of checked batches of matrices, without a loop that would fix their number in
+    a compiled or exported graph."""
+    dtype = torch.promote_types(x.dtype, y.dtype)
+    limit = rim_for(rim, dtype is torch.float64)
+    if is_portable() or dtype is torch.float64 or x.is_meta:
+        return by_formula("dist_matrix", limit, curvature, (x, y)).to(dtype)
+
+    def at(value: float, *batches: torch.Tensor) -> torch.Tensor:
+        found: torch.Tensor = geometry("dist_matrix", limit, value, list(batches))
+        return found
+
+    batches = x.flatten(0, -3), y.flatten(0, -3)
+    if isinstance(curvature, torch.Tensor):
+        distances = rescaled(functools.partial(at, -1.0), "dist_matrix", curvature, batches)
+    else:
+        distances = at(curvature, *batches)
+    return distances.reshape(*x.shape[:-1], y.shape[-2])
+
+
 def _prefers_product(rim: Rim, curvature: Any, operands: list[torch.Tensor]) -> bool:
     """For distances on a GPU. Without gradients, the ball's kernel is one launch and no wait."""
     is_tracked = any(getattr(x, "requires_grad", False) for x in (curvature, *operands))

@@ -29,6 +29,7 @@ from .._modes import (
     is_exporting_to_onnx,
     is_portable,
     is_transforming,
+    specialized,
     without_autocast,
 )
 from .._operands import can_wait_for
@@ -389,7 +390,7 @@ def lorentz_attention(
         gain=_gain(name, temperature, scale, query),
         curvature=curvature_of(space),
         mask=attn_mask,
-        dropout=checked_fraction(name, "dropout_p", dropout_p),
+        dropout=specialized(checked_fraction(name, "dropout_p", dropout_p)),
         is_causal=is_causal and attn_mask is None,
         compute_dtype=checked_compute_dtype(name, compute_dtype),
     )
@@ -531,7 +532,7 @@ class LorentzMultiheadAttention(Layer):
             gain=2 / cast(self.temperature, query.dtype),
             curvature=curvature,
             mask=mask,
-            dropout=self.dropout if self.training else 0.0,
+            dropout=specialized(self.dropout) if self.training else 0.0,
             is_causal=is_causal and mask is None,
             compute_dtype=self.compute_dtype,
             limit=_FLOAT64_LIMIT if query.dtype is torch.float64 else _PROJECTED_LIMIT,

@@ -26,8 +26,8 @@ from ._powers import times
 from ._precision import (
     can_branch,
     cast,
-    in_sufficient_precision,
     largest,
+    widened,
     widest_type,
 )
 
@@ -68,18 +68,19 @@ def _radii(lengths: Tensor, root: Any, settings: Settings) -> Tensor:
     return times(at_most(lengths, min(settings.limit, FARTHEST / unit)), unit)
 
 
-def spatial_coordinates(x: Tensor, curvature: Curvature, settings: Settings) -> tuple[Tensor, Any]:
-    """Those of the rows' points, and the factor of each row's logits or None."""
+def _row_factors(x: Tensor, curvature: Curvature, settings: Settings) -> tuple[Any, Any]:
+    """What turns each row into the spatial coordinates of its point at curvature −1, and the factor
+    of each row's logits or None."""
     curvature = curvature.like(x)
     if settings.map == LINEAR:
-        return times(x, _product(curvature.root, settings.unit)), None
+        return _product(curvature.root, settings.unit), None
     if settings.map == BALL:
-        return x * ball_factors(x, curvature, settings.limit), None
+        return ball_factors(x, curvature, settings.limit), None
 
     # In float16 squares could overflow. Under the root, the constant gives 0 a derivative.
     lengths = norm(x).clamp_min(2.0**-12) if is_exporting() else divisor(squared_norm(x))
     gains = at_least(lengths * x.shape[-1] ** -0.5, 1)
-    return x * (sinh(_radii(lengths, curvature.root, settings)) / lengths), gains
+    return sinh(_radii(lengths, curvature.root, settings)) / lengths, gains
 
 
 def ball_factors(x: Tensor, curvature: Curvature, rim: float) -> Tensor:
@@ -268,6 +269,31 @@ def _is_ill_conditioned(space: Tensor, offsets: Tensor) -> Any:
     return math.hypot(length, 1) * math.cosh(min(offset, FARTHEST)) > FLOAT32_LIMIT
 
 
+def _compiled_logits(
+    curvature: Curvature, rows: Tensor, z: Tensor, offset: Tensor | None, settings: Settings
+) -> Tensor:
+    """In float32, with a branch that computes `_sines` in float64 where float32 would lose digits.
+
+    The branch captures only tensors, because the compiler may make any number symbolic. It is also
+    small, because its backward pass repeats it. Rounding a row's factor moves its point along its
+    ray, where that is harmless. Only in the ball the factor itself cancels.
+    """
+    factors, gains = _row_factors(widened(rows) if settings.map == BALL else rows, curvature, settings)
+    a, gain = offsets_and_gain(z, offset, curvature, settings)
+    if not isinstance(factors, Tensor):
+        factors = None if factors == 1 else rows.new_full((), factors)
+
+    def space(dtype: torch.dtype) -> Tensor:
+        return cast(rows, dtype) if factors is None else cast(rows, dtype) * cast(factors, dtype)
+
+    def sines(dtype: torch.dtype) -> Tensor:
+        return _sines(space(dtype), cast(z, dtype), cast(a, dtype)).float()
+
+    is_far, wide = _is_ill_conditioned(space(torch.float32), a), widest_type(rows)
+    u = torch.cond(is_far, lambda: sines(wide), lambda: sines(torch.float32), ())
+    return _logits_of(u, z, gain, gains)
+
+
 def _formula(
     curvature: Curvature, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
 ) -> Tensor:
@@ -275,32 +301,29 @@ def _formula(
     rows = _rows(x, settings)
 
     def operands(dtype: torch.dtype) -> tuple[Any, ...]:
-        space, gains = spatial_coordinates(cast(rows, dtype), curvature, settings)
-        z = cast(weight, dtype)
-        return space, z, *offsets_and_gain(z, offset, curvature, settings), gains
+        own, z = cast(rows, dtype), cast(weight, dtype)
+        factors, gains = _row_factors(own, curvature, settings)
+        return times(own, factors), z, *offsets_and_gain(z, offset, curvature, settings), gains
 
     def compute(given: tuple[Any, ...]) -> Tensor:
         logits = _Logits.apply if is_eager() and is_by_hand() else _logits
-        result = logits(*given, result_type if settings.rim is None else given[0].dtype)
-        if settings.rim is not None:
-            result = times(_ball_point(result, settings.rim), curvature.like(result).radius)
-        return cast(result, result_type)
+        found: Tensor = logits(*given, result_type if settings.rim is None else given[0].dtype)
+        return found
 
     if settings.compute_dtype is not None or result_type is torch.float64:
         result = compute(operands(settings.compute_dtype or result_type))
-    elif not (can_wait_for(x) or can_branch()):
-        result = compute(operands(widest_type(x)))
-    else:
+    elif can_branch():
+        result = _compiled_logits(curvature, rows, weight, offset, settings)
+    elif can_wait_for(x):
         narrow = operands(torch.float32)
         is_far = _is_ill_conditioned(narrow[0], narrow[2])
-        if is_eager():
-            result = compute(operands(widest_type(x)) if is_far else narrow)
-        elif settings.rim is None:
-            # A branch's backward pass repeats what it reads, and a product's reads no result.
-            u = in_sufficient_precision(lambda t: _sines(*operands(t)[:3]).float(), is_far)
-            result = _logits_of(u, narrow[1], *narrow[3:])
-        else:
-            result = in_sufficient_precision(lambda t: compute(operands(t)), is_far)
+        result = compute(operands(widest_type(x)) if is_far else narrow)
+    else:
+        result = compute(operands(widest_type(x)))
+
+    if settings.rim is not None:
+        result = times(_ball_point(result, settings.rim), curvature.like(result).radius)
+    result = cast(result, result_type)
     return result if x.ndim == 2 else result.reshape(*x.shape[:-1], result.shape[-1])
 
 

@@ -15,11 +15,12 @@ from ..._core import InvalidArgument
 from ..._flags import check_flags
 from .._cancellation import time_and_lag
 from .._elementary import dot, norm
-from .._formulas import LEAST_NORM, by_formula
+from .._formulas import LEAST_NORM
+from .._functions import is_compiling
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
 from .._modes import is_exporting, is_portable
-from .._operations import rim_for
+from .._operations import dist_matrices
 from ._hyperplanes import rim_of
 from ._layer import Layer, check_broadcast, checked_positive
 from ._lift import squared_norm
@@ -155,10 +156,8 @@ class HyperbolicContrastiveLoss(_Loss):
         return logarithm.to(dtype).exp()
 
     def _distances(self, x: Tensor, y: Tensor) -> Tensor:
-        if x.ndim > 2 and is_portable():  # a loop would fix the batch size
-            dtype = torch.promote_types(x.dtype, y.dtype)
-            rim = rim_for(self.manifold._rim, dtype is torch.float64)
-            return by_formula("dist_matrix", rim, self.manifold._curvature(), (x, y)).to(dtype)
+        if x.ndim > 2 and (is_portable() or (is_compiling() and not x.is_mps)):
+            return dist_matrices(self.manifold._rim, self.manifold._curvature(), x, y)
         if x.ndim > 2:
             return torch.stack([self._distances(a, b) for a, b in zip(x, y, strict=True)])
         if x.is_cpu or x.is_cuda:

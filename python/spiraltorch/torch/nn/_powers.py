@@ -13,7 +13,7 @@ from torch.autograd import forward_ad
 
 from .._curvature import constant
 from .._manifolds import Lorentz, Manifold, PoincareBall
-from .._modes import is_eager, is_exporting
+from .._modes import is_eager, is_exporting, specialized
 from ._precision import HALF_TYPES
 
 _LARGEST_LOGARITHM = 700.0  # whose exponential is a finite number
@@ -120,6 +120,8 @@ def curvature_of(manifold: Manifold) -> Curvature:
     curvature = manifold._curvature()
     known = curvature if type(curvature) is float else constant(curvature)
     if known is not None:
+        if torch.compiler.is_compiling():  # the value of a global object could become symbolic too
+            return Curvature(-specialized(known))
         return UNIT_CURVATURE if known == -1 else Curvature(-known)
     kappa = -torch.as_tensor(curvature).reshape(())
     kappa = kappa.float() if kappa.dtype in HALF_TYPES else kappa

@@ -4,17 +4,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import torch
 from torch import Tensor
 
 from ..._core import InvalidArgument
 from .._modes import is_exporting_to_onnx, is_portable
-from .._operands import can_wait_for
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
 
 HALF_TYPES = (torch.float16, torch.bfloat16)
 
@@ -50,21 +46,6 @@ def checked_compute_dtype(name: str, dtype: Any) -> torch.dtype | None:
 def largest(x: Tensor) -> Tensor:
     """The maximum; 0 of no numbers."""
     return x.amax() if x.numel() else x.new_zeros(())
-
-
-def in_sufficient_precision(
-    function: Callable[[torch.dtype], Tensor], is_ill_conditioned: Tensor
-) -> Tensor:
-    """`function` of float64 if the flag is set or cannot be read, and else of float32."""
-    wide = widest_type(is_ill_conditioned)
-    if can_wait_for(is_ill_conditioned):
-        return function(wide if is_ill_conditioned.item() else torch.float32)
-    if can_branch():
-        result: Tensor = torch.cond(
-            is_ill_conditioned, lambda: function(wide), lambda: function(torch.float32), ()
-        )
-        return result
-    return function(wide)
 
 
 def in_branch(x: Tensor) -> Tensor:
