@@ -16,6 +16,7 @@
 namespace {
 namespace torch_layers {
 
+using st::detail::embedding_layer_kernels;
 using st::detail::FloatRows;
 using st::detail::hyperplane_layer_kernels;
 using st::detail::pooling_layer_kernels;
@@ -374,6 +375,37 @@ void bind_combinations(nb::module_& m) {
         });
 }
 
+// Training tables of points
+
+st::detail::ConeCall cone_call(Reader& in, const nb::tuple& call) {
+  const double rim = real(call[4]);
+  const auto rows = [&](nb::handle points) {
+    return rim == 0 ? in.rows(points).space() : in.rows(points);
+  };
+  return {rows(call[0]), rows(call[1]), real(call[2]), real(call[3]), rim};
+}
+
+void bind_embeddings(nb::module_& m) {
+  m.def("_layer_cone", [](int threads, const nb::tuple& call, nb::handle energies) {
+    Reader in;
+    run(threads, embedding_layer_kernels().cone, cone_call(in, call), in.vector(energies));
+  });
+  m.def("_layer_cone_gradient", [](int threads, const nb::tuple& call, nb::handle arriving,
+                                   nb::handle by_parents, nb::handle by_children) {
+    Reader in;
+    return run(threads, embedding_layer_kernels().cone_gradient, cone_call(in, call),
+               in.vector(arriving), in.rows(by_parents), in.rows(by_children));
+  });
+  m.def("_layer_adam_step", [](int threads, const nb::tuple& call) {
+    Reader in;
+    const st::detail::AdamCall step{in.rows(call[0]),   in.rows(call[1]),   in.rows(call[2]),
+                                    in.vector(call[3]), in.vector(call[4]), real(call[5]),
+                                    real(call[6]),      real(call[7]),      real(call[8]),
+                                    real(call[9]),      real(call[10])};
+    run(threads, embedding_layer_kernels().adam_step, step);
+  });
+}
+
 }  // namespace torch_layers
 }  // namespace
 
@@ -383,4 +415,5 @@ void bind_torch_layers(nb::module_& m) {
   torch_layers::bind_hyperplanes(m);
   torch_layers::bind_windows(m);
   torch_layers::bind_combinations(m);
+  torch_layers::bind_embeddings(m);
 }

@@ -271,6 +271,41 @@ struct PoolingLayerKernels {
   double (*normalize_gradient)(FloatRows sums, double kappa, FloatRows arriving, FloatRows by_sums);
 };
 
+// Training tables of points
+
+/// The angle by which each child lies outside the entailment cone of its parent (Ganea et al.
+/// 2018).
+struct ConeCall {
+  FloatRows parents;  ///< spatial coordinates, or points of the ball
+  FloatRows children;
+  double kappa = 1.0;
+  double aperture = 0.1;
+  double rim = 0.0;  ///< of the ball, or 0 for the hyperboloid
+};
+
+/// A step of Riemannian Adam (Bécigneul and Ganea 2019) on the hyperboloid, in place. It follows
+/// −`rate`·mean/(√squares + `eps`), so these two numbers include the corrections of the bias.
+struct AdamCall {
+  FloatRows points;
+  FloatRows gradient;
+  FloatRows mean;            ///< the first moments, which are tangent vectors
+  float* squares = nullptr;  ///< the second moment of each point
+  float* largest = nullptr;  ///< its maximum so far for AMSGrad, or null
+  double kappa = 1.0;
+  double rate = 0.0;
+  double eps = 0.0;
+  double beta1 = 0.0;
+  double beta2 = 0.0;
+  double weight_decay = 0.0;  ///< adds the gradient of this multiple of half the squared radius
+};
+
+struct EmbeddingLayerKernels {
+  void (*cone)(const ConeCall& call, float* energies);
+  double (*cone_gradient)(const ConeCall& call, const float* arriving, FloatRows by_parents,
+                          FloatRows by_children);
+  void (*adam_step)(const AdamCall& call);
+};
+
 /// `GOMP_parallel` of an OpenMP runtime, which calls `region(data)` once on each thread of a team.
 using OpenMpParallel = void (*)(void (*region)(void*), void* data, unsigned threads,
                                 unsigned flags);
@@ -293,5 +328,6 @@ class SPIRALTORCH_API OpenMpScope {
 [[nodiscard]] SPIRALTORCH_API const RowLayerKernels& row_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const HyperplaneLayerKernels& hyperplane_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const PoolingLayerKernels& pooling_layer_kernels();
+[[nodiscard]] SPIRALTORCH_API const EmbeddingLayerKernels& embedding_layer_kernels();
 
 }  // namespace spiraltorch::detail

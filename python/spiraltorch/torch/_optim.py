@@ -18,6 +18,7 @@ from ._native import dense, gpu_of
 from ._operands import checked
 from ._operations import operate, rim_for
 from ._parameters import GEOOPT_ERROR, ManifoldParameter
+from .nn._fused import has_kernel, run
 
 Group = dict[str, Any]
 _FLAGS = ["nesterov", "amsgrad", "maximize", "decoupled_weight_decay"]
@@ -166,20 +167,42 @@ def _check_options(group: Group, manifold: Any, gradient: torch.Tensor) -> None:
             raise Unsupported(f"[step] {option}: got True, expected False for points of {manifold}")
 
 
+def _fit_a_kernel(x: Any, state: list[torch.Tensor]) -> bool:
+    """A loaded state may have any shape and device. What does not fit is left to PyTorch's errors."""
+    shapes = x.shape, x.shape, *[(*x.shape[:-1], 1)] * 2
+    for part, shape in zip((x, *state), shapes, strict=False):
+        fits = part.dtype is torch.float32 and part.shape == shape and part.device == x.device
+        if not fits or not part.is_contiguous() or part.data_ptr() % 16:
+            return False
+    return bool(x.numel())
+
+
+def _adam_on_hyperboloid(
+    x: Any, gradient: torch.Tensor, moments: list[torch.Tensor], *rule: float | torch.Tensor
+) -> bool:
+    """Takes the whole step with the CPU's kernel, unless that cannot serve x."""
+    manifold = x.manifold
+    if not steps_by_kernels(manifold.__class__) or manifold._step_rim() is not None:
+        return False
+    if not (x.ndim and x.shape[-1] > 1 and has_kernel(gradient) and _fit_a_kernel(x, moments)):
+        return False
+    curvature, *numbers = map(constant, (manifold._curvature(), *rule))
+    if curvature is None or None in numbers or not curvature < 0:
+        return False
+    largest = moments[2] if len(moments) > 2 else None
+    run("adam_step", (x, gradient, *moments[:2], largest, -curvature, *numbers))
+    torch.autograd.graph.increment_version(x)
+    return True
+
+
 def _step_in_one_launch(
     group: Group, x: Any, gradient: torch.Tensor, state: list[torch.Tensor], *rule: Any
 ) -> bool:
     """Takes the whole step with the ball's kernel, unless that cannot serve x."""
     manifold, changed = x.manifold, [x, *state]
     rim = manifold._step_rim() if steps_by_kernels(manifold.__class__) else None
-    if rim is None or not x.numel():
+    if rim is None or not _fit_a_kernel(x, state):
         return False
-    # A loaded state may have any shape and device. What does not fit is left to PyTorch's errors.
-    shapes = x.shape, x.shape, *[(*x.shape[:-1], 1)] * 2
-    for part, shape in zip(changed, shapes, strict=False):
-        fits = part.dtype is torch.float32 and part.shape == shape and part.device == x.device
-        if not fits or not part.is_contiguous() or part.data_ptr() % 16:
-            return False
     curvature, lr = constant(manifold._curvature()), constant(group["lr"])
     if curvature is None or lr is None:
         return False
@@ -266,15 +289,20 @@ class RiemannianAdam(_Riemannian, torch.optim.Adam):
         rule = first, False, second, group["eps"], count, is_decoupled
         if _step_in_one_launch(group, x, gradient, moments, *rule):
             return
+        correction = (1 - second**count) ** 0.5
+        rate, eps = group["lr"] * correction / (1 - first**count), group["eps"] * correction
+        is_along_mean = not (is_decoupled and decay)
+        if is_along_mean and _adam_on_hyperboloid(x, gradient, moments, rate, eps, first, second, decay):
+            return
+
         rising = _rising(x, gradient, 0 if is_decoupled else decay)
         mean = moments[0].mul_(first).add_(rising, alpha=1 - first)
         square = x.manifold.component_inner(x, rising)
         largest = moments[1].mul_(second).add_(square, alpha=1 - second)
         if group["amsgrad"]:
             largest = torch.maximum(largest, moments[2], out=moments[2])
-        correction = (1 - second**count) ** 0.5
-        step = mean / largest.sqrt().add_(group["eps"] * correction)
-        step *= -group["lr"] * correction / (1 - first**count)
-        if is_decoupled and decay:
+        step = mean / largest.sqrt().add_(eps)
+        step *= -rate
+        if not is_along_mean:
             step += group["lr"] * decay * _toward_origin(x)
         state["exp_avg"] = _follow(x, step, mean)

@@ -51,7 +51,7 @@ COMPOSED = {
         (144, 155),
         (231, 257),
     ),
-    "EntailmentConeLoss": (made(nn.EntailmentConeLoss), (177, 197), (177, 197)),
+    "EntailmentConeLoss": (made(nn.EntailmentConeLoss), (10, 12), (177, 197)),
     "HyperbolicContrastiveLoss": (made(nn.HyperbolicContrastiveLoss), (23, 33), (23, 33)),
 }
 

@@ -51,6 +51,19 @@ def residual(mode):
     return make
 
 
+def cones(space):
+    def make(n, manifold):
+        own = manifold if space is Lorentz else space(-0.7, learnable=bool(manifold._parameters))
+
+        def call(loss, x):
+            points = x if space is Lorentz else x[..., 1:] / x[..., :1]
+            return loss.energy(points[:, :1].flip(0), points)
+
+        return Calling(nn.EntailmentConeLoss(0.2, manifold=own), call, manifold)
+
+    return make
+
+
 def attention(n, manifold):
     layer = nn.LorentzMultiheadAttention(n, 2, head_dim=n + 1, manifold=manifold)
     return Calling(layer, lambda layer, x: layer(x, x[..., 1:, :])[0], manifold)
@@ -70,6 +83,8 @@ LAYERS = {
     ),
     "residual": residual("centroid"),
     "sum": residual("sum"),
+    "cones": cones(Lorentz),
+    "cones in the ball": cones(PoincareBall),
     "attention": attention,
     "weighted centroids": weighted_centroids,
     "convolution of sequences": lambda n, **space: nn.LorentzConv1d(
@@ -312,7 +327,7 @@ def test_gradients_do_not_depend_on_how_tensors_are_saved(name, path, call):
 
 
 @pytest.mark.parametrize("path", PATHS)
-@pytest.mark.parametrize("name", ["relu", "batch norm", "pooling", "global pooling"])
+@pytest.mark.parametrize("name", ["relu", "batch norm", "pooling", "global pooling", "cones"])
 def test_an_input_may_change_after_the_call(name, path):
     with path():
         found, expected = (gradients_of(name, f) for f in (then_masked, lambda layer, x: layer(x)))
@@ -461,6 +476,35 @@ def test_both_paths_take_the_same_side_of_a_kink(kind, row):
         with path():
             found.append(torch.autograd.grad(layer(x).sin().sum(), x))
     assert_close(*found)
+
+
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
+@pytest.mark.parametrize("radius", [0.01, 1, 6, 11])
+def test_children_on_the_ray_of_their_parent(kind, radius):
+    """Beyond the parent and at it they lie in its cone, and before it their angle is π."""
+    radii = radius * torch.tensor([[1.0], [1.05], [0.5]])
+    rows = radii.sinh() if kind is Lorentz else (radii / 2).tanh()
+    rows = (rows * torch.tensor([0.0, -1, 0])).requires_grad_()
+    x = nn.add_time(rows) if kind is Lorentz else rows
+    found = nn.EntailmentConeLoss(manifold=kind()).energy(x[0], x)
+    half_angle = math.asin(min(1, 0.2 / math.sinh(radius)))
+    assert found.tolist() == pytest.approx([0, 0, math.pi - half_angle], abs=1e-6)
+    assert torch.autograd.grad(found.sum(), rows)[0].isfinite().all()
+
+
+@pytest.mark.parametrize("rim", [0.9, 0.99999])
+def test_the_cones_kernel_clips_points_of_the_ball_as_the_formula_does(rim):
+    torch.manual_seed(0)
+    loss = nn.EntailmentConeLoss(reduction="sum", manifold=PoincareBall(learnable=True, rim=rim))
+    norms = torch.tensor([0.0, 0.05, 0.5, 0.95, 1.01]).repeat(2, 8)[..., None]
+    norms[1] = norms[1].roll(1, 0)
+    x = (torch.nn.functional.normalize(torch.randn(2, 40, 3), dim=-1) * norms).requires_grad_()
+    found = []
+    for path in PATHS:
+        with path():
+            total = loss(*x)
+            found.append([total, *torch.autograd.grad(total, [x, *loss.parameters()])])
+    assert_close(*found, rtol=1e-4, atol=1e-4)
 
 
 def test_classes_may_share_an_offset():

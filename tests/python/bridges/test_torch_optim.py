@@ -117,6 +117,38 @@ def test_one_launch_takes_the_step_of_the_formulas(rule, options):
     torch.testing.assert_close(*found)
 
 
+@pytest.mark.parametrize("width", [1, 4, 37])
+@pytest.mark.parametrize("scale", [0.0, 1.0, 100.0])
+@pytest.mark.parametrize(
+    "options", [{}, {"amsgrad": True, "weight_decay": 0.1, "maximize": True, "betas": (0.5, 0.6)}]
+)
+def test_adams_kernel_for_the_hyperboloid_takes_the_step_of_the_formulas(width, scale, options):
+    found, space = [], Lorentz(-0.7)
+    for dtype in (torch.float32, torch.float64):
+        torch.manual_seed(0)
+        x = ManifoldParameter((torch.randn(2, 35, 1 + width) * scale).to(dtype), space)
+        optimizer = hyperbolic.RiemannianAdam([x], lr=0.3, **options)
+        for step in range(5):
+            x.grad = torch.randn(35, 2, 1 + width).transpose(0, 1).to(dtype) / (1 + scale + step)
+            x.grad[:, 0] = 0
+            stale = x.square().sum()
+            optimizer.step()
+        with pytest.raises(RuntimeError, match="modified by an inplace operation"):
+            stale.backward()
+        found.append([x.detach(), *optimizer.state[x].values()])
+    for ours, expected in zip(*found, strict=True):
+        errors = (ours.double() - expected).norm(dim=-1 if ours.ndim else None)
+        assert (errors <= 1e-3 * expected.norm(dim=-1 if ours.ndim else None) + 1e-7).all()
+
+
+def test_a_step_of_adam_ends_where_the_hyperboloid_ends():
+    x = ManifoldParameter(torch.zeros(3), Lorentz())
+    optimizer, x.grad = hyperbolic.RiemannianAdam([x], lr=500.0), torch.tensor([0.0, -1, 0])
+    optimizer.step()
+    assert x.tolist() == pytest.approx([math.cosh(40), math.sinh(40), 0])
+    assert optimizer.state[x]["exp_avg"].isfinite().all()
+
+
 def test_the_state_of_another_parameter_is_an_error():
     small, large = (ManifoldParameter(torch.zeros(n, 2), PoincareBall()) for n in (2, 500))
     first, second = hyperbolic.RiemannianAdam([small]), hyperbolic.RiemannianAdam([large])

@@ -13,34 +13,17 @@ from torch.nn import functional
 
 from ..._core import InvalidArgument
 from ..._flags import check_flags
-from .._cancellation import time_and_lag
-from .._elementary import dot, norm
-from .._formulas import LEAST_NORM
 from .._functions import is_compiling
 from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._mix_ups import refuse_native
-from .._modes import is_exporting, is_portable
+from .._modes import is_portable
 from .._operations import dist_matrices
+from ._cones import Cones, energies
 from ._hyperplanes import rim_of
 from ._layer import Layer, check_broadcast, checked_positive
-from ._lift import squared_norm
-from ._logits import ball_factors
-from ._powers import curvature_of, times
-from ._precision import widened
+from ._powers import curvature_of
 
 _LOWEST_TEMPERATURE = 0.01  # of one that is trained, as in CLIP (Radford et al. 2021)
-
-
-def _atan(x: Tensor) -> Tensor:
-    """ONNX Runtime has it only in float32, which suffices for the loss of float32 points."""
-    return x.float().atan().to(x.dtype) if is_exporting() else x.atan()
-
-
-def _angle(y: Tensor, x: Tensor) -> Tensor:
-    """atan2 for y ≥ 0. The ONNX exporter's gives −π for y = 0, and 0 for NaN."""
-    if is_exporting():
-        return math.pi / 2 - _atan(x / y.clamp_min(LEAST_NORM))
-    return torch.atan2(y, x)
 
 
 class _Loss(Layer):
@@ -199,43 +182,14 @@ class EntailmentConeLoss(_Loss):
         self.aperture = checked_positive(self._name, "aperture", aperture)
         self.margin = checked_positive(self._name, "margin", margin)
 
-    def _at_unit_curvature(self, *operands: Tensor) -> list[tuple[Tensor, Tensor]]:
-        """The spatial coordinates and times on the hyperboloid, in the widest type."""
-        manifold, found = self.manifold, []
-        curvature, has_time = curvature_of(manifold), isinstance(manifold, Lorentz)
-        for points in operands:
-            x = widened(points[..., 1:] if has_time else points)
-            own = curvature.like(x)
-            x = times(
-                x, own.root if has_time else ball_factors(x, own, rim_of(manifold, points.dtype))
-            )
-            found.append((x, (squared_norm(x) + 1).sqrt()))
-        return found
-
     def energy(self, parent: Tensor, child: Tensor) -> Tensor:
         """The angle by which each child lies outside its parent's cone; 0 inside."""
         parent, child = self._pair(("parent", "child"), parent, child, 1)
         check_broadcast(self._name, parent, child)
-        (x, x_time), (y, y_time) = self._at_unit_curvature(parent, child)
-
-        # The direction from x to y in the tangent space at x: outward, and across the ray.
-        length, step = norm(x).clamp_min(LEAST_NORM), y - x
-        rise = dot(step, x) / length
-        across = norm(torch.addcmul(step, x, -rise / length))
-        if is_exporting():  # the other form cancels in float32
-            x_lag, y_lag = 1 / (x_time + length), time_and_lag(length + rise, across)[1]
-            gain = (rise * (x_lag + y_lag) - across * across) / (x_time + y_time)
-            outward = x_lag * rise + length * gain
-        else:
-            later = (rise * (2 * length + rise) + across * across) / (x_time + y_time)
-            outward = x_time * rise - length * later
-        angle = _angle(across, outward.masked_fill((across == 0) & (outward == 0), 1))
-
-        sine = 2 * self.aperture  # times 1/length
-        cosine = (length * length - sine**2).clamp_min(LEAST_NORM**2).sqrt()
-        energy = (angle - _atan(sine / cosine)).relu()
-        energy = energy.masked_fill(length <= LEAST_NORM, 0).squeeze(-1)  # the origin entails all
-        return energy.to(torch.promote_types(parent.dtype, child.dtype))
+        manifold, rims = self._manifold(), None
+        if isinstance(manifold, PoincareBall):
+            rims = rim_of(manifold, parent.dtype), rim_of(manifold, child.dtype)
+        return energies(parent, child, curvature_of(manifold), Cones(self.aperture, rims))
 
     def forward(self, parent: Tensor, child: Tensor, target: Tensor | None = None) -> Tensor:
         energy = self.energy(parent, child)
