@@ -153,11 +153,14 @@ void bind_lifts(nb::module_& m) {
     Reader in;
     return run(threads, row_layer_kernels().largest_norm, in.rows(x));
   });
-  m.def("_layer_lift", [](int threads, const nb::tuple& call, nb::handle result) {
-    Reader in;
-    const FloatRows points = in.rows(result);
-    run(threads, row_layer_kernels().lift, lift_call(in, call, points), points);
-  });
+  m.def(
+      "_layer_lift",
+      [](int threads, const nb::tuple& call, nb::handle result, nb::handle copy) {
+        Reader in;
+        const FloatRows points = in.rows(result);
+        run(threads, row_layer_kernels().lift, lift_call(in, call, points), points, in.rows(copy));
+      },
+      "threads"_a, "call"_a, "result"_a, "copy"_a = nb::none());
   m.def("_layer_lift_gradient", [](int threads, const nb::tuple& call, nb::handle arriving,
                                    const nb::tuple& out) {
     Reader in;
@@ -329,6 +332,12 @@ void bind_windows(nb::module_& m) {
     run(threads, pooling_layer_kernels().split, window_call(in, call), in.rows(space),
         in.vector(times));
   });
+  m.def("_layer_is_split",
+        [](int threads, const nb::tuple& call, nb::handle space, nb::handle times) {
+          Reader in;
+          return run(threads, pooling_layer_kernels().is_split, window_call(in, call),
+                     in.rows(space), in.vector(times));
+        });
   m.def("_layer_split_gradient", [](int threads, const nb::tuple& call, const nb::tuple& others) {
     Reader in;
     return run(threads, pooling_layer_kernels().split_gradient, window_call(in, call),

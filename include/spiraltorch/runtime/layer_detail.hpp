@@ -93,7 +93,8 @@ struct RowLayerKernels {
   bool (*are_on_hyperboloid)(FloatRows points, double kappa, double tolerance);
   /// NaN if a row has one.
   double (*largest_norm)(FloatRows rows);
-  void (*lift)(const LiftCall& call, FloatRows points);
+  /// `copy`, unless it is null, receives the spatial coordinates too.
+  void (*lift)(const LiftCall& call, FloatRows points, FloatRows copy);
   double (*lift_gradient)(const LiftCall& call, FloatRows arriving, const LiftGradients& out);
   void (*layer_norm)(const LayerNormCall& call, FloatRows points);
   double (*layer_norm_gradient)(const LayerNormCall& call, FloatRows arriving, FloatRows by_space,
@@ -260,7 +261,9 @@ struct PoolingLayerKernels {
                                FloatRows by_points, float* by_weights);
   /// Copies the spatial coordinates, and finds the time of each window's concatenation.
   void (*split)(const WindowCall& call, FloatRows space, float* times);
-  /// `by_space` and `by_points` may both be null.
+  /// Finds the same times, and returns whether `space` has these coordinates already.
+  bool (*is_split)(const WindowCall& call, FloatRows space, float* times);
+  /// The call's points may lack their time. `by_space` and `by_points` may both be null.
   double (*split_gradient)(const WindowCall& call, const float* times, const float* by_times,
                            FloatRows by_space, FloatRows by_points);
   void (*residual)(const ResidualCall& call, FloatRows points);

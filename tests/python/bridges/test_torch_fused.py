@@ -408,6 +408,49 @@ def test_logits_save_no_copy_of_their_points(path):
     assert sum(sizes.values()) < 1.5 * x.nbytes
 
 
+def saved_bytes(model, x):
+    """Of the tensors that the backward pass needs, without the parameters."""
+    sizes, own = {}, {p.untyped_storage().data_ptr() for p in model.parameters()}
+
+    def pack(saved):
+        sizes[saved.untyped_storage().data_ptr()] = saved.untyped_storage().nbytes()
+        return saved.detach() if saved.requires_grad else saved
+
+    with torch.autograd.graph.saved_tensors_hooks(pack, lambda saved: saved):
+        model(x)
+    return sum(size for address, size in sizes.items() if address not in own)
+
+
+def test_a_convolutional_block_saves_three_tensors():
+    """These are the products, the batch norm's input, and the rectified coordinates."""
+    parts = nn.LorentzConv2d(64, 64, 3, padding=1), nn.LorentzBatchNorm(64), nn.LorentzActivation()
+    x = nn.add_time(torch.randn(2, 6, 6, 64))
+    one, two = (saved_bytes(torch.nn.Sequential(*parts * count), x) for count in (1, 2))
+    assert two - one < 3.3 * x.nbytes
+
+
+@pytest.mark.parametrize("activation", [torch.relu, torch.neg])  # the latter saves nothing itself
+def test_a_transformer_block_saves_its_hidden_points_once(activation):
+    blocks = [nn.LorentzTransformerEncoderLayer(8, 2, n, 0.0, activation) for n in (100, 200)]
+    narrow, wide = (saved_bytes(block, nn.add_time(torch.randn(2, 5, 8))) for block in blocks)
+    assert wide - narrow == torch.empty(2, 5, 100).nbytes
+
+
+@pytest.mark.parametrize("create_graph", [False, True])
+@pytest.mark.parametrize("change", [lambda x: x, lambda x: x.data[:, 1, 2].neg_()])
+def test_a_convolution_reads_the_points_after_a_rectifier_as_they_are(change, create_graph):
+    """It shares the rectifier's copy only if nothing has changed them, also through `data`."""
+    layer, space = layer_and_input("convolution of sequences", 5, grid=(2, 6))
+    found = []
+    for between in (lambda x: x, torch.clone):
+        x = nn.add_time(space.requires_grad_(), layer.manifold)
+        x = between(nn.LorentzActivation(manifold=layer.manifold)(x))
+        change(x)
+        loss, leaves = layer(x).sin().sum(), [space, *layer.parameters()]
+        found.append([loss, *torch.autograd.grad(loss, leaves, create_graph=create_graph)])
+    assert_close(*found, rtol=0, atol=0)
+
+
 def test_a_global_hook_sees_the_activations():
     linear = nn.LorentzLinear(4, 4, activation=torch.nn.ReLU())
     block, seen = nn.LorentzTransformerEncoderLayer(4, 2, 8, 0.0), []

@@ -18,9 +18,9 @@ from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._recomputation import needs_formula
 from . import _exported
 from ._centroids import Windows, centroids
-from ._fused import Fused, Wanted, apply, empty_like, is_autocast_off, is_by_hand, memory_like, run
+from ._fused import Fused, Wanted, apply, empty_like, is_autocast_off, is_by_hand, memory_like, run, saved_space
 from ._layer import Layer, checked_size
-from ._lift import lift_formula, time_and_space
+from ._lift import RECTIFY, lift_formula, time_and_space
 from ._linear import for_weight
 from ._precision import cast
 
@@ -158,12 +158,15 @@ def _formula(curvature: Curvature, points: Tensor, weight: Tensor, *others: Any)
 def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
     bias, time_weight, windows = others
     shape, counts = points.shape, windows.counts(points)
-    space = points.new_empty((*shape[:-1], shape[-1] - 1))
-    time = points.new_empty((shape[0], *counts))
-    run("split", (points, kappa, *windows.axes(points)), space, time)
+    grids, time = (points, kappa, *windows.axes(points)), points.new_empty((shape[0], *counts))
 
-    space = space.movedim(-1, 1)
-    products = _convolved(space, weight, None, windows).movedim(1, -1).contiguous()
+    # A rectifier before this layer has saved the copy of the spatial coordinates that it needs.
+    space, size = saved_space(points, RECTIFY), (*shape[:-1], shape[-1] - 1)
+    if space is None or space.shape != size or not run("is_split", grids, space, time):
+        space = points.new_empty(size)
+        run("split", grids, space, time)
+
+    products = _convolved(space.movedim(-1, 1), weight, None, windows).movedim(1, -1).contiguous()
     result = points.new_empty((shape[0], *counts, weight.shape[0] + 1))
     run("lift", (products, kappa, False, bias, time, time_weight), result)
     return result, (space, time, products)
@@ -197,10 +200,10 @@ def _backward(arriving: Tensor, wanted: Wanted, kappa: float, points: Tensor, we
     by_products, by_bias, by_time, by_time_weight = out
 
     by_space, by_weight = _convolution_gradients(
-        by_products, space, weight, windows, wanted
+        by_products, space.movedim(-1, 1), weight, windows, wanted
     )
     by_points = None if by_space is None else empty_like(points)
-    grids = points, kappa, *windows.axes(points)
+    grids = space, kappa, *windows.axes(points)
     by_log_kappa += run("split_gradient", grids, (time, by_time, by_space, by_points))
     return by_log_kappa, by_points, by_weight, by_bias, by_time_weight
 
@@ -211,7 +214,7 @@ def _fits(points: Tensor, weight: Tensor, bias: Any, time_weight: Tensor, window
     return shape[2:] == windows.size and has_vectors and is_autocast_off()
 
 
-_CONVOLUTION = Fused(_formula, _forward, _backward, _fits)
+_CONVOLUTION = Fused(_formula, _forward, _backward, _fits, saves_space=True)
 
 
 class _Convolution(_Windows):

@@ -13,6 +13,7 @@ import ctypes
 import functools
 import operator
 import os
+import weakref
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
@@ -20,6 +21,7 @@ from torch import Tensor, float32, is_grad_enabled
 from torch._C import _is_any_autocast_enabled, _len_torch_dispatch_stack
 from torch.autograd import forward_ad
 from torch.nn import Parameter
+from torch.nn.functional import pad
 
 from ... import _core
 from .._modes import is_eager, is_portable
@@ -66,17 +68,21 @@ class Fused(NamedTuple):
         the saved tensors to the gradients with respect to log κ and the operands that are tensors.
     fits : callable or None
         Whether the kernels take these operands, whose shapes they do not check.
+    saves_space : bool
+        Whether the first tensor to save has spatial coordinates that serve in place of those of the
+        first operand. That operand is then not saved, and `backward` gets zeros of its shape.
     """
 
     formula: Callable[..., Any]
     forward: Callable[..., tuple[Any, tuple[Tensor, ...]]]
     backward: Callable[..., tuple[Any, ...]]
     fits: Callable[..., bool] | None = None
+    saves_space: bool = False
 
 
 def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
     """By the kernels where they apply, and otherwise by the formula."""
-    formula, forward, _, fits = operation
+    formula, forward, _, fits, saves_space = operation
     is_readable = curvature.value is not None and has_kernel(*operands[:-1])
     if is_grad_enabled() and (is_readable or is_eager()) and operands[0].is_inference():
         operands = operands[0].clone(), *operands[1:]  # autograd could not save it
@@ -84,10 +90,14 @@ def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
         return formula(curvature, *operands)
     if _is_any_autocast_enabled():
         with torch.autocast("cpu", enabled=False):
-            return _record(operation, curvature, curvature.source, *operands)
-    if is_grad_enabled():
-        return _record(operation, curvature, curvature.source, *operands)
-    return forward(curvature.value, *operands)[0]
+            if not is_grad_enabled():
+                return forward(curvature.value, *operands)[0]
+            found = _record(operation, curvature, curvature.source, *operands)
+    elif is_grad_enabled():
+        found = _record(operation, curvature, curvature.source, *operands)
+    else:
+        return forward(curvature.value, *operands)[0]
+    return found[0] if saves_space else found
 
 
 def has_kernel(*tensors: Any) -> bool:
@@ -147,10 +157,38 @@ def private(x: Tensor) -> Tensor:
     return x.clone() if torch.is_grad_enabled() and is_eager() else x
 
 
+def saved_space(points: Tensor, operation: Fused) -> Tensor | None:
+    """The spatial coordinates that are saved, if this operation has made the points. The caller
+    has to compare them, because the points may have changed without PyTorch's notice."""
+    node: Any = points.grad_fn
+    is_made_by_it = type(node) is _Apply._backward_cls and node.call[0] is operation
+    space: Tensor | None = node.space() if is_made_by_it else None
+    return space
+
+
 def _recomputed(
     operation: Fused, curvature: Curvature, settings: Any, source: Any, *tensors: Any
 ) -> Any:
     return operation.formula(curvature.with_source(source), *tensors, settings)
+
+
+def _gradients(ctx: Any, gradients: tuple[Tensor, ...]) -> tuple[Any, ...]:
+    """With respect to the curvature's source and the operands that are tensors."""
+    operation, curvature, settings, count, types = ctx.call
+    saved, arriving = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
+    tensors, results, wanted = saved[:count], saved[count:], ctx.needs_input_grad
+
+    # Hooks may return what was saved in another type.
+    is_readable = has_kernel(*gradients, *tensors) and [*map(_type_of, results)] == types
+    if needs_formula(gradients[0]) or not is_readable:
+        if operation.saves_space:
+            zeros, space = tensors[0], results[0]
+            tensors = zeros + pad(space, (zeros.shape[-1] - space.shape[-1], 0)), *tensors[1:]
+        formula = functools.partial(_recomputed, operation, curvature, settings)
+        return gradients_by_formula(formula, (curvature.source, *tensors), wanted[2:-1], arriving)
+
+    found = operation.backward(arriving, wanted[3:], curvature.value, *tensors, settings, *results)
+    return None if curvature.source is None else curvature.gradient(found[0]), *found[1:]
 
 
 class _Apply(torch.autograd.Function):
@@ -158,29 +196,30 @@ class _Apply(torch.autograd.Function):
     def forward(ctx: Any, operation: Fused, curvature: Curvature, _: Any, *operands: Any) -> Any:
         result, saved = operation.forward(curvature.value, *operands)
         ctx.call = operation, curvature, operands[-1], len(operands) - 1, [*map(_type_of, saved)]
-        ctx.save_for_backward(*operands[:-1], *saved)
-        return result
+        if not operation.saves_space:
+            ctx.save_for_backward(*operands[:-1], *saved)
+            return result
+
+        # Second derivatives reach the operand through a second result, which takes no memory.
+        zeros = result.new_zeros(()).expand_as(operands[0])
+        ctx.save_for_backward(zeros, *operands[1:-1], *saved)
+        ctx.set_materialize_grads(False)
+        ctx.space = weakref.ref(saved[0])
+        return result, zeros
 
     @staticmethod
-    def backward(ctx: Any, *gradients: Tensor) -> Any:
+    def backward(ctx: Any, *gradients: Any) -> Any:
         if _is_any_autocast_enabled() and torch.is_autocast_enabled("cpu"):
             with torch.autocast("cpu", enabled=False):
                 return _Apply.backward(ctx, *gradients)
-        operation, curvature, settings, count, types = ctx.call
-        saved, arriving = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
-        tensors, results, wanted = saved[:count], saved[count:], ctx.needs_input_grad
+        if not ctx.call[0].saves_space:
+            return None, None, *_gradients(ctx, gradients), None
 
-        # Hooks may return what was saved in another type.
-        is_readable = has_kernel(*gradients, *tensors) and [*map(_type_of, results)] == types
-        if needs_formula(gradients[0]) or not is_readable:
-            formula = functools.partial(_recomputed, operation, curvature, settings)
-            inputs = curvature.source, *tensors
-            return None, None, *gradients_by_formula(formula, inputs, wanted[2:-1], arriving), None
-
-        operands = *tensors, settings, *results
-        found = operation.backward(arriving, wanted[3:], curvature.value, *operands)
-        by_source = None if curvature.source is None else curvature.gradient(found[0])
-        return None, None, by_source, *found[1:], None
+        arriving, by_zeros = gradients
+        by_source, by_x, *others = [None] * (1 + ctx.call[3]) if arriving is None else _gradients(ctx, (arriving,))
+        if by_zeros is not None:
+            by_x = by_zeros if by_x is None else by_x + by_zeros
+        return None, None, by_source, by_x, *others, None
 
 
 # Without the wrapper for `torch.func`, which never gets here. It costs as much as a small kernel.

@@ -13,7 +13,7 @@ from .._elementary import dot, hypot, norm
 from .._modes import is_eager, is_exporting
 from .._recomputation import needs_formula
 from . import _exported
-from ._fused import Fused, Wanted, apply, empty_like, is_by_hand, run
+from ._fused import Fused, Wanted, apply, empty_like, is_by_hand, private, run
 from ._precision import HALF_TYPES
 
 if TYPE_CHECKING:
@@ -105,14 +105,26 @@ def _lift_backward(arriving: Tensor, wanted: Wanted, kappa: float, space: Tensor
     return run("lift_gradient", call, arriving, (by_space, None, None, None)), by_space
 
 
+def _private_forward(kappa: float, space: Tensor, _: bool) -> Any:
+    """It saves the result, which its reader saves too."""
+    points = _lift_forward(kappa, space, True)[0]
+    return points, (points.detach()[..., 1:],)
+
+
+def _private_backward(arriving: Tensor, wanted: Wanted, kappa: float, *operands: Any) -> Any:
+    return _lift_backward(arriving, wanted, kappa, operands[-1], True)
+
+
 _LIFT = Fused(lift_formula, _lift_forward, _lift_backward)
+_PRIVATE_LIFT = Fused(lift_formula, _private_forward, _private_backward, saves_space=True)
 
 
 def lift(space: Tensor, curvature: Curvature, *, is_private: bool = False) -> Tensor:
     """The points with these spatial coordinates, in at least float32. Private ones may take less
     memory, and must not be changed in place."""
     space = space.float() if space.dtype in HALF_TYPES else space
-    points: Tensor = apply(_LIFT, curvature, space, is_private)
+    operation = _PRIVATE_LIFT if is_private and torch.is_grad_enabled() else _LIFT
+    points: Tensor = apply(operation, curvature, space, is_private)
     return points
 
 
@@ -139,23 +151,25 @@ class _Rectify(torch.autograd.Function):
         return by_x, _by_radius(ctx, rate, radius)
 
 
-def _rectify_formula(curvature: Curvature, x: Tensor, _: None) -> Tensor:
+def _rectify_formula(curvature: Curvature, x: Tensor, _: bool) -> Tensor:
     if is_eager() and is_by_hand():
-        rectified: Tensor = _Rectify.apply(x, curvature.like(x).radius)
+        rectified: Tensor = _Rectify.apply(private(x), curvature.like(x).radius)
         return rectified
     return lift_formula(curvature, x[..., 1:].relu())
 
 
-def _rectify_forward(kappa: float, x: Tensor, _: None) -> Any:
+def _rectify_forward(kappa: float, x: Tensor, is_recorded: bool) -> Any:
+    """The caller may change the input and the result in place, so a copy is saved."""
     points = empty_like(x)
-    run("lift", (x, kappa, True, None, None, None), points)
-    return points, ()
+    space = x.new_empty((*x.shape[:-1], x.shape[-1] - 1)) if is_recorded else None
+    run("lift", (x, kappa, True, None, None, None), points, space)
+    return points, (space,)
 
 
-def _rectify_backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: None) -> Any:
-    by_x, call = empty_like(x), (x, kappa, True, None, None, None)
+def _rectify_backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: bool, space: Tensor) -> Any:
+    by_x, call = empty_like(x), (space, kappa, True, None, None, None)
     return run("lift_gradient", call, arriving, (by_x, None, None, None)), by_x
 
 
-RECTIFY = Fused(_rectify_formula, _rectify_forward, _rectify_backward)
-"""Of points, whose spatial coordinates it rectifies."""
+RECTIFY = Fused(_rectify_formula, _rectify_forward, _rectify_backward, saves_space=True)
+"""Of points, whose spatial coordinates it rectifies, and whether autograd records the call."""

@@ -49,14 +49,18 @@ def _forward(
     products = torch.mm(matrix(x), weight.t())
     points = x.new_empty((*x.shape[:-1], weight.shape[0] + 1))
     run("lift", (products, kappa, options[0], bias, None, None), points)
-    return points, (products,)
+    return points, (matrix(points.detach()) if options[1] else products,)  # a reader saves the former
 
 
 def _backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
-    bias, options, products = others
-    by_products, by_bias = memory_like(products), empty_like(bias)
-    call, out = (products, kappa, options[0], bias, None, None), (by_products, by_bias, None, None)
+    bias, (rectifies, is_private), saved = others
+    by_products, by_bias = memory_like(saved), empty_like(bias)
+    if is_private and bias is not None:  # the saved points have it already
+        bias = torch.zeros_like(bias)
+    call, out = (saved, kappa, rectifies, bias, None, None), (by_products, by_bias, None, None)
     by_log_kappa = run("lift_gradient", call, arriving, out)
+    by_products = by_products[:, 1:] if is_private else by_products
+
     by_x = by_weight = None
     if wanted[0]:
         by_x = torch.mm(by_products, weight)

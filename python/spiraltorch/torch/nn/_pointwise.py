@@ -19,7 +19,7 @@ from .._mix_ups import refuse_native
 from .._modes import is_exporting
 from .._operations import operate
 from . import _exported
-from ._fused import Fused, Wanted, apply, empty_like, private, run
+from ._fused import Fused, Wanted, apply, empty_like, run
 from ._layer import (
     Layer,
     checked_fraction,
@@ -83,7 +83,7 @@ class LorentzActivation(Layer):
         function = self.activation
         rectifies = is_relu(function)
         if rectifies and not is_exporting():
-            rectified: Tensor = apply(RECTIFY, curvature, private(x), None)
+            rectified: Tensor = apply(RECTIFY, curvature, x, torch.is_grad_enabled())
             return rectified
         if is_exporting() and (rectifies or function is functional.gelu):
             space, axis = _exported.space_of(x)  # these treat every axis alike

@@ -54,19 +54,28 @@ double centroids_gradient(const WindowCall& call, const float* weights, FloatRow
 
 // Convolutions
 
-void split(const WindowCall& call, FloatRows space, float* times) {
+// Copies the spatial coordinates, or compares them and returns the sum of the differences.
+template <bool kCopies>
+double split_or_compare(const WindowCall& call, FloatRows space, float* times) {
   const FloatRows from = call.points.space();
   const std::int64_t size = grid_size(call);
   const std::int64_t windows = window_count(call);
   const auto offset = static_cast<float>(1.0 / call.kappa);
-  sum_grids(call, [=](std::int64_t number, double* /*sum*/) HWY_ATTR {
+  return sum_grids(call, [=](std::int64_t number, double* sum) HWY_ATTR {
     std::vector<float> squares(static_cast<std::size_t>(size));
+    Floats differences = 0.0F;
     row_products<float, 1>(size, space.cols, {squares.data()},
                            [&](std::int64_t i, auto at, auto* square) SPIRALTORCH_VECTOR_BODY {
                              const Floats x = at.load(from.row(number * size + i));
                              square->add(x, x);
-                             at.store(x, space.row(number * size + i));
+                             float* other = space.row(number * size + i);
+                             if constexpr (kCopies) {
+                               at.store(x, other);
+                             } else {
+                               differences = differences + magnitude(x - at.load(other));
+                             }
                            });
+    *sum += differences.total();
 
     float* own = times + number * windows;
     WindowSums(call).gather(squares.data(), own);
@@ -76,9 +85,17 @@ void split(const WindowCall& call, FloatRows space, float* times) {
   });
 }
 
+void split(const WindowCall& call, FloatRows space, float* times) {
+  split_or_compare<true>(call, space, times);
+}
+
+bool is_split(const WindowCall& call, FloatRows space, float* times) {
+  return split_or_compare<false>(call, space, times) == 0;
+}
+
 double split_gradient(const WindowCall& call, const float* times, const float* by_times,
                       FloatRows by_space, FloatRows by_points) {
-  const FloatRows x = call.points.space();
+  const FloatRows x = call.points.last(by_space.cols);
   const std::int64_t size = grid_size(call);
   const std::int64_t windows = window_count(call);
   const auto step = [=](std::int64_t number, double* sum) HWY_ATTR {
@@ -301,12 +318,17 @@ double normalize_gradient(FloatRows sums, double kappa, FloatRows arriving, Floa
 }  // namespace
 }  // namespace row_loop
 
-constexpr detail::PoolingLayerKernels kPoolingLayers{
-    row_loop::batch_norm, row_loop::batch_norm_gradient,
-    row_loop::centroids,  row_loop::centroids_gradient,
-    row_loop::split,      row_loop::split_gradient,
-    row_loop::residual,   row_loop::residual_gradient,
-    row_loop::normalize,  row_loop::normalize_gradient};
+constexpr detail::PoolingLayerKernels kPoolingLayers{row_loop::batch_norm,
+                                                     row_loop::batch_norm_gradient,
+                                                     row_loop::centroids,
+                                                     row_loop::centroids_gradient,
+                                                     row_loop::split,
+                                                     row_loop::is_split,
+                                                     row_loop::split_gradient,
+                                                     row_loop::residual,
+                                                     row_loop::residual_gradient,
+                                                     row_loop::normalize,
+                                                     row_loop::normalize_gradient};
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();

@@ -90,7 +90,7 @@ HWY_INLINE void find_times(float* squares, std::int64_t count, double kappa) {
   });
 }
 
-void lift(const LiftCall& call, FloatRows points) {
+void lift(const LiftCall& call, FloatRows points, FloatRows copy) {
   with_coordinates(call, [&](auto coordinates) HWY_ATTR {
     sum_tiles<float>(points, 0, [=](auto first, auto count, float* /*sums*/) HWY_ATTR {
       TileColumn<float> times;
@@ -103,6 +103,9 @@ void lift(const LiftCall& call, FloatRows points) {
       find_times(times.data(), count, call.kappa);
       for (std::int64_t i = 0; i < count; ++i) {
         points.row(first + i)[0] = times.data()[i];
+      }
+      for (std::int64_t i = first; copy.data != nullptr && i < first + count; ++i) {
+        scale_row(points.row(i) + 1, copy.cols, 1.0F, copy.row(i));
       }
     });
   });
