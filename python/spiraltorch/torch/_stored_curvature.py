@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import math
+import warnings
 import weakref
 from typing import Any
 
@@ -17,8 +18,8 @@ from ._loading import Loadable, is_stored, real_device
 from ._modes import ScriptModule, jit_export, jit_ignore
 from ._operands import can_wait_for
 
-# For each manifold: the list of missing keys of its latest load, which identifies that load, and
-# the keys that the load lacked under each of the manifold's names.
+# For each manifold: the list of missing keys of its latest load, which identifies that load, the
+# keys that the load lacked under each of the manifold's names, and the curvatures that it had.
 _loads: Any = weakref.WeakKeyDictionary()
 
 
@@ -171,6 +172,12 @@ class StoredCurvature(Loadable):
             state = _state_for_trace(self, state, key, errors)
             torch.nn.Module._load_from_state_dict(self, state, *others)
             return
+        if _loads.get(self, [None])[0] is not missing:
+            _loads[self] = missing, [], {}
+        _, lacking, curvatures = _loads[self]
+        for name in (*self._parameters, FIXED_CURVATURE):
+            _warn_of_another_curvature(curvatures, name, prefix + name, state.get(prefix + name))
+
         if self._is_fixed() and key in state:
             self._set_fixed(state.pop(key))
         start = len(missing)
@@ -179,13 +186,27 @@ class StoredCurvature(Loadable):
             missing.remove(key)
 
         # One key suffices for a shared manifold: `safetensors.torch.save_model` dropped the others.
-        if _loads.get(self, [None])[0] is not missing:
-            _loads[self] = missing, []
-        lacking = _loads[self][1]
         lacking.append(missing[start:])
         if not all(lacking):
             excused = {key for keys in lacking for key in keys}
             missing[:] = [key for key in missing if key not in excused]
+
+
+def _warn_of_another_curvature(seen: dict[str, Any], name: str, key: str, stored: Any) -> None:
+    """Compares the entries that a state has for one tensor of a shared manifold."""
+    is_plain = type(stored) in (torch.Tensor, torch.nn.Parameter)
+    if not (is_plain and stored.numel() == 1 and can_wait_for(stored)):
+        return
+    value = stored.item()
+    other_key, other = seen.setdefault(name, (key, value))
+    if abs(value - other) > 1e-6 * (1 + abs(other)):
+        warnings.warn(
+            f"[load_state_dict] {other_key!r} is {other:g} and {key!r} is {value:g}, but both load "
+            "into one manifold, which keeps the last. To keep both, give these layers separate "
+            "manifolds",
+            RuntimeWarning,
+            stacklevel=2,
+        )
 
 
 def _state_for_trace(traced: Any, state: Any, key: str, errors: list[str]) -> Any:
