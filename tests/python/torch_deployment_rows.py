@@ -46,10 +46,10 @@ class Row(NamedTuple):
 class Model(torch.nn.Module):
     """Maps the inputs of a row to a tuple of tensors."""
 
-    def __init__(self, row, learnable):
+    def __init__(self, row, learnable, curvature=-0.7):
         super().__init__()
         is_geoopt = row.space in (geoopt.Lorentz, geoopt.PoincareBall)
-        self.space = row.space(0.7 if is_geoopt else -0.7, learnable=learnable)
+        self.space = row.space(-curvature if is_geoopt else curvature, learnable=learnable)
         self.part, self.kinds = row.make(self.space), [kind for kind, _ in row.roles()]
         for name, value in (*self.named_parameters(), *self.named_buffers()):
             if not name.startswith("space."):  # initial zeros would hide terms
