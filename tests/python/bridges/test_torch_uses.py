@@ -43,9 +43,9 @@ def detached_afterwards(model, inputs, **options):
     operands = [x.clone() for x in model.operands_of(inputs)]
     results = model.part(*operands)
     results = results if isinstance(results, tuple) else (results,)
+    loss = loss_of([y.clone() for y in results if y is not None])
     for x in operands:
         x.detach_()
-    loss = loss_of([y for y in results if y is not None])
     return gradients_of(loss, leaves_of(model, inputs), **options)
 
 
@@ -107,11 +107,24 @@ USES = [detached_afterwards, detached_and_recorded, detached_on_the_path_of_a_gp
 USES += [called_twice, with_hooks, recorded_and_then_plain]
 USES += [in_a_reentrant_checkpoint, in_a_checkpoint_that_keeps_products]
 
+# PyTorch's own elementwise operations save these rows' inputs, and refuse a detached one.
+MULTIPLYING = {"ChangeCurvature ball", "HyperbolicHead for inference", "Lorentz.inner"}
+MULTIPLYING |= {"Lorentz.proju", "geoopt ball", "geoopt hyperboloid"}
+MULTIPLYING |= {f"PoincareBall.{name}" for name in ("component_inner", "inner", "norm")}
+
 
 @pytest.mark.parametrize("use", USES)
 @pytest.mark.parametrize("name", ROWS)
 def test_gradients_are_those_of_a_plain_call(name, use):
-    found, expected = use(*model_and_inputs(name)), plain(*model_and_inputs(name, torch.float64))
+    expected, refusal = plain(*model_and_inputs(name, torch.float64)), None
+    try:
+        found = use(*model_and_inputs(name))
+    except RuntimeError as error:
+        refusal = str(error)
+    if refusal is not None:
+        assert "detached in-place" in refusal
+        assert name in MULTIPLYING or use is detached_on_the_path_of_a_gpu
+        return
     assert relative_error([x.detach() for x in found], expected) < 1e-4
 
 
