@@ -93,7 +93,8 @@ struct RowLayerKernels {
   bool (*are_on_hyperboloid)(FloatRows points, double kappa, double tolerance);
   /// NaN if a row has one.
   double (*largest_norm)(FloatRows rows);
-  void (*lift)(const LiftCall& call, FloatRows points);
+  /// `copy`, unless it is null, receives the spatial coordinates too.
+  void (*lift)(const LiftCall& call, FloatRows points, FloatRows copy);
   double (*lift_gradient)(const LiftCall& call, FloatRows arriving, const LiftGradients& out);
   void (*layer_norm)(const LayerNormCall& call, FloatRows points);
   double (*layer_norm_gradient)(const LayerNormCall& call, FloatRows arriving, FloatRows by_space,
@@ -260,7 +261,9 @@ struct PoolingLayerKernels {
                                FloatRows by_points, float* by_weights);
   /// Copies the spatial coordinates, and finds the time of each window's concatenation.
   void (*split)(const WindowCall& call, FloatRows space, float* times);
-  /// `by_space` and `by_points` may both be null.
+  /// Finds the same times, and returns whether `space` has these coordinates already.
+  bool (*is_split)(const WindowCall& call, FloatRows space, float* times);
+  /// The call's points may lack their time. `by_space` and `by_points` may both be null.
   double (*split_gradient)(const WindowCall& call, const float* times, const float* by_times,
                            FloatRows by_space, FloatRows by_points);
   void (*residual)(const ResidualCall& call, FloatRows points);
@@ -269,6 +272,41 @@ struct PoolingLayerKernels {
   /// Scales weighted sums of points onto the hyperboloid. An empty sum gives the origin.
   void (*normalize)(FloatRows sums, double kappa, FloatRows points);
   double (*normalize_gradient)(FloatRows sums, double kappa, FloatRows arriving, FloatRows by_sums);
+};
+
+// Training tables of points
+
+/// The angle by which each child lies outside the entailment cone of its parent (Ganea et al.
+/// 2018).
+struct ConeCall {
+  FloatRows parents;  ///< spatial coordinates, or points of the ball
+  FloatRows children;
+  double kappa = 1.0;
+  double aperture = 0.1;
+  double rim = 0.0;  ///< of the ball, or 0 for the hyperboloid
+};
+
+/// A step of Riemannian Adam (Bécigneul and Ganea 2019) on the hyperboloid, in place. It follows
+/// −`rate`·mean/(√squares + `eps`), so these two numbers include the corrections of the bias.
+struct AdamCall {
+  FloatRows points;
+  FloatRows gradient;
+  FloatRows mean;            ///< the first moments, which are tangent vectors
+  float* squares = nullptr;  ///< the second moment of each point
+  float* largest = nullptr;  ///< its maximum so far for AMSGrad, or null
+  double kappa = 1.0;
+  double rate = 0.0;
+  double eps = 0.0;
+  double beta1 = 0.0;
+  double beta2 = 0.0;
+  double weight_decay = 0.0;  ///< adds the gradient of this multiple of half the squared radius
+};
+
+struct EmbeddingLayerKernels {
+  void (*cone)(const ConeCall& call, float* energies);
+  double (*cone_gradient)(const ConeCall& call, const float* arriving, FloatRows by_parents,
+                          FloatRows by_children);
+  void (*adam_step)(const AdamCall& call);
 };
 
 /// `GOMP_parallel` of an OpenMP runtime, which calls `region(data)` once on each thread of a team.
@@ -293,5 +331,6 @@ class SPIRALTORCH_API OpenMpScope {
 [[nodiscard]] SPIRALTORCH_API const RowLayerKernels& row_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const HyperplaneLayerKernels& hyperplane_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const PoolingLayerKernels& pooling_layer_kernels();
+[[nodiscard]] SPIRALTORCH_API const EmbeddingLayerKernels& embedding_layer_kernels();
 
 }  // namespace spiraltorch::detail

@@ -51,6 +51,19 @@ def residual(mode):
     return make
 
 
+def cones(space):
+    def make(n, manifold):
+        own = manifold if space is Lorentz else space(-0.7, learnable=bool(manifold._parameters))
+
+        def call(loss, x):
+            points = x if space is Lorentz else x[..., 1:] / x[..., :1]
+            return loss.energy(points[:, :1].flip(0), points)
+
+        return Calling(nn.EntailmentConeLoss(0.2, manifold=own), call, manifold)
+
+    return make
+
+
 def attention(n, manifold):
     layer = nn.LorentzMultiheadAttention(n, 2, head_dim=n + 1, manifold=manifold)
     return Calling(layer, lambda layer, x: layer(x, x[..., 1:, :])[0], manifold)
@@ -70,6 +83,8 @@ LAYERS = {
     ),
     "residual": residual("centroid"),
     "sum": residual("sum"),
+    "cones": cones(Lorentz),
+    "cones in the ball": cones(PoincareBall),
     "attention": attention,
     "weighted centroids": weighted_centroids,
     "convolution of sequences": lambda n, **space: nn.LorentzConv1d(
@@ -312,7 +327,7 @@ def test_gradients_do_not_depend_on_how_tensors_are_saved(name, path, call):
 
 
 @pytest.mark.parametrize("path", PATHS)
-@pytest.mark.parametrize("name", ["relu", "batch norm", "pooling", "global pooling"])
+@pytest.mark.parametrize("name", ["relu", "batch norm", "pooling", "global pooling", "cones"])
 def test_an_input_may_change_after_the_call(name, path):
     with path():
         found, expected = (gradients_of(name, f) for f in (then_masked, lambda layer, x: layer(x)))
@@ -393,6 +408,49 @@ def test_logits_save_no_copy_of_their_points(path):
     assert sum(sizes.values()) < 1.5 * x.nbytes
 
 
+def saved_bytes(model, x):
+    """Of the tensors that the backward pass needs, without the parameters."""
+    sizes, own = {}, {p.untyped_storage().data_ptr() for p in model.parameters()}
+
+    def pack(saved):
+        sizes[saved.untyped_storage().data_ptr()] = saved.untyped_storage().nbytes()
+        return saved.detach() if saved.requires_grad else saved
+
+    with torch.autograd.graph.saved_tensors_hooks(pack, lambda saved: saved):
+        model(x)
+    return sum(size for address, size in sizes.items() if address not in own)
+
+
+def test_a_convolutional_block_saves_three_tensors():
+    """These are the products, the batch norm's input, and the rectified coordinates."""
+    parts = nn.LorentzConv2d(64, 64, 3, padding=1), nn.LorentzBatchNorm(64), nn.LorentzActivation()
+    x = nn.add_time(torch.randn(2, 6, 6, 64))
+    one, two = (saved_bytes(torch.nn.Sequential(*parts * count), x) for count in (1, 2))
+    assert two - one < 3.3 * x.nbytes
+
+
+@pytest.mark.parametrize("activation", [torch.relu, torch.neg])  # the latter saves nothing itself
+def test_a_transformer_block_saves_its_hidden_points_once(activation):
+    blocks = [nn.LorentzTransformerEncoderLayer(8, 2, n, 0.0, activation) for n in (100, 200)]
+    narrow, wide = (saved_bytes(block, nn.add_time(torch.randn(2, 5, 8))) for block in blocks)
+    assert wide - narrow == torch.empty(2, 5, 100).nbytes
+
+
+@pytest.mark.parametrize("create_graph", [False, True])
+@pytest.mark.parametrize("change", [lambda x: x, lambda x: x.data[:, 1, 2].neg_()])
+def test_a_convolution_reads_the_points_after_a_rectifier_as_they_are(change, create_graph):
+    """It shares the rectifier's copy only if nothing has changed them, also through `data`."""
+    layer, space = layer_and_input("convolution of sequences", 5, grid=(2, 6))
+    found = []
+    for between in (lambda x: x, torch.clone):
+        x = nn.add_time(space.requires_grad_(), layer.manifold)
+        x = between(nn.LorentzActivation(manifold=layer.manifold)(x))
+        change(x)
+        loss, leaves = layer(x).sin().sum(), [space, *layer.parameters()]
+        found.append([loss, *torch.autograd.grad(loss, leaves, create_graph=create_graph)])
+    assert_close(*found, rtol=0, atol=0)
+
+
 def test_a_global_hook_sees_the_activations():
     linear = nn.LorentzLinear(4, 4, activation=torch.nn.ReLU())
     block, seen = nn.LorentzTransformerEncoderLayer(4, 2, 8, 0.0), []
@@ -461,6 +519,35 @@ def test_both_paths_take_the_same_side_of_a_kink(kind, row):
         with path():
             found.append(torch.autograd.grad(layer(x).sin().sum(), x))
     assert_close(*found)
+
+
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
+@pytest.mark.parametrize("radius", [0.01, 1, 6, 11])
+def test_children_on_the_ray_of_their_parent(kind, radius):
+    """Beyond the parent and at it they lie in its cone, and before it their angle is π."""
+    radii = radius * torch.tensor([[1.0], [1.05], [0.5]])
+    rows = radii.sinh() if kind is Lorentz else (radii / 2).tanh()
+    rows = (rows * torch.tensor([0.0, -1, 0])).requires_grad_()
+    x = nn.add_time(rows) if kind is Lorentz else rows
+    found = nn.EntailmentConeLoss(manifold=kind()).energy(x[0], x)
+    half_angle = math.asin(min(1, 0.2 / math.sinh(radius)))
+    assert found.tolist() == pytest.approx([0, 0, math.pi - half_angle], abs=1e-6)
+    assert torch.autograd.grad(found.sum(), rows)[0].isfinite().all()
+
+
+@pytest.mark.parametrize("rim", [0.9, 0.99999])
+def test_the_cones_kernel_clips_points_of_the_ball_as_the_formula_does(rim):
+    torch.manual_seed(0)
+    loss = nn.EntailmentConeLoss(reduction="sum", manifold=PoincareBall(learnable=True, rim=rim))
+    norms = torch.tensor([0.0, 0.05, 0.5, 0.95, 1.01]).repeat(2, 8)[..., None]
+    norms[1] = norms[1].roll(1, 0)
+    x = (torch.nn.functional.normalize(torch.randn(2, 40, 3), dim=-1) * norms).requires_grad_()
+    found = []
+    for path in PATHS:
+        with path():
+            total = loss(*x)
+            found.append([total, *torch.autograd.grad(total, [x, *loss.parameters()])])
+    assert_close(*found, rtol=1e-4, atol=1e-4)
 
 
 def test_classes_may_share_an_offset():

@@ -29,12 +29,13 @@ from .._modes import (
     is_exporting_to_onnx,
     is_portable,
     is_transforming,
+    specialized,
     without_autocast,
 )
 from .._operands import can_wait_for
 from .._recomputation import with_second_derivative
 from ._centroids import normalize
-from ._fused import Fused, apply, empty_like, has_kernel, run
+from ._fused import Fused, Wanted, apply, empty_like, has_kernel, run
 from ._layer import (
     Layer,
     checked_fraction,
@@ -146,7 +147,9 @@ def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _
     return results, ()
 
 
-def _rows_backward(arriving: tuple[Tensor, ...], kappa: float, *operands: Any) -> Any:
+def _rows_backward(
+    arriving: tuple[Tensor, ...], wanted: Wanted, kappa: float, *operands: Any
+) -> Any:
     calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
     parts = [
         run("attention_rows_gradient", *each) for each in zip(calls, arriving, found, strict=True)
@@ -389,7 +392,7 @@ def lorentz_attention(
         gain=_gain(name, temperature, scale, query),
         curvature=curvature_of(space),
         mask=attn_mask,
-        dropout=checked_fraction(name, "dropout_p", dropout_p),
+        dropout=specialized(checked_fraction(name, "dropout_p", dropout_p)),
         is_causal=is_causal and attn_mask is None,
         compute_dtype=checked_compute_dtype(name, compute_dtype),
     )
@@ -531,7 +534,7 @@ class LorentzMultiheadAttention(Layer):
             gain=2 / cast(self.temperature, query.dtype),
             curvature=curvature,
             mask=mask,
-            dropout=self.dropout if self.training else 0.0,
+            dropout=specialized(self.dropout) if self.training else 0.0,
             is_causal=is_causal and mask is None,
             compute_dtype=self.compute_dtype,
             limit=_FLOAT64_LIMIT if query.dtype is torch.float64 else _PROJECTED_LIMIT,

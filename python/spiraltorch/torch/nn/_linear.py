@@ -13,7 +13,7 @@ from torch.nn import functional
 from ..._flags import check_flags
 from .._loading import Loadable
 from .._manifolds import Lorentz
-from ._fused import Fused, apply, empty_like, is_autocast_off, matrix, memory_like, run
+from ._fused import Fused, Wanted, apply, empty_like, is_autocast_off, matrix, memory_like, run
 from ._layer import Layer, checked_size, has_global_hooks, is_plain
 from ._lift import lift, lift_formula
 from ._precision import HALF_TYPES
@@ -49,19 +49,28 @@ def _forward(
     products = torch.mm(matrix(x), weight.t())
     points = x.new_empty((*x.shape[:-1], weight.shape[0] + 1))
     run("lift", (products, kappa, options[0], bias, None, None), points)
-    return points, (products,)
+    # Private points take the place of the products, because their reader saves them too.
+    return points, (matrix(points.detach()) if options[1] else products,)
 
 
-def _backward(arriving: Tensor, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
-    bias, options, products = others
-    by_products, by_bias = memory_like(products), empty_like(bias)
-    call, out = (products, kappa, options[0], bias, None, None), (by_products, by_bias, None, None)
+def _backward(
+    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
+) -> Any:
+    bias, (rectifies, is_private), saved = others
+    by_products, by_bias = memory_like(saved), empty_like(bias)
+    if is_private and bias is not None:  # the saved points have it already
+        bias = torch.zeros_like(bias)
+    call, out = (saved, kappa, rectifies, bias, None, None), (by_products, by_bias, None, None)
     by_log_kappa = run("lift_gradient", call, arriving, out)
+    if is_private:  # a recorded backward pass of their reader may have saved them again
+        torch.autograd.graph.increment_version(by_products)
+        by_products = by_products[:, 1:]
+
     by_x = by_weight = None
-    if x.requires_grad:
+    if wanted[0]:
         by_x = torch.mm(by_products, weight)
         by_x = by_x if x.ndim == 2 else by_x.view(x.shape)
-    if weight.requires_grad:
+    if wanted[1]:
         by_weight = torch.mm(by_products.t(), matrix(x))
     return by_log_kappa, by_x, by_weight, by_bias
 

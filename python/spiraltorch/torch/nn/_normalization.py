@@ -14,7 +14,7 @@ from ..._flags import check_flags
 from .._manifolds import Lorentz
 from .._modes import is_transforming
 from ._batch_norm import BATCH_NORM, Statistics
-from ._fused import Fused, apply, empty_like, private, run
+from ._fused import Fused, Wanted, apply, empty_like, private, run
 from ._layer import Layer, checked_fraction, checked_positive, checked_size
 from ._lift import lift_formula
 from ._precision import cast
@@ -49,7 +49,13 @@ def _forward(kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Setting
 
 
 def _backward(
-    arriving: Tensor, kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Settings
+    arriving: Tensor,
+    wanted: Wanted,
+    kappa: float,
+    x: Tensor,
+    weight: Any,
+    bias: Any,
+    settings: _Settings,
 ) -> Any:
     call = x, kappa, settings.eps, weight, bias
     found = empty_like(x), empty_like(weight), empty_like(bias)
@@ -141,13 +147,15 @@ def _settings() -> torch.nn.Module:
     `update_bn` sets its momentum to None, `convert_sync_batchnorm` replaces it, and loops that
     freeze batch norms call its `eval`."""
     batch_norm = torch.nn.modules.batchnorm._BatchNorm(1, affine=False, track_running_stats=False)
-    return _with_unused_weights(batch_norm)
+    return _with_unused_tensors(batch_norm)
 
 
-def _with_unused_weights(settings: torch.nn.Module) -> torch.nn.Module:
-    """Initialisers write to the weight and the bias of every batch norm that they find."""
-    for name in ("weight", "bias"):
+def _with_unused_tensors(settings: torch.nn.Module) -> torch.nn.Module:
+    """Initialisers write to the weight and the bias of every batch norm that they find, and
+    Lightning's weight averaging resets its statistics. None of these is part of a state."""
+    for name in ("weight", "bias", "running_mean", "running_var", "num_batches_tracked"):
         settings._parameters.pop(name, None)
+        settings._buffers.pop(name, None)
         setattr(settings, name, torch.zeros(1, device="cpu"))
     return settings
 
@@ -205,7 +213,11 @@ class LorentzBatchNorm(Layer):
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         super().__setstate__(state)
-        self._modules.setdefault("settings", _settings().train(self.training))  # of old pickles
+        settings = self._modules.get("settings")  # old pickles lack it, or its statistics
+        if settings is None:
+            self.settings = _settings().train(self.training)
+        elif settings.running_mean is None:
+            _with_unused_tensors(settings)
 
     def __setattr__(self, name: str, value: Any) -> None:
         super().__setattr__(name, value)
@@ -215,7 +227,7 @@ class LorentzBatchNorm(Layer):
     def add_module(self, name: str, module: torch.nn.Module | None) -> None:
         """Adds a child `module` under `name`, as `convert_sync_batchnorm` does."""
         if name == "settings" and module is not None:
-            module = _with_unused_weights(module).train(self.settings.training)
+            module = _with_unused_tensors(module).train(self.settings.training)
         super().add_module(name, module)
 
     def reset_parameters(self) -> None:
