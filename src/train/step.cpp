@@ -124,7 +124,7 @@ bool Step::takes_several(const Batch& first, const Gathered* metrics) const {
 std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t index,
                                 Gathered* metrics) {
   results_.clear();
-  if (replica_ == nullptr) update_.refresh();  // ranks agree on their parameters once in an epoch
+  update_.refresh();
   if (was_declined_) batches = batches.first(1);  // each attempt uploads all that it is given
   if (const auto steps = dense(metrics)) {
     for (const auto& [loss, norm] : steps->take(batches, options_.clip_norm)) {
