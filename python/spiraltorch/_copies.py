@@ -9,12 +9,12 @@ from weakref import WeakValueDictionary
 
 from . import _core
 from ._core import (  # type: ignore[attr-defined]
+    _handle_identity,
     _is_mode_default,
     _layer_settings,
     _own_buffers,
     _parameter_identity,
     _set_is_mode_default,
-    _tensor_identity,
 )
 
 TYPE_CHECKING = False  # as typing has it, which takes a while to import
@@ -90,7 +90,7 @@ _buffers: WeakValueDictionary[int, _Buffer] = WeakValueDictionary()
 
 
 def _one_buffer(tensor: _core.Tensor) -> _Buffer:
-    return _buffers.setdefault(_tensor_identity(tensor), _Buffer(tensor))
+    return _buffers.setdefault(_handle_identity(tensor), _Buffer(tensor))
 
 
 def _value(node: expr) -> Any:

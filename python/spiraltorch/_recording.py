@@ -53,6 +53,7 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
 @contextlib.contextmanager
 def _evaluated(model: Module) -> Iterator[None]:
     modes = [(module, module.training) for module in Module.modules(model)]
+    defaults = [module for module, _ in modes if _native._is_mode_default(module)]
     try:
         if any(mode for _, mode in modes):
             Module.eval(model)
@@ -62,6 +63,8 @@ def _evaluated(model: Module) -> Iterator[None]:
         while changed := [pair for pair in modes if pair[0].training != pair[1]]:
             for module, mode in changed:
                 Module.train(module, mode)
+        for module in defaults:
+            _native._set_is_mode_default(module, True)
 
 
 @contextlib.contextmanager

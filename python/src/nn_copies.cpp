@@ -8,9 +8,6 @@ void bind_nn_copies(nb::module_& m) {
   using st::detail::ModeAccess;
   m.def("_own_buffers", &st::detail::own_buffers, "module"_a,
         "The (name, tensor) pairs that are registered in this module itself.");
-  m.def(
-      "_tensor_identity", [](const st::Tensor& tensor) { return tensor.identity(); }, "tensor"_a,
-      "A number that all handles of one tensor have, and no other one meanwhile.");
   m.def("_is_mode_default", &ModeAccess::is_default, "module"_a,
         "Whether the library chose the module's evaluation mode, so that trainers do not keep it.");
   m.def("_set_is_mode_default", &ModeAccess::set_is_default, "module"_a, "is_default"_a,

@@ -335,13 +335,14 @@ class Life:
             assert parameter.tape.step_count() >= STEPS_TO_LEAST_BOUND, self.log
 
     def save_and_open(self):
-        if self.geometry == "hyperboloid":  # it has a module of its own
-            return self.save_and_load()
         generator = st.rng_state()
-        self.model.save(self.file)
+        if self.geometry == "hyperboloid":  # it has a module of its own
+            self.model.save(self.file, example=self.batches()[0][0])
+        else:
+            self.model.save(self.file)
         model = nn.open(self.file)
         assert st.rng_state() == generator
-        return self.continue_with_loaded(model)
+        self.continue_with_loaded(model)
 
     def save_and_load(self):
         model = self.blank_model()

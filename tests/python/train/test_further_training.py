@@ -93,6 +93,13 @@ def test_an_opened_part_is_trained_in_training_mode_unless_the_user_says_otherwi
             assert {module.training for module in part.modules()} == {not is_set}
 
 
+def test_recording_a_model_does_not_put_its_opened_part_into_evaluation_mode(tmp_path):
+    with_batch_norm().save(tmp_path / "body")
+    model = nn.Sequential(nn.open(tmp_path / "body"), abs)
+    model.save(tmp_path / "model", example=X)
+    assert modes_in_fit(model) == {(True, True)}
+
+
 def test_a_refused_batch_leaves_the_running_statistics():
     model = with_batch_norm()
     before = buffers(model)
