@@ -168,7 +168,7 @@ def _check_options(group: Group, manifold: Any, gradient: torch.Tensor) -> None:
 
 
 def _fit_a_kernel(x: Any, state: list[torch.Tensor]) -> bool:
-    """A loaded state may have any shape and device. What does not fit is left to PyTorch's errors."""
+    """A loaded state may have any shape and device. What does not fit gets PyTorch's errors."""
     shapes = x.shape, x.shape, *[(*x.shape[:-1], 1)] * 2
     for part, shape in zip((x, *state), shapes, strict=False):
         fits = part.dtype is torch.float32 and part.shape == shape and part.device == x.device
@@ -292,7 +292,9 @@ class RiemannianAdam(_Riemannian, torch.optim.Adam):
         correction = (1 - second**count) ** 0.5
         rate, eps = group["lr"] * correction / (1 - first**count), group["eps"] * correction
         is_along_mean = not (is_decoupled and decay)
-        if is_along_mean and _adam_on_hyperboloid(x, gradient, moments, rate, eps, first, second, decay):
+        if is_along_mean and _adam_on_hyperboloid(
+            x, gradient, moments, rate, eps, first, second, decay
+        ):
             return
 
         rising = _rising(x, gradient, 0 if is_decoupled else decay)

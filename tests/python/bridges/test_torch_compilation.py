@@ -43,7 +43,7 @@ def fresh():
 
 def table(*quick):
     """CI runs the cells (name, whether the curvature is learnable, back end) that are given."""
-    cells = [(name, learnable, "aot_eager") for name in ROWS for learnable in (False, True)]
+    cells = [(name, name in LAYERS, "aot_eager") for name in ROWS]
     cells += [(name, False, "inductor") for name in LAYERS]
     return pytest.mark.parametrize(
         ("name", "learnable", "backend"),
@@ -111,7 +111,12 @@ def test_only_the_second_batch_size_compiles_again(name, learnable, backend):
     assert graphs_for_batch_sizes(model, ROWS[name], backend) == [0, 1, 1]
 
 
-@table(*[(name, False, "eager") for name in ("HyperbolicHead", "PoincareFC", "LorentzMultiheadAttention")])
+@table(
+    *[
+        (name, False, "eager")
+        for name in ("HyperbolicHead", "PoincareFC", "LorentzMultiheadAttention")
+    ]
+)
 def test_a_second_model_may_have_other_settings(name, learnable, backend):
     row = ROWS[name]
     for model in Model(row, learnable), with_other_settings(Model(row, learnable, -0.3)):

@@ -96,10 +96,11 @@ def test_what_geoopt_has_pickled_resumes_without_geoopt(tmp_path):
     spaces = peer.PoincareBall(0.25), peer.Lorentz(2.0)
     start = [space.expmap0(torch.tensor([[0.0, 1.0]])) for space in spaces]
     points = [peer.ManifoldParameter(*pair) for pair in zip(start, spaces, strict=True)]
+    constant = peer.ManifoldTensor(start[0].clone(), manifold=spaces[0])
     optimizer = peer.optim.RiemannianAdam(points, lr=0.01)
     sum(x.manifold.dist0(x).sum() for x in points).backward()
     optimizer.step()
-    torch.save((points, optimizer, peer.ManifoldTensor(start[0], manifold=spaces[0])), path)
+    torch.save((points, optimizer, constant), path)
 
     program = f"""
 import sys, torch

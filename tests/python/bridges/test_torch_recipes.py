@@ -33,7 +33,9 @@ def seeded():
 def code_of_guide(root, function):
     """The piece of the guide that defines this function."""
     guide = (root / "docs" / "pytorch.md").read_text(encoding="utf-8")
-    return next(x for x in re.findall(r"```python\n(.*?)```", guide, re.S) if f"def {function}(" in x)
+    return next(
+        x for x in re.findall(r"```python\n(.*?)```", guide, re.S) if f"def {function}(" in x
+    )
 
 
 # Several processes
@@ -89,7 +91,8 @@ def test_two_processes_train_the_model_of_one_by_ddp_and_by_fsdp(root, tmp_path)
     options = {"env": os.environ | {"GLOO_SOCKET_IFNAME": loopback}, "text": True}
     store = (tmp_path / "store").as_uri()
     ranks = [
-        subprocess.Popen([*command, rank, store], stdout=subprocess.PIPE, **options) for rank in "01"
+        subprocess.Popen([*command, rank, store], stdout=subprocess.PIPE, **options)
+        for rank in "01"
     ]
     errors = [float(line) for rank in ranks for line in rank.communicate()[0].split()]
     assert errors == pytest.approx([0] * 4, abs=1e-5)
@@ -104,10 +107,11 @@ class Classifier(torch.nn.Module):
         self.space = Lorentz(-0.7, learnable=learnable)
         self.block = nn.LorentzTransformerEncoderLayer(8, 2, 16, 0.0, manifold=self.space)
         self.head = head(self.space)
+        self.takes_features = isinstance(self.head, nn.HyperbolicHead)
 
     def forward(self, x):
         points = self.block(nn.add_time(x, self.space))[:, 0]
-        return self.head(points[:, 1:] if isinstance(self.head, nn.HyperbolicHead) else points)
+        return self.head(points[:, 1:] if self.takes_features else points)
 
 
 def merged_after_lora(model, x):
@@ -184,9 +188,10 @@ def exported(model, *example):
 
 def table_of_points():
     """A model that looks points up, inputs for it, and its distances."""
-    ball = PoincareBall()
-    table = torch.nn.Embedding.from_pretrained(ball.expmap0(4 * functional.normalize(torch.randn(64, 8))))
-    model, rows = Calling(table, lambda table, rows: ball.dist(table(rows), table(rows.flip(0)))), torch.arange(64)
+    ball, rows = PoincareBall(), torch.arange(64)
+    points = ball.expmap0(4 * functional.normalize(torch.randn(64, 8)))
+    table = torch.nn.Embedding.from_pretrained(points)
+    model = Calling(table, lambda table, rows: ball.dist(table(rows), table(rows.flip(0))))
     return model, rows, model(rows)
 
 

@@ -147,7 +147,9 @@ def _rows_forward(kappa: float, q: Tensor, k: Tensor, v: Tensor, gain: Tensor, _
     return results, ()
 
 
-def _rows_backward(arriving: tuple[Tensor, ...], wanted: Wanted, kappa: float, *operands: Any) -> Any:
+def _rows_backward(
+    arriving: tuple[Tensor, ...], wanted: Wanted, kappa: float, *operands: Any
+) -> Any:
     calls, found = _rows_calls(kappa, *operands[:4]), [empty_like(x) for x in operands[:3]]
     parts = [
         run("attention_rows_gradient", *each) for each in zip(calls, arriving, found, strict=True)

@@ -347,7 +347,13 @@ def _forward(
 
 
 def _backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, points: Tensor, weight: Tensor, bias: Tensor, *others: Any
+    arriving: Tensor,
+    wanted: Wanted,
+    kappa: float,
+    points: Tensor,
+    weight: Tensor,
+    bias: Tensor,
+    *others: Any,
 ) -> Any:
     by_points, by_bias = empty_like(points), empty_like(bias)
     call = _call(kappa, points, weight, bias, *others)

@@ -80,7 +80,9 @@ def _normalize_forward(kappa: float, total: Tensor, _: None) -> Any:
     return points, ()
 
 
-def _normalize_backward(arriving: Tensor, wanted: Wanted, kappa: float, total: Tensor, _: None) -> Any:
+def _normalize_backward(
+    arriving: Tensor, wanted: Wanted, kappa: float, total: Tensor, _: None
+) -> Any:
     by_total = empty_like(total)
     return run("normalize_gradient", total, kappa, arriving, by_total), by_total
 
@@ -147,7 +149,12 @@ def _forward(kappa: float, x: Tensor, weights: Tensor | None, windows: Windows |
 
 
 def _backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weights: Tensor | None, windows: Windows | None
+    arriving: Tensor,
+    wanted: Wanted,
+    kappa: float,
+    x: Tensor,
+    weights: Tensor | None,
+    windows: Windows | None,
 ) -> Any:
     found = empty_like(x), empty_like(weights)
     return run("centroids_gradient", _call(kappa, x, windows), arriving, (weights, *found)), *found

@@ -18,7 +18,17 @@ from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._recomputation import needs_formula
 from . import _exported
 from ._centroids import Windows, centroids
-from ._fused import Fused, Wanted, apply, empty_like, is_autocast_off, is_by_hand, memory_like, run, saved_space
+from ._fused import (
+    Fused,
+    Wanted,
+    apply,
+    empty_like,
+    is_autocast_off,
+    is_by_hand,
+    memory_like,
+    run,
+    saved_space,
+)
 from ._layer import Layer, checked_size
 from ._lift import RECTIFY, lift_formula, time_and_space
 from ._linear import for_weight
@@ -192,7 +202,9 @@ def _convolution_gradients(
     return by_space.movedim(1, -1) if is_space_wanted else None, by_weight if mask[1] else None
 
 
-def _backward(arriving: Tensor, wanted: Wanted, kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
+def _backward(
+    arriving: Tensor, wanted: Wanted, kappa: float, points: Tensor, weight: Tensor, *others: Any
+) -> Any:
     bias, time_weight, windows, space, time, products = others
     out = memory_like(products), empty_like(bias), empty_like(time), empty_like(time_weight)
     call = products, kappa, False, bias, time, time_weight

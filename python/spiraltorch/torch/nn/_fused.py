@@ -216,7 +216,8 @@ class _Apply(torch.autograd.Function):
             return None, None, *_gradients(ctx, gradients), None
 
         arriving, by_zeros = gradients
-        by_source, by_x, *others = [None] * (1 + ctx.call[3]) if arriving is None else _gradients(ctx, (arriving,))
+        found = (None,) * (1 + ctx.call[3]) if arriving is None else _gradients(ctx, (arriving,))
+        by_source, by_x, *others = found
         if by_zeros is not None:
             by_x = by_zeros if by_x is None else by_x + by_zeros
         return None, None, by_source, by_x, *others, None

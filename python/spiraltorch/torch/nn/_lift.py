@@ -166,7 +166,9 @@ def _rectify_forward(kappa: float, x: Tensor, is_recorded: bool) -> Any:
     return points, (space,)
 
 
-def _rectify_backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: bool, space: Tensor) -> Any:
+def _rectify_backward(
+    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, _: bool, space: Tensor
+) -> Any:
     by_x, call = empty_like(x), (space, kappa, True, None, None, None)
     return run("lift_gradient", call, arriving, (by_x, None, None, None)), by_x
 

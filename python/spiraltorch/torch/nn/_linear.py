@@ -49,10 +49,13 @@ def _forward(
     products = torch.mm(matrix(x), weight.t())
     points = x.new_empty((*x.shape[:-1], weight.shape[0] + 1))
     run("lift", (products, kappa, options[0], bias, None, None), points)
-    return points, (matrix(points.detach()) if options[1] else products,)  # a reader saves the former
+    # Private points take the place of the products, because their reader saves them too.
+    return points, (matrix(points.detach()) if options[1] else products,)
 
 
-def _backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
+def _backward(
+    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
+) -> Any:
     bias, (rectifies, is_private), saved = others
     by_products, by_bias = memory_like(saved), empty_like(bias)
     if is_private and bias is not None:  # the saved points have it already

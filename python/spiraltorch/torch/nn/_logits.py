@@ -278,7 +278,8 @@ def _compiled_logits(
     small, because its backward pass repeats it. Rounding a row's factor moves its point along its
     ray, where that is harmless. Only in the ball the factor itself cancels.
     """
-    factors, gains = _row_factors(widened(rows) if settings.map == BALL else rows, curvature, settings)
+    exact = widened(rows) if settings.map == BALL else rows
+    factors, gains = _row_factors(exact, curvature, settings)
     a, gain = offsets_and_gain(z, offset, curvature, settings)
     if not isinstance(factors, Tensor):
         factors = None if factors == 1 else rows.new_full((), factors)
@@ -356,7 +357,9 @@ def _forward(
     return points, (notes, distances, logits)
 
 
-def _backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any) -> Any:
+def _backward(
+    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
+) -> Any:
     offset, settings, notes, distances, *sines = others
     by_log_kappa = 0.0
     if sines:

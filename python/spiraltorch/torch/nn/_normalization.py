@@ -49,7 +49,13 @@ def _forward(kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Setting
 
 
 def _backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Any, bias: Any, settings: _Settings
+    arriving: Tensor,
+    wanted: Wanted,
+    kappa: float,
+    x: Tensor,
+    weight: Any,
+    bias: Any,
+    settings: _Settings,
 ) -> Any:
     call = x, kappa, settings.eps, weight, bias
     found = empty_like(x), empty_like(weight), empty_like(bias)

@@ -197,7 +197,9 @@ def _expmap_forward(kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
     return points, ()
 
 
-def _expmap_backward(arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, settings: tuple[Any, ...]) -> Any:
+def _expmap_backward(
+    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, settings: tuple[Any, ...]
+) -> Any:
     by_x = empty_like(x)
     return run("expmap_gradient", _expmap_call(kappa, x, settings), arriving, by_x), by_x
 

@@ -115,7 +115,13 @@ def _forward(kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any) 
 
 
 def _backward(
-    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, y: Tensor, weight: Tensor, settings: Any
+    arriving: Tensor,
+    wanted: Wanted,
+    kappa: float,
+    x: Tensor,
+    y: Tensor,
+    weight: Tensor,
+    settings: Any,
 ) -> Any:
     by_x, by_y, value = empty_like(x), empty_like(y), weight.item()
     call = _call(kappa, x, y, value, settings)
