@@ -98,6 +98,21 @@ def rows(options: argparse.Namespace) -> Iterator[str]:
             yield f"| {name} | {shape[0]} × {shape[1]} | {times} |"
 
 
+def pair_rows(options: argparse.Namespace) -> Iterator[str]:
+    """All distances of a set in float64: by broadcasting, as geoopt's programs find them, and by
+    `dist_matrix`."""
+    peer = geoopt.Lorentz() if options.hyperboloid else geoopt.PoincareBall()
+    ours = hyperbolic.Lorentz() if options.hyperboloid else hyperbolic.PoincareBall()
+    steps = [lambda x, space=space: space.dist(x[:, None], x) for space in (peer.double(), ours)]
+    for count, dim in (300, 2), (200, 16):
+        vectors = torch.randn(count, dim + options.hyperboloid, dtype=torch.float64) * 0.3
+        operands = [ours.expmap0(vectors).requires_grad_(not options.forward)]
+        runs = [partial(step, operation, operands) for operation in (*steps, ours.dist_matrix)]
+        theirs, *own = medians(*runs, repeats=1, rounds=options.rounds)
+        for name, mine in zip(("dist", "dist_matrix"), own, strict=True):
+            yield f"| {name} | {count} × {dim} | {theirs:.0f} | {mine:.0f} | {theirs / mine:.2f} |"
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--threads", type=int, default=1)
@@ -105,12 +120,13 @@ def main() -> None:
     parser.add_argument("--hyperboloid", action="store_true", help="instead of the ball")
     parser.add_argument("--radius", type=float, default=1.0, help="of the hyperboloid's points")
     parser.add_argument("--forward", action="store_true", help="without the backward pass")
+    parser.add_argument("--pairs", action="store_true", help="all distances, in float64")
     options = parser.parse_args()
     torch.set_num_threads(options.threads)
     st.set_num_threads(options.threads)
     print(f"PyTorch {torch.__version__}, geoopt {geoopt.__version__}, {options.threads} thread(s)")
     print("| step | points | geoopt, µs | ours, µs | x |\n|---|---|---|---|---|")
-    for row in rows(options):
+    for row in pair_rows(options) if options.pairs else rows(options):
         print(row, flush=True)
 
 

@@ -3,11 +3,13 @@
 python bench/bench_torch_price.py [PART ...] [--only WORD ...] [--threads N] [--profile]
 
 models     whole models of three sizes, on each manifold that has their layers, with a fixed and a
-           learnable curvature: a training step with Adam, and inference
+           learnable curvature: a training step with Adam, inference, and the activations that
+           training saves. Three more models have our losses and optimisers
 published  the same for three models with the shapes of papers
 time       both passes of single layers at large sizes; a whole model also takes a step of Adam
 work       kernels, MiB read and written, and MiB saved, counted on the meta device. It takes the
-           path of a GPU, but always in float64 where a layer would look at its operands
+           path of a GPU, but always in float64 where a layer would look at its operands. It counts
+           single layers, and the small models without their optimiser
 compiled   the time of both sides under torch.compile. With conda-forge's PyTorch, Inductor emits
            vector code only if LD_PRELOAD names that environment's libsleef.so
 
@@ -25,13 +27,14 @@ from typing import Any, NamedTuple
 
 import torch
 import torch_models
+import torch_tables
 import torch_twins
 from timing import least_times, timed
 from torch import Tensor
 from torch.utils._python_dispatch import TorchDispatchMode
 from torch.utils._pytree import tree_leaves
 
-from spiraltorch.torch import nn
+from spiraltorch.torch import Lorentz, ManifoldParameter, RiemannianAdam, nn
 
 TOKENS, IMAGES = (4, 256, 256), (32, 16, 16, 64)  # channels last, also in the twin's memory
 FREE = ("empty", "detach", "_unsafe_view", "lift_fresh", "split", "new_empty")  # launch no kernel
@@ -68,6 +71,13 @@ CASES = {
 }
 
 
+def small_model(model: torch_models.Model) -> Case:
+    return Case(lambda h: model.make(Lorentz() if h else None), model.shape, "numbers")
+
+
+SMALL_MODELS = {name: small_model(x) for name, x in torch_models.GRID.items() if "small" in name}
+
+
 def step_of(case: Case, is_hyperbolic: bool, part: str) -> Callable[[], None]:
     """Both passes, which have run once."""
     module: Any = case.make(is_hyperbolic)
@@ -95,7 +105,8 @@ def step_of(case: Case, is_hyperbolic: bool, part: str) -> Callable[[], None]:
 
 def calls_of(model: torch.nn.Module, x: Tensor) -> list[Callable[[], None]]:
     """A training step, and inference."""
-    optimizer = torch.optim.Adam(model.parameters(), 1e-6)
+    has_points = any(isinstance(p, ManifoldParameter) for p in model.parameters())
+    optimizer = (RiemannianAdam if has_points else torch.optim.Adam)(model.parameters(), 1e-6)
     for_inference = copy.deepcopy(model).eval()
 
     def train() -> None:
@@ -108,6 +119,21 @@ def calls_of(model: torch.nn.Module, x: Tensor) -> list[Callable[[], None]]:
             for_inference(x)
 
     return [train, infer]
+
+
+def saved_activations(model: torch.nn.Module, x: Tensor) -> int:
+    """The bytes that a forward pass saves for the backward pass, without the parameters."""
+    saved = {}
+
+    def keep(tensor: Tensor) -> Tensor:
+        saved[tensor.untyped_storage()._cdata] = tensor.untyped_storage()
+        return tensor
+
+    with torch.autograd.graph.saved_tensors_hooks(keep, lambda tensor: tensor):
+        result = model(x)
+    result.sum().backward()  # it releases what was saved
+    own = {p.untyped_storage()._cdata for p in model.parameters()}
+    return sum(storage.nbytes() for key, storage in saved.items() if key not in own)
 
 
 def ratio_of(
@@ -127,19 +153,20 @@ def clock() -> Callable[[], float]:
 def print_models(models: dict[str, torch_models.Model], rounds: int) -> None:
     titles = "fixed", "learnable"
     columns = [f"{mode}, twin's ms | {' | '.join(titles)}" for mode in ("training", "inference")]
-    print(f"| model | manifold | {' | '.join(columns)} |\n|---|---|{'--:|' * 6}")
+    print(f"| model | manifold | {' | '.join(columns)} | saved |\n|---|---|{'--:|' * 7}")
     ratios: dict[str, list[float]] = {"training": [], "inference": []}
     for name, model in models.items():
         for kind in model.manifolds:
             x = torch.randn(model.shape)
-            spaces = None, kind(), kind(learnable=True)
-            calls = [calls_of(model.make(space), x) for space in spaces]
+            made = [model.make(space) for space in (None, kind(), kind(learnable=True))]
+            calls = [calls_of(one, x) for one in made]
             cells = []
             for own, (twin, *ours) in zip(ratios.values(), zip(*calls, strict=True), strict=True):
                 twin()
                 (seconds, fixed), (_, learnable) = (ratio_of(one, twin, rounds) for one in ours)
                 own += fixed, learnable
                 cells.append(f"{1e3 * seconds:.3g} | {fixed:.2f} | {learnable:.2f}")
+            cells.append(f"{saved_activations(made[1], x) / saved_activations(made[0], x):.2f}")
             print(f"| {name} | {kind.__name__} | {' | '.join(cells)} |", flush=True)
     for mode, own in ratios.items():
         if own:
@@ -207,7 +234,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=15)
     parser.add_argument("--profile", action="store_true", help="list our slowest operations")
     options = parser.parse_args()
-    grids = {"models": torch_models.GRID, "published": torch_models.PUBLISHED}
+    grids = {"models": torch_models.GRID | torch_tables.GRID, "published": torch_models.PUBLISHED}
     if unknown := set(options.parts) - {*grids, "time", "work", "compiled"}:
         parser.error(
             f"unknown part {unknown.pop()!r}: expected models, published, time, work or compiled"
@@ -222,7 +249,7 @@ def main() -> None:
         if part in grids:
             print_models(chosen(grids[part]), options.rounds)
         elif part == "work":
-            print_work(chosen(CASES))
+            print_work(chosen(CASES | SMALL_MODELS))
         else:
             print_times(chosen(CASES), part, options)
 

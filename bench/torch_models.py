@@ -112,6 +112,18 @@ def residual_network(width: int) -> Model:
     return Model(make, (32, 1, 28, 28))
 
 
+def convolutional_blocks(width: int) -> Model:
+    """Four blocks of convolution, batch norm and ReLU, and nothing else."""
+
+    def make(space: Any) -> plain.Module:
+        layers: list[plain.Module] = [] if space is None else [Points(space)]
+        for _ in range(4):
+            layers += [convolution(space, width, width, 3, 1), relu(space)]
+        return plain.Sequential(*layers)
+
+    return Model(make, (8, width, 16, 16))
+
+
 def transformer(shape: tuple[int, int, int], depth: int = 2, dropout: float = 0.0) -> Model:
     def make(space: Any) -> plain.Module:
         sizes = shape[2], 4, 4 * shape[2], dropout
@@ -131,6 +143,7 @@ GRID = {
     "perceptron, small": perceptron(64, 128),
     "perceptron, medium": perceptron(256, 256),
     "perceptron, large": perceptron(1024, 1024),
+    "convolutional blocks": convolutional_blocks(64),
     "residual network, small": residual_network(16),
     "residual network, medium": residual_network(32),
     "residual network, large": residual_network(64),
