@@ -24,7 +24,7 @@ stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cp
 workflow   ^\.github/|^tools/rehearse_workflow
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels|^tools/check_sdist
 released   ^(src|include|python)/.*p[py]$|^tools/(check_last_release|last_release_failures|compare_releases)
-deployment ^python/spiraltorch/torch/|torch_(deployment|precision)|accuracy_torch_half|^tools/check_libraries
+deployment ^python/spiraltorch/torch/|torch_(compilation|deployment|precision|recipes)|accuracy_torch_half|^tools/check_libraries
 oldest     ^python/spiraltorch/torch/|torch_versions|^python/spiraltorch/(jax|sklearn|_columnar)|^tools/check_(oldest|least_versions)
 newest     ^python/spiraltorch/torch/|torch_versions|^tools/check_newest
 browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webdriver|screenshot_view)

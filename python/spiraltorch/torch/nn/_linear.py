@@ -62,7 +62,9 @@ def _backward(
         bias = torch.zeros_like(bias)
     call, out = (saved, kappa, rectifies, bias, None, None), (by_products, by_bias, None, None)
     by_log_kappa = run("lift_gradient", call, arriving, out)
-    by_products = by_products[:, 1:] if is_private else by_products
+    if is_private:  # a recorded backward pass of their reader may have saved them again
+        torch.autograd.graph.increment_version(by_products)
+        by_products = by_products[:, 1:]
 
     by_x = by_weight = None
     if wanted[0]:
