@@ -89,10 +89,12 @@ void add_hook(nb::handle function) {
   throw nb::import_error("nanobind has more dispatchers than the recorder expects");
 }
 
-// The protocol's member reads the dispatcher from wherever nanobind keeps it.
+// The protocol's member reads the dispatcher from wherever nanobind keeps it. Python need not show
+// it.
 void check_layout(nb::handle function) {
-  const auto stated = nb::cast<std::intptr_t>(function.attr("__vectorcalloffset__"));
-  if (stated != reinterpret_cast<std::intptr_t>(dispatcher_of(function))) {
+  const auto own = reinterpret_cast<std::intptr_t>(dispatcher_of(function));
+  if (nb::cast<std::intptr_t>(nb::getattr(function, "__vectorcalloffset__", nb::int_(own))) !=
+      own) {
     throw nb::import_error("nanobind's functions have another layout than the recorder expects");
   }
 }
