@@ -72,7 +72,9 @@ LAYOUTS = {
 
 def counted(hierarchy):
     report = hierarchy.report()
-    return report["records_without_node"] + sum(report["skipped"].values())
+    # The entry of a root marker counts cells of records that give a node.
+    rows = (count for reason, count in report["skipped"].items() if "(marks roots)" not in reason)
+    return report["records_without_node"] + sum(rows)
 
 
 def labelled_edges(hierarchy):
