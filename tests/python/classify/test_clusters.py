@@ -152,5 +152,7 @@ def test_a_module_class_of_the_script(engine, tmp_path):
         r"(st\.)?PathClassifier.load\(.*?\)", "Lengths()", with_a_filter(engine)
     )
     assert count == 1
+    # As the guide says, Spark sends such a model with the function, and not by `broadcast`.
+    program = program.replace("spark.sparkContext.broadcast", "").replace("model.value", "model")
     result, _ = run_program(engine, tmp_path, OWN_MODULE + program)
     assert result["confidence"].tolist() == [len(title) / 4 for title in titles[6:]]
