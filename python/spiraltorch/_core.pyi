@@ -4477,6 +4477,10 @@ class MeanSquaredError(Loss):
 class CrossEntropy(Loss):
     """
     Of softmax(prediction) and a column of class numbers, or rows of probabilities. Rows of the class ignore_index are left out.
+
+    `class_weights` has a weight for each class. A pandas Series, such as
+    `1 / y.value_counts()`, is read by label: its labels must be the class numbers, or
+    else be in ascending order.
     """
 
     def __init__(self, class_weights: Sequence[float] | None = None, label_smoothing: float = 0.0, ignore_index: int | None = None) -> None: ...
@@ -5837,7 +5841,9 @@ class DataLoader:
         """
 
     def shard(self, rank: int, world: int, even: bool = False) -> DataLoader:
-        """Positions rank, rank + world, …; even: equally many for every rank."""
+        """
+        Takes the positions rank, rank + world, … With `even`, up to world - 1 samples at the end are left out, so that all ranks have equally many batches, as a loop with `apply_step` needs.
+        """
 
     def map(self, fn: Callable[[Tensor, Tensor], Sequence[Tensor]]) -> DataLoader:
         """
@@ -6173,17 +6179,17 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
         The unnamed index of a frame is no feature. A dict of Series or of dicts is
         joined by row label.
     target : str or int
-        The column to predict, by name or number.
+        The column to predict, by name or position. An integer is always a position.
     kinds : dict, optional
         The type of a column by its name: 'number', 'category', 'date', 'text' or
-        'skip'. By default, integers are categories in an id column such as parent_id,
-        and in a column with three to six distinct values.
+        'skip'. By default a categorical column is a category. So are integers in an id
+        column such as parent_id, and in a column with three to six distinct values.
     skip : list of str, optional
         Columns that are no inputs.
     weight : str, optional
         The column of sample weights. `fit_table` divides them by their training mean.
     task : {'classes', 'number'}, optional
-        What an integer target is.
+        What an integer target is. A categorical one has classes by default.
     categories : {'indicators', 'indices'}, default 'indicators'
         One-hot columns, or one column of indices for an `Embedding`.
     points : dict, optional
@@ -6696,8 +6702,11 @@ class ModuleTrainer:
         Updates a module in a loop of your own, after one or more calls of `backward`.
 
         It clips or bounds the gradients, applies them and clears them, as after a batch of
-        `train_epoch`. Several ranks all call it, and apply the mean of their gradients. Call a
-        scheduler's `step` yourself.
+        `train_epoch`. Call a scheduler's `step` yourself.
+
+        Several ranks apply the mean of their gradients, and then take rank 0's buffers, such as
+        running statistics. All must call it equally often, so divide the data by
+        `loader.shard(rank, world, even=True)`.
 
         Parameters
         ----------
@@ -6729,6 +6738,9 @@ class ModuleTrainer:
     def resume(self, path: spiraltorch.typing.AnyPath, module: Module | None = None, loader: DataLoader | None = None) -> None:
         """
         Takes a checkpoint back; the next train_epoch or fit finishes the interrupted epoch.
+
+        It restores the random generators. Ranks that the checkpoint lacks get that of rank 0, so
+        in a loop of your own, seed each rank again after resuming with more ranks.
         """
 
     def predict(self, module: Module, rows: spiraltorch.typing.AnyRows | spiraltorch.typing.ListLike[str]) -> Prediction:
@@ -6743,6 +6755,7 @@ class ModuleTrainer:
             The inputs. A loader gives its epoch 0. A module that was trained with a
             table's loader also takes a path, a data frame, a dict of columns or a list of
             dicts. One that was trained with a loader of `from_text` takes a list of texts.
+            An empty table is an error, so skip empty partitions.
 
         Returns
         -------
@@ -6849,6 +6862,7 @@ def predict(module: Module, rows: spiraltorch.typing.AnyRows | spiraltorch.typin
         The inputs. A loader gives its epoch 0. A module that was trained with a
         table's loader also takes a path, a data frame, a dict of columns or a list of
         dicts. One that was trained with a loader of `from_text` takes a list of texts.
+        An empty table is an error, so skip empty partitions.
 
     Returns
     -------
@@ -6997,7 +7011,7 @@ class TableModel(Module):
         ----------
         rows : path, data frame, dict of columns, list of dicts, or encoded rows
             Columns are matched by name, in any order. The header determines a file's
-            delimiter.
+            delimiter. An empty table is an error, so skip empty partitions.
         encoding : str, optional
             By default that of the training, or UTF-8.
         decimal : {',', '.'}, optional
@@ -7349,7 +7363,9 @@ class Hierarchy:
     @overload
     @staticmethod
     def from_parents(parents: Annotated[NDArray[numpy.int64], dict(shape=(None,), device='cpu', writable=False)]) -> Hierarchy:
-        """Node i named by its number, parents[i] = -1 for a root."""
+        """
+        Node i is named by its number, and parents[i] is its parent, or -1 for a root. A pandas Series is read by label, so its labels must be the nodes' numbers.
+        """
 
     @overload
     @staticmethod
