@@ -62,7 +62,8 @@ HAS_NO_OPERATION = "is not among the operations that a file can store. Call it o
 _REFUSED_NAMES = {
     READS_VALUES: "item tolist data sum_axis0 squared_l2_norm allclose hyperbolic_distance nnz "
     "product_dist frozen distance state_dict any all count Mask.sum Mask.__getitem__ band_split "
-    "__bool__ __int__ __float__ __index__ __contains__ __getstate__ __deepcopy__",
+    "__bool__ __int__ __float__ __index__ __contains__ __getstate__ __deepcopy__ "
+    "__reduce_ex__",
     LEAVES_LIBRARY: "numpy to_scipy __array__ __array_interface__ __array_ufunc__ __jax_array__ "
     "__dlpack__ __dlpack_device__",
     LOOPS: "__iter__",
