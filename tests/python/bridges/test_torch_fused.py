@@ -535,6 +535,18 @@ def test_children_on_the_ray_of_their_parent(kind, radius):
     assert torch.autograd.grad(found.sum(), rows)[0].isfinite().all()
 
 
+@pytest.mark.parametrize("kind", [Lorentz, PoincareBall])
+@pytest.mark.parametrize("pair", [[[0.7, 0], [0.3, 0]], [[0.3, 0.3], [0.1, 0.1]], [[0.7], [0.3]]])
+def test_a_child_before_its_parent_has_the_gradient_of_the_half_angle(kind, pair):
+    """The energy is π minus the half-angle there, wherever the child lies on the ray."""
+    rows = torch.tensor(pair, requires_grad=True)
+    parent, child = nn.add_time(rows) if kind is Lorentz else rows
+    energy = nn.EntailmentConeLoss(manifold=kind()).energy(parent, child)
+    norm = rows[0].norm()
+    sine = 0.2 / norm if kind is Lorentz else 0.1 * (1 - norm**2) / norm
+    assert_close(*(torch.autograd.grad(y.sum(), rows) for y in (energy, -sine.asin())))
+
+
 @pytest.mark.parametrize("rim", [0.9, 0.99999])
 def test_the_cones_kernel_clips_points_of_the_ball_as_the_formula_does(rim):
     torch.manual_seed(0)

@@ -59,6 +59,14 @@ HWY_INLINE void split_children(const ConeCall& call, std::int64_t first, std::in
                                                  at.load(y.row(first + i)));
                             square->add(w, w);
                           });
+
+  // What is left of a child on its parent's line is rounding error, which has no direction.
+  each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
+    const Wide c = at.load(out.c.data());
+    const Wide ww = at.load(out.ww.data());
+    const Wide beyond_rounding = ww - c * c * at.load(out.xx.data()) * 1e-28;
+    at.store(where_at_most(beyond_rounding, 0.0, 0.0, ww), out.ww.data());
+  });
 }
 
 // `factor` turns a row into spatial coordinates at curvature −1. `bend` is the derivative of its
