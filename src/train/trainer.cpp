@@ -313,7 +313,7 @@ void ModuleTrainer::State::train_with(std::string_view op, const nn::ModulePtr& 
 
 // A callback may leave the whole model in evaluation mode, which says nothing about its parts.
 void ModuleTrainer::State::set_training_mode(nn::Module& trained) {
-  if (trained.training()) {
+  if (trained.training() || detail::ModeAccess::is_default(trained)) {
     const std::vector<nn::ModulePtr> parts = nn::parts_in_evaluation(trained);
     evaluated_parts.assign(parts.begin(), parts.end());
   }

@@ -239,8 +239,6 @@ class Life:
 
     def fit(self):
         epochs, seed = self.draw.randint(1, 2), self.draw.randrange(100)
-        if not self.model.training:
-            self.evaluated.clear()
         life = self
 
         class Watch:
