@@ -79,6 +79,14 @@ nb::object item(const List& list, nb::handle key) {
   for (Py_ssize_t i = 0; std::cmp_less(i, count); ++i) {
     part->append(layers[static_cast<std::size_t>(start + i * step)]);
   }
+
+  // The first layers take the same inputs as the whole model.
+  for (const char* entry : {"table", "text_encoding"}) {
+    const auto found = list.metadata().find(entry);
+    if (start == 0 && count > 0 && found != list.metadata().end()) {
+      part->set_metadata(entry, found->second);
+    }
+  }
   return nb::cast(part);
 }
 

@@ -12,6 +12,8 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/data/table_encoding.hpp"
 #include "train/class_metrics.hpp"
 #include "train/class_rows.hpp"
 
@@ -149,6 +151,15 @@ std::vector<double> class_weights(const DataLoader& loader, std::optional<std::i
                                   std::int64_t ignore_index) {
   require(loader.len().has_value(), Errc::unsupported, "class_weights",
           "the loader has no length, and this needs one that can be read again");
+  const auto& encoding = loader.encoding();
+  if (encoding != nullptr && !encoding->classes().empty() &&
+      classes > std::ssize(encoding->classes())) {
+    warn(
+        text("[class_weights] classes: got ", *classes, ", but the loader numbers only the ",
+             encoding->classes().size(),
+             " classes of its own table. For a model's classes, pass loader.encoded_as(encoding)"));
+  }
+
   ClassCounts counts(classes, ignore_index);
   DataIterator pass = loader.at_epoch(0);
   std::int64_t number = 0;

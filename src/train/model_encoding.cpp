@@ -6,6 +6,7 @@
 
 #include "data/table/reencoding.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/train/table_model.hpp"
@@ -24,10 +25,25 @@ struct Encodings {
   TableEncoding of_loader;
 };
 
+std::optional<TableEncoding> stored_encoding(const nn::Module& module) try {
+  if (!detail::has_table_encoding(module)) return {};
+  return table_encoding_of(module);
+} catch (const FormatError&) {
+  return {};  // the user keeps something else under that key
+}
+
+// A module without an encoding continues the task of a part that was trained on the same table.
 std::optional<Encodings> encodings_of(const nn::Module& module, const EpochSource& batches) {
   auto of_loader = batches.loader() ? table::encoding_of_rows(*batches.loader()) : std::nullopt;
-  if (!of_loader || !detail::has_table_encoding(module)) return {};
-  return Encodings{table_encoding_of(module), *std::move(of_loader)};
+  if (!of_loader) return {};
+  if (auto own = stored_encoding(module)) return Encodings{*std::move(own), *std::move(of_loader)};
+  for (const nn::ModulePtr& part : module.descendants()) {
+    auto of_part = stored_encoding(*part);
+    if (of_part && table::has_same_task(*batches.loader(), *of_part)) {
+      return Encodings{*std::move(of_part), *std::move(of_loader)};
+    }
+  }
+  return {};
 }
 
 EpochSource in_encoding_of(std::string_view op, const nn::Module& module,
@@ -63,16 +79,54 @@ std::optional<std::int64_t> outputs_for(nn::Module& module, const DataLoader& lo
   return columns;
 }
 
-// Whether the module has got a first or last layer for the loader's encoding, and not for its own.
-bool was_rebuilt(nn::Module& module, const Encodings& both, const DataLoader& in_own_encoding) {
-  const auto known = std::ssize(both.of_module.classes());
-  const auto given = std::ssize(both.of_loader.classes());
-  if (both.of_module.width() == both.of_loader.width() && known == given) return false;
-  const auto outputs = outputs_for(module, in_own_encoding);
-  const auto serves = [&](std::int64_t classes) {
-    return outputs == classes || (outputs == 1 && classes <= 2);
-  };
-  return !outputs || (serves(given) && !serves(known));
+bool is_head_for(std::optional<std::int64_t> outputs, const TableEncoding& encoding) {
+  const auto classes = std::ssize(encoding.classes());
+  return classes > 0 && (outputs == classes || (outputs == 1 && classes == 2));
+}
+
+// Refuses more classes than the module has outputs for, which would fail only after some steps.
+void check_room_for_classes(std::string_view op, nn::Module& module, const Encodings& both,
+                            const DataLoader& loader, const std::string& obstacle) {
+  const std::size_t known = both.of_module.classes().size(),
+                    given = both.of_loader.classes().size();
+  if (known == 0 || given <= known || loader.encoding() == nullptr) return;
+  const auto inputs = table::reencoded(loader, both.of_module, table::Targets::unchanged).loader;
+  if (!inputs || !is_head_for(outputs_for(module, *inputs), both.of_module)) return;
+  fail(Errc::shape_mismatch, op,
+       text("the loader has ", obstacle, ", and the module has outputs for only ", known,
+            " classes. Leave out those rows, or give the module a head for ", given, " classes"));
+}
+
+// Returns the loader in the encoding with which the module continues its task, if there is one.
+std::optional<DataLoader> to_continue(std::string_view op, nn::Module& module,
+                                      const Encodings& both, const DataLoader& given,
+                                      const Advise& advise) {
+  if (both.of_loader.agrees_with(both.of_module)) return given;
+  const auto [loader, obstacle] = table::reencoded(given, both.of_module, table::Targets::encoded);
+  if (!loader) {
+    check_room_for_classes(op, module, both, given, obstacle);
+    advise(text("[", op,
+                "] the module is trained in the loader's encoding, not in its own, "
+                "because the loader has ",
+                obstacle,
+                ". So its weights get inputs and targets in another order and scale than before"));
+    return {};
+  }
+
+  // The module may have got a first or last layer of the table's size. A loader with a `map` is not
+  // tried, since its function may draw random numbers.
+  const bool has_same_sizes = both.of_module.width() == both.of_loader.width() &&
+                              both.of_module.classes().size() == both.of_loader.classes().size();
+  if (has_same_sizes || given.encoding() == nullptr) return loader;
+  const auto outputs = outputs_for(module, *loader);
+  if (!outputs) return {};
+  if (both.of_module.classes().empty() || is_head_for(outputs, both.of_module) ||
+      !is_head_for(outputs, both.of_loader)) {
+    return loader;
+  }
+  const TableEncoding with_new_head = table::with_target_of(both.of_module, both.of_loader);
+  describe_table(module, with_new_head);
+  return table::reencoded(given, with_new_head, table::Targets::encoded).loader;
 }
 
 }  // namespace
@@ -97,22 +151,10 @@ EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource&
   // Continue the module's task.
   const auto both = is_new_encoding ? std::nullopt : encodings_of(module, batches);
   if (both && table::has_same_task(*batches.loader(), both->of_module)) {
-    const auto [loader, obstacle] =
-        both->of_loader.agrees_with(both->of_module)
-            ? table::Reencoding{batches.loader()}
-            : table::reencoded(*batches.loader(), both->of_module, table::Targets::encoded);
-    if (loader && !was_rebuilt(module, *both, *loader)) {
-      // The encoding may be that of a container's first layer.
-      if (!module.metadata().contains("table")) describe_table(module, both->of_module);
+    if (const auto loader = to_continue(op, module, *both, *batches.loader(), advise)) {
+      // The encoding may be that of a part, or of the model that this one is a slice of.
+      if (!module.metadata().contains("classes")) describe_table(module, both->of_module);
       return *loader;
-    }
-    if (!loader) {
-      advise(
-          text("[", op,
-               "] the module is trained in the loader's encoding, not in its own, "
-               "because the loader has ",
-               obstacle,
-               ". So its weights get inputs and targets in another order and scale than before"));
     }
   }
 

@@ -174,6 +174,7 @@ std::int32_t Packer::name_of(Field& field, std::string_view text) const {
 
 void Packer::pack(Field& field, char* to) {
   if (field.format.kind == ColumnKind::skip && !field.lenient) return;
+  if (field.has_too_many_names()) return store(to, std::int32_t{-2});
   const std::string_view text = rows_[field.place];
   const bool missing = field.format.is_missing(text);
   field.missing_values += missing ? 1 : 0;

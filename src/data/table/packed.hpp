@@ -61,6 +61,8 @@ struct Field {
   std::int64_t unread = 0;     ///< of a lenient field that is skipped: all cells with a value
   std::int64_t with_zone = 0;  ///< counts the dates that have a time zone
   std::int64_t without_zone = 0;
+  /// The number of distinct names beyond which no further cell is read, or 0 for no limit.
+  std::size_t most_names = 0;
   // These members are used only for new rows.
   bool foreign = false;  ///< the file's delimiter suggests the other decimal mark
   DecimalNotes notes{};
@@ -68,6 +70,9 @@ struct Field {
   std::unordered_map<std::string, std::string> spellings{};
 
   [[nodiscard]] std::size_t bytes() const noexcept;
+  [[nodiscard]] bool has_too_many_names() const noexcept {
+    return most_names > 0 && names.texts().size() > most_names;
+  }
   /// Whether the column has two different values, as far as the collected statistics show.
   [[nodiscard]] bool varies() const noexcept;
 };

@@ -1,6 +1,7 @@
 #include "data/table/reencoding.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -131,9 +132,14 @@ class TableConversion {
       obstacle_ = text("no column '", shown(column.name), "'");
       return false;
     }
-    if (add(*field, column.format, column.categories)) return true;
-    const Field* names = column_named(source_.table->as_names, column.name);
-    if (names != nullptr && add(*names, column.format, column.categories)) return true;
+
+    // The cells' spellings come first. Dates are the exception, since only their field knows zones.
+    const Field* spelt = column_named(source_.table->as_names, column.name);
+    std::array fields{spelt != nullptr && !spelt->has_too_many_names() ? spelt : nullptr, field};
+    if (column.format.kind == ColumnKind::date) std::swap(fields[0], fields[1]);
+    for (const Field* one : fields) {
+      if (one != nullptr && add(*one, column.format, column.categories)) return true;
+    }
     obstacle_ =
         text("the column '", shown(column.name), "' as ", kind_name(field->format.kind),
              ", not as ", kind_name(column.format.kind), " (kinds of from_table sets that)");
@@ -207,6 +213,12 @@ bool has_same_task(const DataLoader& loader, const TableEncoding& encoding) {
     return column_named(rows->table->inputs, column.name) != nullptr &&
            !is_chosen_otherwise(choices, column);
   });
+}
+
+TableEncoding with_target_of(const TableEncoding& inputs, const TableEncoding& other) {
+  auto state = std::make_shared<TableEncoding::State>(inputs.state());
+  state->target = other.target();
+  return TableEncoding(std::move(state));
 }
 
 Reencoding reencoded(const DataLoader& loader, const TableEncoding& encoding, Targets targets) {

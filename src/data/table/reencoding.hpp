@@ -25,6 +25,10 @@ struct Reencoding {
 /// read with options that ask for other inputs or targets. The loader must have an encoding.
 [[nodiscard]] bool has_same_task(const DataLoader& loader, const dataset::TableEncoding& encoding);
 
+/// Returns the first encoding with the target of the second.
+[[nodiscard]] dataset::TableEncoding with_target_of(const dataset::TableEncoding& inputs,
+                                                    const dataset::TableEncoding& other);
+
 /// Returns a loader of the same rows, order and batches in this encoding. It counts its epochs
 /// together with the given one. It warns of unknown values as `TableEncoding::encode` does.
 [[nodiscard]] Reencoding reencoded(const DataLoader& loader, const dataset::TableEncoding& encoding,

@@ -27,8 +27,8 @@ struct dataset::Table::State {
   std::vector<std::string> classes{};    // in order
   std::vector<std::int32_t> class_of{};  // of the target's names
   std::vector<TableColumn> columns{};
-  /// Inputs that look like texts or ids, read as names too. A trained model may know them as
-  /// categories, which few rows do not show.
+  /// Inputs once more, as their cells are spelt. A trained model may have other rules for them than
+  /// these rows suggest, such as a category "more" that looks like a missing number here.
   std::vector<table::Field> as_names{};
 };
 

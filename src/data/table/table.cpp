@@ -161,18 +161,36 @@ Field checked_weight(Field weight) {
             " in column '", shown(weight.name), "', expected a number >= 0 in every row"));
 }
 
-// The fields of `Table::State::as_names`. In a long table, the first rows tell categories from
-// texts.
+// Whether a model might read a column's cells otherwise than they are read here, and no option
+// says how. The first rows of a long table are evidence enough.
+bool needs_spellings(const FoundColumn& found, const TableChoices& choices, const NamedRows& rows) {
+  const bool is_chosen = choices.kinds.contains(found.name) ||
+                         choices.points.contains(found.name) ||
+                         std::ranges::count(choices.skip, found.name) > 0;
+  const ColumnKind kind = found.format.kind;
+  if (is_chosen || !rows.complete())
+    return !is_chosen && kind == ColumnKind::skip && found.provisional;
+  if (kind != ColumnKind::number) return true;
+  const bool has_words = found.format.missing_values.size() > choices.gaps.size();
+  const bool is_typed =
+      rows.first_row() < rows.seen() && rows.seen_number(rows.first_row(), found.place);
+  return has_words || !(is_typed || choices.decimal || rows.sparse());
+}
+
+// The fields of `Table::State::as_names`.
 std::vector<Field> fields_as_names(const Table::State& state, const NamedRows& rows) {
+  constexpr std::size_t kMostSpellings = 1024;  // with more, numbers and dates are no categories
   std::vector<Field> out;
   for (const FoundColumn& found : state.found.inputs) {
-    const bool is_lost =
-        found.format.kind == ColumnKind::text || found.format.kind == ColumnKind::skip;
-    const bool is_chosen = state.choices.kinds.contains(found.name) ||
-                           std::ranges::count(state.choices.skip, found.name) > 0;
-    if (!is_lost || is_chosen || !(rows.complete() || found.provisional)) continue;
-    out.push_back(field_of(found));
-    out.back().format.kind = ColumnKind::category;
+    if (!needs_spellings(found, state.choices, rows)) continue;
+    const bool is_measured =
+        found.format.kind == ColumnKind::number || found.format.kind == ColumnKind::date;
+    out.push_back({.name = found.name,
+                   .place = found.place,
+                   .format = {.kind = ColumnKind::category,
+                              .literal = true,
+                              .missing_values = state.choices.gaps},
+                   .most_names = is_measured ? kMostSpellings : 0});
   }
   return out;
 }

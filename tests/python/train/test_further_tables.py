@@ -25,6 +25,25 @@ COLUMNS = {
     "names that mostly differ": (WORDS * 6, WORDS[:20] + WORDS[:4], "category", "text"),
     "texts that repeat": (PHRASES[:240], PHRASES[:3] * 8, "text", "category"),
     "texts": (PHRASES[:240], PHRASES[300:324], "text", "text"),
+    "a rare word among codes": (
+        ["0", "1", "2", "more"] * 60,
+        ["0", "1", "2"] * 19 + ["more"] * 3,
+        "category",
+        "number",
+    ),
+    "signs": (["+", "-", "o"] * 80, ["-", "o"] * 12, "category", "category"),
+    "versions": (
+        ["1.1", "1.10", "1.2", "beta"] * 60,
+        ["1.1", "1.10", "1.2"] * 8,
+        "category",
+        "number",
+    ),
+    "names that look like dates": (
+        ["2020-01", "2020-02", "new", "old"] * 60,
+        ["2020-02", "2020-01"] * 12,
+        "category",
+        "date",
+    ),
     "a constant": (WORDS[:3] * 80, WORDS[2:3] * 24, "category", "skip"),
     "no numbers": ([0.5, 1.5, None] * 80, [None] * 24, "number", "skip"),
     "an unknown name": (WORDS[:3] * 80, WORDS[2:5] * 8, "category", "category"),
@@ -180,7 +199,6 @@ def test_a_new_task_takes_a_new_encoding(table, options):
     ("rows", "choices"),
     [
         (rows_with(WORDS[:2] * 12), {}),
-        (rows_with(WORDS[:3] * 8, ("b", "c")), {}),
         (LATER, {"skip": ["size"]}),
         (LATER, {"categories": "indices"}),
         (LATER, {"kinds": {"column": "text"}}),
@@ -237,3 +255,67 @@ def test_a_container_takes_the_encoding_of_its_first_layer():
     fit(model, loader)
     assert body.seen[-1] == encoding_of(body).encode(LATER).tolist()
     assert model.metadata() == body.metadata()
+
+
+@pytest.mark.parametrize("rows", [WORDS[2::-1] * 8, WORDS[1:3] * 12])
+def test_a_new_head_for_fewer_classes_keeps_the_inputs(rows):
+    body = trained(FIRST)
+    rows = rows_with(rows, ("b", "c"), seed=1)
+    model = nn.Sequential(body, nn.Linear(3, 2, name="head"))
+    fit(model, from_table(rows, "y").loader().batched(100))
+    assert body.seen[-1] == encoding_of(body).encode(rows).tolist()
+    assert encoding_of(model).classes == json.loads(model.metadata()["classes"]) == ["b", "c"]
+
+
+def test_a_class_without_an_output_is_refused_before_anything_changes():
+    model = trained(FIRST)
+    before = model.metadata(), model.linear.weight.data()
+    rows = {**LATER, "y": [*LATER["y"][:-1], "zebra"]}
+    with pytest.raises(st.InvalidArgument, match=r"unknown class 'zebra'.*head for 4 classes"):
+        fit(model, from_table(rows, "y").loader().batched(4))
+    assert (model.metadata(), model.linear.weight.data()) == before
+
+
+class Wrapper(nn.Module):
+    def __init__(self, body):
+        super().__init__()
+        self.body = body
+
+    def forward(self, x):
+        return self.body(x)
+
+
+@pytest.mark.parametrize("wrap", [Wrapper, lambda model: nn.Sequential(model[:-1], nn.Tanh())])
+def test_a_slice_and_a_module_of_ones_own_continue_in_the_encoding(wrap):
+    first = from_table(FIRST, "y").loader()
+    body = Recorder(first.encoding.width, 3)
+    model = nn.Sequential(body, nn.Relu())
+    fit(model, first.batched(100))
+    other = wrap(model)
+    fit(other, from_table(LATER, "y").loader().batched(100))
+    assert body.seen[-1] == first.encoding.encode(LATER).tolist()
+    assert other.metadata() == model.metadata()
+
+
+def test_a_regression_with_several_outputs_stays_one():
+    first = from_table({"x": np.arange(240) / 3, "y": np.arange(240) / 7}, "y").loader()
+    model, seen = nn.Linear(1, 3), []
+    fit(model, first.batched(100), lambda output, target: output.sum())
+    later = from_table({"x": np.arange(24) / 3, "y": [10, 20, 50] * 8}, "y").loader().batched(100)
+    fit(model, later, lambda output, target: seen.extend(target.data()) or output.sum())
+    assert seen == [10, 20, 50] * 8
+
+
+def test_finding_the_encoding_does_not_call_a_map():
+    model, calls = trained(FIRST), []
+    loader = from_table(rows_with(WORDS[:2] * 12), "y").loader()
+    fit(model, loader.map(lambda x, y: calls.append(1) or (x, y)).batched(100))
+    assert len(calls) == 24
+
+
+def test_class_weights_say_whose_classes_they_number():
+    loader = from_table(rows_with(WORDS[:3] * 8, ("b", "c", "c")), "y").loader()
+    with pytest.warns(RuntimeWarning, match="encoded_as"):
+        st.class_weights(loader, 3)
+    weights = st.class_weights(loader.encoded_as(encoding_of(trained(FIRST))), 3)
+    assert weights[1] == 2 * weights[2]
