@@ -4,6 +4,7 @@
 #include "check_error.hpp"
 #include "spiraltorch/embed/points.hpp"
 #include "spiraltorch/train/fit_table.hpp"
+#include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/table_model.hpp"
 #include "support.hpp"
 #include "temporary.hpp"
