@@ -54,6 +54,10 @@ LEAVES_LIBRARY = (
     "passes a tensor to NumPy or another library, whose work cannot be recorded. Use the methods "
     "of Tensor, and convert NumPy's constants with Tensor() or float() first"
 )
+COMPARES = (
+    "compares a tensor by == or !=, which compare the elements of an array, but only the identity "
+    "of a Tensor. Use the method eq or ne, or write `is`"
+)
 LOOPS = "loops over the rows of a tensor. Compute with all rows at once"
 WRITES = "changes a tensor in place. Compute a new one, as with st.where or Tensor.cat_cols"
 DRAWS = "draws random numbers. Draw them only in training mode, or outside the model"

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import copy
 import json
+import math
+import statistics
 import warnings
 from collections.abc import Iterator
 from typing import Any
@@ -39,6 +42,9 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
             recorder.record(second)
         with _described_by(_recordings(recorder)):
             _check_outputs(model, _native._as_opened(model), (first, second))
+            _check_arrays(model, example, first)
+            if other_example is not None:
+                _check_arrays(model, other_example, second)
             if recorder.reads_mode:
                 warnings.warn(
                     f"[save] {recorder.reads_mode} reads `training`. The file has what forward "
@@ -183,13 +189,16 @@ def _recordings(recorder: Recorder) -> dict[int, Module]:
     return recordings
 
 
+def _parts(result: Any) -> list[Any]:
+    """The single outputs in what `forward` returns."""
+    return [x for y in leaves(result) for x in (y if isinstance(y, _core.RankResult) else [y])]
+
+
 def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...]) -> None:
     """Compares the bits of all outputs."""
 
     def outputs(module: Module, arguments: Arguments) -> list[str]:
-        found = leaves(module(*arguments))
-        parts = (x for y in found for x in (y if isinstance(y, _core.RankResult) else [y]))
-        return [_native._constant_json(x) for x in parts]
+        return [_native._constant_json(x) for x in _parts(module(*arguments))]
 
     with no_grad():
         if all(outputs(model, x) == outputs(opened, x) for x in inputs):
@@ -199,3 +208,42 @@ def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...])
         "its inputs, parameters, buffers and constants, and not on earlier calls, on random "
         "numbers or on whether gradients are enabled"
     )
+
+
+def _is_array(x: object) -> bool:
+    return type_of(x) is None and hasattr(x, "__array__")
+
+
+def _numbers(output: Any) -> list[float]:
+    x = output.values() if isinstance(output, SparseMatrix) else output
+    return [float(number) for number in leaves(x.tolist() if hasattr(x, "tolist") else x)]
+
+
+def _are_close(found: list[float], expected: list[float]) -> bool:
+    """Allows for the rounding of float32, since an array may compute in float64."""
+    typical = statistics.median([abs(x) for x in expected if math.isfinite(x)] or [0.0])
+    return len(found) == len(expected) and all(
+        math.isclose(a, b, rel_tol=1e-4, abs_tol=1e-5 + 1e-4 * typical)
+        or (math.isnan(a) and math.isnan(b))
+        for a, b in zip(found, expected, strict=True)
+    )
+
+
+def _check_arrays(model: Module, example: Any, converted: Arguments) -> None:
+    """The recording takes an array as a Tensor, but the model's own `forward` gets it as it is."""
+    given = example if isinstance(example, tuple) else (example,)
+    if not any(map(_is_array, leaves(given))):
+        return
+    copies = _mapped(given, lambda x: copy.deepcopy(x) if _is_array(x) else _native._new_input(x))
+    with no_grad():
+        expected = [_numbers(x) for x in _parts(model(*converted))]
+        try:
+            found = [_numbers(x) for x in _parts(model(*copies))]
+        except Exception:  # it takes only tensors, so it has no other outputs
+            return
+    if len(found) != len(expected) or not all(map(_are_close, found, expected)):
+        raise Unsupported(
+            "[save] the model gives other outputs for the example's arrays than for tensors with "
+            "the same numbers, and only tensors can be recorded. Write forward for tensors, and "
+            "give the example as tensors"
+        )

@@ -379,6 +379,35 @@ def test_a_recording_is_compared_with_the_model(tmp_path):
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.parametrize(
+    ("function", "said"),
+    [
+        (lambda m, x: m.a(x) * (x != 0), "x != 0.*eq or ne"),
+        (lambda m, x: m.a(x * (-999 == x)), "-999 == x.*eq or ne"),  # noqa: SIM300
+        (lambda m, x: m.a(x) * (x == m.a(x)), "eq or ne"),
+        (lambda m, x: m.a(x - x.mean(axis=1)), "other outputs for the example's arrays"),
+        (lambda m, x: m.a(x / 255 if isinstance(x, np.ndarray) else x), "example's arrays"),
+    ],
+)
+def test_a_forward_that_treats_arrays_otherwise_is_refused(function, said, tmp_path):
+    with pytest.raises(st.Unsupported, match=said):
+        Model(function, a=Linear(4, 4)).save(tmp_path / "model", example=features(4).numpy())
+    assert not list(tmp_path.iterdir())
+
+
+def scale_in_place(m, x):
+    x /= 3
+    return m.a(x), x.sum(axis=1)
+
+
+@pytest.mark.parametrize("function", [scale_in_place, lambda m, x: (m.a(x.relu()),)])
+def test_arrays_may_be_more_precise_or_unfit_for_forward(function, tmp_path):
+    model, x = Model(function, a=Linear(4, 4)), np.random.default_rng(0).normal(size=(5, 4))
+    before = x.copy()
+    opened = shipped(model, tmp_path / "model", x)
+    assert np.array_equal(x, before) and bits(opened(x)) == bits(model(st.Tensor(x)))
+
+
 def test_a_branch_on_the_mode_gets_a_warning(tmp_path):
     model = Model(lambda m, x: x + st.Tensor.randn(1, 4) if m.training else x)
     with pytest.warns(RuntimeWarning, match="m.training else x.*reads `training`") as caught:
