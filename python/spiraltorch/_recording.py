@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import copy
+import inspect
 import json
 import math
 import statistics
@@ -56,15 +57,39 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
             Module.save(model, path)
 
 
+def _call_eval(model: Module) -> None:
+    """Calls the class's own `eval`, unless that needs arguments and so has another purpose."""
+    own = type(model).eval
+    if inspect.isfunction(own):
+        _, *others = inspect.signature(own).parameters.values()
+        if all(
+            p.default is not p.empty or p.kind in (p.VAR_POSITIONAL, p.VAR_KEYWORD) for p in others
+        ):
+            own(model)
+            if not model.training:
+                return
+    Module.eval(model)
+
+
+def _call_train(module: Module, mode: bool) -> None:
+    """Calls the class's own `train` if its parameter is `mode`, as trainers do."""
+    own = type(module).train
+    sets_mode = inspect.isfunction(own) and [*inspect.signature(own).parameters][1:2] == ["mode"]
+    (own if sets_mode else Module.train)(module, mode)
+
+
 @contextlib.contextmanager
 def _evaluated(model: Module) -> Iterator[None]:
     modes = [(module, module.training) for module in Module.modules(model)]
     defaults = [module for module, _ in modes if _native._is_mode_default(module)]
     try:
         if any(mode for _, mode in modes):
-            Module.eval(model)
+            _call_eval(model)
         yield
     finally:
+        for module, mode in modes:
+            if module.training != mode:
+                _call_train(module, mode)
         # `train` also sets the parts, and a shared one has several owners.
         while changed := [pair for pair in modes if pair[0].training != pair[1]]:
             for module, mode in changed:

@@ -408,6 +408,52 @@ def test_arrays_may_be_more_precise_or_unfit_for_forward(function, tmp_path):
     assert np.array_equal(x, before) and bits(opened(x)) == bits(model(st.Tensor(x)))
 
 
+class Noisy(nn.Module):
+    noise = 0.5
+
+    def train(self, mode=True):
+        self.noise = 0.5 if mode else 0.0
+        return super().train(mode)
+
+    def forward(self, x):
+        return x + self.noise
+
+
+@pytest.mark.parametrize("mode", [True, False])
+@pytest.mark.parametrize("is_root", [True, False])
+def test_an_overridden_train_is_undone(mode, is_root, tmp_path):
+    noisy = Noisy()
+    model = noisy if is_root else nn.Sequential([noisy])
+    noisy.train(mode)
+    assert shipped(model, tmp_path / "model", features(2))([[1.0]]).item() == 1
+    assert (noisy.training, noisy.noise) == (mode, 0.5 * mode)
+
+
+def test_an_overridden_eval_is_called(tmp_path):
+    class Doubling(Noisy):
+        def eval(self):
+            super().eval()
+            self.noise = 2.0
+            return self
+
+    model = Doubling()
+    assert shipped(model, tmp_path / "model", features(2))([[1.0]]).item() == 3
+    assert (model.training, model.noise) == (True, 0.5)
+
+
+def test_train_and_eval_that_are_overridden_for_another_purpose_are_not_called(tmp_path):
+    class Fitting(Block):
+        def train(self, batches):
+            pytest.fail("it trains")
+
+        def eval(self, batches):
+            pytest.fail("it scores")
+
+    model = Fitting()
+    assert not shipped(model, tmp_path / "model", features(2)).training
+    assert all(module.training for module in model.modules())
+
+
 def test_a_branch_on_the_mode_gets_a_warning(tmp_path):
     model = Model(lambda m, x: x + st.Tensor.randn(1, 4) if m.training else x)
     with pytest.warns(RuntimeWarning, match="m.training else x.*reads `training`") as caught:
