@@ -39,6 +39,9 @@ _SPELLINGS = {
     **{"Tensor.__rmatmul__": "matmul", "SparseMatrix.__rmatmul__": "rmatmul"},
 }
 
+# With these, the rows of an operand may decide the columns of the result, or the reverse.
+MIXES_AXES = {"transpose", "sparse.transpose", "reshape", "manifold.dist_matrix"}
+
 SIZES = {"rows", "cols", "shape", "__len__"}
 # These return the same values. An opened model keeps all of them on one device.
 ALIASES = {"to", "__copy__"}

@@ -78,12 +78,27 @@ def _member_paths(root: Module) -> dict[tuple[bool, int], tuple[list[str], Any]]
     return found
 
 
+# What decides the number of a tensor's rows, and of its columns, but need not show in that number:
+# `x[-3:]` has three rows in all but short inputs. Traces that use the number must agree on it.
+_Causes = tuple[frozenset[object], frozenset[object]]
+
+
+def _may_select_rows(layer: Module) -> bool:
+    """Whether it has a `forward` of the user's, whose operations the caller's trace lacks."""
+    return any(
+        isinstance(part, _core.RecordedModule)
+        or not (is_built_in(part) or manifold_map(part) is not None)
+        for part in Module.modules(layer)
+    )
+
+
 class _Value(NamedTuple):
     trace: Trace
     number: int
     kept: Any  # alive, so that its id stays its own
     depends_on_input: bool = True
     has_selected_size: bool = False  # a mask decided it, or that of an operand
+    size_causes: _Causes = frozenset(), frozenset()
 
 
 class Recorder:
@@ -286,10 +301,11 @@ class Recorder:
         if name == "__len__":
             if value.number not in trace.lengths:
                 trace.lengths[value.number] = trace.add_size(("size.of", tensor, 0))["value"]
-            trace.events.append(Event("len", [trace.lengths[value.number], size], user_line()))
+            read = [trace.lengths[value.number], size, value.size_causes[0]]
+            trace.events.append(Event("len", read, user_line()))
             return size
         sides = [
-            Size(side, trace, ("size.of", tensor, axis), [side])
+            Size(side, trace, ("size.of", tensor, axis), [side, value.size_causes[axis]])
             for axis, side in enumerate(value.kept.shape())
         ]
         return tuple(sides) if name == "shape" else sides[name == "cols"]
@@ -314,7 +330,7 @@ class Recorder:
         weights = x.values() if isinstance(x, SparseMatrix) else x
         return self._value_of(x) is not None or self._is_member(weights)
 
-    def _add_value(self, x: object, **facts: bool) -> None:
+    def _add_value(self, x: object, **facts: Any) -> None:
         self._values[id(x)] = _Value(self._trace, self._trace.value_count, x, **facts)
         self._trace.value_count += 1
 
@@ -335,6 +351,7 @@ class Recorder:
             "depends_on_input": any(value.depends_on_input for value in sources)
             or any(isinstance(x, Size) for x in operands),
             "has_selected_size": selects or any(value.has_selected_size for value in sources),
+            "size_causes": self._size_causes(operation, given, sources),
         }
         tensors = list(results)
         self._trace.events.append(Event(operation, arguments, user_line(), tensors[0].shape()))
@@ -348,6 +365,37 @@ class Recorder:
                 self._add_value(x, **facts)
             if isinstance(results, _core.RankResult):
                 self._values[_key_of(x)] = self._values[id(x)]
+
+    def _size_causes(self, operation: str, given: dict[str, Any], sources: list[_Value]) -> _Causes:
+        """A result inherits the causes of its operands, and some operations add their own."""
+        rows, cols = ({c for value in sources for c in value.size_causes[axis]} for axis in (0, 1))
+        for size in (x for x in given.values() if isinstance(x, Size)):
+            rows.update(*(causes for causes in size.sources if isinstance(causes, frozenset)))
+        is_index = operation in ("index", "indices.index")
+        if operation in calls.MIXES_AXES or (is_index and self._value_of(given.get("cols"))):
+            rows, cols = rows | cols, rows | cols
+
+        # The columns of a product are those of its right factor, and a reshape may fix them.
+        if operation == "matmul":
+            right = self._value_of(given["other"])
+            cols = set(right.size_causes[1] if right else ())
+        elif operation == "reshape" and type(given.get("cols")) is int and given["cols"] >= 0:
+            cols = set()
+
+        # A slice depends on the size that it is taken from.
+        if is_index and (sliced := self._value_of(given["input"])):
+            for causes, name, size in zip(
+                (rows, cols), ("rows", "cols"), sliced.kept.shape(), strict=True
+            ):
+                if isinstance(given.get(name), slice) and given[name] != slice(None):
+                    causes.add((sliced.number, size))
+
+        # No two traces agree on a new object, which stands for a cause that cannot be compared.
+        if self._is_followed(given.get("groups")) or (
+            operation == "call" and _may_select_rows(given["layer"])
+        ):
+            rows.add(object())
+        return frozenset(rows), frozenset(cols)
 
     def _output(self, result: Any) -> Any:
         if isinstance(result, dict) and all(isinstance(key, str) for key in result):

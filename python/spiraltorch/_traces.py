@@ -38,7 +38,8 @@ def refusal(line: str, what: str) -> Unsupported:
 class Event(NamedTuple):
     """An operation with its arguments, or the note of a size.
 
-    "use" has the sizes that an integer came from. "len" has the number of its value, and its size.
+    "use" has the sizes that an integer came from, and their causes. "len" has the number of its
+    value, its size, and the causes of that size.
     """
 
     name: str
@@ -76,7 +77,7 @@ class Size:
     like would read one without a call.
     """
 
-    def __init__(self, value: int, trace: Trace, formula: Any, sources: list[int]) -> None:
+    def __init__(self, value: int, trace: Trace, formula: Any, sources: list[Any]) -> None:
         self.value, self.trace, self.sources = value, trace, sources
         self.formula = formula  # an operation and its arguments, which may be formulas
 

@@ -9,7 +9,7 @@ import json
 
 import numpy as np
 import pytest
-from recorded_models import Model, bits, flat, ring, shipped, weights
+from recorded_models import BALL, Linear, Model, bits, features, flat, ring, shipped, weights
 
 import spiraltorch as st
 from spiraltorch import _core as core
@@ -173,3 +173,54 @@ def test_the_cases_use_every_operation(tmp_path):
         layers = json.loads(st.load_safetensors_header(path).metadata["layers"])["layers"]
         used |= {step[0] for step in layers[-1]["settings"]["program"]["steps"]}
     assert used == set(json.loads(core._operations()))
+
+
+def of_last_rows(function):
+    return lambda m, x, i: function(m, x[-3:])
+
+
+def by_size(x):
+    return x.sum(axis=0) / x.rows
+
+
+@pytest.mark.parametrize(
+    "function",
+    [
+        of_last_rows(lambda m, last: by_size(last)),
+        of_last_rows(lambda m, last: last.sum(axis=0) / len(last)),
+        of_last_rows(lambda m, last: by_size(m.a(last).tanh())),
+        of_last_rows(lambda m, last: last / last.T.cols),
+        of_last_rows(lambda m, last: last / BALL.dist_matrix(BALL.expmap0(last)).cols),
+        of_last_rows(lambda m, last: last.reshape(len(last), -1)),
+        lambda m, x, i: by_size(x[::100]),
+        lambda m, x, i: x / x.T[:, :3].cols,
+        lambda m, x, i: x / i[:3].rows,
+        lambda m, x, i: by_size(m.last(x)),
+        lambda m, x, i: by_size(BALL.group_means(BALL.expmap0(x), i)),
+    ],
+)
+def test_a_size_that_is_equal_only_in_the_examples_is_refused(function, tmp_path):
+    model = Model(function, a=Linear(4, 4), last=nn.Sequential(lambda x: x[-3:]))
+    first, second = ((features(n), st.IndexTensor([[k % 2] for k in range(n)])) for n in (4, 6))
+    with pytest.raises(st.Unsupported, match="number of rows"):
+        model.save(tmp_path / "model", example=first, other_example=second)
+
+
+def test_the_other_size_of_a_slice_is_used_and_its_rows_are_reshaped(tmp_path):
+    def forward(m, last):
+        h = m.a(last[:, :4])
+        return h.reshape(1, h.rows * h.cols) / h.cols
+
+    model = Model(lambda m, x: forward(m, x[-3:]), a=Linear(4, 4))
+    opened = shipped(model, tmp_path / "model", features(4))
+    for rows in 1, 2, 9:
+        assert bits(opened(features(rows))) == bits(model(features(rows)))
+
+
+def test_the_width_of_a_product_or_a_reshape_of_a_slice_is_used(tmp_path):
+    def forward(m, x):
+        h, pairs = (x @ x[-3:].T).softmax() @ x[-3:], x[-3:].reshape(-1, 2)
+        return h / h.cols, pairs / pairs.cols
+
+    opened = shipped(model := Model(forward), tmp_path / "model", features(4))
+    assert bits(opened(features(2))) == bits(model(features(2)))
