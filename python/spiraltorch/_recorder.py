@@ -18,7 +18,7 @@ from . import _recorded_calls as calls
 from ._core import IndexTensor, Mask, Module, SparseMatrix, Tensor, Unsupported
 from ._functions_as_layers import manifold_map
 from ._recorded_modules import OUTER_MEMBER
-from ._traces import Event, Size, Trace, refusal, user_line
+from ._traces import Event, Size, Trace, refusal, user_instruction, user_line
 
 _native: Any = _core
 
@@ -302,7 +302,7 @@ class Recorder:
             if value.number not in trace.lengths:
                 trace.lengths[value.number] = trace.add_size(("size.of", tensor, 0))["value"]
             read = [trace.lengths[value.number], size, value.size_causes[0]]
-            trace.events.append(Event("len", read, user_line()))
+            trace.events.append(Event("len", read, user_line(), instruction=user_instruction()))
             return size
         sides = [
             Size(side, trace, ("size.of", tensor, axis), [side, value.size_causes[axis]])
@@ -354,7 +354,8 @@ class Recorder:
             "size_causes": self._size_causes(operation, given, sources),
         }
         tensors = list(results)
-        self._trace.events.append(Event(operation, arguments, user_line(), tensors[0].shape()))
+        step = Event(operation, arguments, user_line(), tensors[0].shape(), user_instruction())
+        self._trace.events.append(step)
         for x in tensors:
             self._add_value(x, **facts)
 

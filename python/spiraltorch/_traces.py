@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import dataclasses
+import dis
 import itertools
 import json
 import linecache
 import operator
 import os
 import sys
+from types import CodeType, FrameType
 from typing import Any, NamedTuple
 
 from ._core import Unsupported
@@ -17,14 +19,26 @@ from ._recorded_calls import OPERATIONS
 _PACKAGE = os.path.dirname(__file__) + os.sep
 
 
-def user_line() -> str:
-    """Names the innermost line of the call stack that is not this package's or NumPy's."""
+def _user_frame() -> FrameType:
+    """The innermost frame of the call stack that is not this package's or NumPy's."""
     frame = sys._getframe(1)
     while frame.f_back is not None and (
         frame.f_code.co_filename.startswith(_PACKAGE)
         or frame.f_globals.get("__name__", "").startswith("numpy.")
     ):
         frame = frame.f_back
+    return frame
+
+
+def user_instruction() -> tuple[CodeType, int]:
+    """The user's code that is running, and the offset of its current instruction."""
+    frame = _user_frame()
+    return frame.f_code, frame.f_lasti
+
+
+def user_line() -> str:
+    """Names the line of the user's code that is running."""
+    frame = _user_frame()
     file, line = frame.f_code.co_filename, frame.f_lineno
     source = linecache.getline(file, line, frame.f_globals).strip()
     return f"{os.path.basename(file)}, line {line}" + (f" (`{source}`)" if source else "")
@@ -46,6 +60,7 @@ class Event(NamedTuple):
     arguments: list[Any]
     line: str
     shape: tuple[int, int] = (0, 0)  # of the result
+    instruction: tuple[CodeType, int] | None = None
 
 
 @dataclasses.dataclass
@@ -147,15 +162,34 @@ _OTHER_CALLS = (
 )
 
 
-_UNCLEAR_LEN = "uses len(), which cannot be followed here. Write x.rows instead"
+_UNCLEAR_LEN = (
+    "reads the number of rows with len(), which can be followed only directly into a reshape, as "
+    "in x.reshape(len(x), -1). Write x.rows instead"
+)
+
+# How the names of the instructions begin that prepare a call's arguments. They neither store a
+# value, nor compare it, nor pass it to a function.
+_PREPARING = "LOAD_", "BINARY_", "UNARY_NEGATIVE", "KW_NAMES", "PRECALL", "EXTENDED_ARG", "NOP"
+
+
+def _is_argument(read: Event, reshape: Event) -> bool:
+    """Whether the integer that `len` returned can have gone nowhere but into the reshape."""
+    if not (read.instruction and reshape.instruction):
+        return False
+    (code, start), (other_code, end) = read.instruction, reshape.instruction
+    if code is not other_code or start >= end:
+        return False
+    names = [i.opname for i in dis.get_instructions(code) if start <= i.offset < end]
+    between = names[2 if names[0] == "PRECALL" else 1 :]  # Python 3.11 calls in two instructions
+    return all(name.startswith(_PREPARING) for name in between)
 
 
 def _common_reshape(
-    events: tuple[Event, ...], lengths: dict[int, tuple[Event, ...]], has_one_input: bool
+    events: tuple[Event, ...], reads: tuple[Event, ...], has_one_input: bool
 ) -> list[Any]:
     """`len` gives a plain integer, so a side that varies is recognised by its values.
 
-    `lengths` has the calls of `len` that vary, by the number of their value.
+    `reads` has each trace's call of `len` among the arguments, or is empty.
     """
     first = events[0]
     sides = first.arguments[1:]
@@ -163,42 +197,40 @@ def _common_reshape(
         given = [event.arguments[1 + axis] for event in events]
         if all(side == given[0] for side in given):
             continue
-        equal = [n for n, reads in lengths.items() if [e.arguments[1] for e in reads] == given]
         other_sides = {event.shape[1 - axis] for event in events}
-        if len(equal) == 1:
-            sides[axis] = {"value": equal[0]}
+        if [read.arguments[1] for read in reads] == given:
+            sides[axis] = {"value": reads[0].arguments[0]}
         elif has_one_input and len(other_sides) == 1:  # it is inferred
             return [first.arguments[0], *([-1, *other_sides] if axis == 0 else [*other_sides, -1])]
         else:
-            raise refusal(first.line, _UNCLEAR_LEN if lengths else _OTHER_CONSTANT)
+            raise refusal(first.line, _UNCLEAR_LEN if reads else _OTHER_CONSTANT)
     return [first.arguments[0], *sides]
 
 
 def _common_steps(traces: list[Trace]) -> list[list[Any]]:
     steps = []
-    lengths: dict[int, tuple[Event, ...]] = {}
-    unexplained: dict[int, str] = {}  # the lines of those that went into no reshape
+    unexplained: list[tuple[Event, ...]] = []  # the calls of `len` that vary, outside a reshape
     has_one_input = len(traces[0].inputs) == 1
     for events in itertools.zip_longest(*(trace.events for trace in traces)):
         if len({event and event.name for event in events}) > 1:
             raise refusal(next(e for e in reversed(events) if e).line, _OTHER_CALLS)
-        name, arguments, line, _ = events[0]
+        name, arguments, line, *_ = events[0]
         varies = any(event.arguments != arguments for event in events)
 
         if varies and name == "len":
-            lengths[arguments[0]], unexplained[arguments[0]] = events, line
+            unexplained.append(events)
         elif varies and name == "reshape" and all(e.arguments[0] == arguments[0] for e in events):
-            arguments = _common_reshape(events, lengths, has_one_input)
-            for number in list(unexplained):
-                if has_one_input or {"value": number} in arguments:
-                    del unexplained[number]
+            if unexplained and not _is_argument(unexplained[-1][0], events[0]):
+                raise refusal(unexplained[-1][0].line, _UNCLEAR_LEN)
+            reads = unexplained.pop() if unexplained else ()
+            arguments = _common_reshape(events, reads, has_one_input)
         elif varies:
             raise refusal(line, _USES_ROWS if name == "use" else _OTHER_CONSTANT)
         if name in OPERATIONS:
             steps.append([name, *arguments])
 
-    for line in unexplained.values():
-        raise refusal(line, _USES_ROWS)
+    if unexplained:
+        raise refusal(unexplained[0][0].line, _UNCLEAR_LEN)
     return steps
 
 

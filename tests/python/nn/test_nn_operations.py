@@ -224,3 +224,31 @@ def test_the_width_of_a_product_or_a_reshape_of_a_slice_is_used(tmp_path):
 
     opened = shipped(model := Model(forward), tmp_path / "model", features(4))
     assert bits(opened(features(2))) == bits(model(features(2)))
+
+
+def in_chunks(m, x):
+    n = len(x)
+    x = x.reshape(n, -1)
+    return st.Tensor.cat_rows([x[i : i + 256] for i in range(0, n, 256)])
+
+
+@pytest.mark.parametrize(
+    "function",
+    [
+        in_chunks,
+        lambda m, x: x.reshape(len(x), -1) if len(x) < 1000 else x,
+        lambda m, x: x.reshape(n := len(x), -1) * (n < 1000),
+        lambda m, x: x.reshape(min(len(x), 1000), -1),
+        lambda m, x: (len(x) < 1000) * x.reshape(len(x), -1),
+    ],
+)
+def test_a_reshape_excuses_no_other_use_of_len(function, tmp_path):
+    with pytest.raises(st.Unsupported, match=r"len\(x\).*Write x.rows"):
+        Model(function).save(tmp_path / "model", example=features(3))
+
+
+def test_len_is_an_argument_of_reshape_also_in_code_that_python_has_specialised(tmp_path):
+    model = Model(lambda m, x: x.reshape(len(x), x.cols).reshape(rows=len(x) * 2, cols=-1))
+    for _ in range(100):
+        expected = model(features(7))
+    assert bits(shipped(model, tmp_path / "model", features(3))(features(7))) == bits(expected)
