@@ -61,6 +61,10 @@ COMPARES = (
     "compares a tensor by == or !=, which compare the elements of an array, but only the identity "
     "of a Tensor. Use the method eq or ne, or write `is`"
 )
+CATCHES = (
+    "catches the {} of this call, which may succeed for other inputs. Remove the fallback, or give "
+    "an example for which the call succeeds"
+)
 LOOPS = "loops over the rows of a tensor. Compute with all rows at once"
 WRITES = "changes a tensor in place. Compute a new one, as with st.where or Tensor.cat_cols"
 DRAWS = "draws random numbers. Draw them only in training mode, or outside the model"

@@ -110,6 +110,7 @@ class Recorder:
         self.outer: dict[int, dict[tuple[bool, int], Any]] = {}  # what it uses of other modules
         self.error: Unsupported | None = None  # the first one, in case `forward` catches it
         self.reads_mode: str | None = None  # the first line that reads `training`
+        self._failure: Unsupported | None = None  # raised if `forward` survives a failed call
         self._paths = {id(model): _member_paths(model)}
         self._values: dict[object, _Value] = {}
         self._trace = Trace(None)
@@ -126,8 +127,8 @@ class Recorder:
                 raise
         finally:
             self._values.clear()
-        if self.error is not None:
-            raise self.error
+        if refused := self.error or self._failure:
+            raise refused
 
     def on_layer(self, module: Module, x: Tensor) -> Any:
         """Runs a module of Python that a built-in container calls, and gives it its own trace."""
@@ -144,6 +145,18 @@ class Recorder:
         """Makes a call to the core, and records it."""
         if self._trace.module is None:
             return function(*args, **kwargs)
+        try:
+            return self._observed_call(function, args, kwargs)
+        except Exception as error:
+            operands = [*filter(self._is_followed_tensor, leaves([args, kwargs]))]
+            is_fixed = not any(v and v.depends_on_input for v in map(self._value_of, operands))
+            ends_loop = is_fixed and isinstance(error, IndexError)  # over the rows of a weight
+            if operands and not ends_loop and not isinstance(error, AttributeError):
+                what = calls.CATCHES.format(type(error).__name__)
+                self._failure = self._failure or refusal(user_line(), what)
+            raise
+
+    def _observed_call(self, function: Any, args: list[Any], kwargs: dict[str, Any]) -> Any:
         owner, name = calls.function_names().get(id(function), ("", "a function"))
         given = list(leaves([args[name in ("__init__", "__setstate__") :], kwargs]))
         if any(isinstance(x, Size) for x in given):

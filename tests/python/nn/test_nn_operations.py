@@ -252,3 +252,25 @@ def test_len_is_an_argument_of_reshape_also_in_code_that_python_has_specialised(
     for _ in range(100):
         expected = model(features(7))
     assert bits(shipped(model, tmp_path / "model", features(3))(features(7))) == bits(expected)
+
+
+@pytest.mark.parametrize(
+    "attempt",
+    [
+        lambda m, x: st.bottomk(x.T, 10).values,
+        lambda m, x: x[9],
+        lambda m, x: x.reshape(x.rows // 10 + 5, -1),
+        lambda m, x: m.a(x.T),
+    ],
+)
+def test_a_caught_exception_is_refused(attempt, tmp_path):
+    def forward(m, x):
+        try:
+            return attempt(m, x)
+        except Exception:  # fewer than 10 rows
+            return x
+
+    with pytest.raises(st.Unsupported, match="lambda m, x.*catches the"):
+        Model(forward, a=Linear(10, 2)).save(tmp_path / "model", example=features(3))
+    with pytest.raises((st.InvalidArgument, IndexError)):
+        Model(attempt, a=Linear(10, 2)).save(tmp_path / "model", example=features(3))
