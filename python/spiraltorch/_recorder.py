@@ -369,13 +369,17 @@ class Recorder:
         tensors = list(results)
         step = Event(operation, arguments, user_line(), tensors[0].shape(), user_instruction())
         self._trace.events.append(step)
+        if operation == "detach" and "value" in arguments[0]:
+            self._trace.detached[self._trace.value_count] = arguments[0]["value"]
         for x in tensors:
             self._add_value(x, **facts)
 
         # What `no_grad` computes has no gradient in the opened model either.
         for x in tensors:
             if isinstance(x, Tensor) and not _core.is_grad_enabled():
-                self._trace.events.append(Event("detach", [self._followed(x)], user_line()))
+                source = self._followed(x)
+                self._trace.events.append(Event("detach", [source], user_line()))
+                self._trace.detached[self._trace.value_count] = source["value"]
                 self._add_value(x, **facts)
             if isinstance(results, _core.RankResult):
                 self._values[_key_of(x)] = self._values[id(x)]

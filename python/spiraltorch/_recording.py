@@ -20,7 +20,7 @@ from ._flags import user_level
 from ._functions_as_layers import Lambda, manifold_map, recorded_modules
 from ._recorded_modules import OUTER_MEMBER
 from ._recorder import Recorder, is_built_in, leaves, type_of
-from ._traces import common_program
+from ._traces import check_same_without_gradients, common_program
 
 _native: Any = _core
 
@@ -43,6 +43,7 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
             recorder.record(second)
         with _described_by(_recordings(recorder)):
             _check_outputs(model, _native._as_opened(model), (first, second))
+            _check_gradient_modes(recorder, (first, second))
             _check_arrays(model, example, first)
             if other_example is not None:
                 _check_arrays(model, other_example, second)
@@ -233,6 +234,16 @@ def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...])
         "its inputs, parameters, buffers and constants, and not on earlier calls, on random "
         "numbers or on whether gradients are enabled"
     )
+
+
+def _check_gradient_modes(recorder: Recorder, inputs: tuple[Arguments, ...]) -> None:
+    """Compares the calls, because two branches may give equal outputs for the examples."""
+    serving = Recorder(recorder.model)
+    with no_grad():
+        for arguments in inputs:
+            serving.record(_mapped(arguments, lambda x: x.detach() if isinstance(x, Tensor) else x))
+    for key in recorder.traces | serving.traces:
+        check_same_without_gradients(recorder.traces.get(key, []), serving.traces.get(key, []))
 
 
 def _is_array(x: object) -> bool:

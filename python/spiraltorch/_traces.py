@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import bisect
 import dataclasses
 import dis
 import itertools
@@ -71,6 +72,7 @@ class Trace:
     inputs: list[tuple[str, int, int]] = dataclasses.field(default_factory=list)
     events: list[Event] = dataclasses.field(default_factory=list)
     lengths: dict[int, int] = dataclasses.field(default_factory=dict)  # a value's, for `len`
+    detached: dict[int, int] = dataclasses.field(default_factory=dict)  # the source of each
     value_count: int = 0
     output: Any = None
     reads_sizes: bool = False
@@ -269,3 +271,42 @@ def common_program(traces: list[Trace]) -> dict[str, Any]:
         "steps": steps,
         "output": traces[0].output,
     }
+
+
+def _without_detach(trace: Trace) -> list[Event]:
+    """The steps and then the output, numbered as if no value had been detached."""
+    removed = sorted(trace.detached)
+
+    def renumbered(x: Any) -> Any:
+        if isinstance(x, list):
+            return [renumbered(item) for item in x]
+        if not isinstance(x, dict):
+            return x
+        if not isinstance(number := x.get("value"), int):
+            return {key: renumbered(item) for key, item in x.items()}
+        while number in trace.detached:
+            number = trace.detached[number]
+        return {"value": number - bisect.bisect(removed, number)}
+
+    steps = [
+        step
+        for step in trace.events
+        if step.name in OPERATIONS and not (step.name == "detach" and "value" in step.arguments[0])
+    ]
+    steps.append(Event("return", [trace.output], f"the end of {type(trace.module).__name__}"))
+    return [step._replace(arguments=renumbered(step.arguments)) for step in steps]
+
+
+def check_same_without_gradients(traces: list[Trace], without_gradients: list[Trace]) -> None:
+    """Raises `Unsupported` unless a module's calls under `no_grad` differ only by `detach`."""
+    ours, others = (
+        [step for trace in each for step in _without_detach(trace)]
+        for each in (traces, without_gradients)
+    )
+    for step, other in itertools.zip_longest(ours, others):
+        if not (step and other and step[:2] == other[:2]):
+            raise refusal(
+                (other or step).line,
+                "makes other calls without gradients, as a branch on is_grad_enabled() or "
+                "requires_grad does. Compute the same in both cases",
+            )

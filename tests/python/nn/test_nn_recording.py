@@ -454,6 +454,26 @@ def test_train_and_eval_that_are_overridden_for_another_purpose_are_not_called(t
     assert all(module.training for module in model.modules())
 
 
+@pytest.mark.parametrize(
+    "function",
+    [
+        lambda m, x: x if st.is_grad_enabled() else x.clamp(-50, 50),
+        lambda m, x: x.clamp(-50, 60 if st.is_grad_enabled() else 50),
+        lambda m, x: h if (h := m.a(x)).requires_grad else h.clamp(-50, 50),
+        lambda m, x: x if x.requires_grad else x.clamp(-50, 50),
+        lambda m, x: (x.clamp(-50, 50), x)[st.is_grad_enabled()],
+    ],
+)
+@pytest.mark.parametrize("wrap", [lambda model: model, lambda model: nn.Sequential([model])])
+def test_a_branch_on_gradients_is_refused(function, wrap, tmp_path):
+    x, y = features(3), features(5)
+    x.requires_grad_()
+    y.requires_grad_()
+    with pytest.raises(st.Unsupported, match="other calls without gradients"):
+        wrap(Model(function, a=Linear(4, 4))).save(tmp_path / "model", example=x, other_example=y)
+    assert not list(tmp_path.iterdir())
+
+
 def test_a_branch_on_the_mode_gets_a_warning(tmp_path):
     model = Model(lambda m, x: x + st.Tensor.randn(1, 4) if m.training else x)
     with pytest.warns(RuntimeWarning, match="m.training else x.*reads `training`") as caught:
