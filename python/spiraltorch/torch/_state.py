@@ -6,7 +6,8 @@ from __future__ import annotations
 
 import math
 import warnings
-from typing import TYPE_CHECKING, Any, NamedTuple
+from collections import OrderedDict
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 import torch
 
@@ -35,8 +36,8 @@ class _Place(NamedTuple):
     has_manifold: bool = False  # whether PyTorch's layer reads that curvature
 
     @property
-    def curvature_name(self) -> str:
-        return f"{self.name[: self.name.rfind('.') + 1]}manifold.{FIXED_CURVATURE}"
+    def manifold_name(self) -> str:
+        return f"{self.name[: self.name.rfind('.') + 1]}manifold"
 
     def to_torch(self) -> torch.Tensor:
         tensor = torch.from_dlpack(self.value.detach().to("cpu").clone())
@@ -105,15 +106,18 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
 def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, Any]) -> None:
     """A native layer keeps its curvature, so weights of another one compute something else."""
     own = {
-        place.curvature_name: place.curvature
+        place.manifold_name: place.curvature
         for place in places.values()
         if place.curvature is not None
     }
-    for key in sorted(own.keys() & state.keys()):
-        if not math.isclose(stored := float(state[key]), own[key], rel_tol=1e-6):
+    metadata = getattr(state, "_metadata", None) or {}
+    for name in sorted(own):
+        key = f"{name}.{FIXED_CURVATURE}"
+        given = state.get(key, metadata.get(name, {}).get(FIXED_CURVATURE, own[name]))
+        if not math.isclose(stored := float(given), own[name], rel_tol=1e-6):
             warnings.warn(
                 f"[state_from_torch] {key!r} is {stored:g}, but the module has the curvature "
-                f"{own[key]:g}: make the module with the stored one",
+                f"{own[name]:g}: make the module with the stored one",
                 RuntimeWarning,
                 stacklevel=3,
             )
@@ -122,15 +126,17 @@ def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, 
 def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
     """Copies the weights of a SpiralTorch `module` for the same model in PyTorch.
 
-    The result has PyTorch's names and layouts, and is what its `load_state_dict` takes. It has
-    the curvature of each layer that `spiraltorch.torch.nn` has too, whose manifold adopts it.
+    The result has PyTorch's names and layouts, and is what its `load_state_dict` takes. Its
+    attribute `_metadata` has the curvature of each layer that `spiraltorch.torch.nn` has too, and a
+    manifold with a fixed curvature adopts it. Other modules would reject a key for it.
     """
-    state = {}
+    state: Any = OrderedDict()
+    state._metadata = OrderedDict()
     for place in _places(module):
         state[place.name] = place.to_torch()
-        if place.has_manifold:
-            state[place.curvature_name] = torch.tensor(place.curvature, dtype=torch.float64)
-    return state
+        if place.has_manifold and place.curvature is not None:
+            state._metadata[place.manifold_name] = {FIXED_CURVATURE: place.curvature}
+    return cast("dict[str, torch.Tensor]", state)
 
 
 def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:

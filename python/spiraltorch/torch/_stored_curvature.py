@@ -168,6 +168,11 @@ class StoredCurvature(Loadable):
     ) -> None:
         others = prefix, metadata, strict, missing, unexpected, errors
         key = prefix + FIXED_CURVATURE
+        if FIXED_CURVATURE in metadata and key not in state:  # as `state_to_torch` gives it
+            is_traced = isinstance(self, ScriptModule)
+            if hasattr(self, FIXED_CURVATURE) if is_traced else self._is_fixed():
+                value = torch.tensor(metadata[FIXED_CURVATURE], dtype=torch.float64, device="cpu")
+                state = {**state, key: value}
         if isinstance(self, ScriptModule):
             state = _state_for_trace(self, state, key, errors)
             torch.nn.Module._load_from_state_dict(self, state, *others)

@@ -7,8 +7,8 @@ from spiraltorch import nn
 
 torch = pytest.importorskip("torch")
 
+from spiraltorch.torch import Lorentz, state_from_torch, state_to_torch  # noqa: E402
 from spiraltorch.torch import nn as layers  # noqa: E402
-from spiraltorch.torch import state_from_torch, state_to_torch  # noqa: E402
 
 
 def assert_equal_outputs(ours, theirs, x):
@@ -36,6 +36,23 @@ def test_a_layer_of_the_default_curvature_adopts_ours(name, is_nested):
     x = space.expmap0(space.lift(v)) if "Lorentz" in name else st.PoincareBall(-4.0).expmap0(v)
     assert_equal_outputs(ours, theirs, x)
     state_from_torch(ours, state_to_torch(ours))
+
+
+def test_a_twin_without_a_fixed_curvature_loads_strictly():
+    state = state_to_torch(nn.LorentzLinear(3, 4))
+    trained = Lorentz(torch.tensor(-1.0, requires_grad=True))
+    for twin in torch.nn.Linear(4, 4), layers.LorentzLinear(3, 4, manifold=trained):
+        twin.load_state_dict(state)
+        assert torch.equal(twin.weight, state["weight"])
+
+
+def test_the_curvature_survives_torch_save(tmp_path):
+    torch.save(state_to_torch(nn.PoincareMLR(4, 3, -4.0)), tmp_path / "state")
+    state, twin = torch.load(tmp_path / "state", weights_only=True), layers.PoincareMLR(4, 3)
+    twin.load_state_dict(state)
+    assert twin.manifold.curvature == -4
+    with pytest.warns(RuntimeWarning, match="is -4, but the module has the curvature -1"):
+        state_from_torch(nn.PoincareMLR(4, 3), state)
 
 
 def test_an_opened_model_has_the_state_of_its_class(tmp_path):
