@@ -39,6 +39,9 @@ _SPELLINGS = {
     **{"Tensor.__rmatmul__": "matmul", "SparseMatrix.__rmatmul__": "rmatmul"},
 }
 
+# With these, the rows of an operand may decide the columns of the result, or the reverse.
+MIXES_AXES = {"transpose", "sparse.transpose", "reshape", "manifold.dist_matrix"}
+
 SIZES = {"rows", "cols", "shape", "__len__"}
 # These return the same values. An opened model keeps all of them on one device.
 ALIASES = {"to", "__copy__"}
@@ -53,6 +56,14 @@ READS_VALUES = (
 LEAVES_LIBRARY = (
     "passes a tensor to NumPy or another library, whose work cannot be recorded. Use the methods "
     "of Tensor, and convert NumPy's constants with Tensor() or float() first"
+)
+COMPARES = (
+    "compares a tensor by == or !=, which compare the elements of an array, but only the identity "
+    "of a Tensor. Use the method eq or ne, or write `is`"
+)
+CATCHES = (
+    "catches the {} of this call, which may succeed for other inputs. Remove the fallback, or give "
+    "an example for which the call succeeds"
 )
 LOOPS = "loops over the rows of a tensor. Compute with all rows at once"
 WRITES = "changes a tensor in place. Compute a new one, as with st.where or Tensor.cat_cols"

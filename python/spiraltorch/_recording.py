@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+import copy
+import inspect
 import json
+import math
+import statistics
 import warnings
 from collections.abc import Iterator
 from typing import Any
@@ -16,7 +20,7 @@ from ._flags import user_level
 from ._functions_as_layers import Lambda, manifold_map, recorded_modules
 from ._recorded_modules import OUTER_MEMBER
 from ._recorder import Recorder, is_built_in, leaves, type_of
-from ._traces import common_program
+from ._traces import check_same_without_gradients, common_program
 
 _native: Any = _core
 
@@ -39,6 +43,10 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
             recorder.record(second)
         with _described_by(_recordings(recorder)):
             _check_outputs(model, _native._as_opened(model), (first, second))
+            _check_gradient_modes(recorder, (first, second))
+            _check_arrays(model, example, first)
+            if other_example is not None:
+                _check_arrays(model, other_example, second)
             if recorder.reads_mode:
                 warnings.warn(
                     f"[save] {recorder.reads_mode} reads `training`. The file has what forward "
@@ -50,15 +58,39 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
             Module.save(model, path)
 
 
+def _call_eval(model: Module) -> None:
+    """Calls the class's own `eval`, unless that needs arguments and so has another purpose."""
+    own = type(model).eval
+    if inspect.isfunction(own):
+        _, *others = inspect.signature(own).parameters.values()
+        if all(
+            p.default is not p.empty or p.kind in (p.VAR_POSITIONAL, p.VAR_KEYWORD) for p in others
+        ):
+            own(model)
+            if not model.training:
+                return
+    Module.eval(model)
+
+
+def _call_train(module: Module, mode: bool) -> None:
+    """Calls the class's own `train` if its parameter is `mode`, as trainers do."""
+    own = type(module).train
+    sets_mode = inspect.isfunction(own) and [*inspect.signature(own).parameters][1:2] == ["mode"]
+    (own if sets_mode else Module.train)(module, mode)
+
+
 @contextlib.contextmanager
 def _evaluated(model: Module) -> Iterator[None]:
     modes = [(module, module.training) for module in Module.modules(model)]
     defaults = [module for module, _ in modes if _native._is_mode_default(module)]
     try:
         if any(mode for _, mode in modes):
-            Module.eval(model)
+            _call_eval(model)
         yield
     finally:
+        for module, mode in modes:
+            if module.training != mode:
+                _call_train(module, mode)
         # `train` also sets the parts, and a shared one has several owners.
         while changed := [pair for pair in modes if pair[0].training != pair[1]]:
             for module, mode in changed:
@@ -183,13 +215,16 @@ def _recordings(recorder: Recorder) -> dict[int, Module]:
     return recordings
 
 
+def _parts(result: Any) -> list[Any]:
+    """The single outputs in what `forward` returns."""
+    return [x for y in leaves(result) for x in (y if isinstance(y, _core.RankResult) else [y])]
+
+
 def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...]) -> None:
     """Compares the bits of all outputs."""
 
     def outputs(module: Module, arguments: Arguments) -> list[str]:
-        found = leaves(module(*arguments))
-        parts = (x for y in found for x in (y if isinstance(y, _core.RankResult) else [y]))
-        return [_native._constant_json(x) for x in parts]
+        return [_native._constant_json(x) for x in _parts(module(*arguments))]
 
     with no_grad():
         if all(outputs(model, x) == outputs(opened, x) for x in inputs):
@@ -199,3 +234,52 @@ def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...])
         "its inputs, parameters, buffers and constants, and not on earlier calls, on random "
         "numbers or on whether gradients are enabled"
     )
+
+
+def _check_gradient_modes(recorder: Recorder, inputs: tuple[Arguments, ...]) -> None:
+    """Compares the calls, because two branches may give equal outputs for the examples."""
+    serving = Recorder(recorder.model)
+    with no_grad():
+        for arguments in inputs:
+            serving.record(_mapped(arguments, lambda x: x.detach() if isinstance(x, Tensor) else x))
+    for key in recorder.traces | serving.traces:
+        check_same_without_gradients(recorder.traces.get(key, []), serving.traces.get(key, []))
+
+
+def _is_array(x: object) -> bool:
+    return type_of(x) is None and hasattr(x, "__array__")
+
+
+def _numbers(output: Any) -> list[float]:
+    x = output.values() if isinstance(output, SparseMatrix) else output
+    return [float(number) for number in leaves(x.tolist() if hasattr(x, "tolist") else x)]
+
+
+def _are_close(found: list[float], expected: list[float]) -> bool:
+    """Allows for the rounding of float32, since an array may compute in float64."""
+    typical = statistics.median([abs(x) for x in expected if math.isfinite(x)] or [0.0])
+    return len(found) == len(expected) and all(
+        math.isclose(a, b, rel_tol=1e-4, abs_tol=1e-5 + 1e-4 * typical)
+        or (math.isnan(a) and math.isnan(b))
+        for a, b in zip(found, expected, strict=True)
+    )
+
+
+def _check_arrays(model: Module, example: Any, converted: Arguments) -> None:
+    """The recording takes an array as a Tensor, but the model's own `forward` gets it as it is."""
+    given = example if isinstance(example, tuple) else (example,)
+    if not any(map(_is_array, leaves(given))):
+        return
+    copies = _mapped(given, lambda x: copy.deepcopy(x) if _is_array(x) else _native._new_input(x))
+    with no_grad():
+        expected = [_numbers(x) for x in _parts(model(*converted))]
+        try:
+            found = [_numbers(x) for x in _parts(model(*copies))]
+        except Exception:  # it takes only tensors, so it has no other outputs
+            return
+    if len(found) != len(expected) or not all(map(_are_close, found, expected)):
+        raise Unsupported(
+            "[save] the model gives other outputs for the example's arrays than for tensors with "
+            "the same numbers, and only tensors can be recorded. Write forward for tensors, and "
+            "give the example as tensors"
+        )

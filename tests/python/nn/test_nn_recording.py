@@ -379,6 +379,101 @@ def test_a_recording_is_compared_with_the_model(tmp_path):
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.parametrize(
+    ("function", "said"),
+    [
+        (lambda m, x: m.a(x) * (x != 0), "x != 0.*eq or ne"),
+        (lambda m, x: m.a(x * (-999 == x)), "-999 == x.*eq or ne"),  # noqa: SIM300
+        (lambda m, x: m.a(x) * (x == m.a(x)), "eq or ne"),
+        (lambda m, x: m.a(x - x.mean(axis=1)), "other outputs for the example's arrays"),
+        (lambda m, x: m.a(x / 255 if isinstance(x, np.ndarray) else x), "example's arrays"),
+    ],
+)
+def test_a_forward_that_treats_arrays_otherwise_is_refused(function, said, tmp_path):
+    with pytest.raises(st.Unsupported, match=said):
+        Model(function, a=Linear(4, 4)).save(tmp_path / "model", example=features(4).numpy())
+    assert not list(tmp_path.iterdir())
+
+
+def scale_in_place(m, x):
+    x /= 3
+    return m.a(x), x.sum(axis=1)
+
+
+@pytest.mark.parametrize("function", [scale_in_place, lambda m, x: (m.a(x.relu()),)])
+def test_arrays_may_be_more_precise_or_unfit_for_forward(function, tmp_path):
+    model, x = Model(function, a=Linear(4, 4)), np.random.default_rng(0).normal(size=(5, 4))
+    before = x.copy()
+    opened = shipped(model, tmp_path / "model", x)
+    assert np.array_equal(x, before) and bits(opened(x)) == bits(model(st.Tensor(x)))
+
+
+class Noisy(nn.Module):
+    noise = 0.5
+
+    def train(self, mode=True):
+        self.noise = 0.5 if mode else 0.0
+        return super().train(mode)
+
+    def forward(self, x):
+        return x + self.noise
+
+
+@pytest.mark.parametrize("mode", [True, False])
+@pytest.mark.parametrize("is_root", [True, False])
+def test_an_overridden_train_is_undone(mode, is_root, tmp_path):
+    noisy = Noisy()
+    model = noisy if is_root else nn.Sequential([noisy])
+    noisy.train(mode)
+    assert shipped(model, tmp_path / "model", features(2))([[1.0]]).item() == 1
+    assert (noisy.training, noisy.noise) == (mode, 0.5 * mode)
+
+
+def test_an_overridden_eval_is_called(tmp_path):
+    class Doubling(Noisy):
+        def eval(self):
+            super().eval()
+            self.noise = 2.0
+            return self
+
+    model = Doubling()
+    assert shipped(model, tmp_path / "model", features(2))([[1.0]]).item() == 3
+    assert (model.training, model.noise) == (True, 0.5)
+
+
+def test_train_and_eval_that_are_overridden_for_another_purpose_are_not_called(tmp_path):
+    class Fitting(Block):
+        def train(self, batches):
+            pytest.fail("it trains")
+
+        def eval(self, batches):
+            pytest.fail("it scores")
+
+    model = Fitting()
+    assert not shipped(model, tmp_path / "model", features(2)).training
+    assert all(module.training for module in model.modules())
+
+
+@pytest.mark.parametrize(
+    "function",
+    [
+        lambda m, x: x if st.is_grad_enabled() else x.clamp(-50, 50),
+        lambda m, x: x.clamp(-50, 60 if st.is_grad_enabled() else 50),
+        lambda m, x: h if (h := m.a(x)).requires_grad else h.clamp(-50, 50),
+        lambda m, x: x if x.requires_grad else x.clamp(-50, 50),
+        lambda m, x: (x.clamp(-50, 50), x)[st.is_grad_enabled()],
+    ],
+)
+@pytest.mark.parametrize("wrap", [lambda model: model, lambda model: nn.Sequential([model])])
+def test_a_branch_on_gradients_is_refused(function, wrap, tmp_path):
+    x, y = features(3), features(5)
+    x.requires_grad_()
+    y.requires_grad_()
+    with pytest.raises(st.Unsupported, match="other calls without gradients"):
+        wrap(Model(function, a=Linear(4, 4))).save(tmp_path / "model", example=x, other_example=y)
+    assert not list(tmp_path.iterdir())
+
+
 def test_a_branch_on_the_mode_gets_a_warning(tmp_path):
     model = Model(lambda m, x: x + st.Tensor.randn(1, 4) if m.training else x)
     with pytest.warns(RuntimeWarning, match="m.training else x.*reads `training`") as caught:
