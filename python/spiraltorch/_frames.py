@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import importlib
+import warnings
 from numbers import Integral
 from typing import Any
 
 from ._core import InvalidArgument
+from ._flags import user_level
 
 _UNNAMED_INDEX = "__index_level_"  # begins the name that pandas gives it in Arrow
 
@@ -20,7 +22,16 @@ def label_order(op: str, what: str, series: Any, may_ascend: bool) -> list[int]:
     index = series.index
     positions = {label: i for i, label in enumerate(index.tolist())}
     if all(number in positions for number in range(len(index))):
-        return [positions[number] for number in range(len(index))]
+        order = [positions[number] for number in range(len(index))]
+        if not may_ascend and index.name is None and order != sorted(order):
+            warnings.warn(
+                f"[{op}] {what}: the Series is read by its labels, which are not in the order of "
+                "its rows. Call sort_index() for the same result, or tolist() to read it by "
+                "position",
+                RuntimeWarning,
+                stacklevel=user_level(),
+            )
+        return order
     if may_ascend and index.is_unique and index.tolist() == _sorted(index.tolist()):
         return list(range(len(index)))
     labels = ", ".join(map(repr, index[:3].tolist())) + (" …" if len(index) > 3 else "")
@@ -36,10 +47,15 @@ def label_order(op: str, what: str, series: Any, may_ascend: bool) -> list[int]:
 
 
 def _sorted(labels: list[Any]) -> list[Any] | None:
+    """None if the labels have no order, or two, as the texts "2" and "10" do."""
     try:
-        return sorted(labels)
+        ordered = sorted(labels)
     except TypeError:
         return None
+    try:
+        return ordered if ordered == sorted(ordered, key=float) else None
+    except (TypeError, ValueError):
+        return ordered
 
 
 def other_column_named(table: Any, positions: list[int]) -> tuple[int, str] | None:
@@ -73,6 +89,13 @@ def with_intervals_as_texts(frame: Any) -> Any:
             out = frame.copy(deep=False) if out is frame else out
             out[name] = frame[name].astype("category").cat.rename_categories(str)
     return out
+
+
+def category_values(column: Any) -> list[Any]:
+    """The values of a categorical column. Beside a missing one, pandas turns bounds into floats."""
+    categories = column.dtype.categories.tolist()
+    codes = getattr(column, "array", column).codes.tolist()
+    return [categories[code] if code >= 0 else None for code in codes]
 
 
 def with_named_index(frame: Any) -> Any:
@@ -155,9 +178,11 @@ def _holds_ids(index: list[int | None], columns: list[list[int | None]]) -> bool
     for parents in columns:
         if any(key is not parents and _refers_to(parents, key) for key in keys):
             return False
-    for parents in columns:
-        has_rival = any(key is not parents for key in keys)
-        # A root may be given as its own parent.
+    for place, parents in enumerate(columns):
+        # A root may be given as its own parent, unless another column may number the nodes. Such a
+        # column comes before the parents, or has numbers like those of the index.
+        rivals = (key for key in keys if key in columns[:place] or _refers_to(key, index))
+        has_rival = any(key is not parents for key in rivals)
         links = {a: b for a, b in zip(index, parents, strict=True) if a != b or has_rival}
         if _refers_to(parents, index) and not _has_cycle(links):
             return True

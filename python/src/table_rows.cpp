@@ -44,7 +44,9 @@ TypedCell real_cell(const char* op, nb::handle value) {
 // The Python values of an array, a column or one of their scalars; any other object as it is.
 nb::object python_values(nb::handle given) {
   if (!nb::hasattr(given, "tolist")) return without_arrow(given);
-  const nb::object kind = nb::getattr(nb::getattr(given, "dtype", nb::none()), "kind", nb::none());
+  const nb::object dtype = nb::getattr(given, "dtype", nb::none());
+  if (class_name(dtype) == "CategoricalDtype") return frames_function("category_values")(given);
+  const nb::object kind = nb::getattr(dtype, "kind", nb::none());
   const bool has_times = nb::str("m").equal(kind) || nb::str("M").equal(kind);
   const bool is_numpy = has_times && nb::hasattr(given.type(), "__array_interface__");
   const nb::object values =

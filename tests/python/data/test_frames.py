@@ -66,6 +66,12 @@ def test_an_unnamed_index_may_hold_the_ids(others, root):
     assert set(st.Hierarchy.read(frame).edges_by_name()) == expected
 
 
+def test_a_column_of_distinct_amounts_does_not_replace_the_ids_of_the_index():
+    columns = {"name": list("abcd"), "parent_id": [10, 10, 10, 11], "salary": [90, 70, 71, 50]}
+    tree = st.Hierarchy.read(pd.DataFrame(columns, index=[10, 11, 25, 31]))
+    assert set(tree.edges_by_name()) == {("11", "10"), ("25", "10"), ("31", "11")}
+
+
 @pytest.mark.parametrize("has_index", [False, True])
 def test_a_weight_does_not_delete_the_root_0(tmp_path, has_index):
     frame = pd.DataFrame(TREE, columns=["child", "parent"]).assign(weight=1.5)
@@ -102,6 +108,8 @@ def test_class_weights_are_read_by_label():
         assert nn.CrossEntropy(1 / counts)(logits, classes).item() == pytest.approx(balanced)
     with pytest.raises(st.InvalidArgument, match=r"labels 'yes', 'no'.*sort_index"):
         nn.CrossEntropy(1 / names)
+    with pytest.raises(st.InvalidArgument, match="labels '1', '10', '2'"):
+        nn.CrossEntropy(pd.Series({"1": 1.0, "2": 2.0, "10": 3.0}).sort_index())
 
 
 @pytest.mark.parametrize(
@@ -114,7 +122,9 @@ def test_class_weights_are_read_by_label():
 def test_parents_are_read_by_label(read):
     parents = {0: -1, 1: 0, 2: 0, 5: 2, 3: 1, 6: 2, 4: 1}
     expected = {(str(node), str(parent)) for node, parent in parents.items() if node}
-    assert set(read(pd.Series(parents)).edges_by_name()) == expected
+    assert set(read(pd.Series(parents).rename_axis("id")).edges_by_name()) == expected
+    with pytest.warns(RuntimeWarning, match="read by its labels"):
+        assert set(read(pd.Series(parents)).edges_by_name()) == expected
     with pytest.raises(st.InvalidArgument, match=r"labels 1, 2, 3 …, expected the labels 0 to 3"):
         read(pd.Series([-1, 1, 1, 2], index=[1, 2, 3, 4]))
 
@@ -189,6 +199,9 @@ def test_the_bins_of_cut_are_categories():
     for rows in frame[::10], {"bin": frame["bin"][::10]}, frame[::10].astype({"bin": "interval"}):
         assert encoding.encode(rows).tolist() == expected
     assert isinstance(frame["bin"][0], pd.Interval)
+    beside_missing = pd.cut([0, 10, 20, 99], [-1, 9, 19, 29])
+    for column in beside_missing, pd.Series(beside_missing):
+        assert encoding.encode({"bin": column}).tolist()[:3] == expected
 
 
 CLOCK = pd.Series(pd.date_range("2023-01-01 01:00", periods=40, freq="7h"))
