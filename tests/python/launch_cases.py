@@ -157,6 +157,7 @@ for name in ("Embedding", "PoincareEmbedding"):
     add_layer(name, "i", 3, DIM)
 for name in ("LearnedPositions", "SinusoidalPositions"):
     add_layer(name, "x", 512, DIM)
+add_layer("ManifoldMap", "x", BALL, "expmap0")
 add_layer("RotaryPositions", "x", 2)
 for name in ("MeanPooling", "FirstTokenPooling", "LastTokenPooling"):
     add_layer(name, "x")

@@ -20,6 +20,7 @@ OTHERS = {
     st.Lorentz: "curvature frechet_mean radius",
 }
 CONTAINERS = {"Lambda", "Loss", "Module", "ModuleList", "Packed", "Residual", "Sequential"}
+CONTAINERS |= {"RecordedModule"}
 
 
 def evaluate(gpu, expression, dry=True):

@@ -178,6 +178,7 @@ def test_the_default_step_does_not_depend_on_the_rows_that_were_not_read(name):
         table = getattr(nn, name)(count, DIM)
         table.load_state_dict({table.named_parameters()[0][0]: start()[:count]})
         model = st.SpiralSession(device="cpu").prepare_module(nn.Sequential(table, head))
+        table.parameters()[0].tape.set_step_count(0)  # the loaded weights are initial ones
         st.ModuleTrainer().train_epoch(model, nn.CrossEntropy(), [([[1], [2]], [[1], [0]])] * 2)
         found.append(table.weight.detach().numpy()[:4])
     assert 1e-3 < np.abs(found[0] - start().numpy()[:4]).max() < 0.3
