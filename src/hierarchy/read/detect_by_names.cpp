@@ -270,7 +270,9 @@ void mark_records(const Evidence& e, TableLayout& layout, bool has_ids) {
   const ColumnTitle &child = e.words[layout.child], &parent = e.words[above];
   // A weight or a row index does not turn edges between numbered nodes into records.
   const bool edges = child.role == Role::child && e[layout.child].whole;
-  const auto is_index = [](const auto& name) { return name.empty() || io::is_frame_index(name); };
+  const auto is_index = [](const auto& name) {
+    return name.empty() || name == "index" || io::is_frame_index(name);
+  };
   const auto further = std::ranges::count_if(e.titles, is_index) + (layout.weight ? 1 : 0);
   const bool wide = std::cmp_greater(e.sample.columns(), 2 + (edges ? further : 0));
   // a table of nodes, not of edges

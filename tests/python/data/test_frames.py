@@ -66,6 +66,11 @@ def test_an_unnamed_index_may_hold_the_ids(others, root):
     assert set(st.Hierarchy.read(frame).edges_by_name()) == expected
 
 
+def test_the_column_that_reset_index_adds_does_not_delete_the_root_0():
+    frame = CHANGES["sorted"](pd.DataFrame(TREE, columns=["child", "parent"]))
+    assert set(st.Hierarchy.read(frame.reset_index()).edges_by_name()) == edges_of(frame)
+
+
 def test_a_column_of_distinct_amounts_does_not_replace_the_ids_of_the_index():
     columns = {"name": list("abcd"), "parent_id": [10, 10, 10, 11], "salary": [90, 70, 71, 50]}
     tree = st.Hierarchy.read(pd.DataFrame(columns, index=[10, 11, 25, 31]))
