@@ -72,7 +72,7 @@ def _reduce_parameter(self: Parameter, protocol: int) -> Any:
 _copy_own_values = _core.Parameter.__deepcopy__
 
 
-def _copy_parameter(self: Parameter, memo: Any) -> Parameter:
+def _copy_parameter(self: Parameter, memo: Any) -> Any:
     import copy
 
     handle = _one_handle(self)

@@ -82,8 +82,8 @@ def _hierarchy_of(given: GivenHierarchy) -> _core.Hierarchy:
     if not hasattr(given, "columns") and not hasattr(given, "is_directed"):
         parents = np.asarray(given)
         if parents.ndim == 1 and parents.dtype.kind in "iu":
-            has_labels = hasattr(given, "iloc")
-            return _core.Hierarchy.from_parents(given if has_labels else parents.astype(np.int64))
+            numbers: Any = given if hasattr(given, "iloc") else parents.astype(np.int64)
+            return _core.Hierarchy.from_parents(numbers)
     return _core.Hierarchy.from_edges(given)
 
 
