@@ -122,8 +122,9 @@ class TableConversion {
  private:
   bool add(const Field& field, const CellFormat& format, const std::vector<std::string>& known) {
     auto conversion = FieldConversion::find(field, format, known);
-    if (conversion) conversions_.push_back(*std::move(conversion));
-    return conversion.has_value();
+    if (!conversion) return false;
+    conversions_.push_back(*std::move(conversion));
+    return true;
   }
 
   bool add_input(const LearntColumn& column) {
