@@ -24,7 +24,7 @@ struct SavedMode {
 /// Puts a model into evaluation mode in a way that trainers undo, also where it becomes a part.
 void evaluate_by_default(Module& model);
 
-/// Returns the parts that the user put into evaluation mode, of a model that is in training mode.
+/// Returns the parts that are in evaluation mode, unless `evaluate_by_default` put them there.
 [[nodiscard]] std::vector<ModulePtr> parts_in_evaluation(const Module& model);
 
 /// Puts a model into training mode, except for these parts.
