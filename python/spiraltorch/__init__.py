@@ -4,6 +4,13 @@ from ._namesake import Watch
 
 with Watch():
     from . import _copies, _core, _metaclass, _shape, _signature, _table_model
+    from ._warnings import (
+        DataWarning,
+        DeviceWarning,
+        ModelWarning,
+        SpiralTorchWarning,
+        UsageWarning,
+    )
     from ._autograd import no_grad, set_grad_enabled
     from ._core import (
         BarycenterIntermediate,
@@ -134,7 +141,12 @@ __all__ = [
     "Canvas",
     "ComplexTensor",
     "DTypeError",
+    "DataWarning",
     "DeviceError",
+    "DeviceWarning",
+    "ModelWarning",
+    "SpiralTorchWarning",
+    "UsageWarning",
     "DifferentialResonance",
     "Error",
     "FileNotFound",

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import warnings
 from collections.abc import Callable, Iterable
 from itertools import compress, pairwise
 from typing import Any, NoReturn
 
 from ._core import DTypeError, InvalidArgument
+from ._warnings import DataWarning, warn
 
 
 def _is_frame(given: Any) -> bool:
@@ -123,11 +123,10 @@ class ColumnMatcher:
                 f"[{self._op}] {self._what}: got columns without {_shown(missing)}, expected those "
                 f"of the training: {_shown(self._trained)}"
             )
-        warnings.warn(
+        warn(
             f"{self._op}: {self._what} lack the trained columns {_shown(missing)}; "
             f"{_shown(others)} are read in their place, by position",
-            RuntimeWarning,
-            stacklevel=4,
+            DataWarning,
         )
         return order
 
@@ -219,11 +218,10 @@ def label_lists(op: str, labels: Any, trained: list[str]) -> Any:
     if _is_matrix(rows, lambda value: isinstance(value, int)) and any(
         map(_repeats_indicators, rows)
     ):
-        warnings.warn(
+        warn(
             f"{op}: the lists resemble an indicator matrix, but are read as labels, since they "
             "have other values than 0 and 1",
-            RuntimeWarning,
-            stacklevel=3,
+            DataWarning,
         )
     return map(_json_cell, rows)
 

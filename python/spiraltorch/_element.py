@@ -7,6 +7,7 @@ from math import floor, inf, log, nan
 from typing import TYPE_CHECKING, Any
 
 from ._core import _has_live_graph, _tracked_value, is_grad_enabled  # type: ignore[attr-defined]
+from ._warnings import UsageWarning, warn
 
 if TYPE_CHECKING:
     from ._core import Tensor
@@ -77,13 +78,10 @@ class TrackedNumber(float):
         from ._ufuncs import STEPS
 
         if ufunc.__name__ not in STEPS:
-            from warnings import warn
-
             warn(
                 "NumPy takes an element of a tracked tensor for a plain number: its gradient stays "
                 "behind (float() it if that is meant)",
-                RuntimeWarning,
-                stacklevel=2,
+                UsageWarning,
             )
         plain = (float(x) if isinstance(x, TrackedNumber) else x for x in inputs)
         return getattr(ufunc, method)(*plain, **options)

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import numbers
-import os
 import re
 import sys
-import warnings
 from collections.abc import Callable
 from typing import Any
+
+from ._warnings import UsageWarning, warn
 
 _MANIFOLD_CLASSES = {"Manifold", "PoincareBall", "Lorentz", "Euclidean", "LearnableBall"}
 _MANIFOLD_PARAMETERS = ("manifold", "ball", "space", "curvature")
@@ -24,7 +24,7 @@ def check_flags(function: Callable[..., Any], /, **flags: object) -> None:
         if value is True or value is False or value is None or _is_compiling():
             continue
         if not _is_truth_value(value):
-            warnings.warn(_message(function, name, value), RuntimeWarning, stacklevel=user_level())
+            warn(_message(function, name, value), UsageWarning)
 
 
 def _is_compiling() -> bool:
@@ -74,15 +74,3 @@ def _probably_meant(function: Callable[..., Any], flag: str, value: object) -> s
         if kinds.intersection(re.findall(r"\w+", str(parameter.annotation))):
             return parameter.name
     return None
-
-
-def user_level() -> int:
-    """The `stacklevel`, for the caller, of the first frame outside this package and PyTorch's
-    modules and optimisers."""
-    folders = [os.path.dirname(__file__) + os.sep]
-    for name in ("torch.nn", "torch.optim"):
-        folders += getattr(sys.modules.get(name), "__path__", [])
-    frame, level = sys._getframe(1), 1
-    while frame.f_back is not None and frame.f_code.co_filename.startswith(tuple(folders)):
-        frame, level = frame.f_back, level + 1
-    return level

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import importlib
-import warnings
 from numbers import Integral
 from typing import Any
 
 from ._core import InvalidArgument
-from ._flags import user_level
+from ._warnings import DataWarning, warn
 
 _UNNAMED_INDEX = "__index_level_"  # begins the name that pandas gives it in Arrow
 
@@ -24,12 +23,11 @@ def label_order(op: str, what: str, series: Any, may_ascend: bool) -> list[int]:
     if all(number in positions for number in range(len(index))):
         order = [positions[number] for number in range(len(index))]
         if not may_ascend and index.name is None and order != sorted(order):
-            warnings.warn(
+            warn(
                 f"[{op}] {what}: the Series is read by its labels, which are not in the order of "
                 "its rows. Call sort_index() for the same result, or tolist() to read it by "
                 "position",
-                RuntimeWarning,
-                stacklevel=user_level(),
+                DataWarning,
             )
         return order
     if may_ascend and index.is_unique and index.tolist() == _sorted(index.tolist()):

@@ -1,7 +1,8 @@
 """Detects another distribution called `spiraltorch` that shares this package's folder."""
 
 import os
-import warnings
+
+from ._warnings import UsageWarning, warn
 
 ADVICE = """\
 {found} is beside this package: a distribution called 'spiraltorch' is installed as well. It is
@@ -37,6 +38,6 @@ class Watch:
         if text is None:
             return
         if error is None:
-            warnings.warn(text, RuntimeWarning, stacklevel=3)
+            warn(text, UsageWarning)
         else:
             raise ImportError(f"{error}\n{text}", name=error.name, path=error.path) from error

@@ -8,7 +8,6 @@ import inspect
 import json
 import math
 import statistics
-import warnings
 from collections.abc import Iterator
 from typing import Any
 
@@ -16,11 +15,11 @@ from . import _core
 from ._autograd import no_grad, set_grad_enabled
 from ._cache_argument import cache_parameter_of_function
 from ._core import IndexTensor, InvalidArgument, Mask, Module, SparseMatrix, Tensor, Unsupported
-from ._flags import user_level
 from ._functions_as_layers import Lambda, manifold_map, recorded_modules
 from ._recorded_modules import OUTER_MEMBER
 from ._recorder import Recorder, is_built_in, leaves, type_of
 from ._traces import check_same_without_gradients, common_program
+from ._warnings import ModelWarning, warn
 
 _native: Any = _core
 
@@ -48,12 +47,11 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
             if other_example is not None:
                 _check_arrays(model, other_example, second)
             if recorder.reads_mode:
-                warnings.warn(
+                warn(
                     f"[save] {recorder.reads_mode} reads `training`. The file has what forward "
                     "computes in evaluation mode, and only built-in layers follow the mode of the "
                     "opened model",
-                    RuntimeWarning,
-                    stacklevel=user_level(),
+                    ModelWarning,
                 )
             Module.save(model, path)
 

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import copy
 import os
-import warnings
 from typing import TYPE_CHECKING, Any
 
 from . import _core
 from ._flags import check_flags
+from ._warnings import UsageWarning, warn
 
 try:
     import numpy as np
@@ -335,9 +335,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         if self.handle_unknown == "parent" and self.hierarchy is None:
             idle.append("handle_unknown='parent' has no effect without a hierarchy: it is 'origin'")
         for message in idle:
-            warnings.warn(
-                f"HierarchyEncoder: {message}", RuntimeWarning, stacklevel=4 if exact else 5
-            )
+            warn(f"HierarchyEncoder: {message}", UsageWarning)
 
     def _embedded(self, rows: Any, tree: _core.Hierarchy | None) -> _core.HierarchyEmbedding:
         given = self.embedding

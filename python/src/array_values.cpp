@@ -3,6 +3,7 @@
 #include <cmath>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
 
 #include "objects.hpp"
@@ -131,21 +132,22 @@ std::optional<st::Tensor> tracked_number(nb::handle object) {
 
 bool warn_of_constant(nb::handle number) {
   if (PyFloat_CheckExact(number.ptr()) != 0 || PyLong_CheckExact(number.ptr()) != 0) return true;
-  if (is_dual(number)) {
-    return PyErr_WarnEx(PyExc_RuntimeWarning,
-                        "a tensor with a tangent of forward mode is used as a plain number here: "
-                        "the tangent is lost (detach() it if that is meant)",
-                        1) == 0;
+  const st::Tensor* tensor = tensor_in(number);
+  try {
+    if (is_dual(number)) {
+      st::warn_usage(
+          "a tensor with a tangent of forward mode is used as a plain number here: "
+          "the tangent is lost (detach() it if that is meant)");
+    } else if (is_tracked_number(number) || (tensor != nullptr && st::is_recorded({tensor}))) {
+      st::warn_usage(
+          "a tracked tensor, or an element of one, is taken for a plain number here: its "
+          "gradient stays behind (float() it if that is meant)");
+    }
+  } catch (nb::python_error& error) {
+    error.restore();
+    return false;
   }
-  if (!is_tracked_number(number)) {
-    const st::Tensor* tensor = tensor_in(number);
-    if (tensor == nullptr || !st::is_recorded({tensor})) return true;
-  }
-  return PyErr_WarnEx(
-             PyExc_RuntimeWarning,
-             "a tracked tensor, or an element of one, is taken for a plain number here: its "
-             "gradient stays behind (float() it if that is meant)",
-             1) == 0;
+  return true;
 }
 
 st::Tensor* tensor_in(nb::handle object) {

@@ -40,7 +40,7 @@ class PyDataIterator : NonCopyable {
       batch = unlocked([this] { return batches_->next(); });
     } catch (const nb::python_error& error) {
       if (!error.matches(PyExc_StopIteration)) throw;
-      st::warn(
+      st::warn_data(
           "[DataLoader] the epoch ends early, because a function of map or from_arrow raised "
           "StopIteration: check its calls of next(), or shorten the epoch with take()");
     }
@@ -215,7 +215,7 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
       "shuffle",
       [](const PyDataLoader& d, GivenInteger seed, GivenInteger window) {
         if (seed.ptr() == Py_False) {
-          st::warn(
+          st::warn_usage(
               "[shuffle] seed: got False, which is the seed 0. To keep the order, leave out "
               "shuffle");
         }

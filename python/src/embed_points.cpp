@@ -17,9 +17,10 @@ void warn_of_text_extension(std::string path) {
   for (char& c : path) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   for (const char* extension : {".csv", ".tsv", ".txt", ".json", ".jsonl"}) {
     if (!path.ends_with(extension)) continue;
-    st::warn(st::text("[export_vectors] a file named *", extension,
-                      " gets NumPy's binary format; name another engine, or call export_table "
-                      "for CSV"));
+    st::warn_usage(
+        st::text("[export_vectors] a file named *", extension,
+                 " gets NumPy's binary format; name another engine, or call export_table "
+                 "for CSV"));
   }
 }
 

@@ -18,7 +18,8 @@ void warn_of_integer_names(const char* op, const char* what, nb::handle table,
   const nb::object found = frames_function("other_column_named")(table, positions);
   if (found.is_none()) return;
   const auto [position, name] = nb::cast<std::pair<std::int64_t, std::string>>(found);
-  st::warn(st::text("[", op, "] ", what, ": got ", position,
-                    ", which is read as a position, that of the column named ", name,
-                    ". For the column named ", position, ", pass the text \"", position, "\""));
+  st::warn_usage(st::text("[", op, "] ", what, ": got ", position,
+                          ", which is read as a position, that of the column named ", name,
+                          ". For the column named ", position, ", pass the text \"", position,
+                          "\""));
 }

@@ -23,7 +23,7 @@ namespace {
 
 // What a reader doubts is a warning in Python too.
 Hierarchy warned(Hierarchy h) {
-  for (const std::string& warning : h.warnings()) st::warn(warning);
+  for (const std::string& warning : h.warnings()) st::warn_data(warning);
   return h;
 }
 

@@ -49,7 +49,7 @@ class Search {
                    "or an attribute for each");
       // Who trains and saves such parts by hand may go on.
       if (trainers > 0) st::fail(st::Errc::invalid_value, type, message);
-      st::warn_once(st::text("[", type, "] ", message));
+      st::warn_model(st::text("[", type, "] ", message));
     }
   }
 

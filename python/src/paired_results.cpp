@@ -40,7 +40,7 @@ void warn_of_pair_index(const Tensor& tensor, nb::handle key) {
 
   // The first row of a single one is what PyTorch gives too.
   if (index == 1 || (index == 0 && tensor.rows() > 1)) {
-    st::warn(st::text("[", index, "] selects a row, because ", found->second));
+    st::warn_usage(st::text("[", index, "] selects a row, because ", found->second));
   }
 }
 
@@ -50,7 +50,7 @@ nb::typed<nb::iterator, Tensor> iterate_rows(nb::handle tensor) {
       nb::isinstance<Tensor>(tensor) ? marked().find(nb::inst_ptr<Tensor>(tensor)) : marked().end();
   if (found != marked().end()) {
     const char* advice = found->second;
-    if (is_unpacking()) st::warn(st::text("unpacking gives rows, because ", advice));
+    if (is_unpacking()) st::warn_usage(st::text("unpacking gives rows, because ", advice));
     rows = nb::cast(Tensor(*nb::inst_ptr<Tensor>(tensor)));  // unmarked, since a loop indexes it
   }
   return nb::steal<nb::iterator>(owned(PySeqIter_New(rows.ptr())).release());

@@ -1,5 +1,6 @@
 #include <unistd.h>
 
+#include <array>
 #include <atomic>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/philox.hpp>
@@ -17,11 +18,16 @@
 
 namespace {
 
+PyObject* warnings_module = nullptr;  // never released, since any thread may warn until the end
+
+// With warnings turned into errors, the exception travels to the caller.
 void python_warning(std::string_view message) {
+  static constexpr std::array kClasses{"SpiralTorchWarning", "UsageWarning", "DataWarning",
+                                       "ModelWarning", "DeviceWarning"};  // as `WarningCategory`
   const Lock lock;
-  const std::string text(message);
-  // With warnings turned into errors, the exception travels to the caller.
-  if (PyErr_WarnEx(PyExc_RuntimeWarning, text.c_str(), 1) != 0) nb::raise_python_error();
+  const nb::handle module = warnings_module;
+  module.attr("warn")(message,
+                      module.attr(kClasses[static_cast<std::size_t>(st::warning_category())]));
 }
 
 // Whether Python runs its signal handlers on this thread. Another one needs no lock for that, which
@@ -54,6 +60,7 @@ void look_for_signals() {
 
 void bind_runtime(nb::module_& m) {
   st::set_interrupt_check(look_for_signals);
+  warnings_module = nb::module_::import_("spiraltorch._warnings").release().ptr();
   st::set_warning_handler(python_warning);
   m.def(
       "backends",

@@ -130,7 +130,7 @@ class RowLabels {
       out.append(unused.attr("pop")(label));
     }
     if (out.size() == cells.size() && out.size() == nb::len(first_)) return out;
-    st::warn(
+    st::warn_data(
         st::text("[", op, "] column '", name,
                  "' has other row labels than the columns before it, and is joined by position"));
     return cells;
@@ -203,7 +203,7 @@ st::Tensor encode_table_rows(const char* op, const st::dataset::TableEncoding& e
       decimal ? encoding.with_decimal(decimal->size() == 1 ? decimal->front() : '\0') : encoding;
   const bool is_path = PyUnicode_Check(rows.ptr()) || nb::hasattr(rows, "__fspath__");
   if (text_encoding && !is_path) {
-    st::warn(st::text("[", op, "] encoding has no effect: the rows are not a text file"));
+    st::warn_usage(st::text("[", op, "] encoding has no effect: the rows are not a text file"));
   }
   return with_rows(rows_of(op, rows), [&](const auto& from) {
     if constexpr (std::is_same_v<std::decay_t<decltype(from)>, std::string>) {

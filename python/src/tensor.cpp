@@ -335,7 +335,7 @@ void def_operator(nb::class_<Tensor>& c, const char* name, const char* reflected
 void def_augmented_operators(nb::class_<Tensor>& c) {
   const auto warn_of_lost_step = [](const Tensor& x, nb::handle /*other*/) {
     if (!st::grad_enabled() && x.is_leaf() && x.requires_grad()) {
-      st::warn(
+      st::warn_usage(
           "-=, +=, *= and /= make a new tensor and do not train the parameter: call "
           "p.add_scaled_inplace(p.grad, -lr) or p.copy_(…), or use an optimiser");
     }

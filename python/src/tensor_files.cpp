@@ -136,10 +136,10 @@ void save_tensors(Given<"collections.abc.Mapping[str, spiraltorch.typing.TensorL
       throw nb::type_error(kExpected);
     }
     if (const auto integer = rounded_integer_of(source, *tensor)) {
-      st::warn(st::text("[save_safetensors] tensor '", nb::cast<std::string>(name),
-                        "': the integer ", *integer,
-                        " is rounded, since float32 is exact only up to 2^24. Write it with the "
-                        "safetensors package"));
+      st::warn_data(st::text(
+          "[save_safetensors] tensor '", nb::cast<std::string>(name), "': the integer ", *integer,
+          " is rounded, since float32 is exact only up to 2^24. Write it with the "
+          "safetensors package"));
     }
     tensors.emplace(nb::cast<std::string>(name), *tensor);
   }

@@ -22,8 +22,8 @@ st::Axis axis_of(nb::handle axis) {
     st::fail(st::Errc::out_of_range, "axis", st::text("axis: got ", value, ", expected 0 or 1"));
   }
   if (PyBool_Check(axis.ptr())) {
-    st::warn(st::text("axis: got ", nb::str(axis).c_str(), ", which is read as the axis ", value,
-                      ". For PyTorch's unbiased in var and std, pass ddof=", value));
+    st::warn_usage(st::text("axis: got ", nb::str(axis).c_str(), ", which is read as the axis ",
+                            value, ". For PyTorch's unbiased in var and std, pass ddof=", value));
   }
   return value == 0 || value == -2 ? st::Axis::rows : st::Axis::cols;
 }

@@ -58,10 +58,10 @@ class PyCallback final : public st::Callback {
     for (const nb::handle name : nb::module_::import_("builtins").attr("dir")(object)) {
       const std::string text = nb::str(name).c_str();
       if (is_like_a_hook(text) && std::ranges::count(kHooks, text) == 0) {
-        st::warn(st::text("[fit] callbacks: got a ", nb::type_name(object.type()).c_str(), " with ",
-                          text,
-                          ", which fit does not call, expected on_fit_start, "
-                          "on_epoch_start, on_batch_end, on_epoch_end or on_fit_end"));
+        st::warn_usage(st::text("[fit] callbacks: got a ", nb::type_name(object.type()).c_str(),
+                                " with ", text,
+                                ", which fit does not call, expected on_fit_start, "
+                                "on_epoch_start, on_batch_end, on_epoch_end or on_fit_end"));
       }
     }
     if (any) return;

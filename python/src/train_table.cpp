@@ -94,8 +94,8 @@ Prediction predict(const TableModel& model,
                    const std::optional<std::string>& decimal) {
   if (tensor_in(rows) != nullptr || is_plain_array(rows)) {
     if (encoding || decimal) {
-      st::warn(st::text("[predict] ", encoding ? "encoding" : "decimal",
-                        " has no effect: the rows are encoded already"));
+      st::warn_usage(st::text("[predict] ", encoding ? "encoding" : "decimal",
+                              " has no effect: the rows are encoded already"));
     }
     const auto encoded = try_tensor_like(rows);
     const Unlock unlock;
@@ -228,8 +228,9 @@ TableFit fit_table(Given<"Table | spiraltorch.typing.TableRows"> rows, GivenColu
       throw nb::type_error("[fit_table] test_rows: expected a sequence of row numbers");
     }
     if (options.test_rows.empty() && options.holdout > 0.0) {
-      st::warn(st::text("[fit_table] test_rows has no effect: it is empty, so holdout=",
-                        options.holdout, " draws the test rows. holdout=0 holds out no rows"));
+      st::warn_usage(
+          st::text("[fit_table] test_rows has no effect: it is empty, so holdout=", options.holdout,
+                   " draws the test rows. holdout=0 holds out no rows"));
     }
   }
   nb::object retained;

@@ -39,10 +39,11 @@ void warn_if_unfinished(const char* op, const SafetensorsFile& file, const std::
   const bool has_hierarchy = std::ranges::any_of(
       file.entries, [](const auto& entry) { return entry.name.starts_with("hierarchy."); });
   const bool is_stream = StreamPath::input(path) != nullptr;
-  warn(text('[', op, "] the embedding is unfinished, at ", file.metadata.at("epochs_done"), " of ",
-            *planned, " epochs, and its results may be poor until its training is resumed. ",
-            "Unless your program calls resume next, run: spiraltorch embed",
-            has_hierarchy ? "" : " EDGES", " --resume ", is_stream ? "FILE" : path_word(path)));
+  warn_model(
+      text('[', op, "] the embedding is unfinished, at ", file.metadata.at("epochs_done"), " of ",
+           *planned, " epochs, and its results may be poor until its training is resumed. ",
+           "Unless your program calls resume next, run: spiraltorch embed",
+           has_hierarchy ? "" : " EDGES", " --resume ", is_stream ? "FILE" : path_word(path)));
 }
 
 }  // namespace spiraltorch

@@ -17,7 +17,23 @@
 
 namespace spiraltorch {
 namespace {
+// A set of messages. Beyond `kMost` it starts again, so that a long process does not grow.
+template <std::size_t kMost>
+struct Messages {
+  std::mutex mutex;
+  std::set<std::string, std::less<>> all;
+  bool survives_fork() { return is_free_after_fork(mutex); }
+
+  bool is_new(std::string_view message) {
+    const std::lock_guard lock(mutex);
+    if (all.contains(message)) return false;
+    if (all.size() == kMost) all.clear();
+    return all.emplace(message).second;
+  }
+};
+
 void to_standard_error(std::string_view message) {
+  if (!PerProcess<Messages<10'000>>::get().is_new(message)) return;
   const std::string line = text("spiraltorch: warning: ", message, '\n');
   (void)system::write(system::kError, line.data(), line.size());
 }
@@ -56,11 +72,15 @@ void to_scope(std::string_view message) {
   if (listener->handler) listener->handler(message);
 }
 
-struct Given {
-  std::mutex mutex;
-  std::set<std::string, std::less<>> messages;
-  bool survives_fork() { return is_free_after_fork(mutex); }
-};
+thread_local WarningCategory current_category = WarningCategory::other;
+
+void pass_to_handler(WarningCategory category, std::string_view message) {
+  struct Restore {
+    WarningCategory former;
+    ~Restore() { current_category = former; }
+  } const restore{std::exchange(current_category, category)};
+  if (const auto handler = handler_slot.load()) handler(printable_lines(message));
+}
 }  // namespace
 
 WarningHandler set_warning_handler(WarningHandler handler) noexcept {
@@ -88,16 +108,16 @@ WarningScope::~WarningScope() {
   if (!in_listener) const std::unique_lock rest(listener->calls);  // other threads' calls end first
 }
 
-void warn(std::string_view message) {
-  if (const auto handler = handler_slot.load()) handler(printable_lines(message));
-}
+WarningCategory warning_category() noexcept { return current_category; }
+
+void warn_usage(std::string_view message) { pass_to_handler(WarningCategory::usage, message); }
+void warn_data(std::string_view message) { pass_to_handler(WarningCategory::data, message); }
+void warn_model(std::string_view message) { pass_to_handler(WarningCategory::model, message); }
+void warn_device(std::string_view message) { pass_to_handler(WarningCategory::device, message); }
+void warn(std::string_view message) { pass_to_handler(WarningCategory::other, message); }
 
 bool warn_once(std::string_view message) {
-  Given& given = PerProcess<Given>::get();
-  {
-    const std::lock_guard lock(given.mutex);
-    if (!given.messages.emplace(message).second) return false;
-  }
+  if (!PerProcess<Messages<SIZE_MAX>>::get().is_new(message)) return false;
   warn(message);
   return true;
 }

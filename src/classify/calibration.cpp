@@ -385,9 +385,9 @@ void warn_of_comma_lists(const char* op, const LabelTree& tree) {
     if (parts.size() < 2 || std::ranges::any_of(parts, [&](auto part) { return uses[part] < 2; })) {
       continue;
     }
-    warn(text(op, ": '", shown(name),
-              "' is read as one label; if commas separate labels, pass label_separator=',' "
-              "(--label-separator)"));
+    warn_data(text(op, ": '", shown(name),
+                   "' is read as one label; if commas separate labels, pass label_separator=',' "
+                   "(--label-separator)"));
     return;
   }
 }

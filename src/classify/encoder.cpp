@@ -369,13 +369,14 @@ void add_ngrams(const char* op, const Corpus& corpus, std::size_t most, Model& m
   candidates.move_into(v, most);
   if (op == nullptr) return;
   if (is_full && !old.empty()) {
-    warn(text(op, ": the vocabulary is full (ngrams=", most, "): ", count_absent(v, old),
-              " rare n-grams were replaced by more frequent new ones, and rarer new ones are left "
-              "out; to keep all, train a new classifier with a larger ngrams"));
+    warn_model(
+        text(op, ": the vocabulary is full (ngrams=", most, "): ", count_absent(v, old),
+             " rare n-grams were replaced by more frequent new ones, and rarer new ones are left "
+             "out; to keep all, train a new classifier with a larger ngrams"));
   }
   if (const std::int64_t lost = count_absent(v, of_names.keys()); lost > 0) {
-    warn(text(op, ": ngrams=", most, " has no room for ", lost,
-              " n-grams of the names of leaves without texts; raise it"));
+    warn_model(text(op, ": ngrams=", most, " has no room for ", lost,
+                    " n-grams of the names of leaves without texts; raise it"));
   }
 }
 

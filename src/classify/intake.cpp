@@ -70,9 +70,10 @@ class IndicatorReader {
     if (task.options.multilabel) {
       name_columns(buffered_[0].label.size());
     } else {
-      warn(text(task.op,
-                ": the label columns hold only 0 and 1, and are read as levels; for an indicator "
-                "matrix, pass multilabel=True (--multilabel)"));
+      warn_data(
+          text(task.op,
+               ": the label columns hold only 0 and 1, and are read as levels; for an indicator "
+               "matrix, pass multilabel=True (--multilabel)"));
     }
   }
 
@@ -130,9 +131,10 @@ class IndicatorReader {
     }
     if (!cells.resemble_indicators()) return false;
     if (cells.indicators == cells.values) return true;
-    warn(text(task_.op,
-              ": the label columns resemble an indicator matrix, but are read as labels, since "
-              "they have other values than 0 and 1"));
+    warn_data(
+        text(task_.op,
+             ": the label columns resemble an indicator matrix, but are read as labels, since "
+             "they have other values than 0 and 1"));
     return false;
   }
 
@@ -212,13 +214,13 @@ class ExampleReader {
             "no text has both a label and a weight above 0");
     labels_.warn_of_labels();
     if (task_.before == nullptr && out.classes().size() == out.classes().count(kTop))
-      warn(text(task_.op, ": the indicator matrix holds only zeros, so no label is learnt"));
+      warn_data(text(task_.op, ": the indicator matrix holds only zeros, so no label is learnt"));
     if (task_.options.multilabel && task_.options.label_separator.empty() && !tree_.by_name) {
       warn_of_comma_lists(task_.op, tree_);
     }
     if (unlabelled_ > 0) {
-      warn(text(task_.op, ": left out rows without a label: ", unlabelled_, " (the first is row ",
-                first_unlabelled_, ", counted from 0)"));
+      warn_data(text(task_.op, ": left out rows without a label: ", unlabelled_,
+                     " (the first is row ", first_unlabelled_, ", counted from 0)"));
     }
     return out;
   }

@@ -54,10 +54,10 @@ class Labeller {
     check_count(kLabelFile, "top", options.top, 0, 100);
     check_count(kLabelFile, "why", options.why, 0, 100);
     if (options.why > 0 && model.vocabulary.columns() == 0) {
-      warn("label_file: why has no effect: the classifier reads no text");
+      warn_usage("label_file: why has no effect: the classifier reads no text");
     }
     if (!options.columns.label.empty() || options.columns.weight) {
-      warn("label_file: the columns of label and weight have no effect in prediction");
+      warn_usage("label_file: the columns of label and weight have no effect in prediction");
     }
     for (Node node = 0; node < model.tree.size(); ++node)
       answers_.add_path(model.tree, node, trained.separator);
@@ -74,8 +74,8 @@ class Labeller {
     put(header(reader.names()));
     for (put(labelled()); has_more; put(labelled())) has_more = read_chunk(reader);
     if (reader.names().size() > width_) {
-      warn(text("label_file: '", shown(reader.names()[width_]),
-                "' is not copied, nor any other key that the first records lack"));
+      warn_data(text("label_file: '", shown(reader.names()[width_]),
+                     "' is not copied, nor any other key that the first records lack"));
     }
     return rows_;
   }

@@ -125,10 +125,10 @@ void warn_of_unsplit_paths(const char* op, const std::vector<std::string>& names
   }
   if (separator.empty()) return;
   const bool may_list = separator == "|" || separator == ";";
-  warn(text(op, ": labels such as '", shown(example),
-            "' are read as single names; if they are paths, pass separator='",
-            separator == "\\" ? "\\\\" : separator, "' (--separator)",
-            may_list ? ", and if they are lists, multilabel=True (--multilabel)" : ""));
+  warn_data(text(op, ": labels such as '", shown(example),
+                 "' are read as single names; if they are paths, pass separator='",
+                 separator == "\\" ? "\\\\" : separator, "' (--separator)",
+                 may_list ? ", and if they are lists, multilabel=True (--multilabel)" : ""));
 }
 
 // For a file of an earlier release, which has the tree alone. It lacks the labels of derived names
@@ -358,18 +358,18 @@ Node LabelReader::descend(Node parent, std::string_view level) {
 
 void LabelReader::warn_of_labels() const {
   if (!id_and_label_.empty() && !label_alone_.empty()) {
-    warn(text(op_, ": '", shown(id_and_label_),
-              "' is read as an id, although it is also the label of another node and '",
-              shown(label_alone_), "' is read as a label; use only ids, or paths"));
+    warn_data(text(op_, ": '", shown(id_and_label_),
+                   "' is read as an id, although it is also the label of another node and '",
+                   shown(label_alone_), "' is read as a label; use only ids, or paths"));
   }
   if (!retired_.empty()) {
-    warn(text(op_, ": the hierarchy lacks ", retired_.size(),
-              " of the classifier's classes, such as '",
-              join({retired_.begin(),
-                    retired_.begin() + std::min<std::ptrdiff_t>(3, std::ssize(retired_))},
-                   "', '"),
-              "', which are kept and can still be predicted. To retire them, relabel their texts "
-              "with match and train again without update"));
+    warn_data(text(
+        op_, ": the hierarchy lacks ", retired_.size(), " of the classifier's classes, such as '",
+        join({retired_.begin(),
+              retired_.begin() + std::min<std::ptrdiff_t>(3, std::ssize(retired_))},
+             "', '"),
+        "', which are kept and can still be predicted. To retire them, relabel their texts "
+        "with match and train again without update"));
   }
   if (tree_.by_name) return;
   std::vector<std::vector<std::string>> siblings(tree_.size());
@@ -378,16 +378,17 @@ void LabelReader::warn_of_labels() const {
   }
   for (const std::vector<std::string>& names : siblings) {
     if (const auto warning = io::find_spellings(names, "classes")) {
-      warn(text(op_, ": ", *warning));
+      warn_data(text(op_, ": ", *warning));
       break;
     }
   }
   if (const auto list = std::ranges::find_if(siblings[kTop], is_list);
       list != siblings[kTop].end()) {
-    warn(text(op_, ": '", shown(*list),
-              "' is read as one label; for lists, pass multilabel=True (--multilabel) and write "
-              "them as JSON. If a list is a path, join its levels by '",
-              shown(separator_), "'"));
+    warn_data(
+        text(op_, ": '", shown(*list),
+             "' is read as one label; for lists, pass multilabel=True (--multilabel) and write "
+             "them as JSON. If a list is a path, join its levels by '",
+             shown(separator_), "'"));
   }
   warn_of_unsplit_paths(op_, siblings[kTop], tree_.size() - 1 - siblings[kTop].size());
 }

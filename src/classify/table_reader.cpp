@@ -145,7 +145,7 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
                            .check_text = false};  // the check would reject NUL
   auto bytes = std::make_unique<io::Lookahead>(io::open_file(op, path));
   if (columns.part && !has_parts(op, *bytes)) {
-    warn(text(op, ": part has no effect: the file is neither a workbook nor an archive"));
+    warn_usage(text(op, ": part has no effect: the file is neither a workbook nor an archive"));
   }
   const std::string head = first_text(op, *bytes, columns);
   const bool is_fasttext = columns.text.empty() && !columns.lines && io::has_fasttext_labels(head);
@@ -208,19 +208,20 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
 
 void TableReader::warn_of_columns() const {
   if (columns_.delimiter && table_->format() != "CSV") {
-    warn(text(op_, ": delimiter has no effect on ", table_->format(), " files"));
+    warn_usage(text(op_, ": delimiter has no effect on ", table_->format(), " files"));
   }
   if (columns_.encoding && (table_->format() == "Excel" || table_->format() == "Arrow")) {
-    warn(text(op_, ": encoding has no effect on ", table_->format(), " files"));
+    warn_usage(text(op_, ": encoding has no effect on ", table_->format(), " files"));
   }
   for (const ColumnList* list : {&columns_.text, &columns_.label, &columns_.features}) {
     for (const std::string& name : *list) {
       if (std::count(names().begin(), names().end(), name) > 1) {
-        warn(text(op_, ": several columns are named '", shown(name), "'; the first one is read"));
+        warn_data(
+            text(op_, ": several columns are named '", shown(name), "'; the first one is read"));
       }
       if (list != &columns_.label && io::has_titles(columns_.label, {&name, 1})) {
-        warn(text(op_, ": '", shown(name),
-                  "' is both an input and a label, so the reported accuracy is too high"));
+        warn_data(text(op_, ": '", shown(name),
+                       "' is both an input and a label, so the reported accuracy is too high"));
       }
     }
   }
@@ -241,7 +242,7 @@ void TableReader::count_lines() {
 
 void TableReader::warn_of_omissions() const {
   const auto left_out = [this](std::string_view what, std::int64_t count) {
-    if (count > 0) warn(text(op_, ": left out ", what, ": ", count));
+    if (count > 0) warn_data(text(op_, ": left out ", what, ": ", count));
   };
   left_out("blank rows", dropped_rows_);
   left_out("lines that look like a table's border or row count, such as '---'", rulings_);
@@ -256,7 +257,8 @@ void TableReader::warn_of_omissions() const {
   given.features = patterns_;
   for (const std::string& name : expanded_features(given, names(), nullptr)) {
     if (io::has_titles(columns_.features, {&name, 1})) continue;
-    warn(text(op_, ": '", shown(name), "' is not among the features: the first record lacks it"));
+    warn_data(
+        text(op_, ": '", shown(name), "' is not among the features: the first record lacks it"));
     return;
   }
 }
@@ -395,7 +397,7 @@ PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& 
           "weights, features: got numbers, expected the names of the table's columns");
   const PathColumnNames& ignored = options.column_names;
   if (!ignored.text.empty() || !ignored.label.empty() || !ignored.features.empty()) {
-    warn("fit_file: column_names has no effect: the table's columns have their own");
+    warn_usage("fit_file: column_names has no effect: the table's columns have their own");
   }
   const classify::Model* before = options.update ? &model(kOp) : nullptr;
   classify::TableReader reader(kOp, path, columns, before, classify::labels_of(options_));

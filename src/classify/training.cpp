@@ -172,7 +172,7 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
 // Warns of options that differ from their defaults but have no effect.
 void warn_of_idle_options(const Task& task, const Model& model) {
   const auto idle = [&](bool is_idle, const char* option, const char* when) {
-    if (is_idle) warn(text(task.op, ": ", option, " has no effect ", when));
+    if (is_idle) warn_usage(text(task.op, ": ", option, " has no effect ", when));
   };
   idle(!task.fit.checkpoint && task.fit.checkpoint_seconds != PathFitOptions().checkpoint_seconds,
        "checkpoint_seconds", "without a checkpoint");
@@ -229,9 +229,10 @@ void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) 
   model.least_evidence = std::min(model.least_evidence, task.before->least_evidence);
   if (!is_recalibrated && model.calibrated_by > 0 &&
       model.tree.is_class[kTop] > task.before->tree.is_class[kTop]) {
-    warn(text(task.op,
-              ": the classifier's first texts without labels come in an update that is too small "
-              "or too narrow to calibrate it again, so it may miss labels; mix in old texts"));
+    warn_model(
+        text(task.op,
+             ": the classifier's first texts without labels come in an update that is too small "
+             "or too narrow to calibrate it again, so it may miss labels; mix in old texts"));
   }
 }
 

@@ -54,7 +54,7 @@ bool has_table_extension(std::string path) {
 
 void warn_of_unused_part(const ClassifyArguments& a) {
   if (a.columns.part && has_extension(a.table, ".csv .tsv .tab .txt .json .jsonl .ndjson")) {
-    warn(text("--part is ignored for '", a.table, "': it is for workbooks and archives"));
+    warn_usage(text("--part is ignored for '", a.table, "': it is for workbooks and archives"));
   }
 }
 
@@ -137,7 +137,7 @@ PathClassifier load_classifier(const std::string& path, const EncoderChoice& enc
   const DeviceScope scope(resolve_device("--device", encoder.device.value_or("cpu")));
   PathClassifier out = PathClassifier::load(path);
   if (encoder.device && !out.options().encoder) {
-    warn("--device is ignored: the classifier has no encoder");
+    warn_usage("--device is ignored: the classifier has no encoder");
   }
   return out;
 }

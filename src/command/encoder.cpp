@@ -11,7 +11,7 @@
 namespace spiraltorch::command {
 
 std::optional<SentenceEncoder> EncoderChoice::open() const {
-  if (!model && device) warn("--device is ignored without --encoder");
+  if (!model && device) warn_usage("--device is ignored without --encoder");
   if (!model) return {};
   return SentenceEncoder(*model, {.device = resolve_device("--device", device.value_or("cpu"))});
 }

@@ -49,7 +49,7 @@ void check_removal(const ExtendArguments& a, std::int64_t removed, std::int64_t 
 
 int extend(const ExtendArguments& a) {
   if (a.add && a.allow_removal)
-    warn("--allow-removal is ignored with --add, which removes no node");
+    warn_usage("--allow-removal is ignored with --add, which removes no node");
   if (a.edges == "-" && a.before == "-") {
     throw Usage("--before cannot read standard input, which is already in use");
   }
@@ -64,7 +64,8 @@ int extend(const ExtendArguments& a) {
   check_interrupt();
   check_removal(a, std::ssize(growth.removed), before);
   if (saved.hierarchy && !embedding.hierarchy()) {
-    warn("--hierarchy is ignored: with --add the former edges are unknown (--before gives them)");
+    warn_usage(
+        "--hierarchy is ignored: with --add the former edges are unknown (--before gives them)");
   }
   embedding.save(out, saved);
   note(text(growth.added.size(), growth.added.size() == 1 ? " node added, " : " nodes added, ",

@@ -132,7 +132,7 @@ std::vector<std::string> names_of(const CLI::Option& option) {
 bool is_flag(const CLI::Option& option) { return option.get_items_expected_max() == 0; }
 
 void warn_if_given(const CLI::App& command, const std::string& name, std::string_view reason) {
-  if (command.count(name) > 0) warn(text(name, " is ignored ", reason));
+  if (command.count(name) > 0) warn_usage(text(name, " is ignored ", reason));
 }
 
 std::vector<std::string> listed_values(const CLI::Option& option) {

@@ -207,7 +207,8 @@ void open_file(Query& q, const QueryCommand& query, const CLI::App& command) {
   const HierarchyEmbedding& embedding = q.embedding.emplace(load(q.file));
   const bool has_language = q.reading.options.language.has_value();
   if (can_infer && !has_language && !detail::default_hierarchy(embedding)) q.infer = true;
-  if (q.compare && !q.edges.empty()) warn("--compare is ignored with --edges, which compares too");
+  if (q.compare && !q.edges.empty())
+    warn_usage("--compare is ignored with --edges, which compares too");
   if (!q.edges.empty()) {
     q.hierarchy = std::make_shared<Hierarchy>(read_hierarchy(q.edges, q.reading));
   } else if (q.compare || (!q.infer && (query.run != nearest || has_language))) {

@@ -172,7 +172,7 @@ Hierarchy read_silently(const std::string& path, const Reading& reading) {
       paths.size() == 1 ? Hierarchy::read(path, options) : Hierarchy::read(paths, options);
   check_interrupt();
   if (reading.lengths && out.report().read_as.find("Newick") == std::string::npos) {
-    warn(text("--lengths is ignored for '", path, "': it is for trees in Newick's format"));
+    warn_usage(text("--lengths is ignored for '", path, "': it is for trees in Newick's format"));
   }
   return reading.cycles == CyclePolicy::raise ? out : out.without_cycles(reading.cycles);
 }

@@ -34,16 +34,15 @@ struct Form {
   Places targets;
   std::optional<std::size_t> weights{};
   io::Decimal decimal{};
-  std::size_t skip = 0;                     // the header and the title rows above it
-  io::Titles titles{};                      // as the file has them
-  std::vector<data::Rounding> rounded{};    // by column
-  mutable std::atomic<bool> warned{false};  // of skipped lines
+  std::size_t skip = 0;                   // the header and the title rows above it
+  io::Titles titles{};                    // as the file has them
+  std::vector<data::Rounding> rounded{};  // by column
 };
 
 class CsvPass final : public data::RecordPass {
  public:
   /// `first`: the table whose layout is known.
-  CsvPass(const io::StoredText& text, const data::BadRecords& bad, io::LineReader lines,
+  CsvPass(const io::StoredText& text, dataset::BadRows bad, io::LineReader lines,
           const CsvTable& first, bool part, const Form& form)
       : RecordPass(text, bad), table_(std::move(lines), first, part), form_(form), part_(part) {
     for (std::size_t i = 0; i < form.skip && !part; ++i) (void)table_.next();
@@ -55,7 +54,7 @@ class CsvPass final : public data::RecordPass {
  private:
   bool advance() override {
     if (table_.next()) return true;
-    if (!part_ && table_.skipped().like_rows > 0 && !form_.warned.exchange(true)) {
+    if (!part_ && table_.skipped().like_rows > 0) {
       data::warn_of_skipped_lines(kName, path(), table_.skipped());
     }
     return false;
@@ -167,8 +166,8 @@ class CsvSource final : public data::RecordSource {
     form_.width = trimmed_titles_.size();
     form_.titles = std::move(header.untrimmed);
     if (!wanted.empty() || !io::looks_like_data(first_)) return;
-    warn(text("[from_csv] ", stored().path(), ": the first line, '", shown(first_.record()),
-              "', is taken for the header, but looks like data: header=False reads it"));
+    warn_data(text("[from_csv] ", stored().path(), ": the first line, '", shown(first_.record()),
+                   "', is taken for the header, but looks like data: header=False reads it"));
   }
 
   [[nodiscard]] io::Decimal find_decimal() const {

@@ -8,7 +8,6 @@
 #include "data/iterator.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -53,39 +52,6 @@ std::uint32_t checked_epoch(const char* op, std::int64_t epoch) {
   return static_cast<std::uint32_t>(epoch);
 }
 
-// Tells the parts that `take` and `skip` select apart, such as the folds of a cross-validation.
-std::uint64_t hash_of_cuts(const Plan& plan) {
-  constexpr std::uint64_t kMultiplier = 0x9E3779B97F4A7C15;
-  std::uint64_t hash = 0;
-  for (const Order* one = plan.order.get(); one != nullptr; one = one->before.get()) {
-    if (one->kind != Order::Kind::take && one->kind != Order::Kind::skip) continue;
-    hash = hash * kMultiplier + static_cast<std::uint64_t>(one->kind);
-    hash = hash * kMultiplier + static_cast<std::uint64_t>(one->n);
-  }
-  return hash;
-}
-
-// A loop that derives a new loader from a shuffled one in each epoch never gets another order.
-void warn_of_a_repeated_order(const Plan& plan, std::uint64_t epoch) {
-  const Order* shuffle = data::last_shuffle(plan.order);
-  if (shuffle == nullptr || shuffle->first_passes == nullptr) return;
-  Order::FirstPasses& first = *shuffle->first_passes;
-  if (epoch > 0) return first.count.store(0);
-  if (const std::uint64_t part = hash_of_cuts(plan); first.part.exchange(part) != part) {
-    first.count = 0;
-  }
-
-  constexpr std::int64_t kEpochs = 10;
-  std::int64_t passes = ++first.count;
-  for (const Order* one = plan.order.get(); one != shuffle; one = one->before.get()) {
-    passes = passes % one->world == 0 ? passes / one->world : 0;  // one process may read all shards
-  }
-  if (passes != kEpochs) return;
-  warn(text("DataLoader: at least ", kEpochs,
-            " passes in a row had the same shuffled order, because each new loader starts at epoch "
-            "0. Call shard, batched and the like once, before the loop, or call set_epoch(epoch)"));
-}
-
 }  // namespace
 
 DataLoader::DataLoader(std::shared_ptr<const SampleSource> source) {
@@ -104,8 +70,7 @@ DataLoader DataLoader::shuffle(std::uint64_t seed, std::optional<std::int64_t> w
   }
   return DataLoader(ordered(plan_, {.kind = window ? Order::Kind::window : Order::Kind::shuffle,
                                     .seed = seed,
-                                    .n = window.value_or(0),
-                                    .first_passes = std::make_shared<Order::FirstPasses>()}));
+                                    .n = window.value_or(0)}));
 }
 
 DataLoader DataLoader::take(std::int64_t n) const {
@@ -248,7 +213,6 @@ DataIterator DataLoader::iter() const {
   do {
     (void)checked_epoch("iter", static_cast<std::int64_t>(epoch));
   } while (!plan_->epoch->compare_exchange_weak(epoch, epoch + 1));
-  warn_of_a_repeated_order(*plan_, epoch);
   return DataIterator(
       std::make_shared<DataIterator::State>(plan_, static_cast<std::uint32_t>(epoch)));
 }

@@ -70,10 +70,8 @@ class FileSource final : public SampleSource {
     const std::string change = text(paths_[0], " has ", rows, " rows now, but had ", first,
                                     " when the loader was divided into parts");
     if (rows < first) fail(Errc::length_mismatch, op_, text(change, ": call ", op_, " again"));
-    if (!has_warned_.exchange(true)) {
-      warn(text('[', op_, "] ", change, ": the later rows are left out. To include them, call ",
-                op_, " again"));
-    }
+    warn_data(text('[', op_, "] ", change, ": the later rows are left out. To include them, call ",
+                   op_, " again"));
     return first;
   }
 
@@ -112,7 +110,6 @@ class FileSource final : public SampleSource {
   mutable std::vector<FileStamp> stamps_;  // taken before `opened_` was opened
   mutable SourcePtr opened_;
   mutable std::atomic<std::int64_t> divided_rows_{-1};
-  mutable std::atomic<bool> has_warned_{false};
 };
 
 }  // namespace

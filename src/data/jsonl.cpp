@@ -28,7 +28,7 @@ struct Keys {
 
 class JsonPass final : public data::RecordPass {
  public:
-  JsonPass(const io::StoredText& text, const data::BadRecords& bad, io::JsonTokenizer json,
+  JsonPass(const io::StoredText& text, dataset::BadRows bad, io::JsonTokenizer json,
            const Keys& keys)
       : RecordPass(text, bad), json_(std::move(json)), keys_(keys) {}
 

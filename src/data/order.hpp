@@ -33,13 +33,6 @@ struct Order {
   enum class Epochs : std::uint8_t { all, first_only, later_only } epochs = Epochs::all;
   double fraction = 0.0;
   std::shared_ptr<const std::vector<std::int64_t>> chosen{};  // places, ascending
-  /// Of a shuffle: how many passes in a row have taken epoch 0 of the same part of the samples, by
-  /// all loaders that are made of it.
-  struct FirstPasses {
-    std::atomic<std::int64_t> count{0};
-    std::atomic<std::uint64_t> part{0};  ///< a hash of the cuts of the last pass
-  };
-  std::shared_ptr<FirstPasses> first_passes{};
 };
 using OrderList = std::shared_ptr<const Order>;
 

@@ -10,16 +10,9 @@ namespace spiraltorch::data {
 
 void warn_of_skipped_lines(const char* op, const std::string& path, const io::Skipped& skipped) {
   if (skipped.like_rows == 0) return;
-  warn(text("[", op, "] ", path, ", line ", skipped.first_like_row,
-            ": a comment, a ruling or a line without values is left out",
-            skipped.like_rows > 1 ? text(", and ", skipped.like_rows - 1, " more") : ""));
-}
-
-void BadRecords::tell(const std::string& path, std::int64_t bad, std::int64_t all,
-                      const std::string& first) const {
-  if (told_.exchange(true)) return;
-  warn(text(path, ": ", bad, " of ", all,
-            " rows are skipped because of bad_rows; the first: ", first));
+  warn_data(text("[", op, "] ", path, ", line ", skipped.first_like_row,
+                 ": a comment, a ruling or a line without values is left out",
+                 skipped.like_rows > 1 ? text(", and ", skipped.like_rows - 1, " more") : ""));
 }
 
 std::optional<Sample> RecordPass::next() {
@@ -32,7 +25,10 @@ std::optional<Sample> RecordPass::next() {
       if (skipped_++ == 0) first_ = e.what();
     }
   }
-  if (skipped_ > 0) bad_.tell(text_.path(), skipped_, seen_, first_);
+  if (skipped_ > 0) {
+    warn_data(text(text_.path(), ": ", skipped_, " of ", seen_,
+                   " rows are skipped because of bad_rows; the first: ", first_));
+  }
   return {};
 }
 

@@ -22,24 +22,11 @@ inline constexpr std::size_t kLongestRecord = std::size_t{1} << 26;
 /// Warns of the skipped lines of a CSV file that may have been meant as rows, if there are any.
 void warn_of_skipped_lines(const char* op, const std::string& path, const io::Skipped& skipped);
 
-/// Tells once of records that are left out, over all passes.
-class BadRecords {
- public:
-  explicit BadRecords(dataset::BadRows rows) noexcept : skips_(rows == dataset::BadRows::skip) {}
-  [[nodiscard]] bool skips() const noexcept { return skips_; }
-  void tell(const std::string& path, std::int64_t bad, std::int64_t all,
-            const std::string& first) const;
-
- private:
-  bool skips_;
-  mutable std::atomic<bool> told_{false};
-};
-
 /// One pass over a text's records, without the bad ones if those are skipped.
 class RecordPass : public SampleStream {
  public:
   /// The source's `bad`, which the loader's plan keeps.
-  RecordPass(const io::StoredText& text, const BadRecords& bad) noexcept : text_(text), bad_(bad) {}
+  RecordPass(const io::StoredText& text, dataset::BadRows bad) noexcept : text_(text), bad_(bad) {}
   std::optional<Sample> next() final;
   bool skip() final;
   /// Byte of the text where the last record begins, and where what follows it does.
@@ -55,7 +42,7 @@ class RecordPass : public SampleStream {
 
  private:
   const io::StoredText& text_;
-  const BadRecords& bad_;
+  dataset::BadRows bad_;
   std::int64_t seen_ = 0;
   std::int64_t skipped_ = 0;
   std::string first_;  // what is wrong with the first one skipped
@@ -78,7 +65,7 @@ class RecordSource : public SampleSource {
       std::unique_ptr<io::ByteSource> text, std::optional<std::int64_t> record) const = 0;
 
   [[nodiscard]] const io::StoredText& stored() const noexcept { return *text_; }
-  [[nodiscard]] const BadRecords& bad() const noexcept { return bad_; }
+  [[nodiscard]] dataset::BadRows bad() const noexcept { return bad_; }
   /// Lines of a text of this source.
   [[nodiscard]] io::LineReader lines(std::unique_ptr<io::ByteSource> text, char end = 0) const;
 
@@ -86,7 +73,7 @@ class RecordSource : public SampleSource {
   [[nodiscard]] const std::vector<std::uint64_t>& offsets() const;
 
   std::shared_ptr<const io::StoredText> text_;
-  BadRecords bad_;
+  dataset::BadRows bad_;
   mutable ForkMutex mutex_;
   mutable std::vector<std::uint64_t> offsets_;  // of the records, then of the end
 };

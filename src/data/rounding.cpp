@@ -7,11 +7,12 @@
 namespace spiraltorch::data {
 
 void Rounding::tell(const std::string& column, double value, float rounded) const {
-  if (told_.exchange(true)) return;
   const auto digits = [](double x) { return fixed(x, 0); };
-  warn(text(column, ": ", digits(value), " becomes ", digits(static_cast<double>(rounded)),
-            ", for float32 tells integers apart up to 2**24 = 16777216; subtract the first date or "
-            "time, or read ids as categories"));
+  warn_data(
+      text(column, ": ", digits(value), " becomes ", digits(static_cast<double>(rounded)),
+           ", for float32 tells integers apart up to 2**24 = 16777216; subtract the first date or "
+           "time, or read ids as categories"));
+  told_ = true;  // not before, so that a handler that throws does so in each pass
 }
 
 }  // namespace spiraltorch::data

@@ -65,7 +65,7 @@ struct LineForm {
 class TextPass final : public data::RecordPass {
  public:
   /// `index`: number of the only line of a part; none for the whole text.
-  TextPass(const io::StoredText& text, const data::BadRecords& bad, io::LineReader lines,
+  TextPass(const io::StoredText& text, dataset::BadRows bad, io::LineReader lines,
            std::optional<std::int64_t> index, const LineForm& form)
       : RecordPass(text, bad),
         lines_(std::move(lines)),
@@ -89,8 +89,8 @@ class TextPass final : public data::RecordPass {
       }
     }
     if (whole_ && form_.targets && index_ + 1 < std::ssize(*form_.targets)) {
-      (void)warn_once(text("[from_text] targets: got ", form_.targets->size(), " for the ",
-                           index_ + 1, " lines of ", lines_.path(), ": the others are left out"));
+      warn_data(text("[from_text] targets: got ", form_.targets->size(), " for the ", index_ + 1,
+                     " lines of ", lines_.path(), ": the others are left out"));
     }
     return false;
   }

@@ -54,9 +54,9 @@ construct::Construction construct_by_method(NodeRows parents, std::vector<std::i
               " (use more dimensions, or fit with the method 'auto', which trains then)"));
   }
   if (insists && out.certificate.inexact > 0 && distributed::current().rank() == 0) {
-    warn(text("[fit] the construction is not exact: for ", out.certificate.inexact, " of ", nodes,
-              " nodes the ancestors are not the nearest neighbours. Use more than ", options.dim,
-              " dimensions, or the method 'auto', which also tries training"));
+    warn_model(text("[fit] the construction is not exact: for ", out.certificate.inexact, " of ",
+                    nodes, " nodes the ancestors are not the nearest neighbours. Use more than ",
+                    options.dim, " dimensions, or the method 'auto', which also tries training"));
   }
   return out;
 }
@@ -86,15 +86,15 @@ EmbeddingState state_of(construct::Construction built, const Hierarchy& hierarch
 void warn_of_inexact_nodes(std::int64_t inexact, std::int64_t nodes,
                            const EmbeddingOptions& options) {
   if (100 * inexact <= nodes || !gets_warnings_of_auto(options)) return;
-  warn(text("[fit] the embedding is approximate: up to ", inexact, " of ", nodes,
-            " nodes get wrong ancestors from the vectors. Use more than ", options.dim,
-            " dimensions, or the exact queries of Hierarchy"));
+  warn_model(text("[fit] the embedding is approximate: up to ", inexact, " of ", nodes,
+                  " nodes get wrong ancestors from the vectors. Use more than ", options.dim,
+                  " dimensions, or the exact queries of Hierarchy"));
 }
 
 void warn_of_training(std::string_view reason, const EmbeddingOptions& options) {
   if (!gets_warnings_of_auto(options)) return;
-  warn(text("[fit] using training with the objective '", with_goal(options).objective,
-            "' instead of the exact construction: ", reason));
+  warn_model(text("[fit] using training with the objective '", with_goal(options).objective,
+                  "' instead of the exact construction: ", reason));
 }
 
 bool is_final(const construct::Construction& built, std::int64_t nodes,

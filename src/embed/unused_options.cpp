@@ -23,7 +23,8 @@ void warn_if_set(std::string_view op, std::string_view reason,
   for (const auto& [name, is_set] : options) {
     if (is_set) names += text(count++ == 0 ? "" : ", ", name);
   }
-  if (count > 0) warn(text('[', op, "] ", names, count == 1 ? " is" : " are", " ignored ", reason));
+  if (count > 0)
+    warn_usage(text('[', op, "] ", names, count == 1 ? " is" : " are", " ignored ", reason));
 }
 
 void warn_for_distances(std::string_view op, EmbeddingOptions o) {

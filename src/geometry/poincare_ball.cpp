@@ -268,9 +268,9 @@ detail::KnownSpace detail::record_of(const Manifold& manifold) noexcept {
 }
 
 void detail::warn_of_other_manifold(std::string_view op, const Tensor& points,
-                                    const Manifold& manifold, bool once) {
+                                    const Manifold& manifold) {
   if (const KnownSpace given = record_of(manifold)) {
-    warn_of_other_space(op, space_of(points), given->manifold(), given->curvature, once);
+    warn_of_other_space(op, space_of(points), given->manifold(), given->curvature);
   }
 }
 

@@ -206,9 +206,9 @@ void warn_of_uncompared(const HierarchyDiff& diff) {
       std::ranges::count_if(statements.rows_of(Statements::kNoNode),
                             [&](const auto& row) { return declares_scheme(statements.fact(row)); });
   if (const auto items = write::describe_counts(counts); !items.empty()) {
-    warn(text("diff: a table cannot hold these statements of the ", was_rdf ? "old" : "new",
-              " version, so they are not compared: ", join(items, ", "),
-              ". A file that is written from the table lacks them: keep the RDF file"));
+    warn_data(text("diff: a table cannot hold these statements of the ", was_rdf ? "old" : "new",
+                   " version, so they are not compared: ", join(items, ", "),
+                   ". A file that is written from the table lacks them: keep the RDF file"));
   }
 }
 

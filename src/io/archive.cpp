@@ -188,9 +188,9 @@ void warn_of_unread(const char* op, const std::string& path, const std::vector<s
                     const std::vector<std::size_t>& read) {
   const std::vector<std::string> unread = unread_files(names, read);
   if (unread.empty()) return;
-  warn(text(op, ": ", path, path.empty() ? "" : ": ", unread.size(),
-            unread.size() == 1 ? " file is" : " files are", " not read: ", shown_names(unread),
-            " (part= or --part selects one file)"));
+  warn_data(text(op, ": ", path, path.empty() ? "" : ": ", unread.size(),
+                 unread.size() == 1 ? " file is" : " files are", " not read: ", shown_names(unread),
+                 " (part= or --part selects one file)"));
 }
 
 std::unique_ptr<Table> open_archive(Opening o) {

@@ -136,9 +136,9 @@ class LineTable final : public Table {
     const std::string_view after = word.substr(sign + 1);
     if (after[0] == '-' || (after[0] == '_' && !after.starts_with(kLabelPrefix))) return;
     has_warned_ = true;
-    warn(spiraltorch::text(op_, ": a label in fastText's format ends at a blank, so '", shown(word),
-                           "' in line ", lines_.number(), " is one label. If '", word[sign],
-                           "' ends the labels, replace it by a blank"));
+    warn_data(spiraltorch::text(op_, ": a label in fastText's format ends at a blank, so '",
+                                shown(word), "' in line ", lines_.number(), " is one label. If '",
+                                word[sign], "' ends the labels, replace it by a blank"));
   }
 
   LineReader lines_;
@@ -249,9 +249,10 @@ void FlatTable::put(const std::string& name, Cell cell) {
   if (const auto found = columns_.find(name); found != columns_.end()) {
     cells_[found->second] = cell;
   } else if (fixed_after_) {
-    (void)warn_once(spiraltorch::text("[", op_, "] ", where_is(line_), ": column '", shown(name),
-                                      "' begins behind the first ", *fixed_after_,
-                                      " rows and is left out"));
+    if (!late_columns_.insert(name).second) return;
+    warn_data(spiraltorch::text("[", op_, "] ", where_is(line_), ": column '", shown(name),
+                                "' begins behind the first ", *fixed_after_,
+                                " rows and is left out"));
   } else {
     columns_.emplace(name, names_.size());
     names_.push_back(name);

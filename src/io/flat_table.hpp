@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "io/bytes.hpp"
 #include "io/table.hpp"
@@ -64,6 +65,7 @@ class FlatTable final : public Table {
   std::size_t most_columns_;
   std::size_t records_ = 0, preamble_ = 0;
   std::optional<std::size_t> fixed_after_;
+  std::unordered_set<std::string> late_columns_;  // left out, since they begin behind that record
   std::int64_t line_ = 0;
   std::unordered_map<std::string, std::size_t> columns_;  // by name
   std::deque<std::string> nested_;                        // the storage of flattened values

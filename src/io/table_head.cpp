@@ -161,8 +161,8 @@ FoundHeader read_header(const char* op, Table& table, Titles wanted) {
       },
       is_header);
   if (!row) return first;
-  warn(text("[", op, "] the header is in line ", table.place().line,
-            ", and everything above it is left out"));
+  warn_data(text("[", op, "] the header is in line ", table.place().line,
+                 ", and everything above it is left out"));
   return record(*row);
 }
 

@@ -1,6 +1,7 @@
 #include "nn/curvatures.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -8,83 +9,33 @@
 #include "base/type.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
-#include "spiraltorch/nn/embedding.hpp"
-#include "spiraltorch/nn/graph.hpp"
-#include "spiraltorch/nn/hyperbolic.hpp"
-#include "spiraltorch/nn/learnable_ball.hpp"
-#include "spiraltorch/nn/learnable_lorentz.hpp"
-#include "spiraltorch/nn/lorentz.hpp"
-#include "spiraltorch/nn/poincare_batch_norm.hpp"
-#include "spiraltorch/nn/poincare_fc.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
-#include "spiraltorch/nn/zspace_projector.hpp"
+#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
 
-// Each is absent for features, logits, indices and trained curvatures.
-struct LayerSpaces {
-  std::optional<LayerSpace> input{}, output{};
-};
-
-template <class Layer>
-std::optional<LayerSpace> space_if(const Module& module, bool is_lorentz = false) {
-  const auto* layer = find_type<const Layer>(&module);
-  return layer != nullptr ? std::optional(LayerSpace{layer->curvature(), is_lorentz})
-                          : std::nullopt;
-}
-
-std::optional<LayerSpace> space_of_ball(const AnyBall& ball, std::string_view argument) {
-  const auto* fixed = std::get_if<PoincareBall>(&ball);
-  return fixed != nullptr ? std::optional(LayerSpace{fixed->curvature(), false, argument})
-                          : std::nullopt;
-}
-
-LayerSpaces spaces_of(const Module& layer) {
-  for (const auto& space :
-       {space_if<PoincareLinear>(layer), space_if<PoincareFC>(layer),
-        space_if<PoincareBatchNorm>(layer), space_if<LorentzLinear>(layer, true)}) {
-    if (space) return {space, space};
-  }
-  for (const auto& space : {space_if<PoincareMLR>(layer), space_if<LorentzMLR>(layer, true)}) {
-    if (space) return {.input = space};
-  }
-  if (const auto* projector = find_type<const ZSpaceProjector>(&layer)) {
-    const LayerSpace space{projector->curvature(), false, "topos"};
-    return projector->options().inverse ? LayerSpaces{.input = space}
-                                        : LayerSpaces{.output = space};
-  }
-  if (const auto* graph = find_type<const HyperbolicGraphLayer>(&layer)) {
-    const bool has_one_ball = graph->ball() == graph->output_ball();
-    return {space_of_ball(graph->ball(), "ball"),
-            space_of_ball(graph->output_ball(), has_one_ball ? "ball" : "output_ball")};
-  }
-  return {.output = space_if<PoincareEmbedding>(layer)};
-}
-
-template <class Layer>
-std::optional<LayerSpace> learnable_space_if(const Module& module, bool is_lorentz) {
-  const auto* layer = find_type<const Layer>(&module);
-  if (layer == nullptr) {
-    return std::nullopt;
-  }
-  const bool is_trained = layer->log_curvature().requires_grad();
-  return LayerSpace{is_trained ? 0.0 : layer->frozen().curvature(), is_lorentz};
-}
-
-std::optional<LayerSpace> output_space(const Module& layer) {
-  for (const auto& space : {learnable_space_if<LearnableBall>(layer, false),
-                            learnable_space_if<LearnableLorentz>(layer, true)}) {
-    if (space) return space;
-  }
-  return spaces_of(layer).output;
-}
+// Counting waits for a GPU, so only one batch of so many is counted.
+constexpr std::int64_t kBatchesPerCount = 16;
+thread_local RimCounts* active_counts = nullptr;
 
 std::optional<LayerSpace> input_space(const Module& layer) {
-  const auto* graph = find_type<const HyperbolicGraphLayer>(&layer);
-  return graph != nullptr && graph->options().euclidean_input ? std::nullopt
-                                                              : spaces_of(layer).input;
+  const LayerSpaces spaces = layer.layer_spaces();
+  return spaces.takes_features ? std::nullopt : spaces.input;
+}
+
+// Points of the hyperboloid are clipped at a radius of their own, or come from a ball's rim.
+std::int64_t count_clipped(const Tensor& points, const LayerSpace& space) {
+  const double root = std::sqrt(-space.curvature);
+  const double rim = std::min(space.rim, detail::mark_of(points).space.rim);
+  const Tensor rows = points.detach();
+  const Tensor lengths = (space.is_lorentz ? rows.slice({}, {1}) : rows).norm(Axis::cols);
+  return std::ranges::count_if(lengths.data(), [&](float length) {
+    if (!space.is_lorentz) return root * length >= rim / kBallSlack;
+    const double radius = std::asinh(root * length);
+    return radius > kLorentzMax - 0.05 || std::abs(radius - 2.0 * std::atanh(rim)) < 0.05;
+  });
 }
 
 template <class Owner>
@@ -112,31 +63,64 @@ template <class Owner>
 void check_marked_space(const Owner& owner, const Tensor& points, const LayerSpace& own) {
   const detail::Mark mark = detail::mark_of(points);
   const LayerSpace given{mark.space.curvature, mark.space.is_lorentz};
-  if (mark.has_space() && !spaces_agree(given, own) && detail::InputWarning::claim(owner)) {
-    warn(text('[', class_name_of(owner), "] it is made for ", points_text(own), ", but got ",
-              points_text(given), ": ", remedy_for(given, own)));
+  if (mark.has_space() && !spaces_agree(given, own)) {
+    warn_model(text('[', class_name_of(owner), "] it is made for ", points_text(own), ", but got ",
+                    points_text(given), ": ", remedy_for(given, own)));
   }
 }
 
 // `path` is empty or ends with a dot.
 void check_against_session(const Module& layer, std::string_view path, double of_session) {
-  auto [input, output] = spaces_of(layer);
+  auto [input, output, takes_features] = layer.layer_spaces();
   if (input && output && input->argument == output->argument) {
     output.reset();
   }
   for (const auto& space : {input, output}) {
-    if (!space || curvatures_match(space->curvature, of_session)) continue;
-    warn(text("[prepare_module] ", class_name_of(layer),
-              path.empty() ? "" : text(" '", path.substr(0, path.size() - 1), "'"),
-              " has the curvature ", space->curvature, ", but the session has ", of_session,
-              ". A layer does not take the session's: set its argument `", space->argument, "`"));
+    if (!space || space->argument.empty() || curvatures_match(space->curvature, of_session))
+      continue;
+    warn_model(text("[prepare_module] ", class_name_of(layer),
+                    path.empty() ? "" : text(" '", path.substr(0, path.size() - 1), "'"),
+                    " has the curvature ", space->curvature, ", but the session has ", of_session,
+                    ". A layer does not take the session's: set its argument `", space->argument,
+                    "`"));
   }
 }
 
 }  // namespace
 
-void check_space(const Module& layer, const Tensor& points, const LayerSpace& own) {
-  check_marked_space(layer, points, own);
+void check_space(const Module& layer, const Tensor& points) {
+  if (const auto own = input_space(layer)) check_marked_space(layer, points, *own);
+}
+
+Tensor hyperbolic_output(const Module& layer, const Tensor& input, Tensor output) {
+  check_space(layer, input);
+  if (active_counts != nullptr) active_counts->add(layer, input);
+  return detail::marked_hyperbolic(std::move(output));
+}
+
+RimCounts::Scope::Scope(RimCounts& counts, std::int64_t batch) noexcept
+    : former_(std::exchange(active_counts, batch % kBatchesPerCount == 0 ? &counts : nullptr)) {}
+
+RimCounts::Scope::~Scope() { active_counts = former_; }
+
+void RimCounts::add(const Module& layer, const Tensor& points) {
+  const auto space = input_space(layer);
+  if (!space || space->curvature == 0.0) return;
+  const std::int64_t clipped = count_clipped(points, *space);
+  Count& count = counts_[layer.instance_number()];
+  count.excess += 2 * clipped - points.rows();
+  if (clipped > 0 && count.layer.empty()) count.layer = class_name_of(layer);
+}
+
+void RimCounts::report(std::string_view op) const {
+  const auto found =
+      std::ranges::find_if(counts_, [](const auto& one) { return one.second.excess > 0; });
+  if (found == counts_.end()) return;
+  warn_model(
+      text('[', op, "] most rows that ", found->second.layer,
+           " got in an epoch are clipped at the rim of its space, where their lengths are lost and "
+           "have no gradient. Standardise inputs and targets, or lower the scale at which features "
+           "enter the space"));
 }
 
 void check_space(const Loss& loss, const Tensor& points, const LayerSpace& own) {
@@ -158,9 +142,7 @@ bool has_frozen_hyperbolic_layer(const Module& module) {
   return std::ranges::any_of(module.named_descendants(), [](const auto& named) {
     const Module& layer = *named.second;
     const std::vector<Parameter> own = layer.parameters();
-    const bool takes_points =
-        spaces_of(layer).input || find_type<const HyperbolicGraphLayer>(&layer) != nullptr;
-    return takes_points && !own.empty() &&
+    return layer.layer_spaces().input && !own.empty() &&
            std::ranges::none_of(own, [](const Parameter& p) { return p.requires_grad(); });
   });
 }
@@ -175,14 +157,13 @@ void warn_of_other_curvatures(const Module& module, double of_session) {
 void warn_of_other_space(const Module& first, const Module& second, std::size_t position) {
   const Module& source = layer_at_end(first, true);
   const Module& target = layer_at_end(second, false);
-  const auto given = output_space(source), taken = input_space(target);
+  const auto given = source.layer_spaces().output, taken = input_space(target);
   if (!given || !taken || spaces_agree(*given, *taken)) {
     return;
   }
-  detail::InputWarning::claim(target);  // so that its first call does not repeat this
-  warn(text("[Sequential] layer ", position, ", ", class_name_of(target), ", takes ",
-            points_text(*taken), ", but ", class_name_of(source), " before it returns ",
-            points_text(*given), ": ", remedy_for(*given, *taken)));
+  warn_model(text("[Sequential] layer ", position, ", ", class_name_of(target), ", takes ",
+                  points_text(*taken), ", but ", class_name_of(source), " before it returns ",
+                  points_text(*given), ": ", remedy_for(*given, *taken)));
 }
 
 }  // namespace spiraltorch::nn

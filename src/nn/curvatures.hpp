@@ -2,22 +2,53 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
 #include <string_view>
 
+#include "base/non_copyable.hpp"
+#include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/nn/module.hpp"
 
 namespace spiraltorch::nn {
 
-/// The space of a layer's points, and the argument of its constructor that chose it.
-struct LayerSpace {
-  double curvature;  ///< 0 if it is trained: then only the kind of space is fixed
-  bool is_lorentz = false;
-  std::string_view argument = "curvature";
+[[nodiscard]] inline LayerSpace space_of_ball(const PoincareBall& ball) {
+  return {.curvature = ball.curvature(), .rim = ball.rim()};
+}
+
+/// The `forward` of a hyperbolic layer returns its output through this function, which checks the
+/// input against `layer_spaces` and tells the default step of tapes about the layer.
+[[nodiscard]] Tensor hyperbolic_output(const Module& layer, const Tensor& input, Tensor output);
+
+/// Counts the clipped rows that each hyperbolic layer gets during an epoch.
+class RimCounts {
+ public:
+  /// While it lives, the layers that this thread calls are counted, if this batch is sampled.
+  class Scope : NonCopyable {
+   public:
+    Scope(RimCounts& counts, std::int64_t batch) noexcept;
+    ~Scope();
+
+   private:
+    RimCounts* former_;
+  };
+
+  void add(const Module& layer, const Tensor& points);
+  /// Warns of the first layer for which most rows were clipped.
+  void report(std::string_view op) const;
+
+ private:
+  struct Count {
+    std::string layer;
+    std::int64_t excess = 0;  ///< clipped rows minus the other rows
+  };
+  std::map<std::uint64_t, Count> counts_;  ///< by the layer's `instance_number`
 };
 
-/// Warns, once for each layer or loss, if `points` are marked as those of another space.
-void check_space(const Module& layer, const Tensor& points, const LayerSpace& own);
+/// Warns if `points` are marked as those of another space than the layer or loss takes.
+void check_space(const Module& layer, const Tensor& points);
 void check_space(const Loss& loss, const Tensor& points, const LayerSpace& own);
 
 /// The layer that gets a chain's input, or that makes its output. It serves the checks that come

@@ -1,3 +1,5 @@
+#include "nn/doubtful.hpp"
+
 #include <algorithm>
 #include <string>
 
@@ -28,16 +30,18 @@ std::string doubtful(const Module& module, const Loss& loss) {
   const Module& last = layer_at_end(module, true);
   if (find_type<const Softmax>(&last) != nullptr &&
       find_type<const CrossEntropy>(&loss) != nullptr) {
-    detail::InputWarning::claim(loss);  // so that its first call does not repeat this
     return "CrossEntropy applies softmax itself, and the module ends with Softmax: training hardly "
            "gets anywhere. Leave that layer out";
   }
   if (find_type<const Sigmoid>(&last) != nullptr &&
       find_type<const BinaryCrossEntropy>(&loss) != nullptr) {
-    detail::InputWarning::claim(loss);
     return "BinaryCrossEntropy applies sigmoid itself, and the module ends with Sigmoid: training "
            "hardly gets anywhere. Leave that layer out";
   }
+  return advice_on_sequences(module);
+}
+
+std::string advice_on_sequences(const Module& module) {
   if (!lacks_lengths(module)) return {};
   return "The module's sequence layers treat a whole batch as one sequence. Wrap the module in "
          "Packed to keep the samples apart";

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "nn/curvatures.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -137,6 +138,8 @@ double PoincareEmbedding::distance(std::int64_t i, std::int64_t j) const {
   const Tensor table = weight_.detach();
   return ball_.product_dist(table.row(i), table.row(j));
 }
+
+LayerSpaces PoincareEmbedding::layer_spaces() const { return {.output = space_of_ball(ball_)}; }
 
 std::string PoincareEmbedding::repr() const {
   return text("PoincareEmbedding(", weight_.rows(), ", ", weight_.cols(), ", ", curvature(), ", ",

@@ -11,7 +11,6 @@
 #include "spiraltorch/geometry/layers.hpp"
 #include "spiraltorch/nn/graph.hpp"
 #include "spiraltorch/nn/regularise.hpp"
-#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -42,8 +41,9 @@ class BallUnits {
     const Tensor points = from_unit(unit().expmap0(tangent));
     return fixed_ != nullptr ? detail::computed_in(points, *detail::record_of(*fixed_)) : points;
   }
-  [[nodiscard]] LayerSpace space() const {
-    return {.curvature = fixed_ != nullptr ? fixed_->curvature() : 0.0, .argument = "ball"};
+  [[nodiscard]] LayerSpace space(std::string_view argument) const {
+    if (fixed_ == nullptr) return {.rim = learned_->rim(), .argument = ""};
+    return {.curvature = fixed_->curvature(), .rim = fixed_->rim(), .argument = argument};
   }
   [[nodiscard]] std::string repr() const {
     return fixed_ != nullptr ? fixed_->repr() : learned_->repr();
@@ -107,16 +107,22 @@ Tensor HyperbolicGraphLayer::transform(const Tensor& input, const Tensor* matrix
     h = unit.expmap0(from.to_unit(input));
     if (bias()) h = unit.mobius_add(h, shift);
   } else {
-    check_space(*this, input, from.space());
     h = geometry::mobius_affine(unit, from.to_unit(input), *matrix, bias() ? &shift : nullptr);
   }
 
   // Aggregate and activate in the tangent space at the origin, which all balls share.
   Tensor tangent = aggregate(unit, h, adjacency);
   if (options_.relu) tangent = tangent.relu();
-  if (!options_.output_ball) return detail::marked_hyperbolic(from.points_at(tangent));
+  if (!options_.output_ball) return hyperbolic_output(*this, input, from.points_at(tangent));
   const BallUnits to(*options_.output_ball);
-  return detail::marked_hyperbolic(to.points_at(to.to_unit(from.from_unit(tangent))));
+  return hyperbolic_output(*this, input, to.points_at(to.to_unit(from.from_unit(tangent))));
+}
+
+LayerSpaces HyperbolicGraphLayer::layer_spaces() const {
+  return {BallUnits(ball_).space("ball"),
+          BallUnits(options_.output_ball ? *options_.output_ball : ball_)
+              .space(options_.output_ball ? "output_ball" : "ball"),
+          options_.euclidean_input};
 }
 
 std::string HyperbolicGraphLayer::repr() const {

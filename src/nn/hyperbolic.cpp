@@ -17,7 +17,6 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
-#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -69,14 +68,17 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
 Tensor PoincareLinear::forward(const Tensor& input) {
   check_columns("PoincareLinear", input, weight_.rows());
   check_same_device("PoincareLinear", {&input, &weight_});
-  check_space(*this, input, {curvature()});
-  return detail::marked_hyperbolic(
-      geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr));
+  return hyperbolic_output(
+      *this, input, geometry::mobius_affine(ball_, input, weight_, bias_ ? &*bias_ : nullptr));
 }
 
 std::vector<Parameter*> PoincareLinear::kept_parameters() {
   if (!bias_) return {&weight_};
   return {&weight_, &*bias_};
+}
+
+LayerSpaces PoincareLinear::layer_spaces() const {
+  return {space_of_ball(ball_), space_of_ball(ball_)};
 }
 
 std::string PoincareLinear::repr() const {
@@ -99,11 +101,12 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
 Tensor PoincareMLR::forward(const Tensor& input) {
   check_columns("PoincareMLR", input, weight_.rows());
   check_same_device("PoincareMLR", {&input, &weight_});
-  check_space(*this, input, {curvature()});
   const Tensor logits = geometry::hyperplane_logits(ball_, input, weight_, offset_);
-  return detail::marked_hyperbolic(options_.logit_scale == 1.0 ? logits
-                                                               : logits * options_.logit_scale);
+  return hyperbolic_output(*this, input,
+                           options_.logit_scale == 1.0 ? logits : logits * options_.logit_scale);
 }
+
+LayerSpaces PoincareMLR::layer_spaces() const { return {.input = space_of_ball(ball_)}; }
 
 std::string PoincareMLR::repr() const {
   return text("PoincareMLR(", weight_.rows(), ", ", weight_.cols(), ", ", curvature(), ", name='",
@@ -127,17 +130,21 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
 Tensor PoincareFC::forward(const Tensor& input) {
   check_columns("PoincareFC", input, weight_.rows());
   check_same_device("PoincareFC", {&input, &weight_});
-  check_space(*this, input, {curvature()});
   const double radius = ball_.radius();
   const Tensor planes = offset_ * (2.0 / radius);
   // A GPU would have to wait for this test, and its kernel is quick.
   if (!input.device().is_cpu() || !(planes.detach().abs().max().item() <= kNearPlanes)) {
-    return detail::marked_hyperbolic(
+    return hyperbolic_output(
+        *this, input,
         point_at(geometry::hyperplane_logits(ball_, input, weight_, offset_) / radius, ball_));
   }
   const Tensor points = ball_.to_lorentz(input) / radius;
-  return detail::marked_hyperbolic(
-      point_at(hyperplane_distances(points, weight_, planes) * 2.0, ball_));
+  return hyperbolic_output(*this, input,
+                           point_at(hyperplane_distances(points, weight_, planes) * 2.0, ball_));
+}
+
+LayerSpaces PoincareFC::layer_spaces() const {
+  return {space_of_ball(ball_), space_of_ball(ball_)};
 }
 
 std::string PoincareFC::repr() const {
@@ -180,7 +187,6 @@ void PoincareBatchNorm::follow(const Tensor& mean, const Tensor& variance) const
 Tensor PoincareBatchNorm::forward(const Tensor& input) {
   check_columns(kBatchNorm, input, bias_.cols());
   check_same_device(kBatchNorm, {&input, &bias_});
-  check_space(*this, input, {curvature()});
   const bool uses_batch = training() && (weight_.requires_grad() || bias_.requires_grad());
   if (uses_batch && input.rows() < 2) {
     fail(Errc::invalid_value, kBatchNorm,
@@ -191,11 +197,16 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
   const Tensor mean = uses_batch ? ball_.frechet_mean(input) : running_mean();
   const Tensor variance =
       uses_batch ? ops::mean(ball_.dist(mean, input, true)) : running_variance();
-  if (uses_batch && !is_tracing()) follow(mean, variance);
   const Tensor eps = Tensor::full(1, 1, options_.eps, {.device = input.device()});
   const Tensor factor = ops::div(weight_, ops::sqrt(ops::add(variance, eps)));
   const Tensor vectors = ball_.parallel_transport(mean, bias_, ball_.logmap(mean, input));
-  return detail::marked_hyperbolic(ball_.expmap(bias_, ops::mul(vectors, factor)));
+  Tensor output = hyperbolic_output(*this, input, ball_.expmap(bias_, ops::mul(vectors, factor)));
+  if (uses_batch && !is_tracing()) follow(mean, variance);
+  return output;
+}
+
+LayerSpaces PoincareBatchNorm::layer_spaces() const {
+  return {space_of_ball(ball_), space_of_ball(ball_)};
 }
 
 std::string PoincareBatchNorm::repr() const {

@@ -57,7 +57,7 @@ ops::LossParts HyperbolicCrossEntropy::evaluate(const Tensor& prediction, const 
                                                 bool gradient) const {
   check_same_shape("HyperbolicCrossEntropy", "target", target.shape(), prediction.shape());
   check_same_device("HyperbolicCrossEntropy", {&prediction, &target});
-  check_logits(*this, "HyperbolicCrossEntropy", prediction, AppliedFunction::sigmoid);
+  check_logits("HyperbolicCrossEntropy", prediction, AppliedFunction::sigmoid);
   check_space(*this, prediction, {curvature_});
   const ops::LogisticOptions options{
       .slope = std::sqrt(-curvature_), .low = epsilon_, .high = 1.0 - epsilon_};
@@ -77,7 +77,7 @@ LossResult HyperbolicCrossEntropy::value_and_gradient(const Tensor& prediction,
 
 LossResult HyperbolicCrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                             const Tensor& weight) const {
-  check_logits(*this, "HyperbolicCrossEntropy", prediction, AppliedFunction::sigmoid);
+  check_logits("HyperbolicCrossEntropy", prediction, AppliedFunction::sigmoid);
   check_space(*this, prediction, {curvature_});
   const ops::LogisticOptions options{
       .slope = std::sqrt(-curvature_), .low = epsilon_, .high = 1.0 - epsilon_};

@@ -34,6 +34,11 @@ LearnableBall::LearnableBall(double curvature, std::string name, double rim)
   register_parameter(name_ + "::log_curvature", log_curvature_);
 }
 
+LayerSpaces LearnableBall::layer_spaces() const {
+  const double fixed = log_curvature_.requires_grad() ? 0.0 : frozen().curvature();
+  return {.output = LayerSpace{.curvature = fixed, .rim = rim(), .argument = ""}};
+}
+
 std::string LearnableBall::repr() const {
   return text("LearnableBall(", first_, ", name='", name_, "'", shown_rim(unit_), ")");
 }

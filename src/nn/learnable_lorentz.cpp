@@ -15,6 +15,11 @@ LearnableLorentz::LearnableLorentz(double curvature, std::string name)
   register_parameter(name_ + "::log_curvature", log_curvature_);
 }
 
+LayerSpaces LearnableLorentz::layer_spaces() const {
+  const double fixed = log_curvature_.requires_grad() ? 0.0 : frozen().curvature();
+  return {.output = LayerSpace{.curvature = fixed, .is_lorentz = true, .argument = ""}};
+}
+
 std::string LearnableLorentz::repr() const {
   return text("LearnableLorentz(", first_, ", name='", name_, "')");
 }

@@ -10,7 +10,6 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/linear.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
-#include "tensor/gradient_marks.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -50,15 +49,19 @@ LorentzLinear::LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, do
 
 Tensor LorentzLinear::forward(const Tensor& input) {
   check_points("LorentzLinear", input, weight_, weight_.rows() - 1);
-  check_space(*this, input, {.curvature = curvature(), .is_lorentz = true});
   const Tensor space =
       ops::linear(hyperboloid_.project(input), weight_, bias_ ? &*bias_ : nullptr, false);
-  return detail::marked_hyperbolic(hyperboloid_.project(hyperboloid_.lift(space)));
+  return hyperbolic_output(*this, input, hyperboloid_.project(hyperboloid_.lift(space)));
 }
 
 std::vector<Parameter*> LorentzLinear::kept_parameters() {
   if (!bias_) return {&weight_};
   return {&weight_, &*bias_};
+}
+
+LayerSpaces LorentzLinear::layer_spaces() const {
+  const LayerSpace space{.curvature = curvature(), .is_lorentz = true};
+  return {space, space};
 }
 
 std::string LorentzLinear::repr() const {
@@ -80,11 +83,15 @@ LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature,
 
 Tensor LorentzMLR::forward(const Tensor& input) {
   check_points("LorentzMLR", input, weight_, weight_.rows());
-  check_space(*this, input, {.curvature = curvature(), .is_lorentz = true});
   const double radius = hyperboloid_.radius();
-  return detail::marked_hyperbolic(
+  return hyperbolic_output(
+      *this, input,
       hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *
-      (radius * options_.logit_scale));
+          (radius * options_.logit_scale));
+}
+
+LayerSpaces LorentzMLR::layer_spaces() const {
+  return {.input = LayerSpace{.curvature = curvature(), .is_lorentz = true}};
 }
 
 std::string LorentzMLR::repr() const {

@@ -241,7 +241,7 @@ TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
 // The gradient is (softmax(p)·Σt - t)/B: exact also where a row's sum is not quite 1.
 Tensor CrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
   check_target("CrossEntropy", prediction, target, false);
-  check_logits(*this, "CrossEntropy", prediction, AppliedFunction::softmax);
+  check_logits("CrossEntropy", prediction, AppliedFunction::softmax);
   if (!plain() || target.rows() != prediction.rows()) {
     return recorded("cross_entropy", evaluate(prediction, target, nullptr), prediction);
   }
@@ -260,7 +260,7 @@ LossResult CrossEntropy::weighted(const Tensor& prediction, const Tensor& target
 
 LossResult CrossEntropy::evaluate(const Tensor& prediction, const Tensor& target,
                                   const Tensor* weight) const {
-  check_logits(*this, "CrossEntropy", prediction, AppliedFunction::softmax);
+  check_logits("CrossEntropy", prediction, AppliedFunction::softmax);
   const NoGrad guard;
   const TokenRows rows = token_rows(
       *this, {prediction, target, weight != nullptr ? std::optional(*weight) : std::nullopt});

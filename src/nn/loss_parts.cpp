@@ -94,16 +94,14 @@ LossResult weighted_mean(std::string_view op, const Tensor& prediction, const Te
   return {value.detach(), *leaf.grad()};
 }
 
-void check_logits(const Loss& loss, std::string_view op, const Tensor& prediction,
-                  AppliedFunction function) {
+void check_logits(std::string_view op, const Tensor& prediction, AppliedFunction function) {
   const detail::Content content = detail::mark_of(prediction).content;
   const bool is_sigmoid = function == AppliedFunction::sigmoid;
   const bool is_logarithm = content == detail::Content::log_probabilities;
-  if ((content == detail::Content::probabilities || (is_logarithm && is_sigmoid)) &&
-      detail::InputWarning::claim(loss)) {
-    warn(text('[', op, "] it takes logits and applies ", is_sigmoid ? "sigmoid" : "softmax",
-              " itself, but got ", is_logarithm ? "log-" : "",
-              "probabilities: leave out the model's last sigmoid or softmax"));
+  if (content == detail::Content::probabilities || (is_logarithm && is_sigmoid)) {
+    warn_model(text('[', op, "] it takes logits and applies ", is_sigmoid ? "sigmoid" : "softmax",
+                    " itself, but got ", is_logarithm ? "log-" : "",
+                    "probabilities: leave out the model's last sigmoid or softmax"));
   }
 }
 

@@ -88,9 +88,8 @@ void check_weight(std::string_view op, const Tensor& prediction, const Tensor& w
 
 /// What a loss applies to its logits.
 enum class AppliedFunction : std::uint8_t { sigmoid, softmax };
-/// Warns, once for each loss, if `prediction` is marked as probabilities. Log-probabilities are
+/// Warns if `prediction` is marked as probabilities. Log-probabilities are
 /// logits only for a softmax.
-void check_logits(const Loss& loss, std::string_view op, const Tensor& prediction,
-                  AppliedFunction function);
+void check_logits(std::string_view op, const Tensor& prediction, AppliedFunction function);
 
 }  // namespace spiraltorch::nn

@@ -23,9 +23,10 @@ namespace {
 // In `Linear(4, 4, {false})`, the braces make a name of one character, and not the options.
 void warn_of_options_as_name(std::string_view name) {
   if (!name.ends_with("::weight") || static_cast<unsigned char>(name.front()) >= '\t') return;
-  warn(text("[register_parameter] the name '", shown(name),
-            "' begins with a control character. If that was meant as a layer's options, they have "
-            "no effect: name them, as in Linear(4, 4, {.bias = false})"));
+  warn_usage(
+      text("[register_parameter] the name '", shown(name),
+           "' begins with a control character. If that was meant as a layer's options, they have "
+           "no effect: name them, as in Linear(4, 4, {.bias = false})"));
 }
 
 std::uintptr_t identity_of(const std::variant<Parameter, ModulePtr>& part) {
@@ -90,7 +91,6 @@ Module::Module(Module&& other) noexcept
       training_(other.training_),
       is_mode_default_(other.is_mode_default_),
       is_moved_from_(std::exchange(other.is_moved_from_, true)),
-      input_warning_(std::move(other.input_warning_)),
       instance_number_(other.instance_number_) {}
 
 void Module::check_not_moved_from() const {
@@ -248,9 +248,10 @@ void Module::warn_if_taken(std::string_view op, std::string_view name,
   const bool is_buffer = std::ranges::count(buffers_, name, &StateDict::value_type::first) > 0;
   if (!is_buffer && (found == entries_.end() || identity_of(found->part) == identity_of(part)))
     return;
-  warn(text('[', op, "] the name '", shown(name),
-            "' is registered twice, so its former part is neither trained nor saved. Give each "
-            "part its own name, or call replace_module or replace_parameter if that is intended"));
+  warn_usage(
+      text('[', op, "] the name '", shown(name),
+           "' is registered twice, so its former part is neither trained nor saved. Give each "
+           "part its own name, or call replace_module or replace_parameter if that is intended"));
 }
 
 Parameter Module::register_parameter(std::string_view name, const Parameter& parameter) {

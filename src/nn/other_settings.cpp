@@ -242,8 +242,9 @@ void warn_of_other_settings(std::string_view op, const std::string& path,
   try {
     saved = stored_description(metadata);
   } catch (const JsonError& error) {
-    warn(text('[', op, "] file '", path, "': the settings of its layers were not compared, since ",
-              "their description has ", shown(error.what())));
+    warn_model(text('[', op, "] file '", path,
+                    "': the settings of its layers were not compared, since ",
+                    "their description has ", shown(error.what())));
   }
   if (!saved) return;
 
@@ -257,8 +258,8 @@ void warn_of_other_settings(std::string_view op, const std::string& path,
   }
   if (count == 0) return;
   if (count > kMostShownDifferences) list += text("; and ", count - kMostShownDifferences, " more");
-  warn(text('[', op, "] the module will give other outputs than the one in '", path, "': ", list,
-            ". Create it with the saved settings, or rebuild it with nn.open"));
+  warn_model(text('[', op, "] the module will give other outputs than the one in '", path,
+                  "': ", list, ". Create it with the saved settings, or rebuild it with nn.open"));
 }
 
 }  // namespace spiraltorch::nn

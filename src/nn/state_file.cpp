@@ -82,9 +82,9 @@ Tensor checked_value(const std::string& name, const Parameter& parameter, const 
   if (ball == nullptr) return here;
   Tensor points = ball->project(here);
   if (ball->rim() < kWidestRim && moves_inner_points(here, points, *ball)) {
-    warn(text("load_state_dict: ", name,
-              ": got points beyond the boundary, which are projected to it: a module ",
-              "made with rim=", kWidestRim, " keeps them"));
+    warn_model(text("[load_state_dict] ", name,
+                    ": got points beyond the boundary, which are projected to it: a module ",
+                    "made with rim=", kWidestRim, " keeps them"));
   }
   return points;
 }

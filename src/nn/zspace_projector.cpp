@@ -84,28 +84,27 @@ Tensor ZSpaceProjector::forward(const Tensor& input) {
                         std::max(topos_.max_volume(), row_fits ? input.size() : 0));
   guard.guard_tensor("ZSpaceProjector", input);
   if (!options_.inverse) return project(input);
-  nn::check_space(*this, input, {.curvature = curvature(), .argument = "topos"});
+  nn::check_space(*this, input);
   warn_of_clipped_rows(input);
   return PoincareBall(curvature()).logmap0(input) / options_.scale;
 }
 
 void ZSpaceProjector::warn_of_clipped_rows(const Tensor& points) const {
-  if (has_warned_->load() || points.size() == 0) return;
+  if (points.size() == 0) return;
 
   // A clipped row is at the rim, up to the rounding of its coordinates.
   const double radius = PoincareBall(curvature()).radius();
   const double least = radius * kBallMax / kBallSlack;
   const std::vector<float> norms = points.detach().norm(Axis::cols).data();
-  const auto clipped = std::ranges::count_if(norms, [least](float norm) { return norm >= least; });
-  if (clipped == 0 || has_warned_->exchange(true)) return;
+  if (std::ranges::max(norms) < least) return;
 
   const double longest = radius * std::atanh(kBallMax) / options_.scale;
-  warn(text("[ZSpaceProjector] ", clipped, " of ", points.rows(),
-            " rows are on the boundary of the ball, where their lengths are lost: with scale=",
-            options_.scale, ", the inverse returns no row longer than ",
-            static_cast<float>(longest),
-            ". Normalise the rows before they enter the ball, as RMSNorm does, or lower the scale "
-            "of both projectors"));
+  warn_model(
+      text("[ZSpaceProjector] some rows are on the boundary of the ball, where their lengths are "
+           "lost: with scale=",
+           options_.scale, ", the inverse returns no row longer than ", static_cast<float>(longest),
+           ". Normalise the rows before they enter the ball, as RMSNorm does, or lower the scale "
+           "of both projectors"));
 }
 
 Tensor ZSpaceProjector::project(const Tensor& x) const {
@@ -138,6 +137,11 @@ Tensor ZSpaceProjector::reimport_biome(const TensorBiome& biome) const {
   if (!biome.points()) return project(guarded(topos_, biome.canopy()));
   return detail::computed_in(shortened(topos_, guarded(topos_, biome.canopy(CanopyMode::gyro))),
                              {false, curvature()});
+}
+
+nn::LayerSpaces ZSpaceProjector::layer_spaces() const {
+  const nn::LayerSpace space{.curvature = curvature(), .argument = "topos"};
+  return options_.inverse ? nn::LayerSpaces{.input = space} : nn::LayerSpaces{.output = space};
 }
 
 std::string ZSpaceProjector::repr() const {

@@ -190,8 +190,8 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
   const EdgeEnds negatives = draw_negatives(graph, wanted, options.directed, random);
   const auto middle = negatives.begin() + std::ssize(test);
   if (!options.targets && (has_two_kinds(graph, false) || has_two_kinds(graph, true))) {
-    warn(
-        "split_edges: the graph seems to be bipartite, and negatives that join two nodes of one "
+    warn_data(
+        "[split_edges] the graph is bipartite, and negatives that join two nodes of one "
         "kind inflate the score. Number each kind from 0, and pass nodes=(sources, targets), or "
         "`targets` in C++");
   }
@@ -205,9 +205,10 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
       isolated += is_trained[at((*part)[i])] && is_trained[at((*part)[i + 1])] ? 0 : 1;
   }
   if (isolated > 0) {
-    warn(text("split_edges: ", isolated, " of ", wanted,
-              " held-out edges end at an isolated node, which has no training edge. Only features "
-              "can predict them, and features such as the degree would mark them as negative"));
+    warn_data(
+        text("[split_edges] ", isolated, " of ", wanted,
+             " held-out edges end at an isolated node, which has no training edge. Only features "
+             "can predict them, and features such as the degree would mark them as negative"));
   }
   return {edge_rows(std::move(train), graph.first_target),
           edge_rows(std::move(validation), graph.first_target),

@@ -139,8 +139,8 @@ void KVCacheState::commit() {
 
   // Cross-attention alone needs no earlier tokens, unless it lies between layers that count them.
   const bool is_used = calls_ > 0 || (has_cross_attention && !has_positions_);
-  if (!is_used && needs_attention && !std::exchange(has_warned_, true)) {
-    warn(
+  if (!is_used && needs_attention) {
+    warn_model(
         "[KVCache] no self-attention took part in this call, so later calls will not see its "
         "tokens. Compute attention with `attention(q, k, v, causal=True)` or a layer of `nn`, or "
         "pass the whole text without a cache");

@@ -99,8 +99,6 @@ class KVCacheState {
  private:
   [[nodiscard]] Tensor& next_layer(std::int64_t cols, DeviceId device);
 
-  bool has_warned_ = false;
-
   // Of the step that is under way.
   std::vector<std::int64_t> added_, ends_;  // of all sequences
   std::vector<std::size_t> present_;

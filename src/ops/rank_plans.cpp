@@ -90,7 +90,7 @@ std::shared_ptr<const TuningTable> read_table(const std::string& path, const std
   } catch (const Error& e) {
     problem = e.what();
   }
-  warn_once(text("tuning table ", path, " is ignored: ", problem));
+  warn_device(text("tuning table ", path, " is ignored: ", problem));
   return nullptr;
 }
 

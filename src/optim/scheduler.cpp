@@ -168,8 +168,8 @@ WarmupLR::WarmupLR(std::int64_t steps, double start, Shared<const Scheduler> the
   if (then_ != nullptr) (void)then_->factor_at(0);
   if (then_ != nullptr && then_->interval() == Interval::step &&
       this->interval() == Interval::epoch) {
-    warn_once(
-        "WarmupLR: `then` counts batches and the warm-up epochs; both count epochs. With "
+    warn_usage(
+        "[WarmupLR] `then` counts batches and the warm-up epochs; both count epochs. With "
         "interval='step' for the warm-up, or `batches`, both count batches");
   }
   set_batches_per_epoch(std::max(batches, then_ != nullptr ? then_->batches_per_epoch() : 0));

@@ -45,8 +45,8 @@ class HostCopies {
 }  // namespace
 
 void fall_back_to_cpu(OpId op, const KernelArgs& args, DeviceId device) {
-  warn_once(text(op_info(op).name, " has no kernel on '", to_text(device),
-                 "': computing on the CPU instead, with copies there and back at each call"));
+  warn_device(text(op_info(op).name, " has no kernel on '", to_text(device),
+                   "': computing on the CPU instead, with copies there and back at each call"));
   HostCopies copies;
   const std::vector<KernelOperand> in = copies.copy_of(args.in);
   const std::vector<KernelOperand> out =

@@ -66,8 +66,8 @@ std::atomic<int>& count_slot() {
   static ThreadCount threads;
   // Outside of the constructor: a handler may wait for a lock whose owner waits for that to end.
   if (threads.unread.load(std::memory_order_relaxed) && threads.unread.exchange(false)) {
-    warn_once(text("SPIRALTORCH_NUM_THREADS: got '", wanted_threads(), "', expected 1 to ",
-                   kMaxThreads, ": using the cores of this process"));
+    warn_device(text("SPIRALTORCH_NUM_THREADS: got '", wanted_threads(), "', expected 1 to ",
+                     kMaxThreads, ": using the cores of this process"));
   }
   return threads.count;
 }

@@ -169,8 +169,8 @@ DeviceId resolve_device(std::string_view op, std::string_view name, bool strict)
     fail(Errc::device, op,
          text("device: got '", wish, "' (", status.reason, "), expected a usable device"));
   }
-  warn_once(text("device '", wish, "' is not available (", status.reason,
-                 "): computing on the CPU instead"));
+  warn_device(text("device '", wish, "' is not available (", status.reason,
+                   "): computing on the CPU instead"));
   return {};
 }
 

@@ -319,8 +319,9 @@ std::string HierarchyMapping::reason(std::string_view node) const {
 std::string HierarchyMapping::write_text(const std::string& format, bool guard_formulas) const {
   check_lengths(*this);
   if (!additions.empty()) {
-    warn(text("write: the file leaves out what was added to the reviewed one: ",
-              shown_names({additions.begin(), additions.end()}), ". Keep that file, or copy them"));
+    warn_data(text("write: the file leaves out what was added to the reviewed one: ",
+                   shown_names({additions.begin(), additions.end()}),
+                   ". Keep that file, or copy them"));
   }
   if (format_of("", format).starts_with("sssom"))
     return SssomWriter(*this, format == "sssom", guard_formulas).file();

@@ -137,7 +137,8 @@ class NodeFinder {
     const auto moved = by_iri_.find(comparable(base + iri.substr(iri.rfind('/') + 1)));
     if (iri.starts_with(base) && moved != by_iri_.end()) {
       if (!std::exchange(has_warned_, true))
-        warn(text("match: paths such as '", shown(cell), "' have changed; they are read by name"));
+        warn_data(
+            text("match: paths such as '", shown(cell), "' have changed; they are read by name"));
       return moved->second;
     }
 
@@ -228,7 +229,8 @@ class DecisionReader {
                                                      const Hierarchy& target) const {
     // A column without any tier's name is a user's own.
     if (!unknown_tier_.empty() && has_tier_names_) throw FormatError("match", unknown_tier_);
-    if (!unknown_tier_.empty()) warn(text("match: ", unknown_tier_, "; the column is ignored"));
+    if (!unknown_tier_.empty())
+      warn_data(text("match: ", unknown_tier_, "; the column is ignored"));
 
     const Prefixes* prefixes = is_sssom() ? &prefixes_ : nullptr;
     const NodeFinder ours(source, "source", prefixes), theirs(target, "target", prefixes);
@@ -239,7 +241,7 @@ class DecisionReader {
         d.target = theirs.name_of(d.target);
         out.push_back(std::move(d));
       } else if (!confirms(d, equivalent_)) {  // an unknown node cannot be matched anyway
-        warn(text("match: ", d.origin, ": left out, because a hierarchy lacks its node"));
+        warn_data(text("match: ", d.origin, ": left out, because a hierarchy lacks its node"));
       } else if (theirs.knows(d.source) && ours.knows(d.target)) {
         fail(Errc::out_of_range, "match",
              text(d.origin, ": '", shown(d.source), "' is in the target hierarchy, and '",
@@ -252,10 +254,10 @@ class DecisionReader {
     if (!out.empty()) out[0].additions.assign(additions_.begin(), additions_.end());
     warn_of_typed_labels(theirs);
     for (const auto& [predicate, count] : unconfirming_) {
-      warn(text("match: ", count, " rows with the predicate '", shown(predicate),
-                "' confirm no pair; ",
-                tier_of(predicate) == Tier::unknown ? "they are left out"
-                                                    : "they are kept, and exclude their pairs"));
+      warn_data(text(
+          "match: ", count, " rows with the predicate '", shown(predicate), "' confirm no pair; ",
+          tier_of(predicate) == Tier::unknown ? "they are left out"
+                                              : "they are kept, and exclude their pairs"));
     }
     return out;
   }
@@ -277,11 +279,11 @@ class DecisionReader {
       if (targets.disagree(row.id, row.label)) rows.push_back(&row);
     }
     if (rows.empty()) return;
-    warn(text("match: ", rows[0]->origin, ": the label '", shown(rows[0]->label),
-              "' is not that of the target '", shown(rows[0]->id), "', and is ignored",
-              rows.size() > 1 ? text(", as in ", rows.size() - 1, " further rows") : "",
-              ". To choose another node, type its id or label in the column ",
-              is_sssom() ? "object_id" : "target"));
+    warn_data(text("match: ", rows[0]->origin, ": the label '", shown(rows[0]->label),
+                   "' is not that of the target '", shown(rows[0]->id), "', and is ignored",
+                   rows.size() > 1 ? text(", as in ", rows.size() - 1, " further rows") : "",
+                   ". To choose another node, type its id or label in the column ",
+                   is_sssom() ? "object_id" : "target"));
   }
 
   [[nodiscard]] bool is_negated(const Cells& row, const std::string& origin) const {

@@ -111,9 +111,9 @@ Prompts prompts_of(const semantic::ModelFolder& folder) {
   if (std::ranges::any_of(out, [](const auto& one) { return !one.second.empty(); })) return out;
   if (folder.is_e5()) return {{"query", kE5Query}, {"passage", kE5Passage}};
   if (semantic::names_e5(folder.name())) {
-    warn(text("the files in '", folder.name(),
-              "' do not say that the model is E5, so it gets no prompts. If it is, add its "
-              "README.md to the folder, or call with_prompts('query: ', 'passage: ')"));
+    warn_model(text("the files in '", folder.name(),
+                    "' do not say that the model is E5, so it gets no prompts. If it is, add its "
+                    "README.md to the folder, or call with_prompts('query: ', 'passage: ')"));
   }
   return out;
 }
@@ -234,7 +234,6 @@ struct SentenceEncoder::Model {
   std::unique_ptr<const semantic::Tokenizer> tokenizer;
   semantic::Bert bert;
   bool is_english = false;
-  mutable std::atomic<bool> has_warned{false}, has_warned_of_language{false};
 };
 
 SentenceEncoder::SentenceEncoder(const std::string& name_or_folder,
@@ -253,7 +252,8 @@ SentenceEncoder::SentenceEncoder(const std::string& name_or_folder,
       named_prompt(model_->prompts, {"document", "passage", "corpus"}, usual);
   const bool is_left_out = !model_->config.pools_prompt && (query != usual || document != usual);
   if (is_left_out)
-    warn(text("the prompts of the encoder '", name(), "' are left out: include_prompt is false"));
+    warn_model(
+        text("the prompts of the encoder '", name(), "' are left out: include_prompt is false"));
   *this = is_left_out ? without_prompts() : with_prompts(query, document);
 }
 
@@ -300,14 +300,13 @@ Tensor SentenceEncoder::Model::encode(List<std::string> texts, const std::string
     run(apart, count);
   }
   if (config.normalize) semantic::normalize_rows(out);
-  if (is_cut && !has_warned.exchange(true)) {
-    warn(text("texts with more than ", max_length, " tokens are truncated by the encoder '", name,
-              "'"));
+  if (is_cut) {
+    warn_data(text("texts with more than ", max_length, " tokens are truncated by the encoder '",
+                   name, "'"));
   }
-  if (is_english && !has_warned_of_language && is_plainly_foreign(texts, all_tokens) &&
-      !has_warned_of_language.exchange(true)) {
-    warn(text("most of these texts are not English, but the encoder '", name,
-              "' knows only English: use encoder=\"multilingual\" (--encoder multilingual)"));
+  if (is_english && is_plainly_foreign(texts, all_tokens)) {
+    warn_data(text("most of these texts are not English, but the encoder '", name,
+                   "' knows only English: use encoder=\"multilingual\" (--encoder multilingual)"));
   }
   return dim == out.cols() ? out : out.slice({}, {.start = 0, .stop = dim});
 }

@@ -64,7 +64,7 @@ void check_access_options(const ServerOptions& o) {
   need(o.token || o.no_auth || is_loopback(o.host),
        text("other machines can reach ", shown(o.host),
             ": set a token (--token-file), or allow anyone with no_auth (--no-auth)"));
-  if (o.no_auth && is_loopback(o.host)) warn("no_auth is ignored on a loopback address");
+  if (o.no_auth && is_loopback(o.host)) warn_usage("no_auth is ignored on a loopback address");
   for (const std::string& origin : o.allow_origins) {
     need(origin == "*" || !authority_of(origin).empty(),
          text("origin: got '", shown(origin), "', expected * or one such as https://example.org"));

@@ -77,7 +77,8 @@ Hierarchy hierarchy_of(const std::vector<PathAnswer>& classes) {
 bool is_embedded(const Hierarchy& hierarchy, const HierarchyEmbedding& embedding) {
   const auto lost = std::ranges::count_if(
       hierarchy.nodes(), [&](const std::string& name) { return !embedding.contains(name); });
-  if (lost > 0) warn(text(lost, " nodes are not in the embedding, so the page does not show it"));
+  if (lost > 0)
+    warn_data(text(lost, " nodes are not in the embedding, so the page does not show it"));
   return lost == 0;
 }
 
@@ -148,7 +149,8 @@ const SemanticIndex* Taxonomy::index(IndexUse use) const {
       if (prepared_ == IndexUse::none && !index_) index_.emplace(hierarchy, encoder_);
     } catch (const InvalidArgument& error) {
       // With an encoder this runs in a load. Without, it runs in a request, whose 404 says so.
-      if (encoder_) warn(text("search and suggested parents are not available: ", error.what()));
+      if (encoder_)
+        warn_data(text("search and suggested parents are not available: ", error.what()));
     }
     if (index_) (void)index_->search({"a"});
     if (index_ && use == IndexUse::parents) (void)index_->suggest_parents({"a"});
@@ -227,7 +229,7 @@ std::shared_ptr<const Taxonomy> ModelFiles::load_taxonomy(
   if (tables_.empty() && options.reading.language)
     nodes = nodes.with_language(*options.reading.language);
   const auto out = std::make_shared<Taxonomy>(std::move(nodes), options.encoder, index);
-  for (const std::string& warning : out->hierarchy.warnings()) warn(warning);
+  for (const std::string& warning : out->hierarchy.warnings()) warn_data(warning);
   out->embedding = std::move(embedding);
   out->stamp = stamp;
   out->title = name.substr(0, name.find('.', 1));
@@ -262,7 +264,7 @@ std::shared_ptr<const Model> ModelFiles::load(const ServerOptions& options,
   if (options.encoder) model->taxonomy->index(IndexUse::search);
   if (former != nullptr) model->taxonomy->index(former->taxonomy->prepared());
   const auto lost = std::ranges::count_if(classes, [&](auto& c) { return model->node_of(c) < 0; });
-  if (lost > 0) warn(text(lost, " classes of '", classifier_, "' are not in the hierarchy"));
+  if (lost > 0) warn_data(text(lost, " classes of '", classifier_, "' are not in the hierarchy"));
   return model;
 }
 

@@ -238,8 +238,9 @@ void check_unnormalized_save(const Manifest& from, std::int64_t nodes) {
          text("the hierarchy has other names or edges than '", from.folder,
               "' was trained on: pass the same records in the same order"));
   }
-  warn(text("[load] '", from.folder, "' was saved by an earlier version, and its edges cannot be ",
-            "verified. Points are matched by name; rows without a node: ", extra));
+  warn_data(text("[load] '", from.folder,
+                 "' was saved by an earlier version, and its edges cannot be ",
+                 "verified. Points are matched by name; rows without a node: ", extra));
 }
 
 }  // namespace
@@ -297,8 +298,8 @@ ShardedEmbedding ShardedEmbedding::load(const std::string& folder,
     out.state_->epochs_planned = planned;
   });
   if (out.epochs_done() < planned) {
-    warn(text("[load] the embedding is unfinished, at ", out.epochs_done(), " of ", planned,
-              " epochs, so its results may be poor until resume has run"));
+    warn_model(text("[load] the embedding is unfinished, at ", out.epochs_done(), " of ", planned,
+                    " epochs, so its results may be poor until resume has run"));
   }
   return out;
 }

@@ -70,9 +70,9 @@ void add_folder(const std::string& path, std::vector<std::string>& out) {
   for (const std::size_t i : tables) out.push_back(walk.path_of(walk.names()[i]));
   const std::vector<std::string> skipped = io::unread_files(walk.names(), tables);
   if (skipped.empty()) return;
-  warn(text("[read] folder '", path, "': skipped ", skipped.size(),
-            skipped.size() == 1 ? " file" : " files", " not named like a table of edges: ",
-            shown_names(skipped), ". Pass a list of files to choose what is read"));
+  warn_data(text("[read] folder '", path, "': skipped ", skipped.size(),
+                 skipped.size() == 1 ? " file" : " files", " not named like a table of edges: ",
+                 shown_names(skipped), ". Pass a list of files to choose what is read"));
 }
 
 }  // namespace

@@ -57,9 +57,9 @@ read::TablePart read_file(const std::string& path, const std::optional<read::Par
   const Hierarchy& tree = *out.tree;
   out.flags.resize(at(tree.size()));
   for (const std::string& warning : tree.report().warnings)
-    warn(text("[read] ", path, ": ", warning));
+    warn_data(text("[read] ", path, ": ", warning));
   if (tree.edges().empty() && tree.size() > 1)
-    warn(
+    warn_data(
         text("[read] ", path, ": got ", tree.size(), " names without any parent, which are roots"));
   return out;
 }
@@ -96,8 +96,9 @@ void check_doubted(const std::vector<DoubtedEdge>& doubted, const std::vector<Ba
       fail(Errc::invalid_value, "read",
            text(got, ", expected the header as the first file spells it, below no other record"));
     }
-    warn(text("[read] ", got, ", which is read as an edge; if it is a header, give the file the ",
-              "header and the columns of the first"));
+    warn_data(text("[read] ", got,
+                   ", which is read as an edge; if it is a header, give the file the ",
+                   "header and the columns of the first"));
   }
 }
 

@@ -462,7 +462,6 @@ void connect(const Tensor& result, std::string_view op, const std::vector<Tensor
 }  // namespace
 
 void detail::add_outside_writer(const Tensor& x) {
-  watch_mark(x);
   x.impl()->storage->writers.fetch_add(1);
   const auto result = x.impl()->storage->result.lock();
   if (result == nullptr || result->node == nullptr || result->node->is_freed()) return;

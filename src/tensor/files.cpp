@@ -144,9 +144,9 @@ std::map<std::string, Tensor> read_tensors(
   });
 
   for (const auto& [name, integer] : rounded) {
-    warn(text("[", op, "] file '", path, "', entry '", shown(name), "': the integer ", integer,
-              " is rounded, since float32 is exact only up to 2^24. Read this entry with the "
-              "safetensors package"));
+    warn_data(text("[", op, "] file '", path, "', entry '", shown(name), "': the integer ", integer,
+                   " is rounded, since float32 is exact only up to 2^24. Read this entry with the "
+                   "safetensors package"));
   }
   for (auto& [name, tensor] : out) {
     tensor = detail::in_space(std::move(tensor), detail::stored_space(reader.header(), name));
@@ -244,8 +244,8 @@ void save_safetensors_with_shapes(const std::map<std::string, Tensor>& tensors,
     }
   }
   if (!unused.empty()) {
-    warn(text("[save_safetensors] shapes names ", shown_names(unused),
-              ", but no such tensor was given, so the file lacks it"));
+    warn_usage(text("[save_safetensors] shapes names ", shown_names(unused),
+                    ", but no such tensor was given, so the file lacks it"));
   }
 
   std::vector<SafetensorsEntry> entries;

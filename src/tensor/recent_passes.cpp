@@ -22,34 +22,39 @@ struct ReachedParameter {
   std::weak_ptr<TensorImpl> parameter;
 };
 
+// Each slot has its own lock, so concurrent backward passes do not wait for each other.
 struct RecentPass {
+  std::mutex mutex;
+  std::atomic<bool> is_filled{false};
   std::uint64_t number = 0;  // counted from 1
   std::thread::id thread;
   std::vector<ReachedParameter> reached;
 };
 
 struct RecentPasses {
-  std::mutex mutex;
   std::atomic<std::uint64_t> count{0};
   std::array<RecentPass, kRecentPasses> passes;
-  bool survives_fork() { return is_free_after_fork(mutex); }
+  bool survives_fork() {
+    return std::ranges::all_of(passes,
+                               [](RecentPass& pass) { return is_free_after_fork(pass.mutex); });
+  }
 };
 
 template <class IsWanted>
 std::vector<Tensor> take_unlisted(const IsWanted& is_wanted, const IsListed& is_listed) {
   std::vector<Tensor> unlisted;
   RecentPasses& recent = PerProcess<RecentPasses>::get();
-  const std::scoped_lock lock(recent.mutex);
   for (RecentPass& pass : recent.passes) {
-    if (pass.reached.empty() || !is_wanted(pass)) {
-      continue;
-    }
+    if (!pass.is_filled) continue;
+    const std::scoped_lock lock(pass.mutex);
+    if (!is_wanted(pass)) continue;
     for (const auto& [identity, parameter] : pass.reached) {
       if (auto alive = is_listed(identity) ? nullptr : parameter.lock()) {
         unlisted.emplace_back(std::move(alive));
       }
     }
     pass.reached.clear();
+    pass.is_filled = false;
   }
   return unlisted;
 }
@@ -63,9 +68,10 @@ void record_pass(std::span<const FoundGradient> leaves) {
   }
 
   RecentPasses& recent = PerProcess<RecentPasses>::get();
-  const std::scoped_lock lock(recent.mutex);
   const std::uint64_t number = ++recent.count;
   RecentPass& pass = recent.passes[number % kRecentPasses];
+  const std::scoped_lock lock(pass.mutex);
+  pass.is_filled = true;
   pass.number = number;
   pass.thread = std::this_thread::get_id();
   pass.reached.clear();

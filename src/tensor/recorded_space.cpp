@@ -80,20 +80,15 @@ KnownSpace stored_space(const SafetensorsFile& file, const std::string& name) {
 }
 
 void warn_of_other_space(std::string_view op, const KnownSpace& recorded, std::string_view manifold,
-                         double curvature, bool once) {
+                         double curvature) {
   if (!recorded || (manifold == recorded->manifold() &&
                     std::abs(curvature / recorded->curvature - 1.0) <= kSameCurvature)) {
     return;
   }
-  const std::string message = text(
-      '[', op, "] the points belong to ", space_text(recorded->manifold(), recorded->curvature),
-      ", but are read as points of ", space_text(manifold, curvature),
-      ", which changes their distances: use their own space, or convert them");
-  if (once) {
-    warn_once(message);
-  } else {
-    warn(message);
-  }
+  warn_model(text('[', op, "] the points belong to ",
+                  space_text(recorded->manifold(), recorded->curvature),
+                  ", but are read as points of ", space_text(manifold, curvature),
+                  ", which changes their distances: use their own space, or convert them"));
 }
 
 }  // namespace spiraltorch::detail

@@ -7,6 +7,7 @@
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -43,6 +44,10 @@ std::optional<std::int64_t> length_of(const optim::Scheduler& scheduler) {
 }
 
 }  // namespace
+
+void advise(const std::string& message) {
+  if (!message.empty()) warn_model(message);
+}
 
 std::string advice_on_parameters(std::string_view op, const nn::Module& module,
                                  const optim::Optimizer* optimizer) {
@@ -123,16 +128,17 @@ std::string advice_on_ranks(const optim::Scheduler& scheduler, std::int64_t done
 std::string advice_on_gradient(std::string_view op, const EpochStats& stats) {
   if (stats.grad_norm != 0 || stats.total_loss == 0) return {};
   return text("[", op, "] gradient: got 0 in all ", stats.batches,
-              " batches of an epoch, though the loss is not: nothing is trained. Does the module "
-              "detach its output, or a roundtable leave out every entry?");
+              " batches of an epoch, though the loss is not: nothing is trained. A detached output "
+              "has this effect, and so has a roundtable that leaves out every entry");
 }
 
 std::string advice_on_loss(double first, double now, bool is_bounded) {
   if (!(now > 1000.0 * std::max(first, 1.0))) return {};
-  return text("[fit] loss: got a mean of ", now, " over an epoch, from ", first,
-              " in the first batch: training diverges. Scale inputs and targets",
-              is_bounded ? " to a standard deviation of about 1"
-                         : ", lower the learning rate, or set the trainer's clip_norm");
+  return text(
+      "[fit] loss: got a mean over an epoch that is more than 1,000 times the first batch's: "
+      "training diverges. Scale inputs and targets",
+      is_bounded ? " to a standard deviation of about 1"
+                 : ", lower the learning rate, or set the trainer's clip_norm");
 }
 
 std::string advice_on_tapes(std::string_view op, const nn::Module& module) {
@@ -145,22 +151,6 @@ std::string advice_on_tapes(std::string_view op, const nn::Module& module) {
   return text("[", op, "] the model has a hyperbolic layer, but no tape for ", listed(names),
               ". Steps without a tape are unbounded, and can ruin it. Call a session's "
               "prepare_module, also on a copy of a prepared model, or use an optimizer");
-}
-
-void TargetScale::add(const Tensor& target) {
-  squares_ += target.detach().squared_l2_norm();
-  count_ += static_cast<double>(target.size());
-}
-
-std::string TargetScale::advice(std::string_view op) const {
-  constexpr double kLargestScale = 100.0;
-  if (!(squares_ > kLargestScale * kLargestScale * count_)) {
-    return {};
-  }
-  return text("[", op, "] the targets have a root mean square of ",
-              std::round(std::sqrt(squares_ / count_)),
-              ", which a model with a hyperbolic layer may not reach. Standardise them: subtract "
-              "their mean, and divide by their standard deviation");
 }
 
 void ClassCounts::add(const Tensor& target) {
@@ -189,8 +179,8 @@ std::string ClassCounts::advice(const ClassCounts& training, const ClassCounts& 
   }
   if (missing.empty()) return {};
   return text("[fit] the validation set has no row of class ", listed(missing),
-              ", which the training set has: its loss does not measure them. Are the rows sorted? "
-              "holdout(0.2) draws them at random and keeps the class proportions");
+              ", which the training set has: its loss does not measure them. "
+              "holdout(0.2) draws rows at random and keeps the class proportions");
 }
 
 }  // namespace spiraltorch::train

@@ -11,9 +11,11 @@
 #include "spiraltorch/optim/scheduler.hpp"
 #include "spiraltorch/train/stats.hpp"
 
-/// Warnings about training setups that are probably mistakes. Each function returns the warning, or
-/// an empty text.
+/// Warnings about a training. Each function named `advice` returns its message, or an empty text.
 namespace spiraltorch::train {
+
+/// Gives the message as a warning of the category `model`, unless it is empty.
+void advise(const std::string& message);
 
 /// Warns of parameters that no optimiser updates.
 [[nodiscard]] std::string advice_on_parameters(std::string_view op, const nn::Module& module,
@@ -35,18 +37,6 @@ namespace spiraltorch::train {
 
 /// Warns that parameters of a hyperbolic model have no tapes, and so take unbounded steps.
 [[nodiscard]] std::string advice_on_tapes(std::string_view op, const nn::Module& module);
-
-/// The root mean square of a hyperbolic model's regression targets.
-class TargetScale {
- public:
-  void add(const Tensor& target);
-  /// Warns of targets that are too large for such a model.
-  [[nodiscard]] std::string advice(std::string_view op) const;
-
- private:
-  double squares_ = 0.0;
-  double count_ = 0.0;
-};
 
 /// How often each class occurs in targets of one column.
 class ClassCounts {

@@ -26,7 +26,6 @@ struct StepResult {
   std::int64_t batches = 1;    ///< one per rank
   /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
-  bool is_regression = false;  ///< whether this rank's targets have the shape of its output
   bool is_hyperbolic = false;  ///< whether the model has a hyperbolic layer
   bool is_bounded = false;     ///< whether it was the default step of such a model
   bool lacks_tapes = false;    ///< whether it was, but some parameters took plain steps

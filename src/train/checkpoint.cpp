@@ -201,7 +201,7 @@ bool store_gradients(const nn::NamedParameters& all, const CheckpointFacts& fact
 
 void warn_of_other_ranks(const train::Distribution& ranks) {
   if (const auto group = ranks.group(); group && group->ranks() > 1) {
-    warn(
+    warn_model(
         "[checkpoint] the gradients for the next step are stored for one rank only. With several "
         "ranks, write a checkpoint right after apply_step");
   }

@@ -59,7 +59,7 @@ class Counted final : public ClassMetric {
   [[nodiscard]] std::unique_ptr<Metric> fresh() const override {
     return std::make_unique<Counted>(name(), value_);
   }
-  [[nodiscard]] double value() const override {
+  [[nodiscard]] double score() const override {
     return tallies_.empty() ? kNone : value_(tallies_);
   }
 
@@ -138,7 +138,7 @@ class LogLoss final : public ClassMetric {
   [[nodiscard]] std::unique_ptr<Metric> fresh() const override {
     return std::make_unique<LogLoss>();
   }
-  [[nodiscard]] double value() const override { return weight_ > 0 ? loss_ / weight_ : kNone; }
+  [[nodiscard]] double score() const override { return weight_ > 0 ? loss_ / weight_ : kNone; }
 
  protected:
   void take(const ClassRows& rows) override {
@@ -182,7 +182,7 @@ class Auc final : public ClassMetric {
   Auc() : ClassMetric("auc") {}
   [[nodiscard]] std::unique_ptr<Metric> fresh() const override { return std::make_unique<Auc>(); }
 
-  [[nodiscard]] double value() const override {
+  [[nodiscard]] double score() const override {
     if (truth_.empty()) return kNone;
     const auto columns = static_cast<std::int64_t>(scores_.size() / truth_.size());
     std::vector<std::size_t> order(truth_.size());
@@ -339,6 +339,7 @@ void ClassMetric::merge(const Metric& other) {
   classes_ = same->classes_;
   cols_ = same->cols_;
   batches_ += same->batches_;
+  seen_.merge(same->seen_);
   take_over(*same);
 }
 

@@ -34,6 +34,11 @@ class ClassMetric : public Metric {
   [[nodiscard]] std::string name() const final { return name_; }
   void update(const Tensor& prediction, const Batch& batch) final;
   void merge(const Metric& other) final;
+  [[nodiscard]] double value() const final {
+    seen_.report();
+    return score();
+  }
+  [[nodiscard]] virtual double score() const = 0;
 
  protected:
   virtual void take(const ClassRows& rows) = 0;

@@ -64,21 +64,28 @@ Scores marked_scores(const Tensor& outputs) {
 }
 
 void LogitsSeen::add(const float* scores, std::int64_t rows, std::int64_t cols) {
-  constexpr std::int64_t kEnough = 100;
-  constexpr float kNear = 0.05F;  // distance to 0 and 1 that a trained model reaches
+  constexpr float kNear = 0.05F;  // the distance from 0 or 1 that a trained model reaches
   for (std::int64_t i = 0; i < rows && like_probabilities_; ++i) {
     const float* row = scores + i * cols;
     like_probabilities_ = cols == 1 ? *row >= 0 && *row <= 1 : are_shares(row, cols);
-    least_ = std::min(least_, *std::min_element(row, row + cols));
-    most_ = std::max(most_, *std::max_element(row, row + cols));
+    is_distinct_ = is_distinct_ || cols > 1 || *row <= kNear || *row >= 1.0F - kNear;
   }
   rows_ += rows;
-  if (like_probabilities_ && rows_ >= kEnough && least_ <= kNear && most_ >= 1.0F - kNear) {
-    warn_once(
-        "outputs: got probabilities, it seems, and took them for logits. Let the module return "
-        "logits, make sigmoid or softmax its last operation, or give its outputs to a Prediction "
-        "whose scores are probabilities");
-  }
+}
+
+void LogitsSeen::merge(const LogitsSeen& other) {
+  like_probabilities_ = like_probabilities_ && other.like_probabilities_;
+  is_distinct_ = is_distinct_ || other.is_distinct_;
+  rows_ += other.rows_;
+}
+
+void LogitsSeen::report() const {
+  constexpr std::int64_t kEnough = 100;
+  if (!like_probabilities_ || !is_distinct_ || rows_ < kEnough) return;
+  warn_model(
+      "outputs: got probabilities, or logits that all lie between 0 and 1, and took them for "
+      "logits. For probabilities, make sigmoid or softmax the module's last operation, or give "
+      "them to a Prediction whose scores are probabilities");
 }
 
 std::int64_t largest(const float* row, std::int64_t count) {

@@ -44,14 +44,15 @@ void check_class_scores(std::string_view op, std::string_view where, const Tenso
 /// of one column, they would put every row into class 1.
 class LogitsSeen {
  public:
-  /// Warns once in a process, when a hundred rows look like probabilities.
   void add(const float* scores, std::int64_t rows, std::int64_t cols);
+  void merge(const LogitsSeen& other);
+  /// Warns if there were a hundred rows or more, and all of them can be probabilities.
+  void report() const;
 
  private:
   bool like_probabilities_ = true;
+  bool is_distinct_ = false;  // whether some row is unlike the logits of an untrained model
   std::int64_t rows_ = 0;
-  float least_ = 1.0F;
-  float most_ = 0.0F;
 };
 
 /// The argmax of a row; the first one for ties.

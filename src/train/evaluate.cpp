@@ -67,8 +67,7 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
   if (hooks.group != nullptr) {
     const train::Share share(*hooks.group, batches, ranks.options.shard, "validation");
     const LongCall passing("evaluate", share.steps_of(train::known_batches(batches)));
-    share.evaluate(home_of(*evaluated), *evaluated, measure, gathered.may_read_inputs(), add,
-                   [this](const std::string& advice) { advise(advice); });
+    share.evaluate(home_of(*evaluated), *evaluated, measure, gathered.may_read_inputs(), add);
   } else {
     const LongCall passing("evaluate", train::known_batches(batches));
     train::each_output_on(
@@ -76,7 +75,7 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
         [&](const Tensor& output, const Batch& batch) { add(measure(output, batch)); });
   }
   train::require_batches(hooks.op, sums);
-  if (!bad.empty()) warn(text("[", hooks.op, "] ", bad));
+  if (!bad.empty()) warn_model(text("[", hooks.op, "] ", bad));
   const EpochStats all = sums.stats();
   return {all.batches,   all.samples,     all.average_loss,
           all.mean_loss, watch.seconds(), gathered.values()};
@@ -87,7 +86,7 @@ EvalStats ModuleTrainer::evaluate(const nn::ModulePtr& module, const nn::AnyLoss
   const auto alone = hold("evaluate");
   require(module != nullptr, Errc::invalid_value, "evaluate", "module is required");
   train::check_metrics("evaluate", metrics);
-  const EpochSource source = train::to_evaluate("evaluate", *module, batches, state_->adviser());
+  const EpochSource source = train::to_evaluate("evaluate", *module, batches);
   return state_->evaluate(module, *loss, source, metrics, {});
 }
 

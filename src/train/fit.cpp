@@ -123,7 +123,7 @@ class Fit {
       progress_->stopped = StopReason::early;
     }
     if (epochs_ > 0 && done() >= epochs_ && !progress_->stopped) {
-      state_.advise(text("[fit] epochs: got ", epochs_, ", as many as the resumed fit had done: ",
+      train::advise(text("[fit] epochs: got ", epochs_, ", as many as the resumed fit had done: ",
                          "nothing is trained. They count from its beginning"));
     }
   }
@@ -229,7 +229,7 @@ class Fit {
     state_.end_epoch();
     finish(entry, cost);
     looked_ = looked_ || look;
-    if (look) state_.advise(train::ClassCounts::advice(here, there));
+    if (look) train::advise(train::ClassCounts::advice(here, there));
     return entry;
   }
 
@@ -293,7 +293,7 @@ class Fit {
     const auto& optimizer = state_.options.optimizer;
     if (optimizer == nullptr) return;
     if (optimizer->learning_rate(0) == optimizer->base_rate(0) * scheduler.state().factor) return;
-    state_.advise(text("[fit] scheduler: got ", scheduler.repr(),
+    train::advise(text("[fit] scheduler: got ", scheduler.repr(),
                        ", which sets another optimizer's learning rates, to which it was attached "
                        "later: each trainer needs one of its own"));
   }
@@ -307,7 +307,7 @@ class Fit {
     const auto advice =
         train::advice_on_ranks(scheduler, last, batches, group_ ? group_->ranks() : 1);
     if (advice.empty() && left == 0) return;
-    state_.advise(advice.empty() ? train::advice_on_schedule(scheduler, last, batches) : advice);
+    train::advise(advice.empty() ? train::advice_on_schedule(scheduler, last, batches) : advice);
   }
 
   // What training changes, by name: a module may adapt its buffers as well.
@@ -452,7 +452,7 @@ History ModuleTrainer::fit(const nn::ModulePtr& module, const nn::AnyLoss& loss,
   History out;
   state_->train_with("fit", module, batches, options.new_encoding, [&](const EpochSource& source) {
     std::optional<EpochSource> checks;
-    if (validation) checks = train::to_evaluate("fit", *module, *validation, state_->adviser());
+    if (validation) checks = train::to_evaluate("fit", *module, *validation);
     out = Fit(*this, *state_, module, *loss, source, epochs, checks, options).run();
   });
   return out;

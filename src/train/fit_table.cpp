@@ -49,11 +49,11 @@ void check(const FitTableOptions& o) {
 void warn_of_unused(const FitTableOptions& o) {
   const FitTableOptions usual;
   if (!o.test_rows.empty() && o.holdout != usual.holdout) {
-    warn("[fit_table] holdout has no effect: test_rows names the test rows");
+    warn_usage("[fit_table] holdout has no effect: test_rows names the test rows");
   }
   const double dropout = o.model.dropout;
   if (o.model.hidden.empty() && dropout != usual.model.dropout && dropout != 0.0) {
-    warn("[fit_table] dropout has no effect: the model has no hidden layer");
+    warn_usage("[fit_table] dropout has no effect: the model has no hidden layer");
   }
 }
 

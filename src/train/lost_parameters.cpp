@@ -45,17 +45,12 @@ std::string advice_on_lost(std::string_view op, const std::vector<Shape>& shapes
 
 std::string LostParameters::after_step(std::string_view op, const nn::Module& module,
                                        const std::vector<Tensor>& unlisted) {
-  if (has_warned_) {
-    return {};
-  }
-
   // Judge the suspects of an earlier step.
   if (!suspects_.empty()) {
     if (module.instance_number() != module_number_ && ++other_steps_ < kMostOtherSteps) {
       return {};
     }
     if (const auto lost = take_lost(module); !lost.empty()) {
-      has_warned_ = true;
       return advice_on_lost(op, lost);
     }
   }

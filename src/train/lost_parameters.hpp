@@ -15,8 +15,8 @@ namespace spiraltorch::train {
 /// never given to an optimiser, and has not changed.
 class LostParameters {
  public:
-  /// Takes the unlisted parameters that a step's backward passes reached. Returns a warning at most
-  /// once, and otherwise an empty text.
+  /// Takes the unlisted parameters that a step's backward passes reached. Returns a warning, or an
+  /// empty text.
   [[nodiscard]] std::string after_step(std::string_view op, const nn::Module& module,
                                        const std::vector<Tensor>& unlisted);
 
@@ -31,7 +31,6 @@ class LostParameters {
   std::vector<Suspect> suspects_;
   std::uint64_t module_number_ = 0;  ///< of the module in whose step they were found
   int other_steps_ = 0;              ///< of other modules since then
-  bool has_warned_ = false;
 };
 
 }  // namespace spiraltorch::train

@@ -154,7 +154,7 @@ std::vector<double> class_weights(const DataLoader& loader, std::optional<std::i
   const auto& encoding = loader.encoding();
   if (encoding != nullptr && !encoding->classes().empty() &&
       classes > std::ssize(encoding->classes())) {
-    warn(
+    warn_data(
         text("[class_weights] classes: got ", *classes, ", but the loader numbers only the ",
              encoding->classes().size(),
              " classes of its own table. For a model's classes, pass loader.encoded_as(encoding)"));

@@ -9,6 +9,7 @@
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/train/table_model.hpp"
 #include "spiraltorch/train/text_model.hpp"
 #include "train/batch.hpp"
@@ -47,18 +48,18 @@ std::optional<Encodings> encodings_of(const nn::Module& module, const EpochSourc
 }
 
 EpochSource in_encoding_of(std::string_view op, const nn::Module& module,
-                           const EpochSource& batches, table::Targets targets,
-                           const Advise& advise) {
+                           const EpochSource& batches, table::Targets targets) {
   warn_of_other_text_encoding(op, module, batches);
   const auto both = encodings_of(module, batches);
   if (!both || both->of_loader.agrees_with(both->of_module)) return batches;
   const auto [loader, obstacle] = table::reencoded(*batches.loader(), both->of_module, targets);
   if (loader) return *loader;
-  advise(text("[", op,
-              "] the loader has other columns, scales or classes than the module was trained with, "
-              "so its results are not valid. Its rows cannot be given in the module's encoding, "
-              "because it has ",
-              obstacle));
+  warn_data(
+      text("[", op,
+           "] the loader has other columns, scales or classes than the module was trained with, "
+           "so its results are not valid. Its rows cannot be given in the module's encoding, "
+           "because it has ",
+           obstacle));
   return batches;
 }
 
@@ -99,17 +100,17 @@ void check_room_for_classes(std::string_view op, nn::Module& module, const Encod
 
 // Returns the loader in the encoding with which the module continues its task, if there is one.
 std::optional<DataLoader> to_continue(std::string_view op, nn::Module& module,
-                                      const Encodings& both, const DataLoader& given,
-                                      const Advise& advise) {
+                                      const Encodings& both, const DataLoader& given) {
   if (both.of_loader.agrees_with(both.of_module)) return given;
   const auto [loader, obstacle] = table::reencoded(given, both.of_module, table::Targets::encoded);
   if (!loader) {
     check_room_for_classes(op, module, both, given, obstacle);
-    advise(text("[", op,
-                "] the module is trained in the loader's encoding, not in its own, "
-                "because the loader has ",
-                obstacle,
-                ". So its weights get inputs and targets in another order and scale than before"));
+    warn_data(
+        text("[", op,
+             "] the module is trained in the loader's encoding, not in its own, "
+             "because the loader has ",
+             obstacle,
+             ". So its weights get inputs and targets in another order and scale than before"));
     return {};
   }
 
@@ -131,18 +132,16 @@ std::optional<DataLoader> to_continue(std::string_view op, nn::Module& module,
 
 }  // namespace
 
-EpochSource to_evaluate(std::string_view op, const nn::Module& module, const EpochSource& batches,
-                        const Advise& advise) {
-  return in_encoding_of(op, module, batches, table::Targets::encoded, advise);
+EpochSource to_evaluate(std::string_view op, const nn::Module& module, const EpochSource& batches) {
+  return in_encoding_of(op, module, batches, table::Targets::encoded);
 }
 
-EpochSource to_predict(std::string_view op, const nn::Module& module, const EpochSource& batches,
-                       const Advise& advise) {
-  return in_encoding_of(op, module, batches, table::Targets::unchanged, advise);
+EpochSource to_predict(std::string_view op, const nn::Module& module, const EpochSource& batches) {
+  return in_encoding_of(op, module, batches, table::Targets::unchanged);
 }
 
 EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource& batches,
-                     bool is_new_encoding, const Advise& advise) {
+                     bool is_new_encoding) {
   const auto encoding = batches.loader() ? batches.loader()->encoding() : nullptr;
   require(
       !is_new_encoding || encoding != nullptr, Errc::invalid_value, op,
@@ -151,7 +150,7 @@ EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource&
   // Continue the module's task.
   const auto both = is_new_encoding ? std::nullopt : encodings_of(module, batches);
   if (both && table::has_same_task(*batches.loader(), both->of_module)) {
-    if (const auto loader = to_continue(op, module, *both, *batches.loader(), advise)) {
+    if (const auto loader = to_continue(op, module, *both, *batches.loader())) {
       // The encoding may be that of a part, or of the model that this one is a slice of.
       if (!module.metadata().contains("classes")) describe_table(module, both->of_module);
       return *loader;

@@ -1,7 +1,6 @@
 // A module that was trained on a table gets the rows of later tables in its own encoding.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,21 +11,17 @@
 
 namespace spiraltorch::train {
 
-/// Takes a warning.
-using Advise = std::function<void(const std::string&)>;
-
 /// Returns the batches in the module's encoding. If that is impossible, it warns and returns them
 /// as they are.
 [[nodiscard]] EpochSource to_evaluate(std::string_view op, const nn::Module& module,
-                                      const EpochSource& batches, const Advise& advise);
+                                      const EpochSource& batches);
 /// The same for the inputs alone.
 [[nodiscard]] EpochSource to_predict(std::string_view op, const nn::Module& module,
-                                     const EpochSource& batches, const Advise& advise);
+                                     const EpochSource& batches);
 
 /// Returns the batches in the module's encoding, if they continue its task. Otherwise, or if
 /// `is_new_encoding`, it stores their own encoding in the module and returns them as they are.
 [[nodiscard]] EpochSource to_train(std::string_view op, nn::Module& module,
-                                   const EpochSource& batches, bool is_new_encoding,
-                                   const Advise& advise);
+                                   const EpochSource& batches, bool is_new_encoding);
 
 }  // namespace spiraltorch::train

@@ -114,7 +114,7 @@ void each_output(const nn::ModulePtr& module, const EpochSource& batches,
           "visit must be a function, not null");
   const LongCall passing("each_output", train::known_batches(batches));
   train::each_output_on(train::device_of(*module), *module,
-                        train::to_evaluate("each_output", *module, batches, warn), visit);
+                        train::to_evaluate("each_output", *module, batches), visit);
 }
 
 }  // namespace spiraltorch

@@ -90,7 +90,7 @@ EpochSource detail::batches_to_predict(const nn::ModulePtr& module, const Tensor
 Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
   require(module != nullptr, Errc::invalid_value, "predict", "module is required");
   std::vector<std::string> names = class_names_of(*module);
-  const EpochSource source = train::to_predict("predict", *module, batches, warn);
+  const EpochSource source = train::to_predict("predict", *module, batches);
   std::vector<Tensor> outputs;
   const LongCall predicting("predict", train::known_batches(batches));
   train::each_output_on(train::device_of(*module), *module, source,

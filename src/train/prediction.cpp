@@ -36,7 +36,9 @@ std::string table_of(const Prediction& p, const std::vector<std::vector<std::str
 void check_scores(std::string_view op, const Tensor& outputs, Scores scores) {
   train::check_class_scores(op, "outputs, ", outputs, scores);
   if (scores == Scores::logits) {
-    train::LogitsSeen().add(outputs.host().get(), outputs.rows(), outputs.cols());
+    train::LogitsSeen seen;
+    seen.add(outputs.host().get(), outputs.rows(), outputs.cols());
+    seen.report();
   }
 }
 
@@ -102,19 +104,18 @@ std::vector<std::string> Prediction::labels() const {
   return out;
 }
 
-// Softmax in double, of the logits (0, z) where there is one column.
+// Softmax in double, of the logits (0, z) where there is one column. Log-probabilities of several
+// classes are logits, as they are for the losses and metrics.
 std::vector<double> Prediction::shares(std::int64_t row) const {
   const std::int64_t cols = outputs_.cols();
   const auto scores = outputs_.host();
   const float* z = scores.get() + row * cols;
   std::vector<double> out(z, z + cols);
-  if (scores_ == Scores::log_probabilities) {
-    for (double& value : out) value = std::exp(value);
+  if (cols == 1 && scores_ != Scores::logits) {
+    const double share = scores_ == Scores::probabilities ? out[0] : std::exp(out[0]);
+    return {1.0 - share, share};
   }
-  if (scores_ != Scores::logits) {
-    if (cols == 1) out = {1.0 - out[0], out[0]};
-    return out;
-  }
+  if (scores_ == Scores::probabilities) return out;
   if (cols == 1) out = {0.0, out[0]};
   const double top = *std::max_element(out.begin(), out.end());
   double sum = 0.0;

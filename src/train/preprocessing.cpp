@@ -87,7 +87,7 @@ void train::describe_text(nn::Module& module, const EpochSource& batches) {
   const data::TextEncoding* given = text_encoding_in(batches);
   if (given == nullptr) return;
   if (has_other_text_encoding(module, *given)) {
-    warn(
+    warn_data(
         "[fit] the loader has another text encoder or width than the module was trained with, so "
         "the same text now gives another input. The module takes the loader's. To continue its "
         "training, give from_text the former encoder");
@@ -101,8 +101,9 @@ void train::warn_of_other_text_encoding(std::string_view op, const nn::Module& m
                                         const EpochSource& batches) {
   const data::TextEncoding* given = text_encoding_in(batches);
   if (given == nullptr || !has_other_text_encoding(module, *given)) return;
-  warn(text('[', op, "] the loader has another text encoder or width than the module was trained ",
-            "with, so its results are not valid. Pass the texts themselves to predict"));
+  warn_data(text('[', op,
+                 "] the loader has another text encoder or width than the module was trained ",
+                 "with, so its results are not valid. Pass the texts themselves to predict"));
 }
 
 void train::warn_of_raw_numbers(const nn::Module& module, const Tensor& rows) {
@@ -114,10 +115,11 @@ void train::warn_of_raw_numbers(const nn::Module& module, const Tensor& rows) {
   } catch (const FormatError&) {
     return;  // the user keeps something else under this key
   }
-  if (!column || !detail::InputWarning::claim(module)) return;
-  warn(text("[predict] rows: got numbers on the scale of the raw table, as in the column '",
-            shown(*column), "', but the module takes an array as standardised rows. Pass a data ",
-            "frame, a dict of columns or a path (C++: a ColumnBatch), which it encodes"));
+  if (!column) return;
+  warn_data(text("[predict] rows: got numbers on the scale of the raw table, as in the column '",
+                 shown(*column),
+                 "', but the module takes an array as standardised rows. Pass a data ",
+                 "frame, a dict of columns or a path (C++: a ColumnBatch), which it encodes"));
 }
 
 bool detail::has_table_encoding(const nn::Module& module) {

@@ -35,7 +35,7 @@ void describe_text(nn::Module& module, const EpochSource& batches);
 void warn_of_other_text_encoding(std::string_view op, const nn::Module& module,
                                  const EpochSource& batches);
 
-/// Warns once for each module if it expects standardised numbers, and the rows plainly are raw.
+/// Warns if the module expects standardised numbers, and the rows plainly are raw.
 void warn_of_raw_numbers(const nn::Module& module, const Tensor& rows);
 
 }  // namespace spiraltorch::train

@@ -153,13 +153,11 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   const std::uint64_t earlier_passes = detail::recorded_passes();
   const Tensor input = brought_to(batch.input, device_);
   Tensor output = module_.forward(input);
-  const bool is_regression = output.shape() == batch.target.shape();
   Batch here = beside(output, input, batch);
   select_tokens(loss_, output, here);
   const Work work = with_loss(here, index, output);
   StepResult result;
   result.rows = batch.input.rows();
-  result.is_regression = is_regression;
   result.mass = divisor_of(loss_, here);
   // Tapes look at gradients in the backward pass, and schedules before it.
   const bool on_host = output.device() == DeviceId{} || schedule_ != nullptr || update_.has_tapes();
@@ -175,7 +173,6 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     if (!batch.input.defined()) return Forward{};
     const Tensor input = brought_to(batch.input, device_);
     Forward out{.output = module_.forward(input), .result = {.rows = input.rows()}};
-    out.result.is_regression = out.output.shape() == batch.target.shape();
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);
     Work work = with_loss(out.batch, index, out.output);

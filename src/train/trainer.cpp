@@ -8,6 +8,8 @@
 #include "base/checks.hpp"
 #include "base/long_call.hpp"
 #include "data/batch_sharding.hpp"
+#include "nn/curvatures.hpp"
+#include "nn/doubtful.hpp"
 #include "nn/modes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -127,16 +129,17 @@ void ModuleTrainer::State::advise_on_rate(std::string_view op) {
   const double own = options.hyper_learning_rate;
   if (options.optimizer == nullptr && first_tape != nullptr && first_tape->base_rate() != own &&
       own != TrainerOptions{}.hyper_learning_rate) {
-    advise(text("[", op, "] hyper_learning_rate: got ", own, " for a module whose tapes have ",
-                first_tape->base_rate(),
-                ", which is in force: a session's prepare_module sets it"));
+    train::advise(text("[", op, "] hyper_learning_rate: got ", own,
+                       " for a module whose tapes have ", first_tape->base_rate(),
+                       ", which is in force: a session's prepare_module sets it"));
   }
   if (moves) return;
   const std::string by =
       options.scheduler != nullptr ? text(" from ", options.scheduler->repr()) : std::string();
-  advise(text("[", op, "] learning rate: got 0", by,
-              ": nothing is trained. A schedule that has ended stays there: take a longer one, one "
-              "with a floor, or create the optimizer and the scheduler again"));
+  train::advise(
+      text("[", op, "] learning rate: got 0", by,
+           ": nothing is trained. A schedule that has ended stays there: take a longer one, one "
+           "with a floor, or create the optimizer and the scheduler again"));
 }
 
 double ModuleTrainer::State::learning_rate() const {
@@ -175,16 +178,6 @@ void ModuleTrainer::State::adopt(std::string_view op, const nn::ModulePtr& train
   }
   attach_scheduler(*module);
   advise_on_rate(op);
-}
-
-void ModuleTrainer::State::advise(const std::string& message) {
-  if (!message.empty() && told.insert(message).second) warn(message);
-}
-
-void ModuleTrainer::State::advise_on_tapes(std::string_view op, const train::StepResult& result) {
-  if (result.lacks_tapes && told.insert("tapes").second) {
-    warn(train::advice_on_tapes(op, *module));
-  }
 }
 
 train::Flag ModuleTrainer::State::begin(std::string_view op) {
@@ -288,9 +281,6 @@ train::StepResult ModuleTrainer::State::take_steps(train::Step& work,
       was_bounded = result.is_bounded;
       if (!first_loss) first_loss = result.loss;
       if (hooks.classes != nullptr) hooks.classes->add(batches.front().target);
-      if (target_scale && result.is_hyperbolic && result.is_regression) {
-        target_scale->add(batches.front().target);
-      }
       batches = batches.subspan(1);
     }
   }
@@ -304,7 +294,7 @@ void ModuleTrainer::State::train_with(std::string_view op, const nn::ModulePtr& 
   const std::int64_t first_step = step;
   evaluated_parts.clear();
   try {
-    train(train::to_train(op, *trained, batches, is_new_encoding, adviser()));
+    train(train::to_train(op, *trained, batches, is_new_encoding));
   } catch (...) {
     if (step == first_step) before.restore();
     throw;
@@ -345,26 +335,27 @@ std::int64_t ModuleTrainer::State::steps_of(const EpochSource& source, std::int6
 }
 
 void ModuleTrainer::State::advise_on_epoch(std::string_view op, const nn::ModulePtr& trained,
-                                           const nn::Loss& loss, const EpochSource& source,
+                                           const EpochSource& source,
                                            const RoundtableSchedule* schedule) {
-  advise(nn::doubtful(*trained, loss));
+  train::advise(nn::advice_on_sequences(*trained));
   if (module == trained && !to_finish && loader && source.loader() &&
       data::repeats_shuffle(*loader, *source.loader())) {
-    advise(
+    train::advise(
         text('[', op,
              "] this epoch repeats the last one's shuffled order, because each new loader starts "
              "at epoch 0: call shuffle, batched and prefetch once, before the loop"));
   }
   if (to_finish && has_roundtable && schedule == nullptr) {
-    advise(text('[', op,
-                "] the resumed run had a roundtable schedule, and this epoch has none. A "
-                "checkpoint does not store the schedule: pass it again"));
+    train::advise(text('[', op,
+                       "] the resumed run had a roundtable schedule, and this epoch has none. A "
+                       "checkpoint does not store the schedule: pass it again"));
   }
   for (const auto& parameter : trained->parameters()) {
     if (parameter.tape() == nullptr || parameter.tape()->targets().empty()) continue;
-    advise(text('[', op,
-                "] training clears the tapes, so a target to approach is dropped: call the tape's "
-                "apply first"));
+    train::advise(
+        text('[', op,
+             "] training clears the tapes, so a target to approach is dropped: call the tape's "
+             "apply first"));
   }
 }
 
@@ -373,12 +364,8 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
                                        const RoundtableSchedule* schedule,
                                        const train::EpochHooks& hooks, train::Replica* replica) {
   std::string untrained = train::advice_on_parameters(hooks.op, *trained, options.optimizer.get());
-  advise_on_epoch(hooks.op, trained, loss, source, schedule);
+  advise_on_epoch(hooks.op, trained, source, schedule);
   has_roundtable = schedule != nullptr;
-  if (target_scale_module != trained->instance_number()) {
-    target_scale_module = trained->instance_number();
-    target_scale.emplace();
-  }
   set_training_mode(*trained);
   adopt(hooks.op, trained);
   const InterruptScope interruptible(interrupt_check);
@@ -393,16 +380,21 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   if (schedule != nullptr && !sums.energy) sums.energy = BandEnergy{};
   const double before = sums.seconds;
   const train::Stopwatch watch;
-  bool whole = true;
+  nn::RimCounts rim;
+  bool whole = true, lacks_tapes = false;
   try {
     while (whole) {
       const auto batches = pass.draw();
       if (batches.empty()) break;
+      const nn::RimCounts::Scope counting(rim, sums.batches);
       const train::StepResult last = take_steps(work, batches, hooks);
       sums.seconds = before + watch.seconds();
-      advise(std::exchange(untrained, {}));  // the first batch refuses another network's optimiser
-      advise_on_tapes(hooks.op, last);
-      advise(lost.after_step(hooks.op, *trained, work.take_unlisted()));
+      train::advise(
+          std::exchange(untrained, {}));  // the first batch refuses another network's optimiser
+      if (last.lacks_tapes && !std::exchange(lacks_tapes, true)) {
+        train::advise(train::advice_on_tapes(hooks.op, *module));
+      }
+      train::advise(lost.after_step(hooks.op, *trained, work.take_unlisted()));
       whole = !hooks.after_batch || hooks.after_batch(last.loss, std::ssize(batches));
       if (interrupt_check) interrupt_check();
       check_interrupt();
@@ -420,10 +412,9 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   }
   publish_stats();
   train::require_batches(hooks.op, sums);
-  if (whole && work.trains_module()) advise(train::advice_on_gradient(hooks.op, *last_stats));
-  if (const auto scale = std::exchange(target_scale, std::nullopt)) {
-    advise(scale->advice(hooks.op));
-  }
+  if (whole && work.trains_module())
+    train::advise(train::advice_on_gradient(hooks.op, *last_stats));
+  rim.report(hooks.op);
   return whole;
 }
 
@@ -441,7 +432,7 @@ void ModuleTrainer::State::advise_on_steps() {
   const auto& scheduler = options.scheduler;
   if (scheduler == nullptr || single_epochs == 0 || scheduler->state().t > 0) return;
   if (!scheduler->needs_metric() && scheduler->factor_at(0) == scheduler->factor_at(kLater)) return;
-  advise(
+  train::advise(
       text("[train_epoch] scheduler: got ", scheduler->repr(),
            ", which has not stepped since the first epoch. fit steps it; beside train_epoch call "
            "its step() yourself"));
@@ -450,12 +441,8 @@ void ModuleTrainer::State::advise_on_steps() {
 void ModuleTrainer::State::end_epoch() {
   forget_place();
   ++epoch;
-  // The figures in this advice differ in each epoch, so it is remembered by its kind.
-  const auto advice =
-      first_loss ? train::advice_on_loss(*first_loss, last_stats->mean_loss, was_bounded) : "";
-  if (!advice.empty() && told.insert("divergence").second) {
-    warn(advice);
-  }
+  if (first_loss)
+    train::advise(train::advice_on_loss(*first_loss, last_stats->mean_loss, was_bounded));
 }
 
 EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::AnyLoss& loss,
@@ -536,9 +523,9 @@ double ModuleTrainer::apply_step(const nn::ModulePtr& module) {
         "[apply_step] no parameter of the module has a gradient, so nothing is trained. Call "
         "backward() on a loss of this module first";
   }
-  state_->advise(untrained);
-  state_->advise_on_tapes(kOp, result);
-  state_->advise(state_->lost.after_step(kOp, *module, unlisted));
+  train::advise(untrained);
+  if (result.lacks_tapes) train::advise(train::advice_on_tapes(kOp, *module));
+  train::advise(state_->lost.after_step(kOp, *module, unlisted));
   return result.norm;
 }
 

@@ -6,7 +6,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -185,13 +184,9 @@ struct ModuleTrainer::State {
   std::optional<double> first_loss{};  ///< of the running fit, or epoch outside one
   bool was_bounded = false;            ///< whether the last step was a bounded default step
   bool has_roundtable = false;         ///< whether the last epoch had a schedule
-  /// Gathered until the first epoch of the module with this `instance_number` ends.
-  std::optional<train::TargetScale> target_scale{};
-  std::uint64_t target_scale_module = 0;
   /// The parts that the user had in evaluation mode when the model was last seen in training mode,
   /// during this call of `fit` or `train_epoch`.
   std::vector<std::weak_ptr<nn::Module>> evaluated_parts{};
-  std::set<std::string> told{};    ///< warnings of this trainer
   std::int64_t single_epochs = 0;  ///< by `train_epoch`
   train::LostParameters lost{};
   std::vector<std::shared_ptr<Hypergrad>> scheduled_tapes{};
@@ -233,13 +228,6 @@ struct ModuleTrainer::State {
   EvalStats evaluate(const nn::ModulePtr& module, const nn::Loss& loss, const EpochSource& batches,
                      const std::vector<std::shared_ptr<const Metric>>& metrics,
                      const train::EvalHooks& hooks);
-  /// Warns of it unless this trainer has; an empty text says nothing.
-  void advise(const std::string& message);
-  [[nodiscard]] train::Advise adviser() {
-    return [this](const std::string& message) { advise(message); };
-  }
-  /// Warns once if the step lacked tapes.
-  void advise_on_tapes(std::string_view op, const train::StepResult& result);
   /// Of a schedule that only `fit` would step.
   void advise_on_steps();
   /// Of rates that are all 0.
@@ -254,8 +242,8 @@ struct ModuleTrainer::State {
                    const RoundtableSchedule* schedule, const train::EpochHooks& hooks,
                    train::Replica* replica);
   /// Warns of mistakes that are known before the first batch.
-  void advise_on_epoch(std::string_view op, const nn::ModulePtr& trained, const nn::Loss& loss,
-                       const EpochSource& source, const RoundtableSchedule* schedule);
+  void advise_on_epoch(std::string_view op, const nn::ModulePtr& trained, const EpochSource& source,
+                       const RoundtableSchedule* schedule);
   /// Trains on them and counts them. Returns the last result.
   train::StepResult take_steps(train::Step& work, std::span<const Batch> batches,
                                const train::EpochHooks& hooks);

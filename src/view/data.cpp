@@ -179,7 +179,8 @@ void put_cells(Json& data, const ViewOptions& options, const std::vector<std::st
   };
   Json cells = view_cells(options, names, find, hierarchy);
   if (!options.marks.empty()) {
-    if (options.columns.colour) warn("[view] colour is ignored with marks, which colour the nodes");
+    if (options.columns.colour)
+      warn_usage("[view] colour is ignored with marks, which colour the nodes");
     std::vector<std::string> categories(names.size());
     auto texts = cells.value("text", categories);
     for (const auto& [node, category, note] : options.marks) {

@@ -115,9 +115,9 @@ class KeyChooser {
           columns_[find_child_column(other)].nodes == columns_[key].nodes) {
         continue;
       }
-      warn(text("[view] table: the columns ", title(key), " and ", title(other),
-                " both name nodes; rows are joined by ", title(key),
-                " (call a column 'id' to join by it)"));
+      warn_data(text("[view] table: the columns ", title(key), " and ", title(other),
+                     " both name nodes; rows are joined by ", title(key),
+                     " (call a column 'id' to join by it)"));
       break;
     }
     return key;
@@ -274,7 +274,8 @@ Json view_cells(const ViewOptions& options, const std::vector<std::string>& name
   Json out = Json::object();
   if (std::ranges::none_of(uses, [](const auto& use) { return use.second->has_value(); })) {
     if (!options.table.empty() || options.rows != nullptr) {
-      warn("[view] table is ignored without a column to show: link, image, text, colour or size");
+      warn_usage(
+          "[view] table is ignored without a column to show: link, image, text, colour or size");
     }
     return out;
   }

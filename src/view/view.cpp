@@ -108,7 +108,7 @@ Page page_of(const Hierarchy& hierarchy, const ViewOptions& options,
   require(options.beside == nullptr, Errc::unsupported, "view",
           "beside: got an embedding beside a hierarchy without one, expected two embeddings");
   if (options.hierarchy != nullptr && options.hierarchy != &hierarchy) {
-    warn("[view] hierarchy is ignored in the view of a hierarchy: it is for an embedding");
+    warn_usage("[view] hierarchy is ignored in the view of a hierarchy: it is for an embedding");
   }
   return page_of(detail::view_data(hierarchy, options),
                  options.title.value_or(default_title.value_or(text(hierarchy.size(), " nodes"))),

@@ -234,7 +234,7 @@ std::vector<zspace::TransportStage> geometric_stages(std::vector<Numbers> shares
                                                      std::span<const double> alphas) {
   Numbers start = common_mean(shares, weights, total);
   if (std::ranges::max(start) == 0.0) {
-    warn(
+    warn_model(
         "[barycenter] no cell has mass in all densities, so their geometric mean is undefined and "
         "this result is arbitrary. To move mass between cells, use the mode 'transport'");
     shares = filled(std::move(shares));

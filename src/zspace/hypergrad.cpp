@@ -324,13 +324,12 @@ void Hypergrad::accumulate_barycenter_path(List<BarycenterIntermediate> intermed
   }
   std::vector<Tensor> stages;
   for (const auto& stage : intermediates) stages.push_back(stage.density.detach().clone());
-  if (curvature_ != 0.0 && !has_warned_) {
+  if (curvature_ != 0.0) {
     const Tensor& target = stages.back();
     const Tensor reached = PoincareBall(curvature_, rim_).import(target);
-    has_warned_ = reached.sub(target).squared_l2_norm() > 1e-6 * target.squared_l2_norm();
-    if (has_warned_) {
-      warn(text('[', kName, "] the target lies outside the ball of curvature ", curvature_,
-                ", so the weights approach another point: choose a curvature nearer to 0"));
+    if (reached.sub(target).squared_l2_norm() > 1e-6 * target.squared_l2_norm()) {
+      warn_model(text('[', kName, "] the target lies outside the ball of curvature ", curvature_,
+                      ", so the weights approach another point: choose a curvature nearer to 0"));
     }
   }
   add_target(std::move(stages));

@@ -43,11 +43,13 @@ Tensor SpiralDifferentialTrace::entered(std::string_view what, const Tensor& giv
   const std::optional<OpenTopos>& guard = settings_.topos;
   Tensor point = deformations_.empty() ? given : PoincareBall(settings_.curvature).import(given);
   if (!point.allclose(given, 1e-4, 0.0)) {
-    warn(text("[resonate] the ", what, " lies outside the ball, where deform cannot start, so the ",
-              "trace explains its projection onto the ball. Scale it down, or leave out deform"));
+    warn_model(
+        text("[resonate] the ", what, " lies outside the ball, where deform cannot start, so the ",
+             "trace explains its projection onto the ball. Scale it down, or leave out deform"));
   } else if (guard && !guard->rewrite("path", point).allclose(point, 1e-4, 0.0)) {
-    warn(text("[resonate] the ", what, " exceeds the guard's saturation, so the trace explains a ",
-              "clipped point. Scale it down, or raise the saturation"));
+    warn_model(text("[resonate] the ", what,
+                    " exceeds the guard's saturation, so the trace explains a ",
+                    "clipped point. Scale it down, or raise the saturation"));
   }
   return point;
 }
@@ -138,8 +140,8 @@ void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
   out.unexplained_ = found.unexplained;
   out.mixes_rows_ = found.mixes_rows;
   if (!found.mixes_rows || found.row_gap <= found.unexplained + kPromisedGap) return;
-  warn(
-      text("resonate: the model mixes rows or is random, so the contributions explain the sum of "
+  warn_model(
+      text("[resonate] the model mixes rows or is random, so the contributions explain the sum of "
            "all rows' outputs: those of a single row miss its change by up to ",
            number_text(found.row_gap, std::chars_format::general, 3),
            ". To explain one row, let the model return that row alone; with dropout or batch "

@@ -45,8 +45,7 @@ namespace detail {
 /// Returns the record that the points of a parameter on this manifold carry.
 [[nodiscard]] KnownSpace record_of(const Manifold& manifold) noexcept;
 /// Warns if a hyperbolic manifold is given points that carry another one.
-void warn_of_other_manifold(std::string_view op, const Tensor& points, const Manifold& manifold,
-                            bool once = false);
+void warn_of_other_manifold(std::string_view op, const Tensor& points, const Manifold& manifold);
 }  // namespace detail
 
 }  // namespace spiraltorch

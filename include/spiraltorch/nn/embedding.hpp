@@ -113,6 +113,7 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   /// Where the points lie.
   [[nodiscard]] const PoincareBall& ball() const noexcept SPIRALTORCH_BOUND { return ball_; }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] LayerSpaces layer_spaces() const override;
 
  private:
   friend struct detail::BuiltInLayers;

@@ -146,6 +146,7 @@ class SPIRALTORCH_API HyperbolicGraphLayer : public GraphLayer {
     return options_;
   }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] LayerSpaces layer_spaces() const override;
 
  protected:
   HyperbolicGraphLayer(const char* type, Shape weight, AnyBall ball, std::string name,

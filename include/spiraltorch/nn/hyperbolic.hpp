@@ -36,6 +36,7 @@ class SPIRALTORCH_API PoincareLinear final : public Module {
     return bias_;
   }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] LayerSpaces layer_spaces() const override;
 
  private:
   friend struct detail::BuiltInLayers;
@@ -74,6 +75,7 @@ class SPIRALTORCH_API PoincareMLR final : public Module {
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] const Parameter& offset() const noexcept SPIRALTORCH_BOUND { return offset_; }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] LayerSpaces layer_spaces() const override;
 
  private:
   friend struct detail::BuiltInLayers;

@@ -39,6 +39,7 @@ class SPIRALTORCH_API LearnableBall final : public Module {
   /// Returns the ball of the current curvature, for operations without gradients such as `view`.
   [[nodiscard]] PoincareBall frozen() const;
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] LayerSpaces layer_spaces() const override;
 
   /// Rescales points, tangent vectors or distances to the ball of curvature −1.
   [[nodiscard]] Tensor to_unit(const Tensor& x) const;

@@ -30,6 +30,7 @@ class SPIRALTORCH_API LearnableLorentz final : public Module {
   /// Returns the hyperboloid of the current curvature.
   [[nodiscard]] Lorentz frozen() const;
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] LayerSpaces layer_spaces() const override;
 
   /// Rescales points, tangent vectors or distances to the hyperboloid of curvature −1.
   [[nodiscard]] Tensor to_unit(const Tensor& x) const;

@@ -54,10 +54,6 @@ class SPIRALTORCH_API Loss {
 
  protected:
   Loss(Loss&&) = default;
-
- private:
-  friend class detail::InputWarning;
-  detail::InputWarning input_warning_;
 };
 
 template <int = 0>
@@ -146,7 +142,7 @@ class AnyLoss {
 
 /// Why a module and a loss hardly learn together, as `CrossEntropy` does with a `Softmax` before
 /// it; empty where nothing speaks against them. It sees only built-in layers, whereas the loss
-/// itself warns of any probabilities that it gets, unless this has reported them.
+/// itself warns of any probabilities that it gets.
 [[nodiscard]] SPIRALTORCH_API std::string doubtful(const Module& module, const Loss& loss);
 
 /// Σ(p - t)²/N; differentiable by the target too.

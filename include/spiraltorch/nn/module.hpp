@@ -7,6 +7,7 @@
 #include <iosfwd>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -40,6 +41,22 @@ struct SPIRALTORCH_API LoadReport {
   std::vector<std::string> missing{};     ///< the module's names that were not given: unchanged
   std::vector<std::string> unexpected{};  ///< given names that are not the module's: not read
   [[nodiscard]] std::string repr() const;
+};
+
+/// The hyperbolic space of a layer's points.
+struct LayerSpace {
+  double curvature = 0.0;   ///< 0 if it is trained, so that only the model is fixed
+  bool is_lorentz = false;  ///< whether the model is the hyperboloid, not the ball
+  double rim = kBallMax;    ///< the relative norm at which a ball clips its points
+  /// The argument of the layer's constructor that sets the curvature; empty if it is learnable.
+  std::string_view argument = "curvature";
+};
+
+/// The spaces of a layer's input and output. Features, logits and indices have none.
+struct LayerSpaces {
+  std::optional<LayerSpace> input{};   ///< the space in which the layer computes
+  std::optional<LayerSpace> output{};  ///< the space of its result
+  bool takes_features = false;         ///< whether it maps features into `input` itself
 };
 
 /// A differentiable map with parameters. A class derived from it defines `forward` and registers
@@ -119,6 +136,9 @@ class SPIRALTORCH_API Module {
 
   /// In constructor form, containers indented.
   [[nodiscard]] virtual std::string repr() const;
+  /// A hyperbolic layer overrides this to state its spaces. `Sequential`, sessions and trainers
+  /// compare them with those of its neighbours.
+  [[nodiscard]] virtual LayerSpaces layer_spaces() const { return {}; }
 
   /// What a class calls for its parts, and gets back to keep:
   /// `std::shared_ptr<Linear> inner_ = register_module("inner", Linear(8, 8));`
@@ -195,7 +215,6 @@ class SPIRALTORCH_API Module {
   void fix_modules() noexcept { fixed_entries_ = entries_.size(); }
 
  private:
-  friend class detail::InputWarning;
   friend struct detail::ModeAccess;
   friend struct detail::ModuleParts;
   void put(std::string_view op, std::string_view name, std::variant<Parameter, ModulePtr> part);
@@ -210,7 +229,6 @@ class SPIRALTORCH_API Module {
   bool training_ = true;
   bool is_mode_default_ = false;  // whether the library chose the evaluation mode, not the user
   bool is_moved_from_ = false;
-  detail::InputWarning input_warning_;
   std::uint64_t instance_number_ = next_instance_number();
 };
 

@@ -40,6 +40,7 @@ class SPIRALTORCH_API PoincareBatchNorm final : public Module {
   [[nodiscard]] Tensor running_mean() const { return buffer("running_mean"); }
   [[nodiscard]] Tensor running_variance() const { return buffer("running_variance"); }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] LayerSpaces layer_spaces() const override;
 
  private:
   friend struct detail::BuiltInLayers;

@@ -35,6 +35,7 @@ class SPIRALTORCH_API PoincareFC final : public Module {
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] const Parameter& offset() const noexcept SPIRALTORCH_BOUND { return offset_; }
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] LayerSpaces layer_spaces() const override;
 
  private:
   friend struct detail::BuiltInLayers;

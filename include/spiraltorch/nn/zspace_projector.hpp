@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -83,6 +82,7 @@ class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
   /// means, biome.canopy(CanopyMode::gyro).
   [[nodiscard]] Tensor reimport_biome(const TensorBiome& biome) const;
   [[nodiscard]] std::string repr() const override;
+  [[nodiscard]] nn::LayerSpaces layer_spaces() const override;
 
  private:
   [[nodiscard]] Tensor project(const Tensor& x) const;
@@ -90,7 +90,6 @@ class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
   OpenTopos topos_;
   detail::Kept<const TextEncoder> encoder_;
   ProjectorOptions options_;
-  std::shared_ptr<std::atomic<bool>> has_warned_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 }  // namespace spiraltorch

@@ -32,11 +32,7 @@ struct Storage {
   std::weak_ptr<TensorImpl>
       result;                     ///< the recorded operation's result that lies here, if one does
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
-
-  // Changes through shared memory: see `watch_mark`.
-  std::atomic<bool> is_of_parameter{false};
-  std::atomic<std::int64_t> watched{-1};  ///< the position of an element, or −1
-  std::atomic<float> watched_value{0.0F};
+  std::atomic<bool> is_of_parameter{false};  ///< whether changes in place keep the mark
 
   // Copy on write: see `reshaped`.
   std::mutex lending;               ///< guards changes of these members

@@ -1,7 +1,6 @@
 // The mark by which a result records what its rows are. It is not part of the API.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 
 #include "spiraltorch/base/api.hpp"
@@ -22,8 +21,8 @@ enum class Content : std::uint8_t {
 };
 
 /// The operation that makes such values sets the mark. Those that select, join or move whole rows
-/// keep it, and the results of all others have none. Any change in place ends it, except that of a
-/// parameter.
+/// keep it, and the results of all others have none. A change in place ends it, unless the tensor
+/// is a parameter. A change through shared memory, such as a NumPy array's, keeps it.
 struct Mark {
   Content content = Content::unknown;
   RecordedSpace space{};  ///< of points and coordinates; a learnable curvature is 0
@@ -40,26 +39,5 @@ struct Mark {
 [[nodiscard]] Tensor computed_in(Tensor x, const RecordedSpace& space);
 /// The same for `coordinates` of the space that `source` has, if it has one.
 [[nodiscard]] Tensor in_space_of(Tensor x, const Tensor& source);
-/// Precedes changes through shared host memory, such as a NumPy view's. The mark ends if the first
-/// element that is not 0 changes, as it does when the values are rescaled or converted.
-void watch_mark(const Tensor& x);
-
-/// Whether a layer or a loss has warned of the mark of its input.
-class InputWarning {
- public:
-  InputWarning() = default;
-  InputWarning(InputWarning&& other) noexcept : is_given_(other.is_given_.load()) {}
-  InputWarning& operator=(InputWarning&&) = delete;
-  ~InputWarning() = default;
-
-  /// Returns true only the first time that it is called for this layer or loss.
-  template <class Owner>
-  static bool claim(const Owner& owner) noexcept {
-    return !owner.input_warning_.is_given_.exchange(true);
-  }
-
- private:
-  mutable std::atomic<bool> is_given_{false};
-};
 
 }  // namespace spiraltorch::detail

@@ -57,9 +57,7 @@ SPIRALTORCH_API Tensor in_space(Tensor points, const KnownSpace& space);
 [[nodiscard]] KnownSpace stored_space(const SafetensorsFile& file, const std::string& name);
 
 /// Warns if points are read in another space than their recorded one. "euclidean" is such a space.
-/// In a training loop, `once` keeps each message from being repeated.
 SPIRALTORCH_API void warn_of_other_space(std::string_view op, const KnownSpace& recorded,
-                                         std::string_view manifold, double curvature,
-                                         bool once = false);
+                                         std::string_view manifold, double curvature);
 
 }  // namespace spiraltorch::detail

@@ -178,7 +178,6 @@ class SPIRALTORCH_API Hypergrad {
   bool on_hyperboloid_ = false;
   OpenTopos topos_;
   Shape shape_;
-  bool has_warned_ = false;          // of a target outside the ball
   mutable detail::TapeState state_;  // reading the gradient turns its rows into a matrix
 };
 

@@ -5,13 +5,13 @@
 from __future__ import annotations
 
 import functools
-import warnings
 from typing import Any
 
 import torch
 
 from .._core import InvalidArgument, Unsupported, _torch_step  # type: ignore[attr-defined]
-from .._flags import check_flags, user_level
+from .._flags import check_flags
+from .._warnings import ModelWarning, warn
 from ._curvature import CurvatureParameter, constant
 from ._manifolds import PoincareBall
 from ._native import dense, gpu_of
@@ -92,13 +92,12 @@ class _Riemannian(torch.optim.Optimizer):
                     "another library: use a spiraltorch.torch.ManifoldParameter"
                 )
         if any(_is_on_learnable_ball(parameter) for parameter in group["params"]):
-            warnings.warn(
+            warn(
                 f"[{type(self).__name__}] a ManifoldParameter lies in a ball whose curvature is "
                 "learnable. When the curvature grows, the ball shrinks, and its points get stuck "
                 "at the boundary. Train tangent vectors in a plain Parameter, and call expmap0 on "
                 "them in forward",
-                RuntimeWarning,
-                stacklevel=user_level(),
+                ModelWarning,
             )
 
     def load_state_dict(self, state_dict: dict[str, Any]) -> None:

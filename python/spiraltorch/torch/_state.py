@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import math
-import warnings
 from collections import OrderedDict
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
@@ -14,6 +13,7 @@ import torch
 from .. import _core, nn
 from .._core import _members, _parameter_identity  # type: ignore[attr-defined]
 from .._recorded_modules import OUTER_MEMBER
+from .._warnings import ModelWarning, warn
 from ._curvature import FIXED_CURVATURE
 
 if TYPE_CHECKING:
@@ -115,11 +115,10 @@ def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, 
         key = f"{name}.{FIXED_CURVATURE}"
         given = state.get(key, metadata.get(name, {}).get(FIXED_CURVATURE, own[name]))
         if not math.isclose(stored := float(given), own[name], rel_tol=1e-6):
-            warnings.warn(
+            warn(
                 f"[state_from_torch] {key!r} is {stored:g}, but the module has the curvature "
                 f"{own[name]:g}: make the module with the stored one",
-                RuntimeWarning,
-                stacklevel=3,
+                ModelWarning,
             )
 
 

@@ -5,13 +5,13 @@
 from __future__ import annotations
 
 import math
-import warnings
 import weakref
 from typing import Any
 
 import torch
 
 from .. import _bridge
+from .._warnings import ModelWarning, warn
 from ._curvature import FIXED_CURVATURE, unrounded, unrounded_tensor
 from ._functional_calls import wrap_functional_calls
 from ._loading import Loadable, is_stored, real_device
@@ -205,12 +205,11 @@ def _warn_of_another_curvature(seen: dict[str, Any], name: str, key: str, stored
     value = stored.item()
     other_key, other = seen.setdefault(name, (key, value))
     if abs(value - other) > 1e-6 * (1 + abs(other)):
-        warnings.warn(
+        warn(
             f"[load_state_dict] {other_key!r} is {other:g} and {key!r} is {value:g}, but both load "
             "into one manifold, which keeps the last. To keep both, give these layers separate "
             "manifolds",
-            RuntimeWarning,
-            stacklevel=2,
+            ModelWarning,
         )
 
 

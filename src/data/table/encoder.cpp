@@ -33,7 +33,7 @@ void warn_of_other_zones(const LearntColumn& column, const Field& field) {
   }
   const std::int64_t others = *column.zones ? field.without_zone : field.with_zone;
   if (others == 0) return;
-  warn(text(
+  warn_data(text(
       "[encode] column '", shown(column.name), "': got ", others, others == 1 ? " time" : " times",
       *column.zones ? " without a zone, but the training's had zones. They are read as UTC: "
                       "add their zone (in pandas, by dt.tz_localize)"
@@ -83,9 +83,9 @@ class Places {
 
 void warn_of_mixed_zones(std::string_view op, const Field& field) {
   if (field.with_zone == 0 || field.without_zone == 0) return;
-  warn(text("[", op, "] column '", shown(field.name), "': got a zone for ", field.with_zone, " of ",
-            field.with_zone + field.without_zone,
-            " times. The others are read as UTC: give all of them a zone, or none"));
+  warn_data(text("[", op, "] column '", shown(field.name), "': got a zone for ", field.with_zone,
+                 " of ", field.with_zone + field.without_zone,
+                 " times. The others are read as UTC: give all of them a zone, or none"));
 }
 
 std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
@@ -197,7 +197,7 @@ void Encoder::warn_of_unknown(std::span<const Field> fields) const {
     const auto field = std::ranges::find(fields, column.name, &Field::name);
     const auto at = std::find(step.places.begin(), step.places.end(), -1) - step.places.begin();
     const std::string& first = field->names.texts()[static_cast<std::size_t>(at)];
-    warn(text(
+    warn_data(text(
         "[encode] column '", shown(column.name), "': got '", shown(first), "'",
         unknown > 1 ? text(" and ", unknown - 1, " more") : "",
         counts

@@ -95,8 +95,8 @@ void take_header(NamedRows& rows, std::size_t record) {
     bool full = rows.cells(r) > 1 && rows.cells(r) == rows.cells(record);
     for (std::size_t i = 0; i < rows.cells(r); ++i) full = full && !rows.seen(r, i).empty();
     if (!full) continue;
-    warn(text("[", rows.op(), "] ", rows.where_is(r), ": '", record_of(rows, r),
-              "' is left out, because it is above the names of the columns"));
+    warn_data(text("[", rows.op(), "] ", rows.where_is(r), ": '", record_of(rows, r),
+                   "' is left out, because it is above the names of the columns"));
   }
 }
 
@@ -108,8 +108,8 @@ void take_no_header(NamedRows& rows) {
     bool values = false;
     for (std::size_t i = 1; i < rows.cells(r); ++i) values = values || is_value(rows.seen(r, i));
     if (values) break;
-    warn(text("[", rows.op(), "] ", rows.where_is(r), ": '", record_of(rows, r),
-              "' is left out as a comment; quote its first cell if it is a row"));
+    warn_data(text("[", rows.op(), "] ", rows.where_is(r), ": '", record_of(rows, r),
+                   "' is left out as a comment; quote its first cell if it is a row"));
     first = r + 1;
   }
   rows.number_columns(first);
@@ -208,8 +208,8 @@ void NamedRows::warn_of_skipped() const {
   if (!sparse()) data::warn_of_skipped_lines(op(), head_.path(), skipped);
   for (const auto& [what, count] : skipped.others) {
     if (!what.ends_with("sheets")) continue;  // cells with an error are missing values
-    warn(text("[", op(), "] ", head_.path(), ": one sheet is read; left out: ", what, " (", count,
-              ")"));
+    warn_data(text("[", op(), "] ", head_.path(), ": one sheet is read; left out: ", what, " (",
+                   count, ")"));
   }
 }
 

@@ -136,15 +136,16 @@ void revise(FoundColumn& found, Field& field, Field trial) {
   const std::size_t different = field.names.texts().size();
   if (field.format.kind == ColumnKind::skip) {
     if (trial.unread == 0) return;
-    warn(text("[from_table] column '", shown(found.name), "' is left out, because it has ",
-              found.why, ", but ", trial.unread, " later rows have one: name its kind in kinds"));
+    warn_data(text("[from_table] column '", shown(found.name), "' is left out, because it has ",
+                   found.why, ", but ", trial.unread,
+                   " later rows have one: name its kind in kinds"));
   } else if (different <= kMostCodes) {
     found.why = text(different, " different integers");
   } else if (trial.unread > 0) {
     found.why = text(different, " different numbers and texts");
-    warn(text("[from_table] column '", shown(found.name),
-              "' is a category by its first rows, but has ", found.why,
-              ": name its kind in kinds"));
+    warn_data(text("[from_table] column '", shown(found.name),
+                   "' is a category by its first rows, but has ", found.why,
+                   ": name its kind in kinds"));
   } else {
     found.why = "numbers";
     found.format = trial.format;

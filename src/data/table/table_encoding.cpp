@@ -131,10 +131,10 @@ void warn_of_decimals(const std::vector<Field>& fields) {
   for (const Field& field : fields) {
     const char own = field.format.decimal, other = field.format.other_decimal();
     const auto tell = [&field](const std::string& cell, char taken, char instead) {
-      warn(text("[encode] column '", shown(field.name), "': '", shown(cell), "' is read as ",
-                read_number(cell, taken).value_or(0.0), ", but may be ",
-                read_number(cell, instead).value_or(0.0),
-                ": pass decimal=\".\" or decimal=\",\" to decide"));
+      warn_data(text("[encode] column '", shown(field.name), "': '", shown(cell), "' is read as ",
+                     read_number(cell, taken).value_or(0.0), ", but may be ",
+                     read_number(cell, instead).value_or(0.0),
+                     ": pass decimal=\".\" or decimal=\",\" to decide"));
     };
     const DecimalNotes& notes = field.notes;
     const bool doubted = notes.needs(other) || (needed(other) && !notes.needs(own));

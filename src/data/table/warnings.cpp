@@ -11,7 +11,7 @@ namespace spiraltorch::table {
 namespace {
 
 void unused(std::string_view choice, std::string_view reason) {
-  warn(text("[from_table] ", choice, " has no effect: ", reason));
+  warn_usage(text("[from_table] ", choice, " has no effect: ", reason));
 }
 
 void warn_of_unused_formats(const dataset::TableChoices& choices, const NamedRows& rows) {
@@ -62,7 +62,7 @@ void warn_of_spellings(const dataset::Table::State& state) {
   const auto check = [](const Field& field) {
     if (field.format.kind != ColumnKind::category) return;
     const auto warning = io::find_spellings(field.names.texts(), "categories");
-    if (warning) warn(text("[from_table] column '", shown(field.name), "': ", *warning));
+    if (warning) warn_data(text("[from_table] column '", shown(field.name), "': ", *warning));
   };
   std::ranges::for_each(state.inputs, check);
   check(state.target);
@@ -79,9 +79,10 @@ void warn_of_left_out(const dataset::Table::State& state, const std::string& fir
                     usual ? "default_gaps=False" : "task=\"classes\"");
     }
   }
-  warn(text("[from_table] ", state.path, state.path.empty() ? "" : ": ", state.left_out, " of ",
-            state.left_out + state.records->rows(), " rows ", state.left_out == 1 ? "is" : "are",
-            " left out, because the target '", shown(state.target.name), "' is missing", advice));
+  warn_data(text("[from_table] ", state.path, state.path.empty() ? "" : ": ", state.left_out,
+                 " of ", state.left_out + state.records->rows(), " rows ",
+                 state.left_out == 1 ? "is" : "are", " left out, because the target '",
+                 shown(state.target.name), "' is missing", advice));
 }
 
 void warn_of_unused_choices(const dataset::Table::State& state, const NamedRows& rows) {

@@ -184,7 +184,8 @@ DistanceEvaluation measure_distortion(const PointTable& table, const EmbeddedNod
   const PathLengths paths(hierarchy);
   Ratios ratios(table, rows, paths, shuffle_prefix(count, from < all ? from : 0, seed), from);
   DistanceEvaluation out = summarise(ratios);
-  if (out.pairs == 0) warn("there are no connected nodes to evaluate, so the scores say nothing");
+  if (out.pairs == 0)
+    warn_model("there are no connected nodes to evaluate, so the scores say nothing");
   out.scale /= paths.unit();
   out.sampled = from < all;
   return out;

@@ -142,9 +142,9 @@ void warn_of_leakage(const EmbeddedNodes& nodes, const Hierarchy& fitted, const 
         seen, std::pair(test_rows[at(edge.child)], test_rows[at(edge.parent)]));
   });
   if (leaked == 0) return;
-  warn(text("[evaluate_links] the embedding was fitted to ", leaked, " of the ",
-            test.edges().size(),
-            " edges of test, so its scores are too good: fit it to train alone"));
+  warn_model(text("[evaluate_links] the embedding was fitted to ", leaked, " of the ",
+                  test.edges().size(),
+                  " edges of test, so its scores are too good: fit it to train alone"));
 }
 
 // Held-out edges that do not follow from the known ones by transitivity.
@@ -279,7 +279,7 @@ void RankSums::add(std::int64_t depth, std::int64_t pairs, std::int64_t ranks, d
 }
 
 EmbeddingEvaluation RankSums::figures(bool sampled) const {
-  if (all_.pairs == 0) warn("there are no edges to evaluate, so mean_rank and map are NaN");
+  if (all_.pairs == 0) warn_model("there are no edges to evaluate, so mean_rank and map are NaN");
   const auto divide = [](auto& sums) {
     sums.mean_rank /= static_cast<double>(sums.pairs);
     sums.map /= static_cast<double>(sums.nodes);
@@ -340,7 +340,7 @@ EmbeddingEvaluation HierarchyEmbedding::evaluate_links(const Hierarchy& train,
                                                        const Hierarchy& test) const {
   const State now = finite("evaluate_links");
   if (now->inexact_nodes) {
-    warn(
+    warn_model(
         "[evaluate_links] constructed points store the given edges and what these imply, so judge "
         "them by the other pairs. Training with the goal 'links' gives those a better mean rank");
   }

@@ -51,8 +51,8 @@ class CoordinateText {
  public:
   CoordinateText(const char* op, const HierarchyEmbedding& e) {
     if (e.options().manifold != "euclidean" && e.options().curvature != -1.0) {
-      warn(text('[', op, "] this format cannot record the curvature ", e.options().curvature,
-                ": state it when you read the points, or use save"));
+      warn_data(text('[', op, "] this format cannot record the curvature ", e.options().curvature,
+                     ": state it when you read the points, or use save"));
     }
     if (e.options().dtype == "float64" || e.exact_nodes()) {
       wide_ = e.coordinates();
@@ -163,8 +163,8 @@ void HierarchyEmbedding::export_csv(const std::string& path, bool guard_formulas
   const std::vector<std::string>& names = now.fitted("export_csv")->nodes->names;
   const auto has_crlf = [](const std::string& n) { return n.find("\r\n") != std::string::npos; };
   if (const auto found = std::ranges::find_if(names, has_crlf); found != names.end()) {
-    warn(text("[export_csv] name '", shown(*found), "': read_points drops a carriage return ",
-              "before a line feed; save keeps names as they are"));
+    warn_data(text("[export_csv] name '", shown(*found), "': read_points drops a carriage return ",
+                   "before a line feed; save keeps names as they are"));
   }
   write_lines("export_csv", path, CoordinateText("export_csv", now), {"", names.size(), ','},
               [&](std::size_t i) { return cell_of_name(names[i], guard_formulas); });

@@ -271,7 +271,7 @@ VectorGuide export_vectors(const HierarchyEmbedding& embedding, const std::strin
   const EmbeddingOptions& options = now.options();
   const UnitPoints unit{now.unit_coordinates(), options.dim};
   if (now.exact_nodes() && options.dtype == EmbeddingDtype::float64) {
-    warn(
+    warn_data(
         "[export_vectors] float32 vectors cannot hold the exact caps of a float64 embedding: "
         "construct it in float32, or use export_table");
   }

@@ -79,9 +79,9 @@ detail::KnownSpace space_beside(const SafetensorsFile& file, const std::string& 
                                    curvature};
     }
     if (!is_stated && (is_log || curvature != -1.0)) {
-      warn(text('[', kRead, "] '", shown(entry.name), "' holds the curvature ", curvature,
-                ", but the file does not say whether '", shown(name),
-                "' holds points of that space: state `curvature` if it does"));
+      warn_data(text('[', kRead, "] '", shown(entry.name), "' holds the curvature ", curvature,
+                     ", but the file does not say whether '", shown(name),
+                     "' holds points of that space: state `curvature` if it does"));
     }
   }
   return {};
@@ -221,8 +221,9 @@ void warn_of_numbered_header(const io::Table& table) {
   for (std::size_t i = first; i < table.size(); ++i) {
     if (table.text(i) != std::to_string(i - first)) return;
   }
-  warn(text('[', kRead, "] the first line, whose cells count from 0, is read as a point; if it is ",
-            "a header, leave it out or give the columns names"));
+  warn_data(text('[', kRead,
+                 "] the first line, whose cells count from 0, is read as a point; if it is ",
+                 "a header, leave it out or give the columns names"));
 }
 
 // Reads what `export_csv` and `export_table` write. pandas gives the names an empty title.
@@ -304,8 +305,8 @@ void detect_first_column(NamedRows& read, bool has_names, const PointSpace& spac
   if (are_whole && are_distinct) return;
   if (!has_names && (are_whole || all_made_of(".0123456789")) && !fit_in_space(wider, space)) {
     if (!are_distinct) return;  // the caller rejects duplicates
-    warn(text('[', kRead, "] the first column, which begins with '", shown(read.names[0]),
-              "', is read as names; give `names` if it holds coordinates"));
+    warn_data(text('[', kRead, "] the first column, which begins with '", shown(read.names[0]),
+                   "', is read as names; give `names` if it holds coordinates"));
     return;
   }
   read.points = std::move(wider);
@@ -330,8 +331,9 @@ HierarchyEmbedding with_names(HierarchyEmbedding own, std::vector<std::string> n
   const PointSpace space{own.options().manifold, own.options().curvature};
   if (stated.manifold.value_or(space.manifold) != space.manifold ||
       stated.curvature.value_or(space.curvature) != space.curvature) {
-    warn(text('[', kRead, "] the stated space is ignored, because the file is an embedding in '",
-              space.manifold, "' with curvature ", space.curvature));
+    warn_usage(text('[', kRead,
+                    "] the stated space is ignored, because the file is an embedding in '",
+                    space.manifold, "' with curvature ", space.curvature));
   }
   if (names.empty()) {
     return own;

@@ -350,9 +350,10 @@ void warn_if_inexact(std::string_view op, const EmbeddingState& former,
                      const EmbeddingState& next) {
   const std::int64_t more = next.inexact_nodes.value_or(0) - former.inexact_nodes.value_or(0);
   if (more <= 0) return;
-  warn(text('[', op, "] up to ", more,
-            " more nodes are not exact: a new node has no exact position while the old points stay "
-            "(extend with refine 'all' constructs all points again)"));
+  warn_model(
+      text('[', op, "] up to ", more,
+           " more nodes are not exact: a new node has no exact position while the old points stay "
+           "(extend with refine 'all' constructs all points again)"));
 }
 
 // A changed hierarchy, and its nodes that need new points.
@@ -405,7 +406,7 @@ struct Extension {
   }
 
   void place_in_caps(Ids retained, EmbeddingState& next) const {
-    if (options.epochs) warn("[extend] epochs is ignored with a constructed embedding");
+    if (options.epochs) warn_usage("[extend] epochs is ignored with a constructed embedding");
     if (options.refine == "all") {
       EmbeddingOptions again = model;
       again.method = EmbeddingMethod::construct;

@@ -36,8 +36,8 @@ void check_division(std::string_view op, const distributed::Group& group,
   if (group.ranks() == 1) return;
   const bool has_parts = options.goal != "distances" && trains_in_tiles(options);
   if (has_parts || group.rank() > 0) return;
-  warn_once(text('[', op, "] each of the ", group.ranks(),
-                 " ranks trains the whole embedding: they divide only tiles, on the cpu"));
+  warn_device(text('[', op, "] each of the ", group.ranks(),
+                   " ranks trains the whole embedding: they divide only tiles, on the cpu"));
 }
 
 }  // namespace spiraltorch

@@ -357,7 +357,8 @@ EmbeddingOptions checked_with_fallback(EmbeddingOptions options) {
     }
     const std::string device = std::exchange(options.device, "cpu");
     check_embedding_options(options);
-    warn_once(text("device '", device, "' lacks an option, so the CPU trains instead: ", e.what()));
+    warn_device(
+        text("device '", device, "' lacks an option, so the CPU trains instead: ", e.what()));
   }
   return options;
 }

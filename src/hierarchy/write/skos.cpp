@@ -335,7 +335,7 @@ class SkosWriter {
         violators.insert(a);
     }
     if (violators.empty()) return;
-    warn(
+    warn_data(
         text("write: SKOS forbids skos:related to an ancestor or a descendant, and a scheme that "
              "is a concept. Correct ",
              shown_names({violators.begin(), violators.end()})));
@@ -362,9 +362,9 @@ class SkosWriter {
       }
     }
     if (!rows.empty()) {
-      warn(text("write: skos:related points to ", whole_names(targets),
-                ", which no row defines. Remove the link from ", whole_names(rows),
-                ", or use relatedMatch for a concept of another vocabulary"));
+      warn_data(text("write: skos:related points to ", whole_names(targets),
+                     ", which no row defines. Remove the link from ", whole_names(rows),
+                     ", or use relatedMatch for a concept of another vocabulary"));
     }
   }
 
@@ -381,10 +381,11 @@ class SkosWriter {
       }
     }
     if (has_iris && !invented.empty()) {
-      warn(text("write: the placeholder ", base_, " begins the IRIs of ", whole_names(invented),
-                has_own_scheme_ ? ", and names the scheme of all concepts" : "",
-                ". Give these rows full IRIs, declare their prefix in a row PREFIX above the "
-                "header, or pass base_iri"));
+      warn_data(text("write: the placeholder ", base_, " begins the IRIs of ",
+                     whole_names(invented),
+                     has_own_scheme_ ? ", and names the scheme of all concepts" : "",
+                     ". Give these rows full IRIs, declare their prefix in a row PREFIX above the "
+                     "header, or pass base_iri"));
     }
   }
 

@@ -135,10 +135,10 @@ void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOpt
   if (form.name == "skos" && !unused.empty()) items.push_back(read::describe_unused(unused));
   if (items.empty()) return;
   const bool has_better = statements_of(h).traits.is_verbatim && form.name != "skos";
-  warn(text("write: the file leaves out ", join(items, ", "),
-            has_better   ? ". SKOS keeps all statements"
-            : !has_notes ? ". A table of edges keeps weights and texts"
-                         : ""));
+  warn_data(text("write: the file leaves out ", join(items, ", "),
+                 has_better   ? ". SKOS keeps all statements"
+                 : !has_notes ? ". A table of edges keeps weights and texts"
+                              : ""));
 }
 
 std::string whole_content(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options,

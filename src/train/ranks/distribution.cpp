@@ -73,7 +73,7 @@ void Distribution::write_checkpoint(nn::StateFile& file, bool together,
   if (!ranks) return write();
   if (!together || ranks->is_closed() || ranks->has_failed()) {
     if (ranks->ranks() > 1 && !residuals.empty()) {
-      warn(
+      warn_model(
           "[checkpoint] the other ranks' parts are missing: the residuals of their gradient "
           "compression are not saved");
     }

@@ -439,7 +439,6 @@ bool Replica::begin_step(bool has_work) {
 NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
   const Share share(group_, source, state_.ranks.options.shard);
   is_sharded_ = share.is_sharded();
-  const auto advise = [this](const std::string& advice) { state_.advise(advice); };
   if (done > 0) {
     // Where ranks bring their own batches, a checkpoint tells little about their number.
     const Position& place = state_.to_finish->place;
@@ -452,7 +451,7 @@ NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
       if (!has_enough) refuse_short_epoch(batches, least);
     });
   }
-  return [this, next = share.next_epoch(done, advise)]() mutable -> std::optional<Batch> {
+  return [this, next = share.next_epoch(done)]() mutable -> std::optional<Batch> {
     const std::optional<Batch> own = next ? next() : std::nullopt;
     if (!own) next = nullptr;
     if (!begin_step(own.has_value())) return {};
@@ -492,7 +491,6 @@ StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metr
     if (is_sharded_ && r > 0 && one.rows > 0) ++sum.dealt_to_others;
   }
   sum.batches = group_.ranks();
-  sum.is_regression = own.result.is_regression;
   const auto& band = state_.ranks.options.compression;
   buckets_->sum(own.output, own.gradient, shares[static_cast<std::size_t>(group_.rank())],
                 band && state_.step >= band->warmup_steps);

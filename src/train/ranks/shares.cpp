@@ -5,6 +5,7 @@
 
 #include "data/batch_sharding.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "tensor/checksum.hpp"
 #include "train/batch.hpp"
@@ -19,7 +20,7 @@ Share::Share(distributed::Group& group, const EpochSource& source, bool shard,
       name_(name),
       is_sharded_(shard && !(source.loader() && data::is_shard(*source.loader()))) {}
 
-NextBatch Share::pass(std::int64_t epoch, std::int64_t done, const Advise& advise) const {
+NextBatch Share::pass(std::int64_t epoch, std::int64_t done) const {
   const auto& loader = source_.loader();
   group_.agree(!is_sharded_ ? "batches of its own"
                : loader     ? text(data::describe_order(*loader), "a loader's epoch ", epoch)
@@ -29,14 +30,14 @@ NextBatch Share::pass(std::int64_t epoch, std::int64_t done, const Advise& advis
                   : data::BatchSharding{done / group_.ranks(), 1};
   if (loader) {
     DataLoader peeked = *loader;
-    advise(advice_on(data::peek_sample(peeked)));
+    compare_data(data::peek_sample(peeked));
     return [own = data::shard_batches(peeked, sharding).at_epoch(epoch)]() mutable {
       return own.next();
     };
   }
   const NextBatch all = source_.next_epoch();
   std::optional<Batch> first = all();
-  advise(advice_on(first));
+  compare_data(first);
   return [all, first, sharding, has_begun = false]() mutable {
     std::optional<Batch> batch = has_begun ? all() : std::exchange(first, {});
     for (std::int64_t i = has_begun ? sharding.every - 1 : sharding.first; i > 0 && batch; --i)
@@ -46,14 +47,14 @@ NextBatch Share::pass(std::int64_t epoch, std::int64_t done, const Advise& advis
   };
 }
 
-NextBatch Share::next_epoch(std::int64_t done, const Advise& advise) const {
+NextBatch Share::next_epoch(std::int64_t done) const {
   const auto& loader = source_.loader();
   const auto epoch = static_cast<std::int64_t>(loader ? loader->epoch() : 0);
   if (loader) loader->set_epoch(epoch + 1);
-  return pass(epoch, done, advise);
+  return pass(epoch, done);
 }
 
-std::string Share::advice_on(const std::optional<Sample>& first) const {
+void Share::compare_data(const std::optional<Sample>& first) const {
   const auto& loader = source_.loader();
   Packet own;
   own.put_list(
@@ -70,26 +71,26 @@ std::string Share::advice_on(const std::optional<Sample>& first) const {
   }
   lengths.erase(-1);
   if (is_sharded_ && (kinds.size() > 1 || lengths.size() > 1)) {
-    return text(
+    return warn_data(text(
         "[distribute] ", name_,
         ": got data that differ between the ranks, and each rank takes one batch in ",
         group_.ranks(),
-        ". Give all ranks the same data in the same order, or call distribute with shard false");
+        ". Give all ranks the same data in the same order, or call distribute with shard false"));
   }
-  if (!loader || !data::is_shard(*loader) || std::ssize(kinds) == group_.ranks()) return {};
-  return text("[distribute] ", name_,
-              ": got the same shard on several ranks, and each of them uses all of it");
+  if (!loader || !data::is_shard(*loader) || std::ssize(kinds) == group_.ranks()) return;
+  warn_data(text("[distribute] ", name_,
+                 ": got the same shard on several ranks, and each of them uses all of it"));
 }
 
 void Share::evaluate(DeviceId device, nn::Module& module,
                      const std::function<Outcome(const Tensor&, const Batch&)>& measure,
-                     bool with_inputs, const VisitOutcome& visit, const Advise& advise) const {
+                     bool with_inputs, const VisitOutcome& visit) const {
   const NoGrad guard;
   const auto visit_all = [&](const Tensor& output, const Batch& batch) {
     const auto own = [&] { return output.defined() ? measure(output, batch) : Outcome{}; };
     return visit_ranks(group_, own, with_inputs, visit);
   };
-  const std::function<NextBatch()> start = [&] { return pass(0, 0, advise); };
+  const std::function<NextBatch()> start = [&] { return pass(0, 0); };
   each_output_on(device, module, EpochSource(start), visit_all);
   while (visit_all({}, {})) continue;
 }

@@ -24,20 +24,18 @@ using VisitOutcome = std::function<void(const Outcome&)>;
 
 class Share {
  public:
-  using Advise = std::function<void(const std::string&)>;
-
   /// `shard` is that of `DistributeOptions`, and `name` what warnings call the source.
   Share(distributed::Group& group, const EpochSource& source, bool shard,
         std::string_view name = "batches");
 
-  /// This rank's batches of the next epoch, skipping the first `done` of all ranks. `advise`
-  /// receives warnings about data that the ranks seem to omit or repeat.
-  [[nodiscard]] NextBatch next_epoch(std::int64_t done, const Advise& advise) const;
+  /// This rank's batches of the next epoch, skipping the first `done` of all ranks. It warns
+  /// if the ranks omit or repeat data.
+  [[nodiscard]] NextBatch next_epoch(std::int64_t done) const;
   /// Evaluates this rank's batches, and visits the outcomes of all ranks in order. `measure` runs
   /// on the rank that computed the output, since a loss may read the module's cached input.
   void evaluate(DeviceId device, nn::Module& module,
                 const std::function<Outcome(const Tensor&, const Batch&)>& measure,
-                bool with_inputs, const VisitOutcome& visit, const Advise& advise) const;
+                bool with_inputs, const VisitOutcome& visit) const;
   /// The number of steps that this many batches of the source take.
   [[nodiscard]] std::int64_t steps_of(std::int64_t batches) const {
     return is_sharded_ ? (batches + group_.ranks() - 1) / group_.ranks() : batches;
@@ -46,8 +44,8 @@ class Share {
   [[nodiscard]] bool is_sharded() const noexcept { return is_sharded_; }
 
  private:
-  [[nodiscard]] NextBatch pass(std::int64_t epoch, std::int64_t done, const Advise& advise) const;
-  [[nodiscard]] std::string advice_on(const std::optional<Sample>& first) const;
+  [[nodiscard]] NextBatch pass(std::int64_t epoch, std::int64_t done) const;
+  void compare_data(const std::optional<Sample>& first) const;
 
   distributed::Group& group_;
   const EpochSource& source_;

@@ -4,12 +4,12 @@
 
 from __future__ import annotations
 
-import warnings
 from typing import Any, ClassVar
 
 import torch
 from torch import Tensor
 
+from ..._warnings import UsageWarning, warn
 from .. import _parameters
 from .._mix_ups import is_native_manifold, native_manifold_message
 from ._borrowed import fallback
@@ -36,7 +36,7 @@ class ManifoldTensor(Tensor):
         if manifold is None:
             manifold = getattr(values, "manifold", None) or cls._default_manifold()
         elif is_native_manifold(manifold):  # no error, because the tensor itself is usable
-            warnings.warn(native_manifold_message(cls.__name__, manifold), RuntimeWarning, 3)
+            warn(native_manifold_message(cls.__name__, manifold), UsageWarning)
         return _parameters.on_manifold(cls, values.to(**to), manifold, requires_grad)
 
     def proj_(self) -> Any:

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import contextlib
 import math
-import warnings
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
@@ -21,6 +20,7 @@ from torch.nn.attention import SDPBackend, sdpa_kernel
 
 from ..._core import DTypeError, InvalidArgument
 from ..._flags import check_flags
+from ..._warnings import ModelWarning, warn
 from .._elementary import norm
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
@@ -219,11 +219,10 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
     if fixed_type is not None:
         return compute(fixed_type)
     if isinstance(amplification, float) and amplification > options.limit:
-        warnings.warn(
+        warn(
             "[lorentz_attention] points are so far from the origin that gradients may be wrong: "
             "normalise the inputs, for example with LorentzLayerNorm",
-            RuntimeWarning,
-            stacklevel=3,
+            ModelWarning,
         )
     if result_type is torch.float64 or q.is_mps:
         return compute(result_type)

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import functools
-import warnings
 from typing import TYPE_CHECKING, Any
 
 import torch
@@ -13,6 +12,7 @@ from torch import Tensor
 from torch.optim.swa_utils import AveragedModel
 
 from ..._core import InvalidArgument
+from ..._warnings import ModelWarning, warn
 from .._elementary import dot, hypot, norm
 from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting
@@ -28,6 +28,10 @@ if TYPE_CHECKING:
     from ._powers import Curvature
 
 _WEIGHT_NAMES = {"centroid": "weight", "sum": "sum_weight"}
+
+
+class _ChangedStateWarning(ModelWarning, UserWarning):
+    """Filters that were written for `UserWarning` match this warning too."""
 
 
 def _midpoint(x: Tensor, y: Tensor, w: Tensor, radius: Any, scale: float) -> Tensor:
@@ -243,11 +247,11 @@ class BlockResidual(LorentzResidual):
         for mode, name in _WEIGHT_NAMES.items():
             if prefix + name in state and mode != self.mode:
                 self._set_mode(mode)
-                warnings.warn(
+                warn(
                     f"this state changes a transformer block's residual connections to a {mode}. "
                     "Load it also into existing copies of the model, such as those of other "
                     "processes: only an AveragedModel follows by itself",
-                    stacklevel=2,
+                    _ChangedStateWarning,
                 )
         super()._load_from_state_dict(state, prefix, *rest)
 

@@ -77,9 +77,9 @@ std::atomic<SimdLevel>& level_slot() {
   static Choice choice;
   // Outside of the constructor: a handler may wait for a lock whose owner waits for that to end.
   if (choice.unread.load(std::memory_order_relaxed) && choice.unread.exchange(false)) {
-    warn_once(text("SPIRALTORCH_SIMD: got '", wanted_name(),
-                   "', expected avx512, avx2, sse4, neon or baseline: using ",
-                   simd_level_name(choice.level)));
+    warn_device(text("SPIRALTORCH_SIMD: got '", wanted_name(),
+                     "', expected avx512, avx2, sse4, neon or baseline: using ",
+                     simd_level_name(choice.level)));
   }
   return choice.level;
 }
