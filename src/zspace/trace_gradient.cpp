@@ -30,7 +30,7 @@ double part_weight(std::string_view name, std::optional<double> given, bool has_
 
 // The last point of the path, as a recorded function of the seed.
 Tensor SpiralDifferentialTrace::flow_end(const Tensor& seed) const {
-  Tensor end = deformations_.empty() ? seed : PoincareBall(settings_.curvature).import(seed);
+  Tensor end = in_ball(kObjectiveGradient, "input", seed);
   for (const Deformation& by : deformations_) {
     end = step(end, by);
   }
@@ -68,10 +68,12 @@ Tensor SpiralDifferentialTrace::objective_gradient(const TraceWeights& weights) 
   std::vector<std::pair<Tensor, double>> anchors;
   if (barycenter_ && of_barycenter != 0.0) {
     check_same_shape(kObjectiveGradient, "barycenter", barycenter_->shape(), seed_.shape());
-    anchors.emplace_back(barycenter_->to(seed_.device()), of_barycenter);
+    anchors.emplace_back(in_ball(kObjectiveGradient, "barycenter", barycenter_->to(seed_.device())),
+                         of_barycenter);
   }
   for (const Tensor& level : levels_) {
-    anchors.emplace_back(level, of_tower);
+    anchors.emplace_back(of_tower != 0.0 ? in_ball(kObjectiveGradient, "level", level) : level,
+                         of_tower);
   }
 
   // The model enters as its tangent at the end of the flow, so that its parameters get no gradient.

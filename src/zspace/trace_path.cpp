@@ -38,15 +38,25 @@ Tensor matrix(const std::vector<double>& numbers, std::int64_t rows, DeviceId de
 
 }  // namespace
 
+// Returns the tensor as a point of the ball if the trace has deformations, and otherwise as it is.
+Tensor SpiralDifferentialTrace::in_ball(std::string_view op, std::string_view what,
+                                        const Tensor& given) const {
+  if (deformations_.empty()) return given;
+  Tensor point = PoincareBall(settings_.curvature).import(given);
+  if (!point.detach().allclose(given.detach(), 1e-4, 0.0)) {
+    warn_model(text('[', op, "] the ", what,
+                    " lies outside the ball, where deform cannot start, so the ",
+                    "trace takes such rows for tangent vectors and maps them into the ball. Scale "
+                    "it down, or leave out deform"));
+  }
+  return point;
+}
+
 // Returns the point at which a path or a flow has the input or the baseline.
 Tensor SpiralDifferentialTrace::entered(std::string_view what, const Tensor& given) const {
   const std::optional<OpenTopos>& guard = settings_.topos;
-  Tensor point = deformations_.empty() ? given : PoincareBall(settings_.curvature).import(given);
-  if (!point.allclose(given, 1e-4, 0.0)) {
-    warn_model(
-        text("[resonate] the ", what, " lies outside the ball, where deform cannot start, so the ",
-             "trace explains its projection onto the ball. Scale it down, or leave out deform"));
-  } else if (guard && !guard->rewrite("path", point).allclose(point, 1e-4, 0.0)) {
+  Tensor point = in_ball("resonate", what, given);
+  if (guard && !guard->rewrite("path", point).allclose(point, 1e-4, 0.0)) {
     warn_model(text("[resonate] the ", what,
                     " exceeds the guard's saturation, so the trace explains a ",
                     "clipped point. Scale it down, or raise the saturation"));
@@ -91,15 +101,15 @@ SpiralDifferentialTrace::Path SpiralDifferentialTrace::path() const {
   return out;
 }
 
-Tensor SpiralDifferentialTrace::distances(const Path& path, List<Tensor> from) const {
-  const bool bends = !deformations_.empty();
-  const PoincareBall ball(settings_.curvature);
+Tensor SpiralDifferentialTrace::distances(const Path& path, std::string_view what,
+                                          List<Tensor> from) const {
+  std::vector<Tensor> anchors;
+  for (const Tensor& y : from) anchors.push_back(in_ball("resonate", what, y.to(seed_.device())));
   std::vector<double> out;
   for (const Tensor& x : path.points) {
-    for (const Tensor& y : from) {
-      const Tensor here = y.to(x.device());
-      out.push_back(bends ? x.hyperbolic_distance(ball.import(here), settings_.curvature)
-                          : std::sqrt(x.sub(here).squared_l2_norm()));
+    for (const Tensor& y : anchors) {
+      out.push_back(deformations_.empty() ? std::sqrt(x.sub(y).squared_l2_norm())
+                                          : x.hyperbolic_distance(y, settings_.curvature));
     }
   }
   return matrix(out, std::ssize(path.points), seed_.device());
@@ -125,10 +135,10 @@ void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
   const bool has_density = barycenter_ && barycenter_->shape() == seed_.shape();
   std::optional<Tensor> tower;
   if (has_density) {  // which is the tower where there are no levels
-    tower = distances(way, {&*barycenter_, 1});
+    tower = distances(way, "barycenter", {&*barycenter_, 1});
     put("path_barycenter_distances", *tower);
   }
-  if (!levels_.empty()) tower = distances(way, levels_);
+  if (!levels_.empty()) tower = distances(way, "level", levels_);
   if (tower) put("path_tower_distances", *tower);
   if (model_.empty()) return;
   const zspace::ExplainedOutputs outputs([this](const Tensor& x) { return answer(x); }, seed_,

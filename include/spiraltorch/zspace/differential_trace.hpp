@@ -176,9 +176,11 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   [[nodiscard]] bool has_path() const;
   [[nodiscard]] Tensor answer(const Tensor& x) const;
   [[nodiscard]] Tensor linearisation() const;
+  [[nodiscard]] Tensor in_ball(std::string_view op, std::string_view what,
+                               const Tensor& given) const;
   [[nodiscard]] Tensor entered(std::string_view what, const Tensor& given) const;
   [[nodiscard]] Path path() const;
-  [[nodiscard]] Tensor distances(const Path& path, List<Tensor> from) const;
+  [[nodiscard]] Tensor distances(const Path& path, std::string_view what, List<Tensor> from) const;
   void add_path(DifferentialResonance& out) const;
 
   Tensor seed_;
