@@ -227,7 +227,7 @@ SpiralSessionBuilder& SpiralSessionBuilder::clear_topos() {
   return *this;
 }
 SpiralSessionBuilder& SpiralSessionBuilder::coupling(const std::optional<Tensor>& coupling) {
-  options_.coupling = coupling;
+  options_.coupling = coupling ? std::optional(coupling->detach().clone()) : std::nullopt;
   return *this;
 }
 SpiralSessionBuilder& SpiralSessionBuilder::seed(std::uint64_t value) {
