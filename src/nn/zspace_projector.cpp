@@ -134,7 +134,16 @@ Canvas ZSpaceProjector::canvas(const SoT3DPlan& plan, std::optional<double> radi
 Tensor ZSpaceProjector::reimport_biome(const TensorBiome& biome) const {
   require(!biome.is_empty(), Errc::empty_input, "reimport_biome", "the biome is empty");
   check_curvature_of("reimport_biome", "biome", biome.topos().curvature(), curvature());
-  if (!biome.points()) return project(guarded(topos_, biome.canopy()));
+  if (!biome.points()) {
+    const auto are_points = [](const Tensor& shoot) { return detail::space_of(shoot).has_value(); };
+    if (std::ranges::all_of(biome.shoots(), are_points)) {
+      warn_model(
+          "[reimport_biome] all shoots are points of the ball, but the biome takes them for "
+          "tangent "
+          "vectors, so the result lies nearer to the origin. Create the biome with points=True");
+    }
+    return project(guarded(topos_, biome.canopy()));
+  }
   return detail::computed_in(shortened(topos_, guarded(topos_, biome.canopy(CanopyMode::gyro))),
                              {false, curvature()});
 }

@@ -8,6 +8,7 @@
 #include "base/number_text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/recorded_space.hpp"
 #include "zspace/checks.hpp"
 #include "zspace/scatter.hpp"
 
@@ -42,7 +43,7 @@ void TensorBiome::absorb_weighted(std::string_view label, const Tensor& tensor, 
                      shoots_.front().shape());
     check_same_device("absorb_weighted", {&shoots_.front(), &tensor});
   }
-  Tensor shoot = topos_.rewrite(label, tensor);
+  Tensor shoot = detail::in_space(topos_.rewrite(label, tensor), detail::space_of(tensor));
   if (points_) check_inside("absorb_weighted", label, shoot, topos_.curvature());
   std::string name(label);
   if (shoots_.size() == shoots_.capacity()) {  // so that nothing below throws
