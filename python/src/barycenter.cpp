@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <spiraltorch/base/progress.hpp>
+#include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
 #include <utility>
 
 #include "progress_end.hpp"
@@ -230,7 +232,24 @@ LazyBarycenter& barycenter_of(const char* op, nb::handle given) {
     raise_type_error("[", op, "] barycenter: expected a ZSpaceBarycenter, or the dict that ",
                      "z_space_barycenter returns");
   }
-  return nb::cast<LazyBarycenter&>(stages[0].of);
+
+  // The stages lead back to the result, which an edit of the dict does not change.
+  auto& result = nb::cast<LazyBarycenter&>(stages[0].of);
+  const nb::object density = given.attr("get")("density");
+  const Tensor* stated = tensor_in(density);
+  bool is_unchanged = stages.size() == kStages && stated != nullptr &&
+                      stated->shape() == result.known.density.shape() &&
+                      stated->data() == result.known.density.data();
+  for (std::size_t i = 0; i < stages.size(); ++i) {
+    is_unchanged = is_unchanged && stages[i].index == i && stages[i].of.is(stages[0].of);
+  }
+  if (!is_unchanged) {
+    st::warn_usage(st::text(
+        "[", op, "] barycenter: the dict's \"density\" or \"intermediates\" differ from what ",
+        "z_space_barycenter returned, and the original ones are used. Pass other tensors to ",
+        "with_infinity, and other stages to accumulate_barycenter_path"));
+  }
+  return result;
 }
 
 std::vector<st::BarycenterIntermediate> stages_of(nb::handle list) {
