@@ -16,6 +16,44 @@ std::vector<double> trace_weights(nb::handle weights, std::size_t count) {
   return optional_numbers("barycenter", weights).value_or(std::vector<double>(count, 1.0));
 }
 
+// The functions and modules of each trace. The trace only borrows them, so that the garbage
+// collector sees each reference once. It changes only under the interpreter's lock.
+std::unordered_map<const void*, std::vector<nb::object>>& models() {
+  static auto* const all = new std::unordered_map<const void*, std::vector<nb::object>>();
+  return *all;
+}
+
+void hold(Trace& trace, nb::handle model) {
+  const auto [entry, is_new] = models().try_emplace(&trace);
+  entry->second.push_back(nb::borrow(model));
+  if (is_new) {
+    // The node is taken out first, since releasing a model may run any code.
+    nb::keep_alive_cb(nb::find(trace), &trace,
+                      [](void* dying) noexcept { (void)models().extract(dying); });
+  }
+}
+
+std::span<const nb::object> models_of(nb::handle trace) {
+  const auto found = models().find(nb::inst_ptr<Trace>(trace));
+  return found == models().end() ? std::span<const nb::object>() : found->second;
+}
+
+int visit_models(PyObject* self, visitproc visit, void* arg) {
+  Py_VISIT(Py_TYPE(self));
+  for (const nb::object& model : models_of(self)) Py_VISIT(model.ptr());
+  return 0;
+}
+
+// Functions and modules can release what they refer to, so a trace needs no `tp_clear`.
+const std::array<PyType_Slot, 2> kTraceSlots{
+    {{Py_tp_traverse, reinterpret_cast<void*>(visit_models)}, {0, nullptr}}};
+
+Result<"SpiralDifferentialTrace"> copy_of(const Trace& trace) {
+  nb::object copy = nb::cast(Trace(trace));
+  for (const nb::object& model : models_of(nb::find(trace))) hold(nb::cast<Trace&>(copy), model);
+  return copy;
+}
+
 // Any Python function of a tensor.
 Tensor call(nb::handle function, const Tensor& x) {
   const Lock lock;
@@ -27,7 +65,9 @@ Tensor call(nb::handle function, const Tensor& x) {
 Trace& via_module(Trace& trace, Given<"Module | collections.abc.Callable[[Tensor], Tensor]"> module,
                   std::optional<std::int64_t> output) {
   if (nb::isinstance<st::nn::Module>(module)) {
-    return trace.via(nb::cast<st::nn::ModulePtr>(module), output);
+    hold(trace, module);
+    return trace.via(st::nn::ModulePtr(st::nn::ModulePtr(), &nb::cast<st::nn::Module&>(module)),
+                     output);
   }
   if (PyCallable_Check(module.ptr()) == 0 && is_array_like(module)) {
     const auto kernel = try_tensor_like(module);
@@ -38,8 +78,9 @@ Trace& via_module(Trace& trace, Given<"Module | collections.abc.Callable[[Tensor
   if (PyCallable_Check(module.ptr()) == 0) {
     throw nb::type_error("[via] module: expected a Tensor, a Module or a function of a Tensor");
   }
-  const auto kept = keep_alive(nb::borrow(module));
-  return trace.via([kept](const Tensor& x) { return call(*kept, x); }, output);
+  hold(trace, module);
+  return trace.via([function = nb::handle(module)](const Tensor& x) { return call(function, x); },
+                   output);
 }
 
 Trace& with_barycenter(Trace& trace, GivenBarycenter given) {
@@ -146,13 +187,16 @@ void bind_resonance(nb::module_& m) {
 void bind_trace(nb::module_& m) {
   bind_resonance(m);
   constexpr auto kSelf = nb::rv_policy::none;
-  nb::class_<Trace>(m, "SpiralDifferentialTrace",
-                    "Evaluates a model along a path, to attribute its output at the seed to the "
-                    "inputs (integrated gradients). Setters return the trace.")
+  nb::class_<Trace>(
+      m, "SpiralDifferentialTrace",
+      "Evaluates a model along a path, to attribute its output at the seed to the "
+      "inputs (integrated gradients). Setters return the trace, so branch it with copy.copy.",
+      nb::type_slots(kTraceSlots.data()))
+      .def("__copy__", copy_of)
       .def("deform", &Trace::deform, "generator"_a, "direction"_a, kSelf, Unlocked(),
            "Extends the path by a geodesic of the ball, whose initial velocity is the elementwise "
            "product generator * direction. The input and the baseline must lie inside the ball; "
-           "otherwise resonate projects them and warns.")
+           "otherwise they are read as tangent vectors, with a warning.")
       .def(
           "via",
           [](Trace& t, const Tensor& kernel, std::optional<Tensor> source,
