@@ -88,8 +88,7 @@ void bind_prediction(nb::module_& m) {
           "__init__",
           [](Prediction* self, GivenArray outputs, std::vector<std::string> names,
              const Stated<std::string>& scores) {
-            const st::Tensor* tensor = tensor_in(outputs);
-            st::Tensor rows = tensor != nullptr ? *tensor : rows_or_column(outputs);
+            st::Tensor rows = rows_or_column(outputs);
             if (scores.value) {
               rows = st::detail::marked(rows.detach(), {});
             }

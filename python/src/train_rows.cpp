@@ -60,6 +60,7 @@ st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
 }  // namespace
 
 Tensor rows_or_column(nb::handle object) {
+  if (const Tensor* tensor = tensor_in(object)) return *tensor;  // with its mark
   const bool flat = is_flat(object);
   Tensor out = import_array(object, CopyPolicy::if_needed);
   // A column of vectors has one axis too, and already a row for each item.
