@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "base/checks.hpp"
+#include "base/type.hpp"
 #include "nn/curvatures.hpp"
 #include "nn/init.hpp"
 #include "nn/loss_parts.hpp"
@@ -150,3 +151,13 @@ std::string FermiDiracLoss::repr() const {
 }
 
 }  // namespace spiraltorch::nn
+
+spiraltorch::Tensor spiraltorch::detail::LossLogits::of(const nn::Loss& loss,
+                                                        const Tensor& output) {
+  if (const auto* edges = find_type<const nn::FermiDiracLoss>(&loss)) {
+    return (edges->radius_ - output.detach()) / edges->temperature_;
+  }
+  const auto* margins = find_type<const nn::HyperbolicCrossEntropy>(&loss);
+  if (margins == nullptr || margins->curvature_ == -1.0) return output;
+  return output.detach() * std::sqrt(-margins->curvature_);
+}

@@ -4,6 +4,7 @@
 
 #include "base/type.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/hyperbolic_loss.hpp"
 #include "train/batch.hpp"
 #include "train/class_metrics.hpp"
 #include "train/trainer_state.hpp"
@@ -79,7 +80,10 @@ void train::Gathered::add(const Tensor& output, const Batch& batch) {
   const auto* entropy = find_type<const nn::CrossEntropy>(&loss_);
   if (entropy != nullptr && entropy->ignore_index() && mass_of(loss_, batch) == 0) return;
   any_ = true;
-  for (const auto& metric : metrics_) metric->update(output, batch);
+  for (const auto& metric : metrics_) {
+    const bool takes_logits = find_type<ClassMetric>(metric.get()) != nullptr;
+    metric->update(takes_logits ? detail::LossLogits::of(loss_, output) : output, batch);
+  }
 }
 
 bool train::Gathered::may_read_inputs() const {

@@ -7,6 +7,13 @@
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/ops/loss.hpp"
 
+namespace spiraltorch::detail {
+/// Converts a module's output to the logits that a loss reads in it. It is not part of the API.
+struct LossLogits {
+  [[nodiscard]] static Tensor of(const nn::Loss& loss, const Tensor& output);
+};
+}  // namespace spiraltorch::detail
+
 namespace spiraltorch::nn {
 
 /// 1/(1 + e^((d - radius)/temperature)): the edge probability of Krioukov et al. (2010).
@@ -30,6 +37,7 @@ class SPIRALTORCH_API HyperbolicCrossEntropy final : public Loss {
  private:
   [[nodiscard]] ops::LossParts evaluate(const Tensor& prediction, const Tensor& target,
                                         bool gradient) const;
+  friend struct detail::LossLogits;
   double curvature_;
   double epsilon_;
 };
@@ -64,6 +72,7 @@ class SPIRALTORCH_API FermiDiracLoss final : public Loss {
  private:
   [[nodiscard]] ops::LossParts evaluate(const Tensor& prediction, const Tensor& target,
                                         bool gradient) const;
+  friend struct detail::LossLogits;
   double radius_;
   double temperature_;
 };
