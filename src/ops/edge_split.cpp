@@ -151,6 +151,21 @@ EdgeEnds draw_negatives(const GraphToSplit& graph, std::int64_t count, bool dire
   return out;
 }
 
+// Such negatives are easy to tell from edges. A few are usual in a graph with isolated nodes.
+void warn_of_unused_numbers(const GraphToSplit& graph, const EdgeEnds& negatives) {
+  std::vector<bool> is_used(at(graph.nodes), false);
+  for (const std::int64_t node : graph.ends) is_used[at(node)] = true;
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < negatives.size(); i += 2) {
+    count += is_used[at(negatives[i])] && is_used[at(negatives[i + 1])] ? 0U : 1U;
+  }
+  if (10 * count <= negatives.size() / 2) return;
+  warn_data(
+      text("[split_edges] ", count, " of ", negatives.size() / 2,
+           " negatives end at a number that is in no edge, which inflates the score. Number the "
+           "nodes from 0 without gaps, for example with numpy.unique(return_inverse=True)"));
+}
+
 void check_free_pairs(const GraphToSplit& graph, std::int64_t linked, std::int64_t wanted) {
   const std::int64_t sources = graph.first_target;
   const std::int64_t all =
@@ -195,6 +210,8 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
         "kind inflate the score. Number each kind from 0, and pass nodes=(sources, targets), or "
         "`targets` in C++");
   }
+
+  warn_of_unused_numbers(graph, negatives);
 
   // Count the held-out edges of which the training edges say nothing.
   std::vector<bool> is_trained(at(graph.nodes), false);
