@@ -1,5 +1,6 @@
 // Binds SparseMatrix, and converts between it and SciPy's sparse matrices.
 #include <spiraltorch/hierarchy/hierarchy.hpp>
+#include <spiraltorch/nn/parameter.hpp>
 #include <spiraltorch/ops/edge_split.hpp>
 #include <spiraltorch/ops/sparse.hpp>
 #include <spiraltorch/runtime/backend.hpp>
@@ -137,8 +138,14 @@ SparseMatrix from_hierarchy(const st::Hierarchy& hierarchy, bool directed, bool 
 
 using SparseState = std::tuple<IndexTensor, IndexTensor, Tensor, ShapePair>;
 
-SparseState sparse_state(const SparseMatrix& a) {
-  return {a.row_indices(), a.col_indices(), a.values(), {a.rows(), a.cols()}};
+// Values that are a parameter are stored as one, so that a copy shares them with its model.
+std::tuple<IndexTensor, IndexTensor, Result<"Tensor">, ShapePair> sparse_state(
+    const SparseMatrix& a) {
+  const auto parameter = st::nn::Parameter::of(a.values());
+  return {a.row_indices(),
+          a.col_indices(),
+          parameter ? nb::cast(*parameter) : nb::cast(a.values()),
+          {a.rows(), a.cols()}};
 }
 
 void set_sparse_state(SparseMatrix& self, const SparseState& state) {
@@ -267,7 +274,8 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
         "    By default the process-wide generator is used.\n\n"
         "Returns\n-------\n"
         "IndexTensor of shape (count, 2)\n"
-        "    The row and column of each.");
+        "    The row and column of each. For a matrix of `from_edge_index` that is (target,\n"
+        "    source), the reverse of PyG's order.");
   c.def("sample_neighbors", sample_neighbors, "targets"_a, "fanouts"_a, "seed"_a = nb::none(),
         "Samples the part of the graph that layers need for a batch of nodes.\n\n"
         "A self-loop always stays. The other values are scaled so that each sum is unbiased.\n\n"
