@@ -9,6 +9,7 @@
 #include "arrays.hpp"
 #include "hierarchy_edges.hpp"
 #include "masks.hpp"
+#include "node_arguments.hpp"
 #include "objects.hpp"
 #include "point_rows.hpp"
 #include "sequences.hpp"
@@ -71,7 +72,13 @@ struct nanobind::detail::type_caster<SomeRows> {
 namespace {
 
 using Rows = std::optional<SomeRows>;
-using Names = std::optional<std::vector<std::string>>;
+using Names = std::optional<GivenNodeList>;
+
+std::vector<std::string> point_names(const char* op, const Names& names) {
+  if (!names || names->is_none()) return {};
+  if (is_one_node(*names)) fail_type(op, *names, "a list of names");
+  return names_in(op, *names);
+}
 
 bool is_name(nb::handle object) {
   return nb::isinstance<nb::str>(object) || RowName::is_one(object);
@@ -200,7 +207,7 @@ constexpr const char* kIndexDoc =
     "Parameters\n----------\n"
     "points : array of shape (n, dim)\n"
     "    One point in each row.\n"
-    "names : list of str, optional\n"
+    "names : list of str or int, optional\n"
     "    By default points are named by their rows.\n"
     "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
     "    The model in which the points are given.\n"
@@ -225,21 +232,23 @@ void bind_search(nb::module_& m) {
       "embedding"_a);
   c.def(
       "__init__",
-      [](Index* self, GivenPoints points, Names names, const Stated<std::string>& manifold,
+      [](Index* self, GivenPoints points, const Names& names, const Stated<std::string>& manifold,
          Stated<double> curvature) {
         auto rows = points_of("Index", points);
         const st::detail::StatedSpace stated{manifold.value, curvature.value};
         const auto space = stated.settle("Index", rows.space);
+        auto listed = point_names("Index", names);
         const Unlock unlock;
-        new (self) Index(rows, {space.first, space.second,
-                                names ? *std::move(names) : std::vector<std::string>()});
+        new (self) Index(rows, {space.first, space.second, std::move(listed)});
       },
       "points"_a, "names"_a = nb::none(), "manifold"_a = unstated("poincare"),
       "curvature"_a = unstated(-1.0), kIndexDoc);
   c.def("nearest", nearest_to<nb::str>, "name"_a, "k"_a = 10, "ancestors"_a = false,
         "rows"_a = nb::none(), kNearestToDoc);
   c.def("nearest", nearest_to<RowName>, "row"_a, "k"_a = 10, "ancestors"_a = false,
-        "rows"_a = nb::none(), "The k nearest other points of the point in this row.");
+        "rows"_a = nb::none(),
+        "The same for the point whose name is this integer. Without names, that is its row.\n"
+        "With names, pass `index.name(row)` for a row.");
   c.def(
       "nearest", nearest, "points"_a, "k"_a = 10, "ancestors"_a = false, "rows"_a = nb::none(),
       "(rows, distances), each (queries, k), of the k nearest of each point, nearest first; or of "
@@ -250,8 +259,9 @@ void bind_search(nb::module_& m) {
       "add",
       [](Index& index, GivenPoints points, const Names& names) {
         const auto rows = points_of("add", points);
+        const auto listed = point_names("add", names);
         const Unlock unlock;
-        return index.add(rows, names ? *names : std::vector<std::string>());
+        return index.add(rows, listed);
       },
       "points"_a, "names"_a = nb::none(),
       "Inserts (n, dim) `points` with their optional `names`, and returns the row of the\n"
