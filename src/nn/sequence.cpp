@@ -8,6 +8,7 @@
 #include "ops/kv_cache_state.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/ops/gather.hpp"
 
 namespace spiraltorch::nn {
@@ -53,6 +54,16 @@ void allow_own_cache(const Module& layer) {
   detail::KVCacheState* cache = detail::KVCacheState::current();
   if (cache != nullptr && cache->tokens.module == &layer) {
     cache->needs_attention = false;
+  }
+}
+
+// A model of words and their letters nests sequences on purpose, so this cannot be an error.
+void warn_if_sequences_are_cut(std::int64_t rows) {
+  const Sequences* outer = detail::surrounding_sequences();
+  if (outer != nullptr && outer->longest() > 1 && outer->offsets().back() == rows) {
+    warn_model(
+        "[Packed] it takes each token of the surrounding Packed or `lengths` as a sequence of its "
+        "own, so no token sees another. To keep the sequences, use its `module` in its place");
   }
 }
 
@@ -178,6 +189,10 @@ Tensor Packed::forward(const Tensor& input) {
          text("cannot divide ", input.cols(), " columns into tokens of ", options_.token_dim));
   }
   const std::int64_t length = options_.seq_len.value_or(input.cols() / options_.token_dim);
+  if (!options_.seq_len && length == 1) {
+    warn_if_sequences_are_cut(input.rows());
+  }
+
   const Tensor tokens = options_.seq_len ? input : input.reshape(-1, options_.token_dim);
   const SequenceScope scope(Sequences::uniform(tokens.rows(), length));
   if (!options_.padding) return module()->forward(tokens);

@@ -135,6 +135,8 @@ SequenceScope::SequenceScope(std::optional<Sequences> lengths)
 
 SequenceScope::~SequenceScope() { scoped_sequences = before_; }
 
+const Sequences* detail::surrounding_sequences() noexcept { return scoped_sequences; }
+
 std::int64_t detail::checked_kv_heads(std::string_view op, std::int64_t dim, std::int64_t heads,
                                       std::optional<std::int64_t> kv_heads) {
   if (dim == 0 || heads < 1 || dim % heads != 0) {

@@ -16,6 +16,9 @@ namespace spiraltorch::detail {
                                             std::int64_t heads,
                                             std::optional<std::int64_t> kv_heads);
 
+/// Returns the sequences of the innermost `SequenceScope`, or null.
+[[nodiscard]] const Sequences* surrounding_sequences() noexcept;
+
 /// Attention to other tokens, whose keys and values lie side by side in `kv`.
 [[nodiscard]] Tensor attention_to(const Tensor& q, const Tensor& kv,
                                   const ops::AttentionOptions& options);

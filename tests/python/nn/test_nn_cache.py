@@ -403,3 +403,31 @@ def test_a_signature_is_inspected_once_and_keeps_nothing_alive(monkeypatch):
     del model, functions, replaced
     gc.collect()
     assert [each() for each in alive] == [None, None]
+
+
+@pytest.mark.parametrize("has_cache", [False, True])
+@pytest.mark.parametrize(
+    "call",
+    [
+        lambda m, x, **cache: nn.Packed(m)(x, **cache),
+        lambda m, x, **cache: nn.Packed(m, padding=-1)(x, **cache),
+        lambda m, x, **cache: nn.Packed(nn.Sequential(m, nn.LastTokenPooling()))(x, **cache),
+        lambda m, x, **cache: nn.Sequential(m)(column(x), lengths=len(x[0]), **cache),
+    ],
+    ids=["Packed", "padding", "pooling", "lengths"],
+)
+def test_a_packed_model_warns_if_it_cuts_the_surrounding_sequences(call, has_cache):
+    def run(model, texts):
+        return call(model, texts, **({"cache": nn.KVCache()} if has_cache else {}))
+
+    packed, texts = nn.Packed(nn.Sequential(nn.Embedding(TOKENS, DIM), block())), [[1, 2], [3, 4]]
+    with pytest.warns(RuntimeWarning, match="no token sees another"):
+        run(packed, texts)
+
+    # Neither the advice nor sequences of one token give a warning.
+    np.testing.assert_allclose(
+        run(packed.module, texts)[-1:].tolist(), packed(texts)[-1:].tolist(), atol=1e-5
+    )
+    np.testing.assert_allclose(
+        run(packed, [[1], [3]]).tolist(), packed([[1], [3]]).tolist(), atol=1e-5
+    )
