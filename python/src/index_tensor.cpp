@@ -1,5 +1,6 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/ops/indices.hpp>
 #include <spiraltorch/runtime/backend.hpp>
 #include <spiraltorch/tensor/index_tensor.hpp>
@@ -64,6 +65,16 @@ auto row_lists(const IndexTensor& t) {
   return NumberLists<std::int64_t>().rows(std::span(values), t.rows());
 }
 
+// Objects are compared, also by `!=`, although `token == end` looks like a test of the element.
+nb::object compare_objects(const IndexTensor& /*t*/, nb::handle other) {
+  if (PyLong_CheckExact(other.ptr()) != 0) {
+    st::warn_usage(
+        "[IndexTensor] `==` and `!=` compare objects, so it never equals a number. Compare "
+        "`x.item()`, or use `x.to_tensor().eq(number)` or `ne` for a mask");
+  }
+  return nb::not_implemented();
+}
+
 using State = std::tuple<std::int64_t, std::int64_t, std::vector<std::int64_t>, bool>;
 
 State get_state(const IndexTensor& t) { return {t.rows(), t.cols(), t.data(), is_narrow(t)}; }
@@ -99,6 +110,7 @@ void bind_index_tensor(nb::module_& m) {
       "Flat row-major list.");
   c.def("tolist", row_lists, "List of rows.");
   c.def("item", &IndexTensor::item, "The element of a (1, 1) tensor.");
+  c.def("__eq__", compare_objects, nb::arg().none(), nb::is_operator(), nb::sig(kEquals));
   c.def("__int__", &IndexTensor::item);
   c.def("__index__", &IndexTensor::item);
   c.def("__float__", [](const IndexTensor& t) { return static_cast<double>(t.item()); });

@@ -168,3 +168,13 @@ def test_functions_of_rows_take_the_last_dim_alone():
     for call in (lambda: nn.Softmax(dim=0), lambda: st.topk(x, 1, dim=0)):
         with pytest.raises(TypeError, match="dim: got 0"):
             call()
+
+
+@pytest.mark.parametrize("compare", [lambda x: x == 1, lambda x: x != 1, lambda x: x in [1, 2]])
+def test_comparing_a_drawn_token_with_a_number_warns(compare):
+    token = st.sample_logits(st.Tensor([[0.0, 9.0]]), temperature=0)
+    with pytest.warns(RuntimeWarning, match="never equals a number"):
+        compare(token)
+
+    assert compare(token.item()) == compare(1)
+    assert token in [None, "end", token] and token in {token}
