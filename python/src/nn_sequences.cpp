@@ -103,14 +103,20 @@ void truncate_cache(st::KVCache& cache, GivenLengths given) {
 
 // The sequences that a row or column of Booleans chooses, or nothing for other values.
 std::optional<std::vector<std::int64_t>> chosen_by_mask(nb::handle given, std::size_t count) {
-  const nb::object values =
-      nb::hasattr(given, "tolist") ? given.attr("tolist")() : nb::borrow(given);
-  if (!nb::isinstance<nb::list>(values) && !nb::isinstance<nb::tuple>(values)) {
+  const auto plain = [](nb::handle x) -> nb::object {
+    return nb::hasattr(x, "tolist") ? x.attr("tolist")() : nb::borrow(x);
+  };
+  const auto is_row = [](nb::handle x) {
+    return nb::isinstance<nb::list>(x) || nb::isinstance<nb::tuple>(x);
+  };
+  const nb::object values = plain(given);
+  if (!is_row(values)) {
     return std::nullopt;
   }
   nb::list flags;
-  for (const nb::handle item : values) {
-    nb::isinstance<nb::list>(item) ? flags.extend(item) : flags.append(item);
+  for (const nb::handle given_item : values) {
+    const nb::object item = plain(given_item);
+    is_row(item) ? flags.extend(item) : flags.append(item);
   }
 
   std::vector<std::int64_t> chosen;

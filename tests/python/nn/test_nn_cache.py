@@ -215,8 +215,14 @@ def test_operations_are_refused_during_a_call(operation):
 
 @pytest.mark.parametrize(
     "mask",
-    [[True, False, True], np.array([True, False, True]), st.Tensor(3, 1, [4, 0, 5]).ne(0)],
-    ids=["list", "array", "Mask"],
+    [
+        [True, False, True],
+        np.array([True, False, True]),
+        st.Tensor(3, 1, [4, 0, 5]).ne(0),
+        [(True,), (False,), (True,)],
+        list(np.array([True, False, True])),
+    ],
+    ids=["list", "array", "Mask", "tuples", "scalars"],
 )
 def test_booleans_select_as_a_mask(mask):
     model, cache = nn.Sequential(nn.Embedding(TOKENS, DIM), block()), nn.KVCache()
