@@ -140,8 +140,11 @@ void BatchMaker::start() {
   const SampleSource& source = *source_;
   if (!source.sized() || streams(plan_->order)) {
     if (auto stream = source.stream()) {
-      // A part of a file that has lost rows raises here, rather than ending early.
-      if (source.sized() && is_part(plan_->order)) (void)plan_->ordered_rows(source.size());
+      // A part of a file leaves out added rows, and raises here if rows were lost.
+      if (source.sized() && is_part(plan_->order)) {
+        const Order first_rows{.kind = Order::Kind::take, .n = plan_->ordered_rows(source.size())};
+        stream = streamed(std::make_shared<const Order>(first_rows), std::move(stream), epoch_);
+      }
       stream_ = streamed(plan_->order, std::move(stream), epoch_);
       return;
     }

@@ -103,6 +103,10 @@ PARTS = {
     "split": lambda loader: loader.split(0.5, seed=3),
     "holdout": lambda loader: loader.holdout(0.5, stratify=False),
     "take and skip": lambda loader: (loader.shuffle(3).take(5), loader.shuffle(3).skip(5)),
+    "take and skip after a window": lambda loader: (
+        loader.shuffle(3, window=20).take(5),
+        loader.shuffle(3, window=20).skip(5),
+    ),
     "shards": lambda loader: (loader.shard(0, 2), loader.shard(1, 2)),
 }
 
