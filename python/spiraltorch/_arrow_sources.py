@@ -57,6 +57,21 @@ def _parquet_batches(file: Any, names: list[str], groups: list[int] | None = Non
         yield batch if batch.schema.names == names else batch.select(names)
 
 
+def _cast(batch: Any, schema: Any, path: str) -> Any:
+    """Casts a file's batch to the dataset's schema. pyarrow would turn a 2 into True."""
+    pa = _pyarrow()
+    out = batch.cast(schema)
+    for name, old, new in zip(schema.names, batch.columns, out.columns, strict=True):
+        is_number = pa.types.is_integer(old.type) or pa.types.is_floating(old.type)
+        if is_number and pa.types.is_boolean(new.type) and not new.cast(old.type).equals(old):
+            raise FormatError(
+                f"[from_arrow] {path}, column '{name}': got numbers other than 0 and 1, but the "
+                "dataset's type is bool. Pass pyarrow.dataset.dataset(folder, schema=...) with a "
+                "numeric type"
+            )
+    return out
+
+
 def _dataset_batches(dataset: Any, schema: Any) -> Iterator[Any]:
     """Parquet files are read one by one, because a dataset's scanner reads 1 GiB ahead."""
     pa, datasets = _pyarrow(), _pyarrow(".dataset")
@@ -80,7 +95,7 @@ def _dataset_batches(dataset: Any, schema: Any) -> Iterator[Any]:
                     batch[name] if name in stored else pa.repeat(keys.get(name), len(batch))
                     for name in schema.names
                 ]
-                yield pa.record_batch(columns, names=schema.names).cast(schema)
+                yield _cast(pa.record_batch(columns, names=schema.names), schema, fragment.path)
 
 
 def anchored(source: Any) -> Any:

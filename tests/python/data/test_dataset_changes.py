@@ -126,6 +126,17 @@ def test_no_row_moves_to_another_part(tmp_path, kind, divide):
         rows_of(parts[1])
 
 
+@pytest.mark.parametrize("number", [int, float])
+def test_a_new_class_is_not_read_as_true(tmp_path, number):
+    write("parquet", tmp_path / "1.parquet", [[0, 0, False], [1, 0, True]])
+    write("parquet", tmp_path / "2.parquet", [[2, 0, number(0)], [3, 0, number(1)]])
+    loader = load("parquet", tmp_path)
+    assert [y for _, _, y in rows_of(loader)] == [0, 1, 0, 1]
+    write("parquet", tmp_path / "3.parquet", [[4, 0, number(2)]])
+    with pytest.raises(st.FormatError, match=r"3\.parquet, column 'y': got numbers other than"):
+        rows_of(loader)
+
+
 @pytest.mark.parametrize("depth", [0, 2])
 def test_stop_iteration_in_map_warns(depth):
     noise = iter(range(25))
