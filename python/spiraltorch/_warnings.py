@@ -12,31 +12,25 @@ _LIBRARIES = frozenset({"spiraltorch", "torch", "sklearn", "joblib", "contextlib
 class SpiralTorchWarning(RuntimeWarning):
     """The base class of all warnings of SpiralTorch."""
 
-    __module__ = "spiraltorch"
-
 
 class UsageWarning(SpiralTorchWarning):
     """An argument or operation has no effect, or another one than it seems to have."""
-
-    __module__ = "spiraltorch"
 
 
 class DataWarning(SpiralTorchWarning):
     """Input is left out, rounded or ambiguous, or a file cannot hold all of it."""
 
-    __module__ = "spiraltorch"
-
 
 class ModelWarning(SpiralTorchWarning):
     """A model's parts do not fit, or its training or results are impaired."""
-
-    __module__ = "spiraltorch"
 
 
 class DeviceWarning(SpiralTorchWarning):
     """The work runs on another device or with other settings than were requested."""
 
-    __module__ = "spiraltorch"
+
+for _category in SpiralTorchWarning, *SpiralTorchWarning.__subclasses__():
+    _category.__module__ = "spiraltorch"
 
 
 def warn(message: str, category: type[SpiralTorchWarning]) -> None:

@@ -25,7 +25,7 @@ std::vector<std::unique_ptr<st::DeviceScope>>& scopes() {
 }
 
 constexpr const char* kSessionOptions =
-    R"(An absent device becomes the CPU with one warning, or with strict=True an error.
+    R"(An absent device becomes the CPU with a warning, or with strict=True an error.
 
 - `device`: 'cpu', 'gpu', 'cuda', 'hip', 'wgpu', or the first usable of them by default.
 - `curvature`: that of the ball, below 0.

@@ -1,7 +1,6 @@
 #include "io/csv.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <cmath>
 #include <utility>
 

@@ -60,10 +60,10 @@ LossResult huber(const Tensor& prediction, const Tensor& target, const Tensor* w
   });
 }
 
-void check_binary(const Loss& loss, const Tensor& prediction, const Tensor& target) {
+void check_binary(const Tensor& prediction, const Tensor& target) {
   check_same_shape("BinaryCrossEntropy", "target", target.shape(), prediction.shape());
   check_unit_labels("BinaryCrossEntropy", target);
-  check_logits(loss, "BinaryCrossEntropy", prediction, AppliedFunction::sigmoid);
+  check_logits("BinaryCrossEntropy", prediction, AppliedFunction::sigmoid);
 }
 
 }  // namespace
@@ -100,7 +100,7 @@ std::string Huber::repr() const { return text("Huber(", delta_, ")"); }
 
 Tensor BinaryCrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
   check_target("BinaryCrossEntropy", prediction, target, false);
-  check_binary(*this, prediction, target);
+  check_binary(prediction, target);
   return recorded("logistic_loss",
                   ops::logistic_loss(prediction, target, {}, is_recorded({&prediction})),
                   {prediction});
@@ -108,12 +108,12 @@ Tensor BinaryCrossEntropy::forward(const Tensor& prediction, const Tensor& targe
 LossResult BinaryCrossEntropy::value_and_gradient(const Tensor& prediction,
                                                   const Tensor& target) const {
   check_same_device("BinaryCrossEntropy", {&prediction, &target});
-  check_binary(*this, prediction, target);
+  check_binary(prediction, target);
   return result_of(ops::logistic_loss(prediction, target, {}, true));
 }
 LossResult BinaryCrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                         const Tensor& weight) const {
-  check_binary(*this, prediction, target);
+  check_binary(prediction, target);
   return weighted_logistic("BinaryCrossEntropy", prediction, target, weight, {});
 }
 
