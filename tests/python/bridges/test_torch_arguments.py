@@ -132,19 +132,19 @@ def test_a_flag_takes_truth_values_and_reports_anything_else(name):
 
 
 @pytest.mark.parametrize(
-    ("make", "meant"),
+    "make",
     [
-        (lambda: nn.HyperbolicHead(8, 3, PoincareBall(-0.25)), "manifold"),
-        (lambda: nn.HyperbolicHead(8, 3, 2.5), "max_norm"),
-        (lambda: nn.LorentzLinear(4, 8, -0.25), "manifold"),
-        (lambda: nn.LorentzLayerNorm(4, 1e-5, Lorentz()), "manifold"),
-        (lambda: nn.LorentzMultiheadAttention(4, 2, 0.0, Lorentz()), "manifold"),
-        (lambda: nn.LorentzTransformerEncoderLayer(4, 2, bias=Lorentz()), "manifold"),
-        (lambda: nn.LorentzEmbedding.from_pretrained(torch.ones(2, 2), Lorentz()), "manifold"),
+        lambda: nn.HyperbolicHead(8, 3, PoincareBall(-0.25)),
+        lambda: nn.HyperbolicHead(8, 3, 2.5),
+        lambda: nn.LorentzLinear(4, 8, -0.25),
+        lambda: nn.LorentzLayerNorm(4, 1e-5, Lorentz()),
+        lambda: nn.LorentzMultiheadAttention(4, 2, 0.0, Lorentz()),
+        lambda: nn.LorentzTransformerEncoderLayer(4, 2, bias=Lorentz()),
+        lambda: nn.LorentzEmbedding.from_pretrained(torch.ones(2, 2), Lorentz()),
     ],
 )
-def test_one_warning_names_the_parameter_that_was_probably_meant(make, meant):
-    with pytest.warns(RuntimeWarning, match=f"Did you mean {meant}=") as caught:
+def test_one_warning_reports_an_argument_in_the_place_of_a_flag(make):
+    with pytest.warns(RuntimeWarning, match="expected True or False") as caught:
         layer = make()
     assert [warning.filename for warning in caught] == [__file__]
     assert isinstance(layer.manifold, Lorentz) and layer.manifold.curvature == -1

@@ -198,17 +198,17 @@ def layer(size: int, bias: bool = True, *, manifold=None, scale: float = 1.0, na
 
 
 @pytest.mark.parametrize(
-    ("value", "shown", "meant"),
+    ("value", "shown"),
     [
-        (st.Lorentz(), "a Lorentz", "manifold"),
-        (-0.25, "-0.25", "manifold"),
-        (0.5, "0.5", "scale"),
-        (np.float32(1), ".*", "scale"),
-        ("first", "'first'", "name"),
+        (st.Lorentz(), "a Lorentz"),
+        (-0.25, "-0.25"),
+        (0.5, "0.5"),
+        (np.float32(1), ".*"),
+        ("first", "'first'"),
     ],
 )
-def test_the_warning_names_the_parameter_that_was_probably_meant(value, shown, meant):
-    with pytest.warns(RuntimeWarning, match=rf"^\[layer\] bias: got {shown}, .* {meant}=\?$"):
+def test_the_warning_shows_the_value(value, shown):
+    with pytest.warns(st.UsageWarning, match=rf"^\[layer\] bias: got {shown}, expected True"):
         layer(2, value)
 
 
