@@ -35,7 +35,7 @@ TASKS = {  # the modules of the reference's sections
 }
 # The headings of the top-level page. A name belongs to the first pattern that it matches.
 TOPICS = {
-    "Errors": r".*Error|FileNotFound|InvalidArgument|OutOf.*|Unsupported|.*Mismatch",
+    "Errors": r".*Error|.*Warning|FileNotFound|InvalidArgument|OutOf.*|Unsupported|.*Mismatch",
     "Sessions and Z-space": r"Spiral.*|.*Barycenter.*|.*barycenter|Hypergrad|OpenTopos|TensorBiome"
     r"|.*Encoder|DifferentialResonance|Canvas",
     "Tensors and geometry": r".*Tensor|Mask|PoincareBall|Lorentz|where|attention|.*grad.*"
