@@ -154,7 +154,7 @@ def score(name: str, x: Array, y: Array, outputs: int, seed: int, way: str) -> f
     batches = st.dataset.from_tensors(x[:rows], y[:rows]).shuffle(seed).batched(32)
     loss = nn.CrossEntropy() if outputs > 1 else nn.MeanSquaredError()
     with warnings.catch_warnings():
-        warnings.filterwarnings("ignore", ".*(root mean square|on the boundary)")
+        warnings.filterwarnings("ignore", ".*(clipped at the rim|on the boundary)")
         warnings.filterwarnings("error", ".*diverges")
         try:
             if way != "own loop":

@@ -147,7 +147,6 @@ def test_a_training_is_that_of_the_summed_batch(comm, make):
 
 @pytest.mark.parametrize("scale", [1, 100])
 @pytest.mark.parametrize("rows", [3, 4, 8])  # the first leave ranks without a batch
-@pytest.mark.filterwarnings("ignore:.*the targets have a root mean square")
 def test_the_default_step_is_that_of_one_rank(comm, scale, rows):
     def run(group, batch):
         session = st.SpiralSession(device="cpu", seed=0)

@@ -1,4 +1,4 @@
-"""A loop that makes a new loader in each epoch repeats one order, and is told so once."""
+"""A loop that makes a new loader in each epoch repeats one order, which the trainer reports."""
 
 import pytest
 
@@ -25,12 +25,9 @@ def order_of(loaders):
 
 @pytest.mark.parametrize("window", [None, 20])
 @pytest.mark.parametrize("name", ADAPTERS)
-def test_new_loaders_in_a_loop_get_one_warning(name, window):
+def test_each_new_loader_starts_with_the_first_order(name, window):
     loader = shuffled(window)
-    with pytest.warns(RuntimeWarning, match="same shuffled order") as caught:
-        orders = {order_of(ADAPTERS[name](loader)) for _ in range(70)}
-    assert len(orders) == 1
-    assert len(caught) == 1
+    assert len({order_of(ADAPTERS[name](loader)) for _ in range(12)}) == 1
 
 
 @pytest.mark.parametrize("name", ADAPTERS)

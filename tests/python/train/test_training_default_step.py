@@ -367,28 +367,11 @@ def test_a_checkpoint_between_backward_and_the_step_keeps_the_bound(tmp_path):
     check_step(parts, values_of(first), expected_values(make, loss, CLASSES, 0.05))
 
 
-@pytest.mark.filterwarnings("ignore:.*the targets have a root mean square")
 def test_the_advice_on_a_diverging_default_step_names_only_the_data():
     session = st.SpiralSession(device="cpu", seed=0)
     model = session.prepare_module(in_ball(nn.PoincareMLR(DIM, DIM)))
     with pytest.warns(RuntimeWarning, match="diverges. Scale inputs and targets to a .* 1$"):
         session.trainer().train_epoch(model, nn.MeanSquaredError(), [(X, X), (X, X * 1e4)])
-
-
-@pytest.mark.parametrize("loop", ["fit", "train_epoch"])
-def test_large_targets_get_advice_after_the_trainer_has_trained_another_model(loop):
-    session = st.SpiralSession(device="cpu", hyper_learning_rate=1e-4)
-    trainer, batches = session.trainer(), [(X, st.Tensor.full(ROWS, DIM, 200))]
-
-    def train(model):
-        session.prepare_module(model)
-        if loop == "fit":
-            return trainer.fit(model, nn.Huber(), batches, 2, progress=False)
-        return trainer.train_epoch(model, nn.Huber(), batches)
-
-    train(nn.Linear(DIM, DIM))
-    with pytest.warns(RuntimeWarning, match="root mean square of 200"):
-        train(in_ball(nn.PoincareMLR(DIM, DIM)))
 
 
 def test_every_hyperbolic_layer_has_a_row():
@@ -550,36 +533,6 @@ def test_other_models_and_bounds_need_no_tapes():
         st.ModuleTrainer(**options).train_epoch(model, nn.CrossEntropy(), [(X, CLASSES)])
 
 
-@pytest.mark.parametrize("has_optimizer", [False, True])
-@pytest.mark.parametrize("form", LOSS_FORMS)
-@pytest.mark.parametrize(
-    ("make", "targets", "advice"),
-    [
-        (LAYERS["PoincareMLR"], [-110, 110], ["root mean square of 110"]),
-        (LAYERS["LorentzMLR"], [0, 200], ["root mean square of 141"]),
-        (LAYERS["PoincareMLR"], [140, 0], []),
-        (nn.Tanh, [200, 200], []),
-    ],
-)
-def test_large_targets_get_advice_once(make, targets, advice, form, has_optimizer):
-    session = st.SpiralSession(device="cpu", hyper_learning_rate=1e-4)
-    model = session.prepare_module(nn.Sequential(nn.Linear(DIM, DIM), make()))
-    trainer = session.trainer(st.optim.Adam(model.parameters()) if has_optimizer else None)
-    batches = [(X, st.Tensor.full(ROWS, DIM, value)) for value in targets]
-    found = warnings_of(lambda: trainer.fit(model, form(nn.Huber()), batches, 3, progress=False))
-    assert len(found) == len(advice)
-    assert all(
-        part in text and "Standardise" in text for part, text in zip(advice, found, strict=True)
-    )
-
-
-def test_the_numbers_of_classes_are_no_large_targets():
-    session = st.SpiralSession(device="cpu")
-    model = session.prepare_module(in_ball(nn.PoincareMLR(DIM, 500)))
-    batches = [(X, CLASSES + 400)]
-    assert not warnings_of(lambda: session.trainer().train_epoch(model, nn.CrossEntropy(), batches))
-
-
 def test_ignored_rows_do_not_change_the_step():
     """The built-in loss drops them before the step, and a function gives them the gradient 0."""
     make, loss = LAYERS["PoincareMLR"], nn.CrossEntropy(ignore_index=-100)
@@ -602,7 +555,6 @@ def test_ignored_rows_do_not_change_the_step():
         (10, True, nn.Huber()),
     ],
 )
-@pytest.mark.filterwarnings("ignore:.*the targets have a root mean square")
 def test_tapes_fit_a_regression_on_skewed_features(scale, has_linear_head, loss, seed):
     x = np.exp(0.7 * np.random.default_rng(seed).normal(size=(1000, 16))).astype("f4")
     x = (x - x.mean(0)) / x.std(0) / 4

@@ -265,3 +265,14 @@ TEST_CASE("a TimeSpan is a duration of any unit, whole or not") {
   CHECK(TimeSpan(2min).seconds() == 120.0);
   CHECK(TimeSpan(std::chrono::duration<float>(0.5F)).seconds() == 0.5);
 }
+
+TEST_CASE("a handler gets every repetition of a warning, and can read its category") {
+  std::vector<WarningCategory> heard;
+  const WarningScope scope([&](std::string_view) { heard.push_back(warning_category()); });
+  for (const auto give : {warn_usage, warn_data, warn_data, warn_model, warn_device, warn}) {
+    give("one text");
+  }
+  using enum WarningCategory;
+  CHECK(heard == std::vector{usage, data, data, model, device, other});
+  CHECK(warning_category() == other);
+}

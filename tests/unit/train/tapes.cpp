@@ -107,13 +107,16 @@ TEST_CASE("a checkpoint has the tapes' counts of steps") {
   }
 }
 
-TEST_CASE("the trainer warns once of a hyperbolic model without tapes, and of large targets") {
+TEST_CASE("the trainer warns in each epoch of a hyperbolic model without tapes") {
   std::vector<std::string> warnings;
-  const WarningScope scope([&](std::string_view message) { warnings.emplace_back(message); });
+  const WarningScope scope([&](std::string_view message) {
+    CHECK(warning_category() == WarningCategory::model);
+    warnings.emplace_back(message);
+  });
   ModuleTrainer trainer({.device = "cpu", .fallback_learning_rate = 1e-9});
   (void)trainer.fit(table_and_head(), nn::MeanSquaredError(), rows_of_table(101), 2, {},
                     {.progress = {}});
   REQUIRE(warnings.size() == 2);
   CHECK(warnings[0].find("prepare_module") != std::string::npos);
-  CHECK(warnings[1].find("root mean square of 101") != std::string::npos);
+  CHECK(warnings[1] == warnings[0]);
 }

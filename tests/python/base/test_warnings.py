@@ -1,0 +1,92 @@
+"""Every warning has a category, points at the user's line, and obeys Python's filters."""
+
+import ast
+import pathlib
+import pickle
+import re
+import warnings
+
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+CATEGORIES = st.UsageWarning, st.DataWarning, st.ModelWarning, st.DeviceWarning
+X, CLASSES = st.Tensor.randn(4, 2, seed=0), st.Tensor(4, 1, [0, 1, 1, 0])
+
+
+def test_cpp_warns_only_with_a_category():
+    uncategorised = re.compile(r"\b(warn|warn_once|PyErr_Warn\w*)\b *[(),]")
+    places, found = 0, []
+    for path in [*ROOT.glob("src/**/*.[ch]pp"), *ROOT.glob("python/src/*.[ch]pp")]:
+        code = re.sub(r'"(\\.|[^"\\\n])*"|//.*', "", path.read_text(encoding="utf-8"))
+        if path != ROOT / "src/base/warning.cpp":
+            places += len(re.findall(r"\bwarn_(usage|data|model|device)\(", code))
+            found += [f"{path.name}: {match[0]}" for match in uncategorised.finditer(code)]
+    assert not found, "call warn_usage, warn_data, warn_model or warn_device"
+    assert places > 150
+
+
+def test_python_warns_only_with_a_category():
+    allowed = {category.__name__ for category in CATEGORIES} | {"_ChangedStateWarning"}
+    calls = [
+        (path.name, ast.unparse(node.func), ast.unparse(node.args[-1]))
+        for path in ROOT.glob("python/spiraltorch/**/*.py")
+        if path.name != "_warnings.py"
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+        if isinstance(node, ast.Call) and ast.unparse(node.func).rpartition(".")[2] == "warn"
+    ]
+    wrong = [call for call in calls if call[1] != "warn" or call[2] not in allowed]
+    assert not wrong, "call spiraltorch._warnings.warn with one of its categories"
+    assert len(calls) > 10
+
+
+def mistakes(folder):
+    """Calls on objects that are made once, so that a flag in an object would show."""
+    (folder / "rows.csv").write_text("x,y\n1,2\nbad,3\n")
+    rows = st.dataset.from_csv(folder / "rows.csv", ["x"], ["y"], bad_rows="skip")
+    loss, layer, tape = nn.CrossEntropy(), nn.PoincareMLR(2, 2), st.Hypergrad(-1, 0.1, 4, 2)
+    trainer, model = st.ModuleTrainer(), nn.Sequential(st.PoincareBall().expmap0, layer)
+    unmarked = st.Prediction([[0.01]] * 100, ["no", "yes"])
+    return {
+        "option": (st.UsageWarning, lambda: rows.shuffle(False, window=2)),
+        "loader": (st.DataWarning, lambda: list(rows)),
+        "loss": (st.ModelWarning, lambda: loss(X.softmax(), CLASSES)),
+        "layer": (st.ModelWarning, lambda: layer(st.PoincareBall(-2).expmap0(X))),
+        "tape": (st.ModelWarning, lambda: tape.apply(st.PoincareBall(-2).expmap0(X))),
+        "trainer": (st.ModelWarning, lambda: trainer.train_epoch(model, loss, [(X, CLASSES)])),
+        "prediction": (st.ModelWarning, lambda: unmarked.classes),
+        "device": (st.DeviceWarning, lambda: st.SpiralSession("mps")),
+    }
+
+
+@pytest.fixture(
+    params=["option", "loader", "loss", "layer", "tape", "trainer", "prediction", "device"]
+)
+def mistake(request, tmp_path):
+    return mistakes(tmp_path)[request.param]
+
+
+@pytest.mark.parametrize(("action", "count"), [("always", 3), ("default", 1), ("ignore", 0)])
+def test_the_filters_decide_about_repetitions(mistake, action, count):
+    category, call = mistake
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter(action, category)
+        for _ in range(3):
+            call()
+    assert [(one.category, one.filename) for one in caught] == [(category, __file__)] * count
+
+
+def test_the_filter_error_raises_each_time(mistake):
+    category, call = mistake
+    for _ in range(2):
+        with pytest.raises(category):
+            call()
+
+
+@pytest.mark.parametrize("category", CATEGORIES)
+def test_a_category_is_a_public_runtime_warning(category):
+    assert category.__mro__[1:3] == (st.SpiralTorchWarning, RuntimeWarning)
+    assert category.__module__ == "spiraltorch"
+    assert type(pickle.loads(pickle.dumps(category("text")))) is category
