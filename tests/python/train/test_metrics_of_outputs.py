@@ -1,0 +1,100 @@
+"""Metrics, predictions and losses read a model's output in the same way."""
+
+import contextlib
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn
+
+sklearn_metrics = pytest.importorskip("sklearn.metrics")
+RANDOM = np.random.default_rng(0)
+Z = RANDOM.normal(size=(200, 3)).astype("f4")
+CLASSES = (Z + RANDOM.normal(size=Z.shape)).argmax(axis=1)
+LABELS = (Z[:, :1] + RANDOM.normal(size=(200, 1)) > 0).astype("f4")
+
+
+def softmax(z):
+    return np.exp(z) / np.exp(z).sum(axis=1, keepdims=True)
+
+
+def sigmoid(z):
+    return 1 / (1 + np.exp(-z))
+
+
+def score(name, prediction, target):
+    metric = st.metric_named(name)
+    metric.update(prediction, target)
+    return metric.value()
+
+
+@pytest.mark.parametrize("mode", [contextlib.nullcontext, st.no_grad])
+@pytest.mark.parametrize("make", [st.Tensor, lambda z: nn.Parameter(st.Tensor(z))])
+def test_update_reads_the_mark_with_and_without_a_gradient(make, mode):
+    with mode():
+        one, several = make(Z[:, :1]).sigmoid(), make(Z).softmax()
+        found = score("accuracy", one, LABELS), score("log_loss", several, CLASSES)
+    expected = np.mean((Z[:, :1] > 0) == LABELS), sklearn_metrics.log_loss(CLASSES, softmax(Z))
+    assert found == pytest.approx(expected, abs=1e-5)
+
+
+@pytest.mark.parametrize(
+    ("loss", "output"),
+    [
+        (nn.BinaryCrossEntropy(), Z[:, :1]),
+        (nn.HyperbolicCrossEntropy(-4.0), Z[:, :1] / 2),
+        (nn.FermiDiracLoss(3.0, 0.5), 3 - 0.5 * Z[:, :1]),
+    ],
+    ids=repr,
+)
+def test_the_trainers_metrics_read_the_logits_of_the_loss(loss, output):
+    batches = [(st.Tensor(output), st.Tensor(LABELS))]
+    names = ["accuracy", "auc", st.metric_named("log_loss"), "mean_absolute_error"]
+    stats = st.ModuleTrainer().evaluate(nn.Sequential(lambda x: x), loss, batches, metrics=names)
+    assert stats.metrics == pytest.approx(
+        {
+            "accuracy": np.mean((Z[:, :1] > 0) == LABELS),
+            "auc": sklearn_metrics.roc_auc_score(LABELS, Z[:, 0]),
+            "log_loss": stats.mean_loss,
+            "mean_absolute_error": np.abs(output - LABELS).mean(),
+        },
+        abs=1e-5,
+    )
+
+
+@pytest.mark.parametrize(
+    ("scores", "target"),
+    [(sigmoid(Z[:, :1] - 4), LABELS), (sigmoid(Z[:, :1] + 4), LABELS), (softmax(Z / 9), CLASSES)],
+    ids=["rare", "frequent", "classes"],
+)
+def test_probabilities_without_a_mark_are_reported_each_time(scores, target):
+    names = ["a", "b", "c"][: max(scores.shape[1], 2)]
+    for _ in range(2):
+        with pytest.warns(st.ModelWarning, match="took them for logits"):
+            score("log_loss", scores, target)
+        with pytest.warns(st.ModelWarning, match="took them for logits"):
+            st.Prediction(scores, names).top(1)
+
+
+def test_one_late_logit_shows_that_the_scores_are_no_probabilities():
+    metric = st.metric_named("accuracy")
+    metric.update(sigmoid(Z[:, :1] - 4), np.ones((200, 1)))
+    metric.update([[-1.0]], [[0.0]])
+    assert metric.value() == 1
+
+
+@pytest.mark.parametrize("row", [0, 1])
+def test_a_change_through_an_array_keeps_the_mark(row):
+    scores = st.Tensor(Z[:2]).softmax()
+    np.asarray(scores)[row] = [0, 0, 1]
+    found = np.asarray(st.Prediction(scores).probabilities)
+    np.testing.assert_allclose(found[1 - row], softmax(Z[:2])[1 - row], atol=1e-6)
+
+
+def test_log_probabilities_with_priors_are_normalised():
+    scores, priors = st.Tensor(Z).log_softmax(), np.log([1, 3, 5], dtype="f4")
+    np.asarray(scores)[:] += priors
+    np.testing.assert_allclose(st.Prediction(scores).probabilities, softmax(Z + priors), atol=1e-6)
+    expected = sklearn_metrics.log_loss(CLASSES, softmax(Z + priors))
+    assert score("log_loss", scores, CLASSES) == pytest.approx(expected, abs=1e-5)
