@@ -53,17 +53,19 @@ class _Place(NamedTuple):
 
 
 def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
-    """The parameters of a native layer, whose names are "layer::weight"."""
+    """The parameters of a native layer, whose names are "layer::weight", without its children's."""
     is_turned = type(layer).__name__ in _TURNED
     has_twin = type(layer).__name__ in _WITH_MANIFOLD
     curvature = getattr(layer, "curvature", lambda: None)()
     fixed = curvature if isinstance(curvature, float) else None
+    of_children = {_parameter_identity(x) for child in layer.children() for x in child.parameters()}
     for name, parameter in layer.named_parameters():
+        if _parameter_identity(parameter) in of_children:
+            continue
         short = name.rpartition("::")[2]
         is_matrix = short == "weight" and not isinstance(layer, nn.LayerNorm | nn.RMSNorm)
-        yield _Place(
-            prefix + short, parameter, is_matrix and is_turned, not is_matrix, fixed, has_twin
-        )
+        is_vector = not is_matrix and parameter.shape[0] == 1
+        yield _Place(prefix + short, parameter, is_matrix and is_turned, is_vector, fixed, has_twin)
 
 
 def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:
@@ -86,11 +88,10 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
         projection, output = module.children()
         yield from _places(projection, f"{prefix}in_proj_")
         yield from _places(output, f"{prefix}out_proj.")
-    elif is_native and module.children():
-        for name, child in _named_children(module):
-            yield from _places(child, f"{prefix}{name}.")
     elif is_native:
         yield from _layer_places(module, prefix)
+        for name, child in _named_children(module):
+            yield from _places(child, f"{prefix}{name}.")
     else:
         for name, value in _members(module) if is_recorded else vars(module).items():
             if isinstance(value, nn.Module) and name != OUTER_MEMBER:
@@ -127,7 +128,8 @@ def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
 
     The result has PyTorch's names and layouts, and is what its `load_state_dict` takes. Its
     attribute `_metadata` has the curvature of each layer that `spiraltorch.torch.nn` has too, and a
-    manifold with a fixed curvature adopts it. Other modules would reject a key for it.
+    manifold with a fixed curvature adopts it. Other modules would reject a key for it. Graph
+    layers have no counterpart in PyTorch, and their `weight` stays (inputs, outputs).
     """
     state: Any = OrderedDict()
     state._metadata = OrderedDict()

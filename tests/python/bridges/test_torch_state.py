@@ -68,3 +68,33 @@ def test_an_opened_model_has_the_state_of_its_class(tmp_path):
     model = Scaled()
     model.save(tmp_path / "model", example=st.Tensor(2, 2))
     torch.testing.assert_close(state_to_torch(nn.open(tmp_path / "model")), state_to_torch(model))
+
+
+GRAPH_LAYERS = {
+    "convolution with a learnable ball": lambda: nn.HyperbolicGraphConv(3, 4, nn.LearnableBall()),
+    "attention": lambda: nn.GraphAttention(3, 4),
+    "attention with two heads": lambda: nn.GraphAttention(3, 4, heads=2),
+    "hyperbolic attention": lambda: nn.HyperbolicGraphAttention(3, 4),
+    "attention with a learnable ball": lambda: nn.HyperbolicGraphAttention(
+        3, 4, nn.LearnableBall()
+    ),
+}
+
+
+@pytest.mark.parametrize("name", GRAPH_LAYERS)
+def test_the_state_of_a_graph_layer_has_all_its_numbers_and_loads_again(name):
+    def numbers(state):
+        return sorted(x for y in state.values() for x in torch.from_dlpack(y).flatten().tolist())
+
+    ours, back = GRAPH_LAYERS[name](), GRAPH_LAYERS[name]()
+    expected = {
+        key: st.Tensor.randn(*value.shape, seed=seed)
+        for seed, (key, value) in enumerate(ours.state_dict().items())
+    }
+    ours.load_state_dict(expected)
+    state = state_to_torch(ours)
+    assert numbers(state) == numbers(expected)
+
+    state_from_torch(back, state)
+    for key, value in back.state_dict().items():
+        assert value.tolist() == expected[key].tolist()
