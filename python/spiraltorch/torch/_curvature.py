@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import torch
 from torch.autograd import forward_ad
+from torch.utils._python_dispatch import _disable_current_modes
 
 from .. import _bridge
 from ._modes import is_eager, is_exporting
@@ -65,12 +66,22 @@ def unrounded(stored: torch.Tensor, known: float) -> float:
     return known if value == torch.tensor(known, dtype=dtype, device="cpu").item() else value
 
 
+def _at_export(buffer: torch.Tensor, like: torch.Tensor) -> torch.Tensor:
+    """The buffer's present value as a constant of an exported program. The program shares the
+    buffer itself, so loading a state into the program changes it."""
+    if torch.compiler.is_dynamo_compiling() or type(buffer) is not torch.Tensor or buffer.is_meta:
+        return buffer
+    with _disable_current_modes():
+        value = buffer.item()
+    return torch.full_like(like, value)
+
+
 def unrounded_tensor(stored: torch.Tensor, known: float, own: torch.Tensor | None) -> torch.Tensor:
     """The same for a tensor that cannot be read, such as a stack of them under `vmap`. An exported
     copy of `own`, the manifold's buffer, also stands for `known`, whatever was written into it."""
     is_known = stored == torch.full_like(stored, known)
     if own is not None and own.device == stored.device and is_exporting():
-        is_known = is_known | (stored == own)
+        is_known = is_known | (stored == _at_export(own, stored))
     wide = stored.float() if stored.is_mps else stored.double()
     return wide + is_known * (known - wide.detach())
 

@@ -293,6 +293,14 @@ def test_an_exported_program_ignores_a_write_into_the_buffer_as_the_module_does(
     assert torch.export.export(model, (POINT,)).module()(POINT).item() == distance_at(-0.7)
 
 
+@needs_compiler
+def test_an_exported_program_takes_the_curvature_of_a_state():
+    program = torch.export.export(Distance(-0.7), (POINT,)).module()
+    for curvature in -4.0, -0.7:
+        program.load_state_dict(Distance(curvature).state_dict())
+        assert program(POINT).item() == distance_at(curvature)
+
+
 @needs_torchscript
 @pytest.mark.filterwarnings("ignore:.*torch.jit")
 def test_a_trace_loads_states_with_its_curvature_or_none():
