@@ -44,8 +44,14 @@ class NoteCollector {
     // The label and the definition have plain columns, and their tags columns of their own.
     const std::string& label = h_.label(node);
     const bool has_label = label != h_.nodes()[at(node)];
+    // Beside translations, readers take a name for an id. So it stays among the preferred labels.
+    const bool is_translated_name = !has_label && std::ranges::any_of(facts, [](const Fact& fact) {
+      return fact.role == TextRole::preferred && !fact.language().empty();
+    });
     const std::string_view language =
-        take_view(facts, TextRole::preferred, label, has_label, read::kLabelLanguage);
+        is_translated_name
+            ? std::string_view()
+            : take_view(facts, TextRole::preferred, label, has_label, read::kLabelLanguage);
     if (const auto found = names_->definitions.find(node); found != names_->definitions.end()) {
       columns_[{kPlain, "definition"}][node] = found->second;
       (void)take_view(facts, TextRole::definition, found->second, true, read::kDefinitionLanguage);
