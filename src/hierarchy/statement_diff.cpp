@@ -133,6 +133,9 @@ class StatementComparison {
     std::int32_t target = HierarchyBuilder::names_of(h)->find_any(fact.value);
     if (target >= 0 && &h == &diff_.older) target = diff_.new_indices[at(target)];
     if (target >= 0) std::get<2>(out) = diff_.newer.nodes()[at(target)];
+    if (std::string iri = write::declared_link(h, fact); target < 0 && !iri.empty()) {
+      std::get<2>(out) = std::move(iri);
+    }
     if (target < 0 && fact.value.starts_with(io::kRdfBlank))
       std::get<2>(out) = blank_node_text(statements_of(h), fact.value);
     return out;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <climits>
+#include <deque>
 #include <optional>
 #include <set>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "base/index.hpp"
 #include "base/shown.hpp"
 #include "hierarchy/node_graph.hpp"
+#include "hierarchy/node_iris.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/concept_columns.hpp"
 #include "hierarchy/vocabulary.hpp"
@@ -73,6 +75,9 @@ class NoteCollector {
     for (Fact& fact : facts) {
       fact = vocabulary::without_string_type(fact);
       fact.value = read::stripped(fact.value);
+      if (std::string iri = declared_link(h_, fact); !iri.empty() && names_->find(fact.value) < 0) {
+        fact.value = iris_.emplace_back(std::move(iri));  // the file will declare no prefixes
+      }
     }
     node_ = node;
     known_.clear();
@@ -128,6 +133,7 @@ class NoteCollector {
   std::shared_ptr<const NodeNames> names_;
   std::map<std::pair<std::ptrdiff_t, std::string>, std::map<std::int32_t, std::string>> columns_;
   std::string shown_language_ = HierarchyBuilder::report_of(h_).options.language.value_or("");
+  std::deque<std::string> iris_;  // storage
   std::int32_t node_ = 0;
   std::set<std::pair<std::string, std::string_view>> known_;  // the node's titles and values
 };
@@ -157,6 +163,18 @@ const vocabulary::Property* column_property(const Fact& fact) {
                     !(is_link && fact.value.starts_with(io::kRdfBlank)) &&
                     !read::stripped(fact.value).empty();
   return fits ? found : nullptr;
+}
+
+std::string declared_link(const Hierarchy& h, const Fact& fact) {
+  const bool is_link = fact.kind == ValueKind::resource && fact.role == TextRole::other;
+  return is_link && !is_absolute_iri(fact.value) ? declared_iri(statements_of(h), fact.value) : "";
+}
+
+std::int64_t count_declared_ids(const Hierarchy& h) {
+  return std::ranges::count_if(h.nodes(), [&h](const std::string& name) {
+    const std::string iri = declared_iri(statements_of(h), name);
+    return !iri.empty() && !is_absolute_iri(name) && iri != obo_iri(name);
+  });
 }
 
 NodeNotes concept_columns_of(const Hierarchy& h) {

@@ -24,6 +24,10 @@ inline constexpr const char* kOtherResources = "statements about schemes and oth
 [[nodiscard]] bool has_more_than_labels(const Hierarchy& h);
 /// The property of the column that holds a fact; null if there is none.
 [[nodiscard]] const vocabulary::Property* column_property(const Fact& fact);
+/// The IRI of a link such as "wd:Q42"; empty unless the source declares its prefix.
+[[nodiscard]] std::string declared_link(const Hierarchy& h, const Fact& fact);
+/// Counts the nodes whose IRIs depend on a prefix that the source declares.
+[[nodiscard]] std::int64_t count_declared_ids(const Hierarchy& h);
 
 /// A column for each property and language, the labels included.
 [[nodiscard]] NodeNotes concept_columns_of(const Hierarchy& h);

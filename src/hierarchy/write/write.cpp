@@ -125,7 +125,10 @@ void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOpt
     left_out["weights"] =
         std::ranges::count_if(h.edges(), [](const Edge& e) { return e.weight != 1.0; });
   const bool has_notes = holds_texts(options) && !io::is_listed("dot newick", form.name);
-  if (form.name != "skos") count_left_out(h, has_notes, left_out);
+  if (form.name != "skos") {
+    count_left_out(h, has_notes, left_out);
+    left_out["IRIs of ids with a declared prefix"] = count_declared_ids(h);
+  }
   if (options.layout == "concepts")
     left_out["skos:topConceptOf of concepts with parents"] = count_inner_top_concepts(h);
   for (const auto& [kind, count] : statements_of(h).left_out) left_out[kind] += count;

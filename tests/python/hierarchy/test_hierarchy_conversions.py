@@ -17,3 +17,33 @@ def test_a_name_stays_a_label_beside_its_translation(tmp_path, suffix, options):
     assert sorted(back.labels) == ["Awls", "Saws", "Tools"]
     graph = skos_of(back, tmp_path, base_iri=str(V))
     assert set(graph.objects(V.Saws, SKOS.prefLabel)) == {Literal("Saws"), Literal("Scies", "fr")}
+
+
+def mapped(folder, space):
+    text = f"PREFIX,AAT,{space},\nURI,skos:prefLabel@en,skos:broader,skos:exactMatch\n"
+    text += f"{V}t,Tools,,\n{V}s,Saws,{V}t,AAT:300024668\n{V}k,Knives,{V}t,\n"
+    return Hierarchy.read(saved(folder, "a.csv", text))
+
+
+@pytest.mark.parametrize(("suffix", "options"), FORMS)
+def test_a_link_keeps_the_iri_of_its_prefix(tmp_path, suffix, options):
+    tools = mapped(tmp_path, "http://aat.example/")
+    tools.write(tmp_path / f"b.{suffix}", **options)
+    back = Hierarchy.read(tmp_path / f"b.{suffix}")
+    links = list(skos_of(back, tmp_path).objects(V.s, SKOS.exactMatch))
+    assert links == [URIRef("http://aat.example/300024668")]
+    assert len(tools.diff(back)) == 0
+
+
+def test_another_iri_for_a_prefix_edits_the_links(tmp_path):
+    old, new = mapped(tmp_path, "http://aat.example/"), mapped(tmp_path, "http://new.example/")
+    assert old.diff(new).edited == [str(V.s)]
+
+
+@pytest.mark.parametrize(("suffix", "options"), FORMS)
+def test_a_warning_counts_the_ids_that_lose_their_prefix(tmp_path, suffix, options):
+    text = "format-version: 1.4\nidspace: XY http://xy.example/XY_\n\n"
+    text += "[Term]\nid: XY:1\nname: organ\n\n[Term]\nid: XY:2\nname: heart\nis_a: XY:1\n"
+    organs = Hierarchy.read(saved(tmp_path, "organs.obo", text))
+    with pytest.warns(RuntimeWarning, match=r"IRIs of ids with a declared prefix \(2\)"):
+        organs.write(tmp_path / f"b.{suffix}", **options)
