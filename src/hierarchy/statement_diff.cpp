@@ -86,6 +86,9 @@ class StatementComparison {
         has_texts_(has_all_texts(diff.older) && has_all_texts(diff.newer)),
         compares_tops_(is_rdf_ && !has_moved) {}
 
+  /// Whether both versions have tags, and tell their kinds of names apart.
+  [[nodiscard]] bool has_roles() const { return has_roles_; }
+
   /// The statements of a node of `older` or `newer`, by what identifies them in both.
   [[nodiscard]] std::multimap<Key, Fact> keyed(const Hierarchy& h, std::int32_t node) const {
     std::multimap<Key, Fact> out;
@@ -144,6 +147,20 @@ class StatementComparison {
   const HierarchyDiff& diff_;
   bool is_rdf_, has_roles_, has_texts_, compares_tops_;
 };
+
+// Whether a preferred label shares its text with another language, and the other version has no
+// label in its own. A renaming does not explain that.
+bool is_own_translation(const Fact& label, const std::multimap<StatementComparison::Key, Fact>& own,
+                        const std::multimap<StatementComparison::Key, Fact>& other) {
+  const auto has_text = [&](const auto& one) {
+    return one.second.role == TextRole::preferred && one.second.value == label.value;
+  };
+  const auto has_language = [&](const auto& one) {
+    return one.second.role == TextRole::preferred &&
+           small_letters(one.second.tag) == small_letters(label.tag);
+  };
+  return std::ranges::count_if(own, has_text) > 1 && std::ranges::none_of(other, has_language);
+}
 
 // Whether the other version has a node's label as a preferred one, in as many languages.
 bool keeps_label(const Hierarchy& h, std::int32_t node, const Hierarchy& other,
@@ -231,10 +248,12 @@ std::vector<std::string> edited_properties(const HierarchyDiff& diff, std::int32
     if (fact.role > TextRole::identifier) return false;
     const std::string_view name = strip(fact.value);
     const std::string& label = is_new ? after->label(node) : before->label(old);
+    const bool is_word = comparison.has_roles() && !fact.language().empty();  // and so no id
     if (name == label && fact.role == TextRole::preferred) {
-      return !is_translation && (has_new_label || fact.tag.empty());
+      return !is_translation && (has_new_label || fact.tag.empty()) &&
+             !(is_word && is_own_translation(fact, is_new ? are : were, is_new ? were : are));
     }
-    return name == (*before)[old] || name == (*after)[node] ||
+    return (!is_word && (name == (*before)[old] || name == (*after)[node])) ||
            (is_new && before->find(name) >= 0 && after->find(name) < 0);
   };
   std::set<std::string> out;

@@ -47,3 +47,20 @@ def test_a_warning_counts_the_ids_that_lose_their_prefix(tmp_path, suffix, optio
     organs = Hierarchy.read(saved(tmp_path, "organs.obo", text))
     with pytest.warns(RuntimeWarning, match=r"IRIs of ids with a declared prefix \(2\)"):
         organs.write(tmp_path / f"b.{suffix}", **options)
+
+
+@pytest.mark.parametrize(
+    ("cells", "edit"),
+    [
+        (("Pizza,pizza,", "Pizza,,"), "prefLabel@fr"),
+        (("Pizza,Tarte,pizza", "Pizza,Tarte,"), "altLabel@fr"),
+        (("Pizza,Pizza,", "Pie,,"), "prefLabel@fr"),
+    ],
+)
+def test_a_translation_that_equals_an_id_or_a_label_is_compared(tmp_path, cells, edit):
+    head = "id,parent,prefLabel@en,prefLabel@fr,altLabel@fr\n"
+    head += "food,,Food,Aliments,Vivres\nbread,food,Bread,Pain,\n"
+    one, two = (Hierarchy.read(saved(tmp_path, "a.csv", f"{head}pizza,food,{c}\n")) for c in cells)
+    for diff in (one.diff(two), two.diff(one)):
+        assert diff.edited == ["pizza"]
+        assert f"(pizza): {edit}\n" in str(diff)
