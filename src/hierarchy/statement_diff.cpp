@@ -44,12 +44,22 @@ bool declares_scheme(const Fact& fact) {
          (fact.property == vocabulary::kType && fact.value == vocabulary::kScheme);
 }
 
-// A blank node has another id in each file, so it is compared by its own statements.
+// A blank node has another id in each file, so it is compared by its own statements, and by those
+// of the blank nodes that it leads to, as in a list, with their distances.
 std::string blank_node_text(const Statements& statements, std::string_view id) {
   std::set<std::string> parts;
-  for (const Statements::Row& row : rows_about(statements, id)) {
-    const Fact f = vocabulary::without_string_type(statements.fact(row));
-    parts.insert(text(f.property, ' ', f.value.starts_with(io::kRdfBlank) ? "" : f.value, f.tag));
+  std::set<std::string_view> seen{id};
+  std::vector<std::pair<std::string_view, std::int64_t>> queue{{id, 0}};
+  for (std::size_t i = 0; i < queue.size(); ++i) {
+    const auto [subject, distance] = queue[i];
+    for (const Statements::Row& row : rows_about(statements, subject)) {
+      const Fact f = vocabulary::without_string_type(statements.fact(row));
+      const bool is_blank = f.kind == ValueKind::resource && f.value.starts_with(io::kRdfBlank);
+      parts.insert(text(distance, ' ', f.property, ' ', is_blank ? "" : f.value, f.tag));
+      if (is_blank && seen.insert(f.value).second) {
+        queue.emplace_back(f.value, distance + 1);
+      }
+    }
   }
   return join({parts.begin(), parts.end()}, "\n");
 }

@@ -64,3 +64,18 @@ def test_a_translation_that_equals_an_id_or_a_label_is_compared(tmp_path, cells,
     for diff in (one.diff(two), two.diff(one)):
         assert diff.edited == ["pizza"]
         assert f"(pizza): {edit}\n" in str(diff)
+
+
+@pytest.mark.parametrize(
+    ("values", "is_edited"),
+    [
+        (('("a" "b")', '("a" "c")'), True),
+        (('("a" "b" "c")', '("a" "c" "b")'), True),
+        (('[ :by [ :name "Ann" ] ]', '[ :by [ :name "Bob" ] ]'), True),
+        (("_:x . _:x :to [ :to _:x ]", "_:y . _:z :to _:y . _:y :to _:z"), False),
+    ],
+)
+def test_nested_blank_nodes_are_compared(tmp_path, values, is_edited):
+    head = ':t skos:prefLabel "Tools"@en . :s skos:prefLabel "Saws"@en ; skos:broader :t ; :has '
+    old, new = (Hierarchy.read(saved(tmp_path, "a.ttl", f"{head}{one} .")) for one in values)
+    assert old.diff(new).edited == ([str(V.s)] if is_edited else [])
