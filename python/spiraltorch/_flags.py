@@ -22,8 +22,8 @@ def check_flags(function: Callable[..., Any], /, **flags: object) -> None:
             is_plain = isinstance(value, numbers.Real | str)
             shown = repr(value) if is_plain else f"a {type(value).__name__}"
             warn(
-                f"[{function.__qualname__.removesuffix('.__init__')}] {name}: got {shown}, expected "
-                "True or False; only its truth value is used. Pass other options by their names",
+                f"[{function.__qualname__.removesuffix('.__init__')}] {name}: got {shown}, "
+                "expected True or False; only its truth value is used. Pass other options by name",
                 UsageWarning,
             )
 
