@@ -17,7 +17,7 @@ void warn_of_skipped_lines(const char* op, const std::string& path, const io::Sk
 
 std::optional<Sample> RecordPass::next() {
   while (advance()) {
-    if (!bad_.skips()) return read();
+    if (bad_ != dataset::BadRows::skip) return read();
     ++seen_;
     try {
       return read();
@@ -32,7 +32,7 @@ std::optional<Sample> RecordPass::next() {
   return {};
 }
 
-bool RecordPass::skip() { return bad_.skips() ? next().has_value() : advance(); }
+bool RecordPass::skip() { return bad_ == dataset::BadRows::skip ? next().has_value() : advance(); }
 
 io::LineReader RecordSource::lines(std::unique_ptr<io::ByteSource> text, char end) const {
   return {text_->op(), text_->path(), std::move(text), {.longest = kLongestRecord, .end = end}};
