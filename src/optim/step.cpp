@@ -56,6 +56,13 @@ std::shared_ptr<const detail::RowGradient> rows_of(Rule rule, const ParamGroup& 
   return idle || skips ? detail::row_gradient(p) : nullptr;
 }
 
+// An empty tape reads as zeros, but its parameter has no gradient, like one whose `grad` is unset.
+bool has_empty_tape(const nn::Parameter& p) {
+  if (p.tape() == nullptr) return false;
+  const auto rows = detail::row_gradient(p);
+  return rows != nullptr && rows->empty();
+}
+
 // Those that the rule uses, on the parameter's device.
 void make_slots(Rule rule, const ParamGroup& group, const nn::Parameter& p,
                 std::map<std::string, Tensor>& slots) {
@@ -173,7 +180,7 @@ std::vector<Optimizer::Work> Optimizer::prepare(bool trusted, Reached& reached) 
   for (const ParamGroup& group : groups_) {
     for (const nn::Parameter& p : group.params) {
       const std::size_t at = index++;
-      if (!p.requires_grad()) continue;
+      if (!p.requires_grad() || has_empty_tape(p)) continue;
       if (const auto rows = rows_of(rule_, group, p)) {
         reached.add(p, at);
         if (rows->empty()) continue;
