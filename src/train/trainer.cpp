@@ -167,6 +167,7 @@ void ModuleTrainer::State::attach_scheduler(const nn::Module& target) {
                    [rate = fallback_rate](double value) { *rate = value; }});
   options.scheduler->attach(rates);
   scheduled = std::move(rates);
+  first_tape = tapes.empty() ? nullptr : tapes.front();
   scheduled_tapes = std::move(tapes);
 }
 
@@ -396,6 +397,8 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       }
       train::advise(lost.after_step(hooks.op, *trained, work.take_unlisted()));
       whole = !hooks.after_batch || hooks.after_batch(last.loss, std::ssize(batches));
+      // A callback that moves the module with prepare_module has replaced its tapes.
+      if (hooks.after_batch && first_tape != nullptr) attach_scheduler(*trained);
       if (interrupt_check) interrupt_check();
       check_interrupt();
     }

@@ -55,3 +55,21 @@ def test_an_optimizer_skips_a_parameter_whose_tape_is_empty(name, device):
         return weights(model)
 
     np.testing.assert_allclose(train(moves=True), train(moves=False), atol=1e-5)
+
+
+@pytest.mark.parametrize("interval", ["epoch", "step"])
+def test_a_schedule_follows_tapes_that_a_callback_replaces(interval, device):
+    def train(moves):
+        session = st.SpiralSession(device=device, seed=0)
+        model = session.prepare_module(nn.Linear(2, 1))
+
+        class Visit:
+            def on_batch_end(self, state):
+                if moves:
+                    visit_the_cpu(model, session)
+
+        trainer = session.trainer(scheduler=optim.StepLR(1, 0.5, interval=interval))
+        trainer.fit(model, MSE, BATCHES, 3, callbacks=[Visit()], progress=False)
+        return [*weights(model), trainer.last_stats.learning_rate]
+
+    np.testing.assert_allclose(train(moves=True), train(moves=False), atol=1e-6)
