@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import copy
+import functools
 import warnings
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
@@ -62,4 +63,43 @@ def on_manifold(kind: type[_T], data: torch.Tensor, manifold: Any, requires_grad
     """A tensor of this class in the memory of `data`. Pickles name this function."""
     points: Any = torch.Tensor._make_subclass(kind, data.detach(), requires_grad)
     points.manifold = manifold
+    if isinstance(points, ManifoldParameter):
+        _let_modules_keep_points()
     return cast("_T", points)
+
+
+def _keeping_points(method: Any) -> Any:
+    """Wraps a method of `Module` that may replace its parameters by plain ones."""
+
+    @functools.wraps(method)
+    def keep_points(module: torch.nn.Module, *arguments: Any, **options: Any) -> Any:
+        before = [
+            (name, x, type(x), x.__dict__)
+            for name, x in module._parameters.items()
+            if isinstance(x, ManifoldParameter)
+        ]
+        result = method(module, *arguments, **options)
+        for name, old, kind, attributes in before:
+            new: Any = module._parameters.get(name)
+            if type(new) is not torch.nn.Parameter:
+                continue
+            if new is old:  # `swap_tensors` has exchanged the class too
+                kept, new.__class__ = new, kind
+            else:  # it may be a parameter of the model whose state was assigned
+                kept = torch.Tensor._make_subclass(kind, new.detach(), new.requires_grad)
+                kept.grad = new.grad
+            kept.__dict__.update(attributes | new.__dict__)
+            module._parameters[name] = kept
+        return result
+
+    keep_points.keeps_points = True  # type: ignore[attr-defined]
+    return keep_points
+
+
+def _let_modules_keep_points() -> None:
+    """Conversions and loads call no hook where they replace a parameter, and an optimiser would
+    then take Euclidean steps."""
+    for name in ("_apply", "_load_from_state_dict"):
+        method = getattr(torch.nn.Module, name)
+        if not hasattr(method, "keeps_points"):
+            setattr(torch.nn.Module, name, _keeping_points(method))

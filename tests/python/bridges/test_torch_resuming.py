@@ -1,0 +1,59 @@
+"""Training of points continues as if it had never been interrupted."""
+
+import copy
+
+import pytest
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch.testing import assert_close  # noqa: E402
+
+from spiraltorch.torch import (  # noqa: E402
+    Lorentz,
+    ManifoldParameter,
+    PoincareBall,
+    RiemannianAdam,
+    RiemannianSGD,
+    geoopt,
+)
+
+pytestmark = pytest.mark.parametrize("kind", [PoincareBall, Lorentz])
+
+
+class Points(torch.nn.Module):
+    def __init__(self, space, parameter=ManifoldParameter):
+        super().__init__()
+        torch.manual_seed(0)
+        self.space = space
+        self.weight = parameter(space.project(torch.randn(6, 3) * 0.1), space)
+
+    def forward(self):
+        return (self.space.dist_matrix(self.weight) - 2).square().mean()
+
+
+def train(model, optimizer, steps=5, scale=1.0):
+    for _ in range(steps):
+        optimizer.zero_grad()
+        (scale * model()).backward()
+        optimizer.step()
+    return model.weight.detach().clone()
+
+
+@pytest.mark.parametrize("parameter", [ManifoldParameter, geoopt.ManifoldParameter])
+@pytest.mark.parametrize("option", [None, "swap", "overwrite"])
+@pytest.mark.parametrize("way", ["copy", "assign", "to_empty", "convert"])
+def test_points_keep_their_manifold(kind, parameter, option, way):
+    saved, model = (Points(kind(-0.7), parameter) for _ in range(2))
+    switch = getattr(torch.__future__, f"set_{option or 'swap'}_module_params_on_conversion")
+    switch(option is not None)
+    try:
+        if way == "to_empty":
+            model.to("meta").to_empty(device="cpu")
+        elif way == "convert":
+            model.double().float()
+        model.load_state_dict(copy.deepcopy(saved.state_dict()), assign=way == "assign")
+    finally:
+        switch(False)
+    assert_close(*(train(x, RiemannianSGD(x.parameters(), lr=0.1)) for x in (model, saved)))
+    assert type(model.weight) is parameter
+    assert model.weight.manifold is model.space
