@@ -110,7 +110,22 @@ class _Riemannian(torch.optim.Optimizer):
             if len(saved["params"]) == is_new.count(False):
                 numbers = iter(saved["params"])
                 saved["params"] = [None if new else next(numbers) for new in is_new]
-        super().load_state_dict(state_dict | {"param_groups": groups})
+
+        final: list[dict[str, Any]] = []  # the state as the user's hooks leave it
+        with (
+            self.register_load_state_dict_pre_hook(lambda _, state: final.append(state)),
+            self.register_load_state_dict_post_hook(lambda _: self._unround(*final), prepend=True),
+        ):
+            super().load_state_dict(state_dict | {"param_groups": groups})
+
+    def _unround(self, loaded: dict[str, Any]) -> None:
+        """Points in half precision have moments in float32, which PyTorch's loading rounds."""
+        for saved, group in zip(loaded["param_groups"], self.param_groups, strict=True):
+            for number, x in zip(saved["params"], group["params"], strict=True):
+                if self._is_curved(x) and x.dtype in (torch.float16, torch.bfloat16):
+                    for name, value in loaded["state"].get(number, {}).items():
+                        if name != "step" and isinstance(value, torch.Tensor):
+                            self.state[x][name] = value.to(x.device, torch.float32, copy=True)
 
     def _is_curved(self, parameter: torch.Tensor) -> bool:
         """Whether a parameter, of any library, lies on a manifold other than Euclidean space."""

@@ -57,3 +57,22 @@ def test_points_keep_their_manifold(kind, parameter, option, way):
     assert_close(*(train(x, RiemannianSGD(x.parameters(), lr=0.1)) for x in (model, saved)))
     assert type(model.weight) is parameter
     assert model.weight.manifold is model.space
+
+
+@pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16, torch.float32])
+@pytest.mark.parametrize(
+    ("rule", "options"),
+    [
+        (RiemannianAdam, {"amsgrad": True}),
+        (RiemannianSGD, {"momentum": 0.9}),
+        (geoopt.optim.RiemannianAdam, {}),
+    ],
+)
+def test_a_resumed_run_equals_an_uninterrupted_one(kind, dtype, rule, options):
+    models = [Points(kind()).to(dtype) for _ in range(2)]
+    first, second = (rule(model.parameters(), lr=0.05, **options) for model in models)
+    train(models[0], first, scale=0.01)
+    models[1].load_state_dict(models[0].state_dict())
+    second.load_state_dict(copy.deepcopy(first.state_dict()))
+    assert torch.equal(train(models[0], first, scale=0.01), train(models[1], second, scale=0.01))
+    assert_close(second.state_dict()["state"], first.state_dict()["state"], rtol=0, atol=0)
