@@ -251,6 +251,12 @@ def _follow(x: Any, step: torch.Tensor, carried: torch.Tensor | None = None) -> 
     return carried
 
 
+def _differs_by_coordinate(moment: torch.Tensor) -> bool:
+    return moment.shape[-1] > 1 and not torch.allclose(
+        moment, moment[..., :1], rtol=0.01, atol=1e-30, equal_nan=True
+    )
+
+
 class RiemannianSGD(_Riemannian, torch.optim.SGD):
     """`torch.optim.SGD`, along geodesics where a parameter is a `ManifoldParameter` (Bonnabel
     2013)."""
@@ -281,6 +287,14 @@ class RiemannianAdam(_Riemannian, torch.optim.Adam):
     def _moments(self, group: Group, x: Any) -> list[torch.Tensor]:
         """The first, the second and, for AMSGrad, the largest second moment."""
         state, is_ours = self.state[x], steps_by_kernels(x.manifold.__class__)
+        if is_ours and "exp_avg_sq" in state and _differs_by_coordinate(state["exp_avg_sq"]):
+            warnings.warn(
+                f"[step] the state of points of {x.manifold} has a different second moment for "
+                "each coordinate, as that of a Euclidean Adam has. Their moments start from zero",
+                RuntimeWarning,
+                stacklevel=user_level(),
+            )
+            state.clear()
         if not state:
             state["step"] = torch.zeros((), device="cpu")
             state["exp_avg"] = torch.zeros_like(checked("step", x))

@@ -76,3 +76,15 @@ def test_a_resumed_run_equals_an_uninterrupted_one(kind, dtype, rule, options):
     second.load_state_dict(copy.deepcopy(first.state_dict()))
     assert torch.equal(train(models[0], first, scale=0.01), train(models[1], second, scale=0.01))
     assert_close(second.state_dict()["state"], first.state_dict()["state"], rtol=0, atol=0)
+
+
+def test_the_moments_of_a_euclidean_adam_start_from_zero(kind):
+    model = Points(kind())
+    flat = torch.optim.Adam(model.parameters(), lr=0.01)
+    train(model, flat)
+    fresh = copy.deepcopy(model)
+    optimizer = RiemannianAdam(model.parameters())
+    optimizer.load_state_dict(flat.state_dict())
+    with pytest.warns(RuntimeWarning, match="second moment for each coordinate"):
+        found = train(model, optimizer)
+    assert_close(found, train(fresh, RiemannianAdam(fresh.parameters(), lr=0.01)))
