@@ -1,6 +1,6 @@
-"""Wraps two private methods of PyTorch, so that `torch.func.functional_call` works with manifolds.
+"""Wraps methods of PyTorch, so that `functional_call` and `AveragedModel` work with manifolds.
 
-PyTorch has no public way to do either. For other modules, both wrappers return PyTorch's result.
+PyTorch has no public way to do this. For other modules, the wrappers return PyTorch's result.
 """
 
 # mypy: disable-error-code="import-not-found, misc"
@@ -10,6 +10,8 @@ from __future__ import annotations
 import contextlib
 import functools
 from typing import TYPE_CHECKING, Any
+
+from torch.optim.swa_utils import AveragedModel
 
 from ._curvature import FIXED_CURVATURE
 from ._loading import Loadable
@@ -59,9 +61,32 @@ def _let_calls_restore_shared_modules(accessor_class: Any) -> None:
     accessor_class.swap_tensors_dict = swap_and_record_first
 
 
+def _let_averages_follow_fixed_curvatures() -> None:
+    """`update_parameters` writes into the buffer of a fixed curvature, which does not set it."""
+    update = AveragedModel.update_parameters
+
+    def manifolds(model: Any) -> list[Any]:
+        return [x for x in model.modules() if FIXED_CURVATURE in x._buffers]
+
+    @functools.wraps(update)
+    def update_parameters(self: AveragedModel, model: Any) -> None:
+        for own, source in zip(manifolds(self), manifolds(model), strict=False):
+            if isinstance(own, Loadable) and isinstance(source, Loadable):
+                _copy_fixed_curvature(own, source)
+        update(self, model)
+
+    AveragedModel.update_parameters = update_parameters  # type: ignore[method-assign, unused-ignore]
+
+
+def _copy_fixed_curvature(own: Any, source: Any) -> None:
+    if own._is_fixed() and source._is_fixed() and float(own.curvature) != float(source.curvature):
+        own._set_fixed(source.fixed_curvature)
+
+
 @functools.cache
 def wrap_functional_calls() -> None:
-    """Installs both wrappers, once. Every manifold calls this when it is made or unpickled."""
+    """Installs the wrappers, once. Every manifold calls this when it is made or unpickled."""
+    _let_averages_follow_fixed_curvatures()
     for wrap in _let_strict_calls_omit_fixed_curvatures, _let_calls_restore_shared_modules:
         with contextlib.suppress(ImportError, AttributeError):  # the class is private to PyTorch
             from torch.nn.utils._named_member_accessor import NamedMemberAccessor

@@ -88,3 +88,14 @@ def test_the_moments_of_a_euclidean_adam_start_from_zero(kind):
     with pytest.warns(RuntimeWarning, match="second moment for each coordinate"):
         found = train(model, optimizer)
     assert_close(found, train(fresh, RiemannianAdam(fresh.parameters(), lr=0.01)))
+
+
+@pytest.mark.parametrize("use_buffers", [False, True])
+def test_an_average_follows_a_loaded_curvature(kind, use_buffers):
+    model = Points(kind())
+    average = torch.optim.swa_utils.AveragedModel(model, use_buffers=use_buffers)
+    model.load_state_dict(Points(kind(-0.3)).state_dict())
+    for _ in range(2):
+        average.update_parameters(model)
+    assert_close(average(), model())
+    assert average.state_dict()["module.space.fixed_curvature"] == -0.3
