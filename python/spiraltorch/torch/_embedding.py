@@ -5,12 +5,14 @@
 from __future__ import annotations
 
 import functools
+import warnings
+import zlib
 from typing import TYPE_CHECKING, Any
 
 import torch
 
 from .._core import OutOfRange
-from .._flags import check_flags
+from .._flags import check_flags, user_level
 from ._manifolds import Lorentz, PoincareBall
 from ._mix_ups import refuse_native
 from ._parameters import ManifoldParameter
@@ -52,6 +54,25 @@ class HyperbolicEmbedding(torch.nn.Embedding):
         if name not in self._rows:
             raise OutOfRange(f"[rows] name: got {name!r}, expected one of the layer's names")
         return self._rows[name]
+
+    def _checksum(self) -> int | None:
+        names = getattr(self, "names", None)
+        return None if names is None else zlib.crc32(ascii(list(names)).encode())
+
+    def _save_to_state_dict(self, destination: Any, prefix: str, keep_vars: bool) -> None:
+        super()._save_to_state_dict(destination, prefix, keep_vars)
+        getattr(destination, "_metadata", {}).get(prefix[:-1], {})["names"] = self._checksum()
+
+    def _load_from_state_dict(self, state: Any, prefix: str, metadata: Any, *others: Any) -> None:
+        checksums = {metadata.get("names"), self._checksum()} - {None}
+        if len(checksums) > 1 and f"{prefix}weight" in state:
+            warnings.warn(
+                f"[load_state_dict] '{prefix}weight' was saved by a layer with other names, or "
+                "with another order of them. Rows are loaded by position, and not by name",
+                RuntimeWarning,
+                stacklevel=user_level(),
+            )
+        super()._load_from_state_dict(state, prefix, metadata, *others)
 
     _rows: dict[str, int]
 

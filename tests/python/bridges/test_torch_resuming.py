@@ -4,6 +4,8 @@ import copy
 
 import pytest
 
+import spiraltorch as st
+
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 from torch.testing import assert_close  # noqa: E402
@@ -99,3 +101,22 @@ def test_an_average_follows_a_loaded_curvature(kind, use_buffers):
         average.update_parameters(model)
     assert_close(average(), model())
     assert average.state_dict()["module.space.fixed_curvature"] == -0.3
+
+
+def test_a_state_with_rows_in_another_order_warns(kind, tmp_path):
+    def layer(edges):
+        embedding = st.HierarchyEmbedding(
+            dim=3, epochs=1, manifold="lorentz" if kind is Lorentz else "poincare"
+        )
+        embedding.fit(st.Hierarchy.from_edges(edges))
+        return torch.nn.Sequential(embedding.to_torch())
+
+    edges = [("dog", "mammal"), ("cat", "mammal"), ("mammal", "animal")]
+    saved, same, other = layer(edges), layer(edges), layer(edges[::-1])
+    torch.save(saved.state_dict(), tmp_path / "state.pt")
+    state = torch.load(tmp_path / "state.pt", weights_only=True)
+    same.load_state_dict(state)
+    same.load_state_dict(dict(state))
+    with pytest.warns(RuntimeWarning, match="'0.weight' was saved by a layer with other names"):
+        other.load_state_dict(state)
+    assert not torch.equal(other(other[0].rows("dog")), saved(saved[0].rows("dog")))
