@@ -5,14 +5,14 @@
 from __future__ import annotations
 
 import functools
-import warnings
 import zlib
 from typing import TYPE_CHECKING, Any
 
 import torch
 
 from .._core import OutOfRange
-from .._flags import check_flags, user_level
+from .._flags import check_flags
+from .._warnings import ModelWarning, warn
 from ._manifolds import Lorentz, PoincareBall
 from ._mix_ups import refuse_native
 from ._parameters import ManifoldParameter
@@ -66,11 +66,10 @@ class HyperbolicEmbedding(torch.nn.Embedding):
     def _load_from_state_dict(self, state: Any, prefix: str, metadata: Any, *others: Any) -> None:
         checksums = {metadata.get("names"), self._checksum()} - {None}
         if len(checksums) > 1 and f"{prefix}weight" in state:
-            warnings.warn(
+            warn(
                 f"[load_state_dict] '{prefix}weight' was saved by a layer with other names, or "
                 "with another order of them. Rows are loaded by position, and not by name",
-                RuntimeWarning,
-                stacklevel=user_level(),
+                ModelWarning,
             )
         super()._load_from_state_dict(state, prefix, metadata, *others)
 

@@ -284,17 +284,23 @@ class RiemannianAdam(_Riemannian, torch.optim.Adam):
     """`torch.optim.Adam`, along geodesics where a parameter is a `ManifoldParameter` (Bécigneul &
     Ganea 2019): one second moment for each point."""
 
+    def load_state_dict(self, state_dict: dict[str, Any]) -> None:
+        """Loads a state. Points whose moments come from a Euclidean Adam start without moments."""
+        super().load_state_dict(state_dict)
+        for x in (x for group in self.param_groups for x in group["params"] if x in self.state):
+            manifold, moment = getattr(x, "manifold", None), self.state[x].get("exp_avg_sq")
+            is_ours = self._is_curved(x) and steps_by_kernels(manifold.__class__)
+            if is_ours and moment is not None and _differs_by_coordinate(moment):
+                del self.state[x]
+                warn(
+                    f"[load_state_dict] the state of points of {manifold} has a second moment for "
+                    "each coordinate, as a Euclidean Adam has. Their moments start from zero",
+                    ModelWarning,
+                )
+
     def _moments(self, group: Group, x: Any) -> list[torch.Tensor]:
         """The first, the second and, for AMSGrad, the largest second moment."""
         state, is_ours = self.state[x], steps_by_kernels(x.manifold.__class__)
-        if is_ours and "exp_avg_sq" in state and _differs_by_coordinate(state["exp_avg_sq"]):
-            warnings.warn(
-                f"[step] the state of points of {x.manifold} has a different second moment for "
-                "each coordinate, as that of a Euclidean Adam has. Their moments start from zero",
-                RuntimeWarning,
-                stacklevel=user_level(),
-            )
-            state.clear()
         if not state:
             state["step"] = torch.zeros((), device="cpu")
             state["exp_avg"] = torch.zeros_like(checked("step", x))

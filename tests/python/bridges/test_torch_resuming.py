@@ -86,9 +86,9 @@ def test_the_moments_of_a_euclidean_adam_start_from_zero(kind):
     train(model, flat)
     fresh = copy.deepcopy(model)
     optimizer = RiemannianAdam(model.parameters())
-    optimizer.load_state_dict(flat.state_dict())
-    with pytest.warns(RuntimeWarning, match="second moment for each coordinate"):
-        found = train(model, optimizer)
+    with pytest.warns(st.ModelWarning, match="second moment for each coordinate"):
+        optimizer.load_state_dict(flat.state_dict())
+    found = train(model, optimizer)
     assert_close(found, train(fresh, RiemannianAdam(fresh.parameters(), lr=0.01)))
 
 
