@@ -9754,7 +9754,8 @@ class SemanticIndex:
         confirmed : dict, pairs, path or DataFrame, optional
             Reviewed pairs, which are taken as given and guide their relatives. A table
             needs the columns source and target; a column tier without any known word is
-            ignored, with a warning. Of a node's confirming rows the best rank counts. In
+            ignored, with a warning. Of a node's confirming rows, one without a rank counts
+            first, then an exact one, then one with a tier, and then the best rank. In
             SSSOM, ties go to an exact match, then to the highest similarity score, the
             closest predicate and the highest confidence; prefixes come from the curie_map
             in the file or in the .sssom.yml beside it.

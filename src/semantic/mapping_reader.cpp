@@ -171,8 +171,13 @@ class NodeFinder {
   std::unordered_map<std::string, std::string> by_curie_, by_iri_;
 };
 
+/// How clearly a row is a reviewer's choice. `write` ranks all its pairs, and calls none exact but
+/// the first of a source.
+enum class RowMark : std::uint8_t { exact_or_unranked, graded, none };
+
 /// Of the rows that give one source a counterpart, those with the least preference count.
 struct RowPreference {
+  RowMark mark = RowMark::graded;
   double rank = 0;
   bool is_inexact = false;
   double lack_of_score = 0;
@@ -321,7 +326,11 @@ class DecisionReader {
     if (is_pair && !confirms(d, equivalent_)) {
       exclusions_.push_back(std::move(d));
     } else if (is_pair || !rank.empty()) {
-      candidates_.emplace_back(std::move(d), RowPreference{cell_number(rank, 0)});
+      // A table with reasons got its tiers from `write`, so an empty tier was erased there.
+      RowMark mark =
+          d.predicate.empty() && !columns_.contains("reason") ? RowMark::none : RowMark::graded;
+      if (rank.empty() || (is_pair && tier == "exact")) mark = RowMark::exact_or_unranked;
+      candidates_.emplace_back(std::move(d), RowPreference{mark, cell_number(rank, 0)});
     }
   }
 
@@ -350,8 +359,10 @@ class DecisionReader {
     const std::string other = cell(row, "other");
     const std::string rank =
         other.starts_with("rank=") ? other.substr(5, other.find('|') - 5) : cell(row, "rank");
+    const RowMark mark =
+        rank.empty() || tier == Tier::exact ? RowMark::exact_or_unranked : RowMark::graded;
     candidates_.emplace_back(std::move(d),
-                             RowPreference{cell_number(rank, 0), tier != Tier::exact,
+                             RowPreference{mark, cell_number(rank, 0), tier != Tier::exact,
                                            -cell_number(cell(row, "similarity_score")), tier,
                                            -cell_number(cell(row, "confidence"))});
   }
