@@ -298,6 +298,14 @@ class DecisionReader {
                                     "', expected Not or an empty cell"));
   }
 
+  // A ranked row that has lost its target keeps the next suggestion from counting as confirmed.
+  void withhold_rank(const std::string& source, const std::string& rank) {
+    if (rank.empty()) return;
+    candidates_.emplace_back(
+        MatchDecision{source, ""},
+        RowPreference{RowMark::graded, cell_number(rank), true, 0, Tier::unknown});
+  }
+
   void add_plain(const Cells& row, const std::string& origin) {
     MatchDecision d{cell(row, "source"), cell(row, "target"), "", false, origin};
     const std::string tier = small_letters(cell(row, "tier")), rank = cell(row, "rank");
@@ -311,6 +319,7 @@ class DecisionReader {
     }
     if (tier == "no match") {
       if (!d.source.empty()) d.target.clear();
+      withhold_rank(d.source, rank);
       if (!d.source.empty() || !d.target.empty()) exclusions_.push_back(std::move(d));
       return;
     }
@@ -337,6 +346,10 @@ class DecisionReader {
   void add_sssom(const Cells& row, const std::string& origin) {
     MatchDecision d{cell(row, "subject_id"), cell(row, "object_id"), cell(row, "predicate_id"),
                     is_negated(row, origin), origin};
+    const std::string other = cell(row, "other");
+    const std::string rank =
+        other.starts_with("rank=") ? other.substr(5, other.find('|') - 5) : cell(row, "rank");
+    if (d.target.empty()) withhold_rank(d.source, rank);
     if (d.source.empty() || d.target.empty()) return;
     for (std::string* id : {&d.source, &d.target}) {
       if (*id == kNoTerm || expanded(prefixes_, *id) == text(kSssomBase, "NoTermFound"))
@@ -344,6 +357,7 @@ class DecisionReader {
     }
     const bool is_pair = !d.source.empty() && !d.target.empty();
     if (!is_pair && (d.rejected || d.source == d.target)) return;
+    if (d.target.empty()) withhold_rank(d.source, rank);
 
     // The predicate gets its built-in prefix, whichever the file declares.
     const std::string own =
@@ -356,9 +370,6 @@ class DecisionReader {
       return;
     }
 
-    const std::string other = cell(row, "other");
-    const std::string rank =
-        other.starts_with("rank=") ? other.substr(5, other.find('|') - 5) : cell(row, "rank");
     const RowMark mark =
         rank.empty() || tier == Tier::exact ? RowMark::exact_or_unranked : RowMark::graded;
     candidates_.emplace_back(std::move(d),

@@ -31,3 +31,33 @@ def test_a_marked_candidate_precedes_the_first(tmp_path, name, column, mark, opt
     rows.loc[1, column] = mark
     second = rows["target" if name == "m.csv" else "object_label"][1]
     assert OURS.match(THEIRS, confirmed=rows)["Chairs"] == [(second, 1)]
+
+
+def test_an_erased_object_does_not_confirm_the_next_candidate(tmp_path):
+    rows = candidates(tmp_path / "m.sssom.tsv")
+    rows.loc[0, ["object_id", "object_label"]] = ""
+    mapping = OURS.match(THEIRS, confirmed=rows)
+    assert mapping["Chairs"] == OURS.match(THEIRS)["Chairs"]
+    assert mapping.reason("Chairs") == "closest"
+
+
+@pytest.mark.parametrize(
+    ("name", "edits"),
+    [
+        ("m.csv", {"tier": "no match"}),
+        (
+            "m.sssom.tsv",
+            {
+                "predicate_id": "skos:broadMatch",
+                "object_id": "sssom:NoTermFound",
+                "object_label": "",
+            },
+        ),
+    ],
+)
+def test_no_match_in_the_first_row_does_not_confirm_the_next_candidate(tmp_path, name, edits):
+    rows = candidates(tmp_path / name)
+    rows.loc[1:, "predicate_id"] = "skos:closeMatch"
+    for column, value in edits.items():
+        rows.loc[0, column] = value
+    assert OURS.match(THEIRS, confirmed=rows)["Chairs"] == []
