@@ -221,6 +221,8 @@ class DecisionReader {
     const bool is_plain = !is_sssom();
     labelled_.push_back({cell(row, is_plain ? "target" : "object_id"),
                          cell(row, is_plain ? "target_label" : "object_label"), origin});
+    labelled_sources_.push_back({cell(row, is_plain ? "source" : "subject_id"),
+                                 cell(row, is_plain ? "source_label" : "subject_label"), origin});
     for (const auto& [title, column] : columns_) {
       const std::string value = cell(row, title.c_str());
       const bool is_ours = io::is_listed("comment reason", title)
@@ -257,7 +259,14 @@ class DecisionReader {
       }
     }
     if (!out.empty()) out[0].additions.assign(additions_.begin(), additions_.end());
-    warn_of_typed_labels(theirs);
+    warn_of_typed_labels(theirs, labelled_, "target", "object_id");
+
+    // A spreadsheet turns the id 1.10 into 1.1. A renamed source needs no warning.
+    std::vector<LabelledRow> sources = labelled_sources_;
+    std::erase_if(sources, [&](const LabelledRow& row) {
+      return row.label.empty() || source.resolve(row.label).empty();
+    });
+    warn_of_typed_labels(ours, sources, "source", "subject_id");
     for (const auto& [predicate, count] : unconfirming_) {
       warn_data(text(
           "match: ", count, " rows with the predicate '", shown(predicate), "' confirm no pair; ",
@@ -278,17 +287,18 @@ class DecisionReader {
     return std::string(io::stripped(row[column->second]));
   }
 
-  void warn_of_typed_labels(const NodeFinder& targets) const {
+  void warn_of_typed_labels(const NodeFinder& nodes, const std::vector<LabelledRow>& labelled,
+                            const char* side, const char* sssom_column) const {
     std::vector<const LabelledRow*> rows;
-    for (const LabelledRow& row : labelled_) {
-      if (targets.disagree(row.id, row.label)) rows.push_back(&row);
+    for (const LabelledRow& row : labelled) {
+      if (nodes.disagree(row.id, row.label)) rows.push_back(&row);
     }
     if (rows.empty()) return;
     warn_data(text("match: ", rows[0]->origin, ": the label '", shown(rows[0]->label),
-                   "' is not that of the target '", shown(rows[0]->id), "', and is ignored",
+                   "' is not that of the ", side, " '", shown(rows[0]->id), "', and is ignored",
                    rows.size() > 1 ? text(", as in ", rows.size() - 1, " further rows") : "",
                    ". To choose another node, type its id or label in the column ",
-                   is_sssom() ? "object_id" : "target"));
+                   is_sssom() ? sssom_column : side));
   }
 
   [[nodiscard]] bool is_negated(const Cells& row, const std::string& origin) const {
@@ -399,7 +409,8 @@ class DecisionReader {
   Prefixes prefixes_{kBuiltIn.begin(), kBuiltIn.end()};
   std::vector<std::pair<MatchDecision, RowPreference>> candidates_;
   std::vector<MatchDecision> exclusions_;
-  std::vector<LabelledRow> labelled_;                 // the targets of all rows
+  std::vector<LabelledRow> labelled_;  // the targets of all rows
+  std::vector<LabelledRow> labelled_sources_;
   std::set<std::string> additions_;                   // the reviewer's own metadata and columns
   std::map<std::string, std::int64_t> unconfirming_;  // rows by predicate
 };

@@ -61,3 +61,14 @@ def test_no_match_in_the_first_row_does_not_confirm_the_next_candidate(tmp_path,
     for column, value in edits.items():
         rows.loc[0, column] = value
     assert OURS.match(THEIRS, confirmed=rows)["Chairs"] == []
+
+
+def test_a_source_label_of_another_node_gets_a_warning(tmp_path):
+    ours, review = tmp_path / "ours.csv", tmp_path / "review.csv"
+    ours.write_text("id,parent,label\n1,,Home\n1.1,1,Rugs\n1.10,1,Seats\n")
+    index = SemanticIndex(ours)
+    review.write_text("source,source_label,target\n1.10,Former name,Chairs\n")
+    assert index.match(THEIRS, confirmed=review)["1.10"] == [("Chairs", 1)]
+    review.write_text("source,source_label,target\n1.1,Seats,Chairs\n")
+    with pytest.warns(RuntimeWarning, match="line 2: the label 'Seats' is not that of the source"):
+        index.match(THEIRS, confirmed=review)
