@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <unordered_map>
 #include <utility>
 
 #include "base/checks.hpp"
@@ -153,22 +154,37 @@ HierarchyAudit SemanticIndex::audit(std::int64_t k) const {
   const auto name = [&](std::int32_t v) { return s.name_of(tree[v].id); };
   HierarchyAudit out;
   std::set<std::pair<std::int32_t, std::int32_t>> listed;
-  for (const semantic::Audited& a : s.audit(s.finder())) {
-    if (!a.fits && std::ssize(out.suspects) < k) {
-      out.suspects.push_back(
-          {name(a.node), name(tree[a.node].parent), name(a.better_parent), a.suspicion});
+  const auto label = [&](std::int32_t v) -> const std::string& {
+    return s.texts.texts[at(tree[v].id)];
+  };
+  std::set<std::int32_t> with_namesake;
+  const auto add_duplicate = [&](std::int32_t v, std::int32_t twin, double similarity) {
+    const auto [first, second] = std::minmax(v, twin);
+    if (twin > 0 && label(v) == label(twin)) {
+      similarity = 1;
+      with_namesake.insert({v, twin});
     }
-    const auto [first, second] = std::minmax(a.node, a.twin);
-    // Different definitions must not hide equal names.
-    const bool is_namesake =
-        a.twin > 0 && s.texts.texts[at(tree[first].id)] == s.texts.texts[at(tree[second].id)];
-    const double similarity = is_namesake ? 1 : a.twin_similarity;
-    if (similarity < kDuplicateNames || !listed.emplace(first, second).second) continue;
+    if (similarity < kDuplicateNames || !listed.emplace(first, second).second) return;
     // Namesakes in distant branches are often intended.
     const std::int32_t one = tree[first].parent, other = tree[second].parent;
     const float location = one == other ? 1 : semantic::dot(routes[one], routes[other]);
     out.duplicates.push_back(
         {name(first), name(second), std::min(0.75 * similarity + 0.25 * location, 1.0)});
+  };
+  for (const semantic::Audited& a : s.audit(s.finder())) {
+    if (!a.fits && std::ssize(out.suspects) < k) {
+      out.suspects.push_back(
+          {name(a.node), name(tree[a.node].parent), name(a.better_parent), a.suspicion});
+    }
+    add_duplicate(a.node, a.twin, a.twin_similarity);
+  }
+
+  // Different definitions can make other nodes more similar, but must not hide equal names.
+  std::unordered_map<std::string_view, std::int32_t> latest;
+  for (std::int32_t v = 1; v < tree.size(); ++v) {
+    const std::int32_t former = std::exchange(latest[label(v)], v);
+    if (former > 0 && !(with_namesake.contains(former) && with_namesake.contains(v)))
+      add_duplicate(v, former, 1);
   }
   std::ranges::stable_sort(out.duplicates, std::greater{}, &DuplicateNodes::score);
   out.duplicates.resize(std::min(out.duplicates.size(), at(k)));

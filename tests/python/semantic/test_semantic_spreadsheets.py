@@ -72,3 +72,18 @@ def test_a_source_label_of_another_node_gets_a_warning(tmp_path):
     review.write_text("source,source_label,target\n1.1,Seats,Chairs\n")
     with pytest.warns(RuntimeWarning, match="line 2: the label 'Seats' is not that of the source"):
         index.match(THEIRS, confirmed=review)
+
+
+@pytest.mark.parametrize("defined", [False, True])
+def test_definitions_do_not_hide_equal_names_from_an_audit(tmp_path, defined):
+    bar, work = "A backless seat for a bar or kitchen counter", "Workshop equipment on wheels"
+    rows = {
+        "id": ["home", "seating", "office", "a", "b", "c", "d"],
+        "parent": ["", "home", "home", "seating", "seating", "office", "office"],
+        "label": ["Home", "Seating", "Office", "Stools", "Bar stools", "Stools", "Work stools"],
+    }
+    if defined:
+        rows["definition"] = ["", "", "", bar, bar, work, work]
+    pd.DataFrame(rows).to_csv(tmp_path / "ours.csv", index=False)
+    duplicates = SemanticIndex(tmp_path / "ours.csv").audit().duplicates
+    assert {"a", "c"} in [{pair.first, pair.second} for pair in duplicates]
