@@ -10,6 +10,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch {
@@ -70,7 +71,35 @@ std::optional<Tensor> joined_weights(std::span<const Sample> samples) {
                 [](const Sample& sample) -> const Tensor& { return *sample.weight; });
 }
 
+void copy_if_shared(Tensor& x) {
+  if (x.size() == 0) return;
+  const auto& storage = x.impl()->storage;
+  if (x.impl().use_count() > 1 || storage.use_count() > 1 || storage->writers > 0) x = x.clone();
+}
+
+// A shuffle buffer keeps samples while the stream goes on.
+class UnsharedStream final : public SampleStream {
+ public:
+  explicit UnsharedStream(std::unique_ptr<SampleStream> stream) : stream_(std::move(stream)) {}
+  [[nodiscard]] std::optional<Sample> next() override {
+    std::optional<Sample> sample = stream_->next();
+    if (!sample) return {};
+    return unshared(*std::move(sample));
+  }
+  bool skip() override { return stream_->skip(); }
+
+ private:
+  std::unique_ptr<SampleStream> stream_;
+};
+
 }  // namespace
+
+Sample unshared(Sample sample) {
+  copy_if_shared(sample.input);
+  copy_if_shared(sample.target);
+  if (sample.weight) copy_if_shared(*sample.weight);
+  return sample;
+}
 
 void check_weights(const char* op, const Sample& sample, std::string_view which) {
   if (!sample.weight) return;
@@ -140,6 +169,7 @@ void BatchMaker::start() {
   const SampleSource& source = *source_;
   if (!source.sized() || streams(plan_->order)) {
     if (auto stream = source.stream()) {
+      stream = std::make_unique<UnsharedStream>(std::move(stream));
       // A part of a file leaves out added rows, and raises here if rows were lost.
       if (source.sized() && is_part(plan_->order)) {
         const Order first_rows{.kind = Order::Kind::take, .n = plan_->ordered_rows(source.size())};
@@ -162,7 +192,8 @@ Sample BatchMaker::mapped(Sample sample) const {
   for (const SampleMap* f : maps_) {
     std::optional<Tensor> weight = sample.weight;
     sample = (*f)(std::move(sample));
-    if (!sample.weight) sample.weight = std::move(weight);
+    if (!sample.weight) sample.weight = std::exchange(weight, std::nullopt);
+    sample = unshared(std::move(sample));
   }
   check_weights("map", sample, "");
   return sample;
@@ -175,7 +206,7 @@ std::optional<Sample> BatchMaker::next_sample() {
   if (stream_) {
     sample = stream_->next();
   } else if (drawn_ < positions_.count) {
-    sample = block_rows_ > 0 ? draw_from_block(1) : source_->at(positions_.at(drawn_++));
+    sample = block_rows_ > 0 ? draw_from_block(1) : unshared(source_->at(positions_.at(drawn_++)));
   }
   if (sample && !maps_.empty()) sample = mapped(std::move(*sample));
   return sample;

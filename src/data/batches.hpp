@@ -68,6 +68,10 @@ namespace data {
 /// Whether the tensor is in host memory and untracked, so that it can be copied directly.
 [[nodiscard]] bool is_plain(const Tensor& x);
 
+/// Returns the sample with copies of the tensors that somebody else can reach. A `map` may then
+/// change it in place, and its source may fill the same memory with the next sample.
+[[nodiscard]] Sample unshared(Sample sample);
+
 /// Throws unless the sample's weights, if any, are a column of finite numbers >= 0, one a row of
 /// the target. `which` says whose they are.
 void check_weights(const char* op, const Sample& sample, std::string_view which);

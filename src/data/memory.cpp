@@ -41,6 +41,12 @@ class VectorSource final : public SampleSource {
   [[nodiscard]] Sample at(std::int64_t i) const override {
     return samples_[static_cast<std::size_t>(i)];
   }
+  // No sample changes while the batch is joined, so none needs a copy of its own.
+  [[nodiscard]] Batch gather(std::span<const std::int64_t> indices) const override {
+    data::SampleJoin out;
+    for (const std::int64_t i : indices) out.add(at(i));
+    return out.take();
+  }
 
  private:
   std::vector<Sample> samples_;
@@ -98,7 +104,7 @@ std::optional<Tensor> SampleSource::targets(std::span<const std::int64_t>) const
 
 Batch SampleSource::gather(std::span<const std::int64_t> indices) const {
   data::SampleJoin out;
-  for (const std::int64_t i : indices) out.add(at(i));
+  for (const std::int64_t i : indices) out.add(data::unshared(at(i)));
   return out.take();
 }
 

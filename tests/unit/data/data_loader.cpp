@@ -309,3 +309,57 @@ TEST_CASE("a loader's parts make the same loader") {
     check_error(Errc::invalid_value, [&] { (void)DataLoader::from_parts(parts); });
   }
 }
+
+TEST_CASE("a map that works in place leaves the data as they are") {
+  const Tensor x(1, 1, {8});
+  const auto halve = [](Sample sample) {
+    sample.input /= 2;
+    return sample;
+  };
+  for (const DataLoader& loader : {dataset::from_vec({{x, x}}), dataset::from_tensors(x, x),
+                                   dataset::from_fn(1, [&](std::int64_t) {
+                                     return Sample{x, x};
+                                   })}) {
+    for (int epoch = 0; epoch < 3; ++epoch) {
+      const Batch batch = loader.map(halve).iter().next().value();
+      CHECK(batch.input.item() == 4);
+      CHECK(batch.target.item() == 8);
+    }
+  }
+  CHECK(x.item() == 8);
+}
+
+TEST_CASE("a source or a map may use the same memory for each sample") {
+  struct Counting final : SampleStream {
+    std::optional<Sample> next() override {
+      if (x.item() == 3) return {};
+      x += 1;
+      return Sample{x, x};
+    }
+    Tensor x = Tensor::full(1, 1, -1);
+  };
+  struct Streamed final : SampleSource {
+    [[nodiscard]] bool sized() const noexcept override { return false; }
+    [[nodiscard]] std::int64_t size() const override { return 0; }
+    [[nodiscard]] Sample at(std::int64_t /*index*/) const override { return {}; }
+    [[nodiscard]] std::unique_ptr<SampleStream> stream() const override {
+      return std::make_unique<Counting>();
+    }
+  };
+  float memory = 0;
+  const auto read = [&](std::int64_t i) {
+    memory = static_cast<float>(i);
+    return Sample{Tensor::adopt(&memory, 1, 1, nullptr), Tensor(1, 1)};
+  };
+  const auto reread = [&](const Sample& sample) {
+    return read(static_cast<std::int64_t>(sample.input.at(0, 0)));
+  };
+
+  const DataLoader streamed(std::make_shared<Streamed>());
+  for (const DataLoader& loader :
+       {streamed, streamed.shuffle(0, 3), dataset::from_fn(4, read), numbered(4).map(reread)}) {
+    std::vector<float> values = loader.batched(4).iter().next().value().input.to_vector();
+    std::ranges::sort(values);
+    CHECK(values == std::vector<float>{0, 1, 2, 3});
+  }
+}
