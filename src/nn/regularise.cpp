@@ -37,6 +37,7 @@ Tensor dropout_mask(Shape shape, double p, DeviceId device) {
 Dropout::Dropout(double p) : p_(p) { check_dropout("Dropout", "p", p); }
 
 Tensor Dropout::forward(const Tensor& input) {
+  check_not_moved_from();
   if (p_ == 0 || !training() || input.size() == 0) return input;
   const Tensor mask = dropout_mask(input.shape(), p_, input.device());
   return detail::in_space_of(ops::mul(input, mask), input);

@@ -224,3 +224,13 @@ TEST_CASE("a container computes with a replaced module, and other built-in layer
     CHECK(composite->children() == parts);
   }
 }
+
+TEST_CASE("a layer with a mode refuses forward after a move, since eval no longer reaches it") {
+  const auto check = [](auto layer) {
+    const Sequential owner({std::move(layer)});
+    // NOLINTNEXTLINE(bugprone-use-after-move)
+    check_fails(Errc::invalid_value, {"moved from"}, [&] { (void)layer.forward(Tensor(2, 4)); });
+  };
+  check(Dropout(0.5));
+  check(PoincareBatchNorm(4, -1.0));
+}
