@@ -210,6 +210,10 @@ std::vector<Optimizer::Work> Optimizer::prepare(bool trusted, Reached& reached) 
 }
 
 void Optimizer::run(bool trusted) {
+  require(
+      !groups_.empty(), Errc::invalid_value, "step",
+      "the optimizer was moved from, and has lost its parameters: use the one that it was moved "
+      "to, such as trainer.optimizer(), or share it with std::make_shared");
   const NoInterrupt whole;
   const auto turn = turns_.take_turn();
   const NoGrad guard;

@@ -230,3 +230,9 @@ TEST_CASE("a tape's buffer is the gradient, clipped and stepped by as any other"
   optim::SGD({p}).zero_grad();
   CHECK(same_bits(p.tape()->buffer(), Tensor(4, 3)));
 }
+
+TEST_CASE("an optimiser that was moved from refuses to step") {
+  optim::Adam first({parameter(1)});
+  const optim::Adam second(std::move(first));
+  check_error(Errc::invalid_value, [&] { first.step(); });  // NOLINT(bugprone-use-after-move)
+}
