@@ -43,6 +43,15 @@ TrainerOptions checked(TrainerOptions options) {
   return options;
 }
 
+void warn_of_used_scheduler(const optim::Scheduler& scheduler, const optim::Optimizer& optimizer) {
+  const optim::SchedulerState& used = scheduler.state();
+  const bool was_attached = !used.base_rates.empty();
+  if (!was_attached || used.t == 0 || used.factor == 1.0 || optimizer.state().step > 0) return;
+  warn_model(text("[ModuleTrainer] the scheduler has taken ", used.t,
+                  " steps and the optimizer none, so training starts at ", used.factor,
+                  " times the learning rate. A new scheduler starts from the beginning"));
+}
+
 void check_module(std::string_view op, const nn::ModulePtr& module) {
   require(module != nullptr, Errc::invalid_value, op, "module is required");
 }
@@ -55,6 +64,7 @@ ModuleTrainer::ModuleTrainer(TrainerOptions options) : state_(std::make_unique<S
   if (state_->options.device != "auto") (void)state_->device();
   *state_->fallback_rate = state_->options.fallback_learning_rate;
   if (state_->options.scheduler != nullptr && state_->options.optimizer != nullptr) {
+    warn_of_used_scheduler(*state_->options.scheduler, *state_->options.optimizer);
     state_->options.scheduler->attach(state_->options.optimizer);
   }
 }

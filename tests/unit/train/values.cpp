@@ -2,6 +2,7 @@
 #include <type_traits>
 
 #include "check_error.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/linear.hpp"
 #include "spiraltorch/optim/clip.hpp"
 #include "support.hpp"
@@ -67,4 +68,21 @@ TEST_CASE("gradients of what a module returns are clipped") {
   for (nn::Parameter& p : line.parameters()) p.set_grad(Tensor(1, 1, {3}));
   CHECK(optim::clip_grad_norm_(line.parameters(), 1.0) == doctest::Approx(std::sqrt(18.0)));
   CHECK(line.weight().grad()->item() == doctest::Approx(1 / std::sqrt(2.0)));
+}
+
+TEST_CASE("options that are used again with a new optimiser warn of their advanced scheduler") {
+  const auto line = std::make_shared<nn::Linear>(1, 1);
+  const std::vector<Batch> data{{Tensor(1, 1, {1}), Tensor(1, 1, {0})}};
+  TrainerOptions options{.optimizer = optim::SGD(line->parameters()),
+                         .scheduler = optim::StepLR(1, 0.5)};
+  (void)ModuleTrainer(options).fit(line, nn::MeanSquaredError(), data, 2, {}, {.progress = {}});
+
+  std::string heard;
+  const WarningScope scope([&](std::string_view message) { heard += message; });
+  const ModuleTrainer continued(options);
+  CHECK(heard.empty());
+
+  options.optimizer = optim::SGD(line->parameters());
+  const ModuleTrainer other(options);
+  CHECK(heard.find("starts at 0.25 times the learning rate") != std::string::npos);
 }
