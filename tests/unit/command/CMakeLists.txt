@@ -1,2 +1,3 @@
-spiraltorch_test(unit_command unit SOURCES "early.cpp parser.cpp text.cpp" convert.cpp)
+spiraltorch_test(unit_command unit SOURCES
+  "convert.cpp early.cpp parser.cpp text.cpp")
 target_include_directories(unit_command SYSTEM PRIVATE ${SPIRALTORCH_CLI11_INCLUDE})

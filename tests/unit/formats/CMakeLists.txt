@@ -1,16 +1,7 @@
 spiraltorch_test(unit_formats unit SOURCES
-  "arrows.cpp"
-  "dot.cpp"
-  "gexf.cpp"
-  "graph_rows.cpp"
-  "graphml.cpp"
-  "json_graph.cpp"
-  "json_tree.cpp"
-  "layouts.cpp"
-  "newick.cpp"
-  "obo.cpp"
-  "outline.cpp"
-  "paths.cpp"
-  "rdf_xml.cpp"
-  "turtle.cpp"
-  "xml_tree.cpp")
+  "arrows.cpp newick.cpp outline.cpp paths.cpp"
+  "dot.cpp graph_rows.cpp"
+  "gexf.cpp graphml.cpp json_tree.cpp xml_tree.cpp"
+  json_graph.cpp
+  "layouts.cpp turtle.cpp"
+  "obo.cpp rdf_xml.cpp")

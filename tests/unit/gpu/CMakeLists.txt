@@ -5,11 +5,16 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
   set(slowest "lorentz: row-wise operations*" "ball: gradients of row-wise*" "elementwise: random operands"
     "*rank: layouts of rows*" "*rank: families by radix")
   spiraltorch_test(unit_gpu unit SPLIT points=ball:*,lorentz:* WITHOUT ${slowest} SOURCES
-    "ball.cpp ball_tiles.cpp gather.cpp layers.cpp" elementwise.cpp
-    "ball_grad.cpp embed.cpp linear.cpp reduce.cpp" "embed_distances.cpp embed_pools.cpp"
+    "attention.cpp elementwise.cpp"
+    "ball.cpp ball_tiles.cpp gather.cpp layers.cpp"
+    "ball_grad.cpp embed.cpp linear.cpp reduce.cpp"
+    "ball_mean.cpp rank_golden.cpp rank_range.cpp row_gradient.cpp softmax.cpp"
     "data.cpp detour.cpp lorentz.cpp search.cpp table.cpp"
-    "ball_mean.cpp rank_golden.cpp rank_range.cpp row_gradient.cpp softmax.cpp" "loss.cpp optim.cpp" attention.cpp matmul.cpp norm.cpp
-    "parts.cpp sampling.cpp survive.cpp" rank.cpp)
+    "embed_distances.cpp embed_pools.cpp parts.cpp sampling.cpp survive.cpp"
+    "loss.cpp optim.cpp"
+    matmul.cpp
+    norm.cpp
+    rank.cpp)
   spiraltorch_needs_toolkit(embed.cpp embed_distances.cpp embed_pools.cpp)
   target_include_directories(unit_gpu SYSTEM PRIVATE ${SPIRALTORCH_WEBGPU_INCLUDE})
   set(patience 1500)  # seconds: a slow core needs nine minutes to compile all kernels

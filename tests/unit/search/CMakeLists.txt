@@ -1,1 +1,3 @@
-spiraltorch_test(unit_search unit SOURCES "exact.cpp files.cpp index.cpp" embedding.cpp recorded_space.cpp)
+spiraltorch_test(unit_search unit SOURCES
+  "embedding.cpp recorded_space.cpp"
+  "exact.cpp files.cpp index.cpp")

@@ -1,1 +1,2 @@
-spiraltorch_test(unit_sot unit SOURCES hyperbolic.cpp plan.cpp)
+spiraltorch_test(unit_sot unit SOURCES
+  "hyperbolic.cpp plan.cpp")
