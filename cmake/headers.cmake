@@ -95,6 +95,12 @@ if(wgpu IN_LIST SPIRALTORCH_BACKENDS AND NOT EXISTS "${SPIRALTORCH_WEBGPU_INCLUD
       673658bc2bd70ec39fc55ebe6bb0173cf6d0a603)
     set(found ${fetched_folder})
   endif()
+  # pip installs wgpu into another folder in each run, which would change every compile command.
+  if(found)
+    set(copy ${PROJECT_BINARY_DIR}/fetched/webgpu)
+    configure_file(${found}/webgpu.h ${copy}/webgpu.h COPYONLY)
+    set(found ${copy})
+  endif()
   set(SPIRALTORCH_WEBGPU_INCLUDE "${found}" CACHE PATH "Folder of webgpu.h" FORCE)
   if(NOT found)
     set(remedy "webgpu.h is not on this system, and ${fetch_error}. Run\n  pip install wgpu==0.32.0\n\

@@ -99,6 +99,15 @@ def progress() -> Iterator[None]:
             terminal.write("\n")
 
 
+def forget_configuration(folder: pathlib.Path) -> None:
+    """Deletes the settings of earlier builds, which name pip's former temporary environment.
+
+    If scikit-build-core finds them, it deletes the compiled objects too.
+    """
+    for stale in (*folder.glob("*/CMakeCache.txt"), *folder.glob("*/.skbuild-info.json")):
+        stale.unlink()
+
+
 def build_wheel(
     wheel_directory: str,
     config_settings: dict[str, Any] | None = None,
@@ -106,6 +115,8 @@ def build_wheel(
 ) -> str:
     # ./run.sh and ./test.sh pack a build that they have compiled already.
     is_compiled = (config_settings or {}).get("build-dir") == "build/dev"
+    if "build-dir" not in (config_settings or {}):
+        forget_configuration(pathlib.Path("build/wheel"))
     with contextlib.nullcontext() if is_compiled else progress():
         return build.build_wheel(wheel_directory, config_settings, metadata_directory)
 
