@@ -6,6 +6,12 @@ cd "$(dirname "$0")"
 # shellcheck source=tools/dev_build.sh
 . tools/dev_build.sh
 
+if [ $# -gt 0 ]; then
+  sed -n '2,3s/^# //p' run.sh
+  [[ $1 =~ ^(-h|--help)$ ]] || { echo "It takes no arguments." >&2 && exit 2; }
+  exit
+fi
+
 announce "$build_packages" "$build_requirements"
 echo "Then it builds SpiralTorch and installs it into .venv. docs/install.md says how long that takes."
 prepare_with "$build_packages" "$build_requirements"
