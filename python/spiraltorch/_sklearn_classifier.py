@@ -151,6 +151,9 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         """The fraction of `X`, by `sample_weight`, whose whole path in `y` is predicted."""
         check_is_fitted(self)
         true = paths_of(y, self.separator, self.hierarchy_)
-        predicted = self.classifier_.predict_many(_texts(X)).paths
+        if self.hierarchy_ is None:  # earlier releases named the class of the float32 3 "3.0"
+            predicted = paths_of(self.predict(X), self.separator)
+        else:
+            predicted = self.classifier_.predict_many(_texts(X)).paths
         is_right = [_key(a) == _key(b) for a, b in zip(true, predicted, strict=True)]
         return float(np.average(is_right, weights=sample_weight))

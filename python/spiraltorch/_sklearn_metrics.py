@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+import numpy as np
 from sklearn.metrics import make_scorer
 
 from ._core import Hierarchy, _cell_name  # type: ignore[attr-defined]
@@ -18,8 +19,8 @@ cell_name: Callable[[Any], tuple[str | None, bool]] = _cell_name
 def level_name(value: Any) -> str:
     """Empty for a missing value. A column with missing values holds the number 3 as 3.0."""
     name = cell_name(value)[0]
-    # Stored classifiers name the float32 label 3 "3.0".
-    return "" if name is None else (name if isinstance(value, float) else str(value)).strip()
+    is_float = isinstance(value, float | np.floating)
+    return "" if name is None else (name if is_float else str(value)).strip()
 
 
 def labels_of(y: Any) -> Any:
