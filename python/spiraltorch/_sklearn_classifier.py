@@ -106,7 +106,7 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         if not isinstance(seed, int):
             seed = int(check_random_state(seed).randint(2**31))
         labels = labels_of(y)
-        paths = paths_of(labels, self.separator, hierarchy)
+        paths = paths_of(y, self.separator, hierarchy)
         classifier = PathClassifier(**options, seed=seed)
         given = paths if hierarchy is None else [path[-1:] for path in paths]
         classifier.fit(_texts(X), given, weights=sample_weight, hierarchy=hierarchy)

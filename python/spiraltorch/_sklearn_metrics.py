@@ -42,8 +42,10 @@ def labels_of(y: Any) -> Any:
 
 def paths_of(y: Any, separator: str, hierarchy: Hierarchy | None = None) -> list[Path]:
     """Labels as paths: of strings with separators, of rows of levels, or of a hierarchy's nodes."""
-    out = []
-    for label in labels_of(y):
+    out, labels = [], labels_of(y)
+    if getattr(y, "shape", ())[1:] == (1,):  # one column holds whole labels, not a top level
+        labels = [row[0] for row in labels]
+    for label in labels:
         is_row = hasattr(label, "__len__") and not isinstance(label, str)
         levels = label if is_row else level_name(label).split(separator)
         path = tuple(name for name in map(level_name, levels) if name)

@@ -17,3 +17,17 @@ def test_a_missing_level_does_not_rename_the_other_codes(dtype):
     model = HierarchicalClassifier().fit(X, y)
     assert model.score(X[:1], y[:1]) == 1
     assert hierarchical_f1(y[:1], model.predict(X[:1])) == 1
+
+
+@pytest.mark.parametrize("convert", [pl.DataFrame.clone, pl.DataFrame.to_arrow, np.array])
+def test_a_table_of_one_column_holds_paths(convert):
+    true = convert(pl.DataFrame({"job": ["Health > Nurse"]}))
+    predicted = convert(pl.DataFrame({"job": ["Health > Doctor"]}))
+    assert hierarchical_f1(true, predicted) == 1 / 2
+    assert hierarchical_f1(true, ["Health > Nurse"]) == 1
+
+    y = convert(pl.DataFrame({"job": ["a > b", "a > c", "d > e", "d > f"] * 5}))
+    model = HierarchicalClassifier().fit(X, y)
+    assert ("a", "b") in model.classifier_.classes
+    assert model.score(X, y) == 1
+    assert tree_distance(y, model.predict(X)) == 0
