@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
+from numbers import Real
 from typing import Any
 
 import numpy as np
@@ -115,10 +116,12 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         return self
 
     def _set_classes(self, labels: dict[str, Any]) -> None:
-        """Each class as its label was given, or else as a path or a node's name."""
+        """Each class as its label was given, or else written like the given ones."""
         labels.pop("", None)  # missing ones
         paths, first = self.classifier_.classes, next(iter(labels.values()), "")
         has_levels = hasattr(first, "__len__") and not isinstance(first, str)
+        if self.hierarchy_ is not None:
+            labels = self._written_like(labels, first, has_levels) | labels
         if has_levels:
             given = (labels.get(_key(path), path) for path in paths)
             rows = [[cell if level_name(cell) else "" for cell in row] for row in given]
@@ -134,6 +137,29 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         self._order = np.argsort(names)
         self.classes_, self._outputs = names[self._order], outputs[self._order]
         self._rows = {paths[column]: row for row, column in enumerate(self._order)}
+
+    def _written_like(self, labels: dict[str, Any], first: Any, has_levels: bool) -> dict[str, Any]:
+        """The hierarchy's classes as `labels` has them: ids or labels; nodes, or paths."""
+        tree: Any = self.hierarchy_
+        paths = {_key(path): path for path in self.classifier_.classes}
+        rows = paths_of(np.array(list(labels.values()), dtype=object), self.separator)
+        seen = [(paths[key], row) for key, row in zip(labels, rows, strict=True) if key in paths]
+        starts = (0, 1, -1) if has_levels else (-1, 0, 1)  # 1 leaves out the root
+        name, start = max(
+            ((name, start) for name in (str, tree.label) for start in starts),
+            key=lambda form: sum(tuple(map(form[0], a[form[1] :])) == b for a, b in seen),
+        )
+
+        is_number = isinstance(next(iter(first)) if has_levels else first, Real)
+        is_column = has_levels and all(len(label) == 1 for label in labels.values())
+        out = {}
+        for key, path in paths.items():
+            cells: list[Any] = list(map(name, path[start:] or path))
+            if " > ".join(cells) in tree or cells[-1] in tree:  # else it has namesakes
+                cells = [int(c) if is_number and re.fullmatch(_ID, c) else c for c in cells]
+                whole = cells[0] if len(cells) == 1 else self.separator.join(map(str, cells))
+                out[key] = [whole] if is_column else cells if has_levels else whole
+        return out
 
     def predict(self, X: Any) -> Any:  # noqa: N803
         """The most likely label of each text of `X`, in the form of the training's `y`."""

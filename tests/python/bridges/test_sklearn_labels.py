@@ -31,3 +31,27 @@ def test_a_table_of_one_column_holds_paths(convert):
     assert ("a", "b") in model.classifier_.classes
     assert model.score(X, y) == 1
     assert tree_distance(y, model.predict(X)) == 0
+
+
+FORMS = {
+    "label": lambda code, group, job: job,
+    "path": lambda code, group, job: f"{group} > {job}",
+    "column": lambda code, group, job: [f"{group} > {job}"],
+    "levels": lambda code, group, job: [group, job],
+    "levels with the root": lambda code, group, job: ["All", group, job],
+    "id": lambda code, group, job: str(code),
+    "float": lambda code, group, job: float(code),
+    "levels of codes": lambda code, group, job: [code // 10, code],
+}
+
+
+@pytest.mark.parametrize("form", FORMS)
+def test_a_class_without_samples_is_written_like_the_others(form):
+    jobs = [(11, "Health", "Nurse"), (12, "Health", "Doctor"), (21, "Trade", "Plumber")]
+    jobs += [(22, "Trade", "Welder"), (13, "Health", "Dentist")]
+    nodes = [(9, None, "All"), (1, 9, "Health"), (2, 9, "Trade")]
+    nodes += [(code, code // 10, job) for code, _, job in jobs]
+    tree = st.Hierarchy.read(pl.DataFrame(nodes, ["id", "parent", "label"], orient="row"))
+    *y, dentist = (FORMS[form](*job) for job in jobs)
+    model = HierarchicalClassifier(hierarchy=tree).fit(X, np.array(y * 5))
+    assert model.predict(["dentist", X[0]]).tolist() == [dentist, y[0]]
