@@ -7,6 +7,7 @@
 
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "data/table/date_cell.hpp"
 #include "data/table/encoding.hpp"
 #include "io/number.hpp"
 #include "io/number_cell.hpp"
@@ -72,6 +73,11 @@ class Places {
     return like == small_.end() ? -1 : like->second;
   }
   [[nodiscard]] std::string loose(const std::string& name) const {
+    // Libraries write one ISO date in several ways. No other key has a capital letter.
+    if (name.size() >= 10 && name[4] == '-' && name[7] == '-') {
+      const auto moment = read_date(name, DateOrder::day_first);
+      if (moment) return "T" + to_text(moment->seconds);
+    }
     return small_letters(by_value_ ? name : plain_numeral(name));
   }
 
