@@ -12,6 +12,7 @@ from ._core import (  # type: ignore[attr-defined]
     _handle_identity,
     _is_mode_default,
     _layer_settings,
+    _members,
     _own_buffers,
     _parameter_identity,
     _set_is_mode_default,
@@ -183,9 +184,12 @@ def _module_state(self: Module) -> dict[str, Any]:
     if isinstance(self, _COMPOSITES):
         state["parts"] = [_module_state(part) for part in self.children()]
     if not native:
+        # A part that replaced a placeholder such as None was registered after later attributes.
+        places = {name: place for place, (name, _) in enumerate(_members(self))}
+        attributes = getattr(self, "__dict__", {})
         state["attributes"] = {
             name: _one_handle(value) if isinstance(value, _core.Parameter) else value
-            for name, value in getattr(self, "__dict__", {}).items()
+            for name, value in sorted(attributes.items(), key=lambda item: places.get(item[0], -1))
             if name not in state["buffers"]
         }
     return state

@@ -427,3 +427,17 @@ def test_a_projector_with_an_ngram_encoder_is_copied(texts):
     for twin in (copy.deepcopy(model), pickle.loads(pickle.dumps(model))):
         assert repr(twin[1].text_encoder()) == repr(encoder)
         assert twin[1].encode_text("iced tea").data() == encoder.encode_z_space("iced tea").data()
+
+
+class LateHead(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.head = None
+        self.body = nn.Linear(2, 2)
+        self.head = nn.Linear(2, 2)
+
+
+def test_a_copy_has_its_parts_in_the_same_order(twin):
+    model = LateHead()
+    expected = [(name, p.tolist()) for name, p in model.named_parameters()]
+    assert [(name, p.tolist()) for name, p in twin(model).named_parameters()] == expected
