@@ -173,10 +173,12 @@ def _module_state(self: Module) -> dict[str, Any]:
     own = self.named_parameters() if native and not holds else []
     if isinstance(self, _WITH_BALLS):  # the balls' curvatures are their own state
         own = [pair for pair in own if not pair[0].endswith("::log_curvature")]
+    attributes = getattr(self, "__dict__", {})
     state: dict[str, Any] = {
         "training": self.training,
         "metadata": self.metadata(),
-        "buffers": {name: _one_buffer(buffer) for name, buffer in _own_buffers(self)},
+        # An attribute is the very object that lists or other modules may refer to.
+        "buffers": {name: _one_buffer(attributes.get(name, x)) for name, x in _own_buffers(self)},
         "parameters": {name: _one_handle(parameter) for name, parameter in own},
     }
     if _is_mode_default(self):
@@ -186,7 +188,6 @@ def _module_state(self: Module) -> dict[str, Any]:
     if not native:
         # A part that replaced a placeholder such as None was registered after later attributes.
         places = {name: place for place, (name, _) in enumerate(_members(self))}
-        attributes = getattr(self, "__dict__", {})
         state["attributes"] = {
             name: _one_handle(value) if isinstance(value, _core.Parameter) else value
             for name, value in sorted(attributes.items(), key=lambda item: places.get(item[0], -1))

@@ -441,3 +441,19 @@ def test_a_copy_has_its_parts_in_the_same_order(twin):
     model = LateHead()
     expected = [(name, p.tolist()) for name, p in model.named_parameters()]
     assert [(name, p.tolist()) for name, p in twin(model).named_parameters()] == expected
+
+
+class ListedBuffer(nn.Module):
+    def __init__(self, scale):
+        super().__init__()
+        self.register_buffer("scale", st.Tensor.full(1, 2, scale))
+        self.scales = [self.scale]
+
+    def forward(self, x):
+        return x * self.scales[0]
+
+
+def test_other_references_to_a_buffer_follow_it_in_a_copy(twin):
+    model = twin(ListedBuffer(1.0))
+    model.load_state_dict(ListedBuffer(3.0).state_dict())
+    assert model(st.Tensor([[1, 2]])).tolist() == [[3, 6]]
