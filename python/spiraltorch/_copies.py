@@ -86,6 +86,18 @@ class _Buffer:
     def __init__(self, tensor: _core.Tensor) -> None:
         self.tensor = tensor
 
+    def __deepcopy__(self, memo: Any) -> _Buffer:
+        import copy
+
+        return _Buffer(copy.deepcopy(self.tensor, memo))
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        """Puts the buffer where unpickled parameters are. All its handles follow."""
+        holder: Any = _core.Sequential()
+        holder.register_buffer("buffer", state["tensor"])
+        holder._move_buffers(_core.Tensor(1, 1))
+        self.tensor = state["tensor"]
+
 
 _buffers: WeakValueDictionary[int, _Buffer] = WeakValueDictionary()
 

@@ -5,6 +5,7 @@ import inspect
 import io
 import pickle
 
+import emulated_gpu
 import numpy as np
 import pytest
 
@@ -457,3 +458,16 @@ def test_other_references_to_a_buffer_follow_it_in_a_copy(twin):
     model = twin(ListedBuffer(1.0))
     model.load_state_dict(ListedBuffer(3.0).state_dict())
     assert model(st.Tensor([[1, 2]])).tolist() == [[3, 6]]
+
+
+def test_unpickled_buffers_are_on_the_device_of_the_parameters(root, tmp_path):
+    program = """
+import copy, pickle
+model = st.nn.PoincareBatchNorm(2)
+with st.SpiralSession(device=device):
+    copies = pickle.loads(pickle.dumps(model)), copy.deepcopy(model), copy.copy(model)
+tensors = [[*m.parameters(), *dict(m.named_buffers()).values()] for m in copies]
+print(json.dumps([sorted({x.device.partition(":")[0] for x in each}) for each in tensors]))
+"""
+    gpu = "cuda", emulated_gpu.environment(root, "cuda", tmp_path)
+    assert emulated_gpu.run(gpu, program) == [["cuda"], ["cpu"], ["cpu"]]
