@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from contextvars import ContextVar
+from types import CellType, FunctionType
 
 from ._core import (  # type: ignore[attr-defined]
     Euclidean,
@@ -49,6 +50,23 @@ class _Stored:
         if hasattr(function, "__self__"):
             return _find_function, (function.__self__, function.__name__)
         return _find_function, (function.__module__, function.__qualname__)
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> _Stored:
+        """A closure such as `lambda x: self.layer(x)` refers to the copy of its module."""
+        import copy
+
+        make, arguments = self.__reduce__()
+        out, old = make(*copy.deepcopy(arguments, memo)), self.function
+        if isinstance(old, FunctionType) and old.__closure__:
+            cells = [*old.__closure__]
+            for i, cell in enumerate(old.__closure__):
+                held = None if cell == CellType() else cell.cell_contents
+                if isinstance(held, Module | Tensor) and id(held) in memo:
+                    cells[i] = CellType(memo[id(held)])
+                    new = FunctionType(old.__code__, old.__globals__, None, None, tuple(cells))
+                    new.__defaults__, new.__kwdefaults__ = old.__defaults__, old.__kwdefaults__
+                    out.function = new
+        return out
 
 
 def _find_function(owner: object, name: str) -> _Stored:

@@ -471,3 +471,20 @@ print(json.dumps([sorted({x.device.partition(":")[0] for x in each}) for each in
 """
     gpu = "cuda", emulated_gpu.environment(root, "cuda", tmp_path)
     assert emulated_gpu.run(gpu, program) == [["cuda"], ["cpu"], ["cpu"]]
+
+
+class WithLambdas(nn.Module):
+    def __init__(self):
+        super().__init__()
+        self.layer = layer = nn.Linear(2, 2)
+        self.chain = nn.Sequential(lambda x: self.layer(x), lambda x: layer(x), st.Tensor.tanh)
+
+    def forward(self, x):
+        return self.chain(x)
+
+
+def test_the_lambdas_of_a_deep_copy_use_its_own_weights():
+    model, x = WithLambdas(), st.Tensor([[0.1, 0.2]])
+    best, expected = copy.deepcopy(model), model(x).tolist()
+    model.load_state_dict(WithLambdas().state_dict())
+    assert best(x).tolist() == expected != model(x).tolist()
