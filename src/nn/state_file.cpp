@@ -461,6 +461,16 @@ void set_metadata_of(Module& module, const MetadataByPlace& metadata, std::strin
     if (found == metadata.end()) return;
     for (const auto& [key, value] : found->second) part.set_metadata(key, value);
   };
+
+  // The encoding of a later training would hide the one that the file has for a part.
+  for (const std::string key : {"table", "text_encoding"}) {
+    const auto has_key = [&](const auto& place) { return place.second.contains(key); };
+    const auto saved = std::ranges::find_if(metadata, has_key);
+    if (!prefix.empty() || saved == metadata.end() || !module.metadata().contains(key)) continue;
+    if (saved->first.empty() || saved->second.at(key) == module.metadata().at(key)) continue;
+    module.set_metadata(key, "");
+    if (key == "table") module.set_metadata("classes", "");
+  }
   take("", module);
   for (const auto& [path, part] : module.named_descendants()) take(path, *part);
 }

@@ -349,3 +349,27 @@ def test_restoring_the_best_epoch_restores_buffers(resumed, tmp_path):
     best = history[history.best_epoch][1].mean_loss
     assert trainer.evaluate(net, nn.MeanSquaredError(), data).mean_loss == best
     assert net.count.item() == 4 * (history.best_epoch + 1)
+
+
+def fit_on_table(model, scale):
+    table = {"x": [scale * (i - 9.5) + scale**2 for i in range(20)], "y": ["a"] * 10 + ["b"] * 10}
+    trainer = st.ModuleTrainer(optimizer=optim.Adam(model.parameters(), lr=0.1))
+    loader = st.dataset.from_table(table, "y").loader().batched(20)
+    trainer.fit(model, nn.CrossEntropy(), loader, 20, new_encoding=True, progress=False)
+    return table
+
+
+ROLLBACKS = [
+    lambda path, net: net.load(path),
+    lambda path, net: st.ModuleTrainer().resume(path, net),
+]
+
+
+@pytest.mark.parametrize("roll_back", ROLLBACKS)
+def test_a_later_encoding_does_not_hide_that_of_the_file(tmp_path, roll_back):
+    net = nn.Sequential(nn.Linear(1, 2, init="zeros"))
+    table = fit_on_table(net[0], 1.0)
+    st.ModuleTrainer().checkpoint(tmp_path / "old", net)
+    fit_on_table(net, 30.0)
+    roll_back(tmp_path / "old", net)
+    assert st.predict(net, table).labels == table["y"]
