@@ -146,6 +146,9 @@ class LorentzTransformerEncoderLayer(Layer):
         attended, _ = self.self_attn(
             self.norm1(x) if self.norm_first else x, is_causal=is_causal, **masks
         )
+        if self.dropout.training and not getattr(self.self_attn, "batch_first", True):
+            # Dropout draws in the order of memory, so take the layout of the path without hooks.
+            attended = attended.movedim(0, -2).contiguous().movedim(-2, 0)
         x = self.residual1(x, self._dropped(attended))
         x = x if self.norm_first else self.norm1(x)
 

@@ -1,0 +1,33 @@
+"""The layers in an encoder-decoder: hooks, checkpointing, dropout and cached keys."""
+
+import pytest
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch.testing import assert_close  # noqa: E402
+from torch.utils.checkpoint import checkpoint  # noqa: E402
+
+from spiraltorch.torch import nn  # noqa: E402
+
+
+@pytest.mark.parametrize("dtype", [torch.float32, torch.float64])
+@pytest.mark.parametrize("norm_first", [False, True])
+@pytest.mark.parametrize("batch_first", [False, True])
+def test_a_temporary_hook_keeps_the_gradients_of_a_checkpointed_block(
+    batch_first, norm_first, dtype
+):
+    torch.manual_seed(0)
+    options = {"batch_first": batch_first, "norm_first": norm_first, "dtype": dtype}
+    block = nn.LorentzTransformerEncoderLayer(8, 2, 12, 0.3, **options)
+    x = nn.add_time(torch.randn(5, 3, 8, dtype=dtype)).requires_grad_()
+
+    def result_and_gradients(forward):
+        block.zero_grad()
+        torch.manual_seed(1)
+        with block.self_attn.register_forward_hook(lambda *_: None):
+            result = forward(x)
+        result.sin().sum().backward()
+        return result, [p.grad for p in block.parameters()]
+
+    found = result_and_gradients(lambda x: checkpoint(block, x, use_reentrant=True))
+    assert_close(found, result_and_gradients(block), rtol=1e-4, atol=1e-4)
