@@ -31,3 +31,21 @@ def test_a_temporary_hook_keeps_the_gradients_of_a_checkpointed_block(
 
     found = result_and_gradients(lambda x: checkpoint(block, x, use_reentrant=True))
     assert_close(found, result_and_gradients(block), rtol=1e-4, atol=1e-4)
+
+
+@pytest.mark.parametrize("name", ["self_attn", "linear1", "linear2", "norm1", "residual2"])
+def test_a_global_hook_changes_a_part_of_a_block_as_its_own_hook_does(name):
+    torch.manual_seed(0)
+    block = nn.LorentzTransformerEncoderLayer(8, 2, 12).eval()
+    x, part = nn.add_time(torch.randn(2, 5, 8)), getattr(block, name)
+
+    def reverse(module, _, result):
+        if module is not part:
+            return None
+        points = nn.add_time((result[0] if name == "self_attn" else result)[..., 1:].flip(-1))
+        return (points, None) if name == "self_attn" else points
+
+    with part.register_forward_hook(reverse):
+        expected = block(x)
+    with torch.nn.modules.module.register_module_forward_hook(reverse):
+        assert_close(block(x), expected)

@@ -162,6 +162,8 @@ class LorentzTransformerEncoderLayer(Layer):
 
     def _has_plain_parts(self) -> bool:
         """Whether the block may skip the calls of its parts: none is replaced or has a hook."""
+        if has_global_hooks():
+            return False
         parts: Any = self._modules
         for name, kind in _PARTS.items():
             part = parts[name]
@@ -193,11 +195,7 @@ class LorentzTransformerEncoderLayer(Layer):
         """`linear1(x)` as private points. Without dropout, its kernel rectifies them."""
         layer = self.linear1
         activation: Any = layer.activation
-        if (
-            is_plain(activation, _Activation)
-            and is_relu(activation.function)
-            and not has_global_hooks()
-        ):
+        if is_plain(activation, _Activation) and is_relu(activation.function):
             dropout = activation.dropout
             if is_plain(dropout, torch.nn.Dropout) and not (dropout.training and dropout.p > 0):
                 points: Tensor = apply(LINEAR, curvature, x, layer.weight, layer.bias, (True, True))
