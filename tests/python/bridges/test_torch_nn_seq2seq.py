@@ -49,3 +49,14 @@ def test_a_global_hook_changes_a_part_of_a_block_as_its_own_hook_does(name):
         expected = block(x)
     with torch.nn.modules.module.register_module_forward_hook(reverse):
         assert_close(block(x), expected)
+
+
+@pytest.mark.parametrize("p", [0.0, 0.2])
+def test_dropout_follows_an_assigned_probability(p):
+    layer, space = nn.LorentzDropout(0.5), torch.randn(20, 8)
+    layer.p = p
+    torch.manual_seed(0)
+    found = layer(nn.add_time(space))
+    torch.manual_seed(0)
+    assert_close(found, nn.add_time(torch.nn.functional.dropout(space, p)))
+    assert layer.p == p

@@ -118,6 +118,17 @@ class LorentzDropout(LorentzActivation):
         dropout = torch.nn.Dropout(checked_fraction("LorentzDropout", "p", p))
         super().__init__(dropout, manifold=manifold)
 
+    @property
+    def p(self) -> float:
+        """The probability that a coordinate becomes 0, which may be assigned."""
+        dropout: Any = self.activation
+        return float(dropout.p)
+
+    @p.setter
+    def p(self, p: float) -> None:
+        dropout: Any = self.activation
+        dropout.p = checked_fraction("LorentzDropout", "p", p)
+
 
 class LorentzEmbedding(torch.nn.Embedding, Loadable):
     """A table of trainable points of the hyperboloid.
