@@ -60,3 +60,13 @@ def test_dropout_follows_an_assigned_probability(p):
     torch.manual_seed(0)
     assert_close(found, nn.add_time(torch.nn.functional.dropout(space, p)))
     assert layer.p == p
+
+
+@pytest.mark.parametrize("has_mask", [False, True])
+def test_causal_attention_to_cached_keys_warns_and_its_advice_is_right(has_mask):
+    torch.manual_seed(0)
+    layer, x = nn.LorentzMultiheadAttention(8, 2), nn.add_time(torch.randn(2, 6, 8))
+    mask = torch.ones(6, 6, dtype=torch.bool).triu(1)[4:]
+    with pytest.warns(RuntimeWarning, match="hides every key after the first 2"):
+        layer(x[:, 4:], x, attn_mask=mask if has_mask else None, is_causal=True)
+    assert_close(layer(x[:, 4:], x, attn_mask=mask)[0], layer(x, is_causal=True)[0][:, 4:])

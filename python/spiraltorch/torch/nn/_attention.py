@@ -25,6 +25,7 @@ from .._elementary import norm
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
 from .._modes import (
+    is_eager,
     is_exporting,
     is_exporting_to_onnx,
     is_portable,
@@ -494,9 +495,10 @@ class LorentzMultiheadAttention(Layer):
     ) -> tuple[Tensor, Tensor | None]:
         """Returns the points and, with `need_weights`, the weights before dropout, or else None.
 
-        `key` is by default the `query`, and `value` the key. `key_padding_mask`, `attn_mask`,
-        `average_attn_weights` and `is_causal` are as in `torch.nn.MultiheadAttention`:
-        boolean masks are True where a key is hidden.
+        `key` is by default the `query`, and `value` the key. `key_padding_mask`, `attn_mask` and
+        `average_attn_weights` are as in `torch.nn.MultiheadAttention`: boolean masks are True
+        where a key is hidden. `is_causal` also hides the keys after key i from query i, so with
+        cached keys pass only `attn_mask`.
         """
         check_flags(
             LorentzMultiheadAttention.forward,
@@ -527,6 +529,14 @@ class LorentzMultiheadAttention(Layer):
         if query.shape[:-2] != key.shape[:-2] or key.shape[:-1] != value.shape[:-1]:
             raise _unfitting_sequences(self._name, sequences, "equal batch axes")
         mask = self._mask(query, key, key_padding_mask, attn_mask)
+        if is_causal and is_eager() and query.shape[-2] < key.shape[-2]:
+            warnings.warn(
+                f"[{self._name}] is_causal=True with {query.shape[-2]} queries and "
+                f"{key.shape[-2]} keys hides every key after the first {query.shape[-2]}, whatever "
+                "attn_mask allows: with cached keys, pass only attn_mask",
+                RuntimeWarning,
+                stacklevel=2,
+            )
         if is_causal and mask is not None:
             mask = mask + _future(query.shape[-2], key.shape[-2], query)
         options = _Options(
