@@ -57,7 +57,8 @@ class LorentzTransformerEncoderLayer(Layer):
     """Self-attention and a feed-forward network on the hyperboloid.
 
     Maps sequences of points (…, tokens, d_model + 1) to such sequences. Activation and
-    dropout act on spatial coordinates.
+    dropout act on spatial coordinates. The block has no attributes `activation`, `dropout1` and
+    `dropout2`, and assigning them has no effect.
 
     The residual connections add spatial coordinates, and their weights are stored as
     `sum_weight`. A layer norm of that sum is the layer norm of the centroid (He et al. 2025),
