@@ -20,7 +20,7 @@ from torch.nn.attention import SDPBackend, sdpa_kernel
 
 from ..._core import DTypeError, InvalidArgument
 from ..._flags import check_flags
-from ..._warnings import ModelWarning, warn
+from ..._warnings import ModelWarning, UsageWarning, warn
 from .._elementary import norm
 from .._manifolds import Lorentz
 from .._mix_ups import refuse_native
@@ -530,12 +530,11 @@ class LorentzMultiheadAttention(Layer):
             raise _unfitting_sequences(self._name, sequences, "equal batch axes")
         mask = self._mask(query, key, key_padding_mask, attn_mask)
         if is_causal and is_eager() and query.shape[-2] < key.shape[-2]:
-            warnings.warn(
+            warn(
                 f"[{self._name}] is_causal=True with {query.shape[-2]} queries and "
                 f"{key.shape[-2]} keys hides every key after the first {query.shape[-2]}, whatever "
                 "attn_mask allows: with cached keys, pass only attn_mask",
-                RuntimeWarning,
-                stacklevel=2,
+                UsageWarning,
             )
         if is_causal and mask is not None:
             mask = mask + _future(query.shape[-2], key.shape[-2], query)
