@@ -41,7 +41,7 @@ inline constexpr double kUsualLinks = 9;
 template <class T>
 inline constexpr T kLeastAlpha = sizeof(T) == 4 ? T(2e-6) : T(1e-12);
 
-/// `embed_pools`, on CUDA and HIP. `pools`, `rounds` and `racing` are unused placeholders.
+/// `embed_pools`, on CUDA and HIP.
 struct EmbedPoolsCall {
   double rate = 0.0;
   double scale = 1.0;   ///< 1/√κ
@@ -52,16 +52,13 @@ struct EmbedPoolsCall {
   std::int64_t epoch = 0;
   std::int64_t negatives = 0;
   std::int64_t local = 0;  ///< how many of the negatives come from the neighbourhood
-  std::int64_t pools = 1;
-  std::int64_t rounds = 1;
-  bool grouped = true;    ///< items are nodes, not pairs
-  bool weighted = false;  ///< negatives are drawn by `weights`
-  bool racing = false;
+  bool grouped = true;     ///< items are nodes, not pairs
+  bool weighted = false;   ///< negatives are drawn by `weights`
   bool euclidean = false;  ///< flat space, not the ball
 
   auto fields() {
-    return std::tie(rate, scale, power, unit, parent, seed, epoch, negatives, local, pools, rounds,
-                    grouped, weighted, racing, euclidean);
+    return std::tie(rate, scale, power, unit, parent, seed, epoch, negatives, local, grouped,
+                    weighted, euclidean);
   }
 };
 

@@ -136,8 +136,8 @@ void check_gradient(DeviceId device, const Rule& rule) {
       {{1, 1}, ElementType::f64}};
   const auto got = run(device, OpId::embed_pools, in, out,
                        {kRate, rule.scale, rule.power, rule.unit, rule.parent},
-                       {7, 0, static_cast<std::int64_t>(kNegatives), 0, 1, 1, rule.grouped ? 1 : 0,
-                        0, 0, rule.euclidean ? 1 : 0});
+                       {7, 0, static_cast<std::int64_t>(kNegatives), 0, rule.grouped ? 1 : 0, 0,
+                        rule.euclidean ? 1 : 0});
   const Table moved = as_doubles(got[0]);
   Table way(start.size()), expected(start.size());
   for (std::size_t i = 0; i < start.size(); ++i) {
@@ -286,8 +286,8 @@ TEST_CASE("embed_pools: a row follows more pulls than a sum of 2^-48ths holds") 
   const std::vector<Out> out{
       {{kLeaves + 1, 1}, ElementType::f64, words_of(start, ElementType::f64).words},
       {{1, 1}, ElementType::f64}};
-  const auto got = run(kGpu, OpId::embed_pools, in, out, {1.0, 1.0, 1.0, 1.0, 0.0},
-                       {7, 0, 1, 0, 1, 1, 1, 0, 0, 1});
+  const auto got =
+      run(kGpu, OpId::embed_pools, in, out, {1.0, 1.0, 1.0, 1.0, 0.0}, {7, 0, 1, 0, 1, 0, 1});
   CHECK(as_doubles(got[0]).front() > 0.0);
 }
 
