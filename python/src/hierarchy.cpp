@@ -82,11 +82,14 @@ Hierarchy read_any(GivenPaths path, const std::optional<std::vector<ColumnOrPair
                    std::optional<std::string> part, bool lengths, std::optional<std::string> layout,
                    std::optional<Column> id, const std::optional<Columns>& label,
                    std::optional<Column> definition, const std::optional<Texts>& children,
-                   std::optional<std::string> language,
-                   const std::optional<std::string>& quotechar) {
+                   std::optional<std::string> language, const std::optional<std::string>& quotechar,
+                   const std::optional<Columns>& parents) {
   st::ReadOptions options;
-  st::require(!columns || columns->size() > (layout ? 0 : 1), st::Errc::invalid_value, "read",
-              "columns must name the child and the parent, or the columns of the layout");
+  options.parents = listed(parents);
+  st::require(!parents || !options.parents.empty(), st::Errc::invalid_value, "read",
+              "parents must name at least one column");
+  st::require(!columns || columns->size() > (layout || parents ? 0 : 1), st::Errc::invalid_value,
+              "read", "columns must name the child and the parent, or the columns of the layout");
   for (const ColumnOrPair& column : columns.value_or(std::vector<ColumnOrPair>{})) {
     const auto* pair = std::get_if<1>(&column);
     options.columns.push_back(pair != nullptr ? pair->first : std::get<0>(column));
@@ -337,7 +340,7 @@ void bind_hierarchy(nb::module_& m) {
           "relation"_a = nb::none(), "format"_a = nb::none(), "part"_a = nb::none(),
           "lengths"_a = false, "layout"_a = nb::none(), nb::kw_only(), "id"_a = nb::none(),
           "label"_a = nb::none(), "definition"_a = nb::none(), "children"_a = nb::none(),
-          "language"_a = nb::none(), "quotechar"_a = nb::none(),
+          "language"_a = nb::none(), "quotechar"_a = nb::none(), "parents"_a = nb::none(),
           "Reads a hierarchy in any supported format: a table of children and parents, an outline, "
           "paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; "
           "compressed or not. The "
@@ -347,6 +350,8 @@ void bind_hierarchy(nb::module_& m) {
           "'depth', 'indented', "
           "'stairs', 'children', 'triples', 'parent_rows', 'closure' or 'prefixed_paths', whose "
           "columns columns= then names. "
+          "parents: the columns of parents, such as ['mum', 'dad']; columns= then omits the "
+          "parent. "
           "A level may be a pair of a code and a label column. id, label, definition: the columns "
           "of these roles; several label columns are joined, and label=[] reads none. children: "
           "the "

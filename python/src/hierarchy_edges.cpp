@@ -196,6 +196,7 @@ bool check_given_columns(nb::handle source, const st::ReadOptions& options) {
     warn_of_integer_names("read", what, source, columns);
   };
   check("columns", options.columns);
+  check("parents", options.parents);
   check("label", options.label);
   for (const auto& label : options.level_labels) {
     if (label) check("columns", {&*label, 1});
@@ -300,7 +301,8 @@ std::optional<Hierarchy> read_object(nb::handle source, const st::ReadOptions& o
   if (nb::hasattr(source, "__arrow_c_stream__")) return of_frame(source, options);
   if (is_edge_view(source)) return hierarchy_of(source, options.reverse);
   if (!is_mapping(source)) return {};
-  const bool has_roles = options.id || !options.label.empty() || !options.children.empty();
+  const bool has_roles =
+      options.id || !options.parents.empty() || !options.label.empty() || !options.children.empty();
   if (options.columns.empty() && !options.layout && !has_roles && !is_document(source)) {
     Hierarchy out = hierarchy_of(source, options.reverse);
     return options.reverse || !lists_children(source, out) ? out : hierarchy_of(source, true);

@@ -67,7 +67,10 @@ std::string reading_flags(const ReadOptions& options) {
       continue;
     }
     const bool is_role = name == "id" || name == "label" || name == "definition";
-    add(is_role ? name + "-column" : name, flag_value(value));
+    add(is_role             ? name + "-column"
+        : name == "parents" ? "parent-columns"
+                            : name,
+        flag_value(value));
     if (value.is_array() && std::ranges::any_of(value, &Json::is_array))
       add("level-labels", flag_value(value, 1));
   }
@@ -81,6 +84,9 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   add("--columns", "CHILD,PARENT[,WEIGHT]",
       "the columns, by name or by number from 0 (detected by default)", into.options.columns,
       columns);
+  add("--parent-columns", "COLUMN[,COLUMN]",
+      "the columns of parents, such as mum,dad; --columns then omits the parent",
+      into.options.parents, columns);
   add("--layout", "NAME",
       "the table layout: edges, levels, paths, parent_paths, codes, depth, indented, stairs, "
       "children, triples, parent_rows, closure or prefixed_paths (detected by default)",
@@ -161,7 +167,8 @@ Hierarchy read_silently(const std::string& path, const Reading& reading) {
   if (path != "-" && is_embedding(path)) {
     throw Failure(text("'", path, "': got an embedding, expected the hierarchy it was made of"));
   }
-  if (reading.options.columns.size() == 1 && !reading.options.layout) {
+  if (reading.options.columns.size() == 1 && !reading.options.layout &&
+      reading.options.parents.empty()) {
     throw Usage("--columns: one column needs --layout; else give child,parent");
   }
   std::vector<std::string> paths{path};

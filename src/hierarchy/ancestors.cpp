@@ -24,8 +24,7 @@ constexpr std::size_t kAhead = 16;  // prefetch distance, in nodes
 
 // Reports one cycle among the nodes that the topological sort left over, each of which has a parent
 // among them.
-[[noreturn]] void fail_cycle(std::string_view op, const Hierarchy& h, const NodeRows& parents,
-                             const Ids& order) {
+std::string cycle_text(const Hierarchy& h, const NodeRows& parents, const Ids& order) {
   constexpr std::size_t kMostNamed = 20;
   std::vector<bool> waiting(h.nodes().size(), true);
   for (const std::int32_t placed : order) waiting[at(placed)] = false;
@@ -46,9 +45,14 @@ constexpr std::size_t kAhead = 16;  // prefetch distance, in nodes
     names += text("'", shown(h.nodes()[at(path[i])]), "' -> ");
   }
   if (named < path.size() - first) names += text("(", path.size() - first - named, " more) -> ");
+  return text(names, "'", shown(h.nodes()[at(node)]), "'");
+}
+
+[[noreturn]] void fail_cycle(std::string_view op, const Hierarchy& h, const NodeRows& parents,
+                             const Ids& order) {
   fail(Errc::invalid_value, op,
-       text("edges: got the cycle ", names, "'", shown(h.nodes()[at(node)]),
-            "', expected none (the hierarchy's without_cycles, or the flag --cycles: 'collapse' ",
+       text("edges: got the cycle ", cycle_text(h, parents, order),
+            ", expected none (the hierarchy's without_cycles, or the flag --cycles: 'collapse' ",
             "merges them, 'drop' leaves out the edge that closes one)"));
 }
 
@@ -294,6 +298,11 @@ std::vector<std::int32_t> topological_order(std::string_view op, const Hierarchy
   Ids order = placed_order(hierarchy, parents);
   if (std::cmp_less(order.size(), hierarchy.len())) fail_cycle(op, hierarchy, parents, order);
   return order;
+}
+
+std::string describe_cycle(const Hierarchy& hierarchy) {
+  const NodeRows parents = rows_of_parents(hierarchy);
+  return cycle_text(hierarchy, parents, placed_order(hierarchy, parents));
 }
 
 std::vector<std::int64_t> longest_paths(const std::vector<std::int32_t>& order,

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -62,6 +63,8 @@ struct EdgeEnd {
                                                      const NodeRows& parents);
 [[nodiscard]] std::vector<std::int32_t> placed_order(const NodeRows& parents,
                                                      const NodeRows& children);
+/// "'a' -> 'b' -> 'a'", for a hierarchy that has a cycle.
+[[nodiscard]] std::string describe_cycle(const Hierarchy& hierarchy);
 /// All nodes in this order; `invalid_value` naming a cycle.
 [[nodiscard]] std::vector<std::int32_t> topological_order(std::string_view op,
                                                           const Hierarchy& hierarchy,

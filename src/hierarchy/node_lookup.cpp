@@ -44,13 +44,15 @@ std::string checked_path(const Hierarchy& h, std::int32_t node, std::size_t most
   return path;
 }
 
-// Normalises a name for searching: lower case, single spaces, and no plural s.
+// Normalises a name for searching: lower case, single spaces, straight apostrophes, and no plural
+// s.
 std::string search_form(std::string_view name) {
   std::string out;
   for (const std::uint32_t code : decode_utf8("find", composed(name) + ' ')) {
     const bool is_blank = code == ' ' || code == '_' || code == '-';
     if (is_blank && out.size() > 3 && out.back() == 's') out.pop_back();
-    append_utf8(out, is_blank ? ' ' : small_code_point(base_letter(code)));
+    const bool is_apostrophe = code == U'\u2018' || code == U'\u2019' || code == U'\u02BC';
+    append_utf8(out, is_blank ? ' ' : is_apostrophe ? '\'' : small_code_point(base_letter(code)));
   }
   out.pop_back();
   return out;

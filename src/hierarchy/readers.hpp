@@ -32,6 +32,8 @@ struct TableOrigin {
                                    const ReadOptions& options = {});
 [[nodiscard]] Hierarchy read_table(const TableOrigin& origin, io::Table& table,
                                    const GivenColumns& columns);
+/// Whether `columns` or `parents` is given.
+[[nodiscard]] bool names_columns(const ReadOptions& options);
 /// The options as Python's keyword arguments: "layout='codes', columns=['code']".
 [[nodiscard]] std::string python_arguments(const ReadOptions& options);
 /// The parts of `Hierarchy::summary`, with the options as `spell` prints them.

@@ -20,7 +20,7 @@ struct RecordTrace {
   std::vector<Source> edge_sources{};  ///< by edge
   std::vector<std::int32_t> roots{};   ///< the nodes that a record gives without a parent
   std::int64_t removed = 0;            ///< records that were read, and then skipped after all
-  bool has_lone_parents = false;       ///< whether a record has a parent and no child
+  bool has_gaps = false;               ///< whether a record lacks its child or a valid weight
 
   void add_edge() {
     edge_sources.push_back(source);

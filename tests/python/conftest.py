@@ -219,7 +219,8 @@ def late_bars(monkeypatch, caplog):
 @pytest.fixture(autouse=True)
 def repeated_readings(request, monkeypatch, tmp_path_factory):
     """In the readers' tests, each small file is read again with the options of its report. Tables
-    that were read without options must also have the properties of `reading_invariants.py`."""
+    that were read without options must also have the properties of `reading_invariants.py`, and
+    options that name their columns."""
     if not request.path.name.startswith(("test_hierarchy_", "test_formats_")):
         return
     read = st.Hierarchy.read
@@ -236,6 +237,9 @@ def repeated_readings(request, monkeypatch, tmp_path_factory):
                         read, pathlib.Path(path), first, tmp_path_factory.getbasetemp()
                     )
                 again = read(path, **options)
+            is_table = first.report()["read_as"].startswith(("child ", "one column", "codes in "))
+            if is_detected and is_table and not str(path).endswith((".zip", ".tar", ".tar.gz")):
+                assert "columns" in options, "no options spell the detected reading"
             for part in ("nodes", "labels", "edges"):
                 assert getattr(again, part) == getattr(first, part), options
         return first

@@ -51,6 +51,10 @@ struct ReadOptions {
   /// The language of the labels and definitions, such as "de"; by default English.
   std::optional<std::string> language{};
   std::optional<char> quotechar{};  ///< the character that encloses cells; by default detected
+  /// The columns of parents, such as "mum" and "dad", in the layouts "edges" and "triples".
+  /// `columns` then omits the parent. Without `columns`, the children are in `id`, or else in the
+  /// column to which the parents refer.
+  std::vector<Column> parents{};
 
   /// Returns the options that are set, as a JSON object of Python's keyword arguments.
   [[nodiscard]] SPIRALTORCH_API std::string json() const;

@@ -202,13 +202,6 @@ void keep_iris(const Evidence& e, TableLayout& layout) {
   layout.parent_label.reset();
 }
 
-// Under a title such as "ID" they are other names, because stored embeddings know the labels.
-void add_iris_as_aliases(const Evidence& e, TableLayout& layout) {
-  if (layout.alias || !names_children_by_label(e, layout)) return;
-  const Columns iris = e.select_columns([&](std::size_t c) { return holds_own_iris(e, c); });
-  if (!iris.empty()) layout.alias = iris[0];
-}
-
 // Whether all of a column's values are relations such as "is_a", whatever its title.
 bool holds_relations(const Evidence& e, std::size_t column) {
   return e.rows() > 0 &&
@@ -264,6 +257,12 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
 }
 
 }  // namespace
+
+void add_iris_as_aliases(const Evidence& e, TableLayout& layout) {
+  if (layout.alias || !names_children_by_label(e, layout)) return;
+  const Columns iris = e.select_columns([&](std::size_t c) { return holds_own_iris(e, c); });
+  if (!iris.empty()) layout.alias = iris[0];
+}
 
 void mark_records(const Evidence& e, TableLayout& layout, bool has_ids) {
   const std::size_t above = layout.parents[0];

@@ -50,7 +50,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
 
   // An explicit layout, column, header or delimiter implies a table, not a graph format.
   const bool of_lines = options.layout == "paths" || options.layout == "indented";
-  out.graphs = options.columns.empty() && !options.header && !options.delimiter &&
+  out.graphs = !names_columns(options) && !options.header && !options.delimiter &&
                !options.quotechar && (!options.layout || of_lines);
   out.all_relations = !options.relations.empty();
   out.lengths = options.lengths;
@@ -82,7 +82,7 @@ Hierarchy Hierarchy::read(const std::string& path, const ReadOptions& options) {
     return read::read_folder(path, options);
   const LongCall progress("read", io::size_to_read(path), LongCall::Counts::bytes);
   read::check_part({&path, 1}, options);
-  if (options.columns.empty() && io::is_regular(path)) {
+  if (!names_columns(options) && io::is_regular(path)) {
     if (auto taxonomy = read::read_taxonomy({read::file_at(path)})) return std::move(*taxonomy);
   }
   return read_table_or_archive(

@@ -70,7 +70,7 @@ bool has_same_stem(const Evidence& e, const Link& link) {
 }
 
 // All pairs of columns of which one refers to the other, the likeliest first.
-std::vector<ForeignKey> list_foreign_keys(const Evidence& e) {
+std::vector<ForeignKey> list_foreign_keys(const Evidence& e, bool with_cycles = false) {
   std::vector<ForeignKey> out;
   Columns children = e.compared(), parents = children;
   std::erase_if(parents, [&](std::size_t p) { return !may_refer(e, p) || e.is_measurement(p); });
@@ -85,7 +85,7 @@ std::vector<ForeignKey> list_foreign_keys(const Evidence& e) {
       const bool first = e.titles.empty() && !e[p].numbers && c == e.usable[0] && p == e.usable[1];
       if (found < 0.5 && (!first || found == 0)) continue;
       if (e.titles.empty() || e.words[p].role == Role::parent ||
-          ((!e[p].numbers || has_same_stem(e, {c, p})) && is_acyclic(e, {c, p})) ||
+          ((!e[p].numbers || has_same_stem(e, {c, p})) && (with_cycles || is_acyclic(e, {c, p}))) ||
           (e[p].numbers && is_certain_link(e, {c, p}))) {
         out.push_back({{c, p}, e.is_key(c), found});
       }
@@ -206,6 +206,22 @@ std::optional<Link> find_doubtful_link(const Evidence& e, std::optional<std::siz
     }
   }
   return {};
+}
+
+std::optional<Link> find_cyclic_key(const Evidence& e) {
+  const std::vector<ForeignKey> keys = list_foreign_keys(e, true);
+  if (keys.empty() || is_acyclic(e, keys[0])) return {};
+  return keys[0];
+}
+
+Columns find_parent_columns(const Evidence& e, std::size_t child) {
+  Columns out = e.is_nearly_key(child) ? e.compared() : Columns();
+  std::erase_if(out, [&](std::size_t p) {
+    const Link link{child, p};
+    return e.found(p, child) < 0.5 || e.is_key(p) || refers_to_itself(e, link) ||
+           (e[p].numbers && !(e.marks_roots(p) && e[p].distinct > 2 && is_acyclic(e, link)));
+  });
+  return out;
 }
 
 Match find_foreign_key(const Evidence& e) {

@@ -53,6 +53,7 @@ TableLayout given_stairs(const Evidence&, const Columns& c) {
 TableLayout given_triples(const Evidence& e, const Columns& c) {
   TableLayout out = given_edges(e, {c[0], c[2]});
   out.relation = c[1];
+  out.weight = optional_column(c, 3);
   out.direction_stated = e.states(c[0], Role::child) || e.states(c[2], Role::parent);
   choose_relations(e, out);
   return out;
@@ -91,7 +92,7 @@ constexpr auto kNamedLayouts = std::to_array<NamedLayout>({
      match_indented_cells},
     {"stairs", "one for each level, then the label", 3, kAnyNumber, given_stairs, match_stairs},
     {"children", "the parent's", 1, 1, given_nodes<LayoutKind::children>},
-    {"triples", "child, relation and parent", 3, 3, given_triples},
+    {"triples", "child, relation, parent and optionally weight", 3, 4, given_triples},
     {"parent_rows", "node and the row number of its parent", 2, 2, given_parent_rows},
     {"closure", "descendant, ancestor and optionally distance", 2, 3, given_closure, match_closure},
     {"prefixed_paths", "one for each level above the paths, then the paths", 2, kAnyNumber,
@@ -125,16 +126,83 @@ std::size_t find_given_column(const Evidence& e, const char* option,
   return e.sample.find_column(e.titles, option, column);
 }
 
+Columns find_given_columns(const Evidence& e, const char* option,
+                           const std::vector<ReadOptions::Column>& given) {
+  Columns out;
+  for (const auto& one : given) out.push_back(find_given_column(e, option, one));
+  return out;
+}
+
 // Without a layout the columns are child, parent and perhaps a weight; or, where the third holds no
 // numbers or there are more, levels.
 std::string_view default_layout(const Evidence& e, const ReadOptions& options, const Columns& c) {
+  if (!options.parents.empty()) return "edges";
   const bool is_third_text = c.size() == 3 && e[c[2]].filled > 0 && !e[c[2]].numbers;
+  const auto refers = [&](std::size_t p) { return e.found(p, c[0]) >= 0.5; };
+  if (c.size() == 3 && (is_third_text || e.states(c[2], Role::parent)) && !options.reverse &&
+      options.level_labels.empty() && e.is_key(c[0]) && refers(c[1]) && refers(c[2])) {
+    e.refuse_ambiguous(text("a third column, ", e.describe(c[2]), ", of further parents or of ",
+                            is_third_text ? "a level" : "weights"),
+                       text(parents_option(e, c[0], {c[1], c[2]}), " for the first, layout='",
+                            is_third_text ? "levels" : "edges", "' for the second"));
+  }
   if (is_third_text && e.states(c[1], Role::parent) && e.found(c[1], c[0]) >= 0.5) {
     ReadOptions meant{.columns = {e.column(c[0]), e.column(c[1])}, .label = {e.column(c[2])}};
     e.refuse_ambiguous(text("a third column, ", e.describe(c[2]), ", of labels or of a level"),
                        python_arguments(meant) + " for the first, layout='levels' for the second");
   }
   return c.size() > 3 || is_third_text || !options.level_labels.empty() ? "levels" : "edges";
+}
+
+// Puts the first of the option `parents` among the columns, where the layout expects the parent.
+void insert_parent(const Evidence& e, const ReadOptions& options, std::string_view layout,
+                   const Columns& parents, Columns& columns) {
+  if (!io::is_listed("edges triples", layout)) {
+    e.sample.fail_file(text("parents has no meaning for the layout '", layout, "'"));
+  }
+  if (columns.empty() && options.id) columns = {find_given_column(e, "id", *options.id)};
+  if (columns.empty()) {  // the first column is a candidate even if it resembles a row index
+    const std::vector<Link> links = rank_links(e, parents);
+    const std::size_t best = links.empty() ? 0 : links[0].child;
+    columns = {e.found(parents[0], 0) > e.found(parents[0], best) ? 0 : best};
+  }
+  const auto position = std::min<std::ptrdiff_t>(layout == "edges" ? 1 : 2, std::ssize(columns));
+  columns.insert(columns.begin() + position, parents[0]);
+}
+
+void check_columns(const Evidence& e, const NamedLayout& named, Columns columns,
+                   const Columns& parents) {
+  const std::size_t count = columns.size();
+  if (!parents.empty()) columns.insert(columns.end(), parents.begin() + 1, parents.end());
+  std::ranges::sort(columns);
+  if (count < named.fewest || count > named.most ||
+      std::ranges::adjacent_find(columns) != columns.end()) {
+    e.sample.refuse_file(text("columns: ", columns.size(), " of them"),
+                         text("different ones for the layout '", named.name, "': ", named.columns,
+                              parents.empty() ? "" : "; those in parents are left out of columns"));
+  }
+}
+
+// Root marks count as in a detected table. Numbered nodes with only a weight or a relation beside
+// them are a list of edges, in which 0 is a node.
+void mark_given_records(const Evidence& e, TableLayout& layout) {
+  const bool is_list = e.sample.columns() == 3 && layout.parents.size() == 1 &&
+                       (layout.weight || layout.relation || (e.titles.empty() && e[2].numbers));
+  if (is_list && e[layout.child].whole && !e.words[layout.child].is_id() &&
+      e.count(layout.parents[0], "NA") == 0) {
+    return;
+  }
+  mark_records(e, layout, false);
+  layout.among_records = false;  // the names of parents stay as they are written
+}
+
+// The layout of a table that `Hierarchy::write` made, if the options name all its roles.
+Match find_written_table(const Evidence& e, const ReadOptions& options, const NamedLayout& named,
+                         const Columns& columns) {
+  Match out = options.id ? match_node_table(e) : Match();
+  if (!out || options.label.empty() == out->label.has_value()) return {};
+  const auto [name, own] = name_layout(*out);
+  return name == named.name && own == columns ? out : Match();
 }
 
 void add_level_labels(const Evidence& e, const ReadOptions& options, TableLayout& layout) {
@@ -149,14 +217,15 @@ void add_level_labels(const Evidence& e, const ReadOptions& options, TableLayout
 
 // Makes a column the names of the records. Beside edges, parents may still be given by the former
 // column of children.
-void apply_id(const Evidence& e, std::size_t id, TableLayout& layout) {
+void apply_id(const Evidence& e, std::size_t id, bool no_label, TableLayout& layout) {
   if (layout.kind != LayoutKind::pairs) {
     layout.id = id;
     layout.alias.reset();
     return;
   }
   if (const std::size_t name = std::exchange(layout.child, id); name != id) {
-    if (layout.label != name) (layout.label ? layout.alias : layout.label) = name;
+    const bool is_alias = layout.label || (no_label && layout.is_lenient);
+    if (layout.label != name) (is_alias ? layout.alias : layout.label) = name;
     layout.parent_label.reset();
     layout.by_label = true;
   }
@@ -183,13 +252,14 @@ Columns find_other_children(const Evidence& e, const TableLayout& layout) {
 
 TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
   // Resolve the columns and the name of the layout.
-  Columns columns;
-  for (const auto& one : options.columns) columns.push_back(find_given_column(e, "columns", one));
+  Columns columns = find_given_columns(e, "columns", options.columns);
+  const Columns parents = find_given_columns(e, "parents", options.parents);
   const NamedLayout& named =
       find_named_layout(e, options.layout ? *options.layout : default_layout(e, options, columns));
   if (options.reverse && !io::is_listed("edges levels triples", named.name)) {
     e.sample.fail_file(text("reverse has no meaning for the layout '", named.name, "'"));
   }
+  if (!parents.empty()) insert_parent(e, options, named.name, parents, columns);
 
   // Without given columns, the layout's rule detects them, or else the first ones are taken.
   if (columns.empty()) {
@@ -205,27 +275,30 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
     columns.resize(std::min(columns.size(), takes_fewest ? named.fewest : named.most));
   }
 
-  // Check that the columns differ, and that the layout takes so many.
-  Columns sorted = columns;
-  std::ranges::sort(sorted);
-  if (columns.size() < named.fewest || columns.size() > named.most ||
-      std::ranges::adjacent_find(sorted) != sorted.end()) {
-    e.sample.refuse_file(text("columns: ", columns.size(), " of them"),
-                         text("different ones for the layout '", named.name, "': ", named.columns));
-  }
-
-  // Make the layout, and add the roles that other options give.
+  // Make the layout.
+  check_columns(e, named, columns, parents);
   if (options.reverse) {  // a weight stays last
     std::reverse(columns.begin(), named.name == "edges" ? columns.begin() + 2 : columns.end());
   }
-  TableLayout out = named.make(e, columns);
+  const Match written = find_written_table(e, options, named, columns);
+  TableLayout out = written ? *written : named.make(e, columns);
   out.given = true;
+  out.is_closed = options.layout != "levels";
+  out.is_lenient = !parents.empty();
+  if (parents.size() > 1) {
+    if (out.has_children) out = {.child = columns[0], .given = true, .is_lenient = true};
+    out.parents = parents;
+  }
+  if (io::is_listed("edges triples", named.name) && !out.has_children) mark_given_records(e, out);
+
+  // Add the roles that other options give.
   add_level_labels(e, options, out);
-  if (options.layout == "levels") {
+  if (options.layout == "levels" && !written) {
     out.padded = is_padded(e, out.levels);
     add_record_ids(e, out);
   }
   apply_roles(e, options, out);
+  if (out.is_lenient) add_iris_as_aliases(e, out);
   return out;
 }
 
@@ -240,8 +313,7 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
   if (options.id && std::ranges::count(without_ids, layout.kind) > 0) {
     e.sample.fail_file("id has no meaning for a table that is read as " + layout.text());
   }
-  Columns labels;
-  for (const auto& one : options.label) labels.push_back(find_given_column(e, "label", one));
+  const Columns labels = find_given_columns(e, "label", options.label);
   if (options.no_label || !labels.empty()) {
     if (layout.label != optional_column(labels, 0)) layout.parent_label.reset();
     layout.label = optional_column(labels, 0);
@@ -250,7 +322,7 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
   if (options.no_label && options.level_labels.empty()) {
     for (TableLayout::Level& level : layout.levels) level.label.reset();
   }
-  if (options.id) apply_id(e, find_given_column(e, "id", *options.id), layout);
+  if (options.id) apply_id(e, find_given_column(e, "id", *options.id), options.no_label, layout);
   if (options.definition) {
     layout.given_definition = find_given_column(e, "definition", *options.definition);
   }

@@ -195,6 +195,7 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
     if (column && column->index() == 1) wanted.push_back(std::get<1>(*column));
   };
   std::ranges::for_each(options.columns, want);
+  std::ranges::for_each(options.parents, want);
   std::ranges::for_each(options.level_labels, want);
   std::ranges::for_each(options.label, want);
   want(options.id);

@@ -5,6 +5,7 @@
 
 #include "base/shown.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/readers.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -90,7 +91,7 @@ void complete_layout(const Evidence& e, TableLayout& layout) {
 
 TableLayout detect_layout(const Evidence& e) {
   const ReadOptions& options = e.options;
-  const bool is_given = options.layout || !options.columns.empty();
+  const bool is_given = options.layout || names_columns(options);
   TableLayout out = is_given ? given_layout(e, options) : match_rules(e);
   if (!options.relations.empty() && !out.relation) {
     e.sample.fail_file(text("the relation '", shown(options.relations[0]),

@@ -1,4 +1,5 @@
 // The options that spell a layout out, for reports and messages. `given_layout` is their inverse.
+#include <span>
 #include <utility>
 
 #include "hierarchy/read/layout_rules.hpp"
@@ -6,12 +7,9 @@
 #include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch::read {
-namespace {
 
-using Kind = TableLayout::Kind;
-
-// The name of a layout and its columns, as `given_layout` takes them.
 std::pair<const char*, Columns> name_layout(const TableLayout& l) {
+  using Kind = TableLayout::Kind;
   Columns columns;
   for (const TableLayout::Level& level : l.levels) columns.push_back(level.id);
 
@@ -46,59 +44,77 @@ std::pair<const char*, Columns> name_layout(const TableLayout& l) {
   if (l.is_closure)
     return {"closure",
             l.depth ? Columns{child, l.parents[0], *l.depth} : Columns{child, l.parents[0]}};
-  if (l.relation) return {"triples", {child, *l.relation, l.parents[0]}};
-  return {"edges",
-          l.weight ? Columns{child, l.parents[0], *l.weight} : Columns{child, l.parents[0]}};
+  columns = l.relation ? Columns{child, *l.relation, l.parents[0]} : Columns{child, l.parents[0]};
+  if (l.weight) columns.push_back(*l.weight);
+  return {l.relation ? "triples" : "edges", columns};
 }
 
-}  // namespace
-
 ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
+  using Kind = TableLayout::Kind;
   const Header header = layout.header();
   const bool has_titles = layout.skip > 0 || !e.sample.names().empty();
   const auto column = [&](std::size_t c) {
     return has_titles ? header.column(c) : ReadOptions::Column(static_cast<std::int64_t>(c));
   };
+
+  // The layout and its columns. The option `parents` takes the place of the parent.
   ReadOptions out = e.options;
   const auto [name, columns] = name_layout(layout);
-  out.layout = name;
+  // Given levels continue into further columns only under their layout's name.
+  if (!layout.is_closed || has_titles || name != std::string_view("levels")) out.layout = name;
   out.reverse = layout.is_turned;
   out.columns.clear();
+  out.parents.clear();
   out.level_labels.clear();
   for (const std::size_t c : columns) out.columns.push_back(column(c));
   if (layout.has_children) std::swap(out.columns[0], out.columns[1]);
+  if (layout.is_lenient || layout.parents.size() > 1) {
+    const auto parent = out.columns.begin() + (layout.relation ? 2 : 1);
+    out.parents = {*parent};
+    out.columns.erase(parent);
+    for (const std::size_t c : std::span(layout.parents).subspan(1)) {
+      out.parents.push_back(column(c));
+    }
+  }
+
+  // The header, and the columns with other roles.
   for (const TableLayout::Level& level : layout.levels) {
     out.level_labels.push_back(level.label ? std::optional(column(*level.label)) : std::nullopt);
   }
   if (layout.skip > 0) out.header = true;
   if (layout.titles.empty() && layout.kind != Kind::paths) out.header = false;
-  if (layout.own_records || layout.among_records) out.id = column(layout.child);
+  if ((layout.own_records && !layout.given) || layout.among_records || layout.by_label) {
+    out.id = column(layout.child);
+  }
+  if (layout.id) out.id = column(*layout.id);
   if (layout.label && out.label.empty() && out.layout != "stairs" && !layout.chooses_label)
     out.label = {column(*layout.label)};
-  if (!layout.label && layout.kind == Kind::pairs && e.find_label(layout.child))
+  if (!layout.label && layout.kind == Kind::pairs &&
+      (e.find_label(layout.child) || layout.by_label)) {
     out.no_label = true;
+  }
   if (const auto definition = layout.definition()) out.definition = column(*definition);
   return out;
 }
 
-ReadOptions repeating_options(const Evidence& e, const TableLayout& layout) {
-  // Given columns are read strictly, so odd weights and records without a child need a trial.
-  const bool is_lenient =
-      layout.kind == Kind::pairs && (layout.weight || e[layout.child].filled < e.rows());
-  ReadOptions named = e.options;  // for roles that no option names, such as a second parent
-  if (layout.kind == Kind::pairs && named.columns.empty()) named.layout = "edges";
-  for (const ReadOptions& options : {spell_out(e, layout), named}) {
-    if (layout.is_turned && options.columns.empty()) continue;  // it would be detected again
+ReadOptions repeating_options(const Evidence& e, const TableLayout& layout, bool has_marks) {
+  // The plain form comes first. The one with `parents` also reads records with gaps.
+  const bool is_pairs = layout.kind == TableLayout::Kind::pairs && !layout.is_closure;
+  const bool may_have_gaps = is_pairs && (layout.weight || e[layout.child].filled < e.rows());
+  for (TableLayout form = layout;; form.is_lenient = true) {
     try {
-      if (detect_header(e.sample, options).skip != layout.skip) continue;
-      const TableLayout again =
-          layout.is_turned ? detect_reversed_layout({e.sample, options}) : given_layout(e, options);
-      if (!have_same_roles(again, layout)) continue;
-      if (is_lenient) (void)read_rows(e.sample, e.sample, again);
-      return options;
+      ReadOptions options = spell_out(e, form);
+      if (detect_header(e.sample, options).skip != layout.skip) break;
+      TableLayout again = layout.is_turned        ? detect_reversed_layout({e.sample, options})
+                          : e.skip == layout.skip ? given_layout(e, options)
+                                                  : given_layout({e.sample, options}, options);
+      if (!has_marks && !layout.own_records) again.own_records = false;
+      if (may_have_gaps) (void)read_rows(e.sample, e.sample, again);
+      if (have_same_roles(again, layout)) return options;
     } catch (const Error&) {
-      continue;
+      if (form.is_lenient) break;
     }
+    if (form.is_lenient || !is_pairs) break;
   }
   return e.options;
 }

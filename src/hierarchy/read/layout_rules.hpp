@@ -5,6 +5,7 @@
 #pragma once
 
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "hierarchy/hierarchy_builder.hpp"
@@ -62,6 +63,14 @@ void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilde
 [[nodiscard]] std::string suggest_options(const Evidence& e);
 /// FormatError with those options. `reason` continues the sentence, or is empty.
 [[noreturn]] void refuse_table(const Evidence& e, const std::string& reason);
+/// FormatError that names a cycle in the edges of a layout, and the options that read them.
+[[noreturn]] void refuse_cycle(const Evidence& e, const TableLayout& layout,
+                               const Hierarchy& edges);
+/// "columns=['id'], parents=['mum', 'dad']".
+[[nodiscard]] std::string parents_option(const Evidence& e, std::size_t child,
+                                         const Columns& parents);
+/// Continues the advice to read a link, if that leaves out the edges of other columns; else empty.
+[[nodiscard]] std::string advise_further_parents(const Evidence& e, const Link& link);
 /// FormatError for two links that give different trees.
 [[noreturn]] void refuse_links(const Evidence& e, const Link& one, const Link& other);
 /// FormatError for a column that may hold parents or something else.
@@ -69,10 +78,14 @@ void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilde
                               const char* other = "numbers of its own");
 
 // layout_options.cpp
+/// The name of a layout and its columns, as `given_layout` takes them.
+[[nodiscard]] std::pair<const char*, Columns> name_layout(const TableLayout& layout);
 /// The given options with all roles of a layout spelled out.
 [[nodiscard]] ReadOptions spell_out(const Evidence& e, const TableLayout& layout);
-/// The most explicit options under which the table has this layout.
-[[nodiscard]] ReadOptions repeating_options(const Evidence& e, const TableLayout& layout);
+/// The most explicit options under which the table has this layout. Without `has_marks`, no node
+/// resembles a root mark, so it does not matter whether the options remove these.
+[[nodiscard]] ReadOptions repeating_options(const Evidence& e, const TableLayout& layout,
+                                            bool has_marks = true);
 
 // path_column.cpp
 Rule match_parent_paths, match_paths;
@@ -110,6 +123,9 @@ Rule reject_non_tabular;
 // detect_by_names.cpp
 Rule match_untitled_parents, match_parent_columns, match_children_column, match_assemblies,
     match_one_level;
+/// Makes a thesaurus's IRIs under a title such as "ID" other names of its concepts. They do not
+/// name the nodes, because stored embeddings know the labels.
+void add_iris_as_aliases(const Evidence& e, TableLayout& layout);
 /// Sets whether the children are records, to which the parents refer. `has_ids` states that.
 void mark_records(const Evidence& e, TableLayout& layout, bool has_ids);
 /// Selects the best kind of relation that the column has: "is a" before "part of".
@@ -143,6 +159,10 @@ Rule match_foreign_key;
 [[nodiscard]] Match find_foreign_key(const Evidence& e);
 /// Columns whose values are other records' keys, though their titles do not mean parents.
 [[nodiscard]] Columns find_referring_columns(const Evidence& e);
+/// The best link of one column to another, if only a cycle keeps it from being a foreign key.
+[[nodiscard]] std::optional<Link> find_cyclic_key(const Evidence& e);
+/// The columns whose values name other records of `child`, each with parents of its own.
+[[nodiscard]] Columns find_parent_columns(const Evidence& e, std::size_t child);
 /// A column of numbers, other than `except`, that could hold parents or could hold prices.
 [[nodiscard]] std::optional<Link> find_doubtful_link(const Evidence& e,
                                                      std::optional<std::size_t> except = {});

@@ -208,9 +208,8 @@ std::int32_t LevelRows::follow_parent_path(std::string_view name) {
 // Lineages of unequal length have no header: further columns continue the path.
 std::size_t LevelRows::count_levels(const io::Table& record) const {
   const auto& levels = layout_.levels;
-  const bool open =
-      layout_.titles.empty() && !layout_.label && levels.back().id > levels.front().id;
-  return levels.size() + (open ? record.size() - std::min(record.size(), levels.back().id + 1) : 0);
+  if (!layout_.has_further_levels()) return levels.size();
+  return levels.size() + record.size() - std::min(record.size(), levels.back().id + 1);
 }
 
 // The cell of a level. Levels beyond the layout's are in the columns after its last.

@@ -466,7 +466,7 @@ class NodeNormalizer {
     report.skipped = std::move(builder_.report().skipped);
     report.warnings = std::move(builder_.report().warnings);
     out.trace().removed = builder_.trace().removed;
-    out.trace().has_lone_parents = builder_.trace().has_lone_parents;
+    out.trace().has_gaps = builder_.trace().has_gaps;
     return out;
   }
 

@@ -13,6 +13,7 @@ using Column = ReadOptions::Column;
 // The options that convert to and from JSON by their type alone.
 template <class Options, class Visit>
 void visit_plain_options(Options& o, const Visit& visit) {
+  visit("parents", o.parents);
   visit("header", o.header);
   visit("id", o.id);
   visit("label", o.label);
@@ -115,6 +116,10 @@ ReadOptions ReadOptions::from_json(std::string_view json) try {
   return out;
 } catch (const JsonError& e) {
   fail(Errc::invalid_value, "ReadOptions", text("got ", e.what(), ", expected reading options"));
+}
+
+bool names_columns(const ReadOptions& options) {
+  return !options.columns.empty() || !options.parents.empty();
 }
 
 std::string python_arguments(const ReadOptions& options) {

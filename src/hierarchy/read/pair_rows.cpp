@@ -146,10 +146,10 @@ void PairRows::without_child(const io::Table& record) {
   for (const std::size_t parent : layout_.parents) {
     const std::string_view name = names_(record, parent);
     if (name.empty()) continue;
-    if (layout_.given || parent > layout_.child) {
+    if (layout_.refuses_gaps() || parent > layout_.child) {
       refuse_nameless(record);
     }
-    builder_.trace().has_lone_parents = true;
+    builder_.trace().has_gaps = true;
     return builder_.root(builder_.node(name));
   }
 }
@@ -259,7 +259,9 @@ double PairRows::weight(const io::Table& record) {
   auto value = io::number_of(cell);
   if (!value && record.delimiter() != ',') value = io::number_of(cell, ',');
   if (value && std::isfinite(*value) && *value > 0) return *value;
-  if (!layout_.given || (cell.empty() && cell_text(record, layout_.parents[0]).empty())) {
+  if (cell.empty() && cell_text(record, layout_.parents[0]).empty()) return 1.0;
+  if (!layout_.refuses_gaps()) {
+    builder_.trace().has_gaps = true;
     left_out_.weights += cell.empty() ? 0 : 1;
     return 1.0;
   }

@@ -1,5 +1,7 @@
 
+#include "base/index.hpp"
 #include "base/shown.hpp"
+#include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/graph_rows.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_rules.hpp"
@@ -231,6 +233,20 @@ HierarchyBuilder read_paths(const TableOrigin& origin, io::TableHead& sample, io
   return builder;
 }
 
+// Whether a parent without a record could be taken for a root mark.
+bool has_marks(const HierarchyBuilder& builder, const TableLayout& layout) {
+  if (layout.kind != TableLayout::Kind::pairs || layout.own_records) return false;
+  std::vector<bool> has_record(at(builder.names().size()));
+  for (const Edge& e : builder.edges())
+    has_record[at(layout.is_turned ? e.parent : e.child)] = true;
+  for (const std::int32_t root : builder.roots()) has_record[at(root)] = true;
+  for (std::int32_t node = 0; node < builder.names().size(); ++node) {
+    const std::string& name = builder.names()[node];
+    if (!has_record[at(node)] && (name == "NA" || read::is_no_parent_word(name))) return true;
+  }
+  return false;
+}
+
 // Adds the options that repeat the reading, now that the whole file has decided on the header.
 void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilder& builder) {
   HierarchyReport& report = builder.report();
@@ -240,15 +256,14 @@ void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilde
   if (has_skipped("header (")) read::use_first_record_as_header(e, layout);
   ReadOptions titled = e.options;
   titled.header = true;
+  layout.is_lenient |= builder.trace().has_gaps;  // they may lie beyond the first records
+  const bool marks = has_marks(builder, layout);
   if (has_skipped("title (")) {
     report.options = e.options;
   } else if (layout.skip > e.skip) {
-    report.options = read::repeating_options({e.sample, titled}, layout);
+    report.options = read::repeating_options({e.sample, titled}, layout, marks);
   } else {
-    report.options = read::repeating_options(e, layout);
-  }
-  if (builder.trace().has_lone_parents && !report.options.columns.empty()) {
-    report.options = e.options;  // given columns refuse such a record, even beyond the first ones
+    report.options = read::repeating_options(e, layout, marks);
   }
   report.unused_columns = layout.unused(e.sample.columns());
 }
@@ -268,12 +283,13 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
                                  ? read_paths(origin, sample, table, layout, options)
                                  : read::read_rows(sample, table, read_by);
   report_options(evidence, layout, builder);
-  if (options.layout || !options.columns.empty()) return builder.finish();
+  if (options.layout || names_columns(options)) return builder.finish();
   read::warn_of_table(evidence, layout, builder);
   Hierarchy out = builder.finish();
   const std::string fault = read::find_shape_fault(evidence, layout, out);
-  if (!fault.empty()) read::refuse_table(evidence, ": " + fault);
-  return out;
+  if (fault.empty()) return out;
+  if (!out.report().depth) read::refuse_cycle(evidence, layout, out);
+  read::refuse_table(evidence, ": " + fault);
 }
 
 }  // namespace

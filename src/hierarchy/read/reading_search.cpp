@@ -1,9 +1,12 @@
 #include "hierarchy/read/reading_search.hpp"
 
+#include <set>
 #include <unordered_map>
 #include <utility>
 
 #include "base/strings.hpp"
+#include "hierarchy/ancestors.hpp"
+#include "hierarchy/cycles.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/readers.hpp"
@@ -44,7 +47,45 @@ bool explains_more(const ReadingSearch& search, ReadOptions options) try {
   return false;
 }
 
+// Refuses two columns that would be child and parent but for a cycle. If most nodes are in cycles,
+// as senders and recipients are, the columns do not hold a hierarchy at all.
+void check_cyclic_key(const Evidence& e) {
+  const std::optional<Link> link = find_cyclic_key(e);
+  if (!link) return;
+  TableLayout layout = pair_layout(*link);
+  apply_roles(e, e.options, layout);
+  std::optional<Hierarchy> edges;
+  try {
+    edges = read_rows(e.sample, e.sample, layout).finish();
+  } catch (const Error&) {
+    return;
+  }
+  const std::vector<std::int32_t> groups = strong_components(rows_of_parents(*edges));
+  const auto merged = edges->size() - std::ssize(std::set(groups.begin(), groups.end()));
+  if (merged > 0 && 2 * merged < edges->size()) {
+    refuse_cycle(e, layout, *edges);
+  }
+}
+
 }  // namespace
+
+std::string parents_option(const Evidence& e, std::size_t child, const Columns& parents) {
+  const Header header = e.likely_header();
+  ReadOptions options{.columns = {header.column(child)}};
+  for (const std::size_t c : parents) options.parents.push_back(header.column(c));
+  return python_arguments(options);
+}
+
+std::string advise_further_parents(const Evidence& e, const Link& link) {
+  Columns parents = find_parent_columns(e, link.child);
+  std::erase(parents, link.parent);
+  if (parents.empty()) return {};
+  std::vector<std::string> names;
+  for (const std::size_t c : parents) names.push_back(e.likely_header().describe(c));
+  parents.insert(parents.begin(), link.parent);
+  return text(" (this leaves out any parents in ", join(names, " and "), "; ",
+              parents_option(e, link.child, parents), " reads them too)");
+}
 
 bool ReadingSearch::offer(const ReadOptions& options, std::string_view before,
                           std::string_view after) {
@@ -58,7 +99,8 @@ bool ReadingSearch::offer(const Link& link, std::string_view before, std::string
   if (!explains_more(*this, {.columns = {header.column(link.child), header.column(link.parent)}})) {
     return false;
   }
-  advice.push_back(text(before, header.columns_option({link.child, link.parent}), after));
+  advice.push_back(text(before, header.columns_option({link.child, link.parent}),
+                        advise_further_parents(e, link), after));
   return true;
 }
 
@@ -75,7 +117,17 @@ std::string suggest_options(const Evidence& e) {
               out.empty() ? ")" : ", --layout)");
 }
 
+void refuse_cycle(const Evidence& e, const TableLayout& layout, const Hierarchy& edges) {
+  e.sample.fail_file(text("no hierarchy was found: ", e.describe(layout.child), " and ",
+                          e.describe(layout.parents[0]), " form a cycle, ", describe_cycle(edges),
+                          ". Correct one of these rows, or pass ",
+                          python_arguments(spell_out(e, layout)),
+                          advise_further_parents(e, {layout.child, layout.parents[0]}),
+                          " to read them as they are, and then use without_cycles (--cycles)"));
+}
+
 void refuse_table(const Evidence& e, const std::string& reason) {
+  check_cyclic_key(e);
   e.sample.fail_file(text("no hierarchy was found in ", e.describe_columns(), reason, ". Pass ",
                           suggest_options(e)));
 }

@@ -54,6 +54,19 @@ bool offer_shared_parts(ReadingSearch& search) {
   return false;
 }
 
+// A pedigree, whose records name other records in several columns.
+bool offer_several_parents(ReadingSearch& search) {
+  const Evidence& e = search.e;
+  Columns children = e.compared();
+  children.push_back(0);  // ids from 1 to n resemble a row index
+  return std::ranges::any_of(children, [&](std::size_t child) {
+    ReadOptions options{.columns = {e.column(child)}};
+    for (const auto c : find_parent_columns(e, child)) options.parents.push_back(e.column(c));
+    return options.parents.size() > 1 &&
+           search.offer(options, "", " if all these hold parents (--parent-columns); ");
+  });
+}
+
 bool is_no_id_path(std::string_view value) {
   return !value.starts_with('/') || value.find_first_not_of("/0123456789") != value.npos;
 }
@@ -108,6 +121,7 @@ void offer_layouts(ReadingSearch& search) {
 
   // Edges between ids, or between assemblies and shared parts.
   const std::size_t before = search.advice.size();
+  if (offer_several_parents(search)) return;
   Columns ids = e.compared();
   std::erase_if(ids, [&](std::size_t c) { return !e.words[c].is_id(); });
   for (const std::size_t c : ids) {

@@ -26,7 +26,8 @@ bool has_lists_or_marks(const Evidence& e, std::size_t column) {
 
 // Whether the order of the columns can say which end is the parent.
 bool has_column_order(const ReadOptions& options) {
-  return !options.layout || io::is_listed("edges levels triples", *options.layout);
+  return options.parents.empty() &&
+         (!options.layout || io::is_listed("edges levels triples", *options.layout));
 }
 
 // Whether each level subdivides the one before, so that they cannot be meant the other way round.

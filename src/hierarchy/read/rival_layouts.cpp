@@ -120,7 +120,6 @@ bool offer_rival(ReadingSearch& search) {
   rival->skip = layout.skip;
   rival->titles = e.titles;
 
-  // A reading with rows that lack their child may have no options that repeat it.
   const ReadOptions& own = search.result->report().options;
   const std::string keep = own.layout ? ". To keep this one, pass " + python_arguments(own) : "";
   return search.offer(spell_out(plain, *rival),

@@ -23,7 +23,7 @@ bool have_same_roles(const TableLayout& one, const TableLayout& other) {
     return std::tie(l.kind, l.child, l.parents, l.weight, l.relation, l.label, l.more_labels,
                     l.parent_label, l.alias, l.id, l.depth, l.levels, l.relations, l.own_records,
                     l.by_label, l.fill_down, l.padded, l.is_closure, l.prefix, l.has_children,
-                    l.is_turned);
+                    l.is_turned, l.is_verbatim);
   };
   return roles(one) == roles(other);
 }
@@ -51,12 +51,17 @@ bool TableLayout::uses(std::size_t column) const {
          (kind == Kind::children && column > child);
 }
 
+bool TableLayout::has_further_levels() const {
+  if (kind != Kind::levels || is_closed || !titles.empty() || label) return false;
+  const std::size_t last = levels.back().id;
+  return last > levels[0].id && std::max({id, given_definition, levels.back().label}) <= last;
+}
+
 std::vector<std::string> TableLayout::unused(std::size_t columns) const {
   const Header header{.titles = titles};
-  const bool is_open = kind == Kind::levels && titles.empty() && !label;  // see `LevelRows::take`
   std::vector<std::string> out;
   for (std::size_t c = 0; c < columns; ++c) {
-    if (uses(c) || (is_open && c > levels.back().id && levels.back().id > levels[0].id)) continue;
+    if (uses(c) || (has_further_levels() && c > levels.back().id)) continue;
     if (titles.empty() || !header.title(c).empty()) out.push_back(header.describe(c));
   }
   return out;
@@ -75,6 +80,7 @@ std::string TableLayout::text() const {
     for (const Level& level : levels) {
       out += (&level == levels.data() ? "" : ", ") + name(level.id);
     }
+    if (has_further_levels()) out += " and any further columns";
   } else if (kind == Kind::paths) {
     out = std::string("paths in ") + (header.title(child).empty() ? "" : "column ") + name(child);
     if (!levels.empty()) out += " to the parents of " + name(levels[0].id);

@@ -66,6 +66,8 @@ struct TableLayout {
   int relations = 0;              ///< rank of the relations that are read; 0: all
   std::vector<std::string> given_relations{};  ///< relations to read instead, by name
   bool given = false;           ///< the caller named the columns: a bad weight is an error
+  bool is_lenient = false;      ///< given by `parents`: gaps are read as in a detected layout
+  bool is_closed = false;       ///< no column after the last level continues a path
   bool every_key = false;       ///< an object without one of the keys is an error, not a root
   bool maybe_header = false;    ///< the first record may be one: the whole file decides
   bool doubted_header = false;  ///< the assumed header looks like the other records
@@ -87,6 +89,10 @@ struct TableLayout {
     return !concept_columns.empty() || label_language || definition_language;
   }
   [[nodiscard]] Header header() const { return {.skip = skip, .titles = titles}; }
+  /// Whether a record without a child, or with a bad weight, is an error.
+  [[nodiscard]] bool refuses_gaps() const { return given && !is_lenient; }
+  /// Whether the columns after the last level continue the path, as in lineages of unequal length.
+  [[nodiscard]] bool has_further_levels() const;
   [[nodiscard]] bool uses(std::size_t column) const;
   /// The columns that are not read: "'price'", or "column 2" in a table without titles.
   [[nodiscard]] std::vector<std::string> unused(std::size_t columns) const;

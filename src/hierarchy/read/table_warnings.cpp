@@ -67,10 +67,12 @@ void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilde
   ReadingSearch search{e, &layout, &result};
   if (!offer_rival(search) && layout.by_values) {
     const ReadOptions& own = result.report().options;
+    const bool is_link = layout.kind == TableLayout::Kind::pairs && layout.parents.size() == 1;
     result.add_warning(
         "no column name says which columns hold the hierarchy, so they were chosen by their "
         "values alone: check the result, and confirm it with ",
-        own.columns.empty() ? "columns=" : python_arguments(own));
+        own.columns.empty() ? "columns=" : python_arguments(own),
+        is_link ? advise_further_parents(e, {layout.child, layout.parents[0]}) : "");
   }
   offer_omitted_columns(search);
   for (const std::string& advice : search.advice) result.add_warning(advice);

@@ -91,6 +91,8 @@ void RdfGraph::tell(std::string_view subject, std::string_view predicate, const 
   if (word.says == RdfSays::nothing) return;
   line_ = line;
   if (object.literal) {
+    const bool is_edge = word.says == RdfSays::above || word.says == RdfSays::below;
+    if (is_edge && word.group != RdfGroup::others) ++text_relations_;
     literal(word.says, subject, object);
     return;
   }

@@ -128,6 +128,7 @@ class RdfGraph {
   std::vector<std::pair<std::string_view, std::int64_t>> left_out_;
   std::int64_t line_ = 0;
   std::int64_t imports_ = 0;
+  std::int64_t text_relations_ = 0;  // such as a skos:broader whose value is a text
   std::string language_;
   bool all_relations_;
   bool thesaurus_ = false;

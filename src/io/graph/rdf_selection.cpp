@@ -59,6 +59,7 @@ void RdfGraph::select_hierarchy() {
   find_replacements();
   describe_classes();
   drop_nameless();
+  leave_out("relations whose value is a text", text_relations_);
   choose_edges();
   name_relations();
   choose_nodes();

@@ -121,3 +121,12 @@ TEST_CASE("a repeated row changes nothing, and namesakes cause a warning") {
   REQUIRE(namesakes.warnings().size() == 1);
   CHECK(namesakes.warnings()[0].find("['department', 'team', 'name']") != std::string::npos);
 }
+
+TEST_CASE("an option names several columns of parents") {
+  const std::string table = "tag,mum,dad\nA,NA,NA\nB,NA,NA\nC,A,B\nD,C,B\n";
+  const Hierarchy herd = Hierarchy::read_text(table, {.parents = {"mum", "dad"}});
+  CHECK(herd.size() == 4);
+  CHECK(herd.parents("D") == std::vector<std::string>{"C", "B"});
+  const ReadOptions again = ReadOptions::from_json(herd.report().options.json());
+  CHECK(Hierarchy::read_text(table, again).summary() == herd.summary());
+}

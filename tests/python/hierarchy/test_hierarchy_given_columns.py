@@ -1,0 +1,183 @@
+"""Given columns mean what they say, and options can spell every detected reading."""
+
+import ast
+import json
+import re
+import shlex
+
+import pytest
+from cli_walk import run
+
+import spiraltorch as st
+from spiraltorch.hierarchy import Hierarchy
+
+pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")
+
+
+@pytest.fixture
+def write(tmp_path):
+    def write(rows):
+        path = tmp_path / "t.csv"
+        path.write_text("".join(",".join(map(str, row)) + "\n" for row in rows), encoding="utf-8")
+        return path
+
+    return write
+
+
+def herd(titles, name="T{:02}".format, none=""):
+    """Rows of eight founders and 24 descendants, and the edges. Odd animals are mothers."""
+    parents = {i: (2 * (i // 4 - i % 2) + 1, 2 * (i // 5) + 2) for i in range(9, 33)}
+    rows = [
+        [name(i), *(map(name, parents[i]) if i in parents else (none, none)), 2001 + i // 4]
+        for i in range(1, 33)
+    ]
+    edges = {(name(i), name(parent)) for i, both in parents.items() for parent in both}
+    return ([[*titles, "born"]] if titles else []) + rows, edges
+
+
+def refusal(path, **options):
+    with pytest.raises(st.Error) as caught:
+        Hierarchy.read(path, **options)
+    return str(caught.value)
+
+
+def advised_parents(message):
+    found = re.search(r"columns=(\[[^]]*\]), parents=(\[[^]]*\])", message)
+    return {"columns": ast.literal_eval(found[1]), "parents": ast.literal_eval(found[2])}
+
+
+PEDIGREES = pytest.mark.parametrize(
+    ("name", "none"), [("T{:02}".format, ""), ("T{:02}".format, "NA"), (str, "0"), (str, "NA")]
+)
+
+
+@PEDIGREES
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"parents": ["mum", "dad"]},
+        {"parents": ["mum", "dad"], "id": "tag"},
+        {"parents": [1, 2], "columns": [0], "header": True},
+    ],
+)
+def test_an_option_names_several_columns_of_parents(write, name, none, options):
+    rows, edges = herd(["tag", "mum", "dad"], name, none)
+    path = write(rows)
+    h = Hierarchy.read(path, **options)
+    assert set(h.edges_by_name()) == edges and len(h) == 32
+    turned = Hierarchy.read(path, **options, reverse=True)
+    assert set(turned.edges_by_name()) == {edge[::-1] for edge in edges}
+
+
+def test_the_command_line_takes_and_prints_the_columns_of_parents(write):
+    rows, edges = herd(["tag", "mum", "dad"])
+    path = write(rows)
+    report = json.loads(run("info", path, "--json", "--parent-columns", "mum,dad").out)
+    assert report["edges"] == len(edges)
+    shown = run("info", path, "--parent-columns", "mum,dad").out
+    flags = re.search("^options +(--layout.*)", shown, re.MULTILINE)[1]
+    assert json.loads(run("info", path, "--json", *shlex.split(flags)).out) == report
+
+
+@PEDIGREES
+@pytest.mark.parametrize("titles", [["tag", "mum", "dad"], ["ID", "Par1", "Par2"], None])
+def test_the_advice_for_a_pedigree_reads_both_parents(write, titles, name, none):
+    rows, edges = herd(titles, name, none)
+    path = write(rows)
+    try:
+        message = " ".join(Hierarchy.read(path).report()["warnings"])
+    except st.FormatError as error:
+        message = str(error)
+    assert set(Hierarchy.read(path, **advised_parents(message)).edges_by_name()) == edges
+
+
+def test_a_third_column_of_parents_is_no_level(write):
+    rows, edges = herd(["tag", "mum", "dad"])
+    path = write(rows)
+    options = advised_parents(refusal(path, columns=("tag", "mum", "dad")))
+    assert set(Hierarchy.read(path, **options).edges_by_name()) == edges
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ({"parents": []}, "at least one column"),
+        ({"parents": ["mum", "mum"]}, "different ones"),
+        ({"parents": ["mum", "dad"], "columns": ["tag", "mum"]}, "left out of columns"),
+        ({"parents": ["mum", "uncle"]}, "uncle"),
+        ({"parents": "mum", "layout": "levels"}, "parents has no meaning"),
+    ],
+)
+def test_wrong_columns_of_parents_are_refused(write, options, message):
+    assert message in refusal(write(herd(["tag", "mum", "dad"])[0]), **options)
+
+
+@pytest.mark.parametrize("mark", ["NA", "0", "-1", "NULL"])
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"columns": ("id", "parent")},
+        {"columns": (0, 1), "layout": "edges"},
+        {"columns": ("id", "parent", "size")},
+        {"columns": ("parent", "id"), "reverse": True},
+        {"parents": "parent"},
+    ],
+)
+def test_root_marks_count_in_given_columns(write, mark, options):
+    rows = [["id", "parent", "size"], [1, mark, 5], [2, mark, 6], [3, 1, 5], [4, 2, 2], [5, 3, 8]]
+    h = Hierarchy.read(write(rows), **options)
+    assert sorted(h.nodes) == list("12345") and sorted(h.roots()) == ["1", "2"]
+
+
+@pytest.mark.parametrize("header", [[], [["child", "parent", "weight"]], [["u", "v", "w"]]])
+def test_zero_is_a_node_in_a_list_of_weighted_edges(write, header):
+    rows = [*header, [1, 0, 0.5], [2, 0, 1.5], [3, 1, 2]]
+    h = Hierarchy.read(write(rows), columns=(0, 1, 2), header=bool(header))
+    assert list(h.roots()) == ["0"]
+
+
+def test_further_columns_are_levels_only_with_the_layout(write):
+    rows = [[top, f"{top} {kind}", f"{top} {kind} S", "9.50"] for top in "AB" for kind in "xy"]
+    path = write(rows)
+    given = Hierarchy.read(path, columns=(0, 1, 2))
+    assert len(given) == 2 + 4 + 4 and given.report()["unused_columns"] == ["column 3"]
+    assert "further columns" not in given.summary()
+    levels = Hierarchy.read(path, columns=(0, 1, 2), layout="levels")
+    assert len(levels) == 2 + 4 + 4 + 4 and "and any further columns" in levels.summary()
+
+
+@pytest.mark.parametrize("more", [[], ["Credits"]])
+def test_an_error_names_the_cycle_and_no_other_layout(write, more):
+    pairs = [(i, i // 2) for i in range(2, 38)] + [(38, 39), (39, 38), (20, 7)]
+    rows = [[f"Course {a}", f"Course {b}", *[a % 3 + 1] * len(more)] for a, b in pairs]
+    path = write([["Course ID", "Required Course", *more], *rows])
+    message = refusal(path)
+    assert "'Course 38' -> 'Course 39' -> 'Course 38'" in message
+    assert re.findall(r"layout='(\w+)'", message) == ["edges"]
+    options = eval(f"dict({re.search('pass (.*) to read', message)[1]})")
+    assert len(Hierarchy.read(path, **options).edges) == len(pairs)
+
+
+def test_options_spell_gaps_beyond_the_first_records(write):
+    rows = [["child", "parent", "weight"], *([f"n{i}", f"n{i // 2}", 2] for i in range(1, 1500))]
+    path = write([*rows, ["last", "n1", ""]])
+    h = Hierarchy.read(path)
+    assert h.report()["options"]["parents"] == "parent"
+    assert Hierarchy.read(path, **h.report()["options"]).edges == h.edges
+
+
+def test_a_broader_text_is_counted(tmp_path):
+    (tmp_path / "t.ttl").write_text(
+        "@prefix s: <http://www.w3.org/2004/02/skos/core#> . @prefix : <http://v.example/> .\n"
+        ':a a s:Concept . :b s:broader :a . :c a s:Concept ; s:broader "a" .\n'
+    )
+    skipped = Hierarchy.read(tmp_path / "t.ttl").report()["skipped"]
+    assert skipped["relations whose value is a text"] == 1
+
+
+@pytest.mark.parametrize("stored", ["'", "\u2019", "\u02bc"])
+@pytest.mark.parametrize("typed", ["'", "\u2019"])
+def test_find_takes_any_apostrophe(stored, typed):
+    label = f"Police and Sheriff{stored}s Patrol Officers"
+    h = Hierarchy.from_edges([(label, "Officers"), ("Detectives", "Officers")])
+    assert h.find(f"sheriff{typed}s") == [label]
