@@ -129,6 +129,8 @@ void bind_report(nb::module_& m) {
   auto report =
       nb::class_<Report>(m, "EmbeddingReport", "Where an embedding is weak; print it.")
           .def_ro("evaluation", &Report::evaluation, "The result of `evaluate`.")
+          .def_ro("ancestors_f1", &Report::ancestors_f1,
+                  "The micro-averaged F1 of `ancestors`; None for a Euclidean embedding.")
           .def_ro("worst_nodes", &Report::worst_nodes, "The nodes with the worst mean ranks.")
           .def_ro("branches", &Report::branches, "The branches that lower the MAP most.")
           .def_ro("comparison", &Report::comparison, "A comparison of this setting with others.")
@@ -141,7 +143,13 @@ void bind_report(nb::module_& m) {
           });
   bind_forms(report);
   bind_state(report, &Report::evaluation, &Report::worst_nodes, &Report::branches,
-             &Report::comparison);
+             &Report::comparison, &Report::ancestors_f1);
+  // Earlier releases pickled a report without the F1.
+  using Former = std::tuple<st::EmbeddingEvaluation, decltype(Report::worst_nodes),
+                            decltype(Report::branches), decltype(Report::comparison)>;
+  report.def("__setstate__", [](Report& x, const Former& state) {
+    std::apply([&x](const auto&... parts) { new (&x) Report{parts...}; }, state);
+  });
 }
 
 }  // namespace

@@ -80,6 +80,7 @@ EmbeddingState state_of(construct::Construction built, const Hierarchy& hierarch
   }
   out.hierarchy = std::make_shared<const Hierarchy>(hierarchy);
   out.inexact_nodes = built.certificate.inexact;
+  if (out.inexact_nodes > 0) out.counts = ancestor_counts(options, rows_of_parents(hierarchy));
   return out;
 }
 

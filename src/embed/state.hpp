@@ -76,7 +76,7 @@ struct EmbeddedNodes {
   }
 };
 
-/// By row, the radius within which a trained node's ancestors lie. It is given as their number k:
+/// By row, the radius within which a node's ancestors lie. It is given as their number k:
 /// the radius is the distance of the k-th nearest inner node, which only a query has to search for.
 /// Rows beyond the end have none.
 using AncestorCounts = std::shared_ptr<const std::vector<std::int32_t>>;
@@ -102,7 +102,7 @@ struct EmbeddingState {
   /// geometry, for which parents are predicted by another rule.
   bool by_tiles = false;
   std::int64_t epochs_planned = 0;  ///< of its training; 0 if unknown
-  /// Null for constructed and imported points, and for those of releases before 0.8.0.
+  /// Null for exact constructions and imported points, and in files that lack them.
   AncestorCounts counts{};
 
   /// The row of a node as `Hierarchy::index` names it; `find` gives -1 where `index` throws.

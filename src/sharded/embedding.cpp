@@ -293,7 +293,7 @@ HierarchyEmbedding State::embedding_of(const std::vector<NodeText>& names, const
                      epochs_done};
   out.epochs_planned = epochs_planned;
   if (inexact_nodes) out.inexact_nodes = std::min(*inexact_nodes, some.rows());
-  if (is_whole && !inexact_nodes) out.counts = ancestor_counts(options, tree->skeleton.parents);
+  if (is_whole && inexact_nodes != 0) out.counts = ancestor_counts(options, tree->skeleton.parents);
   return EmbeddingState::embedding(options, std::move(out));
 }
 

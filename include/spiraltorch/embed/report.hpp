@@ -44,6 +44,9 @@ struct EmbeddingReport {
   std::vector<ReportedBranch> branches{};
   /// The comparison with other settings, if it was requested.
   std::optional<SettingsComparison> comparison{};
+  /// The micro-averaged F1 of `HierarchyEmbedding::ancestors` for the evaluated nodes, or for a
+  /// sample of 5,000 of them. A Euclidean embedding has no such query.
+  std::optional<double> ancestors_f1{};
 
   /// Returns short tables and the comparison, for a terminal.
   [[nodiscard]] SPIRALTORCH_API std::string text() const;

@@ -1,16 +1,20 @@
 // `embedding_report`: ranks ancestors as `evaluate` does, then lists the nodes and the branches
 // that lose the most average precision.
 #include <algorithm>
+#include <atomic>
 #include <tuple>
 
 #include "base/checks.hpp"
 #include "base/index.hpp"
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"
+#include "embed/method.hpp"
 #include "embed/state.hpp"
 #include "embed/train/schedule.hpp"
 #include "hierarchy/cycles.hpp"
+#include "spiraltorch/embed/guess.hpp"
 #include "spiraltorch/embed/report.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -110,6 +114,24 @@ std::vector<ReportedBranch> worst_branches(const HierarchyEmbedding& embedding,
   return out;
 }
 
+// Compares the answers of `ancestors` with the links that were ranked.
+double ancestors_f1(const HierarchyEmbedding& embedding, const EmbeddedNodes& nodes,
+                    const NodeRows& links, std::uint64_t seed) {
+  std::vector<std::int32_t> rows = linked_nodes(links);
+  (void)draw_sample(rows, kComparedNodes, seed);
+  std::atomic<std::int64_t> hits = 0, listed = 0;
+  parallel_for(std::ssize(rows), 64, [&](std::int64_t begin, std::int64_t end) {
+    for (const std::int32_t row : std::span(rows).subspan(at(begin), at(end - begin))) {
+      const EmbeddingGuess answer = embedding.ancestors(nodes.names[at(row)]);
+      listed += std::ssize(answer.nodes) + links.size(row);
+      hits += std::ranges::count_if(answer.nodes, [&](const auto& one) {
+        return std::ranges::binary_search(links.row(row), nodes.find(one.first));
+      });
+    }
+  });
+  return listed == 0 ? 1.0 : 2 * static_cast<double>(hits) / static_cast<double>(listed);
+}
+
 EmbeddingReport make_report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,
                             const ReportOptions& options, const ProgressCallback& progress) {
   const auto state = EmbeddingState::of(embedding, kReport);
@@ -126,6 +148,9 @@ EmbeddingReport make_report(const HierarchyEmbedding& embedding, const Hierarchy
                      options.sample.value_or(default_sample(hierarchy.len())), options.seed);
   EmbeddingReport out;
   out.evaluation = ranks.figures();
+  if (embedding.options().manifold != "euclidean") {
+    out.ancestors_f1 = ancestors_f1(embedding, *state->nodes, ranks.links, options.seed);
+  }
   out.worst_nodes = worst_nodes(embedding, ranks, options.worst);
   out.branches = worst_branches(embedding, hierarchy, rows, ranks, options.worst);
   if (options.compare && has_alternatives(embedding)) {

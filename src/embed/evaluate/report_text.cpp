@@ -167,7 +167,8 @@ std::string SettingsComparison::json() const { return dump_json(json_of(*this));
 std::string EmbeddingReport::text() const {
   const EmbeddingEvaluation& e = evaluation;
   std::string out = spiraltorch::text(
-      "MAP ", fixed(e.map, 4), ", mean rank ", fixed(e.mean_rank, 2), "; nodes ",
+      "MAP ", fixed(e.map, 4), ", mean rank ", fixed(e.mean_rank, 2),
+      ancestors_f1 ? ", F1 of ancestors " + fixed(*ancestors_f1, 4) : "", "; nodes ",
       grouped(static_cast<double>(e.nodes)), ", pairs ", grouped(static_cast<double>(e.pairs)),
       e.sampled ? " (a sample)\n" : "\n", depths_text(e));
   if (!branches.empty()) {
@@ -207,6 +208,7 @@ std::string EmbeddingReport::json() const {
                     {"map", b.map}});
   }
   return dump_json({{"evaluation", evaluation_json(evaluation)},
+                    {"ancestors_f1", ancestors_f1 ? Json(*ancestors_f1) : Json()},
                     {"worst_nodes", nodes},
                     {"branches", tops},
                     {"comparison", comparison ? json_of(*comparison) : Json()}});

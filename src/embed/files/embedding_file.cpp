@@ -30,7 +30,7 @@ constexpr const char* kBatchFormat = "spiraltorch.embedding/1";
 constexpr const char* kEdgesChecksum = "edges_checksum";
 constexpr const char* kByTiles = "by_tiles";
 constexpr const char* kInexactNodes = "inexact_nodes";  // only of constructed points
-constexpr const char* kCounts = "ancestor_counts";      // only of trained ones
+constexpr const char* kCounts = "ancestor_counts";      // not of exact ones
 
 // Whether the tensor "vectors" is the table in the unit ball itself.
 bool is_unit(const EmbeddingOptions& o) { return o.manifold == "poincare" && o.curvature == -1.0; }

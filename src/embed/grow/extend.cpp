@@ -342,7 +342,8 @@ struct NewNode {
 // Without a hierarchy, new nodes follow the former ones, and their numbers are unknown.
 AncestorCounts counts_after(const EmbeddingState& former, const EmbeddingState& next,
                             const EmbeddingOptions& options) {
-  if (!former.counts || !next.hierarchy) return former.counts;
+  if (next.inexact_nodes == 0) return nullptr;
+  if (!next.hierarchy || (!former.counts && !next.inexact_nodes)) return former.counts;
   return ancestor_counts(options, rows_of_parents(*next.hierarchy));
 }
 

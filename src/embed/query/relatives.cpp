@@ -15,8 +15,9 @@
 // the nearest of the nodes that are closer to the origin, and a gap in distance follows. Where the
 // state lacks their number, it is estimated from that gap, and from the path to a root by
 // `parent_score`. The parent is the ancestor farthest from the origin or, for the goal "parent",
-// the one that `parent_score` prefers. bench/bench_relatives.py measures these rules. Constructed
-// points need none of this, since their caps determine their ancestors.
+// the one that `parent_score` prefers. bench/bench_relatives.py measures these rules. An exact
+// construction needs none of this, since its caps determine the ancestors. An inexact one has their
+// numbers, and its caps only order them.
 namespace spiraltorch {
 namespace {
 
@@ -63,7 +64,7 @@ Relatives::Relatives(const EmbeddingState& state, const PointTable& points, doub
       points_(points),
       unit_(radius),
       rule_(rule),
-      far_(rule.by_caps                                     ? kFarInCaps
+      far_(rule.by_caps && !state.counts                    ? kFarInCaps
            : state.table.narrow.rows() < IndexCache::kNodes ? kFarInSmall
                                                             : kFarInLarge),
       cache_(state.guesses->nodes.get([this] { return make_nodes(); })) {}
@@ -191,8 +192,12 @@ std::int64_t Relatives::parent(std::int64_t node) const {
 }
 
 bool Relatives::is_ancestor(std::int64_t ancestor, std::int64_t node) const {
-  if (rule_.by_caps) return points_.is_in_cap(node, ancestor);
+  if (is_by_caps(node)) return points_.is_in_cap(node, ancestor);
   return std::ranges::count(ancestors(node), ancestor) > 0;
+}
+
+bool Relatives::reaches(std::int64_t node, std::int64_t inner) const {
+  return is_by_caps(node) ? points_.is_in_cap(node, inner) : distance(inner, node) <= reach(node);
 }
 
 bool Relatives::is_lowest(std::int64_t ancestor, const Rows& ancestors) const {
@@ -201,7 +206,7 @@ bool Relatives::is_lowest(std::int64_t ancestor, const Rows& ancestors) const {
 }
 
 Relatives::Rows Relatives::ancestors(std::int64_t node) const {
-  if (rule_.by_caps) {
+  if (is_by_caps(node)) {
     Rows out = rows_of(find_inner(node, far_ * radius_of(node)));
     std::erase_if(out, [&](std::int64_t row) { return !points_.is_in_cap(node, row); });
     std::ranges::stable_sort(out, std::greater{}, [&](std::int64_t row) { return radius_of(row); });
@@ -268,15 +273,14 @@ Relatives::Rows Relatives::filter_outer(std::int64_t node, Rows rows, const Want
 Relatives::Rows Relatives::children(std::int64_t node) const {
   return filter_outer(node, points_.within(node, cache_.limits), [&](std::int64_t row) {
     if (!rule_.by_caps) return parent(row) == node;
-    return points_.is_in_cap(row, node) && is_lowest(node, ancestors(row));
+    return reaches(row, node) && is_lowest(node, ancestors(row));
   });
 }
 
 Relatives::Rows Relatives::descendants(std::int64_t node) const {
   if (rule_.closed) {
-    return filter_outer(node, points_.within(node, cache_.limits), [&](std::int64_t row) {
-      return rule_.by_caps ? points_.is_in_cap(row, node) : distance(node, row) <= reach(row);
-    });
+    return filter_outer(node, points_.within(node, cache_.limits),
+                        [&](std::int64_t row) { return reaches(row, node); });
   }
   Rows all(cache_.radii.size());
   std::iota(all.begin(), all.end(), 0);

@@ -46,7 +46,7 @@ struct RelativesRule {
   /// Whether training drew all ancestors near a node, and not only its parents.
   bool closed;
   bool parent_first;  ///< whether it drew the parent nearest of all ancestors
-  bool by_caps;       ///< constructed: the ancestors are the nodes whose caps hold a node
+  bool by_caps;       ///< constructed: a node lies in the caps of its ancestors
 };
 [[nodiscard]] RelativesRule rule_for(const EmbeddingOptions& options, const EmbeddingState& state);
 
@@ -85,6 +85,12 @@ class Relatives {
   [[nodiscard]] PredictionCache::Nodes make_nodes() const;
   // The number of a node's ancestors, if the state has it.
   [[nodiscard]] std::optional<std::int64_t> count_of(std::int64_t node) const;
+  // Whether caps decide its ancestors, which they do for constructed points without that number.
+  [[nodiscard]] bool is_by_caps(std::int64_t node) const {
+    return rule_.by_caps && !count_of(node);
+  }
+  // Whether a node that is nearer the origin is among its ancestors.
+  [[nodiscard]] bool reaches(std::int64_t node, std::int64_t inner) const;
   // How far its ancestors are searched for, as a multiple of its radius.
   [[nodiscard]] double far_of(std::int64_t node) const;
   // Inner nodes up to this distance, nearest first: at most k, or all for k = 0.

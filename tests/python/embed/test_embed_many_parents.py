@@ -147,6 +147,41 @@ def test_an_inexact_result_says_so(graph, default):
     assert not said and "exact_nodes" not in repr(tree)
 
 
+def f1_of(found, graph):
+    true = {name: set(graph.ancestors(name)) for name in graph.nodes}
+    hits = sum(len(found[name] & true[name]) for name in true)
+    return 2 * hits / sum(len(found[name]) + len(true[name]) for name in true)
+
+
+def test_an_inexact_construction_answers_by_the_numbers_of_ancestors(graph, default, tmp_path):
+    default[0].save(tmp_path / "e.safetensors")
+    embedding = HierarchyEmbedding.load(tmp_path / "e.safetensors")
+    check_many_ancestors(embedding)
+    found = all_ancestors(embedding)
+    for name in embedding.names[::70]:
+        below = {other for other in found if name in found[other]}
+        assert set(embedding.descendants(name).names) == below
+        assert set(embedding.children(name).names) <= below
+        assert {other for other in found if embedding.is_ancestor(name, other)} == below
+    said_by(lambda: embedding.add("new", parents=["p558", "p559"]))
+    check_many_ancestors(embedding)
+
+
+def test_an_exact_construction_stores_no_numbers(tmp_path):
+    dependencies(50, 1).embed().save(tmp_path / "e.safetensors")
+    assert "ancestor_counts" not in metadata_of(tmp_path / "e.safetensors")
+
+
+def test_the_report_has_the_f1_of_the_ancestors(default, trained):
+    for embedding in (default[0], trained):
+        report = embedding.report(compare=False)
+        expected = f1_of(all_ancestors(embedding), embedding.hierarchy)
+        assert report.ancestors_f1 == report.to_dict()["ancestors_f1"] == pytest.approx(expected)
+        assert f"F1 of ancestors {expected:.4f}" in str(report).splitlines()[0]
+    flat = commits(20).embed(dim=3, epochs=2, manifold="euclidean")
+    assert flat.report(compare=False).ancestors_f1 is None
+
+
 def test_the_fallback_names_the_smallest_dimension_that_is_constructed():
     def reason(dim):
         return " ".join(said_by(lambda: dense.embed(dim=dim, progress=lambda _: False))[1])
