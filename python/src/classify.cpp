@@ -164,6 +164,9 @@ void bind_properties(Class& c) {
             "text"_a = names.text, "label"_a = names.label, "features"_a = names.features));
       },
       "The columns of `text`, `label` and `features` that it was trained on, if they had names.");
+  c.def_prop_ro("hierarchy", &PathClassifier::hierarchy,
+                "The hierarchy that it was last trained with, or None. It includes the classes "
+                "that an update's hierarchy lacked.");
   c.def_prop_ro("is_fitted", &PathClassifier::is_fitted, "Whether it is trained.");
   c.def_prop_ro("temperature", &PathClassifier::temperature,
                 "The divisor of the scores that calibrates confidences on held-out texts.");

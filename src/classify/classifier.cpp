@@ -331,6 +331,10 @@ std::vector<std::vector<std::string>> PathClassifier::classes() const {
   return out;
 }
 
+std::optional<Hierarchy> PathClassifier::hierarchy() const {
+  return is_fitted() ? model_->tree.hierarchy : std::nullopt;
+}
+
 PathColumnNames PathClassifier::column_names() const {
   if (!is_fitted()) return {};
   return {model_->text_columns, model_->label_columns, model_->feature_columns};

@@ -149,6 +149,17 @@ Hierarchy hierarchy_of_tree(const LabelTree& tree) {
   return Hierarchy::from_parts(std::move(parts));
 }
 
+[[noreturn]] void refuse_move(const char* op, std::string_view name) {
+  fail(Errc::invalid_value, op,
+       text("hierarchy: got '", shown(name),
+            "' under another parent, expected it under the parent that it was trained with, or a "
+            "new training"));
+}
+
+std::string first_three(const std::vector<std::string>& all, std::string_view between) {
+  return join({all.begin(), all.begin() + std::min<std::ptrdiff_t>(3, std::ssize(all))}, between);
+}
+
 }  // namespace
 
 std::vector<std::string> labelled_path(const NodeLabels& labels, std::vector<std::string> path) {
@@ -190,10 +201,15 @@ Node LabelTree::common(Node a, Node b) const {
 
 LabelReader::LabelReader(const char* op, LabelTree& tree, std::string separator)
     : op_(op), tree_(tree), separator_(std::move(separator)) {
-  for (Node node = 1; node < tree.size(); ++node) {
-    nodes_[key_of(tree.parents[node], tree.names[node])] = node;
-  }
+  index_nodes();
   if (tree.by_name && !tree.hierarchy) tree.hierarchy = hierarchy_of_tree(tree);
+}
+
+void LabelReader::index_nodes() {
+  nodes_.clear();
+  for (Node node = 1; node < tree_.size(); ++node) {
+    nodes_[key_of(tree_.parents[node], tree_.names[node])] = node;
+  }
 }
 
 const std::string& LabelReader::key_of(Node parent, std::string_view name) {
@@ -217,10 +233,7 @@ Node LabelReader::child(Node parent, std::string_view name) {
     tree_.depths.push_back(tree_.depths[parent] + 1);
     tree_.is_class.push_back(0);
   } else if (tree_.parents[at->second] != parent) {
-    fail(Errc::invalid_value, op_,
-         text("hierarchy: got '", shown(name),
-              "' under another parent, expected it under the parent that it was trained with, or a "
-              "new training"));
+    refuse_move(op_, name);
   }
   return at->second;
 }
@@ -242,6 +255,27 @@ Node LabelReader::tree_node(std::int32_t node) {
     if (label != name && !shows_label) tree_.labels[name] = label;
   }
   return out;
+}
+
+// A name that is derived from a path changes when a namesake comes or goes: "Cables" becomes
+// "Tools/Cables". A node that keeps its path is the same node, and takes its new name.
+void LabelReader::follow_derived_names(const Hierarchy& given) {
+  const Hierarchy& former = *tree_.hierarchy;
+  const NodeIds old_of = match_nodes(former, given, false);
+  for (const std::int32_t i : graph_of(given).order) {
+    const std::int32_t old = old_of[at(i)], up = graph_of(given)[i].up;
+    if (old < 0 || former.nodes()[at(old)] == given.nodes()[at(i)]) continue;
+    const auto known = nodes_.find(key_of(kTop, former.nodes()[at(old)]));
+    const bool has_stayed = (up < 0 ? -1 : old_of[at(up)]) == graph_of(former)[old].up;
+    if (known == nodes_.end() || !has_stayed) continue;
+    tree_.labels.erase(std::exchange(tree_.names[known->second], given.nodes()[at(i)]));
+  }
+
+  // A new name must not be that of a class which is kept elsewhere.
+  index_nodes();
+  for (Node node = 1; node < tree_.size(); ++node) {
+    if (nodes_.at(key_of(kTop, tree_.names[node])) != node) refuse_move(op_, tree_.names[node]);
+  }
 }
 
 // An update keeps the classes that its hierarchy lacks, so they must still be found.
@@ -273,6 +307,8 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
           "this classifier was trained without a hierarchy: pass whole paths as labels instead");
   const std::vector<std::int64_t> depths = hierarchy.depths();
   tree_.by_name = true;
+  if (tree_.hierarchy) follow_derived_names(hierarchy);
+  const NodeLabels former_labels = tree_.labels;
   tree_.hierarchy = tree_.hierarchy ? with_former_nodes(hierarchy) : hierarchy;
   const NodeGraph& graph = graph_of(hierarchy);
   NodeIds order(depths.size());
@@ -290,6 +326,16 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
     if (!has_leaf[at(i)] && !nodes_.contains(key_of(kTop, hierarchy.nodes()[at(i)]))) continue;
     const Node node = tree_node(i);
     if (graph.children.size(i) == 0) leaves.emplace_back(node, hierarchy.label(i));
+  }
+
+  // Note the classes whose label has changed.
+  for (Node node = 1; node < tree_.size(); ++node) {
+    const auto former = former_labels.find(tree_.names[node]);
+    if (former == former_labels.end() || !tree_.has_class(node)) continue;
+    const std::string& label = tree_.labels.at(former->first);
+    if (composed(label) == composed(former->second)) continue;
+    relabelled_.push_back(
+        text(shown(former->first), " from '", shown(former->second), "' to '", shown(label), "'"));
   }
   return leaves;
 }
@@ -356,21 +402,30 @@ Node LabelReader::descend(Node parent, std::string_view level) {
   return child(parent, level);
 }
 
+void LabelReader::warn_of_changed_classes() const {
+  if (!retired_.empty()) {
+    warn_data(
+        text(op_, ": the hierarchy lacks ", retired_.size(),
+             " of the classifier's classes, such as '", first_three(retired_, "', '"),
+             "', which are kept and can still be predicted. To retire them, relabel their texts "
+             "with match and train again without update"));
+  }
+  if (!relabelled_.empty()) {
+    warn_data(
+        text('[', op_, "] the hierarchy changes the label of ", relabelled_.size(),
+             " of the classifier's classes, such as ", first_three(relabelled_, ", "),
+             ". They keep what they have learnt under the old label. If an id has a new meaning, "
+             "train again without update"));
+  }
+}
+
 void LabelReader::warn_of_labels() const {
   if (!id_and_label_.empty() && !label_alone_.empty()) {
     warn_data(text(op_, ": '", shown(id_and_label_),
                    "' is read as an id, although it is also the label of another node and '",
                    shown(label_alone_), "' is read as a label; use only ids, or paths"));
   }
-  if (!retired_.empty()) {
-    warn_data(text(
-        op_, ": the hierarchy lacks ", retired_.size(), " of the classifier's classes, such as '",
-        join({retired_.begin(),
-              retired_.begin() + std::min<std::ptrdiff_t>(3, std::ssize(retired_))},
-             "', '"),
-        "', which are kept and can still be predicted. To retire them, relabel their texts "
-        "with match and train again without update"));
-  }
+  warn_of_changed_classes();
   if (tree_.by_name) return;
   std::vector<std::vector<std::string>> siblings(tree_.size());
   for (Node node = 1; node < tree_.size(); ++node) {

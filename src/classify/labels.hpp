@@ -64,7 +64,8 @@ class LabelReader {
   [[nodiscard]] std::vector<Node> nodes_of(std::span<const std::string_view> cells,
                                            std::string_view between, std::int64_t row);
   /// Warns of labels that are spelled in two ways, of paths that were not split, of ids that may
-  /// have been meant as labels, and of classes that the hierarchy of an update lacks.
+  /// have been meant as labels, and of classes that the hierarchy of an update lacks or labels
+  /// differently.
   void warn_of_labels() const;
 
  private:
@@ -74,6 +75,9 @@ class LabelReader {
   Node named(std::string_view cell, std::int64_t row);
   Node resolved(std::string_view cell, std::int64_t row);
   Node descend(Node parent, std::string_view level);
+  void index_nodes();
+  void follow_derived_names(const Hierarchy& given);
+  void warn_of_changed_classes() const;
   Hierarchy with_former_nodes(const Hierarchy& given);
 
   const char* op_;
@@ -83,7 +87,8 @@ class LabelReader {
   std::unordered_map<std::string, Node> nodes_;
   std::unordered_map<std::string, Node> resolved_;  // by the label as it is written
   std::string id_and_label_, label_alone_;  // examples of labels that were read in these ways
-  std::vector<std::string> retired_;  // classes that an update's hierarchy lacks, for messages
+  std::vector<std::string> retired_;     // classes that an update's hierarchy lacks, for messages
+  std::vector<std::string> relabelled_;  // likewise, those to which it gives another label
 };
 
 /// Maps the rows of the output layer to classes. The flat head has a row for each class, ordered so

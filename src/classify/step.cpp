@@ -18,6 +18,7 @@ constexpr float kSoftFall = 3.0F;       // the soft target's decay from one leve
 constexpr std::uint32_t kMostRelatives = 400;
 // the tree head skips smaller gradients, relative to a uniform share
 constexpr float kLeastGradient = 0.05F;
+constexpr float kLeastError = 1e-6F;  // smaller errors are rounding
 
 constexpr std::size_t kClassesTogether = 3 * kStride;
 
@@ -35,9 +36,10 @@ bool has_soft_targets(const Head& head) {
          });
 }
 
-Stepper::Stepper(const Model& model, const PathClassifierOptions& options, const Corpus& corpus,
-                 Layers& layers)
+Stepper::Stepper(const Model& model, const Model* before, const PathClassifierOptions& options,
+                 const Corpus& corpus, Layers& layers)
     : model_(model),
+      before_(before),
       options_(options),
       layers_(layers),
       dim_(model.dim),
@@ -49,14 +51,21 @@ Stepper::Stepper(const Model& model, const PathClassifierOptions& options, const
   for (Desk& desk : desks_) {
     desk.numbers.resize(model.head.flat ? kClassesTogether * dim_ : padded(model.head.widest));
   }
+  const auto add_row = [this](Head::Range, std::uint32_t row) { new_rows_.insert(row); };
+  for (Node node = 0; before != nullptr && node < model.tree.size(); ++node) {
+    if (!model.tree.has_class(node) || before->tree.has_class(node)) continue;
+    model.head.flat ? add_row({}, model.head.stay_rows[node])
+                    : each_fork(model.tree, model.head, node, add_row);
+  }
   if (!model.head.flat) return;
   panels_ = {layers.outputs.rows, dim_};
   score_gradients_.resize(batch_size() * panels_.stride());
 }
 
-void Stepper::step(std::span<const Record> batch, double left, std::uint64_t seed) {
+void Stepper::step(std::span<const Record> batch, double left, double known, std::uint64_t seed) {
   const NoInterrupt whole;
   batch_ = batch;
+  known_ = static_cast<float>(std::min(known, 1.0));
   parallel_blocks(std::ssize(batch), kTogether,
                   [&](std::int64_t, std::int64_t begin, std::int64_t end) {
                     look(static_cast<std::size_t>(begin), static_cast<std::size_t>(end), seed);
@@ -68,6 +77,20 @@ void Stepper::step(std::span<const Record> batch, double left, std::uint64_t see
                   [&](std::int64_t owner, std::int64_t, std::int64_t) {
                     move_rows(static_cast<std::size_t>(owner), owners, rate);
                   });
+}
+
+// New classes must learn what they are not. So a text of a known class counts at least with the
+// fraction of its error that is due to them.
+float Stepper::share_of(std::size_t text, Head::Range range, const float* scores,
+                        std::uint32_t right) const {
+  if (before_ == nullptr || !before_->tree.has_class(batch_[text].facts.label)) return 1.0F;
+  const float error = std::max(weight_of(text) - scores[right - range.begin], kLeastError);
+  float claimed = 0.0F;
+  for (auto row = new_rows_.lower_bound(range.begin);
+       row != new_rows_.end() && *row < range.begin + range.size; ++row) {
+    if (*row != right) claimed += scores[*row - range.begin];
+  }
+  return std::clamp(claimed / error, known_, 1.0F);
 }
 
 void Stepper::look(std::size_t begin, std::size_t end, std::uint64_t seed) {
@@ -103,6 +126,7 @@ void Stepper::flat_gradients(std::size_t begin, std::size_t end) {
     float own = weight_of(text),
           share = model_.encoder ? 0 : own * static_cast<float>(options_.soft);
     kernels_.softmax(gradient, classes, own);
+    const float factor = share_of(text, head.below[kTop], gradient, head.stay_rows[label]);
     for (Node node = head.below[label].size > 1 ? label : parents[label];; node = parents[node]) {
       const Head::Range range = head.below[node];
       if (range.size > kMostRelatives || range.size == classes) break;
@@ -112,6 +136,8 @@ void Stepper::flat_gradients(std::size_t begin, std::size_t end) {
       share /= kSoftFall;
     }
     gradient[head.stay_rows[label]] -= own;
+    if (factor == 1.0F) continue;
+    for (float& number : std::span(gradient, classes)) number *= factor;
   }
   multiply({&score_gradients_[begin * stride], end - begin, classes, stride, 1},
            layers_.outputs.rows.data(), dim_, &vector_gradients_[begin * dim_]);
@@ -126,10 +152,11 @@ void Stepper::tree_gradient(std::size_t text, Desk& desk) {
     const std::span gradient(desk.numbers.data(), range.size);
     kernels_.floats.dots(rows + range.begin * dim_, dim_, &vectors_[text * dim_], gradient);
     kernels_.softmax(gradient.data(), range.size, weight);
+    const float factor = share_of(text, range, gradient.data(), right);
     gradient[right - range.begin] -= weight;
     const float least = kLeastGradient * weight / static_cast<float>(range.size);
     for (std::uint32_t i = 0; i < range.size; ++i) {
-      if (std::abs(gradient[i]) > least) terms.push_back({range.begin + i, gradient[i]});
+      if (std::abs(gradient[i]) > least) terms.push_back({range.begin + i, factor * gradient[i]});
     }
   };
   each_fork(model_.tree, model_.head, batch_[text].facts.label, add_fork);

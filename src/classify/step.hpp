@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <span>
 #include <vector>
 
@@ -20,12 +21,13 @@ namespace spiraltorch::classify {
 /// any number of threads.
 class Stepper {
  public:
-  Stepper(const Model& model, const PathClassifierOptions& options, const Corpus& corpus,
-          Layers& layers);
+  /// `before` is the model that is updated, or null.
+  Stepper(const Model& model, const Model* before, const PathClassifierOptions& options,
+          const Corpus& corpus, Layers& layers);
   [[nodiscard]] std::size_t batch_size() const { return looks_.size(); }
   /// Trains on one batch, uninterruptibly. `left` scales the learning rate, and falls to 0 during
-  /// training.
-  void step(std::span<const Record> batch, double left, std::uint64_t seed);
+  /// training. `known` scales the gradients of texts whose class `before` has.
+  void step(std::span<const Record> batch, double left, double known, std::uint64_t seed);
 
  private:
   struct Look {
@@ -42,6 +44,9 @@ class Stepper {
     return static_cast<float>(batch_[text].facts.weight / mean_weight_);
   }
 
+  // The factor of a text's gradient, given the weighted probabilities of a range of rows.
+  [[nodiscard]] float share_of(std::size_t text, Head::Range range, const float* scores,
+                               std::uint32_t right) const;
   void look(std::size_t begin, std::size_t end, std::uint64_t seed);
   void flat_gradients(std::size_t begin, std::size_t end);
   void tree_gradient(std::size_t text, Desk& desk);
@@ -49,6 +54,9 @@ class Stepper {
   void move_rows(std::size_t owner, std::size_t owners, float rate);
 
   const Model& model_;
+  const Model* before_;
+  std::set<std::uint32_t> new_rows_;  // the output rows that lead to classes which `before_` lacks
+  float known_ = 1.0F;
   const PathClassifierOptions& options_;
   const Kernels& kernels_ = kernels();
   Layers& layers_;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "base/index.hpp"
 #include "base/long_call.hpp"
 #include "base/process_limits.hpp"
 #include "classify/calibration.hpp"
@@ -32,6 +33,8 @@ constexpr std::size_t kCarefulTexts = 20000;  // with which an update of the tre
 // Texts with more words are documents, of which a pass reads about half this many. Tuned on
 // Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
+// Of the known classes in an update. Tuned on the sets of bench/bench_update.py.
+constexpr double kLeastKnownEpochs = 3, kLeastKnownWeight = 0.1;
 
 // An update holds out no text that was learnt before.
 void hold_out(const Task& task, Corpus& corpus, Model& model) {
@@ -126,16 +129,28 @@ PathClassifierOptions adapted_options(const Task& task, const Model& model, cons
   return out;
 }
 
+double fraction_left(std::size_t done, std::size_t all) {
+  return std::max(0.0, 1.0 - static_cast<double>(done) / static_cast<double>(all));
+}
+
 Layers descend(const Task& task, const Model& model, const Corpus& corpus, Checkpoint& checkpoint) {
   Layers layers = first_layers(task, model);
   if (model.encoder) start_at_prototypes(model, corpus, task.fit.unlabelled, layers.outputs);
   if (model.encoder && corpus.names() == corpus.size()) return layers;
   const PathClassifierOptions options = adapted_options(task, model, corpus);
-  const std::size_t texts = corpus.size() - corpus.held(),
-                    all = texts * static_cast<std::size_t>(options.epochs.value_or(1));
+  const std::size_t texts = corpus.size() - corpus.held();
+
+  // An update lacks the former texts, which a few new ones must not displace. So texts of known
+  // classes get the fraction of the epochs and of the weight that the update has among all texts.
+  const auto epochs = static_cast<double>(options.epochs.value_or(1));
+  const double share = static_cast<double>(texts) / static_cast<double>(model.texts);
+  const double known_epochs = std::min(epochs, std::max(kLeastKnownEpochs, share * epochs));
+  const std::size_t known = texts * at(std::llround(known_epochs));
+  const bool grows = !task.before || model.head.choices.size() > task.before->head.choices.size();
+  const std::size_t all = grows ? texts * at(std::llround(epochs)) : known;
   const std::size_t resumed = checkpoint.resume(layers);
   LongCall call(task.op, static_cast<std::int64_t>(resumed), static_cast<std::int64_t>(all));
-  Stepper stepper(model, options, corpus, layers);
+  Stepper stepper(model, task.before, options, corpus, layers);
 
   // The tree head takes a step for each text of a batch, all by gradients from before the batch.
   // The many equal errors on a new class would push a trained class aside, so an update begins
@@ -151,8 +166,9 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
       const std::size_t before = std::exchange(looks, looks + batch.size());
       if (before < resumed) continue;
       is_whole = false;
-      stepper.step(batch, 1.0 - static_cast<double>(before) / static_cast<double>(all),
-                   hashed(task.options.seed, looks));
+      const double left = fraction_left(before, all);
+      const double weight = std::max(kLeastKnownWeight, share) * fraction_left(before, known);
+      stepper.step(batch, left, weight / left, hashed(task.options.seed, looks));
       if (checkpoint.is_due()) checkpoint.save(layers, looks);
       is_whole = true;
       call.advance(std::ssize(batch));

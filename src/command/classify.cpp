@@ -73,6 +73,7 @@ void check_learning(LearnArguments& a) {
   }
   for (const std::string& path : a.reports) check_out(path);
   if (a.fit.checkpoint) check_out(*a.fit.checkpoint);
+  if (a.out.empty() && a.update && a.update != "-") a.out = *a.update;
   if (a.out.empty()) {
     const std::string input = a.table.empty() ? a.hierarchy.value_or("") : a.table;
     if (input == "-" || a.update) throw Usage("--out is required");
@@ -290,7 +291,9 @@ void add_learn(Parser& parser) {
          a->columns.label, words);
   FileArguments& files = parser.files();
   files.output(option(c, "--out", "FILE",
-                      "the output file (the input's name with .classifier.safetensors)", a->out),
+                      "the output file (that of --update, or the input's name with "
+                      ".classifier.safetensors)",
+                      a->out),
                kSafetensors);
   files.input(option(
       c, "table", "",

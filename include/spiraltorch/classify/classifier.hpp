@@ -130,6 +130,9 @@ class SPIRALTORCH_API PathClassifier {
   void set_reject_off_topic(bool reject);
   /// Returns the paths of all classes.
   [[nodiscard]] std::vector<std::vector<std::string>> classes() const;
+  /// Returns the hierarchy that it was last trained with, if any. It includes the classes that an
+  /// update's hierarchy lacked.
+  [[nodiscard]] std::optional<Hierarchy> hierarchy() const;
   /// Returns the columns that it was trained on, if they had names.
   [[nodiscard]] PathColumnNames column_names() const;
   /// Returns the calibration temperature that divides the scores, fitted to the held-out texts.

@@ -201,7 +201,7 @@ VALUES = {f"--{name.replace('_', '-')}": str(value) for name, value in OTHER.ite
     "--layout": "levels", "--level-labels": "absent", "--id-column": "absent", "--children": "a",
     "--label-column": "absent", "--definition-column": "absent", "--language": "de",
     "--quotechar": "n", "--to-layout": "paths", "--to-language": "de", "--base-iri": "urn:x:",
-    "--iris": "names",
+    "--iris": "names", "--parent-columns": "absent",
     "--part": "sheet", "--refine": "all", "--links": "links.csv", "--sample": "3", "-k": "2",
     "--edges": "tree.csv", "--for": "pgvector", "--title": "Tree", "--color": "parent",
     "--size": "parent", "--text": "parent", "--link": "parent", "--image": "parent",

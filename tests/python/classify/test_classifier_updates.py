@@ -1,0 +1,109 @@
+"""Updates of a classifier: more texts, new classes, and new versions of the hierarchy."""
+
+import copy
+import random
+
+import pytest
+from cli_walk import run
+
+import spiraltorch as st
+from spiraltorch.classify import PathClassifier
+
+HEADS = pytest.mark.parametrize("head", ["flat", "tree"])
+SHOP = ["1,,Home", "2,,Tools", "11,1,Sofas", "12,1,Lamps", "21,2,Saws"]
+TEXTS = [f"{a} {b}" for b in ("sofa", "lamp", "saw") for a in ("small", "large", "cheap")]
+CODES = [code for code in ("11", "12", "21") for _ in range(3)]
+
+
+class Titles:
+    """Short texts of classes that share their words."""
+
+    def __init__(self, seed):
+        self.rng = random.Random(seed)
+        self.words = ["".join(self.rng.choices("abcdefghiklmnoprstu", k=7)) for _ in range(200)]
+        self.own = [self.rng.sample(self.words, 6) for _ in range(220)]
+
+    def draw(self, count, classes=range(200)):
+        labels = self.rng.choices(classes, [1 / (20 + i) for i in classes], k=count)
+        odds = [1 / (1 + i) for i in range(6)]
+        words = [
+            self.rng.choices(self.own[i], odds, k=2) + self.rng.sample(self.words, 1)
+            for i in labels
+        ]
+        return [" ".join(some) for some in words], [f"g{i % 10} > c{i}" for i in labels]
+
+
+@HEADS
+@pytest.mark.parametrize("seed", range(2))
+def test_more_texts_of_known_classes_do_no_harm(head, seed):
+    titles, model = Titles(seed), PathClassifier(head=head)
+    model.fit(*titles.draw(3000))
+    test = titles.draw(10_000)
+    before = model.evaluate(*test).accuracy
+    for _ in range(12):
+        model.fit(*titles.draw(100), update=True)
+    assert model.evaluate(*test).accuracy >= before
+
+
+@HEADS
+def test_new_classes_are_learnt_beside_known_ones(head):
+    titles, model, anew = Titles(0), PathClassifier(head=head), PathClassifier(head=head)
+    late = range(200, 220)
+    old, known, new = titles.draw(3000), titles.draw(300), titles.draw(300, late)
+    model.fit(*old)
+    model.fit(known[0] + new[0], known[1] + new[1], update=True)
+    anew.fit(old[0] + known[0] + new[0], old[1] + known[1] + new[1])
+    test = titles.draw(2000, late)
+    assert model.evaluate(*test).accuracy >= anew.evaluate(*test).accuracy
+
+
+@HEADS
+def test_one_text_teaches_a_known_class_a_new_word(head):
+    titles, model = Titles(0), PathClassifier(head=head)
+    model.fit(*titles.draw(3000))
+    model.fit(["чайник"], ["g7 > c17"], update=True)
+    assert model.predict("чайник").path == ("g7", "c17")
+
+
+@pytest.fixture
+def table(tmp_path):
+    def read(rows, header="id,parent_id,name"):
+        (tmp_path / "t.csv").write_text("\n".join([header, *rows, ""]), encoding="utf-8")
+        return st.Hierarchy.read(tmp_path / "t.csv")
+
+    return read
+
+
+def test_an_update_reports_the_classes_whose_label_changed(table):
+    model = PathClassifier()
+    assert model.hierarchy is None
+    model.fit(TEXTS, CODES, hierarchy=table(SHOP))
+    model.fit(["oak sofa"], ["11"], hierarchy=table(SHOP), update=True)
+    rugs = table([row.replace("Lamps", "Rugs") for row in SHOP])
+    assert list(model.hierarchy.diff(rugs).renamed) == ["12"]
+    with pytest.warns(RuntimeWarning, match="label of 1 of .* 12 from 'Lamps' to 'Rugs'"):
+        model.fit(["wool rug"], ["12"], hierarchy=rugs, update=True)
+    model.fit(["silk rug"], ["12"], hierarchy=rugs, update=True)
+
+
+@HEADS
+def test_a_class_keeps_its_path_when_a_namesake_is_added(table, head):
+    paths = ["Home > Sofas", "Tools > Cables > Lamps", "Tools > Cables > Saws"]
+    model = PathClassifier(head=head)
+    model.fit(TEXTS, [path for path in paths for _ in range(3)], hierarchy=table(paths, "path"))
+    for added in ("Home > Saws", "Home > Cables"):
+        paths.append(added)
+        model.fit(["xyz"], [added], hierarchy=table(paths, "path"), update=True)
+        model = copy.deepcopy(model)
+        assert len(model.classes) == len(paths)
+        assert not model.hierarchy.diff(table(paths, "path"))
+        assert model.predict("cheap saw").path[-1] == "Cables/Saws"
+
+
+def test_the_command_updates_its_file_by_default(tmp_path):
+    model, path = PathClassifier(), tmp_path / "m.safetensors"
+    model.fit(TEXTS, CODES)
+    model.save(path)
+    (tmp_path / "more.csv").write_text("text,label\ngreen tea,tea\nblack tea,tea\n")
+    run("train", tmp_path / "more.csv", "--text", "text", "--label", "label", "--update", path)
+    assert ("tea",) in PathClassifier.load(path).classes
