@@ -40,6 +40,9 @@ inline void add_commands(Parser& parser) {
   }
 }
 
+/// Lets the warnings that were printed be printed again.
+void forget_warnings();
+
 /// A completion of the word that is being typed, with its description.
 struct Candidate {
   std::string text;

@@ -28,6 +28,10 @@ class Warnings : NonCopyable {
     const std::lock_guard lock(mutex);
     if (--running == 0) set_warning_handler(former);
   }
+  static void forget() {
+    const std::lock_guard lock(mutex);
+    printed().clear();
+  }
 
  private:
   static std::set<std::string>& printed() {
@@ -66,6 +70,9 @@ int failed(std::string_view message) {
 }
 
 }  // namespace
+
+void forget_warnings() { Warnings::forget(); }
+
 }  // namespace spiraltorch::command
 
 int spiraltorch::run_command(const std::vector<std::string>& arguments, bool own_process) {

@@ -72,7 +72,13 @@ int serve_files(ServeArguments& a) {
   a.options.reading = a.reading.options;
   a.options.cycles = a.reading.cycles;
   a.options.encoder = a.encoder.open();
+  // Each load prints its own warnings, even if an earlier one had the same.
+  a.options.log = [](std::string_view line) {
+    alert(text("spiraltorch: ", line, '\n'));
+    if (line.starts_with("reloaded") || line.starts_with("cannot reload")) forget_warnings();
+  };
   Server server = open_server(a);
+  forget_warnings();
   note(printable(server.summary()) + '\n');
   run_until_signal(server);
   return kDone;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "io/table_head.hpp"
 #include "semantic/decisions.hpp"
@@ -50,6 +51,34 @@ void follow_namesakes(const semantic::MatchSide& source, const semantic::MatchSi
       leaf->second = std::min(1.0, leaf->second + std::exchange(ranked[i].second, 0));
     }
     std::ranges::stable_sort(ranked, std::greater{}, &RankedIds::value_type::second);
+  }
+}
+
+// Where several nodes have one label, the two that also have the same id are paired as if they were
+// confirmed. Ids count only if most of the common ones have the same label, unlike row numbers.
+void pair_namesakes(const Hierarchy& source, const semantic::Tree& ours, const Hierarchy& target,
+                    const semantic::Tree& theirs, semantic::MatchConstraints& given) {
+  const auto has_namesakes = [](const Hierarchy& h, std::int32_t node) {
+    return labels_of(h).nodes.size(labels_of(h).label_of[at(node)]) > 1;
+  };
+  std::vector<std::pair<std::int32_t, std::int32_t>> pairs;
+  std::int64_t common = 0, alike = 0;
+  for (std::int32_t node = 0; node < source.size(); ++node) {
+    const std::int32_t other =
+        HierarchyBuilder::names_of(target)->find_id(source.nodes()[at(node)]);
+    if (other < 0 || !has_id(source, node) || !has_id(target, other)) continue;
+    ++common;
+    if (short_label(source, node) != short_label(target, other)) continue;
+    ++alike;
+    if (has_namesakes(source, node) || has_namesakes(target, other)) {
+      pairs.emplace_back(ours.position[at(node)], theirs.position[at(other)]);
+    }
+  }
+  if (2 * alike <= common) return;
+
+  const std::set<std::int32_t> taken(given.confirmed.begin(), given.confirmed.end());
+  for (const auto& [v, y] : pairs) {
+    if (given.allows(v, y) && !taken.contains(y)) given.confirmed[at(v)] = y;
   }
 }
 
@@ -276,13 +305,15 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
   HierarchyMapping out{hierarchy(), other.hierarchy(), {}, {}, equivalent};
   const semantic::Tree &ours = source.space.tree, &theirs = target.space.tree;
   const semantic::MatchConstraints given = semantic::apply_decisions(options, ours, theirs, out);
+  semantic::MatchConstraints paired = given;
+  pair_namesakes(hierarchy(), ours, other.hierarchy(), theirs, paired);
   std::vector<RankedIds> ranked =
-      semantic::match_trees(source, target, given, encoder().has_value());
+      semantic::match_trees(source, target, paired, encoder().has_value());
   if (equivalent) {
-    const auto found = semantic::equivalences(source, target, ranked, given);
+    const auto found = semantic::equivalences(source, target, ranked, paired);
     ranked = graded_equivalences(found, threshold.value_or(semantic::kEquivalence), out);
   }
-  follow_namesakes(source, target, given, equivalent, ranked);
+  follow_namesakes(source, target, paired, equivalent, ranked);
   for (std::size_t id = 0; id < ranked.size(); ++id) {
     std::erase_if(ranked[id], [&](const auto& one) {
       return !given.allows(ours.position[id], theirs.position[at(one.first)]);

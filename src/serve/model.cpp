@@ -15,6 +15,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/hierarchy/diff.hpp"
 #include "spiraltorch/view/view.hpp"
 #include "system/file.hpp"
 #include "system/file_identity.hpp"
@@ -91,7 +92,22 @@ std::string page_of(const Taxonomy& taxonomy) {
                          ? view_html(*embedding, options)
                          : view_html(taxonomy.hierarchy, options);
   page.insert(page.find("script-src"), "connect-src 'self'; ");
-  return page.insert(page.rfind("</body>"), view_page::kService);
+  // Its style must apply before the viewer's script measures the room for the disk.
+  return page.insert(page.find("<script id=\"data\""), view_page::kService);
+}
+
+// Notes how the served hierarchy differs from the one that a file was made for. Edited texts, such
+// as definitions, do not change what a node is.
+void compare_versions(const Hierarchy& stored, const std::string& path, Model& model) {
+  const HierarchyDiff diff = stored.diff(model.taxonomy->hierarchy);
+  const auto first = std::ranges::find_if(diff.changes, [](auto& c) { return c.kind != "edited"; });
+  if (first == diff.changes.end()) return;
+  const std::string node = first->new_index < 0 ? label_and_name(diff.older, first->old_index)
+                                                : label_and_name(diff.newer, first->new_index);
+  const std::string detail = diff.detail(*first);
+  model.differences.push_back(text("the served hierarchy differs from that of '", path,
+                                   "': ", diff.summary(), "; for example, ", node, " is ",
+                                   first->kind, detail.empty() ? "" : ": ", detail));
 }
 
 std::string lower_case(std::string_view name) {
@@ -265,6 +281,16 @@ std::shared_ptr<const Model> ModelFiles::load(const ServerOptions& options,
   if (former != nullptr) model->taxonomy->index(former->taxonomy->prepared());
   const auto lost = std::ranges::count_if(classes, [&](auto& c) { return model->node_of(c) < 0; });
   if (lost > 0) warn_data(text(lost, " classes of '", classifier_, "' are not in the hierarchy"));
+
+  // Compare the versions of the parts, unless the served hierarchy is a part's own.
+  const std::optional<HierarchyEmbedding>& embedding = model->taxonomy->embedding;
+  if (embedding && embedding->hierarchy() && taxonomy_files_.size() > 1) {
+    compare_versions(*embedding->hierarchy(), embedding_, *model);
+  }
+  if (model->classifier && !taxonomy_files_.empty()) {
+    const std::optional<Hierarchy> stored = model->classifier->hierarchy();
+    if (stored) compare_versions(*stored, classifier_, *model);
+  }
   return model;
 }
 

@@ -56,6 +56,8 @@ struct Model {
   std::shared_ptr<const Taxonomy> taxonomy;
   std::optional<PathClassifier> classifier;
   std::size_t columns = 1;  ///< number of text columns that the classifier takes
+  /// For the log: how the hierarchies of the embedding and the classifier differ from the served.
+  std::vector<std::string> differences;
 
   /// Splits a text at tabs into `columns` cells, padding with empty ones.
   [[nodiscard]] std::vector<std::string> cells(std::string_view text) const;

@@ -81,6 +81,7 @@ struct Server::State {
   State(const std::vector<std::string>& paths, ServerOptions given)
       : options(serve::checked(std::move(given))), files(paths) {
     std::ranges::move(serve::reconciliation_routes(), std::back_inserter(routes));
+    log_differences(*model);
   }
 
   std::shared_ptr<const serve::Model> current() {
@@ -94,6 +95,10 @@ struct Server::State {
     (void)std::fprintf(stderr, "spiraltorch: %s\n", line.c_str());
   }
 
+  void log_differences(const serve::Model& loaded) const {
+    for (const std::string& difference : loaded.differences) log("warning: " + difference);
+  }
+
   // `reuse`: of the parts whose files have not changed.
   void reload(bool reuse) {
     const std::lock_guard one_at_a_time(loading);
@@ -102,6 +107,7 @@ struct Server::State {
       auto loaded = files.load(options, reuse ? current().get() : nullptr);
       require(files.stamp() == before, Errc::io, "Server", "a file changed while it was read");
       ++metrics.reloads;
+      log_differences(*loaded);
       {
         const std::lock_guard lock(mutex);
         model.swap(loaded);

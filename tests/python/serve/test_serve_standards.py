@@ -2,6 +2,7 @@
 
 import http.server
 import json
+import math
 import os
 import pathlib
 import subprocess
@@ -223,6 +224,30 @@ def test_the_page_classifies_or_places_a_text(browser, plain, full):
     browser.open(get(plain, "/reconcile").json["view"]["url"].replace("{{id}}", quote("23")))
     browser.wait("return spiraltorchView.state().selected === 'Cameras'")
     assert browser.log("browser") == []
+
+
+@in_browser
+@pytest.mark.xdist_group("browser")
+@pytest.mark.parametrize("height", [700, 800])
+def test_on_a_phone_the_disk_is_below_the_buttons(plain, height):
+    with webdriver.Browser((390, height)) as phone:
+        phone.open(plain.url)
+        phone.wait("return !!document.getElementById('text')")
+        at_rest(phone)
+        box, buttons, legend = (
+            phone.run("return document.getElementById(arguments[0]).getBoundingClientRect()", name)
+            for name in ("text", "buttons", "legend")
+        )
+        root, leaf = (
+            phone.run("return spiraltorchView.position(arguments[0])", name)
+            for name in ("Shop", "Tables")
+        )
+    radius = math.dist(root["screen"], leaf["screen"]) / math.dist(
+        root["disk"][:2], leaf["disk"][:2]
+    )
+    middle = root["screen"][1] + radius * root["disk"][1]
+    assert box["bottom"] <= buttons["top"] and buttons["bottom"] <= middle - radius
+    assert middle + radius <= legend["top"]
 
 
 @in_browser
