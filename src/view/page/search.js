@@ -1,8 +1,8 @@
 // The search box: the node with this id or path, names that begin with what is typed, then names that contain it.
 const MATCHES = 12;
 
-// Equal for what looks equal: "é" has two forms, and a box of one line has no line ends.
-const folded = (text) => text.normalize().toLowerCase().replace(/\s+/g, " ");
+// Equal for what looks equal: "é" has two forms, apostrophes have several, and a box of one line has no line ends.
+const folded = (text) => text.normalize().toLowerCase().replace(/[\u2018\u2019\u02bc]/g, "'").replace(/\s+/g, " ");
 
 class Search {
   constructor(graph, choose) {

@@ -87,3 +87,19 @@ def test_labels_are_short_and_leave_a_legend_of_all_roots_free(browser, tmp_path
     assert not any(
         x < legend["right"] and legend["top"] < y < legend["bottom"] for _, x, y in labels
     )
+
+
+@in_browser
+def test_the_search_takes_any_apostrophe_and_the_legend_fits(browser, tmp_path):
+    long = "Police and Sheriff\u2019s Patrol Officers, and All Other Protective Service Workers"
+    edges = [(long, "Jobs"), ("Cooks", "Jobs"), ("Deputies", long), ("Bakers", "Cooks")]
+    open_view(browser, Hierarchy.from_edges(edges), tmp_path / "a.html")
+    script = "const e = document.getElementById('search'); e.value = arguments[0];"
+    browser.run(script + "e.dispatchEvent(new Event('input'))", "sheriff's")
+    assert texts(browser, "#matches li") == [long]
+    assert long in texts(browser, "#legend span")
+    assert browser.run(
+        "const legend = document.getElementById('legend'), end = legend.getBoundingClientRect().right;"
+        "return legend.scrollWidth <= legend.clientWidth && [...legend.querySelectorAll('small')]"
+        ".every((count) => count.getBoundingClientRect().right <= end)"
+    )
