@@ -218,6 +218,17 @@ Ids find_nearest_rows(State& state, const ShardPoints& queries, std::int64_t k) 
   return out;
 }
 
+// For each of the ascending `nodes`, the number of its ancestors that are among them.
+AncestorCounts count_ancestors_among(const NodeRows& parents, const Ids& nodes) {
+  const auto is_among = [&](std::int32_t node) { return std::ranges::binary_search(nodes, node); };
+  Ids counts, ancestors;
+  for (const std::int32_t node : nodes) {
+    find_ancestors(parents, node, ancestors);
+    counts.push_back(static_cast<std::int32_t>(std::ranges::count_if(ancestors, is_among)));
+  }
+  return std::make_shared<const Ids>(std::move(counts));
+}
+
 }  // namespace
 
 EmbeddingEvaluation ShardedEmbedding::evaluate(std::optional<std::int64_t> sample,
@@ -266,15 +277,27 @@ ShardedEmbedding::Found ShardedEmbedding::nearest(const std::string& name, std::
 
 HierarchyEmbedding ShardedEmbedding::gather(
     const std::optional<std::vector<std::string>>& names) const {
-  HierarchyEmbedding out;
+  HierarchyEmbedding points;
+  Ids nodes;
   state_->together("gather", names ? describe_names(*names) : "all names", [&] {
     Ids rows = names ? local_rows(*state_, find_nodes(*state_, "gather", *names))
                      : Ids(state_->tree->nodes.size());
     if (!names) std::iota(rows.begin(), rows.end(), 0);
-    const GatheredPoints gathered = gather_points(*state_, std::move(rows));
-    out = state_->embedding_of(gathered.names, gathered.points, !names);
+    GatheredPoints gathered = gather_points(*state_, std::move(rows));
+    const bool is_whole = std::ssize(gathered.nodes) == state_->tree->skeleton.size();
+    points = state_->embedding_of(gathered.names, gathered.points, is_whole);
+    nodes = std::move(gathered.nodes);
   });
-  return out;
+
+  // `extend` finds moved nodes by the hierarchy, and `ancestors` needs the counts.
+  EmbeddingState out = *EmbeddingState::of(points, "gather");
+  if (std::ssize(nodes) == state_->tree->skeleton.size()) {
+    out.hierarchy = std::make_shared<const Hierarchy>(ShardedHierarchy(state_->tree).gather());
+    out.nodes = std::make_shared<const EmbeddedNodes>(*out.hierarchy);
+  } else if (!state_->inexact_nodes) {
+    out.counts = count_ancestors_among(state_->tree->skeleton.parents, nodes);
+  }
+  return EmbeddingState::embedding(points.options(), std::move(out));
 }
 
 EmbeddingEvaluation evaluate(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,
