@@ -126,6 +126,16 @@ std::string table_format(const std::string& path, const std::optional<std::strin
   return io::is_listed(".tsv .tab", suffix) ? "tsv" : "csv";
 }
 
+// Readers choose a format and a decompressor by the extension.
+void warn_of_other_extension(const std::string& path, const std::string& form, bool is_stated) {
+  const std::string suffix = io::suffix_of(path);
+  const bool names_compression = io::is_listed(".gz .bz2 .xz .zst .zip", suffix);
+  const bool names_format = io::is_listed(".json .jsonl .npy .npz .pq .xlsx .safetensors", suffix);
+  if (!names_compression && (is_stated || !names_format)) return;
+  warn_data(text("[export_table] a file named *", suffix, " gets uncompressed ", form,
+                 "; use the extension .csv, .tsv, .parquet or .feather"));
+}
+
 }  // namespace
 
 void export_table(const HierarchyEmbedding& embedding, const std::string& path,
@@ -136,6 +146,7 @@ void export_table(const HierarchyEmbedding& embedding, const std::string& path,
   const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
   const EmbeddedNodes& nodes = *EmbeddingState::of(now, kOp)->nodes;
   for (const auto* texts : {&nodes.names, &nodes.labels}) check_table_cells(*texts, delimiter);
+  warn_of_other_extension(path, form, format.has_value());
   const CoordinateText numbers(kOp, now);
   std::string header = nodes.labels.empty() ? "id" : text("id", delimiter, "label");
   for (std::size_t j = 0; j < numbers.cols(); ++j) header += text(delimiter, 'x', j);
