@@ -161,7 +161,8 @@ std::vector<std::string> names_of_commands(const CLI::App& program) {
 }
 
 std::vector<std::string> spelled_out(const CLI::App& program,
-                                     const std::vector<std::string>& arguments) {
+                                     const std::vector<std::string>& arguments,
+                                     std::vector<std::string>* typed) {
   std::vector<std::string> out, positionals;
   const CLI::App* command = &program;
   bool positional_only = false;
@@ -180,6 +181,7 @@ std::vector<std::string> spelled_out(const CLI::App& program,
   }
   if (!positionals.empty()) out.emplace_back("--");
   out.insert(out.end(), positionals.begin(), positionals.end());
+  if (typed != nullptr) *typed = std::move(positionals);
   return out;
 }
 
@@ -215,7 +217,7 @@ int Parser::run(const std::vector<std::string>& arguments) {
   const auto first = std::find_if_not(arguments.begin(), arguments.end(), is_option);
   const CLI::App* named = first == arguments.end() ? nullptr : find_command(program_, *first);
   if (named != nullptr) command_ = named->get_name();
-  std::vector<std::string> words = spelled_out(program_, arguments);
+  std::vector<std::string> words = spelled_out(program_, arguments, &positionals_);
   std::reverse(words.begin(), words.end());
   try {
     program_.parse(std::move(words));

@@ -41,12 +41,15 @@ class Parser {
   [[nodiscard]] const CLI::App& program() const { return program_; }
   /// The command that was named, for a pointer to its help.
   [[nodiscard]] const std::string& command() const { return command_; }
+  /// The positional arguments as typed. CLI11 splits "[a,b]" where it expects several values.
+  [[nodiscard]] const std::vector<std::string>& positionals() const { return positionals_; }
 
  private:
   CLI::App program_;
   std::map<const CLI::App*, std::function<int()>> runs_;
   FileArguments files_;
   std::string command_;
+  std::vector<std::string> positionals_;
 };
 
 /// Adds an option or a positional argument whose text `read` turns into a value. `value` is its
@@ -80,9 +83,10 @@ void warn_if_given(const CLI::App& command, const std::string& name, std::string
 [[nodiscard]] std::vector<std::string> names_of_commands(const CLI::App& program);
 
 /// Normalises the arguments for CLI11: the command, each option by its full name followed by its
-/// value, and then "--" and the positional arguments.
+/// value, and then "--" and the positional arguments, which `typed` also receives.
 [[nodiscard]] std::vector<std::string> spelled_out(const CLI::App& program,
-                                                   const std::vector<std::string>& arguments);
+                                                   const std::vector<std::string>& arguments,
+                                                   std::vector<std::string>* typed = nullptr);
 
 /// The text of --help.
 [[nodiscard]] std::string help_text(const CLI::App* command, const std::string& name,

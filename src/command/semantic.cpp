@@ -230,7 +230,10 @@ struct SemanticCommand {
 // Adds a command with the options that all four have.
 std::pair<CLI::App&, SemanticArguments&> add_command(Parser& parser, const SemanticCommand& what) {
   const auto a = std::make_shared<SemanticArguments>();
-  CLI::App& c = parser.add(what.name, what.summary, what.examples, [a, run = what.run] {
+  CLI::App& c = parser.add(what.name, what.summary, what.examples, [a, &parser, run = what.run] {
+    if (a->command->get_option_no_throw("text") != nullptr) {  // the texts follow the file
+      a->texts.assign(parser.positionals().begin() + 1, parser.positionals().end());
+    }
     for (const std::string* path : {&a->save, &a->view, &a->out}) {
       if (!path->empty() && *path != "-") check_out(*path);
     }

@@ -1,0 +1,29 @@
+"""The command line as scripts use it: with odd arguments, empty variables and pipes."""
+
+import json
+import os
+from pathlib import Path
+
+import pytest
+from cli_walk import redirected, run
+from conftest import ROOT
+
+import spiraltorch as st
+
+SHOP = (ROOT / "examples" / "shop.csv").read_text()
+
+
+@pytest.fixture(autouse=True)
+def shop(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("shop.csv").write_text(SHOP)
+    assert run("embed", "shop.csv").code == 0
+
+
+@pytest.mark.parametrize("command", ["search", "suggest"])
+def test_a_text_in_brackets_is_one_text(command):
+    texts = ["[EU] chairs, tables [new]", "[phones]", "[[cameras]]", "tables"]
+    Path("texts.txt").write_text("\n".join(texts))
+    done = run(command, "shop.csv", *texts, "--json")
+    assert [json.loads(line)["query"] for line in done.out.splitlines()] == texts
+    assert done.out == run(command, "shop.csv", "--from", "texts.txt", "--json").out
