@@ -1,5 +1,6 @@
 #include "command/file_arguments.hpp"
 
+#include <algorithm>
 #include <filesystem>
 #include <system_error>
 
@@ -9,6 +10,7 @@
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch::command {
 namespace {
@@ -88,6 +90,12 @@ std::vector<FileArguments::Given> FileArguments::given(const CLI::App& command) 
     }
   }
   return out;
+}
+
+bool FileArguments::takes_standard_output(const CLI::App& command) const {
+  return std::ranges::any_of(given(command), [](const Given& file) {
+    return file.role.use == Use::output && system::own_file(file.path) == system::kOutput;
+  });
 }
 
 void FileArguments::check(const CLI::App& command, const std::string& default_output) const {

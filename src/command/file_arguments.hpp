@@ -35,6 +35,8 @@ class FileArguments {
   /// Throws Failure if an output is also an input or another output, under any name, or has the
   /// extension of another format. `default_output` is an output that the command named itself.
   void check(const CLI::App& command, const std::string& default_output = {}) const;
+  /// Whether the command's result is written to a path such as /dev/stdout.
+  [[nodiscard]] bool takes_standard_output(const CLI::App& command) const;
 
  private:
   enum class Use : std::uint8_t { input, updated, output, side_output };

@@ -34,11 +34,16 @@ int write_all(int descriptor, std::string_view text) {
 }
 
 thread_local bool quiet_here = false;
+thread_local bool output_taken_here = false;
 std::mutex silences;  // two at once would each take the other's nowhere for what was before
 
 }  // namespace
 
 void print(std::string_view text) {
+  if (output_taken_here) {
+    alert(text);
+    return;
+  }
   const int error = write_all(system::kOutput, text);
   if (error == EPIPE) throw ReaderGone();
   if (error != 0 && error != EBADF) {  // closed, as by >&-: nobody wants it
@@ -51,8 +56,12 @@ bool alert(std::string_view text) { return write_all(system::kError, text) != EP
 
 bool note(std::string_view text) { return quiet_here || alert(text); }
 
-Quiet::Quiet(bool is_quiet) { quiet_here = is_quiet; }
-Quiet::~Quiet() { quiet_here = false; }
+Quiet::Quiet(bool is_quiet, bool is_output_taken) {
+  quiet_here = is_quiet;
+  output_taken_here = is_output_taken;
+}
+
+Quiet::~Quiet() { quiet_here = output_taken_here = false; }
 
 void complain(std::string_view message) {
   std::string line = "spiraltorch:";

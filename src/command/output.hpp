@@ -21,10 +21,11 @@ bool alert(std::string_view text);
 /// The same for progress and status lines, which --quiet leaves out.
 bool note(std::string_view text);
 
-/// While it lives, this thread's notes are left out if `is_quiet`.
+/// While it lives, this thread's notes are left out if `is_quiet`. If `is_output_taken`, a file
+/// is written to standard output, and `print` writes to standard error instead.
 class Quiet : NonCopyable {
  public:
-  explicit Quiet(bool is_quiet);
+  explicit Quiet(bool is_quiet, bool is_output_taken = false);
   ~Quiet();
 };
 

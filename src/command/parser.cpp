@@ -239,7 +239,7 @@ int Parser::run(const std::vector<std::string>& arguments) {
     throw Usage(e.what());
   }
   const CLI::App* command = program_.get_subcommands().front();
-  const Quiet quiet(command->count("--quiet") > 0);
+  const Quiet quiet(command->count("--quiet") > 0, files_.takes_standard_output(*command));
   files_.check(*command);
   return runs_.at(command)();
 }

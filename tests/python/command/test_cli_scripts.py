@@ -27,3 +27,20 @@ def test_a_text_in_brackets_is_one_text(command):
     done = run(command, "shop.csv", *texts, "--json")
     assert [json.loads(line)["query"] for line in done.out.splitlines()] == texts
     assert done.out == run(command, "shop.csv", "--from", "texts.txt", "--json").out
+
+
+@pytest.mark.skipif(os.name == "nt", reason="Windows has no /dev/stdout")
+@pytest.mark.parametrize("flags", [[], ["--json"]])
+@pytest.mark.parametrize(
+    "words",
+    [
+        "convert shop.csv {} --to csv",
+        "export shop.safetensors {} --for csv",
+        "export shop.safetensors {} --for pgvector",
+        "match shop.csv shop.csv --to csv -o {}",
+    ],
+)
+def test_standard_output_receives_the_file_alone(words, flags):
+    assert run(*words.format("file").split()).code == 0
+    done = run(*words.format("/dev/stdout").split(), *flags)
+    assert done.out == Path("file").read_bytes().decode()
