@@ -223,17 +223,29 @@ int run_query(Query& q, const QueryCommand& query, const CLI::App& command) {
   if ((query.takes & kOther) != 0 && (q.pairs.empty() ? command.count("other") == 0 : has_nodes)) {
     throw Usage("give either two nodes or --pairs");
   }
+  if (q.pairs == "-" && (q.file == "-" || q.edges == "-")) {
+    throw Usage("--pairs cannot read standard input, which is already in use");
+  }
   open_file(q, query, command);
   if (q.pairs.empty()) return query.run(q), kDone;
   const auto table = io::open_table(query.name, q.pairs);
   const auto is_node = [&](const std::string& name) {
     return q.embedding ? q.embedding->contains(name) : q.hierarchy->contains(name);
   };
+  const auto hierarchy = q.embedding ? q.embedding->hierarchy() : q.hierarchy;
+  const auto is_ambiguous = [&](const std::string& name) {
+    return hierarchy && nodes_meant(*hierarchy, name).size() > 1;
+  };
   for (bool is_first = true; table->next(); is_first = false) {
     if (table->size() < 2) table->refuse("one column", "two nodes");
+    if (is_first && table->size() > 2) {
+      warn_data(
+          text("--pairs: the table has ", table->size(), " columns; only the first two are read"));
+    }
     q.name = io::stripped(table->text(0));
     q.other = io::stripped(table->text(1));
-    const bool is_header = is_first && !is_node(q.name) && !is_node(q.other);
+    const bool is_header = is_first && !is_node(q.name) && !is_node(q.other) &&
+                           !(is_ambiguous(q.name) && is_ambiguous(q.other));
     if (is_header) note(text("skipped the header '", shown(q.name), "', '", shown(q.other), "'\n"));
     if (!is_header) query.run(q);
   }

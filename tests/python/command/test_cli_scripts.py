@@ -44,3 +44,24 @@ def test_standard_output_receives_the_file_alone(words, flags):
     assert run(*words.format("file").split()).code == 0
     done = run(*words.format("/dev/stdout").split(), *flags)
     assert done.out == Path("file").read_bytes().decode()
+
+
+@pytest.mark.parametrize("file", ["shop.csv", "shop.safetensors"])
+def test_a_first_pair_of_ambiguous_labels_is_no_header(file):
+    Path("pairs.csv").write_text("Accessories,Accessories\n11,12\n")
+    done = run("distance", file, "--pairs", "pairs.csv", "--quiet")
+    assert (done.code, done.out) == (1, "") and "several nodes" in done.err
+
+
+def test_further_columns_of_pairs_are_reported():
+    Path("pairs.csv").write_text("row,a,b\n1,13,24\n")
+    done = run("distance", "shop.csv", "--pairs", "pairs.csv", "--quiet")
+    assert int(done.out) == st.Hierarchy.read("shop.csv").distance("1", "13")
+    assert "3 columns; only the first two" in done.err
+
+
+@pytest.mark.parametrize("words", ["distance -", "common shop.safetensors --edges -"])
+def test_pairs_cannot_share_standard_input(words):
+    with open("shop.csv") as table, redirected(0, table):
+        done = run(*words.split(), "--pairs", "-")
+    assert done.code == 2 and "already in use" in done.err
