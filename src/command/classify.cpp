@@ -340,8 +340,9 @@ void add_label(Parser& parser) {
   a->command = &c;
   FileArguments& files = parser.files();
   parser.add_input(c, "model", "a classifier file", a->model);
-  files.output(option(c, "--out", "FILE",
-                      "a .csv, .tsv, .parquet or .feather; standard output by default", a->out));
+  files.piped_output(option(c, "--out", "FILE",
+                            "a .csv, .tsv, .parquet or .feather; standard output by default",
+                            a->out));
   option(c, "--threshold", "X", "stop a path before the first level whose confidence is below X",
          a->options.threshold, real);
   option(c, "--top", "N", "add the N most likely classes", a->options.top, whole);

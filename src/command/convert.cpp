@@ -66,9 +66,9 @@ void add_convert(Parser& parser) {
                            [a] { return convert(*a); });
   parser.add_input(c, "in", "the hierarchy; - is standard input", a->in);
   parser.files()
-      .output(option(c, "out", "",
-                     "the output file, whose extension selects the format; - is standard output",
-                     a->out))
+      .piped_output(option(
+          c, "out", "", "the output file, whose extension selects the format; - is standard output",
+          a->out))
       ->required();
   option(c, "--to", kForms, "the output format, whatever the extension", a->to);
   option(c, "--to-layout", "{edges,levels,paths,closure,concepts}",

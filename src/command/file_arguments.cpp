@@ -9,6 +9,7 @@
 #include "command/outcome.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "system/file.hpp"
 #include "system/process.hpp"
 
@@ -99,11 +100,19 @@ bool FileArguments::takes_standard_output(const CLI::App& command) const {
 }
 
 void FileArguments::check(const CLI::App& command, const std::string& default_output) const {
+  for (const CLI::Option* option : command.get_options()) {
+    if (!roles_.contains(option) || option->count() == 0 || option->get_required()) continue;
+    if (option->results().back().empty())
+      warn_data(text(option->get_name(), " is empty, and names no file"));
+  }
   std::vector<Given> all = given(command);
   if (!default_output.empty()) all.push_back({"--out", default_output, {Use::output}});
   const CLI::Option* part = command.get_option_no_throw("--part");
   for (const Given& out : all) {
     if (out.role.use < Use::output) continue;
+    if (out.path == "-" && !out.role.can_pipe) {
+      warn_data(text(out.argument, ": '-' is the name of a file here, not standard output"));
+    }
     bool is_update = false;
     for (const Given& other : all) {
       const bool is_input = other.role.use < Use::output;

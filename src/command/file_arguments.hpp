@@ -27,6 +27,10 @@ class FileArguments {
   CLI::Option* output(CLI::Option* option, std::string_view extensions = {}) {
     return add(option, {Use::output, false, extensions});
   }
+  /// The same for a command that writes to standard output for "-".
+  CLI::Option* piped_output(CLI::Option* option) {
+    return add(option, {Use::output, false, {}, true});
+  }
   /// A further file that is written, or several with commas between them.
   CLI::Option* side_output(CLI::Option* option, std::string_view extensions, bool several = false) {
     return add(option, {Use::side_output, several, extensions});
@@ -44,6 +48,7 @@ class FileArguments {
     Use use;
     bool several = false;
     std::string_view extensions{};
+    bool can_pipe = false;
   };
   struct Given {
     std::string argument, path;

@@ -120,6 +120,19 @@ void spell_option(const CLI::App& command, const std::vector<std::string>& argum
   }
 }
 
+// The last value of an option counts. Other programs collect the values of a repeated list.
+void warn_of_repeated_lists(const CLI::App& command) {
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string name = option->get_name(), value = option->get_type_name();
+    const bool is_list = value.find("[,") != value.npos || value == "COLUMNS" ||
+                         (name == "--report" && !is_flag(*option));
+    const auto& given = option->results();
+    if (!is_list || std::ranges::adjacent_find(given, std::not_equal_to()) == given.end()) continue;
+    warn_data(text(name, " is given ", given.size(),
+                   " times, and only the last value is used; a list is written with commas"));
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> names_of(const CLI::Option& option) {
@@ -240,6 +253,7 @@ int Parser::run(const std::vector<std::string>& arguments) {
   }
   const CLI::App* command = program_.get_subcommands().front();
   const Quiet quiet(command->count("--quiet") > 0, files_.takes_standard_output(*command));
+  warn_of_repeated_lists(*command);
   files_.check(*command);
   return runs_.at(command)();
 }

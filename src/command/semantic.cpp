@@ -315,7 +315,7 @@ void add_semantic(Parser& parser) {
                      "reviewed pairs: columns source and target, or SSSOM", a.confirmed));
   c.add_flag("--equivalent", a.equivalent, "only exact and close matches, one to one");
   option(c, "--threshold", "X", "the least similarity of such pairs (0.75)", a.threshold, real);
-  files.output(option(c, "--out", "PATH", "write a table: .csv, .tsv or .sssom.tsv", a.out));
+  files.piped_output(option(c, "--out", "PATH", "write a table: .csv, .tsv or .sssom.tsv", a.out));
   option(c, "--to", "{csv,tsv,sssom,sssom-names}", "the table's format, whatever the extension",
          a.to);
   c.add_flag("--guard-formulas", a.guard_formulas,

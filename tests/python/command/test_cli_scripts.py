@@ -65,3 +65,33 @@ def test_pairs_cannot_share_standard_input(words):
     with open("shop.csv") as table, redirected(0, table):
         done = run(*words.split(), "--pairs", "-")
     assert done.code == 2 and "already in use" in done.err
+
+
+def test_a_repeated_list_is_reported():
+    words = ["similar", "shop.csv", "11", "--quiet", "--among", "13"]
+    done = run(*words, "--among", "12")
+    assert done.out.endswith("Tables (12)\n") and "--among is given 2 times" in done.err
+    assert run(*words, "--among", "13", "-k", "1", "-k", "2").err == ""
+
+
+@pytest.mark.parametrize(
+    "words", ["eval shop.safetensors --links", "extend shop.safetensors shop.csv --out"]
+)
+def test_an_empty_path_is_reported(words):
+    done = run(*words.split(), "", "--quiet")
+    assert done.code == 0 and f"{words.split()[-1]} is empty" in done.err
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        "embed shop.csv -o -",
+        "view shop.csv -o -",
+        "export shop.safetensors - --for csv",
+        "convert shop.csv - --to csv",
+        "match shop.csv shop.csv -o -",
+    ],
+)
+def test_a_dash_that_names_a_file_is_reported(words):
+    done = run(*words.split(), "--quiet")
+    assert done.code == 0 and ("not standard output" in done.err) == Path("-").exists()
