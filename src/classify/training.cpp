@@ -35,6 +35,9 @@ constexpr std::size_t kCarefulTexts = 20000;  // with which an update of the tre
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
 // Of the known classes in an update. Tuned on the sets of bench/bench_update.py.
 constexpr double kLeastKnownEpochs = 3, kLeastKnownWeight = 0.1;
+// The weight of the largest softmax value in uncalibrated label odds. With 0, the best labels of
+// all texts would be equally confident.
+constexpr float kUncalibratedSlope = 0.25F;
 
 // An update holds out no text that was learnt before.
 void hold_out(const Task& task, Corpus& corpus, Model& model) {
@@ -241,6 +244,7 @@ PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& co
 void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) {
   const bool is_recalibrated = calibrate_labels(corpus, model);
   model.least_evidence = least_evidence(model, corpus);
+  if (task.before == nullptr && !is_recalibrated) model.odds.weights[1] = kUncalibratedSlope;
   if (task.before == nullptr) return;
   model.least_evidence = std::min(model.least_evidence, task.before->least_evidence);
   if (!is_recalibrated && model.calibrated_by > 0 &&

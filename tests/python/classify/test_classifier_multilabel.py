@@ -9,7 +9,7 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 from scipy.sparse import csr_array
-from sklearn.metrics import f1_score
+from sklearn.metrics import f1_score, roc_auc_score
 from sklearn.preprocessing import MultiLabelBinarizer
 
 from spiraltorch.classify import PathClassifier
@@ -321,3 +321,12 @@ def test_a_sparse_matrix_trains_like_the_dense_one_without_being_expanded():
     assert fitted(TEXTS, MATRICES["pandas"]()).evaluate(TEXTS, NeverDense(MATRIX)).f1 > 0.95
     with pytest.raises(ValueError, match="need names"):
         fitted(TEXTS, LABELS).evaluate(TEXTS, NeverDense(MATRIX))
+
+
+@HEADS
+def test_uncalibrated_confidences_rank_clear_texts_above_ambiguous_ones(head):
+    classifier = fitted(*tagged(80, TAGS, 1, 1), head=head)
+    assert not classifier.is_calibrated
+    clear, ambiguous = tagged(50, TAGS, 1, 1, seed=1)[0], tagged(50, TAGS, 4, 4, seed=2)[0]
+    confidences = [answer.confidence for answer in classifier.predict_many(clear + ambiguous)]
+    assert roc_auc_score([1] * 50 + [0] * 50, confidences) > 0.9
