@@ -288,11 +288,14 @@ Tensor PathClassifier::predict_proba(const TextRows& texts,
   Tensor out =
       Tensor::empty(static_cast<std::int64_t>(texts.size()), static_cast<std::int64_t>(width));
   const std::span<float> all = out.writable_span();
-  classify::score_texts("predict_proba", m, texts, features,
-                        [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
-                          for (const classify::NodeScore& prediction : scorer.top(position, width))
-                            all[row * width + columns[prediction.node]] = prediction.confidence;
-                        });
+  const auto fill_row = [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
+    for (const classify::NodeScore& prediction : scorer.top(position, width)) {
+      // Among several labels, each implies its ancestors.
+      all[row * width + columns[prediction.node]] =
+          m.multilabel ? prediction.levels.back() : prediction.confidence;
+    }
+  };
+  classify::score_texts("predict_proba", m, texts, features, fill_row);
   return out;
 }
 

@@ -330,3 +330,20 @@ def test_uncalibrated_confidences_rank_clear_texts_above_ambiguous_ones(head):
     clear, ambiguous = tagged(50, TAGS, 1, 1, seed=1)[0], tagged(50, TAGS, 4, 4, seed=2)[0]
     confidences = [answer.confidence for answer in classifier.predict_many(clear + ambiguous)]
     assert roc_auc_score([1] * 50 + [0] * 50, confidences) > 0.9
+
+
+@HEADS
+def test_the_probability_of_an_inner_class_includes_its_descendants(head):
+    leaves = ["Money > Tax", "Money > Loans", "Sport", "Health"]
+
+    def with_parent(count, seed):
+        texts, labels = tagged(count, leaves, 1, 2, seed)
+        frame = pd.DataFrame({leaf: [leaf in row for row in labels] for leaf in leaves})
+        return texts, frame.assign(Money=frame[leaves[:2]].any(axis=1))
+
+    classifier = fitted(*with_parent(600, 0), head=head)
+    texts, truth = with_parent(200, 1)
+    names = [" > ".join(path) for path in classifier.classes]
+    scores = pd.DataFrame(classifier.predict_proba(texts).numpy(), columns=names)
+    assert (scores["Money"] >= scores[leaves[:2]].max(axis=1)).all()
+    assert ((scores["Money"] > 0.5) == truth["Money"]).mean() > 0.95
