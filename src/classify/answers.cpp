@@ -1,6 +1,7 @@
 #include "classify/answers.hpp"
 
 #include "base/json.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -10,13 +11,14 @@ namespace classify {
 
 Answers Answers::of(const Model& model, const PathClassifierOptions& options) {
   const bool calibrated = model.calibrated_by > 0;
+  const char* between = io::trimmed(options.separator) == ";" ? " | " : "; ";
   // The tables of single-label n-gram models keep their released columns.
   return {std::ranges::max(model.tree.depths),
           !model.tree.labels.empty(),
           model.multilabel,
           calibrated,
           !calibrated && (model.encoder || model.multilabel),
-          options.label_separator.empty() ? "; " : options.label_separator};
+          options.label_separator.empty() ? between : options.label_separator};
 }
 
 void Answers::add_path(const LabelTree& tree, Node node, std::string_view separator) {

@@ -86,8 +86,12 @@ std::optional<LabelList> parsed_list(std::string_view cell) {
   return out;
 }
 
-LabelList listed_labels(std::string_view cell, std::string_view between) {
+// By default labels are separated by ';' or '|', unless that sign separates their levels.
+LabelList listed_labels(std::string_view cell, std::string_view between,
+                        std::string_view separator) {
   if (auto list = parsed_list(cell)) return std::move(*list);
+  if (between.empty() && io::trimmed(separator) == "|") between = ";";
+  if (between.empty() && io::trimmed(separator) == ";") between = "|";
   LabelList out;
   while (!cell.empty()) {
     const auto label =
@@ -471,7 +475,7 @@ std::vector<Node> LabelReader::nodes_of(std::span<const std::string_view> cells,
                                         std::string_view between, std::int64_t row) {
   std::vector<Node> all;
   for (const std::string_view cell : cells) {
-    for (const auto& levels : listed_labels(io::trimmed(cell), between)) {
+    for (const auto& levels : listed_labels(io::trimmed(cell), between, separator_)) {
       all.push_back(node_of(std::vector<std::string_view>(levels.begin(), levels.end()), row));
     }
   }

@@ -347,3 +347,14 @@ def test_the_probability_of_an_inner_class_includes_its_descendants(head):
     scores = pd.DataFrame(classifier.predict_proba(texts).numpy(), columns=names)
     assert (scores["Money"] >= scores[leaves[:2]].max(axis=1)).all()
     assert ((scores["Money"] > 0.5) == truth["Money"]).mean() > 0.95
+
+
+@pytest.mark.parametrize(("separator", "between"), [("|", ";"), (" | ", "; "), (";", "|")])
+def test_the_separator_of_levels_does_not_separate_labels(separator, between):
+    paths = [("Colour", "Red"), ("Kind", "Hat"), ("Colour", "Blue")]
+    red, hat, blue = map(separator.join, paths)
+    texts = ["red hat", "blue"]
+    classifier = fitted(texts, [red + between + hat, blue], separator=separator)
+    assert classifier.classes == paths
+    written = classifier.predict_many(texts).to_pandas()["labels"]
+    assert sorted(fitted(texts, written, separator=separator).classes) == sorted(paths)
