@@ -60,8 +60,16 @@ std::string level_name(const Json& level) {
   return out;
 }
 
-// Parses a JSON list, or a list of strings as Python and NumPy print it. Nothing for another cell.
+// Parses a JSON list, or a list, tuple or set of strings as Python and NumPy print it. Nothing for
+// another cell.
 std::optional<LabelList> parsed_list(std::string_view cell) {
+  if (cell == "set()") return LabelList();
+  if ((cell.starts_with('(') && cell.ends_with(')')) ||
+      (cell.starts_with('{') && cell.ends_with('}'))) {
+    const std::string_view items = cell.substr(1, cell.size() - 2);
+    if (!items.empty() && items[0] != '\'' && items[0] != '"') return {};
+    return parsed_list(text('[', items, ']'));
+  }
   if (!is_list(cell)) return {};
   LabelList out;
   try {

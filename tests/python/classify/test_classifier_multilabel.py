@@ -358,3 +358,14 @@ def test_the_separator_of_levels_does_not_separate_labels(separator, between):
     assert classifier.classes == paths
     written = classifier.predict_many(texts).to_pandas()["labels"]
     assert sorted(fitted(texts, written, separator=separator).classes) == sorted(paths)
+
+
+@pytest.mark.parametrize("collection", [tuple, set])
+def test_tuples_and_sets_that_pandas_wrote_are_lists_of_labels(tmp_path, collection):
+    cells = [collection(row) for row in LABELS]
+    pd.DataFrame({"text": TEXTS, "label": cells}).to_csv(tmp_path / "t.csv", index=False)
+    classifier = PathClassifier(multilabel=True)
+    classifier.fit_file(tmp_path / "t.csv", "text", "label")
+    assert sorted(classifier.classes) == sorted((tag,) for tag in TAGS)
+    assert classifier.evaluate(TEXTS, LABELS).f1 > 0.95
+    assert fitted(["x", "y"], ["(other)", "(1)"]).classes == [("(other)",), ("(1)",)]
