@@ -395,6 +395,7 @@ void warn_of_comma_lists(const char* op, const LabelTree& tree) {
 PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
   PathReport out{.classes = static_cast<std::int64_t>(model.tree.classes())};
   std::vector<double> hits(PathReport::kLargestK);
+  std::set<Node> tested_classes;
   double predicted = 0, right = 0, all = 0, labelled = 0;
   const auto count = [&](const std::vector<Node>& truth, const std::vector<NodeScore>& shares) {
     const auto is_true = [&](const NodeScore& prediction) {
@@ -405,6 +406,11 @@ PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
     all += static_cast<double>(truth.size());
     labelled += truth.empty() ? 0 : 1;
     out.unknown_labels += std::ranges::any_of(truth, is_unknown) ? 1 : 0;
+    for (Node node : truth) {  // a label also tests its ancestors
+      for (; node != kTop && node < model.tree.size(); node = model.tree.parents[node]) {
+        if (!is_unknown(node)) tested_classes.insert(node);
+      }
+    }
     for (std::size_t k = 0; k < std::min(hits.size(), shares.size()); ++k)
       hits[k] += is_true(shares[k]) ? 1 : 0;
     const std::vector<NodeScore> labels = chosen_labels(model, shares, model.threshold);
@@ -413,6 +419,7 @@ PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
   };
   each_held_text(model, corpus, &Scorer::top, count);
   out.labels = model.tree.labels;
+  out.untested_classes = out.classes - std::ssize(tested_classes);
   if (out.tested == 0) return out;
   for (std::size_t k = 0; k < hits.size(); ++k) {
     if (k > 0) hits[k] += hits[k - 1];

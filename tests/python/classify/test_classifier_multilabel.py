@@ -369,3 +369,10 @@ def test_tuples_and_sets_that_pandas_wrote_are_lists_of_labels(tmp_path, collect
     assert sorted(classifier.classes) == sorted((tag,) for tag in TAGS)
     assert classifier.evaluate(TEXTS, LABELS).f1 > 0.95
     assert fitted(["x", "y"], ["(other)", "(1)"]).classes == [("(other)",), ("(1)",)]
+
+
+def test_the_report_counts_the_classes_without_a_tested_text():
+    classifier = fitted(TEXTS, LABELS)
+    assert classifier.evaluate(TEXTS, LABELS).untested_classes == 0
+    report = classifier.evaluate(TEXTS[:3], [["Sport"], ["Sport", "Unknown"], []])
+    assert report.untested_classes == 3 and "3 classes not tested" in report.text()
