@@ -423,7 +423,8 @@ PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
   if (out.tested == 0) return out;
   for (std::size_t k = 0; k < hits.size(); ++k) {
     if (k > 0) hits[k] += hits[k - 1];
-    out.precision_at.push_back(hits[k] / static_cast<double>(k + 1) / std::max(labelled, 1.0));
+    const auto ranked = static_cast<double>(std::min(k + 1, model.tree.classes()));
+    out.precision_at.push_back(hits[k] / ranked / std::max(labelled, 1.0));
     out.recall_at.push_back(hits[k] / std::max(all, 1.0));
   }
   out.f1 = 2 * right / std::max(predicted + all, 1.0);

@@ -376,3 +376,9 @@ def test_the_report_counts_the_classes_without_a_tested_text():
     assert classifier.evaluate(TEXTS, LABELS).untested_classes == 0
     report = classifier.evaluate(TEXTS[:3], [["Sport"], ["Sport", "Unknown"], []])
     assert report.untested_classes == 3 and "3 classes not tested" in report.text()
+
+
+def test_precision_beyond_the_number_of_classes_counts_only_real_predictions():
+    texts, labels = tagged(50, TAGS, 2, 2, seed=1)
+    report = fitted(TEXTS, LABELS).evaluate(texts, labels)
+    assert report.precision_at[3:] == pytest.approx([2 / 4] * 7)
