@@ -103,7 +103,7 @@ void FileArguments::check(const CLI::App& command, const std::string& default_ou
   for (const CLI::Option* option : command.get_options()) {
     if (!roles_.contains(option) || option->count() == 0 || option->get_required()) continue;
     if (option->results().back().empty())
-      warn_data(text(option->get_name(), " is empty, and names no file"));
+      warn_usage(text(option->get_name(), " is empty, and names no file"));
   }
   std::vector<Given> all = given(command);
   if (!default_output.empty()) all.push_back({"--out", default_output, {Use::output}});
@@ -111,7 +111,7 @@ void FileArguments::check(const CLI::App& command, const std::string& default_ou
   for (const Given& out : all) {
     if (out.role.use < Use::output) continue;
     if (out.path == "-" && !out.role.can_pipe) {
-      warn_data(text(out.argument, ": '-' is the name of a file here, not standard output"));
+      warn_usage(text(out.argument, ": '-' is the name of a file here, not standard output"));
     }
     bool is_update = false;
     for (const Given& other : all) {

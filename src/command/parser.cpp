@@ -128,8 +128,8 @@ void warn_of_repeated_lists(const CLI::App& command) {
                          (name == "--report" && !is_flag(*option));
     const auto& given = option->results();
     if (!is_list || std::ranges::adjacent_find(given, std::not_equal_to()) == given.end()) continue;
-    warn_data(text(name, " is given ", given.size(),
-                   " times, and only the last value is used; a list is written with commas"));
+    warn_usage(text(name, " is given ", given.size(),
+                    " times, and only the last value is used; a list is written with commas"));
   }
 }
 

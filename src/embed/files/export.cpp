@@ -132,8 +132,8 @@ void warn_of_other_extension(const std::string& path, const std::string& form, b
   const bool names_compression = io::is_listed(".gz .bz2 .xz .zst .zip", suffix);
   const bool names_format = io::is_listed(".json .jsonl .npy .npz .pq .xlsx .safetensors", suffix);
   if (!names_compression && (is_stated || !names_format)) return;
-  warn_data(text("[export_table] a file named *", suffix, " gets uncompressed ", form,
-                 "; use the extension .csv, .tsv, .parquet or .feather"));
+  warn_usage(text("[export_table] a file named *", suffix, " gets uncompressed ", form,
+                  "; use the extension .csv, .tsv, .parquet or .feather"));
 }
 
 }  // namespace
