@@ -4,7 +4,7 @@
 #include <new>
 #include <set>
 
-#include "base/non_copyable.hpp"
+#include "base/per_process.hpp"
 #include "command/commands.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
@@ -14,42 +14,20 @@
 namespace spiraltorch::command {
 namespace {
 
-// Warnings of the library as lines like the others, until the last command ends. Each is printed
-// once, though a command may train several times.
-class Warnings : NonCopyable {
- public:
-  Warnings() {
-    const std::lock_guard lock(mutex);
-    if (running++ > 0) return;
-    printed().clear();
-    former = set_warning_handler(print_once);
-  }
-  ~Warnings() {
-    const std::lock_guard lock(mutex);
-    if (--running == 0) set_warning_handler(former);
-  }
-  static void forget() {
-    const std::lock_guard lock(mutex);
-    printed().clear();
-  }
-
- private:
-  static std::set<std::string>& printed() {
-    static auto* const all = new std::set<std::string>;  // outlives other static objects
-    return *all;
-  }
-  static void print_once(std::string_view message) {
-    {
-      const std::lock_guard lock(mutex);
-      if (!printed().emplace(message).second) return;
-    }
-    complain(text("warning: ", message));
-  }
-
-  static inline std::mutex mutex;
-  static inline int running = 0;
-  static inline WarningHandler former = nullptr;
+// The warnings that have been printed. A command may train several times, and prints each once.
+struct Printed {
+  std::mutex mutex;
+  std::set<std::string> messages;
+  bool survives_fork() { return is_free_after_fork(mutex); }
 };
+
+void print_once(std::string_view message) {
+  Printed& printed = PerProcess<Printed>::get();
+  std::unique_lock lock(printed.mutex);
+  if (!printed.messages.emplace(message).second) return;
+  lock.unlock();
+  complain(text("warning: ", message));
+}
 
 int run_parsed(Parser& parser, const std::vector<std::string>& arguments) {
   try {
@@ -71,14 +49,19 @@ int failed(std::string_view message) {
 
 }  // namespace
 
-void forget_warnings() { Warnings::forget(); }
+void forget_warnings() {
+  Printed& printed = PerProcess<Printed>::get();
+  const std::lock_guard lock(printed.mutex);
+  printed.messages.clear();
+}
 
 }  // namespace spiraltorch::command
 
 int spiraltorch::run_command(const std::vector<std::string>& arguments, bool own_process) {
   using namespace spiraltorch::command;
   const Interrupts interrupts(own_process);
-  const Warnings warnings;
+  forget_warnings();
+  const WarningScope warnings(print_once);
   try {
     Parser parser;
     add_commands(parser);
