@@ -294,7 +294,7 @@ HierarchyEmbedding ShardedEmbedding::gather(
   if (std::ssize(nodes) == state_->tree->skeleton.size()) {
     out.hierarchy = std::make_shared<const Hierarchy>(ShardedHierarchy(state_->tree).gather());
     out.nodes = std::make_shared<const EmbeddedNodes>(*out.hierarchy);
-  } else if (!state_->inexact_nodes) {
+  } else if (state_->inexact_nodes != 0) {
     out.counts = count_ancestors_among(state_->tree->skeleton.parents, nodes);
   }
   return EmbeddingState::embedding(points.options(), std::move(out));
