@@ -16,7 +16,7 @@ from .._formulas import LEAST_NORM
 from .._modes import is_exporting
 from ._fused import Fused, Wanted, apply, empty_like, has_kernel, private, run
 from ._lift import squared_norm
-from ._logits import ball_factors
+from ._logit_operands import ball_factors
 from ._powers import times
 from ._precision import widened
 

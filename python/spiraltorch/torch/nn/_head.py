@@ -16,7 +16,14 @@ from .._manifolds import Lorentz, Manifold, PoincareBall
 from ._hyperplanes import _Hyperplanes
 from ._inference import InferenceHead, checked_features
 from ._layer import check_curvature_is_loaded, checked_positive, checked_size, is_plain
-from ._logits import CLIPPED, FLOAT32_LIMIT, LINEAR, Settings, largest_radius, offsets_and_gain
+from ._logit_operands import (
+    CLIPPED,
+    FLOAT32_LIMIT,
+    LINEAR,
+    Settings,
+    largest_radius,
+    offsets_and_gain,
+)
 from ._powers import Curvature, curvature_of
 from ._precision import largest, widened
 

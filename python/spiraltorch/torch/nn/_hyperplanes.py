@@ -16,7 +16,8 @@ from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._operations import rim_for
 from ._fused import apply
 from ._layer import Layer, checked_positive, checked_size
-from ._logits import BALL, HYPERPLANES, LINEAR, Settings
+from ._logit_operands import BALL, LINEAR, Settings
+from ._logits import HYPERPLANES
 from ._precision import HALF_TYPES, checked_compute_dtype
 
 if TYPE_CHECKING:

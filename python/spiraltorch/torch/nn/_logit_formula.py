@@ -1,0 +1,95 @@
+"""The logits in PyTorch's own operations, which can be exported, compiled and differentiated twice.
+
+`s` has the spatial coordinates of the points, `z` the normals of the hyperplanes, and `a` their
+distances from the origin. `gain` scales all logits, and `gains` scales the logits of each point.
+"""
+
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from .._elementary import asinh, cosh, dot, hypot, sinh
+from .._modes import is_eager, is_exporting, is_portable, without_autocast
+from ._lift import squared_norm
+from ._logit_operands import FARTHEST
+from ._powers import times
+from ._precision import cast
+
+
+def _lengths_or_1(z: Tensor) -> Tensor:
+    """Returns the lengths of the normals. A zero normal gets 1, so that it has a gradient."""
+    squares = dot(z, z)[:, 0]
+    return squares.masked_fill(squares == 0, 1).sqrt()
+
+
+def sinh_of_distances(s: Tensor, z: Tensor, a: Tensor) -> Tensor:
+    """Returns the sinh of the signed distances. Only this step suffers from cancellation."""
+    shifts = (-sinh(a)).masked_fill(dot(z, z)[:, 0] == 0, 0)
+    planes = torch.cat((z * (cosh(a) / _lengths_or_1(z))[:, None], shifts[:, None]), -1)
+    with without_autocast(s):
+        return torch.cat((s, hypot(s, 1.0)), -1) @ planes.T
+
+
+def fast_asinh(u: Tensor) -> Tensor:
+    """Computes asinh for a forward pass that autograd does not record."""
+    if not u.is_cpu:
+        return u.asinh()
+    # On a CPU, this formula is several times as fast as torch.asinh.
+    size = u.abs()
+    root = (u * u).add_(1).sqrt_()
+    return root.add_(size).mul_(size).mul_(2).log1p_().mul_(0.5).copysign_(u)
+
+
+class _Asinh(torch.autograd.Function):
+    """Computes asinh and its derivative by elementwise operations, which a compiler fuses."""
+
+    @staticmethod
+    def forward(ctx: Any, u: Tensor) -> Tensor:
+        ctx.save_for_backward(u)
+        return fast_asinh(u)
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        (u,) = ctx.saved_tensors
+        return arriving * (u * u + 1).rsqrt()
+
+
+def logits_of(u: Tensor, z: Tensor, gain: Any, gains: Tensor | None) -> Tensor:
+    """Returns the logits, given the sinh `u` of the distances."""
+    if is_eager() or is_portable():
+        distances = asinh(u)
+    else:
+        most = torch.finfo(u.dtype).max ** 0.5 / 4  # the square of u must stay finite
+        distances = _Asinh.apply(u.clamp(-most, most))
+    logits: Tensor = distances * times(_lengths_or_1(z), gain)
+    return logits if gains is None else logits * gains
+
+
+def plain_logits(*operands: Any) -> Tensor:
+    """Returns the logits in `dtype`, by operations that autograd differentiates."""
+    s, z, a, gain, gains, dtype = operands
+    return cast(logits_of(sinh_of_distances(s, z, a), z, gain, gains), dtype)
+
+
+def ball_point(distances: Tensor, rim: float) -> Tensor:
+    """Returns the point of the unit ball with these signed distances from the coordinate planes.
+
+    The sinh of the distances are the point's spatial coordinates on the hyperboloid.
+    """
+    # Beyond the rim only the direction matters. Shortening all distances equally keeps it, and
+    # prevents overflow.
+    values = distances.detach()
+    excess = (values.abs().amax(-1, keepdim=True) - FARTHEST).relu()
+    space = sinh(distances - values.clamp(-excess, excess))
+
+    # The norm in the ball is √((t − 1)/(t + 1)), so `clipping` is 1 up to the rim's time.
+    time = hypot(space, 1.0) if is_exporting() else (squared_norm(space) + 1).sqrt()
+    beyond = (time - 1).clamp_min(2 * rim**2 / (1 - rim**2))
+    clipping = (2 * rim**2 / beyond + rim**2).sqrt()
+    point: Tensor = space * (clipping / (time + 1))
+    return point

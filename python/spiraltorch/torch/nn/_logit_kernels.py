@@ -1,0 +1,82 @@
+"""The logits by the core's kernels and PyTorch's matrix products, for float32 on the CPU.
+
+A variable `by_x` holds the gradient with respect to x. In `notes`, the forward kernel leaves a few
+numbers for each row and each hyperplane, which the backward kernel reads.
+"""
+
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from ._fused import Wanted, core, empty_like, memory_like, run
+from ._logit_operands import FLOAT32_LIMIT, Settings, rows_of
+
+
+def forward(
+    kappa: float, x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings
+) -> Any:
+    """Returns the layer's result, and the tensors that `backward` needs."""
+    rows, count = rows_of(x, settings), weight.shape[0]
+    size = (rows.shape[0] + count) * core._layer_hyperplane_notes
+    notes = x.new_empty((size,), dtype=torch.float64)
+    call, logits = (kappa, *settings[:6], offset, notes), x.new_empty((*x.shape[:-1], count))
+
+    # Try float32 first. The kernel returns False where that would lose too many digits.
+    distances = None
+    if settings.compute_dtype is not torch.float64:
+        limit = FLOAT32_LIMIT if settings.compute_dtype is None else math.inf
+        distances = torch.mm(rows, weight.t())
+        if not run("logits", call, (rows, weight, distances), logits, limit):
+            distances = None
+    if distances is None:
+        rows, weight = rows.double(), weight.double()
+        distances = torch.mm(rows, weight.t())
+        run("wide_logits", call, (rows, weight, distances), logits, math.inf)
+
+    # A fully connected layer of the ball turns the logits into a point.
+    if settings.rim is None:
+        return logits, (notes, distances)
+    points = empty_like(logits)
+    run("ball_point", (logits, kappa, settings.rim), points)
+    return points, (notes, distances, logits)
+
+
+def backward(
+    arriving: Tensor, wanted: Wanted, kappa: float, x: Tensor, weight: Tensor, *others: Any
+) -> Any:
+    """Returns the gradients with respect to log κ, the input, the normals and the offsets."""
+    offset, settings, notes, distances, *sines = others
+    by_log_kappa = 0.0
+    if sines:
+        by_points, arriving = arriving, empty_like(arriving)
+        by_log_kappa = run(
+            "ball_point_gradient", (*sines, kappa, settings.rim), by_points, arriving
+        )
+
+    # The kernel writes one term of each gradient, and a matrix product adds the other.
+    rows, normals, kernel = rows_of(x, settings), weight, "logits_gradient"
+    if distances.dtype is torch.float64:
+        rows, normals, kernel = rows.double(), weight.double(), "wide_logits_gradient"
+    by_x = rows.new_empty(x.shape) if wanted[0] else None
+    by_weight = empty_like(normals) if wanted[1] else None
+    weighted, by_offset = memory_like(distances), empty_like(offset)
+    call, out = (kappa, *settings[:6], offset, notes), (weighted, by_x, by_weight, by_offset)
+    by_log_kappa += run(kernel, call, (rows, normals, distances), arriving, out)
+    if by_x is not None:
+        rows_of(by_x, settings).addmm_(weighted, normals)
+    if by_weight is not None:
+        by_weight.addmm_(weighted.t(), rows)
+    return by_log_kappa, by_x, by_weight, by_offset
+
+
+def fits(x: Tensor, weight: Tensor, offset: Tensor | None, settings: Settings) -> bool:
+    """Returns whether the shapes agree, which the kernels do not check."""
+    shape = weight.shape
+    has_offsets = offset is None or offset.shape == shape[:1]
+    return len(shape) == 2 and shape[1] + settings.has_time == x.shape[-1] and has_offsets
