@@ -161,6 +161,29 @@ def test_modules_may_not_include_each_other(check):
     assert cycles(d_cpp="e.hpp", e_hpp="d.hpp") == ["python/src/d: include cycle with python/src/e"]
 
 
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "from .._a import x",
+        "from .. import _a",
+        "import spiraltorch.torch._a",
+        "from spiraltorch.torch._a import x",
+        "def f():\n    from .._a import x",
+        "if TYPE_CHECKING:\n    from .._a import x",
+    ],
+)
+def test_modules_for_pytorch_may_not_import_each_other(check, statement):
+    def cycles(last):
+        texts = {"__init__": "from . import _a", "_a": "from .nn import y", "nn/_b": last}
+        texts["nn/__init__"] = "from ._b import y"
+        return list(check.cycles({check.TORCH_PACKAGE / f"{k}.py": v for k, v in texts.items()}))
+
+    assert cycles("import torch\nfrom ... import _core") == []
+    (finding,) = cycles(statement)
+    assert finding.startswith("python/spiraltorch/torch/_a: import cycle with ")
+    assert "nn/_b" in finding
+
+
 def test_unlisted_sources_and_clean_files(check):
     lists = {pathlib.Path("src/base/CMakeLists.txt"): "target_sources(x PRIVATE listed.cpp)"}
     assert list(check.unlisted(pathlib.Path("src/base/other.cpp"), lists.get))

@@ -16,7 +16,8 @@ Stored pickles name them, so they keep their names.
 - `_curvature` handles curvatures that are tensors, and `_curvature_gradient` their gradients.
 - `_stored_curvature` saves and loads a manifold's curvature.
 - `_torchscript` lets geoopt be imported where PyTorch has no `torch.jit.script`.
-- `_loading` and `_constants` install hooks for loaders and for `DistributedDataParallel`, and
+- `_loading` initialises the tensors that a file of pretrained weights lacks.
+- `_replacements` and `_constants` install hooks for loaders and for `DistributedDataParallel`, and
   `_functional_calls` wraps two methods of PyTorch when the first manifold is made.
 """
 
@@ -30,7 +31,7 @@ except ImportError as error:
     ) from error
 
 from .._core import _expect_leaks  # type: ignore[attr-defined]
-from . import _constants, geoopt, nn  # noqa: F401
+from . import _constants, _replacements, geoopt, nn  # noqa: F401
 from ._embedding import HyperbolicEmbedding, embedding_module
 from ._manifolds import Lorentz, Manifold, PoincareBall
 from ._optim import RiemannianAdam, RiemannianSGD

@@ -1,4 +1,4 @@
-"""Hooks for loaders that place one tensor at a time, in place of `load_state_dict`.
+"""Support for loaders that place one tensor at a time, in place of `load_state_dict`.
 
 transformers builds a model on the meta device, and its `from_pretrained` replaces each parameter by
 a plain one: the stored values, or else uninitialised memory, which it then initialises only in the
@@ -14,10 +14,6 @@ from typing import Any
 
 import torch
 from torch import Tensor
-from torch.nn.modules.module import register_module_parameter_registration_hook
-
-from ._curvature import CurvatureParameter
-from ._parameters import ManifoldParameter
 
 
 def is_stored(x: Tensor | None) -> bool:
@@ -71,26 +67,3 @@ class Loadable(torch.nn.Module):
 def version_of(x: Tensor) -> int:
     """How often x was changed in place, as far as PyTorch counts."""
     return 0 if x.is_inference() else x._version
-
-
-def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) -> Any:
-    """What PyTorch registers in place of a new parameter, or None for that parameter itself."""
-    old = module._parameters.get(name)
-    is_loading = old is not None and old.is_meta
-    if isinstance(module, Loadable):
-        is_loading = is_loading or module._was_meta or torch.empty(0).is_meta
-        module._was_meta = is_loading
-        if is_loading and is_stored(old) and not (old.is_meta or is_stored(new)):
-            return old  # a manifold that stored layers share with new ones
-
-    # Points stay on their manifold, and a fixed curvature stays fixed.
-    is_special = isinstance(old, ManifoldParameter | CurvatureParameter)
-    if is_loading and is_special and type(new) is torch.nn.Parameter:
-        kept = Tensor._make_subclass(type(old), new.detach(), old.requires_grad)
-        kept.__dict__.update(old.__dict__ | new.__dict__)
-        kept.__dict__.pop("_cached", None)
-        return kept
-    return None
-
-
-register_module_parameter_registration_hook(_replacement)

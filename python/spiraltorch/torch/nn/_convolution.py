@@ -17,7 +17,7 @@ from .._manifolds import Lorentz
 from .._modes import is_eager, is_exporting, is_portable, without_autocast
 from .._recomputation import needs_formula
 from . import _exported
-from ._centroids import Windows, centroids
+from ._centroids import centroids
 from ._fused import (
     Fused,
     Wanted,
@@ -33,6 +33,7 @@ from ._layer import Layer, checked_size
 from ._lift import RECTIFY, lift_formula, time_and_space
 from ._linear import for_weight
 from ._precision import cast
+from ._windows import Windows
 
 if TYPE_CHECKING:
     from ._powers import Curvature

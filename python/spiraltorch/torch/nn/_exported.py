@@ -41,8 +41,8 @@ from ._precision import HALF_TYPES, cast, widened
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from ._centroids import Windows
     from ._powers import Curvature
+    from ._windows import Windows
 
 _FARTHEST = 30.0  # of a normalised point from the bias
 _LEAST_SINE = 2.0**-17  # in the unit of the squares; it is a number in float16

@@ -1,0 +1,41 @@
+"""A hook that keeps a parameter's class and manifold when a loader replaces the parameter.
+
+`_loading` describes how such loaders work.
+"""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+from torch import Tensor
+from torch.nn.modules.module import register_module_parameter_registration_hook
+
+from ._curvature import CurvatureParameter
+from ._loading import Loadable, is_stored
+from ._parameters import ManifoldParameter
+
+
+def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) -> Any:
+    """What PyTorch registers in place of a new parameter, or None for that parameter itself."""
+    old = module._parameters.get(name)
+    is_loading = old is not None and old.is_meta
+    if isinstance(module, Loadable):
+        is_loading = is_loading or module._was_meta or torch.empty(0).is_meta
+        module._was_meta = is_loading
+        if is_loading and is_stored(old) and not (old.is_meta or is_stored(new)):
+            return old  # a manifold that stored layers share with new ones
+
+    # Points stay on their manifold, and a fixed curvature stays fixed.
+    is_special = isinstance(old, ManifoldParameter | CurvatureParameter)
+    if is_loading and is_special and type(new) is torch.nn.Parameter:
+        kept = Tensor._make_subclass(type(old), new.detach(), old.requires_grad)
+        kept.__dict__.update(old.__dict__ | new.__dict__)
+        kept.__dict__.pop("_cached", None)
+        return kept
+    return None
+
+
+register_module_parameter_registration_hook(_replacement)
