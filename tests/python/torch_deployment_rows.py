@@ -1,46 +1,12 @@
-"""A row for each layer, loss and operation of spiraltorch.torch, with inputs of any size."""
+"""Adds the operations of manifolds to the table of `torch_layers`, and runs any row as a model."""
 
 import inspect
 import re
-from collections.abc import Callable
-from typing import NamedTuple
 
 import torch
+from torch_layers import LAYERS, Row, function
 
-import spiraltorch as st
-from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn, topk
-
-WIDTH = 4
-
-# Inputs have a letter for each leading axis: b is the batch, l the length, and a digit a constant.
-# The word before it is their kind. Points and vectors are made in the model, for its curvature.
-KINDS = {
-    "point": lambda axes: torch.randn(*axes, WIDTH) * 0.4,
-    "vector": lambda axes: torch.randn(*axes, WIDTH) * 0.2,  # tangent at the first point
-    "features": lambda axes: torch.randn(*axes, WIDTH),
-    "numbers": lambda axes: torch.rand(*axes) + 0.1,
-    "indices": lambda axes: torch.randint(2, axes),
-    "flags": lambda axes: torch.rand(*axes) < 0.5,
-}
-
-
-class Row(NamedTuple):
-    """`make` gives a module or a function, for a manifold of the class `space`."""
-
-    make: Callable
-    inputs: str
-    space: type = Lorentz
-    is_training: bool = False
-
-    def roles(self):
-        return [role.split(":") for role in self.inputs.split()]
-
-    def inputs_of(self, batch, length):
-        sizes = {"b": batch, "l": length}
-        return tuple(
-            KINDS[kind]([sizes.get(axis) or int(axis) for axis in axes])
-            for kind, axes in self.roles()
-        )
+from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn
 
 
 class Model(torch.nn.Module):
@@ -113,129 +79,6 @@ def as_function(model, inputs):
     return loss, [*trained.values(), *floats.values()]
 
 
-class Calling(torch.nn.Module):
-    """Calls a layer with other than its first positional arguments."""
-
-    def __init__(self, layer, call):
-        super().__init__()
-        self.layer, self.call = layer, call
-
-    def forward(self, *operands):
-        return self.call(self.layer, *operands)
-
-
-def layer(name, inputs, *sizes, space=Lorentz, call=None, is_training=False, **options):
-    def make(manifold):
-        made = getattr(nn, name)(*sizes, manifold=manifold, **options)
-        return made if call is None else Calling(made, call)
-
-    return Row(make, inputs, space, is_training)
-
-
-def function(call, inputs, space=Lorentz):
-    """`call` gets the manifold and the operands."""
-    return Row(lambda manifold: lambda *operands: call(manifold, *operands), inputs, space)
-
-
-def inference_head(inputs, space=Lorentz, **options):
-    def make(manifold):
-        return nn.HyperbolicHead(WIDTH, 3, manifold=manifold, **options).for_inference()
-
-    return Row(make, inputs, space)
-
-
-def embedding_layer(_):
-    embedding = st.HierarchyEmbedding(dim=WIDTH, epochs=2)
-    embedding.fit(st.Hierarchy.from_edges([("dog", "mammal"), ("cat", "mammal")]))
-    return Calling(embedding.to_torch(), lambda table, rows: table.manifold.logmap0(table(rows)))
-
-
-BLOCK, ATTENTION = "LorentzTransformerEncoderLayer", "LorentzMultiheadAttention"
-CONTRASTIVE, CONES = "HyperbolicContrastiveLoss", "EntailmentConeLoss"
-
-# The first word of a name is the public name that the row covers.
-LAYERS = {
-    "ChangeCurvature": Row(lambda space: nn.ChangeCurvature(space, Lorentz(-2.0)), "point:bl"),
-    "ChangeCurvature ball": Row(
-        lambda space: nn.ChangeCurvature(space, PoincareBall(-2.0)), "point:bl", PoincareBall
-    ),
-    "ClippedExpmap0": layer("ClippedExpmap0", "features:bl", 2.0),
-    "ClippedExpmap0 ball": layer("ClippedExpmap0", "features:bl", 2.0, space=PoincareBall),
-    CONES: layer(CONES, "point:bl point:bl flags:bl"),
-    f"{CONES} ball": layer(CONES, "point:b1 point:bl", space=PoincareBall, reduction="none"),
-    CONTRASTIVE: layer(CONTRASTIVE, "point:b point:b", 0.5, learn_temperature=True),
-    f"{CONTRASTIVE} batches": layer(CONTRASTIVE, "point:bl point:bl", 0.5, space=PoincareBall),
-    f"{CONTRASTIVE} targets": layer(CONTRASTIVE, "point:b point:l indices:b", 0.5),
-    "HyperbolicEmbedding": Row(embedding_layer, "indices:bl"),
-    "HyperbolicHead": layer("HyperbolicHead", "features:bl", WIDTH, 3),
-    "HyperbolicHead ball": layer(
-        "HyperbolicHead", "features:b", WIDTH, 3, False, space=PoincareBall
-    ),
-    "HyperbolicHead unclipped": layer("HyperbolicHead", "features:bl", WIDTH, 3, max_norm=None),
-    "HyperbolicHead first token": layer(
-        "HyperbolicHead", "features:bl", WIDTH, 3, call=lambda head, x: head(x[:, 0])
-    ),
-    "HyperbolicHead transposed": layer(
-        "HyperbolicHead", "numbers:4b", WIDTH, 3, call=lambda head, x: head(x.T)
-    ),
-    "HyperbolicHead for inference": inference_head("features:bl"),
-    "HyperbolicHead for inference unclipped": inference_head(
-        "features:b", PoincareBall, max_norm=None
-    ),
-    "LorentzActivation": layer("LorentzActivation", "point:bl"),
-    "LorentzActivation gelu": layer("LorentzActivation", "point:bl", "gelu"),
-    "LorentzAvgPool1d": layer("LorentzAvgPool1d", "point:bl", 3, 1, 1),
-    "LorentzAvgPool2d": layer("LorentzAvgPool2d", "point:bl5", 2),
-    "LorentzBatchNorm": layer("LorentzBatchNorm", "point:bl", WIDTH),
-    "LorentzBatchNorm in training": layer("LorentzBatchNorm", "point:bl", WIDTH, is_training=True),
-    "LorentzConv1d": layer("LorentzConv1d", "point:bl", WIDTH, 3, 3, padding=2, dilation=2),
-    "LorentzConv2d": layer("LorentzConv2d", "point:bl5", WIDTH, 3, (3, 2), 2, 1),
-    "LorentzDropout": layer("LorentzDropout", "point:bl"),
-    "LorentzEmbedding": layer("LorentzEmbedding", "indices:bl", 2, WIDTH),
-    "LorentzGlobalAvgPool2d": layer("LorentzGlobalAvgPool2d", "point:bl3"),
-    "LorentzLayerNorm": layer("LorentzLayerNorm", "point:bl", WIDTH),
-    "LorentzLinear": layer("LorentzLinear", "point:bl", WIDTH, 3),
-    "LorentzMLR": layer("LorentzMLR", "point:bl", WIDTH, 3, logit_scale=10),
-    "LorentzMLR float64": layer("LorentzMLR", "point:b", WIDTH, 3, compute_dtype=torch.float64),
-    ATTENTION: layer(ATTENTION, "point:b3 point:bl", WIDTH, 2),
-    f"{ATTENTION} masks and weights": layer(
-        ATTENTION,
-        "point:bl flags:bl",
-        *(WIDTH, 2),
-        call=lambda part, x, padding: part(x, x, x, padding, need_weights=True, is_causal=True),
-    ),
-    "LorentzResidual": layer("LorentzResidual", "point:bl point:b1"),
-    "LorentzResidual sum": layer("LorentzResidual", "point:bl point:bl", mode="sum"),
-    BLOCK: layer(BLOCK, "point:bl", WIDTH, 2, 6, 0.0),
-    f"{BLOCK} causal with centroids": layer(
-        BLOCK,
-        "point:lb",
-        *(WIDTH, 2, 6, 0.0, "gelu"),
-        batch_first=False,
-        norm_first=True,
-        residual_scale=2.0,
-        call=lambda part, x: part(x, is_causal=True),
-    ),
-    "PoincareFC": layer("PoincareFC", "point:bl", WIDTH, 3, space=PoincareBall),
-    "PoincareMLR": layer("PoincareMLR", "point:bl", WIDTH, 3, space=PoincareBall),
-    "add_time": function(lambda space, x: nn.add_time(x, space), "features:bl"),
-    "add_time default": function(lambda _, x: nn.add_time(x), "features:bl"),
-    "lorentz_attention": function(
-        lambda space, *operands: nn.lorentz_attention(*operands, manifold=space),
-        "point:b23 point:b1l point:b1l flags:3l",
-    ),
-    "lorentz_attention trained mask": function(
-        lambda space, x, mask: nn.lorentz_attention(x, x, x, mask.permute(2, 1, 0), manifold=space),
-        "point:b2l numbers:l12",
-    ),
-    "lorentz_cat": function(lambda space, *x: nn.lorentz_cat(x, space), "point:bl point:bl"),
-    "lorentz_centroid": function(lambda space, x: nn.lorentz_centroid(x, None, space), "point:bl"),
-    "lorentz_centroid weights": function(
-        lambda space, x, weights: nn.lorentz_centroid(x, weights, space), "point:bl numbers:l"
-    ),
-    "topk": function(lambda _, x: tuple(topk(x, 2, 1)), "features:bl"),
-}
-
 # The operands of the manifolds' methods.
 ONE, TWO, TANGENT = "point:bl", "point:b1 point:l", "point:bl vector:bl"
 METHODS = {
@@ -254,7 +97,6 @@ METHODS = {
     "mobius_matvec": "features:3 point:bl",
     "mobius_scalar": "numbers:bl point:bl",
 }
-KINDS["ball"] = KINDS["vector"]
 NO_OPERATIONS = {"assert_check_point", "reset_parameters"}
 
 

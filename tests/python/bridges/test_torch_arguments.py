@@ -123,12 +123,13 @@ def test_the_table_has_each_kind_of_callable():
 
 @pytest.mark.parametrize("name", FLAGS)
 def test_a_flag_takes_truth_values_and_reports_anything_else(name):
-    assert outcome(name, False) == (None, [])
+    assert outcome(name, False) == (None, []), "add valid arguments to required_arguments above"
     for value in 0, 1, None, np.True_, np.False_:
         assert outcome(name, value)[1] == []
     for value in PoincareBall(), 0.25, "mean":
         error, messages = outcome(name, value)
-        assert error is not None or any(f" {FLAGS[name][2]}: got" in text for text in messages)
+        is_reported = any(f" {FLAGS[name][2]}: got" in text for text in messages)
+        assert error is not None or is_reported, f"{name}: pass the flag to check_flags (_flags.py)"
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,8 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 from torch._dynamo.testing import CompileCounterWithBackend  # noqa: E402
 from torch._inductor import config  # noqa: E402
-from torch_deployment_rows import LAYERS, ROWS, Model, loss_of  # noqa: E402
+from torch_deployment_rows import ROWS, Model, loss_of  # noqa: E402
+from torch_layers import LAYERS  # noqa: E402
 from torch_nn_cases import case_of, gradient_error, outcome, relative_error  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402
 

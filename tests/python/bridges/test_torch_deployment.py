@@ -26,6 +26,7 @@ from torch_deployment_rows import (  # noqa: E402
     operations_of,
     table_of_guide,
 )
+from torch_layers import TABLE  # noqa: E402
 from torch_nn_cases import LAYERS, case_of, outcome, relative_error, seed_of  # noqa: E402
 from torch_precisions import in_onnx_runtime  # noqa: E402
 from torch_versions import OLDEST, OLDEST_COMPILER, needs_compiler, needs_torchscript  # noqa: E402
@@ -106,7 +107,11 @@ def test_every_public_layer_loss_and_operation_has_a_row():
     manifolds = hyperbolic.Manifold.__name__, "Lorentz", "PoincareBall"
     public = {*nn.__all__, *modules.keys() - manifolds}
     public |= {f"{kind}.{name}" for kind in manifolds[1:] for name in operations_of(modules[kind])}
-    assert public - {name.split()[0] for name in ROWS} == set()
+    missing = sorted(public - {name.split()[0] for name in ROWS})
+    assert not missing, (
+        f"give each of {missing} a row in {TABLE}, or, if it is a method of a manifold, its "
+        "operands in METHODS in tests/python/torch_deployment_rows.py"
+    )
     assert {name for names in QUICK.values() for name in names} <= ROWS.keys()
 
 

@@ -1,7 +1,6 @@
 """Modules for PyTorch that are built on the meta device and filled key by key."""
 
 import copy
-import inspect
 import math
 import os
 import pickle
@@ -13,6 +12,7 @@ import pytest
 torch = pytest.importorskip("torch")
 
 from torch.testing import assert_close  # noqa: E402
+from torch_layers import LAYERS, TABLE, layer_classes  # noqa: E402
 from torch_versions import needs_compiler, needs_torchscript  # noqa: E402
 
 import spiraltorch as st  # noqa: E402
@@ -32,33 +32,12 @@ class Points(torch.nn.Module):
 def modules(learnable):
     """One of every class. They share two manifolds."""
     space, ball = Lorentz(-0.7, learnable=learnable), PoincareBall(-0.3, learnable=learnable)
-    sizes = {
-        "ClippedExpmap0": (),
-        "EntailmentConeLoss": (),
-        "HyperbolicHead": (4, 3),
-        "LorentzActivation": (),
-        "LorentzAvgPool1d": (2,),
-        "LorentzAvgPool2d": (2,),
-        "LorentzBatchNorm": (4,),
-        "LorentzConv1d": (4, 3, 2),
-        "LorentzConv2d": (4, 3, 2),
-        "LorentzDropout": (),
-        "LorentzEmbedding": (5, 4),
-        "LorentzGlobalAvgPool2d": (),
-        "LorentzLayerNorm": (4,),
-        "LorentzLinear": (4, 4),
-        "LorentzMLR": (4, 3),
-        "LorentzMultiheadAttention": (4, 2),
-        "LorentzResidual": (),
-        "LorentzTransformerEncoderLayer": (4, 2, 8),
-    }
-    found = {name: getattr(nn, name)(*given, manifold=space) for name, given in sizes.items()}
+    shared = {Lorentz: space, PoincareBall: ball}
+    rows = {name: LAYERS[name] for name in layer_classes() if name in LAYERS}
+    found = {name: row.make(shared[row.space]) for name, row in rows.items()}
     found |= {
-        "PoincareFC": nn.PoincareFC(4, 4, manifold=ball),
-        "PoincareMLR": nn.PoincareMLR(4, 3, manifold=ball),
         "unclipped_head": nn.HyperbolicHead(4, 3, manifold=ball, max_norm=None),
-        "ChangeCurvature": nn.ChangeCurvature(space, Lorentz(-2.0)),
-        "HyperbolicContrastiveLoss": nn.HyperbolicContrastiveLoss(0.5, learn_temperature=True),
+        "loss_with_own_manifold": nn.HyperbolicContrastiveLoss(0.5, learn_temperature=True),
         "geoopt_ball": geoopt.PoincareBall(0.5, learnable=learnable),
         "geoopt_lorentz": geoopt.Lorentz(0.5, learnable=learnable),
     }
@@ -73,8 +52,8 @@ def trained(model):
 
 
 def test_the_list_has_every_class():
-    classes = {name for name in nn.__all__ if inspect.isclass(getattr(nn, name))}
-    assert classes <= set(modules(False))
+    missing = sorted(set(layer_classes()) - set(modules(False)))
+    assert not missing, f"give each of {missing} a row of that name in {TABLE}"
 
 
 @pytest.mark.parametrize("learnable", [False, True])

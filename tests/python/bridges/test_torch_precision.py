@@ -18,14 +18,8 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 pytest.importorskip("onnxscript")
 pytest.importorskip("onnxruntime")
 
-from torch_deployment_rows import (  # noqa: E402
-    ROWS,
-    WIDTH,
-    Function,
-    Model,
-    open_sizes,
-    table_of_guide,
-)
+from torch_deployment_rows import ROWS, Function, Model, open_sizes, table_of_guide  # noqa: E402
+from torch_layers import WIDTH  # noqa: E402
 from torch_nn_cases import point_sets, spread  # noqa: E402
 from torch_precisions import in_float16, in_openvino, without_float64  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402

@@ -14,7 +14,8 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
 from torch.nn import functional  # noqa: E402
 from torch.testing import assert_close  # noqa: E402
-from torch_deployment_rows import Calling, Function  # noqa: E402
+from torch_deployment_rows import Function  # noqa: E402
+from torch_layers import Calling  # noqa: E402
 from torch_nn_cases import relative_error, spread  # noqa: E402
 from torch_precisions import in_onnx_runtime  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402

@@ -15,7 +15,8 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 from torch.func import grad, hessian, jvp  # noqa: E402
 from torch.overrides import TorchFunctionMode  # noqa: E402
 from torch.testing import assert_close  # noqa: E402
-from torch_deployment_rows import LAYERS, ROWS, Model, as_function, function, loss_of  # noqa: E402
+from torch_deployment_rows import ROWS, Model, as_function, loss_of  # noqa: E402
+from torch_layers import LAYERS, function  # noqa: E402
 from torch_nn_cases import Formulas  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402

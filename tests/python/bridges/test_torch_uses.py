@@ -12,7 +12,8 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 from torch.nn.utils import parametrizations, parametrize, prune  # noqa: E402
 from torch.optim.swa_utils import AveragedModel  # noqa: E402
 from torch.utils import checkpoint  # noqa: E402
-from torch_deployment_rows import LAYERS, ROWS, Model, loss_of  # noqa: E402
+from torch_deployment_rows import ROWS, Model, loss_of  # noqa: E402
+from torch_layers import LAYERS  # noqa: E402
 from torch_nn_cases import Formulas, relative_error  # noqa: E402
 
 from spiraltorch.torch import Lorentz, PoincareBall, nn  # noqa: E402
