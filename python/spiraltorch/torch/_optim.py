@@ -285,7 +285,7 @@ class RiemannianAdam(_Riemannian, torch.optim.Adam):
     Ganea 2019): one second moment for each point."""
 
     def load_state_dict(self, state_dict: dict[str, Any]) -> None:
-        """Loads a state. Points whose moments come from a Euclidean Adam start without moments."""
+        """Loads `state_dict`. Points whose moments come from a Euclidean Adam start afresh."""
         super().load_state_dict(state_dict)
         for x in (x for group in self.param_groups for x in group["params"] if x in self.state):
             manifold, moment = getattr(x, "manifold", None), self.state[x].get("exp_avg_sq")
