@@ -22,6 +22,7 @@ import spiraltorch as st
 Rows = list[tuple[str, tuple[str, ...]]]
 ROOT = pathlib.Path(__file__).parent.parent
 MOST_TEXTS = 12_000
+SPLIT = ((0, 30), (30, 42), (42, 100))  # percent: the test, further texts, the first training
 
 
 def titles() -> Rows:
@@ -89,9 +90,6 @@ def measure(rows: Rows, head: str, seed: int) -> dict[str, float]:
         "anew: old": accuracy(anew, old_test),
         "anew: new": accuracy(anew, new_test),
     }
-
-
-SPLIT = ((0, 30), (30, 42), (42, 100))  # percent: the test, further texts, the first training
 
 
 def main() -> None:

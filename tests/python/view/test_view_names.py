@@ -99,7 +99,8 @@ def test_the_search_takes_any_apostrophe_and_the_legend_fits(browser, tmp_path):
     assert texts(browser, "#matches li") == [long]
     assert long in texts(browser, "#legend span")
     assert browser.run(
-        "const legend = document.getElementById('legend'), end = legend.getBoundingClientRect().right;"
+        "const legend = document.getElementById('legend');"
+        "const end = legend.getBoundingClientRect().right;"
         "return legend.scrollWidth <= legend.clientWidth && [...legend.querySelectorAll('small')]"
         ".every((count) => count.getBoundingClientRect().right <= end)"
     )
