@@ -42,7 +42,7 @@ class ArrowOwned {
   return ((bits[i >> 3] >> (i & 7)) & 1) != 0;
 }
 
-/// A stream of record batches that is released with its owner.
+/// An Arrow stream of record batches that is released on destruction.
 using ArrowStreamOwned = ArrowOwned<ArrowArrayStream>;
 
 }  // namespace spiraltorch::data

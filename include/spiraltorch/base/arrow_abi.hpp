@@ -4,8 +4,9 @@
 #include <cstdint>
 
 /// The Arrow C data and stream interfaces, as published for copying
-/// (https://arrow.apache.org/docs/format/CDataInterface.html, CStreamInterface.html). The guards
-/// are the specification's own, so that this header may meet another copy of the structs.
+/// (https://arrow.apache.org/docs/format/CDataInterface.html, CStreamInterface.html). The include
+/// guards are those of the specification, so this header can be used together with another copy of
+/// the structs.
 
 #ifndef ARROW_C_DATA_INTERFACE
 #define ARROW_C_DATA_INTERFACE
@@ -29,7 +30,7 @@ struct ArrowSchema {
   void* private_data;
 };
 
-/// The values of an array, in the layout of the same interface.
+/// The values of an array, as Arrow's C data interface lays them out.
 struct ArrowArray {
   std::int64_t length;
   std::int64_t null_count;

@@ -14,19 +14,19 @@ namespace spiraltorch {
 /// A table that is to be written as Parquet or Feather.
 struct ColumnarTable {
   std::string_view format;             ///< "parquet" or "feather"
-  std::string_view csv;                ///< with a header; an empty cell is null
+  std::string_view csv;                ///< the table as CSV with a header; an empty cell is null
   std::vector<std::size_t> numbers{};  ///< the columns of floating-point numbers
-  /// A Parquet or Feather file whose columns are the table's first ones, and keep their types.
+  /// A Parquet or Feather file that the table's first columns come from. They keep their types.
   std::string source{};
-  std::vector<std::size_t> integers{}, booleans{};  ///< further columns that are not text
+  std::vector<std::size_t> integers{}, booleans{};  ///< the integer and the Boolean columns
 };
 
 /// Reads and writes Parquet and Feather, for which the library has no code of its own. The Python
-/// package installs one that calls pyarrow or Polars; a C++ program may install one of Arrow C++.
-/// Both functions throw std::runtime_error with a message for the user.
+/// package installs a codec that calls pyarrow or Polars; a C++ program may install one based on
+/// Arrow C++. Both functions throw std::runtime_error with a message for the user.
 struct ColumnarCodec {
-  /// Opens a file, or its `bytes` if the path is empty. Returns the columns of lists and structs,
-  /// which the stream has as JSON text.
+  /// Opens a file, or reads `bytes` if the path is empty. Returns the indices of the list and
+  /// struct columns, which the stream `out` holds as JSON text.
   std::vector<std::size_t> (*read)(const std::string& path, std::string_view bytes,
                                    ArrowArrayStream* out);
   /// Encodes a table, and returns the bytes of the file.

@@ -9,15 +9,15 @@
 
 namespace spiraltorch {
 
-/// A file or folder that does not exist. Its code is `io`. Python's class is a `FileNotFoundError`,
-/// too.
+/// The error for a file or folder that does not exist. Its error code is `io`. In Python it is also
+/// a `FileNotFoundError`.
 class SPIRALTORCH_API FileNotFound : public IoError {
  public:
   using IoError::IoError;
 };
 
-/// Throws `FileNotFound` if `reason` says that the path does not exist, and else `IoError`. The
-/// message is "[op] cannot open 'path': reason", with `action` in place of "open".
+/// Throws `FileNotFound` if `reason` means that the path does not exist, and otherwise `IoError`.
+/// The message is "[op] cannot open 'path': reason", with `action` in place of "open".
 [[noreturn]] SPIRALTORCH_API void fail_to_open(std::string_view op, std::string_view path,
                                                std::error_code reason,
                                                std::string_view action = "open",

@@ -11,8 +11,8 @@
 
 namespace spiraltorch {
 
-/// Converts from any std::chrono duration, such as `2s`. It avoids including `<chrono>`, which
-/// takes some compilers half a second.
+/// A duration that converts from any std::chrono duration, such as `2s`. It avoids including
+/// `<chrono>`, which takes some compilers half a second.
 class TimeSpan {
  public:
   template <class Duration>
@@ -29,17 +29,17 @@ class TimeSpan {
 };
 
 namespace detail {
-/// A callback that seems to cancel a call by its result.
+/// Matches a callback that returns bool, as if its result could cancel the call.
 template <class Callback, class... Arguments>
 concept ReturnsBool = requires(Callback& callback, Arguments... arguments) {
   { callback(arguments...) } -> std::same_as<bool>;
 };
 }  // namespace detail
 
-/// While it exists, long calls of this thread call `check` about ten times a second, on this
-/// thread. An exception from `check` cancels the call: its results are dropped, and objects are
-/// left as its documentation says. Throw a type of your own, because some calls catch `Error`. The
-/// checks of outer scopes run too.
+/// A scope in which this thread's long calls invoke `check` about ten times a second, on the same
+/// thread. An exception from `check` cancels the call: the results are dropped, and objects are
+/// left as the call's documentation describes. Throw a type of your own, because some calls catch
+/// `Error`. The checks of outer scopes run too.
 ///
 /// @code
 ///   std::atomic<bool> cancelled = false;  // set by another thread
@@ -64,7 +64,7 @@ class SPIRALTORCH_API InterruptScope {
   void look(std::int64_t now);
 
   std::function<void()> check_;
-  std::int64_t every_;    // nanoseconds
+  std::int64_t every_;    // the interval between checks, in nanoseconds
   std::int64_t due_ = 0;  // when the check runs next; 0 before the first poll
   InterruptScope* outer_;
 };
@@ -75,11 +75,11 @@ class SPIRALTORCH_API Interrupted : public std::exception {
   [[nodiscard]] const char* what() const noexcept override;
 };
 
-/// While it exists, Ctrl-C (SIGINT) throws Interrupted from this thread's current or next long
+/// A scope in which Ctrl-C (SIGINT) throws Interrupted from this thread's current or next long
 /// call, instead of ending the process. A fit stops after its batch, so a checkpoint can be
-/// written. The former handler gets a second Ctrl-C that arrives while the first is pending, and
-/// one that is still pending when the last scope ends. A process that ignores SIGINT continues to
-/// do so.
+/// written. The previous signal handler receives a second Ctrl-C that arrives while the first is
+/// pending, and a Ctrl-C that is still pending when the last scope ends. A process that ignores
+/// SIGINT continues to do so.
 ///
 /// @code
 ///   const CtrlC scope;
@@ -100,9 +100,9 @@ class SPIRALTORCH_API CtrlC {
 };
 
 /// A process-wide check that runs in addition to the scopes, for language bindings. It is called
-/// from any computing thread, and must decide itself whether that thread concerns it.
+/// from any computing thread, and must itself decide whether it applies to that thread.
 using InterruptCheck = void (*)();
-/// Sets the process-wide check, and returns the former one. Null removes it.
+/// Sets the process-wide check, and returns the previous one. Null removes it.
 SPIRALTORCH_API InterruptCheck set_interrupt_check(InterruptCheck check) noexcept;
 
 /// Suspends all interrupt checks of this thread, including those of inner scopes. Use it around

@@ -13,7 +13,8 @@
 namespace spiraltorch {
 
 namespace detail {
-// A contiguous range of T. This test compiles much faster than that of span's constructor.
+// Matches a contiguous range of T. It compiles much faster than the constraint of span's
+// constructor.
 template <class Range, class T>
 concept InRow = requires(const Range& elements) {
   requires std::is_same_v<decltype(elements.data()), const T*>;

@@ -14,7 +14,7 @@ namespace spiraltorch {
 
 /// Returns up to `most` of `names` that resemble an unknown name, the most likely first. Candidates
 /// differ in case, spaces, hyphens, underscores or by a typo; or they begin with such a name
-/// ("dog.n.01" for "dog"); or they contain it as a word. About 20 ms for 100,000 names.
+/// ("dog.n.01" for "dog"); or they contain it as a word. It takes about 20 ms for 100,000 names.
 [[nodiscard]] SPIRALTORCH_API std::vector<std::string> near_names(
     std::string_view name, std::span<const std::string> names, std::size_t most = 3);
 
@@ -23,9 +23,10 @@ namespace spiraltorch {
 [[nodiscard]] SPIRALTORCH_API std::vector<int> name_unlikeness(std::string_view name,
                                                                std::span<const std::string> names);
 
-/// Returns the end of a message about an unknown name: "; did you mean 'dog.n.01'?", or empty.
-/// After a search of many names, suggestions pause for twenty times its duration, so that programs
-/// which try thousands of unknown names are not slowed down.
+/// Returns the suffix of an error message about an unknown name, such as "; did you mean
+/// 'dog.n.01'?", or an empty string. After a search of many names, suggestions pause for twenty
+/// times the duration of the search, so that programs which try thousands of unknown names are not
+/// slowed down.
 [[nodiscard]] SPIRALTORCH_API std::string did_you_mean(std::string_view name,
                                                        std::span<const std::string> names);
 /// Suggests from a short list of names, such as the values of an option.

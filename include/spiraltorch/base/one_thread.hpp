@@ -29,13 +29,13 @@ class SPIRALTORCH_API OneThread {
   /// Acquires the lock, or throws `InvalidArgument` if another thread holds it. `what` names the
   /// object.
   [[nodiscard]] Use enter(std::string_view op, std::string_view what);
-  /// Waits for the lock; for short critical sections.
+  /// Blocks until it acquires the lock. Use it for short critical sections.
   [[nodiscard]] Use take_turn();
 
  private:
   [[nodiscard]] bool try_enter();
   std::atomic<std::uintptr_t> inside_{0};  // the owning thread, or 0; avoids the large <thread>
-  int depth_ = 0;                          // how often the owner has entered
+  int depth_ = 0;                          // the owner's recursion depth
   std::atomic<std::uint32_t> process_{0};  // the owner's process, to detect forks
 };
 

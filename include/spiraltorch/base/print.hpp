@@ -40,13 +40,14 @@ concept HasToText = !std::convertible_to<T, double> && requires(const T& x) {
 };
 }  // namespace detail
 
-/// Classes that print as their base class, so that a program's operator for that base is chosen.
+/// Matches classes that print as their base class, so that a program's own operator for that base
+/// is chosen.
 template <class T>
 concept PrintsAsBase = requires {
   typename T::PrintedBase;
 };
 
-/// Writes an object's `repr()`, or else its `text()` or `to_text`.
+/// Prints an object by the first of `repr()`, `text()` and `to_text` that it has.
 template <class T>
 requires((std::is_class_v<T> || std::is_enum_v<T>)&&detail::printing::Ours<T> && !PrintsAsBase<T> &&
          (detail::HasRepr<T> || detail::HasText<T> || detail::HasToText<T>)) std::ostream&

@@ -17,16 +17,16 @@ namespace spiraltorch {
 struct CallProgress {
   std::string_view call;                 ///< the call's name, such as "evaluate"
   std::int64_t done = 0;                 ///< completed units: nodes, epochs or problems
-  std::int64_t total = 0;                ///< all units; 0 if unknown
+  std::int64_t total = 0;                ///< total number of units; 0 if unknown
   double seconds = 0.0;                  ///< elapsed time
-  std::optional<double> seconds_left{};  ///< an estimate; none at the start and the end
+  std::optional<double> seconds_left{};  ///< an estimate; unset at the start and at the end
 };
 /// Returns the text that `operator<<` prints.
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const CallProgress& progress);
 
-/// While it exists, `report` receives the progress of this thread's long call about ten times a
-/// second. An exception from `report` cancels the call. Of nested calls the innermost is reported.
-/// Calls that end before the first report, and those that `report` makes, are not reported.
+/// A scope in which `report` receives the progress of this thread's long call about ten times a
+/// second. An exception from `report` cancels the call. If calls are nested, the innermost is
+/// reported. Calls that end before the first report, and calls made by `report`, are not reported.
 ///
 /// @code
 ///   const ProgressScope scope([&](const CallProgress& p) { bar.show(p.done, p.total); });

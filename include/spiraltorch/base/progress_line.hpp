@@ -16,17 +16,18 @@ namespace spiraltorch::detail {
 [[nodiscard]] SPIRALTORCH_API bool has_line(std::int64_t step, std::int64_t first,
                                             std::int64_t last);
 
-/// Each function returns the text to write, which is empty if nothing is due.
+/// Formats a progress display. Each function returns the text to write, which is empty if no update
+/// is due.
 class SPIRALTORCH_API ProgressLine {
  public:
   /// Creates a display. With `live` it redraws a terminal's line, and else it writes a log. With
   /// `throttled` it redraws at most ten times a second.
   explicit ProgressLine(bool live, bool throttled = true) : live_(live), throttled_(throttled) {}
 
-  /// Shows a line. One that `ends` is always shown, and the next starts below it. A log gets only
-  /// those.
+  /// Shows a line. If `ends` is true, the line is always shown, and the next one starts below it. A
+  /// log gets only such lines.
   [[nodiscard]] std::string show(std::string_view line, bool ends);
-  /// Shows a line with a progress bar for a terminal of that many `columns` (0: unknown). A log
+  /// Shows a line with a progress bar, for a terminal that is `columns` wide (0 if unknown). A log
   /// also gets the steps that `has_line` selects. Nothing is shown in the first second, so a short
   /// call is silent.
   [[nodiscard]] std::string show_bar(std::int64_t done, std::int64_t total, std::string_view line,

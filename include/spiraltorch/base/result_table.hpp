@@ -13,20 +13,21 @@
 
 namespace spiraltorch {
 
-/// Typed columns, and rows that are computed on demand. It stays valid without its source.
+/// A table with typed columns, whose rows are computed on demand. It stays valid after its source
+/// is destroyed.
 struct ResultTable {
   enum class Type : std::uint8_t { text, integer, number, boolean };
   struct Column {
     std::string name;
     Type type = Type::text;
   };
-  /// An empty text is a missing value, in a column of any type.
+  /// The value of a cell. An empty string is a missing value, in a column of any type.
   using Cell = std::variant<std::string_view, std::int64_t, double, bool>;
   using Row = std::vector<Cell>;
   using Visitor = std::function<void(const Row&)>;
 
   std::vector<Column> columns;
-  /// Calls a function with each row, whose texts are valid during that call.
+  /// Calls a function with each row. The row's strings are valid only during that call.
   std::function<void(const Visitor&)> for_each_row{};
 };
 

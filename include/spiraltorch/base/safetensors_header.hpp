@@ -1,4 +1,5 @@
-// The header of a safetensors file alone. Not part of the API: see `load_safetensors_header`.
+// Reading only the header of a safetensors file. Not part of the API: see
+// `load_safetensors_header`.
 #pragma once
 
 #include <string>
@@ -9,8 +10,9 @@
 
 namespace spiraltorch::detail {
 
-/// Checks what `read_safetensors` does, except for the checksum, and returns entries without bytes.
-/// Only metadata that the header had no room for is verified, with the whole file.
+/// Validates a file as `read_safetensors` does, except for the checksum, and returns the entries
+/// without their bytes. The whole file is verified only if it has metadata that did not fit in the
+/// header.
 [[nodiscard]] SPIRALTORCH_API SafetensorsFile read_safetensors_header(std::string_view op,
                                                                       const std::string& path);
 

@@ -26,12 +26,17 @@ struct Answers;
 
 /// The predicted category path of a text.
 struct SPIRALTORCH_API PathAnswer {
-  std::vector<std::string> path{};    ///< from the top; empty if no level reaches the threshold
+  /// The predicted nodes from the top level down; empty if no level reaches the threshold.
+  std::vector<std::string> path{};
   std::vector<double> confidences{};  ///< for each level, the probability of its subtree
-  double confidence = 0.0;  ///< of the class if `complete`, else of the last level; 0 without one
+  /// The confidence of the class if `complete`, and otherwise of the path's last level; 0 if the
+  /// path is empty.
+  double confidence = 0.0;
   bool complete = false;  ///< whether the path names a class, and the threshold did not shorten it
-  std::vector<std::string> labels{};  ///< of the path's nodes; a node without one has its id
-  bool calibrated = true;  ///< false if too few texts were held out; confidences then only rank
+  /// The labels of the path's nodes. A node without a label is given by its id.
+  std::vector<std::string> labels{};
+  /// False if too few texts were held out. The confidences are then useful only for ranking.
+  bool calibrated = true;
 
   /// Returns the text that `operator<<` prints.
   [[nodiscard]] std::string repr() const;
@@ -77,8 +82,9 @@ class SPIRALTORCH_API PathClassifier {
  public:
   explicit PathClassifier(PathClassifierOptions options = {});
 
-  /// Trains, and reports the scores on held-out texts. A label is the names of its levels, or one
-  /// string with separators. If it fails or is interrupted, the classifier is unchanged.
+  /// Trains, and reports the scores on held-out texts. A label is given as the names of its levels,
+  /// or as one string with separators. If training fails or is interrupted, the classifier is
+  /// unchanged.
   PathReport fit(const TextRows& texts, const TextRows& labels, const PathFitOptions& options = {});
   /// Trains from a table with a header, which may be larger than memory.
   PathReport fit_file(const std::string& path, const PathColumns& columns,
@@ -90,39 +96,40 @@ class SPIRALTORCH_API PathClassifier {
   /// Predicts for many texts in parallel.
   [[nodiscard]] PathAnswers predict_many(const TextRows& texts,
                                          const PathQuestion& question = {}) const;
-  /// With a multi-label classifier, predicts for each text the classes, at most 32, whose
-  /// confidence reaches the question's threshold or else `threshold()`. None of them is an ancestor
-  /// of another.
+  /// Predicts the labels of each text with a multi-label classifier: up to 32 classes whose
+  /// confidence reaches `question.threshold`, by default `threshold()`. No predicted class is an
+  /// ancestor of another.
   [[nodiscard]] std::vector<std::vector<PathAnswer>> predict_labels(
       const TextRows& texts, const PathQuestion& question = {}) const;
-  /// Returns a row for each text with the confidence of each of `classes()`.
+  /// Returns a row for each text with the confidence of each of `classes()`. With several labels
+  /// per text (`multilabel`), the column of an inner class includes its descendants.
   [[nodiscard]] Tensor predict_proba(const TextRows& texts,
                                      const std::optional<Tensor>& features = {}) const;
   /// Returns the k most likely classes, the best first.
   [[nodiscard]] std::vector<PathAnswer> top(const TextRow& text, std::int64_t k = 5,
                                             const std::optional<Tensor>& features = {}) const;
-  /// Returns the most influential words, strongest first, each with the confidence that the best
-  /// class loses without it. The first 256 distinct words are tried.
+  /// Returns the most influential words, strongest first, each with the drop in the best class's
+  /// confidence when the word is removed. The first 256 distinct words are tried.
   [[nodiscard]] std::vector<std::pair<std::string, double>> why(
       const TextRow& text, const std::optional<Tensor>& features = {}) const;
   /// Compares predictions with labels.
   [[nodiscard]] PathReport evaluate(const TextRows& texts, const TextRows& labels,
                                     const std::optional<Tensor>& features = {},
                                     std::int64_t suspects = 20) const;
-  /// Evaluates on a table, whose columns are by default those of the training.
+  /// Evaluates on a table. By default it reads the columns that were used in training.
   [[nodiscard]] PathReport evaluate_file(const std::string& path, const PathColumns& columns = {},
                                          std::int64_t suspects = 20) const;
   /// Reads the text columns of a table, or the lines of a file.
   [[nodiscard]] static TextRows read_texts(const std::string& path, const PathColumns& columns);
-  /// Copies a table of any size as CSV (TSV for a name that ends so), with columns for the
-  /// predictions. Returns the number of rows.
+  /// Copies a table of any size to `out` as CSV (or TSV, by the extension), and adds columns for
+  /// the predictions. Returns the number of rows.
   std::int64_t label_file(const std::string& path, const std::string& out,
                           const PathLabelOptions& options = {}) const;
   /// Labels a table, and passes the CSV to a function in chunks.
   std::int64_t label_file(const std::string& path, const std::function<void(std::string_view)>& put,
                           const PathLabelOptions& options = {}) const;
 
-  /// Returns whether it is trained.
+  /// Returns whether the classifier is trained.
   [[nodiscard]] bool is_fitted() const noexcept { return model_ != nullptr; }
   /// Returns the options that it was constructed with.
   [[nodiscard]] PathClassifierOptions options() const { return options_; }
@@ -130,8 +137,8 @@ class SPIRALTORCH_API PathClassifier {
   void set_reject_off_topic(bool reject);
   /// Returns the paths of all classes.
   [[nodiscard]] std::vector<std::vector<std::string>> classes() const;
-  /// Returns the hierarchy that it was last trained with, if any. It includes the classes that an
-  /// update's hierarchy lacked.
+  /// Returns the hierarchy of the last training, if any. After an update it also includes the
+  /// classes that the update's hierarchy lacked.
   [[nodiscard]] std::optional<Hierarchy> hierarchy() const;
   /// Returns the columns that it was trained on, if they had names.
   [[nodiscard]] PathColumnNames column_names() const;
@@ -139,20 +146,21 @@ class SPIRALTORCH_API PathClassifier {
   [[nodiscard]] double temperature() const;
   /// Returns whether enough texts were held out to calibrate the confidences.
   [[nodiscard]] bool is_calibrated() const noexcept;
-  /// Returns the confidence from which a multi-label classifier predicts a label; nullopt for
-  /// others.
+  /// Returns the confidence threshold of a multi-label classifier, or nullopt for other
+  /// classifiers.
   [[nodiscard]] std::optional<double> threshold() const noexcept;
   /// Returns the text that `operator<<` prints.
   [[nodiscard]] std::string repr() const;
 
-  /// Writes safetensors, with vectors in half precision. What is loaded gives bit-identical
-  /// results.
+  /// Saves the classifier as safetensors, with vectors in half precision. The loaded classifier
+  /// gives bit-identical results.
   void save(const std::string& path) const;
   /// Reads what `save` wrote.
   [[nodiscard]] static PathClassifier load(const std::string& path);
-  /// With `mmap` the file is memory-mapped, so that processes share the vectors. It may then be
-  /// replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the process.
-  /// The encoder that the file records is opened unless it is given; another one is refused.
+  /// Loads a classifier. With `mmap` the file is memory-mapped, so that processes share the
+  /// vectors. The file may then be replaced (`save`, `mv`), but overwriting it in place (`cp`) can
+  /// crash the process. If no encoder is given, the one that the file records is opened. A
+  /// different encoder is refused.
   [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap,
                                            std::optional<SentenceEncoder> encoder);
   /// Reads a file, optionally memory-mapped, and opens the encoder that it records.

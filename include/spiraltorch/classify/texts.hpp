@@ -35,7 +35,7 @@ class SPIRALTORCH_API TextRows {
 
   /// Begins a row.
   void add_row();
-  /// Adds a cell to the last row, or to a first one.
+  /// Adds a cell to the last row. If there is no row, it begins one.
   void add_cell(std::string_view text);
   /// Returns the number of rows.
   [[nodiscard]] std::size_t size() const noexcept { return first_cells_.size(); }

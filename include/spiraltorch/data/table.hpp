@@ -22,22 +22,26 @@ namespace spiraltorch::dataset {
 
 /// Overrides for `from_table`. What is not given is inferred from the cells.
 struct TableChoices {
-  std::map<std::string, ColumnKind> kinds{};    ///< column types by name
-  std::vector<std::string> skip{};              ///< columns that are not used as inputs
-  std::optional<std::string> weight{};          ///< the column of sample weights
-  std::optional<std::string> task{};            ///< "classes" or "number": the target's type
-  std::string categories = "indicators";        ///< one-hot; or "indices", for an `Embedding`
-  std::map<std::string, NamedPoints> points{};  ///< columns encoded as these vectors
-  std::vector<std::string> gaps{};              ///< further texts that mark a missing value
-  std::optional<std::string> dates{};           ///< "dmy" or "mdy": the order in 03/04/2021
-  std::int64_t most_columns = 4096;             ///< the limit for sparse rows, which are made dense
+  std::map<std::string, ColumnKind> kinds{};  ///< column types by name
+  std::vector<std::string> skip{};            ///< columns that are not used as inputs
+  std::optional<std::string> weight{};        ///< the column of sample weights
+  std::optional<std::string> task{};          ///< "classes" or "number": the target's type
+  /// How categories are encoded: "indicators" (one-hot), or "indices" for an `Embedding`.
+  std::string categories = "indicators";
+  /// The columns to encode as vectors, each with the vectors to use.
+  std::map<std::string, NamedPoints> points{};
+  std::vector<std::string> gaps{};  ///< further texts that mark a missing value
+  /// The order of day and month in dates such as 03/04/2021: "dmy" or "mdy".
+  std::optional<std::string> dates{};
+  /// The maximum number of columns of sparse rows, which are converted to dense ones.
+  std::int64_t most_columns = 4096;
   // How the file is read; see `TableOptions`.
   std::optional<char> delimiter{};
   std::optional<bool> header{};
   std::optional<char> decimal{};
   std::optional<std::string> encoding{};
-  /// Whether "NA", "null", "?" and the like are missing values among classes, categories and texts.
-  /// Among numbers and dates they always are.
+  /// Whether "NA", "null", "?" and the like are missing values in columns of classes, categories
+  /// and texts. In columns of numbers and dates they always are.
   bool default_gaps = true;
 };
 
@@ -85,7 +89,8 @@ class SPIRALTORCH_API Table {
   /// Splits into the given rows and all others. The encoding is fitted to the given rows.
   [[nodiscard]] std::pair<DataLoader, DataLoader> parts(List<std::int64_t> train) const;
 
-  /// Returns a line for the table and one for each column: kind, missing values, examples and why.
+  /// Returns a line for the table, and one for each column with its kind, missing values, examples
+  /// and the reason for its kind.
   [[nodiscard]] std::string repr() const;
 
  private:
@@ -95,7 +100,7 @@ class SPIRALTORCH_API Table {
 /// Reads a table and infers its column types: numbers (also "1,250.00", "$980", "45%"), categories,
 /// dates, texts and missing values. Delimiter, encoding, compression and format (CSV, workbook,
 /// JSON, LIBSVM) are detected. If the table is ambiguous, the exception names the option that
-/// decides. Dropped rows, and choices without effect, give a warning.
+/// resolves the ambiguity. Dropped rows, and choices without effect, give a warning.
 ///
 /// @code
 ///   const Table table = from_table("penguins.csv", "species");

@@ -42,8 +42,9 @@ struct NamedPoints {
   std::map<std::string, std::int64_t> also{};  ///< aliases, such as labels, and their rows
 };
 
-/// Rows as named columns, each of one type: numbers (of float32 or double), whole numbers or texts.
-/// An empty text is a missing value, and so is a number that is not finite.
+/// A batch of rows, stored as named columns. Each column has one type: floating-point numbers
+/// (float32 or double), integers or texts. An empty text is a missing value, and so is a number
+/// that is not finite.
 ///
 /// @code
 ///   ColumnBatch rows;
@@ -56,16 +57,16 @@ class SPIRALTORCH_API ColumnBatch {
   using Values = std::variant<Tensor, IndexTensor, std::vector<std::string>, std::vector<double>>;
 
   ColumnBatch() = default;
-  /// One row of numbers and texts: {{"age", 31}, {"town", "Bonn"}}.
+  /// A cell of a single row, which is a number or a text: {{"age", 31}, {"town", "Bonn"}}.
   using Cell = std::variant<detail::Number, std::string, std::int64_t>;
   ColumnBatch(std::initializer_list<std::pair<std::string, Cell>> row);
 
   /// Adds a column. Throws `InvalidArgument` if the name is taken, and `InvalidArgument`
   /// (`shape_mismatch`) if the number of rows differs or a tensor has several columns.
   ColumnBatch& add(std::string name, Values values);
-  /// Adds a column of mixed cells. Those marked in `numbers` are numbers as programs print them,
-  /// with a decimal point whatever the other cells use. Throws `InvalidArgument` (`shape_mismatch`)
-  /// unless each text has a mark.
+  /// Adds a column of mixed cells. The cells flagged in `numbers` are parsed as programs print
+  /// numbers, with a decimal point, whatever decimal mark the other cells use. Throws
+  /// `InvalidArgument` (`shape_mismatch`) unless there is one flag for each text.
   ColumnBatch& add(std::string name, std::vector<std::string> texts, std::vector<bool> numbers);
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
   [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }
@@ -74,11 +75,11 @@ class SPIRALTORCH_API ColumnBatch {
   [[nodiscard]] bool contains(std::string_view name) const noexcept;
   /// Returns the values of a column by name. Throws `OutOfRange` if there is no such column.
   [[nodiscard]] const Values& operator[](std::string_view name) const SPIRALTORCH_BOUND;
-  /// Returns the values of a column by its number, from 0.
+  /// Returns the values of a column by its index, from 0.
   [[nodiscard]] const Values& at(std::size_t column) const SPIRALTORCH_BOUND {
     return values_.at(column);
   }
-  /// Returns the marks of a column of mixed cells; empty for other columns.
+  /// Returns the `numbers` flags of a column of mixed cells; empty for other columns.
   [[nodiscard]] const std::vector<bool>& numbers(std::size_t column) const SPIRALTORCH_BOUND {
     return numbers_.at(column);
   }
@@ -98,8 +99,8 @@ struct EncodedColumn {
   std::int64_t width = 0;
   /// The categories of a categorical column, most frequent first.
   std::vector<std::string> categories{};
-  /// One input column with the number of the category, from 1; 0: any other value. An `Embedding`
-  /// of categories + 1 rows takes it.
+  /// Whether the encoding is one input column that holds the category's number, from 1, or 0 for
+  /// any other value. It suits an `Embedding` with categories + 1 rows.
   bool indices = false;
 };
 
@@ -111,13 +112,14 @@ struct EncodedTarget {
   std::string name{};
   /// Names of the classes, whose indices are the targets. Empty for a numeric target.
   std::vector<std::string> classes{};
-  double mean = 0.0;       ///< of a numeric target, weighted, over the training rows
-  double deviation = 1.0;  ///< its standard deviation; 1 if all are equal
+  double mean = 0.0;  ///< The weighted mean of a numeric target over the training rows.
+  /// The standard deviation of a numeric target; 1 if all values are equal.
+  double deviation = 1.0;
 };
 
-/// How the rows of a table become inputs and targets, with all that was fitted to its values:
-/// scales, categories, classes, points. As JSON it goes into a model's file (metadata "table"), so
-/// that predictions need that file and new rows alone.
+/// The mapping from a table's rows to inputs and targets, with everything that was fitted to its
+/// values: scales, categories, classes and points. It is stored as JSON in a model's file (metadata
+/// "table"), so that predicting needs only that file and the new rows.
 ///
 /// @code
 ///   const auto [train, check] = from_table("penguins.csv", "species").holdout(0.2);
@@ -130,8 +132,8 @@ class SPIRALTORCH_API TableEncoding {
 
   /// Returns the number of input columns.
   [[nodiscard]] std::int64_t width() const noexcept;
-  /// Returns how each of the table's columns maps to input columns. Like those of `target` and
-  /// `classes`, the reference is valid while any copy of the encoding lives, such as a model's.
+  /// Returns how each of the table's columns maps to input columns. The reference is valid while
+  /// any copy of the encoding exists, such as a model's. So are those from `target` and `classes`.
   [[nodiscard]] const std::vector<EncodedColumn>& columns() const noexcept;
   /// Returns a name for each column of the input: "age", "town=Bonn", "age is a gap".
   [[nodiscard]] std::vector<std::string> names() const;
@@ -151,7 +153,7 @@ class SPIRALTORCH_API TableEncoding {
 
   /// Returns a copy that reads all numbers of new rows with this decimal mark, '.' or ','.
   [[nodiscard]] TableEncoding with_decimal(char mark) const;
-  /// Returns whether both have the same input columns, scales, categories and classes.
+  /// Returns whether both encodings have the same input columns, scales, categories and classes.
   [[nodiscard]] bool agrees_with(const TableEncoding& other) const;
 
   /// Returns the encoding as JSON.

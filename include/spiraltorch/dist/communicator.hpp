@@ -18,22 +18,22 @@ class Group;
 
 /// Settings of `init`. Numbers that are not given come from the launcher's environment.
 struct InitOptions {
-  /// "nccl" for CUDA, "rccl" for HIP, or "mpi", which serves any device through host memory. "auto"
-  /// chooses by the device.
+  /// The communication library: "nccl" for CUDA, "rccl" for HIP, or "mpi", which supports any
+  /// device through host memory. "auto" chooses by the device.
   std::string backend = "auto";
-  std::optional<int> rank{};        ///< of this process, from 0
+  std::optional<int> rank{};        ///< the rank of this process, from 0
   std::optional<int> world_size{};  ///< the number of processes
-  std::optional<int> local_rank{};  ///< its index among the processes of this host
-  /// This rank's device. A GPU without an index gets `local_rank`. By default the back end's device
-  /// type.
+  std::optional<int> local_rank{};  ///< the index of this process among those of its host
+  /// This rank's device; by default the back end's device type. A GPU without an index gets the
+  /// index `local_rank`.
   std::optional<std::string> device{};
   double timeout = 300.0;  ///< seconds that a rank waits for another
 };
 
-/// The processes of a group, its ranks. A handle: copies mean the same group.
+/// A handle to a group of processes, which are called its ranks. Copies refer to the same group.
 ///
-/// Every rank makes the same calls in the same order, from one thread at a time. Tensors may lie on
-/// any device, results lie beside them, and no gradient is recorded.
+/// Every rank makes the same calls in the same order, from one thread at a time. Tensors may be on
+/// any device, results are on the same device, and no gradient is recorded.
 ///
 /// A rank that dies, a timeout, or calls that differ between ranks abort the group. Every rank then
 /// gets a DeviceError that names rank and operation, and so does each later call. Tensors keep
@@ -50,16 +50,16 @@ class SPIRALTORCH_API Communicator {
   Communicator();
   /// Wraps a group. It is for the library's internal use.
   explicit Communicator(std::shared_ptr<Group> group) noexcept;
-  // Copies only, so that a moved-from communicator still has its group.
+  // Moving copies too, so that a moved-from communicator still has its group.
   Communicator(const Communicator&) = default;
   Communicator& operator=(const Communicator&) = default;
   ~Communicator() = default;
 
-  /// Returns this process' number, from 0.
+  /// Returns the rank of this process, from 0.
   [[nodiscard]] int rank() const noexcept;
   /// Returns the number of ranks.
   [[nodiscard]] int world_size() const noexcept;
-  /// Returns this process' number among those of its host.
+  /// Returns the index of this process among those of its host.
   [[nodiscard]] int local_rank() const noexcept;
   /// Returns "mpi", "nccl" or "rccl"; "none" for a single rank without a library.
   [[nodiscard]] std::string backend() const;
@@ -69,8 +69,8 @@ class SPIRALTORCH_API Communicator {
   [[nodiscard]] std::int64_t bytes_sent() const noexcept;
   [[nodiscard]] std::string repr() const;
 
-  /// Replaces the tensor by the "sum", "mean", "max" or "min" over all ranks, the same bytes on
-  /// each. A NaN on any rank gives NaN.
+  /// Replaces the tensor by the "sum", "mean", "max" or "min" over all ranks. The result is
+  /// bit-identical on every rank. A NaN on any rank gives NaN.
   void all_reduce(Tensor& tensor, std::string_view op = "sum") const;
   /// Replaces the tensor by that of rank `root`.
   void broadcast(Tensor& tensor, int root = 0) const;
@@ -81,12 +81,14 @@ class SPIRALTORCH_API Communicator {
   [[nodiscard]] Tensor reduce_scatter(const Tensor& tensor, std::string_view op = "sum") const;
   /// Returns once every rank has called it.
   void barrier() const;
-  /// Creates a new group of the ranks that give the same color >= 0, in their order here.
+  /// Creates a new group of the ranks that pass the same `color` (>= 0), in their order in this
+  /// group.
   [[nodiscard]] Communicator split(int color) const;
 
-  /// Makes every rank's present or next call throw. Any thread may call it.
+  /// Makes every rank's current or next call throw. Any thread may call it.
   void abort(std::string_view reason = "by the program") const;
-  /// Leaves the group; this rank makes no further call. The end of the process does the same.
+  /// Leaves the group, after which this rank must make no further call. Exiting the process also
+  /// leaves the group.
   void close() const;
 
   /// Returns the group. It is for the library's internal use.
@@ -105,11 +107,12 @@ class SPIRALTORCH_API Communicator {
 SPIRALTORCH_API Communicator init(const InitOptions& options = {});
 /// Returns whether the communicator of `init` is open.
 [[nodiscard]] SPIRALTORCH_API bool is_initialized();
-/// Returns the communicator of this thread's Scope, else that of `init`, else this process alone.
+/// Returns the communicator of this thread's Scope, or else that of `init`, or else a group of only
+/// this process.
 [[nodiscard]] SPIRALTORCH_API Communicator current();
 
-/// While it lives, `current` is this communicator on this thread. By default the process works
-/// alone.
+/// A scope in which `current` returns the given communicator on this thread. The default is a group
+/// of only this process.
 class SPIRALTORCH_API Scope {
  public:
   [[nodiscard]] explicit Scope(const Communicator& communicator = {});

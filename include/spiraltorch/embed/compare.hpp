@@ -29,8 +29,8 @@ struct SettingsComparison {
   bool sampled = false;                     ///< whether they are a sample of the hierarchy
   bool finished = false;                    ///< false if stopped early, with some settings missing
 
-  /// Returns the fewest dimensions whose MAP is within `within` of the best that this objective
-  /// reached. Throws `OutOfRange` if the objective was not tried.
+  /// Returns the smallest dimension whose mean average precision (MAP) is at most `within` below
+  /// the best that this objective reached. Throws `OutOfRange` if the objective was not tried.
   [[nodiscard]] SPIRALTORCH_API std::int64_t smallest_dim(std::string_view objective,
                                                           double within = 0.005) const;
   /// Returns one sentence on what the other settings gain over the first one. Empty if there is
@@ -47,14 +47,14 @@ struct SettingsToCompare {
   std::vector<std::int64_t> dims{2, 3, 5, 10, 20};
   std::vector<std::string> objectives{"papers", "focused"};
   std::int64_t sample = 2000;  ///< the maximum number of nodes to train on
-  std::uint64_t seed = 0;      ///< of the sample
+  std::uint64_t seed = 0;      ///< the seed for sampling nodes
 };
 
-/// Trains and evaluates a hierarchy with each setting. A hierarchy with more than `sample` nodes is
-/// reduced to random nodes with all their ancestors and edges. `model` has all other options.
-/// `progress` is called after each epoch, counted over all trainings, and stops them by returning
-/// false. Throws `InvalidArgument` if there is no setting or `sample` is below 2, `Unsupported` if
-/// the goal is "distances", and otherwise as `HierarchyEmbedding` does.
+/// Trains and evaluates an embedding of the hierarchy with each setting. A hierarchy with more than
+/// `sample` nodes is reduced to random nodes with all their ancestors and edges. `model` supplies
+/// all other options. `progress` is called after each epoch, counted over all trainings, and stops
+/// them by returning false. Throws `InvalidArgument` if there is no setting or `sample` is below 2,
+/// `Unsupported` if the goal is "distances", and otherwise as `HierarchyEmbedding` does.
 ///
 /// @code
 ///   const auto tried = compare_settings(Hierarchy::read("tree.csv"));
@@ -65,9 +65,9 @@ compare_settings(const Hierarchy& hierarchy, const EmbeddingOptions& model = {},
                  const SettingsToCompare& settings = {}, const ProgressCallback& progress = {});
 
 /// Compares `model` with its likely improvements: more dimensions, and the focused objective if the
-/// other options allow it. `model` itself comes first. If its method constructs, each dimension
-/// gets the result of the method "auto": up to 64 dimensions where nodes have several parents, but
-/// only until MAP reaches 0.995.
+/// other options allow it. `model` itself comes first. If its method uses the construction, each
+/// dimension is embedded by the method "auto". Where nodes have several parents, it then tries up
+/// to 64 dimensions, but stops once MAP reaches 0.995.
 [[nodiscard]] SPIRALTORCH_API SettingsComparison compare_alternatives(
     const Hierarchy& hierarchy, const EmbeddingOptions& model, std::int64_t sample = 2000,
     std::uint64_t seed = 0, const ProgressCallback& progress = {});

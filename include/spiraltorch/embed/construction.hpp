@@ -9,8 +9,8 @@
 
 namespace spiraltorch {
 
-/// Embeds a hierarchy in one call. Unless `options.method` says otherwise, the method is "auto":
-/// exact by construction where that is possible, else trained. If `progress` stops a training, the
+/// Embeds a hierarchy in one call. The default `options.method` is "auto", which constructs an
+/// exact embedding where possible, and otherwise trains one. If `progress` stops a training, the
 /// result is unfinished and can be resumed.
 ///
 /// @code
@@ -21,8 +21,9 @@ namespace spiraltorch {
 embed_hierarchy(const Hierarchy& hierarchy, EmbeddingOptions options = {},
                 const ProgressCallback& progress = {});
 
-/// Returns the fewest dimensions, up to 20, in which the construction makes every node exact; none
-/// if 20 do not. It bisects, with the dtype, seed and threads of `options`.
+/// Returns the smallest dimension, up to 20, in which the construction embeds every node exactly,
+/// or nullopt if there is none. It searches by bisection, with the dtype, seed and threads of
+/// `options`.
 [[nodiscard]] SPIRALTORCH_API std::optional<std::int64_t> smallest_exact_dim(
     const Hierarchy& hierarchy, EmbeddingOptions options = {});
 

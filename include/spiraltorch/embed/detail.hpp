@@ -1,8 +1,9 @@
 #pragma once
 
-// Not part of the API. The table of an embedding's options: files, the command line and Python take
-// names, order and descriptions from it, and defaults from `EmbeddingOptions`. A new option is a
-// member of that struct and a last row here; Python's positional arguments have this order.
+// The table of an embedding's options. It is not part of the API. Files, the command line and
+// Python take names, order and descriptions from it, and defaults from `EmbeddingOptions`. To add
+// an option, add a member to that struct and a last row here, because Python's positional arguments
+// follow this order.
 
 #include <tuple>
 
@@ -12,7 +13,8 @@ namespace spiraltorch::detail {
 
 /// Bits of `EmbeddingOptionField::traits`.
 enum EmbeddingOptionTrait : unsigned char {
-  kInEveryFile = 1,   ///< a file without it is damaged; any other gets its default
+  /// A file without this option is damaged. Other missing options get their defaults.
+  kInEveryFile = 1,
   kNotInFiles = 2,    ///< specific to the machine, so it is not saved
   kRankingOnly = 4,   ///< ignored with the goal "distances", and by the construction
   kTrainingOnly = 8,  ///< ignored by the construction
@@ -25,7 +27,8 @@ struct EmbeddingOptionField {
   const char* name;
   T EmbeddingOptions::*member;
   unsigned traits;
-  const char* value_name;  ///< in the help of the command line; empty for a flag
+  /// The value's placeholder in the help of the command line; empty for a flag.
+  const char* value_name;
   const char* description;
 
   /// Returns whether setting this option selects training instead of the construction.

@@ -25,16 +25,17 @@ struct EmbeddingRefine {
 
 /// Settings of `HierarchyEmbedding::extend`.
 struct ExtendOptions {
-  /// Which existing points may move. "none"; "near": the new nodes' parents, children and siblings;
-  /// "all": every node. In a constructed embedding "near" places the new nodes' descendants again,
-  /// and "all" constructs all points again.
+  /// Which existing points may move: "none", "near" (the new nodes' parents, children and siblings)
+  /// or "all". In a constructed embedding, "near" places the new nodes' descendants again, and
+  /// "all" constructs all points again.
   std::string refine = "none";
   std::optional<std::int64_t> epochs{};  ///< passes over these nodes, 3 by default
-  /// The hierarchy holds new edges only: they are added to the former ones, and no node is removed.
+  /// Whether the given hierarchy holds only new edges. They are then added to the existing ones,
+  /// and no node is removed.
   bool add = false;
 };
 
-/// What `HierarchyEmbedding::extend` changed, by name, in the order of the nodes.
+/// The names of the nodes that `HierarchyEmbedding::extend` changed, in node order.
 struct EmbeddingGrowth {
   std::vector<std::string> added;
   std::vector<std::string> removed;

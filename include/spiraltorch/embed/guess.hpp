@@ -11,8 +11,8 @@
 
 namespace spiraltorch {
 
-/// Nodes that are predicted from an embedding, without its edges. If a hierarchy was given, the
-/// prediction is compared with its true result.
+/// Nodes that are predicted from an embedding's vectors, without using its edges. If a hierarchy
+/// was given, the prediction is compared with the true result from that hierarchy.
 ///
 /// @code
 ///   for (const auto& [name, distance] : embedding.ancestors("dog.n.01")) …
@@ -25,9 +25,9 @@ struct SPIRALTORCH_API EmbeddingGuess {
   std::vector<std::string> of{};      ///< the nodes that were queried
   std::vector<Node> nodes{};          ///< names, with distances from the first queried node
   std::vector<std::string> labels{};  ///< the labels of `nodes`, or else their names
-  /// For each node, whether it is in the true result. None without a hierarchy.
+  /// For each node, whether it is in the true result. It is nullopt without a hierarchy.
   std::optional<std::vector<bool>> in_hierarchy{};
-  /// The nodes of the true result that were not predicted. None without a hierarchy.
+  /// The nodes of the true result that were not predicted. It is nullopt without a hierarchy.
   std::optional<std::vector<std::string>> missing{};
   std::vector<std::string> of_labels{};       ///< the labels of the queried nodes
   std::vector<std::string> missing_labels{};  ///< the labels of `missing`

@@ -28,7 +28,7 @@ struct ReportedBranch {
   std::string name{};
   std::string label{};
   std::int64_t size = 0;   ///< the number of its nodes
-  std::int64_t nodes = 0;  ///< how many of these were evaluated
+  std::int64_t nodes = 0;  ///< how many of its nodes were evaluated
   std::int64_t pairs = 0;
   double mean_rank = 0.0;
   double map = 0.0;
@@ -57,8 +57,8 @@ struct EmbeddingReport {
 /// Settings of `embedding_report`.
 struct ReportOptions {
   std::int64_t worst = 10;  ///< the maximum number of nodes, and of branches, to list
-  /// Evaluates a random sample of this many nodes. By default all, up to 100,000; for a larger
-  /// hierarchy as many as take the same time.
+  /// The number of random nodes to evaluate. By default all nodes are evaluated, up to 100,000. A
+  /// larger hierarchy gets a sample that takes about the same time.
   std::optional<std::int64_t> sample{};
   std::uint64_t seed = 0;
   /// Whether to train other settings on a sample (`compare_alternatives`). The goal "distances" has
@@ -66,9 +66,9 @@ struct ReportOptions {
   bool compare = true;
 };
 
-/// Names the nodes, depths and branches whose ancestors are found worst, by the ranks of
-/// `HierarchyEmbedding::evaluate`, and measures whether other settings would help. `progress` is
-/// that of the comparison.
+/// Reports the nodes, depths and branches whose ancestors `HierarchyEmbedding::evaluate` ranks
+/// worst, and measures whether other settings would help. `progress` is passed to the comparison of
+/// settings.
 ///
 /// Throws `InvalidArgument` if `worst` is negative or `sample` is below 1, and otherwise as
 /// `evaluate` does.

@@ -14,8 +14,9 @@ namespace spiraltorch {
 /// How to query a vector database so that it ranks exported points by hyperbolic distance.
 struct SPIRALTORCH_API VectorGuide {
   std::string engine;
-  /// "l2": the vectors are ball coordinates u, and queries u/(1 + shrink). "ip": the vectors are
-  /// points of the hyperboloid, the time last and centred, and queries have it negated.
+  /// The metric to use. With "l2", the vectors are ball coordinates u, and queries are u/(1 +
+  /// shrink). With "ip" (inner product), the vectors are points of the hyperboloid whose time
+  /// coordinate is last and centred, and queries negate that coordinate.
   std::string metric;
   double shrink = 0.0;
   std::int64_t vectors = 0;
@@ -24,7 +25,7 @@ struct SPIRALTORCH_API VectorGuide {
   /// The recall of the true ten neighbours among these candidates under exact search, measured on a
   /// sample of nodes. Graph indexes find fewer.
   double recall = 0.0;
-  double radius = 1.0;  ///< of the ball
+  double radius = 1.0;  ///< the radius of the ball
   bool lorentz = false;
 
   /// Transforms points, given like the embedding's vectors, into queries for the database.
@@ -45,9 +46,10 @@ SPIRALTORCH_API VectorGuide export_vectors(const HierarchyEmbedding& embedding,
                                            const std::string& path, const std::string& engine);
 
 /// Writes a table with a header: `id`, `label` if the nodes have labels, and the coordinates `x0`,
-/// `x1`, … as `export_csv` has them. `format` is "csv", "tsv", "parquet" or "feather"; by default
-/// that of the extension, else "csv". `HierarchyEmbedding::read_points` reads CSV and TSV. Throws
-/// `InvalidArgument` if the format is unknown, and `IoError` if the file cannot be written.
+/// `x1`, … as `export_csv` writes them. `format` is "csv", "tsv", "parquet" or "feather"; by
+/// default it follows from the extension, or else is "csv". `HierarchyEmbedding::read_points` reads
+/// CSV and TSV. Throws `InvalidArgument` if the format is unknown, and `IoError` if the file cannot
+/// be written.
 SPIRALTORCH_API void export_table(const HierarchyEmbedding& embedding, const std::string& path,
                                   const std::optional<std::string>& format = {},
                                   bool guard_formulas = false);

@@ -1,4 +1,4 @@
 #pragma once
 
-// The former path of this header.
+// Forwards to spiraltorch/classify/options.hpp, for programs that use this former path.
 #include "spiraltorch/classify/options.hpp"

@@ -1,4 +1,4 @@
 #pragma once
 
-// The former path of this header.
+// Forwards to spiraltorch/classify/report.hpp, for programs that use this former path.
 #include "spiraltorch/classify/report.hpp"

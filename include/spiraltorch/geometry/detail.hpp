@@ -8,32 +8,31 @@
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 
-/// The geometry's kernels for libraries that allocate and differentiate by themselves. Not part of
-/// the stable API: nothing is recorded, and the caller checks shapes and devices.
+/// The geometry's kernels, for libraries with their own allocator and autograd. Not part of the
+/// stable API: no gradient is recorded, and the caller checks shapes and devices.
 namespace spiraltorch::detail {
 
-/// A row-wise operation, or `dist_matrix`, whose gradient on the hyperboloid needs the CPU. An
-/// operand of one row is repeated. Operands are float32; on the CPU, those of the ball's row-wise
-/// operations other than `to_lorentz` may be float64.
+/// A call of a row-wise operation or of `dist_matrix`. On the hyperboloid, the gradient of
+/// `dist_matrix` needs the CPU. An operand with one row is broadcast. Operands are float32. On the
+/// CPU, the ball's row-wise operations other than `to_lorentz` also take float64.
 struct GeometryCall {
   std::string_view name;  ///< as in Python; `squared_dist` for the square of `dist`
   double curvature = -1.0;
-  std::optional<double> rim;  ///< of the ball; none for the hyperboloid
+  std::optional<double> rim;  ///< the ball's clipping radius; nullopt for the hyperboloid
   std::span<const KernelOperand> operands;
 };
 
-/// Writes the result.
+/// Computes the operation, and writes it to `result`.
 SPIRALTORCH_API void geometry_forward(const GeometryCall& call, const KernelOperand& result);
 
-/// Given the result's gradient `arriving`, writes operand k's gradient to `gradients[k]`, if that
-/// is set. A broadcast operand has a row for each row of the result. On the CPU `dist_matrix` is
-/// faster with its result as a third operand.
+/// Given the upstream gradient `arriving`, writes the gradient with respect to operand k to
+/// `gradients[k]`, if that is set. The gradient of a broadcast operand has a row for each row of
+/// the result. On the CPU, `dist_matrix` is faster if its result is passed as a third operand.
 SPIRALTORCH_API void geometry_backward(const GeometryCall& call, const KernelOperand& arriving,
                                        std::span<const std::optional<KernelOperand>> gradients);
 
-/// Returns the sum of the inner products of the rows of two contiguous matrices on the CPU,
-/// computed in double. `b` may have one row, which is repeated. `rows`, unless null, receives each
-/// product.
+/// Returns the sum of the row-wise inner products of two contiguous matrices on the CPU, computed
+/// in double. `b` may have one row, which is broadcast. `rows`, unless null, receives each product.
 SPIRALTORCH_API double sum_of_products(const KernelOperand& a, const KernelOperand& b,
                                        double* rows);
 

@@ -11,15 +11,15 @@ namespace spiraltorch::geometry {
 
 /// Settings of `group_means`.
 struct GroupMeansOptions {
-  Weights weights{};  ///< of the rows; each group needs a positive one
-  double tol = 1e-9;  ///< this and `max_iter` are as in `frechet_mean`
+  Weights weights{};  ///< a weight for each row; each group needs a positive one
+  double tol = 1e-9;  ///< `tol` and `max_iter` are as in `frechet_mean`
   std::int64_t max_iter = 1000;
 };
 
 /// Returns a (g,c) tensor whose row k is the Fréchet mean of the rows of x, (r,c), whose group is
-/// k. `groups`, (1,r) or (r,1), has every number from 0 to g − 1. All groups are computed at once,
-/// on the host, as `PoincareBall::frechet_mean` computes one. It is differentiable by x and by a
-/// tensor of weights.
+/// k. `groups`, (1,r) or (r,1), must contain every number from 0 to g − 1. All groups are computed
+/// at once, on the host, by the method of `PoincareBall::frechet_mean`. It is differentiable with
+/// respect to x and to a tensor of weights.
 ///
 /// Throws `InvalidArgument` (`length_mismatch`) if the lengths differ, `OutOfRange` if a group
 /// number is negative, `InvalidArgument` if a group has no row, and otherwise as `frechet_mean`

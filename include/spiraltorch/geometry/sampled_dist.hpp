@@ -7,14 +7,14 @@
 
 namespace spiraltorch::geometry {
 
-/// Returns the (n,k) distances from each of the (n,c) queries to its own k rows of a table, squared
-/// on demand. `rows` is (n,k), on any device. Values and gradients are those of the manifold's
-/// `dist`, also for close points.
+/// Returns the (n,k) distances, optionally squared, from each of the (n,c) queries to its own k
+/// rows of a table. `rows` is (n,k), on any device. Values and gradients are those of the
+/// manifold's `dist`, also for close points.
 ///
-/// On the CPU no row is copied, and the gradient goes straight into the table's rows,
-/// bit-identically for any number of threads. The rows are gathered on a GPU, and if a point is not
-/// finite, beyond the ball's rim, beyond radius 9.9/√κ of the hyperboloid, or differs from its
-/// query by less than 10⁻⁸ of its norm.
+/// On the CPU no row is copied, and the gradient is accumulated directly into the table's rows,
+/// bit-identically for any number of threads. The rows are gathered instead on a GPU, and whenever
+/// a point is not finite, lies beyond the ball's clipping radius or beyond radius 9.9/√κ of the
+/// hyperboloid, or differs from its query by less than 10⁻⁸ of its norm.
 ///
 /// Throws as `ops::sampled_products` does. It warns once if the table is a parameter of another
 /// hyperbolic space.

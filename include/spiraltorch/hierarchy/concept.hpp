@@ -1,4 +1,4 @@
-// What a thesaurus says about a node: its labels in all languages, notations, definitions and more.
+// A node's thesaurus entry: its labels in all languages, notations, definitions and more.
 #pragma once
 
 #include <map>
@@ -34,17 +34,19 @@ struct ConceptStatement {
 ///   std::cout << saws.preferred_labels.at("fr");
 /// @endcode
 struct Concept {
-  std::string name;                                       ///< its entry in `Hierarchy::nodes`
-  std::map<std::string, std::string> preferred_labels{};  ///< by language tag; "" without one
+  std::string name;  ///< its entry in `Hierarchy::nodes`
+  /// The preferred labels by language tag, which is "" for an untagged label.
+  std::map<std::string, std::string> preferred_labels{};
   std::vector<TaggedText> alternative_labels{}, hidden_labels{}, definitions{};
   std::vector<std::string> notations{};
-  std::vector<std::string> schemes{};          ///< the IRIs of the concept schemes that it is in
-  std::vector<ConceptStatement> statements{};  ///< all others, except its edges and its type
+  std::vector<std::string> schemes{};  ///< the IRIs of the concept schemes that it is in
+  /// All other statements, except the concept's edges and its type.
+  std::vector<ConceptStatement> statements{};
 };
 
-/// Returns `HierarchyParts::statements` as a text, to store them.
+/// Serialises `HierarchyParts::statements` as JSON.
 [[nodiscard]] SPIRALTORCH_API std::string statements_json(const Statements& statements);
-/// Restores them. Throws `InvalidArgument` if `statements_json` did not make the text.
+/// Parses what `statements_json` returned. Throws `InvalidArgument` if the text is anything else.
 [[nodiscard]] SPIRALTORCH_API std::shared_ptr<const Statements> statements_from_json(
     std::string_view json);
 

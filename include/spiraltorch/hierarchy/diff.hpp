@@ -11,7 +11,7 @@
 
 namespace spiraltorch {
 
-/// One change of a node. Its index is -1 in a version that lacks it.
+/// A change to one node. The node's index is -1 in a version that lacks it.
 struct NodeChange {
   /// "added", "removed", "moved" (it has other parents), "renamed" or "edited" (it has another
   /// definition, other synonyms or other statements, such as notes and mappings).
@@ -19,21 +19,22 @@ struct NodeChange {
   std::int32_t old_index, new_index;
 };
 
-/// The result of `Hierarchy::diff`. Nodes are matched by id; those without one by path, then by
-/// label, then by their children. A moved subtree is one change. Of an RDF file and a table, only
-/// what a table can hold is compared, and a warning counts the rest.
+/// The result of `Hierarchy::diff`. Nodes are matched by id. Nodes without an id are matched by
+/// path, then by label, then by their children. A moved subtree is one change. When an RDF file is
+/// compared with a table, only what a table can hold is compared, and a warning counts the rest.
 ///
 /// @code
 ///   std::cout << Hierarchy::read("v1.csv").diff(Hierarchy::read("v2.csv")).text();
 /// @endcode
 struct SPIRALTORCH_API HierarchyDiff {
   Hierarchy older, newer;
-  std::vector<std::int32_t> new_indices{};  ///< of each node of `older`; -1 if it was removed
+  /// For each node of `older`, its index in `newer`, or -1 if it was removed.
+  std::vector<std::int32_t> new_indices{};
   std::vector<NodeChange> changes{};
-  /// Names in `newer`; those of removed nodes in `older`.
+  /// The names of the changed nodes in `newer`. Removed nodes have their names in `older`.
   std::vector<std::string> added{}, removed{}, moved{}, renamed{}, edited{};
-  /// Of two SKOS files, the IRI of each concept scheme whose own statements differ, with their
-  /// properties, such as "dct:license".
+  /// For two SKOS files, maps the IRI of each concept scheme whose own statements differ to the
+  /// properties of those statements, such as "dct:license".
   std::map<std::string, std::vector<std::string>> edited_schemes{};
 
   /// Returns whether there is no change.
@@ -48,14 +49,16 @@ struct SPIRALTORCH_API HierarchyDiff {
   [[nodiscard]] std::string detail(const NodeChange& change) const;
   /// Returns a line for each change.
   [[nodiscard]] std::string text() const;
-  /// Returns a JSON object with a list for each kind. A change has the keys name, label, path and
-  /// parents, and the same with "old_" before them. An edited node also has definition and
-  /// synonyms, old and new, and the list properties if others have changed. A replaced one has
-  /// replaced_by. If a scheme was edited, the list edited_schemes has its name and properties.
+  /// Returns a JSON object with a list for each kind of change. A change has the keys name, label,
+  /// path and parents, each also with the prefix "old_". An edited node also has its old and new
+  /// definition and synonyms, and the list "properties" if other properties have changed. A
+  /// replaced node has "replaced_by". If a scheme was edited, the list "edited_schemes" has its
+  /// name and properties.
   [[nodiscard]] std::string json() const;
-  /// Returns a row for each change: its kind, then these keys. '|' separates the items of a list.
+  /// Returns a row for each change: its kind, then a column for each key of `json`. '|' separates
+  /// the items of a list.
   [[nodiscard]] ResultTable table() const;
-  /// Returns `table` as text. `guard_formulas` is as for `Hierarchy::write`.
+  /// Returns `table` as CSV. `guard_formulas` is as for `Hierarchy::write`.
   [[nodiscard]] std::string csv(bool guard_formulas = false) const;
 };
 

@@ -51,8 +51,8 @@ struct Edge {
   double weight = 1.0;
 };
 
-/// An argument that gives a node by its position in `Hierarchy::nodes`, or by a name that
-/// `Hierarchy::index` finds. It refers to the name, and does not copy it.
+/// An argument that identifies a node by its position in `Hierarchy::nodes`, or by a name that
+/// `Hierarchy::index` finds. It is a view of the name, and does not copy it.
 struct NodeKey {
   std::int32_t position = 0;
   std::optional<std::string_view> name;
@@ -65,11 +65,11 @@ struct NodeKey {
 /// Which closure edges `Hierarchy::split` may hold out.
 enum class SplitPairs : std::uint8_t {
   any,
-  /// Excludes the hierarchy's own edges. A node whose only parent is hidden cannot be told from
-  /// that parent's siblings.
+  /// Excludes the hierarchy's own edges. If the edge to a node's only parent is held out, the node
+  /// cannot be distinguished from that parent's siblings.
   inferred,
-  /// None with a root or a leaf at an end, as in Nickel & Kiela (2017): those are trivial to
-  /// predict or hardly possible.
+  /// Excludes edges with a root or a leaf at either end, as in Nickel & Kiela (2017), because they
+  /// are either trivial or nearly impossible to predict.
   inner
 };
 
@@ -77,44 +77,54 @@ enum class SplitPairs : std::uint8_t {
 enum class CyclePolicy : std::uint8_t {
   raise,     ///< throws `InvalidArgument`, which names a cycle
   collapse,  ///< each strongly connected component becomes its first node (Tarjan 1972)
-  drop       ///< edges that lead from a root back up to a node on the way are left out
+  drop       ///< drops back edges, which lead to a node on the path from a root
 };
 
 /// Statistics of a hierarchy, and how its source was read.
 struct HierarchyReport {
   std::int64_t nodes = 0;
   std::int64_t edges = 0;
-  std::int64_t duplicate_edges = 0;  ///< added to the weight of their first
-  std::int64_t self_edges = 0;       ///< dropped: their node is a root, unless it has a parent
+  /// The number of repeated edges. Each is added to the weight of its first occurrence.
+  std::int64_t duplicate_edges = 0;
+  /// The number of self-loops, which are dropped. Their node is a root unless it has a parent.
+  std::int64_t self_edges = 0;
   std::int64_t roots = 0;
-  std::vector<std::string> first_roots{};  ///< names of up to three
-  std::optional<std::int64_t> depth{};     ///< edges of the longest path from a root; none: a cycle
-  std::string read_as{};  ///< "child 'id', parent 'parent_id'"; empty where no table was read
-  /// Lines and records that were left out: "comments", 2.
+  std::vector<std::string> first_roots{};  ///< the names of up to three roots
+  /// The number of edges on the longest path from a root; nullopt if there is a cycle.
+  std::optional<std::int64_t> depth{};
+  /// How the columns were read, such as "child 'id', parent 'parent_id'"; empty if no table was
+  /// read.
+  std::string read_as{};
+  /// The lines and records that were skipped, as pairs of kind and count, such as {"comments", 2}.
   std::vector<std::pair<std::string, std::int64_t>> skipped{};
   /// One sentence for each likely problem: reversed edges, disconnected parts or look-alike names.
   std::vector<std::string> warnings{};
-  ReadOptions options{};                      ///< reading the file with these gives the same result
-  std::vector<std::string> unused_columns{};  ///< "'price'", or "column 2" without a name
-  std::int64_t records_without_node = 0;      ///< records that only repeat a node, or are empty
-  std::vector<std::string> sample_paths{};    ///< to the first, the middle and the last leaf
+  ReadOptions options{};  ///< reading the file with these gives the same result
+  /// The unused columns, such as "'price'", or "column 2" for one without a name.
+  std::vector<std::string> unused_columns{};
+  std::int64_t records_without_node = 0;  ///< records that only repeat a node, or are empty
+  /// The paths to the first, the middle and the last leaf.
+  std::vector<std::string> sample_paths{};
 };
 
-/// The parts of a hierarchy, to store it and to make it again.
+/// The parts of a hierarchy, for storing and restoring it.
 struct HierarchyParts {
   std::vector<std::string> nodes{};
   std::vector<Edge> edges{};
-  std::vector<std::string> labels{};                            ///< one a node, or none
+  std::vector<std::string> labels{};                            ///< one for each node, or empty
   std::vector<std::pair<std::string, std::int32_t>> aliases{};  ///< names of merged nodes
   HierarchyReport report{};
-  std::vector<std::pair<std::string, std::int32_t>> definitions{};  ///< with their nodes
-  /// For each node whether its name is an id, which it keeps in other versions, rather than its
-  /// label or a name that a reader derived ("Men/Shoes"). Empty where the spelling implies it.
+  /// The definitions, each with the index of its node.
+  std::vector<std::pair<std::string, std::int32_t>> definitions{};
+  /// For each node, whether its name is an id that is stable across versions, rather than its label
+  /// or a name that a reader derived ("Men/Shoes"). It is empty if the spelling of the names
+  /// implies the answer.
   std::vector<bool> has_id{};
-  /// With their nodes. They serve `SemanticIndex`, and do not name a node in queries.
+  /// Related synonyms, each with the index of its node. `SemanticIndex` uses them, but they do not
+  /// identify a node in queries.
   std::vector<std::pair<std::string, std::int32_t>> related_synonyms{};
-  /// What the source says beyond these, such as language tags and mappings; may be null. It refers
-  /// to nodes by their positions. spiraltorch/hierarchy/concept.hpp converts it to a text.
+  /// Further statements from the source, such as language tags and mappings; may be null. They
+  /// refer to nodes by index. spiraltorch/hierarchy/concept.hpp serialises them.
   std::shared_ptr<const Statements> statements{};
 };
 
@@ -143,26 +153,28 @@ struct SimilarOptions {
 
 /// Options of `Hierarchy::write`.
 struct WriteOptions {
-  std::string layout = "edges";  ///< of a table: see `Hierarchy::table`
+  std::string layout = "edges";  ///< the layout of a table; see `Hierarchy::table`
   bool guard_formulas = false;
-  std::optional<std::string> base_iri{};  ///< SKOS: precedes the names that are no IRIs
-  std::optional<std::string> language{};  ///< SKOS: the tag of the texts that have none
-  /// SKOS: whether a node without an id is named by its name alone ("names") or by its path
-  /// ("paths"). By default by its name with a `base_iri`, and else by its path.
+  std::optional<std::string> base_iri{};  ///< For SKOS, the prefix of names that are not IRIs.
+  std::optional<std::string> language{};  ///< For SKOS, the language tag of untagged texts.
+  /// For SKOS, whether the IRI of a node without an id is made from its name alone ("names") or
+  /// from its path ("paths"). The default is "names" if there is a `base_iri`, and otherwise
+  /// "paths".
   std::optional<std::string> iris{};
-  /// CSV and TSV: begins the file with a byte order mark, by which Excel recognises UTF-8.
+  /// For CSV and TSV, begins the file with a byte order mark, by which Excel recognises UTF-8.
   bool byte_order_mark = false;
 };
 
-/// Named nodes and directed, weighted edges child → parent. Ids follow first appearance.
+/// A hierarchy of named nodes, with directed, weighted edges from child to parent. Nodes are
+/// numbered in order of first appearance.
 ///
 /// Errors: the factories throw `InvalidArgument` if there is no edge, a name is empty or invalid
 /// UTF-8, a weight is not finite and positive, or an option is invalid. Readers throw `IoError` if
 /// a file cannot be read, and `FormatError`, with the location, if it is malformed; they return no
 /// partial result. Queries throw `OutOfRange` if a name is unknown or ambiguous.
 ///
-/// Memory is about 45 bytes per node, plus names longer than 15 bytes, and 16 bytes per edge.
-/// Reading needs half as much again.
+/// A hierarchy takes about 45 bytes per node, plus names longer than 15 bytes, and 16 bytes per
+/// edge. Reading needs 50 % more.
 ///
 /// @code
 ///   auto animals = Hierarchy::from_edges({{"dog", "mammal"}, {"cat", "mammal"}});
@@ -185,7 +197,8 @@ class SPIRALTORCH_API Hierarchy {
   }
   /// Reads a hierarchy in any supported format (docs/input-formats.md), compressed or not; "-" is
   /// standard input. The format is detected from the content. Column roles are inferred from the
-  /// header, then from the values. Throws `FormatError` if two readings are equally good.
+  /// header, then from the values. Throws `FormatError` if two interpretations are equally
+  /// plausible.
   [[nodiscard]] static Hierarchy read(const std::string& path);
   [[nodiscard]] static Hierarchy read(const std::string& path, const ReadOptions& options);
   /// Reads several files as one hierarchy: their edges are joined, and tables of ids and names
@@ -224,7 +237,7 @@ class SPIRALTORCH_API Hierarchy {
       from_parents(const std::vector<Number>& parents) {
     std::vector<std::int64_t> same;
     same.reserve(parents.size());
-    for (const Number parent : parents) {  // what is too large is no root
+    for (const Number parent : parents) {  // clamps, so that no value wraps around to -1
       same.push_back(std::in_range<std::int64_t>(parent)
                          ? static_cast<std::int64_t>(parent)
                          : std::numeric_limits<std::int64_t>::max());
@@ -259,11 +272,11 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] std::string summary() const;
   [[nodiscard]] std::string repr() const;
   /// Returns all nodes that a text names, each once, in the order of `MatchKind`. A path is written
-  /// as "Clothing > Men > Shoes", with any spacing around '>', and every step must hold.
+  /// as "Clothing > Men > Shoes", with any spacing around '>', and every step must match.
   [[nodiscard]] std::vector<NodeMatch> resolve(std::string_view text) const;
-  /// Returns the position in `nodes` of the node with this id, else of the only one that `resolve`
-  /// finds. Every query names nodes in this way. Throws `OutOfRange` if the name is unknown or
-  /// ambiguous; the message lists the candidates, and names `op` as the failed call.
+  /// Returns the position in `nodes` of the node with this id, or else of the only node that
+  /// `resolve` finds. Every query looks up names in this way. Throws `OutOfRange` if the name is
+  /// unknown or ambiguous; the message lists the candidates, and names `op` as the failed call.
   [[nodiscard]] std::int32_t index(std::string_view name, std::string_view op = "index") const;
   /// Returns the `index` of each name, faster than separate calls.
   [[nodiscard]] std::vector<std::int32_t> indices(List<std::string_view> names,
@@ -287,15 +300,16 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] const std::string& label(NodeKey key) const SPIRALTORCH_BOUND;
   /// Returns a node's definition, or an empty text. Throws `OutOfRange` if there is no such node.
   [[nodiscard]] std::string definition(NodeKey key) const;
-  /// Returns all that the source says about a node (spiraltorch/hierarchy/concept.hpp). Throws
-  /// `OutOfRange` if `index` does not find it.
+  /// Returns everything that the source records about a node (spiraltorch/hierarchy/concept.hpp).
+  /// Throws `OutOfRange` if `index` does not find the node.
   [[nodiscard]] Concept concept_of(std::string_view node) const;
   /// Returns the concept schemes that the source names, with their titles as labels.
   [[nodiscard]] std::vector<Concept> schemes() const;
   /// Returns the language tags of the preferred labels, in lower case and sorted.
   [[nodiscard]] std::vector<std::string> languages() const;
-  /// Returns a copy with labels and definitions in this language. A node without it gets English,
-  /// else an untagged text, else another. Throws `InvalidArgument` if no label has the language.
+  /// Returns a copy with labels and definitions in this language. A node that lacks the language
+  /// falls back to English, then to an untagged text, then to any other. Throws `InvalidArgument`
+  /// if no label has the language.
   [[nodiscard]] Hierarchy with_language(std::string_view language) const;
   /// Returns whether any node has a label of its own.
   [[nodiscard]] bool has_labels() const noexcept;
@@ -306,8 +320,9 @@ class SPIRALTORCH_API Hierarchy {
   /// case and typos, and finds parts of labels.
   [[nodiscard]] std::vector<std::string> find(std::string_view text, std::int64_t k = 10) const;
 
-  // Exact queries. The first one builds an index in linear time, which copies share. All are
-  // thread-safe. `path` and the queries of pairs refuse a hierarchy with a cycle (`invalid_value`).
+  // Exact queries. The first query builds an index in linear time, which copies share. All are
+  // thread-safe. `path` and the queries on pairs of nodes throw `InvalidArgument` (`invalid_value`)
+  // if the hierarchy has a cycle.
 
   /// Returns a node's parents, in the order of the edges.
   [[nodiscard]] std::vector<std::string> parents(std::string_view node) const;
@@ -319,7 +334,8 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] std::vector<std::string> descendants(std::string_view node) const;
   /// Returns the other children of the node's parents; for a root, the other roots.
   [[nodiscard]] std::vector<std::string> siblings(std::string_view node) const;
-  /// Returns the nodes from a root down to this node. Of several paths it returns the longest.
+  /// Returns the nodes from a root down to this node. If there are several paths, it returns the
+  /// longest.
   [[nodiscard]] std::vector<std::string> path(std::string_view node) const;
   /// Returns whether `ancestor` lies above `node`. A node is not its own ancestor.
   [[nodiscard]] bool is_ancestor(std::string_view ancestor, std::string_view node) const;
@@ -345,8 +361,8 @@ class SPIRALTORCH_API Hierarchy {
       std::string_view node, std::int64_t k = 10, const SimilarOptions& options = {}) const;
 
   /// Node positions, as `indices` returns them. The following overloads query two arrays pair by
-  /// pair; an array of one element is paired with every element of the other. Without a common
-  /// ancestor the index is -1 and the distance is infinite.
+  /// pair; an array of one element is paired with every element of the other. For a pair without a
+  /// common ancestor, the returned index is -1 and the distance is infinite.
   using Indices = List<std::int32_t>;
   [[nodiscard]] std::vector<std::uint8_t> is_ancestor(Indices ancestors, Indices nodes) const;
   [[nodiscard]] std::vector<std::vector<std::int32_t>> lowest_common_ancestors(Indices a,
@@ -358,8 +374,8 @@ class SPIRALTORCH_API Hierarchy {
 
   /// Returns what changed from this version to a newer one (spiraltorch/hierarchy/diff.hpp).
   [[nodiscard]] HierarchyDiff diff(const Hierarchy& newer) const;
-  /// Finds cycles, edges that a longer path implies, siblings with the same label, and stray roots:
-  /// those without children, and those beside a root that holds two thirds of all nodes.
+  /// Finds cycles, edges that a longer path implies, siblings with the same label, and stray roots.
+  /// A root is stray if it has no children, or if another root holds two thirds of all nodes.
   [[nodiscard]] std::vector<HierarchyProblem> problems() const;
 
   /// Returns the transitive closure: the same nodes, each with an edge of weight 1 to every
@@ -376,8 +392,8 @@ class SPIRALTORCH_API Hierarchy {
   /// is outside (0, 1), or if no edge can be held out, as in a star.
   [[nodiscard]] HierarchySplit split(double test = 0.1, std::uint64_t seed = 0,
                                      SplitPairs pairs = SplitPairs::any) const;
-  /// Returns a copy whose cycles are resolved as `cycles` says. `index` still finds the names of
-  /// merged nodes.
+  /// Returns a copy whose cycles are resolved by the policy `cycles`. `index` still finds the names
+  /// of merged nodes.
   [[nodiscard]] Hierarchy without_cycles(CyclePolicy cycles) const;
   /// Returns the hierarchy of a node and its descendants.
   [[nodiscard]] Hierarchy subtree(std::string_view root) const;
@@ -406,15 +422,15 @@ class SPIRALTORCH_API Hierarchy {
              bool guard_formulas = false) const;
   void write(const std::string& path, const std::optional<std::string>& format,
              const WriteOptions& options) const;
-  template <class = void>  // so that `write(path, {})` still means no format
+  template <class = void>  // so that `write(path, {})` still means the default format
   void write(const std::string& path, const WriteOptions& options) const {
     write(path, std::nullopt, options);
   }
-  /// Returns the hierarchy as rows: "edges"; "levels" and "paths", with a row for each path from a
-  /// root; "closure", with each node's ancestors and itself; or "concepts", with a row for each
-  /// node and a column for each property and language. docs/data-frames.md has columns and limits.
-  /// Except for "edges" and "concepts", it throws `InvalidArgument` if there is a cycle, and
-  /// `OutOfMemory` if there are too many rows.
+  /// Returns the hierarchy as a table. `layout` is "edges"; "levels" or "paths", with a row for
+  /// each path from a root; "closure", with each node's ancestors and itself; or "concepts", with a
+  /// row for each node and a column for each property and language. docs/data-frames.md lists the
+  /// columns and limits. Except for "edges" and "concepts", it throws `InvalidArgument` if there is
+  /// a cycle, and `OutOfMemory` if there are too many rows.
   [[nodiscard]] ResultTable table(std::string_view layout = "edges") const;
   /// Checks the arguments of `write` without writing. Throws `InvalidArgument` if the format or the
   /// extension is unknown.
@@ -438,7 +454,7 @@ class SPIRALTORCH_API Hierarchy {
   friend class HierarchyBuilder;
   friend struct HierarchyCache;
   Hierarchy();
-  std::shared_ptr<const NodeNames> names_;  // shared with what has the same nodes
+  std::shared_ptr<const NodeNames> names_;  // shared with objects that have the same nodes
   std::vector<Edge> edges_;
   HierarchyReport report_;
   std::shared_ptr<HierarchyCache> cache_;  // shared with copies

@@ -18,17 +18,18 @@ namespace spiraltorch {
 struct ReadOptions {
   using Column = std::variant<std::int64_t, std::string>;  ///< by number (from 0) or name
 
-  /// The columns of child, parent and optionally weight, by number (from 0) or name. If the third
-  /// holds no numbers, or there are more, they are the levels from the root down.
+  /// The columns of child, parent and optionally weight, by index (from 0) or name. If the third
+  /// column holds no numbers, or there are more than three, they are the levels from the root down.
   std::vector<std::variant<std::int64_t, std::string>> columns{};
   std::optional<bool> header{};           ///< whether the first record names the columns
-  std::optional<char> delimiter{};        ///< between the cells of a text
+  std::optional<char> delimiter{};        ///< the character that separates cells
   std::optional<std::string> encoding{};  ///< "utf-16", "windows-1252", …; by default UTF-8
   bool reverse = false;                   ///< the first column is the parent
-  /// The relations whose edges are read, such as "part_of"; by default the first of "is a", "part
-  /// of" and "depends on" that is there.
+  /// The relations whose edges are read, such as "part_of". The default is the first of "is a",
+  /// "part of" and "depends on" that the file has.
   std::vector<std::string> relations{};
-  /// "csv", "json", "outline", "newick", …; by default a known suffix, else the content, decides.
+  /// The file format, such as "csv", "json", "outline" or "newick". By default it is detected from
+  /// a known extension, or else from the content.
   std::optional<std::string> format{};
   /// The sheet of a workbook or the file of an archive; by default the first one with a table.
   std::optional<std::string> part{};
@@ -64,11 +65,12 @@ struct ReadOptions {
 
 /// How `Hierarchy::from_csv` reads a file whose columns are given.
 struct CsvOptions {
-  std::optional<char> delimiter{};    ///< found from the first lines by default
-  std::optional<bool> header{};       ///< by default: whether the first line has words like "child"
+  std::optional<char> delimiter{};  ///< by default detected from the first lines
+  /// Whether there is a header. By default there is if the first line has words like "child".
+  std::optional<bool> header{};
   std::pair<int, int> columns{0, 1};  ///< child and parent
   std::optional<int> weight{};        ///< column of weights
-  std::string comment = "#";          ///< lines that start with it are skipped; empty: none
+  std::string comment = "#";          ///< the prefix of lines to skip; if empty, none is skipped
 };
 
 }  // namespace spiraltorch

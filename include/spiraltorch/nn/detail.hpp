@@ -1,4 +1,4 @@
-// What copies of modules and parameters carry along. Not part of the stable API.
+// Internal state that is copied with modules and parameters. Not part of the stable API.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +8,8 @@
 
 namespace spiraltorch::detail {
 
-/// Tells the evaluation mode that `nn::open` or `fit_table` chose from one that the user set.
-/// Trainers keep only the user's.
+/// Distinguishes the evaluation mode that `nn::open` or `fit_table` set by default from a mode that
+/// the user set. Trainers preserve only a mode that the user set.
 struct ModeAccess {
   [[nodiscard]] static bool is_default(const nn::Module& module) noexcept {
     return module.is_mode_default_;
@@ -19,10 +19,11 @@ struct ModeAccess {
   }
 };
 
-/// Returns the step count with which a new tape of this parameter starts: that of its present tape,
-/// or else the steps of its optimisers and former tapes. Loading raises it.
+/// Returns the step count with which a new tape of this parameter starts: the count of its current
+/// tape, or else the steps taken by its optimisers and previous tapes. Loading raises the count.
 [[nodiscard]] SPIRALTORCH_API std::int64_t steps_taken(const nn::Parameter& parameter);
-/// Sets that count. Throws `invalid_value` if it is negative.
+/// Sets the count that `steps_taken` returns. Throws `InvalidArgument` (`invalid_value`) if it is
+/// negative.
 SPIRALTORCH_API void set_steps_taken(const nn::Parameter& parameter, std::int64_t count);
 
 /// Returns whether projecting points has changed them by rounding alone. Copies and loaded models

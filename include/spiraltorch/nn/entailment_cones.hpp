@@ -19,7 +19,7 @@ namespace spiraltorch::nn {
                                                        const PoincareBall& ball = PoincareBall(),
                                                        double aperture = 0.1);
 
-/// The same in a ball whose curvature is trained.
+/// Returns the `entailment_energy` in a ball whose curvature is trained.
 [[nodiscard]] SPIRALTORCH_API Tensor learnable_entailment_energy(const Tensor& parent,
                                                                  const Tensor& child,
                                                                  const LearnableBall& ball,
@@ -29,8 +29,8 @@ namespace spiraltorch::nn {
 ///
 /// Each row of the prediction holds a parent's point and then its child's, as `PoincareEmbedding`
 /// returns them for pairs. The target t is 1 for a true pair and 0 for a negative one. `forward`
-/// throws `InvalidArgument` (`shape_mismatch`) if the columns are odd, and `InvalidArgument` if t
-/// is outside [0, 1].
+/// throws `InvalidArgument` (`shape_mismatch`) if the number of columns is odd, and
+/// `InvalidArgument` if t is outside [0, 1].
 class SPIRALTORCH_API EntailmentConeLoss final : public Loss {
  public:
   /// Throws `InvalidArgument` if `aperture` or `margin` is not positive, and as `PoincareBall`

@@ -14,22 +14,23 @@
 
 namespace spiraltorch::nn {
 
-/// A layer that takes one row per node and an adjacency matrix, whose row i lists the nodes
-/// that node i aggregates. A rectangular matrix has a column for each input row and a row for each
-/// output row; attention takes its rows to be the first of the input's. It uses the matrix as it is
-/// given: add self-loops and normalise it when you build it. The weight is (input_dim, output_dim),
-/// initialised as by Glorot & Bengio (2010).
-/// A square weight between points of the ball starts near the identity instead.
+/// A layer that takes one row per node and an adjacency matrix, whose row i lists the nodes that
+/// node i aggregates. A rectangular matrix has a column for each input row and a row for each
+/// output row; attention layers assume that the output nodes are the first rows of the input. The
+/// layer uses the matrix as given, so add self-loops and normalise it when you build it. The weight
+/// is (input_dim, output_dim), initialised as by Glorot & Bengio (2010). A square weight between
+/// points of the ball starts near the identity instead.
 class SPIRALTORCH_API GraphLayer : public Module {
  public:
   /// Returns one row per node. Throws `InvalidArgument` (`shape_mismatch`) if the input does not
-  /// fit the layer or the matrix, and `DeviceError` if the three are not on one device.
+  /// fit the layer or the matrix, and `DeviceError` if the input, the matrix and the layer are not
+  /// on one device.
   Tensor forward(const Tensor& input, const SparseMatrix& adjacency);
   Tensor operator()(const Tensor& input, const SparseMatrix& adjacency) {
     return forward(input, adjacency);
   }
-  /// The same for sparse features, such as bags of words. A hyperbolic layer needs
-  /// `euclidean_input` for them, and else throws `InvalidArgument`.
+  /// Runs the layer on sparse features, such as bags of words. A hyperbolic layer throws
+  /// `InvalidArgument` unless it has `euclidean_input`.
   Tensor forward_sparse(const SparseMatrix& input, const SparseMatrix& adjacency);
   /// Throws `Unsupported`: call the layer from a module that holds the graph.
   Tensor forward(const Tensor& input) final;
@@ -46,10 +47,11 @@ class SPIRALTORCH_API GraphLayer : public Module {
   /// Returns each row's softmax of leaky_relu(⟨a, h_i⟩ + ⟨b, h_j⟩), for the vectors of a head.
   [[nodiscard]] SparseMatrix attention(const Tensor& h, const SparseMatrix& adjacency,
                                        std::int64_t head, double negative_slope) const;
-  /// The same for all heads at once, whose features lie side by side: a row for each entry.
+  /// Returns the attention weights of all heads at once, with a row for each entry of the matrix.
+  /// The heads' features are concatenated by columns.
   [[nodiscard]] Tensor attention_by_heads(const Tensor& all, const SparseMatrix& adjacency,
                                           double negative_slope) const;
-  /// Returns the constructor call, with `more` after the name.
+  /// Returns the text of the constructor call, with `more` as its last arguments.
   [[nodiscard]] std::string constructor_text(const std::string& more) const;
 
  private:
@@ -70,7 +72,7 @@ class SPIRALTORCH_API GraphLayer : public Module {
 
 /// Settings of `GraphConv`.
 struct GraphConvOptions {
-  bool bias = true;  ///< whether there is a b
+  bool bias = true;  ///< whether to add the bias b
 };
 
 /// The graph convolution A·X·W + b (Kipf & Welling 2017).
@@ -79,7 +81,7 @@ class SPIRALTORCH_API GraphConv final : public GraphLayer {
   /// Throws `InvalidArgument` if a size is not positive.
   GraphConv(std::int64_t input_dim, std::int64_t output_dim, std::string name = "graph_conv",
             GraphConvOptions options = {});
-  /// The same with the default name.
+  /// Creates the layer with the default name.
   template <int = 0>
   GraphConv(std::int64_t input_dim, std::int64_t output_dim, GraphConvOptions options)
       : GraphConv(input_dim, output_dim, "graph_conv", options) {}
@@ -92,9 +94,9 @@ class SPIRALTORCH_API GraphConv final : public GraphLayer {
 
 /// Settings of `GraphAttention`.
 struct GraphAttentionOptions {
-  bool bias = true;             ///< whether there is a b
-  std::int64_t heads = 1;       ///< each computes output_dim/heads of the columns
-  double negative_slope = 0.2;  ///< of the scores' leaky ReLU
+  bool bias = true;             ///< whether to add the bias b
+  std::int64_t heads = 1;       ///< each head computes output_dim/heads of the columns
+  double negative_slope = 0.2;  ///< the slope of the leaky ReLU on the scores
   double dropout = 0.0;         ///< the probability of dropping an attention weight in training
 };
 
@@ -107,7 +109,7 @@ class SPIRALTORCH_API GraphAttention final : public GraphLayer {
   /// `dropout` is outside [0, 1).
   GraphAttention(std::int64_t input_dim, std::int64_t output_dim,
                  std::string name = "graph_attention", GraphAttentionOptions options = {});
-  /// The same with the default name.
+  /// Creates the layer with the default name.
   template <int = 0>
   GraphAttention(std::int64_t input_dim, std::int64_t output_dim, GraphAttentionOptions options)
       : GraphAttention(input_dim, output_dim, "graph_attention", options) {}
@@ -128,15 +130,16 @@ using AnyBall = std::variant<PoincareBall, std::shared_ptr<LearnableBall>>;
 /// Settings of the hyperbolic graph layers.
 struct HyperbolicGraphOptions {
   std::optional<AnyBall> output_ball{};  ///< the ball of the result; by default that of the input
-  bool bias = true;                      ///< whether there is a b
+  bool bias = true;                      ///< whether to add the bias b
   bool relu = true;                      ///< whether σ is the ReLU or the identity
-  bool euclidean_input = false;  ///< the input holds features v, which stand for the points exp₀(v)
-  double dropout = 0.0;          ///< the probability of dropping a weight in training (DropConnect)
+  /// Whether the input holds Euclidean features v, which represent the points exp₀(v).
+  bool euclidean_input = false;
+  double dropout = 0.0;  ///< the probability of dropping a weight in training (DropConnect)
 };
 
-/// A layer of Chami et al. (2019), from points to points. It transforms each point to
-/// h = (W ⊗ x) ⊕ exp₀(b), aggregates the neighbours to y, and returns exp₀(σ(log₀(y))) in the
-/// output ball. A `LearnableBall` becomes a child of the layer, so its curvature is trained and
+/// A hyperbolic graph layer (Chami et al. 2019), which maps points to points. It transforms each
+/// point to h = (W ⊗ x) ⊕ exp₀(b), aggregates the neighbours to y, and returns exp₀(σ(log₀(y))) in
+/// the output ball. A `LearnableBall` becomes a child of the layer, so its curvature is trained and
 /// saved.
 class SPIRALTORCH_API HyperbolicGraphLayer : public GraphLayer {
  public:
@@ -155,7 +158,8 @@ class SPIRALTORCH_API HyperbolicGraphLayer : public GraphLayer {
  private:
   Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) final;
   Tensor propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) final;
-  /// Computes the layer from the features' product with the weight, or else from points.
+  /// Computes the layer's output. `input` holds points, which are multiplied by `matrix`. If
+  /// `matrix` is null, `input` holds features that are already multiplied by the weight.
   [[nodiscard]] Tensor transform(const Tensor& input, const Tensor* matrix,
                                  const SparseMatrix& adjacency) const;
   [[nodiscard]] Tensor dropped_weight() const;
@@ -175,7 +179,7 @@ class SPIRALTORCH_API HyperbolicGraphConv final : public HyperbolicGraphLayer {
   HyperbolicGraphConv(std::int64_t input_dim, std::int64_t output_dim,
                       AnyBall ball = PoincareBall(), std::string name = "hyperbolic_graph_conv",
                       HyperbolicGraphOptions options = {});
-  /// The same with the default name.
+  /// Creates the layer with the default name.
   template <int = 0>
   HyperbolicGraphConv(std::int64_t input_dim, std::int64_t output_dim, const AnyBall& ball,
                       const HyperbolicGraphOptions& options)
@@ -196,7 +200,7 @@ class SPIRALTORCH_API HyperbolicGraphAttention final : public HyperbolicGraphLay
                            AnyBall ball = PoincareBall(),
                            std::string name = "hyperbolic_graph_attention",
                            HyperbolicGraphOptions options = {});
-  /// The same with the default name.
+  /// Creates the layer with the default name.
   template <int = 0>
   HyperbolicGraphAttention(std::int64_t input_dim, std::int64_t output_dim, const AnyBall& ball,
                            const HyperbolicGraphOptions& options)

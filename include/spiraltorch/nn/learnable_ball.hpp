@@ -10,13 +10,13 @@
 
 namespace spiraltorch::nn {
 
-/// A Poincaré ball whose curvature is trained: −exp(p) for the parameter p, `log_curvature`. The
-/// operations are those of `PoincareBall`, with gradients by the curvature too; called as a layer
-/// it is `expmap0`, which makes points of features.
+/// A Poincaré ball whose curvature is trained: −exp(p) for the parameter p, `log_curvature`. It has
+/// the operations of `PoincareBall`, which are also differentiable with respect to the curvature.
+/// Called as a layer, it maps features to points by `expmap0`.
 ///
-/// All curvatures are one ball in different units: √κ·x is x in the ball of curvature −1. So
-/// `from_unit(layer(to_unit(x)))` runs layers of curvature −1 in this ball. Each of the two
-/// conversions adds one float32 rounding.
+/// Balls of all curvatures differ only in scale: a point x corresponds to √κ·x in the ball of
+/// curvature −1. So `from_unit(layer(to_unit(x)))` runs layers of curvature −1 in this ball. Each
+/// of the two conversions adds one float32 rounding.
 ///
 /// @code
 ///   LearnableBall ball(-1.0);
@@ -25,7 +25,8 @@ namespace spiraltorch::nn {
 /// @endcode
 class SPIRALTORCH_API LearnableBall final : public Module {
  public:
-  /// Creates the ball. `curvature` is the initial value. It and `rim` are as for `PoincareBall`.
+  /// Creates the ball with the initial `curvature`. `curvature` and `rim` are as for
+  /// `PoincareBall`.
   explicit LearnableBall(double curvature = -1.0, std::string name = "ball", double rim = kBallMax);
   Tensor forward(const Tensor& input) override { return expmap0(input); }
   [[nodiscard]] const Parameter& log_curvature() const noexcept SPIRALTORCH_BOUND {

@@ -10,14 +10,15 @@
 
 namespace spiraltorch::nn {
 
-/// A hyperboloid whose curvature −exp(p) is trained, as that of `LearnableBall` is. It has the
-/// operations of `Lorentz`, with gradients by the curvature too. Called as a layer, it maps c
-/// features to a point of c + 1 columns by `expmap0(lift(x))`.
+/// A hyperboloid whose curvature −exp(p) is trained, as in `LearnableBall`. It has the operations
+/// of `Lorentz`, which are also differentiable with respect to the curvature. Called as a layer, it
+/// maps c features to a point of c + 1 columns by `expmap0(lift(x))`.
 ///
 /// `from_unit(layer(to_unit(x)))` runs a layer of curvature −1 on this hyperboloid.
 class SPIRALTORCH_API LearnableLorentz final : public Module {
  public:
-  /// `curvature` is the initial value. Throws `InvalidArgument` (`curvature`) if `Lorentz` would.
+  /// Creates the hyperboloid with the initial `curvature`. Throws `InvalidArgument` (`curvature`)
+  /// if `Lorentz` would reject that value.
   explicit LearnableLorentz(double curvature = -1.0, std::string name = "lorentz");
   Tensor forward(const Tensor& input) override { return expmap0(lift(input)); }
   [[nodiscard]] const Parameter& log_curvature() const noexcept SPIRALTORCH_BOUND {

@@ -13,23 +13,23 @@ namespace spiraltorch::nn {
 
 /// Settings of `LorentzLinear`.
 struct LorentzLinearOptions {
-  bool bias = true;   ///< whether there is a b
+  bool bias = true;   ///< whether to add the bias b
   double gain = 1.0;  ///< scales the initial weights
 };
 
 /// The fully hyperbolic linear layer (Chen et al. 2022; Bdeir et al. 2024): the result has the
-/// spatial coordinates xW + b, and the time that puts it on the hyperboloid.
+/// spatial coordinates xW + b, and the time coordinate that puts it on the hyperboloid.
 ///
 /// Sizes count spatial coordinates, so a point has one more column. W is (input_dim + 1,
-/// output_dim), and its first row multiplies the time. That row starts at 0, and for equal sizes
-/// the others start near gain times the identity.
+/// output_dim), and its first row multiplies the time coordinate. That row starts at 0. If the two
+/// sizes are equal, the other rows start near gain times the identity.
 class SPIRALTORCH_API LorentzLinear final : public Module {
  public:
   /// Throws `InvalidArgument` if a size or the gain is not positive, and `InvalidArgument`
-  /// (`curvature`) as `Lorentz`.
+  /// (`curvature`) if `Lorentz` would reject the curvature.
   LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,
                 std::string name = "lorentz_linear", LorentzLinearOptions options = {});
-  /// The same with the default name.
+  /// Creates the layer with the default name.
   template <int = 0>
   LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature,
                 LorentzLinearOptions options)
@@ -70,10 +70,10 @@ struct LorentzMLROptions {
 class SPIRALTORCH_API LorentzMLR final : public Module {
  public:
   /// Throws `InvalidArgument` if a size or the gain is not positive, and `InvalidArgument`
-  /// (`curvature`) as `Lorentz`.
+  /// (`curvature`) if `Lorentz` would reject the curvature.
   LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature = -1.0,
              std::string name = "lorentz_mlr", LorentzMLROptions options = {});
-  /// The same with the default name.
+  /// Creates the layer with the default name.
   template <int = 0>
   LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature, LorentzMLROptions options)
       : LorentzMLR(dim, classes, curvature, "lorentz_mlr", options) {}

@@ -1,4 +1,4 @@
-// A manifold's method of one argument as a layer.
+// A layer that applies a one-argument method of a manifold.
 #pragma once
 
 #include <memory>
@@ -22,8 +22,8 @@ using AnyManifold = std::variant<Euclidean, PoincareBall, Lorentz, std::shared_p
                                  std::shared_ptr<LearnableLorentz>>;
 
 /// Applies a method of a manifold that takes one tensor and returns one, such as `expmap0`,
-/// `logmap0`, `lift` or `to_unit`. Unlike a `Lambda` it is stored in a model's file. A learnable
-/// manifold is its part "module", and may be shared with other layers.
+/// `logmap0`, `lift` or `to_unit`. Unlike a `Lambda`, it is stored in a model's file. A learnable
+/// manifold becomes the submodule "module", and may be shared with other layers.
 ///
 /// @code
 ///   auto model = sequential({Linear(2, 8), ManifoldMap(PoincareBall(), "expmap0"),
@@ -37,12 +37,12 @@ class SPIRALTORCH_API ManifoldMap final : public Module {
   Tensor forward(const Tensor& input) override;
   /// Returns the manifold whose method it applies.
   [[nodiscard]] AnyManifold manifold() const;
-  /// Returns the name of that method.
+  /// Returns the name of the method that it applies.
   [[nodiscard]] const std::string& method() const noexcept SPIRALTORCH_BOUND { return method_; }
   [[nodiscard]] std::string repr() const override;
 
  private:
-  Manifold fixed_;  // unless there is a part
+  Manifold fixed_;  // unused if the manifold is a learnable submodule
   std::string method_;
   std::shared_ptr<const detail::Program> program_;
 };

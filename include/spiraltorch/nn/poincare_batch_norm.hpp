@@ -21,15 +21,15 @@ struct PoincareBatchNormOptions {
 /// initially 1, and the bias b is a point, initially 0.
 ///
 /// Training updates the buffers `running_mean` (along the geodesic) and `running_variance`, which
-/// replace μ and v in evaluation. If both parameters are frozen, the layer uses and keeps these
-/// statistics in training mode too. `forward` throws `InvalidArgument` if a batch that gives the
-/// statistics has fewer than two rows.
+/// replace μ and v in evaluation. If both parameters are frozen, the layer uses these statistics in
+/// training mode too, and does not update them. `forward` throws `InvalidArgument` if it must
+/// compute the statistics from a batch of fewer than two rows.
 class SPIRALTORCH_API PoincareBatchNorm final : public Module {
  public:
   explicit PoincareBatchNorm(std::int64_t dim, double curvature = -1.0,
                              std::string name = "poincare_batch_norm",
                              PoincareBatchNormOptions options = {});
-  /// The same with the default name.
+  /// Creates the layer with the default name.
   template <int = 0>
   PoincareBatchNorm(std::int64_t dim, double curvature, PoincareBatchNormOptions options)
       : PoincareBatchNorm(dim, curvature, "poincare_batch_norm", options) {}

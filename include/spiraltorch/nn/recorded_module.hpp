@@ -24,12 +24,13 @@ namespace spiraltorch::nn {
 /// An input or an output of a model.
 using AnyTensor = std::variant<Tensor, IndexTensor, Mask, SparseMatrix>;
 
-/// What `nn::open` returns for a class that Python saved with `model.save(path, example=x)`. It has
-/// the same layers, parameters and buffers under the same names, and repeats the operations of that
-/// class's `forward`. It can be trained, saved and copied like any built-in layer.
+/// The module that `nn::open` returns for a class that Python saved with `model.save(path,
+/// example=x)`. It has the same layers, parameters and buffers under the same names, and replays
+/// the operations of that class's `forward`. It can be trained, saved and copied like any built-in
+/// layer.
 class SPIRALTORCH_API RecordedModule final : public Module {
  public:
-  /// Runs a model of one input and one output. `nn::call` runs the others.
+  /// Runs a model with one input and one output. Use `nn::call` for other models.
   Tensor forward(const Tensor& input) override;
   /// Returns the name of the class that was recorded.
   [[nodiscard]] const std::string& class_name() const noexcept SPIRALTORCH_BOUND { return name_; }
@@ -41,7 +42,7 @@ class SPIRALTORCH_API RecordedModule final : public Module {
   [[nodiscard]] std::string type_name() const override;
 
   std::string name_;
-  std::shared_ptr<const detail::Program> program_;  // null if only its parts are called
+  std::shared_ptr<const detail::Program> program_;  // null if only its submodules are called
   ModulePtr outer_;  // holds what the program uses of enclosing modules, or is null
 };
 
@@ -62,17 +63,19 @@ class SPIRALTORCH_API RecordedModule final : public Module {
 
 namespace spiraltorch::detail {
 
-/// What the recorder in Python needs of the core. It is not part of the API.
+/// The functions of the core that the recorder in Python needs. They are not part of the API.
 struct SPIRALTORCH_API Recordings {
   /// A module's own submodules, parameters and buffers, in their order.
   using Members = std::vector<std::pair<std::string, std::variant<nn::ModulePtr, Tensor>>>;
 
   [[nodiscard]] static Members members(const nn::Module& module);
-  /// `program` is JSON, and may be "null". Throws `InvalidArgument` if it is malformed.
+  /// Creates a recorded module. `program` is JSON, and may be "null". Throws `InvalidArgument` if
+  /// it is malformed.
   [[nodiscard]] static std::shared_ptr<nn::RecordedModule> make(std::string name,
                                                                 const Members& members,
                                                                 const std::string& program);
-  /// Returns null for other modules, and for one whose `forward` was not recorded.
+  /// Returns the program of a recorded module. Returns null for other modules, and if `forward` was
+  /// not recorded.
   [[nodiscard]] static const Program* program(const nn::Module& module) noexcept;
   /// Returns the JSON of the tuples, lists and dictionaries that hold the outputs.
   [[nodiscard]] static std::string output_json(const nn::RecordedModule& module);

@@ -24,13 +24,14 @@ class SPIRALTORCH_API SequenceModule : public Module {
   Tensor operator()(const Tensor& input, const Sequences& lengths);
 };
 
-/// Returns the position of each row of `tokens` in its sequence, as a column on their device. While
-/// a `KVCache` takes a step, positions continue behind its tokens. So a module of your own that
-/// takes its positions from here gives the same results with a cache and without.
+/// Returns the position of each row of `tokens` in its sequence, as a column on the same device.
+/// During a step of a `KVCache`, positions continue after the cached tokens. So a module of your
+/// own that takes its positions from here gives the same results with and without a cache.
 [[nodiscard]] SPIRALTORCH_API Tensor positions(const Tensor& tokens);
 
-/// Adds a trained vector for each position in a sequence; they start as N(0, deviation²). `forward`
-/// throws `OutOfRange` if a sequence is longer than `max_len`, with its tokens in a `KVCache`.
+/// Adds a trained vector for each position in a sequence. The vectors are initialised from N(0,
+/// deviation²). `forward` throws `OutOfRange` if a sequence is longer than `max_len`, counting its
+/// tokens in a `KVCache`.
 class SPIRALTORCH_API LearnedPositions final : public SequenceModule {
  public:
   LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name = "positions",
@@ -56,12 +57,13 @@ class SPIRALTORCH_API SinusoidalPositions final : public SequenceModule {
   [[nodiscard]] std::string repr() const override;
 };
 
-/// Rotary position embeddings (Su et al. 2021), for queries and keys whose heads lie side by side.
-/// In each head, the columns i and i + head_dim/2 are rotated by the angle t/base^(2i/head_dim) at
-/// position t. That is the layout of Llama's weights in transformers.
+/// Rotary position embeddings (Su et al. 2021), for queries and keys whose heads are concatenated
+/// by columns. In each head, the columns i and i + head_dim/2 are rotated by the angle
+/// t/base^(2i/head_dim) at position t. This is the layout of Llama's weights in Hugging Face's
+/// transformers.
 class SPIRALTORCH_API RotaryPositions final : public SequenceModule {
  public:
-  /// Throws `InvalidArgument` unless `head_dim` is even and both are positive.
+  /// Throws `InvalidArgument` unless `head_dim` is even and both arguments are positive.
   explicit RotaryPositions(std::int64_t head_dim, double base = 10000.0);
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] std::string repr() const override;
@@ -86,8 +88,8 @@ class SPIRALTORCH_API FirstTokenPooling final : public SequenceModule {
   [[nodiscard]] std::string repr() const override { return "FirstTokenPooling()"; }
 };
 
-/// Returns one row per sequence: its last token. Before a language model's output layer, it saves
-/// the logits of all other tokens of a prompt.
+/// Returns one row per sequence: its last token. Placed before a language model's output layer, it
+/// avoids computing the logits of all other tokens of a prompt.
 class SPIRALTORCH_API LastTokenPooling final : public SequenceModule {
  public:
   Tensor forward(const Tensor& input) override;
@@ -98,15 +100,16 @@ class SPIRALTORCH_API LastTokenPooling final : public SequenceModule {
 struct PackedOptions {
   std::int64_t token_dim = 1;  ///< each row is a sequence, and a token has this many columns
   std::optional<std::int64_t>
-      seq_len{};                    ///< instead, each row is a token, and this many a sequence
+      seq_len{};                    ///< if set, each row is a token, and sequences have this length
   std::optional<double> padding{};  ///< a token with this value in all columns is left out
 };
 
-/// Runs a module on the tokens of a batch of B sequences of T tokens, one row per token, and gives
+/// Runs a module on the tokens of a batch of B sequences of T tokens, one row per token, and passes
 /// the lengths to the sequence layers in it. The result has B rows after pooling, otherwise B·T,
 /// with zeros for padding. `forward` throws `InvalidArgument` (`shape_mismatch`) if the input does
-/// not fit the options, and `InvalidArgument` if a sequence is all padding. With a `KVCache`, such
-/// a sequence gets no new token and rows of zeros, as long as another one continues.
+/// not fit the options, and `InvalidArgument` if a sequence is all padding. With a `KVCache`, a
+/// sequence of only padding is allowed as long as another one continues: it gets no new token, and
+/// its output rows are zeros.
 ///
 /// @code
 ///   Packed model(sequential({Embedding(100, 32), TransformerBlock(32, 4), MeanPooling()}),

@@ -5,9 +5,9 @@
 
 namespace spiraltorch::nn {
 
-/// While it lives, the built-in layers that this thread creates leave their weights and biases
-/// without values. That takes no memory, and draws no random numbers. Buffers are created as usual,
-/// and so are parameters whose values the caller gives, such as a learnable curvature.
+/// A scope in which the built-in layers that this thread creates leave their weights and biases
+/// uninitialised. Such parameters take no memory, and draw no random numbers. Buffers are created
+/// as usual, and so are parameters whose values the caller gives, such as a learnable curvature.
 ///
 /// A parameter gets its values from `Module::load`, `Module::load_state_dict`, a trainer's
 /// `resume`, or a write of all its elements, such as `copy_`. Until then, whatever needs its values

@@ -28,24 +28,26 @@ class SPIRALTORCH_API Residual final : public Module {
 
 /// Settings of `MultiheadAttention`.
 struct MultiheadOptions {
-  /// The heads of keys and values, which must divide `heads` and are as many by default.
+  /// The number of key and value heads, which must divide `heads`. It equals `heads` by default.
   std::optional<std::int64_t> kv_heads{};
   /// If given, queries and keys get `RotaryPositions` of this base, such as 10,000.
   std::optional<double> rotary_base{};
-  bool bias = true;  ///< whether both projections have one
+  bool bias = true;  ///< whether the two projections have a bias
 };
 
-/// Attention between two `Linear` layers: "in_proj", whose outputs are q, k and v side by side, and
-/// "out_proj". The constructor throws `InvalidArgument` if `heads` does not divide `dim`.
+/// Multi-head attention between two `Linear` layers: "in_proj", whose output is q, k and v
+/// concatenated by columns, and "out_proj". The constructor throws `InvalidArgument` if `heads`
+/// does not divide `dim`.
 class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
  public:
   MultiheadAttention(std::int64_t dim, std::int64_t heads, bool causal = false,
                      MultiheadOptions options = {});
   Tensor forward(const Tensor& input) override;
   /// Attends from the tokens of `query` to those of other sequences, such as an encoder's output.
-  /// `key_lengths` divides the rows of `key` and `value`; one sequence needs none. A `KVCache`
-  /// stores their projections. With the same tensor three times and no `key_lengths`, this is
-  /// `forward`. Otherwise it throws `InvalidArgument` if the layer has rotary positions.
+  /// `key_lengths` divides the rows of `key` and `value` into sequences, and is not needed for a
+  /// single sequence. A `KVCache` stores their projections. With the same tensor three times and no
+  /// `key_lengths`, this equals `forward`. Otherwise it throws `InvalidArgument` if the layer has
+  /// rotary positions.
   [[nodiscard]] Tensor cross_attention(const Tensor& query, const Tensor& key, const Tensor& value,
                                        const std::optional<Sequences>& key_lengths = {}) const;
   [[nodiscard]] std::string repr() const override;
@@ -63,12 +65,12 @@ class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
 /// Settings of `GatedFeedForward`.
 struct GatedFeedForwardOptions {
   std::string activation = "silu";  ///< or "relu", "gelu" or "gelu_tanh"
-  double dropout = 0.0;             ///< of the hidden layer
-  bool bias = true;                 ///< whether the three layers have one
+  double dropout = 0.0;             ///< the dropout probability of the hidden layer
+  bool bias = true;                 ///< whether the three linear layers have a bias
 };
 
 /// Computes down(activation(gate(x)) ⊙ up(x)) (Shazeer 2020), by default SwiGLU. The three `Linear`
-/// layers have the names of Llama's: "gate_proj", "up_proj" and "down_proj".
+/// layers are named as in Llama: "gate_proj", "up_proj" and "down_proj".
 class SPIRALTORCH_API GatedFeedForward final : public Module {
  public:
   GatedFeedForward(std::int64_t dim, std::int64_t dim_feedforward,
@@ -86,12 +88,15 @@ class SPIRALTORCH_API GatedFeedForward final : public Module {
 /// Settings of `TransformerBlock`, named as in PyTorch.
 struct TransformerOptions {
   std::optional<std::int64_t> dim_feedforward{};  ///< 4·dim by default
-  double dropout = 0.0;  ///< of both branches and the hidden layer, not of attention weights
-  std::string activation = "relu";  ///< or the exact "gelu", "gelu_tanh" as in GPT-2, or "silu"
+  /// The dropout probability of both residual branches and of the hidden layer. Attention weights
+  /// are not dropped.
+  double dropout = 0.0;
+  /// The activation: "relu", the exact "gelu", "gelu_tanh" as in GPT-2, or "silu".
+  std::string activation = "relu";
   double layer_norm_eps = 1e-5;
   bool norm_first = false;  ///< x + f(norm(x)) instead of norm(x + f(x))
   bool causal = false;
-  bool bias = true;            ///< whether the linear layers and a `LayerNorm` have one
+  bool bias = true;            ///< whether the linear layers and a `LayerNorm` have a bias
   std::string norm = "layer";  ///< or "rms", for `RMSNorm`
   bool gated = false;          ///< whether the feed-forward network is a `GatedFeedForward`
   std::optional<std::int64_t> kv_heads{};  ///< as in `MultiheadOptions`

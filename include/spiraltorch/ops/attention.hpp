@@ -35,7 +35,7 @@ class SPIRALTORCH_API Sequences {
   /// Returns the first row of each sequence, then the number of rows.
   [[nodiscard]] const std::vector<std::int64_t>& offsets() const& noexcept;
   [[nodiscard]] std::vector<std::int64_t> offsets() const&& { return offsets(); }
-  /// Returns the offsets as int32 (1, count + 1) on a device, where it is cached.
+  /// Returns the offsets as an int32 (1, count + 1) tensor on a device. The tensor is cached.
   [[nodiscard]] IndexTensor offsets(DeviceId device) const;
 
  private:
@@ -43,8 +43,9 @@ class SPIRALTORCH_API Sequences {
   std::shared_ptr<State> state_;
 };
 
-/// While it lives, attention and the sequence layers of this thread divide their rows in this way,
-/// however deeply they are nested in other modules. Without lengths nothing changes.
+/// A scope in which attention and the sequence layers of this thread divide their rows into the
+/// given sequences, however deeply they are nested in other modules. A scope without lengths has no
+/// effect.
 class SPIRALTORCH_API SequenceScope {
  public:
   [[nodiscard]] explicit SequenceScope(std::optional<Sequences> lengths);
@@ -61,31 +62,32 @@ namespace ops {
 
 /// Settings of `attention`.
 struct AttentionOptions {
-  std::int64_t heads = 1;              ///< each has D/heads consecutive columns
+  std::int64_t heads = 1;              ///< each head has D/heads consecutive columns
   std::optional<Sequences> lengths{};  ///< by default `Sequences::current`
   bool causal = false;                 ///< whether a token attends only to itself and earlier ones
-  /// Of the keys and values, if these are other tokens than the queries. It is needed for several
-  /// sequences whose k has other rows than q. With `causal`, the last query sees the last key.
+  /// The sequence lengths of the keys and values, if these are other tokens than the queries. They
+  /// are required if there are several sequences and k has other rows than q. With `causal`, the
+  /// last query attends to the last key.
   std::optional<Sequences> key_lengths{};
-  /// The heads of k and v, which must divide `heads` and are as many by default. Each serves
-  /// consecutive heads of q (grouped-query attention; Ainslie et al. 2023).
+  /// The number of heads of k and v, which must divide `heads` and equals it by default. Each is
+  /// shared by consecutive heads of q (grouped-query attention; Ainslie et al. 2023).
   std::optional<std::int64_t> kv_heads{};
 };
 
-/// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q and
-/// the result are (queries, D), k and v are (keys, kv_heads·d), and d = D/heads. Scores are never
+/// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q and the
+/// result are (queries, D), k and v are (keys, kv_heads·d), and d = D/heads. Scores are never
 /// stored, so memory is linear in the length (Dao et al. 2022). Throws `InvalidArgument` if the
-/// shapes or options do not fit, and `DeviceError` if the tensors are on different devices. Causal
-/// self-attention uses a `KVCache` that is taking a step. Beside it, only cross-attention with
-/// `key_lengths` that is not causal is allowed.
+/// shapes or options do not fit, and `DeviceError` if the tensors are on different devices. During
+/// a step of a `KVCache`, causal self-attention uses the cache. The only other attention allowed
+/// then is non-causal cross-attention with `key_lengths`.
 ///
 /// @code
 ///   Tensor y = ops::attention(q, k, v, {.heads = 4, .lengths = Sequences{5, 3}, .causal = true});
 /// @endcode
 [[nodiscard]] SPIRALTORCH_API Tensor attention(const Tensor& q, const Tensor& k, const Tensor& v,
                                                const AttentionOptions& options = {});
-/// Computes attention from q, k and v side by side, (tokens, D + 2·kv_heads·d), as one matrix
-/// product gives them.
+/// Computes attention from q, k and v concatenated by columns, (tokens, D + 2·kv_heads·d), as one
+/// matrix product gives them.
 [[nodiscard]] SPIRALTORCH_API Tensor attention(const Tensor& qkv, const AttentionOptions& options);
 
 }  // namespace ops

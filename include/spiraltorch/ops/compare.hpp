@@ -34,8 +34,8 @@ namespace ops {
 /// `InvalidArgument` (`shape_mismatch`) if the mask has another shape.
 [[nodiscard]] SPIRALTORCH_API Tensor masked_select(const Tensor& x, const Mask& mask);
 
-/// Writes one number, or one for each selected element, where a mask of x's shape is true. Autograd
-/// records it, as it does `Tensor::assign`.
+/// Assigns to the elements of x where a mask of x's shape is true. `value` is one number, or one
+/// for each selected element. Autograd records it, as it does `Tensor::assign`.
 SPIRALTORCH_API void masked_assign(Tensor& x, const Mask& mask, const Tensor& value);
 
 /// Returns the elements at flat positions, row by row, (1,m). It is differentiable. Throws

@@ -18,8 +18,9 @@ using ForwardFunction =
 
 /// A differentiable operation that you define, like PyTorch's `torch.autograd.Function`.
 ///
-/// Neither function is recorded. `backward` returns one gradient per input, in its shape and on its
-/// device; nullopt stands for zero. Saved tensors cannot be changed in place while the graph lives.
+/// Autograd records no operations inside the two functions. `backward` returns one gradient per
+/// input, with that input's shape and device; nullopt means zero. Saved tensors cannot be changed
+/// in place while the graph exists.
 ///
 /// @code
 ///   const autograd::Function cube{
@@ -65,12 +66,12 @@ struct GradcheckOptions {
   bool raise_exception = true;
 };
 
-/// Compares the Jacobian of `function` by each input that requires a gradient with central
-/// differences, and returns whether they agree within atol + rtol·|numerical|, plus the rounding
-/// error of the difference. It calls `function` on copies, twice per input element, and changes no
-/// `grad`. If `function` reads an input itself, as a module reads its parameters, that tensor has
-/// the nearby values during these calls. Throws `InvalidArgument` if no input requires a gradient,
-/// or, with `raise_exception`, if an entry disagrees.
+/// Compares the Jacobian of `function` with respect to each input that requires a gradient against
+/// central differences, and returns whether they agree within atol + rtol·|numerical|, plus the
+/// rounding error of the difference. It calls `function` on copies, twice per input element, and
+/// changes no `grad`. If `function` reads an input directly, as a module reads its parameters, that
+/// tensor holds the perturbed values during these calls. Throws `InvalidArgument` if no input
+/// requires a gradient, or, with `raise_exception`, if an entry disagrees.
 SPIRALTORCH_API bool gradcheck(const std::function<Tensor(const std::vector<Tensor>&)>& function,
                                const std::vector<Tensor>& inputs,
                                const GradcheckOptions& options = {});

@@ -21,13 +21,14 @@ namespace detail {
 class KVCacheState;
 }  // namespace detail
 
-/// The keys and values of the tokens that a model has seen, so that it needs only the new ones.
+/// Caches the keys and values of the tokens that a model has processed, so that the model needs to
+/// run only on new tokens.
 ///
 /// During `forward`, every causal self-attention of this thread appends to the cache and attends to
-/// all of it, and position layers continue behind it, however deeply they are nested. No gradients
-/// are recorded. A cache serves one module and one number of sequences, until `reset` or
-/// `select`. A `MultiheadAttention` that attends to other sequences projects them once, as long as
-/// they stay the same. A call in which no attention takes part gives a warning.
+/// all of it, and position layers continue after the cached tokens, however deeply they are nested.
+/// No gradients are recorded. A cache is bound to one module and one number of sequences, until
+/// `reset` or `select`. A `MultiheadAttention` that attends to other sequences projects them once,
+/// as long as they stay the same. A call that runs no attention gives a warning.
 ///
 /// `forward` throws `InvalidArgument` for another module or number of sequences, and for layers
 /// whose results would differ from those of the whole text: self-attention that is not causal, and
@@ -40,21 +41,22 @@ class KVCacheState;
 /// @endcode
 class SPIRALTORCH_API KVCache {
  public:
-  /// Reserves room for this many tokens of each sequence. A full cache moves once, to twice the
-  /// room that it needs. Throws `InvalidArgument` if `capacity` is negative.
+  /// Reserves room for `capacity` tokens of each sequence. A full cache is reallocated with twice
+  /// the room that it needs. Throws `InvalidArgument` if `capacity` is negative.
   explicit KVCache(std::int64_t capacity = 0);
   ~KVCache();
-  /// A copy has its own tokens, and serves the same module. Throws `InvalidArgument` during a step.
+  /// Copies the tokens. The copy is bound to the same module. Throws `InvalidArgument` during a
+  /// step.
   KVCache(const KVCache& other);
   KVCache& operator=(const KVCache& other);
   /// Takes the tokens without copying them, and leaves `other` empty. An assignment always copies.
   KVCache(KVCache&& other) noexcept;
 
-  /// Returns the cache whose step this thread is taking, or null.
+  /// Returns the cache that has an open `Step` on this thread, or null.
   [[nodiscard]] static KVCache* active() noexcept;
 
-  /// While it lives, the layers of this thread use the cache. The new tokens count only after
-  /// `commit`. A step inside another step of the same cache is a part of that.
+  /// A scope in which the layers of this thread use the cache. The new tokens are kept only after
+  /// `commit`. A step nested in another step of the same cache is part of the outer one.
   class SPIRALTORCH_API Step {
    public:
     /// `module` identifies what is called. `instance` is its `instance_number`, if it has one.
@@ -94,7 +96,7 @@ class SPIRALTORCH_API KVCache {
       return forward(module, input);
     }
   }
-  /// The same for token ids, such as those that `sample_logits` returns.
+  /// Runs the module on token ids, such as those that `sample_logits` returns, and caches them.
   template <class Module, std::same_as<IndexTensor> Ids, class... More>
   Tensor forward(Module& module, const Ids& input, const More&... more) {
     return forward(module, ops::to_tensor(input), more...);
@@ -102,13 +104,14 @@ class SPIRALTORCH_API KVCache {
 
   /// Returns the number of tokens of each sequence, without those of a step that is under way.
   [[nodiscard]] std::vector<std::int64_t> lengths() const;
-  /// Forgets all tokens, and the module. Throws `InvalidArgument` during a step.
+  /// Clears all tokens, and unbinds the module. Throws `InvalidArgument` during a step.
   void reset();
-  /// Keeps only the first tokens of each sequence, to take a turn back. Throws `InvalidArgument`
-  /// unless there is a length for each sequence, from 0 to its present one.
+  /// Keeps only the first tokens of each sequence, for example to undo a turn of a conversation.
+  /// Throws `InvalidArgument` unless there is a length for each sequence, from 0 to its current
+  /// length.
   void truncate(const std::vector<std::int64_t>& lengths);
-  /// Keeps these sequences, in this order. An index that is repeated forks its sequence, and one
-  /// that is left out ends it. Throws `OutOfRange`.
+  /// Keeps the given sequences, in this order. A repeated index forks its sequence, and an omitted
+  /// one ends it. Throws `OutOfRange` if there is no sequence with one of the indices.
   void select(const std::vector<std::int64_t>& indices);
   [[nodiscard]] std::string repr() const;
 

@@ -10,9 +10,9 @@
 
 namespace spiraltorch {
 
-/// Two contiguous (rows, k) arrays on the input's device.
+/// The outputs of `select_into`: two contiguous (rows, k) arrays on the input's device.
 struct SelectionArrays {
-  void* values;  ///< of the input's number type
+  void* values;  ///< has the element type of the input
   std::int64_t* indices;
 };
 
@@ -20,8 +20,8 @@ struct SelectionArrays {
 /// the largest value, and of equal values the lowest column comes first. Call it inside a
 /// `StreamScope`, on whose stream the arrays must be ready and stay valid.
 ///
-/// Returns false, and writes nothing, unless a native CUDA kernel serves the problem and `x` is
-/// contiguous float32, float16 or bfloat16, aligned to 16 bytes. `topk` serves all other cases.
+/// Returns false, and writes nothing, unless a native CUDA kernel supports the problem and `x` is
+/// contiguous float32, float16 or bfloat16, aligned to 16 bytes. Use `topk` in all other cases.
 /// Throws `InvalidArgument` if there is no `StreamScope`.
 [[nodiscard]] SPIRALTORCH_API bool select_into(RankKind kind, const ArrayView& x, DeviceId device,
                                                std::int64_t k, const SelectionArrays& out,

@@ -13,17 +13,18 @@ namespace spiraltorch::ops {
 /// The results of `sampled_products`, both (n,k).
 struct SampledProducts {
   Tensor dots;           ///< (i, j): the inner product of query i and the table's row rows(i, j)
-  Tensor squared_norms;  ///< (i, j): that of this row with itself
+  Tensor squared_norms;  ///< (i, j): the squared norm of the table's row rows(i, j)
 };
 
 /// Returns the inner products of each of the (n,c) queries with its own k rows of a table, and the
 /// squared norms of these rows. `rows` is (n,k), on any device.
 ///
-/// On the CPU no row is copied, sums are taken in double, and the gradient goes straight into the
-/// table's rows, bit-identically for any number of threads. On a GPU the rows are gathered.
+/// On the CPU no row is copied, sums are taken in double, and the gradient is accumulated directly
+/// into the table's rows, bit-identically for any number of threads. On a GPU the rows are
+/// gathered.
 ///
-/// Throws `OutOfRange` for a number that is no row of the table, `InvalidArgument`
-/// (`shape_mismatch`) if the shapes do not fit, and `DeviceError`.
+/// Throws `OutOfRange` if an index is outside the table, `InvalidArgument` (`shape_mismatch`) if
+/// the shapes do not fit, and `DeviceError` if the queries and the table are on different devices.
 ///
 /// @code
 ///   const auto rows = IndexTensor::from_values(1, 2, {2, 0});
@@ -39,13 +40,13 @@ using ScoreRows = std::function<Tensor(const IndexTensor& queries)>;
 /// Returns the (n,1) rank, from 1, of each example's true row among all rows, on the CPU: the
 /// "filtered" setting of Bordes et al. (2013).
 ///
-/// An example is a query of m ≥ 1 integers and then its true row, such as (head, relation, tail).
-/// `known` lists true examples in the same way, and may be empty. Their rows do not compete with
-/// the true row of the same query. Rows that tie with it count half.
+/// An example is a query of m ≥ 1 integers followed by its true row, such as (head, relation,
+/// tail). `known` lists true examples in the same form, and may be empty. Their rows are excluded
+/// from the ranking for the same query. Rows that tie with the true row count half.
 ///
-/// `score` is called without recording, for at most `batch_size` queries at a time. Throws
-/// `OutOfRange` for a row that has no score, and `InvalidArgument` if a score is NaN or the shapes
-/// do not fit.
+/// `score` is called without recording gradients, for at most `batch_size` queries at a time.
+/// Throws `OutOfRange` for a row that has no score, and `InvalidArgument` if a score is NaN or the
+/// shapes do not fit.
 [[nodiscard]] SPIRALTORCH_API Tensor filtered_ranks(const ScoreRows& score,
                                                     const IndexTensor& examples,
                                                     const IndexTensor& known = {},

@@ -1,4 +1,4 @@
-// Draws from weights and from logits, and the operations along rows that samplers are made of.
+// Sampling from weights and from logits, and the row-wise operations that samplers are built from.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,9 @@ namespace spiraltorch::ops {
 /// x lacks, and `InvalidArgument` for `Axis::all` or if `index` is larger than x on the other axis.
 [[nodiscard]] SPIRALTORCH_API Tensor gather(const Tensor& x, Axis axis, const IndexTensor& index);
 
-/// Draws columns of each row in proportion to its weights, and returns them as (rows, num_samples).
-/// Without `seed` it uses the library's generator. Throws `InvalidArgument` if a weight is negative
-/// or not finite, or a row has too few positive ones.
+/// Samples column indices from each row in proportion to its weights, and returns them as (rows,
+/// num_samples). Without `seed` it uses the library's generator. Throws `InvalidArgument` if a
+/// weight is negative or not finite, or a row has too few positive weights.
 [[nodiscard]] SPIRALTORCH_API IndexTensor multinomial(const Tensor& weights,
                                                       std::int64_t num_samples = 1,
                                                       bool replacement = false,
@@ -29,9 +29,10 @@ namespace spiraltorch::ops {
 
 /// Settings of `sample_logits`, which apply in this order.
 struct SamplingOptions {
-  double temperature = 1.0;             ///< divides the logits; 0 takes the largest
-  std::optional<std::int64_t> top_k{};  ///< keeps this many of the largest
-  /// Of those, keeps the fewest whose probabilities add up to this (Holtzman et al. 2020).
+  double temperature = 1.0;             ///< divides the logits; 0 selects the largest (greedy)
+  std::optional<std::int64_t> top_k{};  ///< keeps this many of the largest logits
+  /// Nucleus sampling (Holtzman et al. 2020): keeps the fewest of the remaining tokens whose
+  /// probabilities add up to `top_p`.
   double top_p = 1.0;
   std::optional<std::uint64_t> seed{};  ///< by default the library's generator is used
 };

@@ -29,17 +29,20 @@ enum class Normalization : std::uint8_t {
 
 /// Settings of `SparseMatrix::from_edges` and `SparseMatrix::from_hierarchy`.
 struct GraphOptions {
-  bool directed = false;    ///< the edge (i, j) sets the entry (i, j) alone, and not (j, i)
-  bool self_loops = false;  ///< see `SparseMatrix::with_self_loops`
+  bool directed = false;  ///< If true, the edge (i, j) sets only the entry (i, j), and not (j, i).
+  bool self_loops = false;                        ///< see `SparseMatrix::with_self_loops`
   Normalization normalize = Normalization::none;  ///< applied last
 };
 
 /// Settings of `SparseMatrix::from_edge_index`.
 struct EdgeIndexOptions {
-  std::optional<std::int64_t> nodes{};    ///< by default the largest index is the last node
-  std::optional<std::int64_t> targets{};  ///< of a bipartite graph, whose sources `nodes` counts
-  bool self_loops = false;                ///< see `SparseMatrix::with_self_loops`
-  /// Applied last. `symmetric` scales both ends of an edge by their in-degrees.
+  /// The number of nodes; by default the largest index plus 1.
+  std::optional<std::int64_t> nodes{};
+  /// The number of target nodes of a bipartite graph. `nodes` then counts the sources.
+  std::optional<std::int64_t> targets{};
+  bool self_loops = false;  ///< see `SparseMatrix::with_self_loops`
+  /// The normalisation, which is applied last. `symmetric` scales by the in-degrees of both ends of
+  /// an edge.
   Normalization normalize = Normalization::none;
 };
 
@@ -47,9 +50,10 @@ struct SampledBlocks;
 
 /// A float32 matrix in compressed sparse row (CSR) format.
 ///
-/// The positions of its entries are immutable, and sorted by row and then by column. Its values
-/// are a tensor, which may require a gradient. Copies share both. Rows, columns and entries number
-/// less than 2³¹ each. Results are deterministic for any number of threads.
+/// The positions of its entries are immutable, and sorted by row and then by column. Its values are
+/// a tensor, which may require a gradient. Copies share the positions and the values. The numbers
+/// of rows, columns and entries are each below 2³¹. Results are deterministic for any number of
+/// threads.
 ///
 /// @code
 ///   const auto a = SparseMatrix::from_edges({{0, 1}, {1, 2}}, 3,
@@ -61,15 +65,15 @@ class SPIRALTORCH_API SparseMatrix {
  public:
   using NodePair = std::pair<std::int64_t, std::int64_t>;
 
-  // No moves, so that every matrix has a pattern.
+  // Moving copies too, so that a moved-from matrix keeps its sparsity pattern.
   SparseMatrix(const SparseMatrix&) noexcept = default;
   SparseMatrix& operator=(const SparseMatrix&) noexcept = default;
   ~SparseMatrix() = default;
 
   /// Builds a matrix from the row, the column and the value of each entry, in any order. Each
   /// argument is one row or one column. Values at one position are summed. The matrix is on the
-  /// device of `values`, and is differentiable by them. Throws `InvalidArgument`
-  /// if an axis is below 1 or too long, the lengths differ or a value is not finite, and
+  /// device of `values`, and is differentiable with respect to them. Throws `InvalidArgument` if a
+  /// dimension is below 1 or too large, the lengths differ or a value is not finite, and
   /// `OutOfRange` if an index is outside the shape.
   [[nodiscard]] static SparseMatrix from_coo(const IndexTensor& rows, const IndexTensor& cols,
                                              const Tensor& values, Shape shape);
@@ -86,12 +90,12 @@ class SPIRALTORCH_API SparseMatrix {
                                                std::optional<std::int64_t> nodes = {},
                                                const GraphOptions& options = {},
                                                const std::optional<Tensor>& weights = {});
-  /// Builds it from a list of pairs.
+  /// Builds the adjacency matrix from a list of pairs.
   [[nodiscard]] static SparseMatrix from_edges(List<NodePair> edges,
                                                std::optional<std::int64_t> nodes = {},
                                                const GraphOptions& options = {},
                                                const std::optional<Tensor>& weights = {});
-  /// Chooses the list for pairs that also convert to an `IndexTensor`.
+  /// Resolves the overload in favour of the list, for pairs that also convert to an `IndexTensor`.
   template <std::convertible_to<List<NodePair>> Pairs = std::initializer_list<NodePair>>
   [[nodiscard]] static SparseMatrix from_edges(const Pairs& edges,
                                                std::optional<std::int64_t> nodes = {},
@@ -101,7 +105,7 @@ class SPIRALTORCH_API SparseMatrix {
   }
   /// Builds the adjacency matrix of a (2,m) tensor of sources and targets, as PyTorch Geometric
   /// reads it: edges are directed, a target aggregates its sources, and a repeated edge counts each
-  /// time. Throws as `from_coo`, and also if `edge_index` has not two rows.
+  /// time. Throws as `from_coo` does, and also if `edge_index` does not have two rows.
   [[nodiscard]] static SparseMatrix from_edge_index(const IndexTensor& edge_index,
                                                     const EdgeIndexOptions& options = {},
                                                     const std::optional<Tensor>& weights = {});
@@ -127,7 +131,7 @@ class SPIRALTORCH_API SparseMatrix {
   /// Returns the number of stored entries, zeros included.
   [[nodiscard]] std::int64_t nnz() const noexcept { return values_.rows(); }
   [[nodiscard]] DeviceId device() const noexcept { return values_.device(); }
-  /// Returns the (nnz,1) values, which it shares with the matrix.
+  /// Returns the (nnz,1) values. The tensor is shared with the matrix.
   [[nodiscard]] Tensor values() const { return values_; }
   /// Returns the (1,nnz) row of each entry.
   [[nodiscard]] IndexTensor row_indices() const;
@@ -146,19 +150,19 @@ class SPIRALTORCH_API SparseMatrix {
   [[nodiscard]] SparseMatrix normalize(Normalization kind = Normalization::symmetric) const;
   /// Returns the matrix with the softmax of the stored entries of each row.
   [[nodiscard]] SparseMatrix softmax() const;
-  /// Returns the matrix of the rows that a (1,m) or (m,1) tensor names, such as the features of a
-  /// sampled batch. They may repeat. The time depends on these rows alone, and the result is
-  /// differentiable by the values. Throws `InvalidArgument` if none is named, and `OutOfRange` for
-  /// an unknown one.
+  /// Returns the rows whose indices are in a (1,m) or (m,1) tensor, such as the features of a
+  /// sampled batch. Indices may repeat. The time depends only on the selected rows, and the result
+  /// is differentiable with respect to the values. Throws `InvalidArgument` if there is no index,
+  /// and `OutOfRange` if there is no such row.
   [[nodiscard]] SparseMatrix index_select(const IndexTensor& rows) const;
   [[nodiscard]] SparseMatrix transpose() const;
   [[nodiscard]] SparseMatrix to(DeviceId device) const;
   [[nodiscard]] Tensor to_dense() const;
 
-  /// Returns the product with a dense (cols,c) tensor, in O(nnz·c). It is differentiable by x and
-  /// by the values. The CPU sums in double; a GPU needs memory for nnz·c numbers. Throws
-  /// `InvalidArgument` (`shape_mismatch`) if x has another number of rows, and `DeviceError` if it
-  /// is on another device.
+  /// Returns the product with a dense (cols,c) tensor, in O(nnz·c). It is differentiable with
+  /// respect to x and the values. The CPU sums in double; a GPU needs memory for nnz·c numbers.
+  /// Throws `InvalidArgument` (`shape_mismatch`) if x has another number of rows, and `DeviceError`
+  /// if it is on another device.
   [[nodiscard]] Tensor matmul(const Tensor& x) const;
 
   /// Draws `count` positions without an entry, uniformly and with replacement, as a (count,2)
@@ -189,9 +193,11 @@ class SPIRALTORCH_API SparseMatrix {
 
 /// The result of `SparseMatrix::sample_neighbors`.
 struct SampledBlocks {
-  IndexTensor nodes;  ///< (1,n): those whose features the first layer needs; the targets come first
-  /// One rectangular matrix for each layer, from the first. Its rows are the first of its columns,
-  /// and the columns of the next one. The rows of the last are the targets.
+  /// The (1,n) nodes whose features the first layer needs. The targets come first.
+  IndexTensor nodes;
+  /// One rectangular matrix for each layer, starting with the first layer. A block's row nodes are
+  /// the first of its column nodes, and are also the column nodes of the next block. The rows of
+  /// the last block are the targets.
   std::vector<SparseMatrix> blocks;
 };
 

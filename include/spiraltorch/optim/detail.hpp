@@ -10,9 +10,9 @@
 /// The optimisers' kernel for libraries that hold the state themselves. Not part of the stable API.
 namespace spiraltorch::detail {
 
-/// Takes step number `count` (from 1) in place, with one launch. `changed` has the points, then the
-/// momentum or first moment, the second moment (r, 1) and its maximum, as far as the rule uses
-/// them. The caller checks shapes and devices.
+/// Takes optimiser step number `count` (from 1) in place, with one kernel launch. `changed` holds
+/// the points, followed by as many of these as the rule uses: the momentum or first moment, the (r,
+/// 1) second moment, and its maximum. The caller checks shapes and devices.
 SPIRALTORCH_API void step_on_ball(optim::Rule rule, const optim::ParamGroup& settings, double count,
                                   const PoincareBall& ball, const KernelOperand& gradient,
                                   std::span<const KernelOperand> changed);

@@ -7,11 +7,12 @@
 #include "spiraltorch/base/api.hpp"
 
 /// Not part of the stable API: the caller checks all shapes and allocates all results. A point of
-/// the hyperboloid of curvature −`kappa` has its time first, which only `are_on_hyperboloid` reads.
-/// No result depends on the number of threads.
+/// the hyperboloid of curvature −`kappa` has its time coordinate first, which only
+/// `are_on_hyperboloid` reads. No result depends on the number of threads.
 ///
-/// A kernel whose name ends in `_gradient` returns the gradient by log `kappa`. The gradient by an
-/// input's spatial coordinates may have one more column, the time's, which it sets to 0.
+/// A kernel whose name ends in `_gradient` returns the gradient with respect to log `kappa`. The
+/// gradient with respect to an input's spatial coordinates may have one more column, for the time
+/// coordinate, which the kernel sets to 0.
 namespace spiraltorch::detail {
 
 /// A matrix whose rows are contiguous.
@@ -23,11 +24,12 @@ struct Rows {
   std::int64_t stride = 0;
 
   [[nodiscard]] T* row(std::int64_t i) const { return data + i * stride; }
-  /// The last columns: the spatial coordinates, with or without a time before them.
+  /// Returns the last `count` columns: the spatial coordinates, whether or not a time coordinate
+  /// precedes them.
   [[nodiscard]] Rows last(std::int64_t count) const {
     return {data + (cols - count), rows, count, stride};
   }
-  /// Of points, the columns after the time.
+  /// Returns the spatial coordinates of points, which are all columns but the first.
   [[nodiscard]] Rows space() const { return last(cols - 1); }
 };
 using FloatRows = Rows<float>;
@@ -38,10 +40,10 @@ struct ScalarGradients {
   double by_weight = 0.0;
 };
 
-// Layers that treat each point by itself
+// Layers that process each point independently
 
-/// The points whose spatial coordinates are `space`, plus `bias` if that is given. Either the outer
-/// product of `column` and `row` may be added too, or the sum may be rectified.
+/// Arguments of `lift`, which makes points whose spatial coordinates are `space`, plus `bias` if
+/// that is given. It may also either add the outer product of `column` and `row`, or apply a ReLU.
 struct LiftCall {
   FloatRows space;
   double kappa = 1.0;
@@ -51,7 +53,8 @@ struct LiftCall {
   const float* row = nullptr;
 };
 
-/// Each is needed if the call has that operand. `by_space` may replace the call's `space`.
+/// The outputs of `lift_gradient`. Each is required if the call has the corresponding operand.
+/// `by_space` may alias the call's `space`.
 struct LiftGradients {
   FloatRows by_space;
   float* by_bias = nullptr;
@@ -59,7 +62,8 @@ struct LiftGradients {
   float* by_row = nullptr;
 };
 
-/// The points whose spatial coordinates are the layer norm of `space`.
+/// Arguments of `layer_norm`, which makes points whose spatial coordinates are the layer norm of
+/// `space`.
 struct LayerNormCall {
   FloatRows space;
   double kappa = 1.0;
@@ -68,16 +72,18 @@ struct LayerNormCall {
   const float* bias = nullptr;
 };
 
-/// The exponential map at the origin, of features whose norm is clipped to `max_norm`.
+/// Arguments of `expmap`, the exponential map at the origin of features whose norm is clipped to
+/// `max_norm`.
 struct ExpmapCall {
   FloatRows features;
   double kappa = 1.0;
   double max_norm = 1.0;
-  double rim = 0.0;  ///< of the ball, or 0 for the hyperboloid
+  double rim = 0.0;  ///< the ball's clipping radius, or 0 for the hyperboloid
 };
 
-/// Points from the spatial coordinates (sequences, tokens, heads) of attention's operands. Their
-/// time is multiplied by `time_factor`, and their other coordinates by `space_factor`.
+/// Arguments of `attention_rows`, which makes points from the spatial coordinates (sequences,
+/// tokens, heads) of attention's operands. It multiplies their time coordinate by `time_factor`,
+/// and the others by `space_factor`.
 struct AttentionCall {
   FloatRows space;
   double kappa = 1.0;
@@ -85,15 +91,16 @@ struct AttentionCall {
   double space_factor = 1.0;
   std::int64_t heads = 1;
   std::int64_t tokens = 1;
-  bool subtracts_first = false;  ///< the point of the first token from those of all tokens
+  bool subtracts_first = false;  ///< subtracts the first token's point from every token's
 };
 
 struct RowLayerKernels {
-  /// Whether each time is within this fraction of the one that the other coordinates imply.
+  /// Returns whether each time coordinate is within the relative `tolerance` of the value that the
+  /// spatial coordinates imply.
   bool (*are_on_hyperboloid)(FloatRows points, double kappa, double tolerance);
-  /// NaN if a row has one.
+  /// Returns the largest norm of a row, or NaN if a row contains NaN.
   double (*largest_norm)(FloatRows rows);
-  /// `copy`, unless it is null, receives the spatial coordinates too.
+  /// Writes the points. `copy`, unless it is null, also receives their spatial coordinates.
   void (*lift)(const LiftCall& call, FloatRows points, FloatRows copy);
   double (*lift_gradient)(const LiftCall& call, FloatRows arriving, const LiftGradients& out);
   void (*layer_norm)(const LayerNormCall& call, FloatRows points);
@@ -102,21 +109,23 @@ struct RowLayerKernels {
   void (*expmap)(const ExpmapCall& call, FloatRows points);
   double (*expmap_gradient)(const ExpmapCall& call, FloatRows arriving, FloatRows by_features);
   void (*attention_rows)(const AttentionCall& call, FloatRows result);
-  /// `by_weight` is the gradient by a gain g, if the factors are −g and g.
+  /// The returned `by_weight` is the gradient with respect to a gain g, if the factors are −g and
+  /// g.
   ScalarGradients (*attention_rows_gradient)(const AttentionCall& call, FloatRows arriving,
                                              FloatRows by_space);
 };
 
-// Layers of signed distances from hyperplanes
+// Layers that compute signed distances from hyperplanes
 
-/// How a row of the input, whose norm is n, stands for a point at curvature −1.
+/// How an input row of norm n maps to a point at curvature −1.
 enum class RowMap : std::uint8_t {
   linear,   ///< the point's spatial coordinates are √κ·`unit` times the row
-  ball,     ///< the row is a point of the ball, which is clipped at the rim `limit`
+  ball,     ///< the row is a point of the ball, clipped at the radius `limit`
   clipped,  ///< the point has the radius √κ·`unit`·min(n, `limit`), as in `HyperbolicHead`
 };
 
-/// The doubles for each row and for each hyperplane in which these kernels pass results on.
+/// The number of scratch doubles, per row and per hyperplane, in which these kernels pass on
+/// intermediate results.
 inline constexpr std::int64_t kHyperplaneNotes = 4;
 
 /// A logit is a point's signed distance from a hyperplane, times the norm of the hyperplane's
@@ -134,7 +143,7 @@ struct HyperplaneCall {
   double* notes = nullptr;
 };
 
-/// The matrices in the type of the product, which is double where float would lose digits.
+/// The operands and the result of the matrix product. T is double where float would lose digits.
 template <class T>
 struct HyperplaneMatrices {
   Rows<T> x;
@@ -142,11 +151,11 @@ struct HyperplaneMatrices {
   Rows<T> products;  ///< x·normalsᵀ, which the forward pass replaces by the distances
 };
 
-/// The gradient by x is `by_x` + weighted·normals, and that by the normals `by_normals` +
-/// weightedᵀ·x. Those that are null are not written.
+/// The outputs of `logits_gradient`. The gradient with respect to x is `by_x` + weighted·normals,
+/// and with respect to the normals it is `by_normals` + weightedᵀ·x. Null members are not written.
 template <class T>
 struct HyperplaneGradients {
-  Rows<T> weighted;  ///< which may replace the distances
+  Rows<T> weighted;  ///< may alias the distances
   Rows<T> by_x;
   Rows<T> by_normals;
   float* by_offsets = nullptr;
@@ -154,24 +163,25 @@ struct HyperplaneGradients {
 
 template <class T>
 struct LogitKernels {
-  /// Rounding errors are proportional to the largest product of a point's time and the cosh of a
-  /// hyperplane's distance from the origin. If that exceeds `limit`, it stops and returns false.
+  /// Writes the logits. Rounding errors are proportional to the largest product of a point's time
+  /// coordinate and the cosh of a hyperplane's distance from the origin. If that product exceeds
+  /// `limit`, the kernel stops and returns false.
   bool (*logits)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows logits,
                  double limit);
   double (*logits_gradient)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in,
                             FloatRows arriving, const HyperplaneGradients<T>& out);
 };
 
-/// The points of the ball that have these signed distances from the coordinate hyperplanes, at
-/// curvature −1 (Shimizu et al. 2021).
+/// Arguments of `ball_point`, which finds the points of the ball that have these signed distances
+/// from the coordinate hyperplanes, at curvature −1 (Shimizu et al. 2021).
 struct BallPointCall {
-  FloatRows distances;  ///< which the forward pass replaces by their sinh
+  FloatRows distances;  ///< the forward pass replaces them by their sinh
   double kappa = 1.0;
   double rim = 0.0;
 };
 
-/// The logits scale[c]·gain·asinh(products[r, c]·factor + time·shift[c]) of a classifier of
-/// Euclidean `features`, whose row r has the norm n.
+/// Arguments of `head`, which computes the logits scale[c]·gain·asinh(products[r, c]·factor +
+/// time·shift[c]) of a classifier of Euclidean `features`, whose row r has the norm n.
 ///
 /// With clipping, the row's point has the radius min(n·unit, largest_radius), `factor` is its sinh
 /// divided by n, and `gain` is the row's root mean square or 1, whichever is more. Without
@@ -199,7 +209,7 @@ struct HyperplaneLayerKernels {
 
 /// The windows along one axis of a grid, as in a convolution.
 struct WindowAxis {
-  std::int64_t length = 1;  ///< of the grid
+  std::int64_t length = 1;  ///< the size of the grid along this axis
   std::int64_t size = 1;
   std::int64_t stride = 1;
   std::int64_t padding = 0;
@@ -210,15 +220,16 @@ struct WindowAxis {
   }
 };
 
-/// The same windows in each of several grids of points, which follow each other row by row.
+/// Windows over several grids of points, which are stored one after another in row-major order.
+/// Every grid has the same windows.
 struct WindowCall {
   FloatRows points;
   double kappa = 1.0;
   std::array<WindowAxis, 2> axes;
 };
 
-/// The points whose spatial coordinates are `scale` times x + weight·y, or times those of the
-/// centroid with the weights 1 and `weight`.
+/// Arguments of `residual`, which makes points whose spatial coordinates are `scale` times those of
+/// x + weight·y, or of the centroid of x and y with the weights 1 and `weight`.
 struct ResidualCall {
   FloatRows x;
   FloatRows y;
@@ -228,7 +239,8 @@ struct ResidualCall {
   bool is_centroid = false;
 };
 
-/// The doubles for each point in which batch normalisation passes results to its gradient.
+/// The number of scratch doubles per point in which batch normalisation saves results for its
+/// backward pass.
 inline constexpr std::int64_t kBatchNormNotes = 6;
 
 /// Batch normalisation (Bdeir et al. 2024), in double.
@@ -239,11 +251,12 @@ struct BatchNormCall {
   const float* bias = nullptr;
   double eps = 0.0;
   bool is_training = true;
-  double* notes = nullptr;  ///< for each point, and then as many as a point has columns, plus 1
+  /// Scratch space: `kBatchNormNotes` doubles per point, then one per column of a point, plus 1.
+  double* notes = nullptr;
 };
 
-/// The spatial coordinates of a centroid and a mean squared distance. In training, batch
-/// normalisation moves them toward those of the batch, and otherwise it uses them.
+/// The running mean (the spatial coordinates of a centroid) and variance (a mean squared distance)
+/// of batch normalisation. Training moves them toward those of the batch, and evaluation uses them.
 struct RunningStatistics {
   float* mean = nullptr;
   float* variance = nullptr;
@@ -254,16 +267,19 @@ struct PoolingLayerKernels {
   void (*batch_norm)(const BatchNormCall& call, const RunningStatistics& running, FloatRows result);
   ScalarGradients (*batch_norm_gradient)(const BatchNormCall& call, FloatRows arriving,
                                          FloatRows by_points, float* by_bias);
-  /// The centroids (Law et al. 2019) of the windows, in double. `weights` is null, or has a number
-  /// for each point.
+  /// Computes the centroids (Law et al. 2019) of the windows, in double. `weights` is null, or has
+  /// a number for each point.
   void (*centroids)(const WindowCall& call, const float* weights, FloatRows result);
   double (*centroids_gradient)(const WindowCall& call, const float* weights, FloatRows arriving,
                                FloatRows by_points, float* by_weights);
-  /// Copies the spatial coordinates, and finds the time of each window's concatenation.
+  /// Copies the spatial coordinates, and computes the time coordinate of the concatenation of each
+  /// window's points.
   void (*split)(const WindowCall& call, FloatRows space, float* times);
-  /// Finds the same times, and returns whether `space` has these coordinates already.
+  /// Computes the times as `split` does, and returns whether `space` already holds the spatial
+  /// coordinates.
   bool (*is_split)(const WindowCall& call, FloatRows space, float* times);
-  /// The call's points may lack their time. `by_space` and `by_points` may both be null.
+  /// The backward pass of `split`. The call's points may lack their time coordinate. `by_space` and
+  /// `by_points` may both be null.
   double (*split_gradient)(const WindowCall& call, const float* times, const float* by_times,
                            FloatRows by_space, FloatRows by_points);
   void (*residual)(const ResidualCall& call, FloatRows points);
@@ -274,32 +290,34 @@ struct PoolingLayerKernels {
   double (*normalize_gradient)(FloatRows sums, double kappa, FloatRows arriving, FloatRows by_sums);
 };
 
-// Training tables of points
+// Kernels for training embedding tables
 
-/// The angle by which each child lies outside the entailment cone of its parent (Ganea et al.
-/// 2018).
+/// Arguments of `cone`, which computes the angle by which each child lies outside the entailment
+/// cone of its parent (Ganea et al. 2018).
 struct ConeCall {
   FloatRows parents;  ///< spatial coordinates, or points of the ball
   FloatRows children;
   double kappa = 1.0;
   double aperture = 0.1;
-  double rim = 0.0;  ///< of the ball, or 0 for the hyperboloid
+  double rim = 0.0;  ///< the ball's clipping radius, or 0 for the hyperboloid
 };
 
-/// A step of Riemannian Adam (Bécigneul and Ganea 2019) on the hyperboloid, in place. It follows
-/// −`rate`·mean/(√squares + `eps`), so these two numbers include the corrections of the bias.
+/// Arguments of an in-place step of Riemannian Adam (Bécigneul and Ganea 2019) on the hyperboloid.
+/// The step is −`rate`·mean/(√squares + `eps`), so `rate` and `eps` must include the bias
+/// corrections.
 struct AdamCall {
   FloatRows points;
   FloatRows gradient;
   FloatRows mean;            ///< the first moments, which are tangent vectors
   float* squares = nullptr;  ///< the second moment of each point
-  float* largest = nullptr;  ///< its maximum so far for AMSGrad, or null
+  float* largest = nullptr;  ///< the running maximum of `squares` for AMSGrad, or null
   double kappa = 1.0;
   double rate = 0.0;
   double eps = 0.0;
   double beta1 = 0.0;
   double beta2 = 0.0;
-  double weight_decay = 0.0;  ///< adds the gradient of this multiple of half the squared radius
+  /// The coefficient of a penalty on half the squared radius, whose gradient is added.
+  double weight_decay = 0.0;
 };
 
 struct EmbeddingLayerKernels {
@@ -313,9 +331,9 @@ struct EmbeddingLayerKernels {
 using OpenMpParallel = void (*)(void (*region)(void*), void* data, unsigned threads,
                                 unsigned flags);
 
-/// While it lives, this thread's parallel work runs on that runtime's threads. They spin for
-/// milliseconds after the other library's last operation, so ours would have to share their cores.
-/// Null keeps our own threads.
+/// A scope in which this thread's parallel work runs on the threads of another library's OpenMP
+/// runtime. Those threads spin for milliseconds after that library's last operation, so our own
+/// would compete with them for cores. Null keeps our own threads.
 class SPIRALTORCH_API OpenMpScope {
  public:
   [[nodiscard]] explicit OpenMpScope(OpenMpParallel parallel);
@@ -327,7 +345,7 @@ class SPIRALTORCH_API OpenMpScope {
   OpenMpParallel before_;
 };
 
-/// The kernels of the current instruction set.
+/// Returns the kernels for the current instruction set.
 [[nodiscard]] SPIRALTORCH_API const RowLayerKernels& row_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const HyperplaneLayerKernels& hyperplane_layer_kernels();
 [[nodiscard]] SPIRALTORCH_API const PoolingLayerKernels& pooling_layer_kernels();

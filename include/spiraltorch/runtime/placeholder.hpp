@@ -10,8 +10,8 @@
 
 namespace spiraltorch::detail {
 
-/// Stands for a weight that will be loaded (`nn::SkipInit`). Kernels, copies and `host_view` refuse
-/// it, so that no operation needs a check of its own.
+/// Returns a placeholder for a weight that will be loaded (`nn::SkipInit`). Kernels, copies and
+/// `host_view` refuse it, so that no operation needs a check of its own.
 [[nodiscard]] inline std::shared_ptr<Buffer> placeholder_buffer(DeviceId device,
                                                                 std::size_t bytes) {
   return Buffer::adopt_native(device, nullptr, bytes);
@@ -21,7 +21,8 @@ namespace spiraltorch::detail {
   return buffer.native() == nullptr && buffer.bytes() > 0;
 }
 
-/// Throws `invalid_value`. `what` names the weight, as far as the caller knows it.
+/// Throws `InvalidArgument` (`invalid_value`) for the use of a placeholder. `what` names the
+/// weight, as far as the caller knows it.
 [[noreturn]] SPIRALTORCH_API void refuse_placeholder(std::string_view op, std::string_view what);
 
 inline void check_has_values(std::string_view op, const Buffer& buffer) {

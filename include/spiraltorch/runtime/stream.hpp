@@ -9,21 +9,21 @@
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 
-/// Working beside other CUDA and HIP libraries. Operations run on the legacy default stream. A
+/// Interoperation with other CUDA and HIP libraries. Operations run on the legacy default stream. A
 /// stream is a `cudaStream_t` or a `hipStream_t`, and null is the default stream.
 namespace spiraltorch {
 
-/// Makes what is enqueued on `stream` from now on wait for the operations enqueued on `device` so
-/// far. The host does not wait. Throws `DeviceError` unless it is a CUDA or HIP device.
+/// Makes future work on `stream` wait for the operations enqueued on `device` so far. The host does
+/// not wait. Throws `DeviceError` unless `device` is a CUDA or HIP device.
 SPIRALTORCH_API void make_stream_wait(DeviceId device, void* stream);
 
 /// Returns the address of a buffer's first byte on the host, or on its CUDA or HIP device; null on
 /// WebGPU.
 [[nodiscard]] SPIRALTORCH_API void* address_of(const Buffer& buffer);
 
-/// While it lives, this thread's operations on `device` run on another library's stream, in memory
-/// from that library's allocator. Nothing orders them with other streams, so use only tensors that
-/// are created or adopted inside the scope.
+/// A scope in which this thread's operations on `device` run on another library's stream, in memory
+/// from that library's allocator. They are not synchronised with other streams, so use only tensors
+/// that are created or adopted inside the scope.
 ///
 /// @code
 ///   const StreamScope scope(device, stream, [stream](std::size_t bytes) {
@@ -39,7 +39,7 @@ class SPIRALTORCH_API StreamScope {
   /// allocator must reuse it in stream order.
   using Allocate = std::function<std::shared_ptr<void>(std::size_t bytes)>;
 
-  /// Throws `DeviceError` unless it is a CUDA or HIP device.
+  /// Throws `DeviceError` unless `device` is a CUDA or HIP device.
   [[nodiscard]] StreamScope(DeviceId device, void* stream, Allocate allocate);
   ~StreamScope();
   StreamScope(const StreamScope&) = delete;
@@ -48,7 +48,7 @@ class SPIRALTORCH_API StreamScope {
   /// Returns this thread's innermost scope for the device, or null.
   [[nodiscard]] static const StreamScope* current(DeviceId device) noexcept;
   [[nodiscard]] void* stream() const noexcept { return stream_; }
-  /// Throws `OutOfMemory` if the allocator returns null.
+  /// Allocates device memory with the scope's allocator. Throws `OutOfMemory` if that returns null.
   [[nodiscard]] std::shared_ptr<void> allocate(std::size_t bytes) const;
 
  private:

@@ -27,10 +27,12 @@ namespace spiraltorch::search {
 
 class IndexParts;
 
-/// The space and the names of an index's points. If they carry their space (see `nn::Parameter`),
-/// it replaces the defaults "poincare" and −1, and other values that differ from it get a warning.
+/// The space and the names of an index's points. If the points record their own space (see
+/// `nn::Parameter`), that space replaces the defaults "poincare" and −1. Other values that conflict
+/// with it give a warning.
 struct IndexOptions {
-  /// "poincare": points of the ball; "lorentz": of the hyperboloid, time first.
+  /// The model: "poincare" for points of the ball, or "lorentz" for points of the hyperboloid, with
+  /// the time coordinate first.
   std::string manifold = "poincare";
   double curvature = -1.0;
   /// A name for each point. Without names, points are named by their rows: "0", "1", …
@@ -39,21 +41,21 @@ struct IndexOptions {
 
 /// Filters on the points that a query may return.
 struct Among {
-  /// Only points nearer the origin than the query, as more general nodes are.
+  /// Keeps only points that are nearer the origin than the query, as more general nodes are.
   bool ancestors = false;
-  /// Only these rows. −1, which faiss and `Neighbours` use for a missing result, is ignored.
+  /// Keeps only these rows. −1, which faiss and `Neighbours` use for a missing result, is ignored.
   std::optional<std::vector<std::int64_t>> rows{};
 };
 
-/// The nearest points of several queries, nearest first, equally near ones by row.
+/// The nearest points of several queries, nearest first. Ties are ordered by row.
 struct Neighbours {
-  IndexTensor rows;  ///< (queries, k); −1 where there are fewer
+  IndexTensor rows;  ///< (queries, k); padded with −1 if there are fewer results
   Tensor distances;  ///< (queries, k); infinite where the row is −1
 };
 
-/// An exact nearest-neighbour index, based on k-d trees. Results equal those of comparing a query
-/// with every point in double precision, in the order that `HierarchyEmbedding::evaluate` ranks by.
-/// Other threads may query while one adds points, and see each addition wholly or not at all.
+/// An exact nearest-neighbour index, based on k-d trees. Results equal those of a brute-force
+/// search in double precision, in the order that `HierarchyEmbedding::evaluate` ranks by. Other
+/// threads may query while one adds points, and they see each addition atomically.
 ///
 /// Its functions throw `InvalidArgument` if there is no point, a point is not finite, has the wrong
 /// width or lies outside the space, k is below 1, or a name occurs twice. They throw `OutOfRange`
@@ -80,7 +82,7 @@ class SPIRALTORCH_API Index {
   ~Index();
 
   /// Returns the k nearest neighbours of each point, which is given in the index's coordinates. The
-  /// result is narrower if the index has fewer than k points.
+  /// result has fewer than k columns if the index has fewer than k points.
   [[nodiscard]] Neighbours nearest(const PointRows& points, std::int64_t k = 10,
                                    const Among& among = {}) const;
   /// Returns the neighbours of named points of the index, excluding the points themselves.
@@ -88,13 +90,13 @@ class SPIRALTORCH_API Index {
                                         const Among& among = {}) const;
   [[nodiscard]] Found nearest(std::string_view name, std::int64_t k = 10,
                               const Among& among = {}) const;
-  /// Returns all other points up to this distance.
+  /// Returns all other points within `radius` of a named point.
   [[nodiscard]] Found within(std::string_view name, double radius, const Among& among = {}) const;
-  /// Returns all points up to this distance from a single one.
+  /// Returns all points within `radius` of a single query point.
   [[nodiscard]] Found within(const PointRows& point, double radius, const Among& among = {}) const;
 
-  /// Inserts points without a rebuild, and returns the row of the first. An index with names needs
-  /// names for them.
+  /// Inserts points without a rebuild, and returns the row of the first. If the index has names,
+  /// the new points need names too.
   std::int64_t add(const PointRows& points, List<std::string> names = {});
 
   [[nodiscard]] std::int64_t size() const noexcept;

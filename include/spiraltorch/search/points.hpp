@@ -19,7 +19,8 @@ namespace spiraltorch::search {
 struct SPIRALTORCH_API PointRows {
   std::vector<double> values;
   std::int64_t rows = 0;
-  spiraltorch::detail::KnownSpace space{};  ///< what the tensor carries: see `nn::Parameter`
+  /// The space that the tensor records, if any; see `nn::Parameter`.
+  spiraltorch::detail::KnownSpace space{};
 
   PointRows(const Tensor& points);  // NOLINT(google-explicit-constructor)
   PointRows(std::vector<double> all, std::int64_t count) : values(std::move(all)), rows(count) {}
@@ -29,7 +30,7 @@ struct SPIRALTORCH_API PointRows {
   }
 };
 
-/// For `auto [values, rows] = points`.
+/// Supports structured bindings: `auto [values, rows] = points`.
 template <std::size_t kMember, class Points>
 requires std::same_as<std::remove_cvref_t<Points>, PointRows>
 auto&& get(Points&& points) noexcept {

@@ -8,8 +8,8 @@
 
 namespace spiraltorch::distributed {
 
-/// Returns the k nearest neighbours of each point among the indexes of all ranks, returned on every
-/// rank. Ranks hold consecutive ranges of rows, and a rank without any passes null. All pass the
+/// Returns, on every rank, the k nearest neighbours of each point among the indexes of all ranks.
+/// Ranks hold consecutive ranges of rows, and a rank without any passes null. All ranks pass the
 /// same `points`. The result is bit-identical to that of one index of all points.
 [[nodiscard]] SPIRALTORCH_API search::Neighbours nearest(const search::Index* local,
                                                          const search::PointRows& points,

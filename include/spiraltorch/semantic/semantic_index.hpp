@@ -36,7 +36,7 @@ struct SuspectNode {
   double score;               ///< higher is more suspect; it has no fixed scale
 };
 
-/// Two nodes that may mean the same.
+/// Two nodes that may have the same meaning.
 struct DuplicateNodes {
   std::string first, second;
   double score;  ///< the similarity of their names and locations, at most 1
@@ -58,59 +58,64 @@ struct SPIRALTORCH_API HierarchyAudit {
 /// Returns the text that `operator<<` prints: the audit's `table`.
 [[nodiscard]] inline std::string to_text(const HierarchyAudit& x) { return to_text(x.table()); }
 
-/// A reviewer's decision about a pair. An empty target says that the source has no counterpart, and
-/// an empty source says so of the target.
+/// A reviewer's decision about a pair. An empty target means that the source node has no
+/// counterpart, and an empty source means that the target node has none.
 struct MatchDecision {
   std::string source, target;
-  /// As in SSSOM, such as "skos:closeMatch". If it is empty, `match` chooses it. A narrow or
-  /// related match, "owl:differentFrom", and with `equivalent` a broad match, exclude the pair.
+  /// The SSSOM predicate, such as "skos:closeMatch". If it is empty, `match` chooses it. A narrow
+  /// match, a related match and "owl:differentFrom" exclude the pair. With `equivalent`, so does a
+  /// broad match.
   std::string predicate{};
   bool rejected = false;  ///< negates the predicate, and excludes the pair
   std::string origin{};   ///< for error messages, such as "mapping.csv, line 3"
-  /// What else the reviewer has added to its file, such as "license" or "comment".
+  /// The names of further fields that the reviewer added to the file, such as "license" or
+  /// "comment".
   std::vector<std::string> additions{};
 };
 
 /// What a mapping states about a node's first counterpart, and why.
 struct MatchGrade {
-  std::string predicate{};  ///< as in SSSOM; if it is empty, it follows from the mapping
+  /// The SSSOM predicate. If it is empty, it is derived from the mapping.
+  std::string predicate{};
   std::string reason{};
 };
 
 /// Settings of `SemanticIndex::match`.
 struct MatchOptions {
-  std::int64_t k = 1;     ///< the most counterparts of a node; 1 with `equivalent`
-  NodePairs confirmed{};  ///< are taken as given, and guide their relatives
+  std::int64_t k = 1;  ///< The maximum number of counterparts of a node; 1 with `equivalent`.
+  /// Known pairs, which are accepted as given and guide the matching of their relatives.
+  NodePairs confirmed{};
   /// Returns only equivalences, one to one, with their similarity. Other nodes get no counterpart.
   bool equivalent = false;
-  std::optional<double> threshold{};       ///< the least similarity of equivalences, from 0 to 1
+  std::optional<double> threshold{};  ///< The minimum similarity of an equivalence, from 0 to 1.
   std::vector<MatchDecision> decisions{};  ///< like `confirmed`, with predicates and rejections
 };
 
 /// The result of `SemanticIndex::match`.
 struct SPIRALTORCH_API HierarchyMapping {
   Hierarchy source, target;
-  std::vector<RankedNodes> matches;         ///< for each of the source's `nodes`
-  std::vector<bool> confirmed;              ///< whether its match was given
+  std::vector<RankedNodes> matches;         ///< the counterparts of each source node
+  std::vector<bool> confirmed;              ///< for each source node, whether its match was given
   bool equivalent = false;                  ///< whether the matches are equivalences
   std::vector<MatchGrade> grades{};         ///< for each of the source's nodes, or empty
   std::vector<MatchDecision> exclusions{};  ///< the decisions that confirm no pair
-  std::set<std::string> additions{};  ///< those of the decisions; `write` warns that it lacks them
+  /// The `additions` of all decisions. `write` warns that it omits them.
+  std::set<std::string> additions{};
 
   /// Returns "exact", "close" or "broad" for a node's first counterpart, and "" if it has none.
   /// Only equal names and confirmed pairs are exact. Throws `OutOfRange` if the source lacks the
   /// node.
   [[nodiscard]] std::string tier(std::string_view node) const;
-  /// Returns why it has that tier, such as "same label", "similar names" or "reviewed".
+  /// Returns the reason for a node's `tier`, such as "same label", "similar names" or "reviewed".
   [[nodiscard]] std::string reason(std::string_view node) const;
   /// Returns one row per pair and per exclusion: source, source_label, target, target_label, rank
   /// and score. With `equivalent`, the unmatched nodes of both sides have rows too. With
   /// `equivalent`, with exclusions or with a reviewer's predicates, the columns tier and reason
   /// follow.
   [[nodiscard]] ResultTable table() const;
-  /// Writes these rows. `format` is "csv", "tsv" or "sssom"; by default it follows from the
-  /// extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
-  /// SSSOM identifies a node without an id by its path, and "sssom-names" by its name.
+  /// Writes the rows of `table`. `format` is "csv", "tsv" or "sssom"; by default it follows from
+  /// the extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
+  /// The format "sssom" identifies a node without an id by its path, and "sssom-names" by its name.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;
   /// Returns what `write` would write.
@@ -125,11 +130,11 @@ struct SPIRALTORCH_API HierarchyMapping {
                                                                  const Hierarchy& source,
                                                                  const Hierarchy& target,
                                                                  bool equivalent = false);
-  /// Reads them from rows in memory, of which the first has the titles of the columns.
+  /// Reads decisions from rows in memory. The first row is the header.
   [[nodiscard]] static std::vector<MatchDecision> decisions_from_rows(
       const std::vector<std::vector<std::string>>& rows, const Hierarchy& source,
       const Hierarchy& target, bool equivalent = false);
-  /// Returns the pairs that these decisions confirm; with `equivalent` not the broad matches.
+  /// Returns the pairs that these decisions confirm. With `equivalent`, broad matches are left out.
   [[nodiscard]] static NodePairs confirmed_pairs(const std::vector<MatchDecision>& decisions,
                                                  bool equivalent = false);
   /// Reads the pairs that a file confirms.
@@ -148,19 +153,22 @@ struct RankingScores {
 /// Returns the text that `operator<<` prints.
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const RankingScores& scores);
 
-/// Of leaves that were moved on purpose, the fraction among the 2% most suspect nodes.
+/// The recall of an audit: the fraction of deliberately moved leaves that are among the 2% most
+/// suspect nodes.
 struct AuditScores {
   std::int64_t moved = 0;
-  double far_recall = 0;                ///< moved to any parent
-  std::optional<double> near_recall{};  ///< moved to a sibling of the parent, if there are any
+  double far_recall = 0;  ///< for leaves moved to any parent
+  /// For leaves moved to a sibling of their parent, if there are any.
+  std::optional<double> near_recall{};
 };
 /// Returns the text that `operator<<` prints.
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const AuditScores& scores);
 
 /// Search, placement, auditing and matching by the meaning of a hierarchy's names, synonyms and
-/// definitions. Immutable, thread-safe and deterministic; copies share their memory, which is
-/// linear in the nodes. In a DAG the structure is taken from each node's first parent. Above
-/// 12,000 nodes, all but `search` compare approximate nearest neighbours instead of all pairs.
+/// definitions. The index is immutable, thread-safe and deterministic. Copies share their memory,
+/// which is linear in the number of nodes. In a DAG the structure is taken from each node's first
+/// parent. Above 12,000 nodes, all queries but `search` compare approximate nearest neighbours
+/// instead of all pairs.
 ///
 /// @code
 ///   const SemanticIndex index(Hierarchy::read("taxonomy.csv"), SentenceEncoder());
@@ -175,18 +183,18 @@ class SPIRALTORCH_API SemanticIndex {
   /// Returns for each text up to k nodes with their similarity, which is at most 1. Throws
   /// `InvalidArgument` if a text is blank or k < 1, as do the following queries.
   [[nodiscard]] std::vector<RankedNodes> search(List<std::string> texts, std::int64_t k = 10) const;
-  /// Suggests for each new name up to k (at most 64) parents. The scores of all candidates sum to
-  /// 1. The empty name stands for the top level of a hierarchy with several roots. `definitions`
-  /// has one for each name, which may be blank. Without one, a name that is much longer than those
-  /// of the nodes is read as a name followed by its definition.
+  /// Suggests up to k (at most 64) parents for each new name, with scores that sum to 1 over all
+  /// candidates. An empty parent name means the top level of a hierarchy with several roots.
+  /// `definitions` has a definition for each name, which may be blank. Without a definition, a name
+  /// that is much longer than those of the nodes is read as a name followed by its definition.
   [[nodiscard]] std::vector<RankedNodes> suggest_parents(List<std::string> names,
                                                          std::int64_t k = 5,
                                                          List<std::string> definitions = {}) const;
   /// Returns up to k suspect nodes, and up to k likely duplicates.
   [[nodiscard]] HierarchyAudit audit(std::int64_t k = 20) const;
-  /// Finds for each node up to k counterparts in another index of the same encoder. A node without
-  /// an equal maps to a broader one. `confirmed` pairs are taken as given, and guide their
-  /// relatives.
+  /// Finds for each node up to k counterparts in another index with the same encoder. A node
+  /// without an equivalent maps to a broader node. `confirmed` pairs are accepted as given, and
+  /// guide the matching of their relatives.
   [[nodiscard]] HierarchyMapping match(const SemanticIndex& other, std::int64_t k = 1,
                                        const NodePairs& confirmed = {}) const;
   /// Matches with options. `{.equivalent = true}` gives only exact and close matches, one to one.
@@ -201,13 +209,15 @@ class SPIRALTORCH_API SemanticIndex {
   // Estimates of accuracy on this hierarchy. They throw `InvalidArgument` if nothing can be held
   // out.
 
-  /// Searches the names alone for up to 1,000 synonyms and definitions.
+  /// Scores `search` by using up to 1,000 synonyms and definitions as queries against the names
+  /// alone.
   [[nodiscard]] RankingScores evaluate_search(std::uint64_t seed = 0) const;
   /// Suggests parents for a fifth of the leaves, at most 1,000, each hidden in turn. With
   /// `definitions` the queries include the leaves' definitions.
   [[nodiscard]] RankingScores evaluate_suggestions(std::uint64_t seed = 0,
                                                    bool definitions = false) const;
-  /// Moves as many leaves as 1% of the nodes to wrong parents, and measures how many `audit` finds.
+  /// Moves leaves, as many as 1% of all nodes, to wrong parents, and measures how many `audit`
+  /// finds.
   [[nodiscard]] AuditScores evaluate_audit(std::uint64_t seed = 0) const;
   /// Scores `match` by two-fold cross-validation of the confirmed pairs.
   [[nodiscard]] RankingScores evaluate_match(const SemanticIndex& other, const NodePairs& confirmed,
@@ -218,17 +228,17 @@ class SPIRALTORCH_API SemanticIndex {
   [[nodiscard]] const std::optional<SentenceEncoder>& encoder() const noexcept SPIRALTORCH_BOUND;
   [[nodiscard]] std::string repr() const;
 
-  /// Stores the hierarchy, the encoded texts, the encoder's name and the ranker of parents, as
+  /// Saves the hierarchy, the encoded texts, the encoder's name and the parent ranker as
   /// safetensors. It refines the ranker first, unless `suggest_parents` has done so.
   void save(const std::string& path) const;
   /// Reads what `save` wrote, and opens the recorded encoder unless one is given. Throws
-  /// `InvalidArgument` if that is another model, and `FormatError` if the file is damaged or no
-  /// index.
+  /// `InvalidArgument` if the encoder is a different model, and `FormatError` if the file is
+  /// damaged or is not an index.
   [[nodiscard]] static SemanticIndex load(const std::string& path,
                                           std::optional<SentenceEncoder> encoder = {});
   /// Returns the contents of the file that `save` writes.
   [[nodiscard]] std::vector<std::byte> to_bytes() const;
-  /// Reads what `to_bytes` returned. It takes the encoder, and throws, as `load` does.
+  /// Reads what `to_bytes` returned. The encoder and the exceptions are as for `load`.
   [[nodiscard]] static SemanticIndex from_bytes(std::span<const std::byte> bytes,
                                                 std::optional<SentenceEncoder> encoder = {});
   /// Returns whether a file is one that `save` wrote.

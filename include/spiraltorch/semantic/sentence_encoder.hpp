@@ -19,10 +19,10 @@ inline constexpr const char* kDefaultSentenceEncoder = "sentence-transformers/al
 /// Settings of `SentenceEncoder`.
 struct SentenceEncoderOptions {
   DeviceId device = default_device();  ///< where the model runs
-  /// A commit, tag or branch. By default "main", and a fixed commit for the default and the
-  /// multilingual model.
+  /// The model's commit, tag or branch. The default is "main", except that the default model and
+  /// the multilingual model are pinned to a fixed commit.
   std::optional<std::string> revision{};
-  double curvature = -1.0;  ///< of `encode_z_space`
+  double curvature = -1.0;  ///< the curvature that `encode_z_space` uses
 };
 
 /// A pretrained sentence-transformers model (Reimers & Gurevych 2019): BERT or DistilBERT with a
@@ -34,27 +34,29 @@ struct SentenceEncoderOptions {
 /// @endcode
 class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
  public:
-  /// Opens a folder, or the model of that name in Hugging Face's cache; "multilingual" stands for
+  /// Opens a folder, or the model of that name in Hugging Face's cache; "multilingual" is short for
   /// paraphrase-multilingual-MiniLM-L12-v2. Throws `FileNotFound`, with download instructions, if
   /// the model is missing, `Unsupported` if it has another architecture or tokenizer, and
   /// `FormatError` if a file is malformed.
   explicit SentenceEncoder(const std::string& name_or_folder = kDefaultSentenceEncoder,
                            const SentenceEncoderOptions& options = {});
 
-  /// Returns one row per text, on the host; of length 1 if the model normalises. Texts are
-  /// truncated to `max_length` tokens. Throws `InvalidArgument` if the input is empty or not UTF-8.
+  /// Returns one row per text, on the host. Rows have unit norm if the model normalises them. Texts
+  /// are truncated to `max_length` tokens. Throws `InvalidArgument` if the input is empty or not
+  /// UTF-8.
   [[nodiscard]] Tensor encode(List<std::string> texts) const;
   /// Encodes with the model's prompt for queries, such as E5's "query: ", if it has one.
   [[nodiscard]] Tensor encode_query(List<std::string> texts) const;
   /// Encodes with the model's prompt for documents, if it has one.
   [[nodiscard]] Tensor encode_document(List<std::string> texts) const;
-  /// Returns a copy that ignores these two prompts, as 0.2.0 did. It may have another fingerprint.
+  /// Returns a copy that ignores the query and document prompts, as version 0.2.0 did. It may have
+  /// another fingerprint.
   [[nodiscard]] SentenceEncoder without_prompts() const;
   /// Returns a copy with other prompts for queries and documents. Indexes and classifiers store
   /// them.
   [[nodiscard]] SentenceEncoder with_prompts(std::string query, std::string document) const;
-  /// Returns the copy that has this fingerprint with prompts that the model has, or had in an
-  /// earlier release; nullopt if there is none.
+  /// Returns a copy with the `wanted` fingerprint, or nullopt if there is none. It tries the
+  /// prompts that the model has now, or had in an earlier release.
   [[nodiscard]] std::optional<SentenceEncoder> with_fingerprint(const std::string& wanted) const;
   /// Returns what `encode_query` puts before a text.
   [[nodiscard]] const std::string& query_prompt() const noexcept SPIRALTORCH_BOUND {
@@ -67,8 +69,8 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
   /// Returns the ids of a text's tokens, including the first and last special token.
   [[nodiscard]] std::vector<std::int64_t> tokenize(std::string_view text) const;
 
-  /// Returns the exponential map at the origin of the unit vector, which is first cut or padded to
-  /// `dim`.
+  /// Encodes a text as a unit vector, which is first truncated or padded to `dim`, and returns its
+  /// exponential map at the origin.
   [[nodiscard]] Tensor encode_z_space(std::string_view text,
                                       std::optional<std::int64_t> dim = {}) const override;
   [[nodiscard]] Tensor encode_rows(List<std::string> texts,

@@ -120,7 +120,7 @@ class SPIRALTORCH_API SpiralSession {
   /// with the session's rate and configured guard; returns the module. `curvature_mismatch` for a
   /// ball of another curvature, `volume_exceeded` for a parameter beyond the guard, `graph` where a
   /// live graph keeps one: nothing has changed then. Warns of each other layer whose fixed
-  /// curvature is not the session's.
+  /// curvature is not the session's. It drops any pending gradients.
   nn::ModulePtr prepare_module(const nn::ModulePtr& module) const;
   /// The trainer's.
   EpochStats train_epoch(ModuleTrainer& trainer, const nn::ModulePtr& module,

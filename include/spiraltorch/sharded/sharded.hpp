@@ -17,23 +17,24 @@ namespace spiraltorch::distributed {
 
 /// How the files of a ShardedHierarchy are read.
 struct ShardOptions {
-  /// Child, parent and optionally weight, by index (from 0) or name. By default detected in the
-  /// first file.
+  /// The columns of child, parent and optionally weight, by index (from 0) or name. By default they
+  /// are detected in the first file.
   std::vector<ArrowEdgeColumn> columns{};
-  std::optional<bool> header{};     ///< whether the first file has one; the others may repeat it
-  std::optional<char> delimiter{};  ///< between the cells of a text
+  /// Whether the first file has a header. The other files may repeat it.
+  std::optional<bool> header{};
+  std::optional<char> delimiter{};        ///< the character that separates cells
   std::optional<std::string> encoding{};  ///< by default UTF-8
-  Communicator comm = current();          ///< whose ranks hold the shards
+  Communicator comm = current();          ///< the group whose ranks hold the shards
 };
 
 /// A hierarchy whose names, labels and weights are sharded across ranks. Every rank has all edges
 /// as node indices, and no rank stores the transitive closure. Copies share the data.
 class SPIRALTORCH_API ShardedHierarchy {
  public:
-  /// Reads tables of child and parent, or folders of them, read as by `Hierarchy::read`. Every rank
-  /// names all files, and rank r opens the files r, r + ranks, …, one at a time. Nodes are numbered
-  /// as in one table of all files' records. On every rank it throws as `Hierarchy::read` does, and
-  /// `InvalidArgument` if there is a cycle.
+  /// Reads tables of child and parent, or folders of them, as `Hierarchy::read` does. Every rank
+  /// passes all paths, and rank r opens the files r, r + ranks, …, one at a time. Nodes are
+  /// numbered as if the files were one table. On every rank it throws as `Hierarchy::read` does,
+  /// and `InvalidArgument` if there is a cycle.
   [[nodiscard]] static ShardedHierarchy read(const std::vector<std::string>& paths,
                                              const ShardOptions& options = {});
 
@@ -71,19 +72,20 @@ class SPIRALTORCH_API ShardedEmbedding {
   /// Names and distances, nearest first.
   using Found = std::vector<std::pair<std::string, double>>;
 
-  /// Creates an unfitted embedding. Throws `Unsupported` if the mode "tiles" lacks an option, the
-  /// initialisation is uniform, or `closure` is false.
+  /// Creates an unfitted embedding. Throws `Unsupported` if the mode "tiles" does not support an
+  /// option, the initialisation is uniform, or `closure` is false.
   explicit ShardedEmbedding(const ShardedHierarchy& hierarchy, EmbeddingOptions options = {});
-  /// Loads what `save` wrote with any number of ranks. Throws `InvalidArgument` if it was saved for
-  /// another hierarchy.
+  /// Loads what `save` wrote, whatever the number of ranks. Throws `InvalidArgument` if it was
+  /// saved for another hierarchy.
   [[nodiscard]] static ShardedEmbedding load(const std::string& folder,
                                              const ShardedHierarchy& hierarchy);
 
   /// Describes what `fit` will do and cost. Not collective: one rank may call it alone.
   [[nodiscard]] std::string plan(const Cluster& cluster = {}) const;
-  /// Trains from the start, and returns whether it ran to the end. Any rank's `progress` stops all.
-  /// Throws `OutOfMemory`, before it starts, if the plan exceeds a rank's memory. Where the option
-  /// `method` constructs, rank 0 makes all points and sends them to their owners.
+  /// Trains from the start, and returns whether it ran to the end. The `progress` callback of any
+  /// rank can stop all ranks. Throws `OutOfMemory`, before it starts, if the plan exceeds a rank's
+  /// memory. If the option `method` selects the construction, rank 0 computes all points and sends
+  /// them to their owners.
   bool fit(const ProgressCallback& progress = {});
   /// Resumes a stopped or loaded training, with the result of an uninterrupted run.
   bool resume(const ProgressCallback& progress = {});
@@ -95,12 +97,12 @@ class SPIRALTORCH_API ShardedEmbedding {
   [[nodiscard]] Found nearest(const std::string& name, std::int64_t k = 10) const;
   /// Returns the neighbours of several nodes in one exchange.
   [[nodiscard]] std::vector<Found> nearest_many(List<std::string> names, std::int64_t k = 10) const;
-  /// Returns the embedding of these nodes, in the hierarchy's order, on every rank. By default of
-  /// all nodes.
+  /// Returns, on every rank, the embedding of the given nodes (by default all), in the hierarchy's
+  /// order.
   [[nodiscard]] HierarchyEmbedding gather(
       const std::optional<std::vector<std::string>>& names = {}) const;
   /// Writes shards that `HierarchyEmbedding::load` reads, and then their list, `shards.json`. All
-  /// ranks must see the folder. A failure leaves the former save intact.
+  /// ranks must have access to the folder. A failure leaves the previous save intact.
   void save(const std::string& folder) const;
 
   /// Returns the options. This and the following accessors are not collective.

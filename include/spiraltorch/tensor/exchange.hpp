@@ -99,12 +99,12 @@ struct SPIRALTORCH_API ArrayView {
 
 /// Whether another library's memory is shared or copied.
 enum class CopyPolicy : std::uint8_t {
-  if_needed,  ///< shared if possible, else copied
+  if_needed,  ///< shares if possible, and otherwise copies
   always,
-  never,  ///< shared, or else the error `no_copy`
+  never,  ///< shares, or throws `InvalidArgument` (`no_copy`)
 };
 
-/// Returns a tensor of the same numbers, rounded to float32. An axis may be 0.
+/// Copies an array into a tensor, rounding to float32. A dimension may be 0.
 [[nodiscard]] SPIRALTORCH_API Tensor from_array(const ArrayView& array, TensorOptions options = {});
 /// Copies the elements in row-major order. Throws `InvalidArgument` (`length_mismatch`) if `to` has
 /// another size.
@@ -124,7 +124,7 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
                                                  std::shared_ptr<void> owner,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
 
-/// Returns DLPack's type and number of a device. Throws `DeviceError` for WebGPU.
+/// Returns DLPack's type and index of a device. Throws `DeviceError` for WebGPU.
 [[nodiscard]] SPIRALTORCH_API std::pair<int, int> dlpack_device(DeviceId device);
 /// Returns the device for a DLPack type and index; nullopt for a type other than the CPU, CUDA and
 /// ROCm.
@@ -137,8 +137,8 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 /// element type is not supported, and `Unsupported` if it has another major version.
 [[nodiscard]] SPIRALTORCH_API Tensor from_dlpack(DLManagedTensorVersioned* array,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
-/// Imports a tensor of DLPack before 1.0. That has no read-only flag, so it is copied unless `copy`
-/// is `never`, by which the caller promises that it is writable.
+/// Imports a tensor of DLPack before 1.0. That format has no read-only flag, so the tensor is
+/// copied unless `copy` is `never`, by which the caller promises that it is writable.
 [[nodiscard]] SPIRALTORCH_API Tensor from_dlpack(DLManagedTensor* array,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
 
@@ -153,8 +153,8 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 /// for a tensor that is tracked or that a live graph needs, unless `copy` is `always`.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensor* to_dlpack_unversioned(
     const Tensor& x, CopyPolicy copy = CopyPolicy::if_needed);
-/// Exports a copy of the indices on their device. The backward pass relies on the original, and
-/// some consumers ignore the read-only flag.
+/// Exports a copy of the indices on their device. It copies because the backward pass relies on the
+/// original, and some consumers ignore the read-only flag.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* to_dlpack(const IndexTensor& x);
 /// Exports a copy of the indices for DLPack before 1.0.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensor* to_dlpack_unversioned(const IndexTensor& x);

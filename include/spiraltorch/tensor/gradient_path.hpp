@@ -1,15 +1,17 @@
-// What a backward pass tells a tape about the model of its parameter.
+// Information about a parameter's model, which the backward pass gives to the parameter's tape.
 #pragma once
 
 namespace spiraltorch {
 
-/// The way of a gradient through a model, which decides whether a tape takes the default step.
+/// Describes the path of a gradient through a model, which decides whether a tape takes the default
+/// step.
 struct GradientPath {
-  bool has_hyperbolic_layer = false;  ///< there is one before or after the parameter
-  bool is_steep = false;              ///< deprecated: the library neither sets nor reads it
-  bool is_hidden = false;             ///< deprecated in the same way
+  /// Whether a hyperbolic layer comes before or after the parameter.
+  bool has_hyperbolic_layer = false;
+  bool is_steep = false;   ///< deprecated: the library neither sets nor reads it
+  bool is_hidden = false;  ///< deprecated: the library neither sets nor reads it
 
-  /// Makes this the path of the sum of both gradients.
+  /// Merges the path of another gradient into this one, for the sum of the two gradients.
   constexpr GradientPath& merge(const GradientPath& other) noexcept {
     has_hyperbolic_layer |= other.has_hyperbolic_layer;
     is_steep |= other.is_steep;

@@ -12,18 +12,18 @@
 
 namespace spiraltorch::detail {
 
-/// The backward pass of such an operation.
+/// The backward pass of an operation with several results.
 struct JointBackward {
   using Gradients = std::vector<std::optional<Tensor>>;
 
-  /// Maps the gradients of the results, of which unused ones have none, to those of the inputs.
+  /// Maps the gradients of the results to those of the inputs. An unused result has no gradient.
   std::function<Gradients(const Gradients& gradients, const std::vector<Tensor>& saved,
                           const std::vector<bool>& needed)>
       function;
   void* owner = nullptr;  ///< what `function` keeps alive, for a garbage collector
 };
 
-/// Like `record`, for results that are untracked and have no other handles.
+/// Records the operation as `record` does. The results must be untracked and have no other handles.
 SPIRALTORCH_API void record_results(const std::vector<Tensor>& results, std::string_view op,
                                     const std::vector<Tensor>& inputs,
                                     const std::vector<Tensor>& saved, JointBackward backward);

@@ -1,4 +1,4 @@
-// The mark by which a result records what its rows are. It is not part of the API.
+// A tag that records what a tensor's rows represent. It is not part of the API.
 #pragma once
 
 #include <cstdint>
@@ -13,31 +13,34 @@ enum class Content : std::uint8_t {
   unknown,
   probabilities,
   log_probabilities,
-  points,  ///< of a parameter, an embedding or a file
+  points,  ///< the points of a parameter, an embedding or a file
   computed_points,
-  /// Made for a space, but not one point of a fixed space each: several side by side, points after
-  /// a dropout, or those of a learnable curvature. Only layers and losses read their space.
+  /// Values that belong to a space, but are not one point of a fixed space per row: concatenated
+  /// points, points after a dropout, or points of a learnable curvature. Only layers and losses
+  /// read their space.
   coordinates,
 };
 
-/// The operation that makes such values sets the mark. Those that select, join or move whole rows
-/// keep it, and the results of all others have none. A change in place ends it, unless the tensor
-/// is a parameter. A change through shared memory, such as a NumPy array's, keeps it.
+/// Records what a tensor's rows represent. The operation that produces the values sets the mark.
+/// Operations that select, join or move whole rows keep it, and the results of all others have
+/// none. An in-place change clears it, unless the tensor is a parameter. A change through shared
+/// memory, such as a NumPy array's, keeps it.
 struct Mark {
   Content content = Content::unknown;
-  RecordedSpace space{};  ///< of points and coordinates; a learnable curvature is 0
+  /// The space of points and coordinates. A learnable curvature is stored as 0.
+  RecordedSpace space{};
 
   [[nodiscard]] bool has_space() const noexcept { return content >= Content::points; }
-  /// The mark of these rows together with others.
+  /// Returns the mark of these rows joined with rows that have the mark `other`.
   [[nodiscard]] Mark joined(const Mark& other) const noexcept;
 };
 
 [[nodiscard]] SPIRALTORCH_API Mark mark_of(const Tensor& x) noexcept;
 /// Sets the mark of a new tensor, and returns it.
 [[nodiscard]] SPIRALTORCH_API Tensor marked(Tensor x, const Mark& mark);
-/// The same for `computed_points`.
+/// Marks a new tensor as `computed_points` of this space, and returns it.
 [[nodiscard]] Tensor computed_in(Tensor x, const RecordedSpace& space);
-/// The same for `coordinates` of the space that `source` has, if it has one.
+/// Marks a new tensor as `coordinates` of the space of `source`, if that has one, and returns it.
 [[nodiscard]] Tensor in_space_of(Tensor x, const Tensor& source);
 
 }  // namespace spiraltorch::detail

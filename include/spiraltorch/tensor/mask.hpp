@@ -49,7 +49,8 @@ class SPIRALTORCH_API Mask {
   [[nodiscard]] Tensor to_tensor(DeviceId device = {}) const;
   [[nodiscard]] std::string repr() const;
 
-  // These work element by element, and throw `InvalidArgument` if the shapes differ.
+  // The logical operators work element by element, and throw `InvalidArgument` if the shapes
+  // differ.
   [[nodiscard]] Mask operator~() const;
   [[nodiscard]] Mask operator!() const { return ~*this; }
   [[nodiscard]] Mask operator&(const Mask& other) const;

@@ -1,4 +1,4 @@
-// The manifold that travels with points, in their mark and in their file. It is not part of the
+// The manifold that is recorded with points, in their mark and in their file. It is not part of the
 // API.
 #pragma once
 
@@ -21,7 +21,7 @@ namespace spiraltorch::detail {
 struct RecordedSpace {
   bool is_lorentz = false;
   double curvature = -1.0;
-  double rim = kBallMax;  ///< of a ball
+  double rim = kBallMax;  ///< the clipping radius, if the space is a ball
 
   [[nodiscard]] const char* manifold() const noexcept {
     return is_lorentz ? "lorentz" : "poincare";
@@ -29,34 +29,36 @@ struct RecordedSpace {
   friend bool operator==(const RecordedSpace&, const RecordedSpace&) = default;
 };
 
-/// Nothing unless the rows are known to be points.
+/// The space of a matrix's rows, or nullopt unless they are known to be points.
 using KnownSpace = std::optional<RecordedSpace>;
 
-/// What a caller says of the space. Members without a value are left to the points.
+/// The space that a caller specifies. Members without a value are taken from the points.
 struct StatedSpace {
   std::optional<std::string> manifold{};
   std::optional<double> curvature{};
 
-  /// From a struct of options, whose members cannot tell whether their defaults were stated.
+  /// Builds it from the members of an options struct. Default values count as unspecified, because
+  /// the struct does not record whether they were set explicitly.
   [[nodiscard]] SPIRALTORCH_API static StatedSpace unless_default(const std::string& manifold,
                                                                   double curvature);
-  /// The stated value, else the recorded one, else that of the ball of curvature −1.
+  /// Returns the specified value, or else the recorded one, or else that of the ball of curvature
+  /// −1.
   [[nodiscard]] SPIRALTORCH_API std::string manifold_for(const KnownSpace& recorded) const;
   [[nodiscard]] SPIRALTORCH_API double curvature_for(const KnownSpace& recorded) const;
-  /// Returns both, and warns if they differ from the record. It clears the record, so that a stated
-  /// default is then taken as it is.
+  /// Returns the manifold and the curvature, and warns if they differ from `recorded`. It clears
+  /// `recorded`, so that an explicit default value is not overridden later.
   [[nodiscard]] SPIRALTORCH_API std::pair<std::string, double> settle(std::string_view op,
                                                                       KnownSpace& recorded) const;
 };
 
-/// `mark_of` and `marked` for points.
+/// Returns the space in a tensor's mark if its rows are points. `in_space` sets it.
 [[nodiscard]] SPIRALTORCH_API KnownSpace space_of(const Tensor& points) noexcept;
 SPIRALTORCH_API Tensor in_space(Tensor points, const KnownSpace& space);
 
 /// Returns the space that a file records for one of its matrices.
 [[nodiscard]] KnownSpace stored_space(const SafetensorsFile& file, const std::string& name);
 
-/// Warns if points are read in another space than their recorded one. "euclidean" is such a space.
+/// Warns if points are used in a space other than their recorded one, including "euclidean".
 SPIRALTORCH_API void warn_of_other_space(std::string_view op, const KnownSpace& recorded,
                                          std::string_view manifold, double curvature);
 

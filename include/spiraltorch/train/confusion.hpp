@@ -21,15 +21,16 @@ struct Confusion {
   std::int64_t rows = 0;
 };
 
-/// The number of rows for each true and predicted class. Its text fits 80 columns: a table, or with
-/// too many classes the most confused pairs.
+/// The number of rows for each true and predicted class. Its text fits 80 columns, and is a table,
+/// or a list of the most confused pairs if there are too many classes.
 class SPIRALTORCH_API ConfusionMatrix {
  public:
-  /// Counts from the true and the predicted class of each row, each in [0, names.size()).
+  /// Builds the matrix from the true and the predicted class of each row, each in [0,
+  /// names.size()).
   ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said,
                   std::vector<std::string> names);
-  /// Counts so that accuracy, precision and recall count each row by its weight, a finite number >=
-  /// 0. Without weights each row has 1.
+  /// Builds the matrix with sample weights, which accuracy, precision and recall use. Each weight
+  /// is a finite number >= 0. Without weights, each row has weight 1.
   ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said, std::vector<std::string> names,
                   std::span<const float> weights);
 
@@ -44,19 +45,20 @@ class SPIRALTORCH_API ConfusionMatrix {
   [[nodiscard]] std::vector<std::vector<double>> weighted_counts() const;
   /// Returns the fraction of rows that were predicted correctly.
   [[nodiscard]] double accuracy() const;
-  /// Returns for each class, the fraction of its predictions that are correct; 0 without
-  /// predictions.
+  /// Returns for each class the fraction of its predictions that are correct, or 0 if it is never
+  /// predicted.
   [[nodiscard]] std::vector<double> precision() const;
-  /// Returns for each class, the fraction of its rows that are predicted correctly; 0 without rows.
+  /// Returns for each class the fraction of its rows that are predicted correctly, or 0 if it has
+  /// no rows.
   [[nodiscard]] std::vector<double> recall() const;
-  /// Returns pairs of different classes, most rows first.
+  /// Returns the most frequently confused pairs of classes, the most frequent first.
   [[nodiscard]] std::vector<Confusion> most_confused(std::int64_t count = 10) const;
 
   /// Returns the matrix as text of at most 80 columns.
   [[nodiscard]] std::string text() const;
   /// Returns the matrix as an SVG image.
   [[nodiscard]] std::string svg() const;
-  /// Writes it as an SVG file.
+  /// Writes the matrix as an SVG file.
   void view(const std::string& path) const;
 
  private:
@@ -68,7 +70,7 @@ class SPIRALTORCH_API ConfusionMatrix {
 
   std::vector<std::string> names_;
   std::vector<Confusion> cells_;  // the nonzero cells, by true and then predicted class
-  std::vector<double> weights_;   // of the cells
+  std::vector<double> weights_;   // the total weight of each cell
   std::int64_t rows_ = 0;
   bool weighted_ = false;
 };
@@ -83,13 +85,13 @@ class SPIRALTORCH_API ConfusionMatrix {
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
                                                                const Tensor& targets,
                                                                std::int64_t ignore_index = -100);
-/// Compares with the targets of a loader's epoch 0, which is what was predicted. The classes of a
-/// table's loader are matched by name.
+/// Compares a prediction with the targets of a loader's epoch 0, the epoch that `predict` reads.
+/// The classes of a table's loader are matched by name.
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
                                                                const DataLoader& targets,
                                                                std::int64_t ignore_index = -100);
-/// Compares with the true class names. Throws `InvalidArgument` if the prediction does not know
-/// one.
+/// Compares a prediction with the true class names. Throws `InvalidArgument` if a name is not among
+/// the prediction's classes.
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
                                                                List<std::string> targets);
 

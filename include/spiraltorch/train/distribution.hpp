@@ -13,27 +13,27 @@ namespace spiraltorch::distributed {
 /// next gradient (error feedback; Lin et al., ICLR 2018).
 struct SPIRALTORCH_API AboveBand {
   double density = 0.01;          ///< the fraction of a bucket's entries that is sent, in (0, 1]
-  std::int64_t warmup_steps = 0;  ///< a trainer's first steps send all entries
+  std::int64_t warmup_steps = 0;  ///< the number of initial steps that send all entries
 
   [[nodiscard]] std::string repr() const;
 };
 
 /// Settings of `ModuleTrainer::distribute`.
 struct DistributeOptions {
-  /// Gradients travel in buckets of this size, while the backward pass continues.
+  /// The size of the buckets in which gradients are sent while the backward pass continues.
   std::int64_t bucket_bytes = std::int64_t{1} << 24;
   std::optional<AboveBand> compression{};  ///< by default all entries are sent
-  /// True: every rank gets the same batches and trains on its slice of each. False: each rank
+  /// If true, every rank gets the same batches and trains on its slice of each. If false, each rank
   /// supplies its own batches, as a sharded loader does.
   bool shard = true;
 };
 
 /// The gradient traffic of a trainer's rank, counted as for a ring all-reduce.
 struct SPIRALTORCH_API Traffic {
-  std::int64_t bytes_sent = 0;          ///< entries and their indices
-  std::int64_t bytes_saved = 0;         ///< by compression
-  std::int64_t buckets = 0;             ///< that were sent
-  std::int64_t overlapped_buckets = 0;  ///< how many were sent during the backward pass
+  std::int64_t bytes_sent = 0;          ///< bytes of the entries and their indices
+  std::int64_t bytes_saved = 0;         ///< bytes that compression saved
+  std::int64_t buckets = 0;             ///< the number of buckets sent
+  std::int64_t overlapped_buckets = 0;  ///< buckets sent during the backward pass
 
   [[nodiscard]] std::string repr() const;
 };

@@ -21,8 +21,8 @@ struct FitTableOptions {
   double holdout = 0.2;  ///< fraction of the rows held out for the test
   /// Explicit test rows, as indices among the rows that have a target. If empty, `holdout` applies.
   std::vector<std::int64_t> test_rows{};
-  TableModelOptions model{};  ///< its layers
-  /// By default as many epochs as make 2,000 steps, between 10 and 200.
+  TableModelOptions model{};  ///< the layers of the model
+  /// The number of epochs. The default gives 2,000 steps, but is between 10 and 200.
   std::optional<std::int64_t> epochs{};
   std::optional<std::int64_t> batch_size{};  ///< by default it grows with the rows
   double lr = 0.01;                          ///< Adam's learning rate
@@ -30,7 +30,7 @@ struct FitTableOptions {
   double penalty = 1.0;
   bool balanced = false;   ///< weights each class equally, whatever its size
   std::uint64_t seed = 0;  ///< for the split, the shuffling and the initial weights
-  Progress progress{};     ///< such as standard_progress(); empty: silent
+  Progress progress{};     ///< such as standard_progress(); silent if empty
 };
 
 /// The training history and test scores of a table's model.
@@ -47,11 +47,11 @@ struct SPIRALTORCH_API TableReport {
   std::optional<ConfusionMatrix> confusion{};
   History history{};
   double seconds = 0.0;
-  /// The column whose weights count in `metrics`, `baseline` and `confusion`.
+  /// The column of the sample weights that `metrics`, `baseline` and `confusion` use.
   std::optional<std::string> weight{};
-  /// Of two classes, the one that "f1" is about. Of more, "f1" is the macro average.
+  /// With two classes, the class that "f1" refers to. With more, "f1" is the macro average.
   std::optional<std::string> positive_class{};
-  /// Classes without a test row of positive weight: the metrics say nothing about their recall.
+  /// Classes without a test row of positive weight. The metrics do not measure their recall.
   std::vector<std::string> untested_classes{};
   /// Classes without a training row of positive weight.
   std::vector<std::string> untrained_classes{};

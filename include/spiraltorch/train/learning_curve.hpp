@@ -32,7 +32,7 @@ class SPIRALTORCH_API LearningCurve {
   [[nodiscard]] std::string text() const;
   /// Returns the plot as an SVG image.
   [[nodiscard]] std::string svg() const;
-  /// Writes it as an SVG file.
+  /// Writes the plot as an SVG file.
   void view(const std::string& path) const;
 
  private:

@@ -23,18 +23,20 @@ namespace spiraltorch {
 /// one.
 ///
 /// For classification: "accuracy"; "balanced_accuracy", the mean recall of the classes that occur;
-/// "precision", "recall" and "f1", of class 1 if there are two classes, else the mean over the
-/// classes that occur in targets or predictions; "auc", the area under the ROC curve, for more than
-/// two classes the mean of each against the rest, over all rows (8 bytes a row and class);
-/// "log_loss", as CrossEntropy. A prediction has a column of scores for each class, of which the
-/// largest counts (the first of equal ones), or one column of logits, where >= 0 is class 1. The
-/// result of `sigmoid`, `softmax` or `log_softmax` is read as what it is. Targets are
-/// class numbers, or rows of probabilities, each with sum 1 ± 10⁻⁴.
+/// "precision", "recall" and "f1", of class 1 if there are two classes, and otherwise the macro
+/// average over the classes that occur in targets or predictions; "auc", the area under the ROC
+/// curve over all rows (it stores 8 bytes per row and class), which is the one-vs-rest mean for
+/// more than two classes; and "log_loss", as CrossEntropy computes it. A prediction has a column of
+/// scores for each class, and the largest score wins (the first, on a tie). It may instead have one
+/// column of logits, where >= 0 means class 1. The result of `sigmoid`, `softmax` or `log_softmax`
+/// is recognised as probabilities or log-probabilities. Targets are class numbers, or rows of
+/// probabilities, each with sum 1 ± 10⁻⁴.
 ///
-/// For regression: "mean_absolute_error", "root_mean_squared_error", "r2", the mean over columns.
+/// For regression: "mean_absolute_error", "root_mean_squared_error", and "r2", which is averaged
+/// over the columns.
 ///
-/// Throws `InvalidArgument` if the name is unknown. The metric throws it if targets are not
-/// classes, shapes differ, a prediction is not finite, or "auc" has seen only one class.
+/// Throws `InvalidArgument` if the name is unknown. The metric throws `InvalidArgument` if targets
+/// are not classes, shapes differ, a prediction is not finite, or "auc" has seen only one class.
 ///
 /// @code
 ///   const auto f1 = metric_named("f1");
@@ -73,7 +75,7 @@ class Metrics : public std::vector<std::shared_ptr<const Metric>> {
 /// Computes a score from the predictions and targets of all rows, which are stored until then.
 /// Sample weights are ignored.
 using Measure = std::function<double(const Tensor& prediction, const Tensor& target)>;
-/// Creates a custom metric from such a function.
+/// Creates a custom metric from a `Measure` function.
 [[nodiscard]] SPIRALTORCH_API std::unique_ptr<Metric> metric_of(std::string name, Measure measure,
                                                                 bool higher_is_better = true);
 

@@ -38,8 +38,8 @@ class SPIRALTORCH_API Prediction {
  public:
   /// Wraps a module's outputs, with the class names if they are known. Throws `InvalidArgument`
   /// (`shape_mismatch`) if there is a single name, or if there is neither a column for each class
-  /// nor one column for two. With the default `scores`, the result of `sigmoid`, `softmax` or
-  /// `log_softmax` is read as what it is.
+  /// nor one column for two classes. With the default `scores`, the result of `sigmoid`, `softmax`
+  /// or `log_softmax` is recognised as probabilities or log-probabilities.
   explicit Prediction(const Tensor& outputs, std::vector<std::string> names = {},
                       Scores scores = Scores::logits);
 
@@ -50,17 +50,17 @@ class SPIRALTORCH_API Prediction {
   [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }
   [[nodiscard]] std::vector<std::string> names() const&& { return names(); }
 
-  /// Returns the number of each row's most likely class, the first of equal ones.
+  /// Returns the index of each row's most likely class. Ties go to the first.
   [[nodiscard]] std::vector<std::int64_t> classes() const;
   /// Returns the name of each row's most likely class. Throws `Unsupported` if the classes have no
   /// names.
   [[nodiscard]] std::vector<std::string> labels() const;
-  /// Returns a column for each class: the softmax of logits, else the outputs' probabilities.
+  /// Returns the probabilities, with a column for each class. Logits are converted by a softmax.
   [[nodiscard]] Tensor probabilities() const;
   /// Returns the `count` most likely classes of each row, the most likely first; all if there are
   /// fewer.
   [[nodiscard]] std::vector<std::vector<Choice>> top(std::int64_t count = 3) const;
-  /// Returns the number that a regression gives each row.
+  /// Returns the predicted value of a regression for each row.
   [[nodiscard]] std::vector<double> values() const;
 
   /// Returns the first rows as a table.
@@ -79,8 +79,8 @@ class SPIRALTORCH_API Prediction {
 
 /// Predicts for each row, in evaluation mode and without gradients. It needs no trainer. Class
 /// names come from the module's metadata "classes", a JSON list. Outputs of a final sigmoid,
-/// softmax or log-softmax are read as such, however it is written. Throws `InvalidArgument`
-/// (`empty_input`) if there is no row.
+/// softmax or log-softmax are recognised as probabilities or log-probabilities, however that step
+/// is written. Throws `InvalidArgument` (`empty_input`) if there is no row.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module, const Tensor& rows);
 /// Predicts for the inputs of batches (a loader's epoch 0); targets are ignored.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module,

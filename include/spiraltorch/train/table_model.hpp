@@ -33,7 +33,7 @@ struct TableModelOptions {
 /// hidden layers are added. Each column of category indices gets an `Embedding`. It returns a score
 /// for each class, or a number in the target's unit. Its file has all that prediction needs:
 /// columns, scales, categories and class names. Throws `InvalidArgument` if a size or the dropout
-/// is invalid, and for raw rows as `TableEncoding` does.
+/// is invalid. For raw rows it throws as `TableEncoding` does.
 ///
 /// @code
 ///   const auto [train, check] = dataset::from_table("penguins.csv", "species").holdout(0.2);
@@ -81,7 +81,8 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
     nn::ModulePtr embedding;
   };
   friend class train::SeededTableModel;
-  // With a stream, initial weights and dropout come from it, not from the process-wide generator.
+  // If a random stream is given, initial weights and dropout use it instead of the process-wide
+  // generator.
   TableModel(dataset::TableEncoding encoding, TableModelOptions options,
              const std::shared_ptr<train::RandomStream>& random);
   [[nodiscard]] std::int64_t add_pieces(train::RandomStream* random);

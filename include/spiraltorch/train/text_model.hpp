@@ -13,7 +13,8 @@ namespace spiraltorch {
 
 /// Encodes texts as the rows of a module's input. Training on a loader of `from_text` stores its
 /// `NgramEncoder` or `LanguageWaveEncoder` in the module's metadata "text_encoding", and so in its
-/// file. Throws `Unsupported` if neither the module nor a container's first layer has one.
+/// file. Throws `Unsupported` if neither the module nor, in a container, its first layer has an
+/// encoder.
 [[nodiscard]] SPIRALTORCH_API Tensor encode_texts(const nn::Module& module,
                                                   List<std::string> texts);
 
@@ -29,15 +30,16 @@ namespace spiraltorch {
 
 namespace spiraltorch::detail {
 
-/// Whether a module, or the first layer of a container, stores the encoding of a table or of texts.
+/// Returns whether a module, or the first layer of a container, stores the encoding of a table.
+/// `has_text_encoding` checks for an encoding of texts.
 [[nodiscard]] SPIRALTORCH_API bool has_table_encoding(const nn::Module& module);
 [[nodiscard]] SPIRALTORCH_API bool has_text_encoding(const nn::Module& module);
 
-/// Divides rows that the library has encoded into the batches of `predict`, which then does not
-/// look for raw numbers in them.
+/// Splits rows that the library has encoded into batches for `predict`, which then skips its check
+/// for raw, unencoded numbers.
 [[nodiscard]] SPIRALTORCH_API EpochSource batches_to_predict(const nn::ModulePtr& module,
                                                              const Tensor& rows);
-/// Predicts for such rows.
+/// Predicts for rows that the library has encoded.
 [[nodiscard]] SPIRALTORCH_API Prediction predict_encoded(const nn::Module& module,
                                                          const Tensor& rows);
 

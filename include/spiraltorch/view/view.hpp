@@ -15,10 +15,12 @@ namespace spiraltorch {
 
 /// Columns of a table, by name or number, whose cells a view shows for its nodes.
 struct ViewColumns {
-  std::optional<std::string> link{};    ///< an address: http, https, mailto, or beside the page
-  std::optional<std::string> image{};   ///< the same of a picture, loaded when its node is selected
-  std::optional<std::string> text{};    ///< what the node's card says
-  std::optional<std::string> colour{};  ///< kinds, numbers, or colours as "#2b6fdb"
+  /// A link's address: http, https, mailto, or relative to the page.
+  std::optional<std::string> link{};
+  /// An image's address, in the forms of `link`. It is loaded when its node is selected.
+  std::optional<std::string> image{};
+  std::optional<std::string> text{};    ///< the text in the node's details panel
+  std::optional<std::string> colour{};  ///< categories, numbers, or colours such as "#2b6fdb"
   std::optional<std::string> size{};    ///< numbers >= 0: areas of the dots
 };
 
@@ -32,30 +34,34 @@ struct NodeMark {
 /// What a view shows besides the points.
 struct ViewOptions {
   std::optional<std::string> title{};  ///< by default the page's file name
-  /// Edges, sizes and colours; its one root is the centre. By default the embedding's own, unless
-  /// that has a cycle.
+  /// The hierarchy that gives the edges, sizes and colours. If it has a single root, that is the
+  /// centre. The default is the embedding's own hierarchy, unless that has a cycle.
   const Hierarchy* hierarchy = nullptr;
-  /// A table for `columns`: a file, or in `rows` record batches, which are released after reading.
-  /// The column that names nodes is detected.
+  /// The file of the table that `columns` refers to. Alternatively, `rows` gives the table as
+  /// record batches, which are released after reading. The column that names the nodes is detected.
   std::string table{};
   ArrowArrayStream* rows = nullptr;
   ViewColumns columns{};
   /// A second embedding, shown on the right. Selecting a node there also selects it here.
   const HierarchyEmbedding* beside = nullptr;
-  ReadOptions reading{};  ///< of the table's file: its part, encoding, delimiter and header
-  /// Of several marks of a node the first gives the colour. They replace `columns.colour`.
+  /// How the table's file is read: its part, encoding, delimiter and header.
+  ReadOptions reading{};
+  /// The nodes to highlight. If a node has several marks, the first gives its colour. Marks replace
+  /// `columns.colour`.
   std::vector<NodeMark> marks{};
-  std::optional<std::string> language{};  ///< of the labels: see `Hierarchy::with_language`
+  /// The language of the labels; see `Hierarchy::with_language`.
+  std::optional<std::string> language{};
 };
 
-/// Writes the Poincaré disk of an embedding as one HTML file that needs no network: drag to
-/// translate by an isometry, wheel to zoom, search to fly to a node.
+/// Writes the Poincaré disk of an embedding as one HTML file that needs no network. In the page,
+/// dragging translates by an isometry, the mouse wheel zooms, and a search moves to a node.
 ///
-/// One and two dimensions are shown as they are. Of more, the hierarchy is laid out for the page:
-/// each branch has a sector of its own, and each node its distance from the one root (without one:
-/// from the origin). Without a hierarchy (`HierarchyEmbedding::without_hierarchy`) a projection is
-/// shown: tangent vectors at the origin on their two principal axes, each at its own length.
-/// Distances and neighbours in a node's details always come from the embedding.
+/// Embeddings of one or two dimensions are shown as they are. With more dimensions, the hierarchy
+/// is laid out for the page: each branch has a sector of its own, and each node keeps its distance
+/// from the root (or from the origin, if there is no single root). Without a hierarchy
+/// (`HierarchyEmbedding::without_hierarchy`), the tangent vectors at the origin are projected onto
+/// their two principal axes, and keep their lengths. Distances and neighbours in a node's details
+/// always come from the embedding.
 ///
 /// Throws `InvalidArgument` if the embedding is not fitted or not finite, the table names no node,
 /// or the column for `size` has no numbers. Throws `Unsupported` if the embedding is not in the

@@ -18,8 +18,9 @@ namespace spiraltorch {
 
 /// The document frequencies that an NgramEncoder weights its n-grams by.
 struct NgramFrequencies {
-  std::int64_t texts = 0;                          ///< 0: n-grams are not weighted by rarity
-  std::map<std::uint64_t, std::int64_t> counts{};  ///< by an n-gram's hash, the texts that have it
+  std::int64_t texts = 0;  ///< The number of texts. If it is 0, n-grams are not weighted by rarity.
+  /// Maps an n-gram's hash to the number of texts that contain it.
+  std::map<std::uint64_t, std::int64_t> counts{};
 };
 
 /// Maps a text to a point of the ball by feature hashing of its character n-grams of length 2 to 4
@@ -33,8 +34,8 @@ struct NgramFrequencies {
 /// @endcode
 class SPIRALTORCH_API NgramEncoder final : public TextEncoder {
  public:
-  /// Creates an encoder. with `texts`, n-grams are weighted by inverse document frequency (Spärck
-  /// Jones 1972): one that occurs in d of n texts adds ±ln((n + 2)/(d + 1)). That favours topics
+  /// Creates an encoder. With `texts`, n-grams are weighted by inverse document frequency (Spärck
+  /// Jones 1972): one that occurs in d of n texts adds ±ln((n + 2)/(d + 1)). This favours topics
   /// over spelling.
   explicit NgramEncoder(std::int64_t dim, double curvature = -1.0, List<std::string> texts = {});
   /// Restores the encoder that `frequencies` came from. Throws `InvalidArgument` if a count is
@@ -47,7 +48,8 @@ class SPIRALTORCH_API NgramEncoder final : public TextEncoder {
   [[nodiscard]] std::optional<std::int64_t> dim() const noexcept override { return dim_; }
   /// Returns the text as a Euclidean unit vector, (1, dim).
   [[nodiscard]] Tensor encode(std::string_view text) const;
-  /// Returns the exponential map at the origin of that row, hashed into `dim` numbers where given.
+  /// Returns the exponential map at the origin of the text's unit vector. If `dim` is given, the
+  /// text is hashed into that many coordinates.
   [[nodiscard]] Tensor encode_z_space(std::string_view text,
                                       std::optional<std::int64_t> dim = {}) const override;
   [[nodiscard]] std::shared_ptr<const TextEncoder> clone() const override;
@@ -58,7 +60,7 @@ class SPIRALTORCH_API NgramEncoder final : public TextEncoder {
   [[nodiscard]] Tensor row(std::string_view op, std::string_view text, std::int64_t dim,
                            double length) const;
   std::int64_t dim_;
-  std::shared_ptr<const Rarity> rarity_;  // none without texts
+  std::shared_ptr<const Rarity> rarity_;  // null if the encoder was created without texts
 };
 
 }  // namespace spiraltorch

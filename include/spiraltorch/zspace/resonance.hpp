@@ -23,12 +23,12 @@ struct ResonanceViewOptions {
 };
 
 /// The results of a trace; each method returns a new tensor. The flow is the path from the baseline
-/// to the input (the seed) and on along the deformations. The functor is the model, evaluated along
-/// the path. The barycenter and the tower of levels are references from which the path's distance
-/// is measured. `contributions` attributes the change in the output to the inputs by integrated
-/// gradients (Sundararajan, Taly, Yan 2017). A part that the trace was not given throws
-/// `InvalidArgument` (`empty_input`). `path_…` and `contributions` need a trace with a module or a
-/// baseline.
+/// to the input (the seed), continued along the deformations. The functor is the model, evaluated
+/// along the path. The barycenter and the tower of levels are references from which the path's
+/// distance is measured. `contributions` attributes the change in the output to the inputs by
+/// integrated gradients (Sundararajan, Taly, Yan 2017). A method throws `InvalidArgument`
+/// (`empty_input`) if the trace was not given the part that it needs. `path_…` and `contributions`
+/// need a trace with a module or a baseline.
 class SPIRALTORCH_API DifferentialResonance {
  public:
   /// Returns the (r,c) end of the path: the last H_k = exp_{H_{k−1}}(G_k∘D_k), from the imported
@@ -36,10 +36,11 @@ class SPIRALTORCH_API DifferentialResonance {
   [[nodiscard]] Tensor homotopy_flow() const { return value("homotopy_flow"); }
   /// Returns the (r,c) log_{H₁₂}(H₂₁) of the first two deformations; zeros if there are fewer.
   [[nodiscard]] Tensor commutator() const { return value("commutator"); }
-  /// Returns the model's (r,q) output for the source, by default the seed; source·K for a kernel.
+  /// Returns the model's (r,q) output for the source, which is the seed by default. For a kernel K,
+  /// it is source·K.
   [[nodiscard]] Tensor functor_value() const { return value("functor_value"); }
   /// Returns the (r,q) product D·K, the derivative of x ↦ x·K along the last direction. With
-  /// modules it is (r,1): that of the explained outputs.
+  /// modules, it is the (r,1) derivative of the explained outputs.
   [[nodiscard]] Tensor functor_linearisation() const { return value("functor_linearisation"); }
   /// Returns the (1,5) objectives of the barycenter's intermediate densities.
   [[nodiscard]] Tensor recursive_objective() const { return value("recursive_objective"); }
@@ -57,7 +58,7 @@ class SPIRALTORCH_API DifferentialResonance {
   /// output.
   [[nodiscard]] Tensor path_answers() const { return value("path_answers"); }
   /// Returns the (n,1) distance of each point from the barycenter's density, if that has the seed's
-  /// shape: hyperbolic if the trace has deformations, else straight.
+  /// shape. The distance is hyperbolic if the trace has deformations, and otherwise Euclidean.
   [[nodiscard]] Tensor path_barycenter_distances() const {
     return value("path_barycenter_distances");
   }
@@ -65,11 +66,12 @@ class SPIRALTORCH_API DifferentialResonance {
   /// which are called its tower.
   [[nodiscard]] Tensor path_tower_distances() const { return value("path_tower_distances"); }
   /// Returns (r,c) values: each input's contribution to the change in the output. They add up to
-  /// the last output less the first, in each row, or in all together where the model mixes rows.
+  /// the last output minus the first. This holds in each row, or for the sum of all rows if the
+  /// model mixes rows.
   [[nodiscard]] Tensor contributions() const { return value("contributions"); }
-  /// Returns the largest difference between a sum of contributions and the change that it explains:
-  /// below 0.001, unless the output has jumps, is random (dropout in training mode) or too large
-  /// for float32 to resolve that.
+  /// Returns the largest difference between a sum of contributions and the change that it explains.
+  /// It is below 0.001, unless the output is discontinuous, random (dropout in training mode), or
+  /// too large for float32 to resolve such a difference.
   [[nodiscard]] double unexplained() const;
   /// Returns whether a row of the output depends on other rows of the input, as with attention, or
   /// is random. `contributions` and `unexplained` then explain the sum of all rows' outputs.
@@ -91,7 +93,8 @@ class SPIRALTORCH_API DifferentialResonance {
   friend struct ResultFields;  // for Python's pickles
   explicit DifferentialResonance(Tensor seed) : seed_(std::move(seed)) {}
   [[nodiscard]] const Tensor* find(std::string_view name) const;
-  /// A copy; `empty_input` names what the trace lacks.
+  /// Returns a copy of a result. Throws `InvalidArgument` (`empty_input`), naming the missing part,
+  /// if the trace lacks it.
   [[nodiscard]] Tensor value(std::string_view name) const;
 
   Tensor seed_;

@@ -29,7 +29,8 @@ class SPIRALTORCH_API TextEncoder {
   [[nodiscard]] double curvature() const noexcept { return curvature_; }
   /// Returns the default dimension of a point; nullopt if it depends on the text.
   [[nodiscard]] virtual std::optional<std::int64_t> dim() const noexcept { return {}; }
-  /// Returns the text's point, with `dim` (>= 1) numbers where given: (1, dim).
+  /// Returns the text's point as a (1, dim) tensor. If `dim` (>= 1) is given, it sets the
+  /// dimension.
   [[nodiscard]] virtual Tensor encode_z_space(std::string_view text,
                                               std::optional<std::int64_t> dim = {}) const = 0;
   /// Encodes each text, in parallel. An exception gives the index of the invalid text.
