@@ -8,7 +8,7 @@
 
 namespace spiraltorch {
 
-/// Numbers that begin at a cache line, which is also the widest vector.
+/// An array aligned to a cache line, which is also the size of the widest SIMD vector.
 template <class T>
 class Aligned {
  public:

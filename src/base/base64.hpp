@@ -10,7 +10,7 @@
 namespace spiraltorch {
 
 [[nodiscard]] std::string encode_base64(std::string_view bytes);
-/// `JsonError` for a character outside the alphabet.
+/// Decodes Base64. Throws `JsonError` for a character outside the alphabet.
 [[nodiscard]] std::string decode_base64(std::string_view text);
 
 }  // namespace spiraltorch

@@ -15,13 +15,13 @@ void check_count(std::string_view op, std::string_view name, std::int64_t value,
                  std::int64_t least);
 void check_count(std::string_view op, std::string_view name, std::int64_t value, std::int64_t least,
                  std::int64_t most);
-/// Both bounds are included. NaN is `invalid_value` too.
+/// Checks that the value is in a closed range. Here NaN throws `invalid_value` too.
 void check_range(std::string_view op, std::string_view name, double value, double least,
                  double most);
 void check_finite(std::string_view op, std::string_view name, double value);
 void check_positive(std::string_view op, std::string_view name, double value);
-/// The left factor of a product has `rows` columns, so this one needs as many rows
-/// (`shape_mismatch`).
+/// Checks that the right factor of a product has `rows` rows, the left factor's column count.
+/// Throws `shape_mismatch` otherwise.
 void check_row_count(std::string_view op, std::string_view name, Shape shape, std::int64_t rows);
 
 /// The value must be one of the words, which the message lists.

@@ -13,7 +13,7 @@ constexpr std::uint64_t kPrime1 = 0x9E3779B185EBCA87U, kPrime2 = 0xC2B2AE3D27D4E
                         kPrime3 = 0x165667B19E3779F9U, kPrime4 = 0x85EBCA77C2B2AE63U,
                         kPrime5 = 0x27D4EB2F165667C5U;
 
-constexpr std::size_t kPrefetchedBytes = 4096;  // the hardware stops at the end of a page
+constexpr std::size_t kPrefetchedBytes = 4096;  // hardware prefetch stops at page boundaries
 
 template <class T>
 std::uint64_t read(const std::byte* at) {
@@ -26,7 +26,7 @@ std::uint64_t round(std::uint64_t lane, std::uint64_t input) {
   return std::rotl(lane + input * kPrime2, 31) * kPrime1;
 }
 
-// The rest of less than 32 bytes, and the last mixing.
+// Hashes the remaining bytes, fewer than 32, and applies the final mixing.
 std::uint64_t finished(std::uint64_t sum, const std::byte* at, std::size_t left) {
   for (; left >= 8; at += 8, left -= 8) {
     sum = std::rotl(sum ^ round(0, read<std::uint64_t>(at)), 27) * kPrime1 + kPrime4;
@@ -53,7 +53,7 @@ void RunningChecksum::add(std::span<const std::byte> piece) {
   const std::byte* at = piece.data();
   std::size_t left = piece.size();
   std::array<std::uint64_t, 4> lanes = lanes_;
-  for (; left >= 32; left -= 32, at += 32) {  // written out, so that the lanes stay in registers
+  for (; left >= 32; left -= 32, at += 32) {  // unrolled, so that the lanes stay in registers
     __builtin_prefetch(at + std::min(left, kPrefetchedBytes));
     lanes = {round(lanes[0], read<std::uint64_t>(at)), round(lanes[1], read<std::uint64_t>(at + 8)),
              round(lanes[2], read<std::uint64_t>(at + 16)),

@@ -31,7 +31,7 @@ class RunningChecksum {
   std::array<std::byte, 32> rest_{};
 };
 
-/// The number's lowest hexadecimal digits, the highest of them first.
+/// Returns the number's lowest `digits` hexadecimal digits, most significant first.
 [[nodiscard]] std::string hex_digits(std::uint64_t number, std::size_t digits = 16);
 
 }  // namespace spiraltorch

@@ -14,7 +14,8 @@ struct Range {
   std::uint32_t first, last;
 };
 
-// Unicode's EastAsianWidth.txt: W and F, whole blocks where all that is assigned in them is wide.
+// Wide characters: classes W and F of Unicode's EastAsianWidth.txt. A block is listed whole if all
+// its assigned characters are wide.
 constexpr std::array kTwoColumns = std::to_array<Range>(
     {{0x1100, 0x115F},   {0x231A, 0x231B},   {0x2329, 0x232A},   {0x23E9, 0x23EC},
      {0x23F0, 0x23F0},   {0x23F3, 0x23F3},   {0x25FD, 0x25FE},   {0x2614, 0x2615},
@@ -38,7 +39,7 @@ constexpr std::array kTwoColumns = std::to_array<Range>(
      {0x1F90C, 0x1F93A}, {0x1F93C, 0x1F945}, {0x1F947, 0x1F9FF}, {0x1FA70, 0x1FAFF},
      {0x20000, 0x3FFFD}});
 
-// Marks that stand over, under or in the letter before, and joiners; of the commonest scripts.
+// Zero-width characters: the combining marks and joiners of the most common scripts.
 constexpr std::array kNoColumn = std::to_array<Range>(
     {{0x0300, 0x036F}, {0x0483, 0x0489}, {0x0591, 0x05BD}, {0x0610, 0x061A}, {0x064B, 0x065F},
      {0x0E31, 0x0E31}, {0x0E34, 0x0E3A}, {0x0E47, 0x0E4E}, {0x1AB0, 0x1ACE}, {0x1DC0, 0x1DFF},
@@ -57,7 +58,7 @@ std::size_t columns_of(std::uint32_t code) {
   return is_in(kTwoColumns, code) ? 2 : 1;
 }
 
-// Where the text's first `most` columns end, and how many they are.
+// Returns the byte length and the width of the longest prefix that fits in `most` columns.
 std::pair<std::size_t, std::size_t> end_of(std::string_view text, std::size_t most) {
   std::size_t width = 0;
   std::size_t i = 0;

@@ -12,7 +12,7 @@ namespace spiraltorch {
 /// combining marks none.
 [[nodiscard]] std::size_t column_width(std::string_view text);
 
-/// The text, cut with "…" where it is wider.
+/// Truncates the text with "…" if it is wider than `most` columns.
 [[nodiscard]] std::string cut_to_width(std::string_view text, std::size_t most);
 
 /// Formats rows as a table with two spaces between columns. The first `left` columns are

@@ -11,8 +11,8 @@
 
 namespace spiraltorch {
 
-/// Row and column of an element (i, j), whose negative positions count from the end;
-/// `out_of_range`.
+/// Returns the row and column of element (i, j), counting negative indices from the end. Throws
+/// `out_of_range` for an index outside the matrix.
 [[nodiscard]] inline std::pair<std::int64_t, std::int64_t> element_index(std::string_view op,
                                                                          Shape shape,
                                                                          std::int64_t i,

@@ -15,18 +15,18 @@
 namespace spiraltorch {
 namespace {
 
-// What may interrupt a thread.
+// A thread's interrupt state.
 struct State {
   InterruptScope* innermost = nullptr;
-  std::int64_t due = 0;  // when the process' check is asked next
-  int suspended = 0;     // NoInterrupts that live
+  std::int64_t due = 0;  // when the process-wide check runs next
+  int suspended = 0;     // number of live NoInterrupts objects
   std::uint64_t interrupted = 0;
 };
 constinit thread_local State state{};
 std::atomic<InterruptCheck> of_process{nullptr};
-constexpr std::int64_t kUsualNanoseconds = 100'000'000;  // between looks
+constexpr std::int64_t kUsualNanoseconds = 100'000'000;  // interval between checks
 
-// Some milliseconds behind, which makes it the quickest clock there is.
+// Reads the cheapest clock, which may lag by a few milliseconds.
 std::int64_t coarse_time() {
   timespec t{};
 #if defined(CLOCK_MONOTONIC_COARSE)
@@ -37,20 +37,20 @@ std::int64_t coarse_time() {
   return std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
 }
 
-// Up to a century.
+// Converts a time span to nanoseconds, capped at a century.
 std::int64_t nanoseconds(TimeSpan span) {
   constexpr double kCentury = 3.2e9;
   return static_cast<std::int64_t>(1e9 * std::min(std::max(0.0, span.seconds()), kCentury));
 }
 
-// Calls `check` where it is due; the first time only counts from then on.
+// Calls `check` if it is due. The first call only starts the timer.
 template <class Check>
 void ask(const Check& check, std::int64_t now, std::int64_t& due, std::int64_t every) {
   if (now < due) return;
   const bool first = due == 0;
   due = now + every;
   if (first) return;
-  due = std::numeric_limits<std::int64_t>::max();  // not within itself
+  due = std::numeric_limits<std::int64_t>::max();  // prevents re-entry
   try {
     check();
   } catch (...) {
@@ -58,13 +58,13 @@ void ask(const Check& check, std::int64_t now, std::int64_t& due, std::int64_t e
     ++state.interrupted;
     throw;
   }
-  due = coarse_time() + every;  // however long it took
+  due = coarse_time() + every;  // the interval starts after the check ends
 }
 
-std::atomic<bool> pressed{false};  // and no call has ended for it
+std::atomic<bool> pressed{false};  // Ctrl-C was pressed and has not yet interrupted a call
 static_assert(std::atomic<bool>::is_always_lock_free);
 
-// Scopes that live, and what the process did on Ctrl-C before the first.
+// The live scopes, and the Ctrl-C handler that the process had before the first one.
 struct Taken {
   ForkMutex mutex;
   int scopes = 0;
@@ -79,7 +79,7 @@ Taken& taken() {
 
 void note(int) {
   if (!pressed.exchange(true)) return;
-  taken().ctrl_c.give_back();  // nobody answers
+  taken().ctrl_c.give_back();  // the previous Ctrl-C was never handled
   std::raise(SIGINT);
 }
 
@@ -142,7 +142,7 @@ CtrlC::CtrlC()
           [] {
             if (pressed.exchange(false)) throw Interrupted();
           },
-          TimeSpan(0.0)) {  // asked each time: that costs less than the clock
+          TimeSpan(0.0)) {  // checks on every poll, which is cheaper than reading the clock
   Taken& all = taken();
   const std::lock_guard lock(all.mutex);
   if (all.scopes++ > 0) return;

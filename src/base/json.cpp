@@ -12,14 +12,14 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
-// Texts of JSON: the library reads them, its events become values here, and numbers are written as
-// it writes them.
+// Parsing and writing of JSON text. The JSON library parses, and its events are turned into values
+// here. Numbers are written in the library's format.
 namespace spiraltorch {
 namespace {
 
 using Library = nlohmann::json;
 
-// Where the first list or object begins that is too deep, counted from 1.
+// Returns the 1-based position of the first list or object that is nested too deeply.
 std::size_t place_too_deep(std::string_view text) {
   int level = 0;
   bool quoted = false;
@@ -37,7 +37,8 @@ std::size_t place_too_deep(std::string_view text) {
   return text.size();
 }
 
-// "unexpected end of input", of the library's longer message, which repeats what it read last.
+// Extracts the reason, such as "unexpected end of input", from the library's longer message, which
+// also quotes the last input read.
 std::string_view reason(std::string_view message) {
   constexpr std::string_view kBefore = " - ";
   const std::size_t at = message.find(kBefore);
@@ -46,7 +47,7 @@ std::string_view reason(std::string_view message) {
   return message.substr(0, message.find(';'));
 }
 
-// Goes over a text for the library, and looks for an interruption now and then.
+// An iterator that feeds text to the JSON library and periodically checks for interrupts.
 class Characters {
  public:
   using iterator_category = std::forward_iterator_tag;
@@ -74,7 +75,7 @@ class Characters {
   const char* at_ = nullptr;
 };
 
-// A name that stands there twice, or null.
+// Returns a name that occurs twice, or null.
 const std::string* repeated(const std::vector<JsonMember>& members) {
   constexpr std::size_t kFew = 16;
   if (members.size() <= kFew) {
@@ -94,7 +95,7 @@ const std::string* repeated(const std::vector<JsonMember>& members) {
   return twice == names.end() ? nullptr : *twice;
 }
 
-// Keeps the last value of each name, at the place of the first.
+// Merges duplicate names, keeping the last value at the position of the first.
 void merge(std::vector<JsonMember>& members) {
   std::map<std::string, std::size_t> positions;
   std::vector<JsonMember> retained;
@@ -114,7 +115,7 @@ void append_number(std::string& out, double value) {
     out += "null";
     return;
   }
-  // The library's dump() would allocate for every number; files keep the form that it gives them.
+  // Format as the library's dump() does, but without its allocation for every number.
   std::array<char, 64> buffer;
   char* end = nlohmann::detail::to_chars(buffer.data(), buffer.data() + buffer.size(), value);
   out.append(buffer.data(), end);
@@ -139,8 +140,8 @@ JsonTextError::JsonTextError(std::string_view fault, std::size_t byte, std::stri
       fault_(fault),
       byte_(byte) {}
 
-// Receives the library's events; true lets it continue. Lists and objects stay on a stack until
-// they end, then move into the one around them.
+// Builds values from the parser's events; a handler returns true to continue. Lists and objects
+// stay on a stack until they end, then move into their parent.
 class Json::Builder {
  public:
   Builder(std::string_view text, JsonNames rule) : text_(text), rule_(rule) {}
@@ -152,9 +153,9 @@ class Json::Builder {
   bool number_integer(std::int64_t value) { return add(value); }
   bool number_unsigned(std::uint64_t value) { return add(value); }
   bool number_float(double value, const std::string& /*text*/) { return add(value); }
-  // Copies: the library's strings have room to spare.
+  // Copies the string, because the library's strings have excess capacity.
   bool string(std::string& value) { return add(std::string_view(value)); }
-  bool binary(Library::binary_t& /*value*/) { return false; }  // no text has any
+  bool binary(Library::binary_t& /*value*/) { return false; }  // never occurs in JSON text
   bool key(std::string& name) {
     names_.emplace_back(std::string_view(name));
     return true;
@@ -208,13 +209,13 @@ class Json::Builder {
   JsonNames rule_;
   Json result_;
   std::vector<Json> open_;
-  std::vector<std::string> names_;  // of members whose value is not complete
+  std::vector<std::string> names_;  // names of members whose value is incomplete
 };
 
 Json Json::parse(std::string_view text, JsonNames names) {
   Builder builder(text, names);
   Library::sax_parse(Characters(text.data()), Characters(text.data() + text.size()), &builder);
-  // The library takes a NUL for the end; nothing may be lost behind it.
+  // The library treats NUL as the end of input, so make sure that no content follows one.
   constexpr std::string_view kPadding{" \t\r\n\0", 5};
   const std::size_t lost = text.find_first_not_of(kPadding, text.find('\0'));
   if (lost != std::string_view::npos) {

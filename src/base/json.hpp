@@ -28,14 +28,14 @@ class JsonError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// A text is not valid JSON.
+/// The error for a text that is not valid JSON.
 class JsonTextError : public JsonError {
  public:
   /// `fault` must be a string literal.
   JsonTextError(std::string_view fault, std::size_t byte, std::string_view detail = {});
-  /// "a syntax error", "a number beyond double" or `Json::kTooDeep`.
+  /// Returns the kind of error: "a syntax error", "a number beyond double" or `Json::kTooDeep`.
   [[nodiscard]] std::string_view fault() const noexcept { return fault_; }
-  /// The byte at which the error was found, from 1.
+  /// Returns the 1-based byte position of the error.
   [[nodiscard]] std::size_t byte() const noexcept { return byte_; }
 
  private:
@@ -47,13 +47,14 @@ struct JsonStyle {
   int indent = -1;      ///< spaces per level; below 0: a single line
   bool spaced = false;  ///< in a single line, spaces after commas and colons
   bool sorted = false;  ///< sorts members by name
-  bool repair = false;  ///< U+FFFD for what is not UTF-8, which is an error otherwise
+  bool repair = false;  ///< replaces invalid UTF-8 by U+FFFD instead of throwing
 };
 
 /// How duplicate names in an object are treated: the last value wins, or the text is refused.
 enum class JsonNames : std::uint8_t { last, unique };
 
-/// null, a truth value, a number, a string, a list or an object, whose members keep their order.
+/// A JSON value: null, a boolean, a number, a string, a list or an object. Object members keep
+/// their order.
 class Json {
  public:
   /// The maximum nesting depth of values and texts. It bounds all recursion, including the
@@ -105,10 +106,11 @@ class Json {
 
   [[nodiscard]] static Json array(std::initializer_list<Json> items = {});
   [[nodiscard]] static Json object();
-  /// `JsonTextError` for a text that is no JSON; `JsonError` for a name that is not unique.
+  /// Parses a text. Throws `JsonTextError` for invalid JSON, and `JsonError` for a duplicate name
+  /// if names must be unique.
   [[nodiscard]] static Json parse(std::string_view text, JsonNames names = JsonNames::last);
-  /// Numbers read back as they were; those that are not finite become null. `invalid_value` for a
-  /// string that is not UTF-8.
+  /// Serialises the value. Finite numbers round-trip exactly, and others become null. Throws
+  /// `invalid_value` for a string that is not UTF-8.
   [[nodiscard]] std::string dump(const JsonStyle& style = {}) const;
 
   [[nodiscard]] bool is_null() const noexcept { return type_ == Type::null; }
@@ -127,7 +129,7 @@ class Json {
   /// "null", "boolean", "number", "string", "array" or "object".
   [[nodiscard]] const char* type_name() const noexcept { return name_of(type_); }
 
-  /// Items of a list or members of an object; 0 for all else.
+  /// Returns the number of items of a list or members of an object, and 0 for other types.
   [[nodiscard]] std::size_t size() const noexcept;
   [[nodiscard]] bool empty() const noexcept { return size() == 0; }
   [[nodiscard]] const Json* begin() const;  ///< a list's items
@@ -140,14 +142,14 @@ class Json {
   [[nodiscard]] const Json& at(std::string_view name) const;
   [[nodiscard]] const Json& operator[](std::size_t index) const { return at(index); }
   [[nodiscard]] const Json& operator[](std::string_view name) const { return at(name); }
-  /// Null where there is no such member.
+  /// Returns the member, or null if there is none.
   [[nodiscard]] const Json* find(std::string_view name) const noexcept;
   [[nodiscard]] bool contains(std::string_view name) const noexcept {
     return find(name) != nullptr;
   }
 
-  /// As bool, number, std::string, or vector, array or map of such. A whole number is never cut or
-  /// wrapped: `JsonError`, as for any other type.
+  /// Converts to a bool, a number, a std::string, or a vector, array or map of these. Throws
+  /// `JsonError` for a wrong type, and rather than truncate or wrap an integer.
   template <class T>
   [[nodiscard]] T get() const {
     T out{};
@@ -187,7 +189,7 @@ class Json {
   friend bool operator==(const Json& a, const Json& b);
 
  private:
-  // From `string` on, values own memory.
+  // The types from `string` on own memory.
   enum class Type : std::uint8_t {
     null,
     boolean,
@@ -200,7 +202,7 @@ class Json {
   };
   union Value {
     bool boolean;
-    std::uint64_t whole;  // of a negative number, its two's complement
+    std::uint64_t whole;  // two's complement if the number is negative
     double floating;
     std::string* string;
     std::vector<Json>* array;

@@ -27,8 +27,8 @@ inline constexpr bool kIsOptional = false;
 template <class T>
 inline constexpr bool kIsOptional<std::optional<T>> = true;
 
-/// `Fields::items(value)`, if there is one, ties the members of a struct that is stored as a list.
-/// A double that is not finite, and an empty optional, are null.
+/// Writes a struct as JSON. A struct is stored as a list if `Fields::items(value)` exists to tie
+/// its members. Non-finite doubles and empty optionals become null.
 template <class Fields = void>
 struct FieldWriter {
   Json& out;

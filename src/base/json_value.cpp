@@ -140,7 +140,7 @@ std::uint64_t Json::whole(std::int64_t least, std::uint64_t most) const {
     return value_.whole;
   }
   const double value = number();
-  if (type_ == Type::floating && value == std::trunc(value)) {  // 3.0, as some writers have it
+  if (type_ == Type::floating && value == std::trunc(value)) {  // some writers emit integers as 3.0
     if (value >= 0 && value < 0x1p64) {
       return Json(static_cast<std::uint64_t>(value)).whole(least, most);
     }

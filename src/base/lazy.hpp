@@ -10,8 +10,8 @@
 
 namespace spiraltorch {
 
-/// A value that its first use computes. Threads share it without a lock: those that race must
-/// compute the same, and all of them get the first result.
+/// A value that is computed on first use. Threads share it without a lock. Racing threads must
+/// compute equal values, and all of them get the first result.
 template <class T>
 class Lazy : NonCopyable {
  public:

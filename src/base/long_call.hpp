@@ -1,4 +1,4 @@
-// The reporting side of progress: what a long call tells a ProgressScope.
+// The interface through which a long call reports progress to a ProgressScope.
 #pragma once
 
 #include <atomic>

@@ -16,7 +16,7 @@ constexpr std::size_t kMostSlips = 3;
 constexpr int kFar = std::numeric_limits<int>::max() / 2;
 constexpr std::size_t kLongestShown = 80;  // bytes of a name in a message
 
-// Case and the ways to part words make no difference.
+// Normalises a character, so that case and the choice of word separator are ignored.
 char folded(char c) { return c == ' ' || c == '-' ? '_' : small_letter(c); }
 
 // Whether a word may end before this character.
@@ -26,7 +26,7 @@ bool parts_words(char c) {
   return !letter && !digit && static_cast<unsigned char>(c) < 0x80;
 }
 
-// What is unlike between a name as given and others; bytes stand for characters.
+// Measures how much other names differ from a given name. Each byte counts as one character.
 class Comparison {
  public:
   explicit Comparison(std::string_view name) : name_(name.size(), ' ') {
@@ -34,7 +34,8 @@ class Comparison {
     slips_ = name.size() < 3 ? 0 : name.size() < 6 ? 1 : name.size() < 12 ? 2 : kMostSlips;
   }
 
-  // Twice the slips, and 1 more for a beginning, 2 for a word within; nothing where it is too much.
+  // Returns twice the edit distance, plus 1 for a prefix match or 2 for a match of an inner word.
+  // Returns nothing if the names differ too much.
   [[nodiscard]] std::optional<int> unlikeness(std::string_view other) const {
     const int slips = by_slips(other);
     if (slips < kFar) return slips;
@@ -43,11 +44,13 @@ class Comparison {
   }
 
  private:
-  // Of the edits' table: columns i − slips_ … i + slips_ of row i, with a far cell at each end.
+  // Row i of the banded edit-distance table: columns i − slips_ … i + slips_, with a sentinel at
+  // each end.
   using Row = std::array<int, 2 * kMostSlips + 3>;
 
-  // Edits (insert, delete, change, swap neighbours) that turn the name into `other` or into a
-  // beginning of it that ends with a word. Only as far from the diagonal as slips reach.
+  // Scores the edits (insertion, deletion, substitution, transposition) that turn the name into
+  // `other`, or into a prefix of it that ends a word. Only `slips_` cells on each side of the
+  // diagonal are computed.
   [[nodiscard]] int by_slips(std::string_view other) const {
     const auto reach = static_cast<std::ptrdiff_t>(slips_);
     const auto rows = std::ssize(name_), columns = std::ssize(other);
@@ -73,7 +76,7 @@ class Comparison {
     return best;
   }
 
-  // Row i from the two before it; returns its least cell.
+  // Computes row i from the two previous rows, and returns its minimum.
   int fill(std::string_view other, std::ptrdiff_t i, Row& now, const Row& last,
            const Row& before) const {
     const auto reach = static_cast<std::ptrdiff_t>(slips_);
@@ -140,14 +143,14 @@ std::vector<std::string> nearest_of(std::string_view name, const Names& names, s
   std::partial_sort(found.begin(), found.begin() + static_cast<std::ptrdiff_t>(count), found.end());
   std::vector<std::string> out;
   for (std::size_t i = 0; i < count; ++i) {
-    // Beside a likely name a less likely one only distracts.
+    // Suggest only the names that are about as close as the best one.
     if (found[i].unlikeness / 2 == found[0].unlikeness / 2)
       out.emplace_back(names[found[i].position]);
   }
   return out;
 }
 
-constexpr std::size_t kMany = 5000;  // names whose search is felt
+constexpr std::size_t kMany = 5000;  // searching this many names takes noticeable time
 
 std::int64_t now() {
   return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::microseconds(1);
@@ -180,7 +183,7 @@ std::vector<int> name_unlikeness(std::string_view name, std::span<const std::str
 
 std::string did_you_mean(std::string_view name, std::span<const std::string> names) {
   static std::atomic<std::int64_t> resting_until{0};
-  if (name.size() > kLongestShown + kMostSlips) return {};  // what is near is too long to show
+  if (name.size() > kLongestShown + kMostSlips) return {};  // matches too long to show
   if (names.size() < kMany) return question(nearest_of(name, names, 3));
   const std::int64_t began = now();
   if (began < resting_until) return {};

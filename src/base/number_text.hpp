@@ -15,12 +15,12 @@ namespace spiraltorch {
           std::to_chars(out.data(), out.data() + out.size(), value, format, digits).ptr};
 }
 
-/// With so many decimal places. NaN is "nan", whatever its sign.
+/// Formats a number with `decimals` decimal places. NaN is "nan", whatever its sign.
 [[nodiscard]] inline std::string fixed(double value, int decimals) {
   return std::isnan(value) ? "nan" : number_text(value, std::chars_format::fixed, decimals);
 }
 
-/// Rounded to an integer, with thousands separators: "1,234,567".
+/// Formats a number as a rounded integer with thousands separators: "1,234,567".
 [[nodiscard]] inline std::string grouped(double value) {
   std::string out = fixed(value, 0);
   if (!std::isfinite(value)) return out;

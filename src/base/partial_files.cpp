@@ -19,9 +19,9 @@ namespace fs = std::filesystem;
 constexpr std::string_view kEnd = ".partial";
 constexpr std::size_t kTagLength = 8;
 constexpr std::int64_t kOld = std::int64_t{24} * 60 * 60;  // seconds
-constexpr int kMostEntries = 10'000;  // looked at: saving stays quick in a huge folder
+constexpr int kMostEntries = 10'000;  // entries to scan, so saving stays fast in a huge folder
 
-// Found once: every file that is written asks for it.
+// Returns this machine's tag, which is cached because every file write needs it.
 const std::string& machine_tag() {
   static const std::string tag = [] {
     const std::string facts = system::process_space();
@@ -30,7 +30,8 @@ const std::string& machine_tag() {
   return tag;
 }
 
-// Cut, for a name may be as long as the file system allows; between characters, as macOS wants it.
+// Returns the prefix of the target's temporary names. The name is truncated, since it may already
+// have the maximum length, and at a character boundary, as macOS requires.
 std::string beginning_of(const fs::path& target) {
   constexpr std::size_t kMost = 200, kLongest = 4;  // bytes of a name and of a character
   const std::string name = system::text_of(target.filename());
@@ -44,7 +45,7 @@ struct Origin {
   std::string_view machine{};  ///< empty in older names
 };
 
-// Who wrote "<process>.<count>[.<machine>]".
+// Parses the writer's identity from "<process>.<count>[.<machine>]".
 std::optional<Origin> origin_of(std::string_view middle) {
   Origin out;
   unsigned count = 0;

@@ -6,7 +6,7 @@
 
 namespace spiraltorch {
 
-/// A fresh name for what is written before it replaces `target`, in the same folder:
+/// Returns a unique name for the temporary file that will replace `target`, in the same folder:
 /// "<name>.<process>.<count>.<machine>.partial".
 [[nodiscard]] std::filesystem::path partial_name(const std::filesystem::path& target);
 

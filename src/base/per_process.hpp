@@ -47,7 +47,7 @@ class ForkMutex : NonCopyable {
   ~ForkMutex() { delete state_.load(); }
   void lock() { current().mutex.lock(); }
   [[nodiscard]] bool try_lock_for(std::chrono::milliseconds time) {
-    // Waits on the system clock, because GCC 12's ThreadSanitizer does not know the steady one.
+    // Waits on the system clock, because GCC 12's ThreadSanitizer lacks steady-clock support.
     return current().mutex.try_lock_until(std::chrono::system_clock::now() + time);
   }
   void unlock() { state_.load()->mutex.unlock(); }
@@ -60,13 +60,13 @@ class ForkMutex : NonCopyable {
   State& current() {
     State* now = state_.load();
     if (now->process == process_number()) return *now;
-    auto made = std::make_unique<State>();  // the parent's may be locked: it is left alone
+    auto made = std::make_unique<State>();  // the parent's state may be locked, so leave it alone
     return state_.compare_exchange_strong(now, made.get()) ? *made.release() : *now;
   }
   std::atomic<State*> state_;
 };
 
-/// Whether nobody held the lock when the process forked, so that what it guards is whole.
+/// Returns whether the mutex was unlocked at the fork, so that the data it guards is consistent.
 inline bool is_free_after_fork(std::mutex& mutex) {
   const std::unique_lock lock(mutex, std::try_to_lock);
   return lock.owns_lock();

@@ -3,9 +3,8 @@
 
 namespace spiraltorch {
 
-/// The calling thread's own T, one for each `Tag`. A plain `thread_local` is gone when static
-/// objects are destroyed, and these may still compute. They get a new one here, which is never
-/// freed.
+/// Returns the calling thread's T, one for each `Tag`. A plain `thread_local` is destroyed before
+/// static objects, whose destructors may still need it. They get a new T, which is never freed.
 template <class T, class Tag = T>
 [[nodiscard]] T& per_thread() {
   constinit thread_local T* own = nullptr;

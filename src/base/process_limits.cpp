@@ -23,7 +23,7 @@ std::string first_line(const std::string& path) {
   return line;
 }
 
-// The number that a text begins with; "max", which stands for no limit, has none.
+// Parses the number at the start of a text. Returns nothing for "max", which means no limit.
 std::optional<std::int64_t> leading_number(std::string_view text) {
   std::int64_t number = 0;
   const auto end = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -34,8 +34,8 @@ bool lists(const std::string& names, std::string_view name) {
   return text(',', names, ',').find(text(',', name, ',')) != std::string::npos;
 }
 
-// The process' group in the hierarchy of a controller, as its mounts name it; nothing where there
-// is none. Version 2 has one hierarchy for all controllers and gives it no name.
+// Returns the process's cgroup path for a controller, or nothing if there is none. cgroup v2 has a
+// single unnamed hierarchy for all controllers.
 std::optional<std::string> group_of(const std::string& root, std::string_view controller) {
   std::ifstream file(root + "/proc/self/cgroup");
   for (std::string line; std::getline(file, line);) {  // "4:cpu,cpuacct:/group" or "0::/group"
@@ -49,8 +49,8 @@ std::optional<std::string> group_of(const std::string& root, std::string_view co
   return std::nullopt;
 }
 
-// What of a group's path lies below a mount whose top folder is the group `top`. A container may
-// see its host's path and have mounted its own group alone.
+// Returns a cgroup's path relative to a mount whose root is the cgroup `top`. A container may see
+// its host's path while mounting only its own cgroup.
 std::string below(std::string group, const std::string& top) {
   if (top != "/") {
     const bool inside = group.starts_with(top) && (group + '/')[top.size()] == '/';
@@ -59,7 +59,7 @@ std::string below(std::string group, const std::string& top) {
   return group.starts_with('/') && group.find("/..") == std::string::npos ? group : "";
 }
 
-// Folders of the process' group and of its parents, as far as they are mounted.
+// Returns the mounted folders of the process's cgroup and of its ancestors.
 std::vector<std::string> group_folders(const std::string& root, std::string_view controller) {
   std::vector<std::string> out;
   std::ifstream file(root + "/proc/self/mountinfo");
@@ -92,7 +92,7 @@ void lower_cores(std::int64_t& cores, std::string_view quota, std::string_view p
   if (time > 0 && of > 0) lower(cores, (time - 1) / of + 1);
 }
 
-// Numbers of a list like "0-3,8".
+// Expands a list such as "0-3,8" into its numbers.
 std::vector<std::int64_t> numbers_of(const std::string& list) {
   std::vector<std::int64_t> out;
   std::istringstream in(list);
@@ -126,7 +126,7 @@ std::vector<Cache> caches_of(const std::string& root, std::int64_t processor) {
   }
 }
 
-// Read once: describing the CPU is part of many calls.
+// Returns the process's cgroup limits, which are cached because many calls describe the CPU.
 const GroupLimits& own_limits() {
   static const GroupLimits limits = group_limits();
   return limits;

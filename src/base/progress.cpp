@@ -44,13 +44,13 @@ ProgressScope::ProgressScope(std::function<void(const CallProgress&)> report,
         CallProgress p{.call = call->name_, .done = call->done_.load(), .total = call->total_};
         const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - call->began_;
         p.seconds = passed.count();
-        if (p.total > 0) p.done = std::min(p.done, p.total);  // a file may be looked at twice
+        if (p.total > 0) p.done = std::min(p.done, p.total);  // a file may be read twice
         const std::int64_t here = p.done - call->first_;
         if (p.done < p.total && here > 0) {
           p.seconds_left =
               p.seconds * static_cast<double>(p.total - p.done) / static_cast<double>(here);
         }
-        const Reporting alone;  // what it computes is not told, or it would never end
+        const Reporting alone;  // the callback's own work is not reported, which would recurse
         report_(p);
       }, every) {}
 

@@ -37,12 +37,12 @@ SafetensorsReader::SafetensorsReader(std::string_view op, std::string path)
     : op_(op), path_(std::move(path)) {
   if (read_header()) return;
 
-  // Reading everything also says what is wrong with a path.
+  // Read the whole file instead, which also reports the error for a bad path.
   layout_ = {.file = read_safetensors(op_, path_)};
   has_verdict_ = true;
 }
 
-// Returns false for what has to be read whole.
+// Returns false if the input must be read whole.
 bool SafetensorsReader::read_header() {
   const bool is_file = StreamPath::input(path_) == nullptr &&
                        path_.find('\0') == std::string::npos &&
@@ -83,7 +83,7 @@ void SafetensorsReader::read_at(std::uint64_t offset, std::span<std::byte> to) {
   }
 }
 
-// The time of the status is no evidence: it also changes when another file is renamed onto this
+// Ignores the status change time (ctime), which also changes when another file is renamed onto this
 // one.
 void SafetensorsReader::check_unchanged() {
   const auto now = stamp_ ? system::stamp_of(file_.number) : std::nullopt;

@@ -17,9 +17,10 @@
 
 namespace spiraltorch {
 
-/// Reads one version of a file, or throws `FormatError`, whatever happens to the file meanwhile.
-/// The checksum covers the very bytes that the caller gets. Nothing is mapped, because a mapped
-/// file that shrinks ends the process. Streams and pipes are read whole by the constructor.
+/// Reads one consistent version of a file or throws `FormatError`, even if the file changes
+/// meanwhile. The checksum covers exactly the bytes that the caller gets. The file is not
+/// memory-mapped, because truncating a mapped file would kill the process. The constructor reads
+/// streams and pipes whole.
 class SafetensorsReader : NonCopyable {
  public:
   /// Takes the next piece of an entry. Pieces hold whole numbers of any type.
@@ -35,7 +36,7 @@ class SafetensorsReader : NonCopyable {
   /// an entry to skip. The bytes may be those of a damaged file until this call has returned.
   void read(const std::function<Take(const SafetensorsEntry&)>& taker_of);
 
-  /// Calls `use`, which examines the header and calls `read`. If it finds fault with a file that is
+  /// Calls `use`, which examines the header and calls `read`. If `use` rejects a file that is
   /// damaged, the error about the damage is thrown instead.
   template <class Use>
   auto checked(const Use& use) {
@@ -61,7 +62,7 @@ class SafetensorsReader : NonCopyable {
   std::string_view op_;
   std::string path_;
   Descriptor file_;
-  std::optional<system::FileStamp> stamp_;  // from before the first byte was read
+  std::optional<system::FileStamp> stamp_;  // taken before the first byte was read
   std::vector<std::byte> start_;            // the bytes before the tensors
   SafetensorsLayout layout_;
   bool has_verdict_ = false;  // whether the file was found intact, damaged or changed

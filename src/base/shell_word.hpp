@@ -20,7 +20,7 @@ namespace spiraltorch {
   return out + "'";
 }
 
-/// The same for a path, which the program must not take for an option.
+/// Quotes a path for a shell if necessary, and keeps it from being parsed as an option.
 [[nodiscard]] inline std::string path_word(const std::string& path) {
   return shell_word(path.size() > 1 && path[0] == '-' ? "./" + path : path);
 }

@@ -8,7 +8,7 @@
 namespace spiraltorch {
 namespace {
 
-// U+0080 to U+009F too: terminals take U+009B for the beginning of a command.
+// Includes U+0080 to U+009F, because terminals treat U+009B as the start of an escape sequence.
 bool is_control(std::uint32_t code) {
   return (code < 0x20 && code != '\t') || (code >= 0x7F && code < 0xA0);
 }

@@ -11,7 +11,7 @@ namespace spiraltorch {
 /// cannot control a terminal.
 [[nodiscard]] std::string printable(std::string_view text);
 
-/// The same, but line ends are preserved.
+/// Like `printable`, but preserves line breaks.
 [[nodiscard]] std::string printable_lines(std::string_view text);
 
 /// The printable form of about the first 80 bytes, cut at a character boundary, for messages.

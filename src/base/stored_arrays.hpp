@@ -70,12 +70,13 @@ struct StoredArrays {
   [[nodiscard]] std::string note(const char* key) const {
     return file.metadata.contains(key) ? file.metadata.at(key) : std::string();
   }
-  /// What keeps the file's memory alive, for views that outlive it.
+  /// Returns the owner of the file's memory, for views that outlive the file.
   [[nodiscard]] std::shared_ptr<const void> owner() const {
     return file.mapped != nullptr ? file.mapped : file.storage;
   }
 
-  /// A tensor of this element type. With `cols` it is a matrix, and has `rows` if they are given.
+  /// Returns a tensor of element type T. With `cols` it must be a matrix with that many columns,
+  /// and with `rows` rows if that is given too.
   template <class T>
   [[nodiscard]] const SafetensorsEntry& entry(const char* name,
                                               std::optional<std::int64_t> cols = {},
@@ -91,7 +92,7 @@ struct StoredArrays {
                 cols ? text(" and shape [", rows ? text(*rows) : "n", ", ", *cols, "]") : ""));
   }
 
-  /// The elements of such a tensor, in the file's memory.
+  /// Returns a view of a tensor's elements in the file's memory.
   template <class T>
   [[nodiscard]] std::span<const T> view(const char* name,
                                         std::optional<std::int64_t> cols = {}) const {

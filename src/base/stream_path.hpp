@@ -20,7 +20,7 @@ class StreamPath : NonCopyable {
   // NOLINTNEXTLINE(google-explicit-constructor)
   [[nodiscard]] operator const std::string&() const noexcept { return name(); }
 
-  /// The stream that a path stands for, or null.
+  /// Returns the stream that is registered for a path, or null.
   [[nodiscard]] static std::istream* input(std::string_view path) noexcept;
   [[nodiscard]] static std::ostream* output(std::string_view path) noexcept;
 

@@ -11,12 +11,12 @@
 namespace spiraltorch {
 namespace {
 
-// A hundredth of a pixel is as much as anyone sees.
+// Rounds to a hundredth of a pixel, since finer detail is invisible.
 double rounded(double length) { return std::round(length * 100.0) / 100.0 + 0.0; }
 
 std::string escaped(std::string_view plain) {
   std::string out = detail::escape_xml(printable(plain));
-  // XML has no such characters.
+  // Escape U+FFFE and U+FFFF, which XML forbids.
   for (std::size_t i = 0; (i = out.find("\xEF\xBF", i)) != std::string::npos; ++i) {
     if (out[i + 2] == '\xBE')
       out.replace(i, 3, "\\uFFFE");
@@ -26,13 +26,13 @@ std::string escaped(std::string_view plain) {
   return out;
 }
 
-// In parts of the font's size.
+// Returns the estimated width of a UTF-8 byte, as a fraction of the font size.
 double width_of_byte(unsigned char c) {
   constexpr std::string_view kNarrow = "iljtfrI.,:;'|!()[] ";
   constexpr std::string_view kWide = "mwMW@%";
-  if (c >= 0xE3) return 1.05;  // the first byte of East Asian letters and pictures
-  if (c >= 0xC0) return 0.7;   // of other letters beyond ASCII
-  if (c >= 0x80) return 0.0;   // any later byte
+  if (c >= 0xE3) return 1.05;  // lead byte of East Asian characters and emoji
+  if (c >= 0xC0) return 0.7;   // lead byte of other non-ASCII characters
+  if (c >= 0x80) return 0.0;   // continuation byte
   if (kNarrow.find(static_cast<char>(c)) != std::string_view::npos) return 0.42;
   if (kWide.find(static_cast<char>(c)) != std::string_view::npos) return 1.0;
   return c >= 'A' && c <= 'Z' ? 0.74 : 0.64;

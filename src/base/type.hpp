@@ -10,7 +10,7 @@ namespace spiraltorch {
 template <class T>
 [[nodiscard]] bool has_type(const T& object) noexcept {
   static_assert(std::is_polymorphic_v<T>);
-  // The Itanium C++ ABI has it right before the virtual functions.
+  // The Itanium C++ ABI stores the type_info pointer just before the vtable's function pointers.
   const void* const* virtuals = *reinterpret_cast<const void* const* const*>(&object);
   return virtuals[-1] != nullptr;
 }

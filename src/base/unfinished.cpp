@@ -21,7 +21,7 @@ std::optional<std::int64_t> epochs_if_unfinished(const SafetensorsMetadata& meta
   };
   if (!value("format").starts_with("spiraltorch.embedding/")) return {};
 
-  // Files before 0.6.0 have the number only as an option, if it was given.
+  // Files older than 0.6.0 store the planned epochs only in their options, and only if given.
   std::int64_t planned = number(kEpochsPlanned);
   if (planned == 0 && number("epochs_done") > 0) {
     try {

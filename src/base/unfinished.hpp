@@ -13,7 +13,7 @@ namespace spiraltorch {
 /// A key of the metadata, which only an unfinished embedding has.
 inline constexpr const char* kEpochsPlanned = "epochs_planned";
 
-/// The epochs that an unfinished embedding was to be trained for; nothing for any other file.
+/// Returns the planned number of epochs of an unfinished embedding, or nothing for any other file.
 [[nodiscard]] std::optional<std::int64_t> epochs_if_unfinished(const SafetensorsMetadata& metadata);
 
 /// Warns of an unfinished embedding, with the command that resumes it.

@@ -7,9 +7,8 @@
 namespace spiraltorch {
 namespace {
 
-// Letters that a mark behind them changes, each followed by what the two become: the canonical
-// compositions of the Unicode Standard (UnicodeData.txt, version 14) for the marks of living
-// scripts.
+// The base letters that combine with a mark, each followed by the composed character. These are the
+// canonical compositions of Unicode 14 (UnicodeData.txt) for the marks of living scripts.
 struct Compositions {
   std::uint32_t mark;
   const char* pairs;
@@ -93,8 +92,8 @@ Table make_table() {
   return out;
 }
 
-// What two code points are together, or 0. Korean syllables follow a formula (The Unicode Standard,
-// section 3.12).
+// Returns the composition of two code points, or 0. Korean syllables follow a formula (The Unicode
+// Standard, section 3.12).
 std::uint32_t compose_pair(std::uint32_t first, std::uint32_t second) {
   static const Table table = make_table();
   if (first - kLead < kLeads && second - kVowel < kVowels) {

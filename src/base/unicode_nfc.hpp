@@ -11,8 +11,8 @@ namespace spiraltorch {
 /// Whether a text has marks that `composed` may join with the letter before them.
 [[nodiscard]] bool may_compose(std::string_view text) noexcept;
 
-/// UTF-8 text with letters and their marks joined, as Unicode's form C has them: macOS writes é as
-/// e and a mark, most others as one character.
+/// Composes the letters and combining marks of UTF-8 text, as Unicode NFC does. macOS writes é as e
+/// plus a mark, and most other systems as one character.
 [[nodiscard]] std::string composed(std::string_view text);
 
 /// A Latin or Greek letter without its accents or stroke: e for é, l for ł. Other code points are

@@ -8,8 +8,8 @@
 
 namespace spiraltorch {
 
-/// Calls `verify`, which throws for a damaged file, unless it has returned for a file with the same
-/// stamp and the same hash of its header. The stamp must be from before the file was read.
+/// Calls `verify`, which throws for a damaged file, unless it has already succeeded for a file with
+/// the same stamp and header hash. The stamp must have been taken before the file was read.
 void verify_once(const system::FileStamp& stamp, std::uint64_t header_hash,
                  const std::function<void()>& verify);
 

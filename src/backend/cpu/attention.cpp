@@ -16,7 +16,7 @@ namespace {
 constexpr std::int64_t kAttentionRows = 64;     // query rows per task
 constexpr std::int64_t kSingleQueryKeys = 128;  // keys per task at most, for a single query
 
-// The operands of either form of the kernels.
+// The operands of the forward or the backward attention kernel.
 class AttentionOperands {
  public:
   AttentionOperands(const KernelArgs& args, bool backward)
@@ -62,21 +62,22 @@ class AttentionOperands {
   const std::int32_t* const offsets;
   const std::int64_t sequences;
   const std::int64_t key_dim;
-  const std::int64_t sharing;  // heads of queries for each head of keys
+  const std::int64_t sharing;  // query heads per key head
 
  private:
   const KernelArgs& args_;
   bool backward_, has_own_keys_;
 };
 
-// Weights the results of a sequence's blocks of keys by their shares of the softmax, in order.
+// Combines the results of a sequence's key blocks in order, each weighted by its fraction of the
+// softmax sum.
 void join_blocks(const AttentionOperands& x, std::int64_t sequence, std::int64_t blocks,
                  const float* results, const SoftmaxTotal* totals) {
   const std::int64_t heads = x.call.heads;
   AttentionHead h = x.head(sequence, 0);
   for (std::int64_t number = 0; number < heads; ++number, h.out += h.width) {
     float& log_sum = h.log_sums[number * x.out.rows];
-    if (blocks == 1) {  // it has written the result itself
+    if (blocks == 1) {  // a single block has already written the result
       log_sum = totals[number].top + std::log(totals[number].sum);
       continue;
     }
@@ -97,9 +98,9 @@ void join_blocks(const AttentionOperands& x, std::int64_t sequence, std::int64_t
   }
 }
 
-// One query for each sequence, as in decoding. A task reads a block of whole rows of the cache, and
-// the blocks depend on the number of keys alone. The keys' heads are divided only where there are
-// fewer blocks than threads.
+// Computes attention with one query per sequence, as in decoding. A task reads a block of whole
+// rows of the cache, and the blocks depend only on the number of keys. Key heads are split across
+// tasks only if there are fewer blocks than threads.
 void attend_single_queries(const AttentionOperands& x) {
   std::vector<std::int64_t> first_blocks{0};
   std::int64_t work = 0;
@@ -154,16 +155,16 @@ void clear_key_gradients(const AttentionHead& h) {
   }
 }
 
-// A task takes the blocks of queries that begin in its rows; in the backward pass, where all
-// queries add to the gradients of the keys, the sequences that begin there.
+// A task takes the query blocks that begin in its rows. In the backward pass it takes the sequences
+// that begin there, because all of a sequence's queries add to the same key gradients.
 template <bool backward>
 void attend(const KernelArgs& args) {
   const AttentionOperands x(args, backward);
   const bool has_other_keys = args.in[1].rows > 1;
   if (!backward && has_other_keys && x.call.longest == 1) return attend_single_queries(x);
 
-  // The heads of short sequences stay in one task, which then reads whole rows. So do the heads
-  // that add to the gradient of the same keys.
+  // The heads of short sequences stay in one task, which then reads whole rows. Heads that add to
+  // the gradient of the same keys also stay in one task.
   const std::int64_t groups = x.call.longest <= kAttentionRows && !has_other_keys ? 1
                               : backward ? x.call.heads / x.sharing
                                          : x.call.heads;

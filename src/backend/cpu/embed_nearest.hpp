@@ -11,7 +11,8 @@
 
 namespace spiraltorch::cpu {
 
-/// Rows v are ordered by the key |u−v|²/(1−|v|²), which rises with their distance from the point u.
+/// The parameters of a scan. Rows v are ordered by the key |u−v|²/(1−|v|²), which increases with
+/// their distance from the query point u.
 struct NeighbourScan {
   const double* point = nullptr;
   std::int64_t k = 0;                                      ///< 0: all rows within the limit
@@ -21,8 +22,8 @@ struct NeighbourScan {
   double slack = 0;    ///< rows whose key exceeds the k-th by this fraction are included
 };
 
-/// The keys and rows of at least the k nearest rows of a float32 or float64 table, in ascending
-/// order.
+/// Returns the keys and indices of at least the k nearest rows of a float32 or float64 table, in
+/// ascending order.
 [[nodiscard]] std::vector<std::pair<double, std::int64_t>> scan_nearest(const KernelOperand& table,
                                                                         const NeighbourScan& scan);
 

@@ -17,7 +17,7 @@ namespace spiraltorch::cpu {
 inline constexpr double kFloatEps = 0x1p-24;  // float32's unit roundoff
 // the rounding bounds hold for sums up to this length
 inline constexpr std::int64_t kMostTerms = 1 << 20;
-inline constexpr std::int64_t kScreenedTileBytes = 98304;  // of a tile's coordinates
+inline constexpr std::int64_t kScreenedTileBytes = 98304;  // size of a tile's coordinates
 
 /// The number of nodes in a tile of the float32 filter: a multiple of kTilePad.
 [[nodiscard]] inline std::int64_t screened_tile(std::int64_t terms) {
@@ -44,7 +44,7 @@ template <class T>
   return sum;
 }
 
-/// The squared Euclidean distance of two rows, summed in the same order.
+/// Returns the squared Euclidean distance of two rows, summed in coordinate order.
 template <class A, class B>
 [[nodiscard]] double square_between(const A* a, const B* b, std::int64_t dim) {
   double sum = 0.0;
@@ -82,16 +82,17 @@ struct EmbedPoints {
 
   [[nodiscard]] const T* row(std::int64_t i) const { return table + i * dim; }
 
-  /// |u−v|²/(1−|v|²): increases with the distance of v from u.
+  /// Returns the sort key |u−v|²/(1−|v|²), which increases with the distance of v from u.
   [[nodiscard]] double order(std::int64_t u, std::int64_t v) const {
     return square_between(row(u), row(v), dim) / gaps[static_cast<std::size_t>(v)];
   }
 
-  /// The screen's weights of u, eight queries interleaved, and its limit: v is closer than an order
-  /// f only if |u|² − f + (1+f)|v|² − 2⟨u,v⟩ < 0. The float sum of n terms is off by at most
-  /// n·eps/(1 − n·eps) times the sum of their sizes, 2|u||v| + (1+f)|v|²; n = dim + 1 products and
-  /// sums, and one or two roundings more of each factor. The order of v and f, being rounded
-  /// themselves, add (dim + 8)·2⁻⁵¹ of 1 + f at most; underflow nothing near 1e-30.
+  /// Writes the float32 filter's weights for query u (eight queries are interleaved) and returns
+  /// its threshold. The key of v is below f only if |u|² − f + (1+f)|v|² − 2⟨u,v⟩ < 0.
+  /// The threshold allows for rounding. A float sum of n terms errs by at most n·eps/(1 − n·eps)
+  /// times the sum of their magnitudes, 2|u||v| + (1+f)|v|². Here n = dim + 1, plus one or two
+  /// roundings of each factor. Rounding f and the key of v adds at most (dim + 8)·2⁻⁵¹·(1 + f), and
+  /// underflow adds far less than 1e-30.
   float screen(std::int64_t u, double f, float* weights) const {
     const T* x = row(u);
     for (std::int64_t j = 0; j < dim; ++j) {

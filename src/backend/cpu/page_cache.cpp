@@ -10,15 +10,15 @@
 namespace spiraltorch::cpu {
 namespace {
 
-// Pages come and go in this unit, so that huge pages stay whole.
+// Pages are mapped and unmapped in chunks of this size, so that huge pages stay whole.
 constexpr std::size_t kChunk = std::size_t{2} << 20;
 
 std::size_t rounded_up(std::size_t bytes, std::size_t unit) {
   return (bytes + unit - 1) / unit * unit;
 }
 
-// Returns the whole chunks that hold one or more blocks of this size with little left over. They
-// exceed one block by at most four chunks.
+// Returns a size, in whole chunks, that holds one or more blocks of `size` bytes with little waste.
+// It exceeds one block by at most four chunks.
 std::size_t room_for_several(std::size_t size) {
   std::size_t best = rounded_up(size, kChunk);
   for (std::size_t whole = best; whole - size <= 4 * kChunk && best % size > best / 8;
@@ -30,8 +30,9 @@ std::size_t room_for_several(std::size_t size) {
 
 }  // namespace
 
-// The rest of a mapping's last huge page is resident, and serves a block of the same size only if
-// the next mapping adjoins it. While mappings do not adjoin, each takes several blocks instead.
+// The unused part of a mapping's last huge page is resident, but can serve a block of the same size
+// only if the next mapping is adjacent. While mappings are not adjacent, each is made large enough
+// for several blocks.
 std::size_t PageCache::map_for(std::size_t size) {
   const std::size_t least = rounded_up(size, kChunk);
   std::size_t whole = is_scattered_ ? room_for_several(size) : least;
@@ -68,7 +69,7 @@ void* PageCache::allocate(std::size_t bytes) {
     }
   }
 
-  // Systems tend to map new pages below the last ones, so the rest of a range stays at its low end.
+  // Systems tend to map new pages below the previous ones, so allocate from the range's high end.
   const Range range = *fit;
   const Range rest{range.size - size, range.begin};
   erase(range);
@@ -77,13 +78,13 @@ void* PageCache::allocate(std::size_t bytes) {
   const bool is_growing = used_ > peak_;
   peak_ = std::max(peak_, used_);
 
-  // A job that grows has outgrown its free ranges. One that does not will repeat its requests, so
-  // it may keep more: pages that it gave back would fault again in every step.
+  // A growing workload has outgrown its free ranges. A steady one will repeat its requests, so it
+  // may cache more: unmapped pages would fault again in every step.
   if (is_miss) {
     const std::size_t spare = std::max(is_growing ? peak_ / 8 : peak_ / 2, 4 * kChunk);
     shrink(peak_ + spare - used_);
   }
-  if (has_room_ahead) insert(rest);  // it is for the next blocks, and its pages are still untouched
+  if (has_room_ahead) insert(rest);  // untouched pages, kept for the next blocks
   return range.end() - size;
 }
 
@@ -110,7 +111,7 @@ void PageCache::insert(Range range) noexcept {
     by_address_.emplace(range.begin, range.size);
     by_size_.insert(range);
     cached_ += range.size;
-  } catch (const std::bad_alloc&) {  // without memory for the note, the pages go back
+  } catch (const std::bad_alloc&) {  // no memory to record the range: unmap it
     by_address_.erase(range.begin);
     (void)system::unmap_pages(range.begin, range.size);
   }
@@ -137,7 +138,7 @@ void PageCache::merge(Range range) noexcept {
   insert(range);
 }
 
-// Unmaps whole aligned units, from the smallest ranges on, until at most `most` bytes are cached.
+// Unmaps whole aligned units, smallest ranges first, until at most `most` bytes are cached.
 void PageCache::shrink_to(std::size_t most, std::size_t unit) noexcept {
   for (Range range{unit, nullptr}; cached_ > most;) {
     const auto next = by_size_.upper_bound(range);

@@ -1,4 +1,4 @@
-// The memory of large blocks: pages that are reused for blocks of any size.
+// A page cache for large allocations, whose pages are reused for blocks of any size.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,7 @@ class PageCache {
 
   [[nodiscard]] std::size_t cached() const noexcept { return cached_; }
   [[nodiscard]] std::size_t held() const noexcept { return used_ + cached_; }
-  /// The bytes that were ever taken from the system.
+  /// Returns the total number of bytes ever mapped.
   [[nodiscard]] std::size_t mapped() const noexcept { return mapped_; }
 
  private:
@@ -48,7 +48,7 @@ class PageCache {
   std::set<Range> by_size_;
   std::size_t used_ = 0, cached_ = 0, peak_ = 0, mapped_ = 0;
   const std::byte* last_mapping_ = nullptr;
-  bool is_scattered_ = false;  // whether the last two mappings did not adjoin
+  bool is_scattered_ = false;  // whether the last two mappings were not adjacent
 };
 
 }  // namespace spiraltorch::cpu

@@ -23,18 +23,19 @@
 namespace spiraltorch::cpu {
 namespace {
 
-constexpr std::int64_t kLeastRows = 24;  // of both sets; with fewer, preparing them costs too much
+constexpr std::int64_t kLeastRows = 24;  // minimum rows per set; fewer do not repay the setup
 constexpr std::int64_t kLeastDim = 16;
-constexpr std::int64_t kBlockRows = 96;     // of x: one task
-constexpr std::int64_t kChunkRows = 2048;   // of y: what is packed at a time
-constexpr std::int64_t kClusterRows = 256;  // of x: one task
+constexpr std::int64_t kBlockRows = 96;     // rows of x per task
+constexpr std::int64_t kChunkRows = 2048;   // rows of y that are packed at a time
+constexpr std::int64_t kClusterRows = 256;  // rows of x per cluster task
 constexpr std::int64_t kMirrorRows = 16;    // a cache line of each row that is read
-// A cluster gets a product if it has this many close pairs for each of its points, and if at least
-// one in this many of its pairs is close.
+// A cluster is recomputed by a matrix product if it has this many close pairs per point, and at
+// least 1/kClusterGain of its pairs are close.
 constexpr std::size_t kClusterGain = 4;
-constexpr double kFarthestSquare = 1e33;  // κ‖x‖² of the hyperboloid, a little before kLorentzMax
-// In the ball a point of the hyperboloid is rounded to double. A difference whose square is below
-// this fraction of the point's has fewer than nine digits.
+// Limit on κ‖x‖² on the hyperboloid, slightly inside kLorentzMax.
+constexpr double kFarthestSquare = 1e33;
+// Mapping a hyperboloid point to the ball rounds it to double. A difference whose squared norm is
+// below this fraction of the point's squared norm has fewer than nine correct digits.
 constexpr double kResolution = 1e-14;
 
 using Indices = std::vector<std::int64_t>;
@@ -49,7 +50,7 @@ std::int64_t padded_count(std::int64_t count) {
   return (count + kPairPadding - 1) / kPairPadding * kPairPadding;
 }
 
-// ⟨a, b⟩ in double, in several sums that the compiler keeps in vectors.
+// Returns ⟨a, b⟩ in double, using several partial sums so that the compiler can vectorise it.
 double inner_product(const double* a, const float* b, std::int64_t count) {
   std::array<double, 8> sums{};
   std::int64_t j = 0;
@@ -62,8 +63,9 @@ double inner_product(const double* a, const float* b, std::int64_t count) {
   return total;
 }
 
-// How a row x becomes the point p = factor·x of the unit ball. A gradient g by p and h by
-// −log(1 − ‖p‖²) is the gradient factor·g + (bend·⟨g, x⟩ + stretch·h)·x by the row.
+// Maps a row x to the point p = factor·x of the unit ball. Let g and h be the gradients with
+// respect to p and to −log(1 − ‖p‖²). The gradient with respect to x is then factor·g + (bend·⟨g,
+// x⟩ + stretch·h)·x.
 struct Embedding {
   double factor = 0.0;
   double inverse_gap = 0.0;
@@ -85,7 +87,7 @@ Embedding embedding_of(double square, const PointSets& sets) {
   return {root * clip, inverse_gap, -root * clip / square, 0.0};
 }
 
-// One of the two sets.
+// One of the two point sets, x or y.
 class PointSet {
  public:
   PointSet(const KernelOperand& x, const PointSets& sets)
@@ -144,11 +146,12 @@ struct Panel {
   Indices rows;
   std::int64_t count;
   Temporary centred;
-  std::vector<double> squares;  // of the centred rows
+  std::vector<double> squares;  // squared norms of the centred rows
   std::vector<double> inverse_gaps;
 };
 
-// The distances, or with `matrices` the gradient by x, and the pairs that are still to do.
+// One computation of the distances or, if `matrices` is given, of the gradient with respect to x.
+// It also tracks the pairs that are still pending.
 struct Job {
   [[nodiscard]] bool is_gradient() const { return !matrices.empty(); }
   [[nodiscard]] float& distance(std::int64_t i, std::int64_t j) const {
@@ -156,7 +159,8 @@ struct Job {
   }
   [[nodiscard]] Indices& close_to(std::int64_t i) { return close.data()[i]; }
 
-  // Adds the gradient by row i of x, from that by its point and the sum of its slopes.
+  // Adds the gradient with respect to row i of x, given the gradient with respect to its point in
+  // the ball and the sum of its slopes.
   void add_by_row(std::int64_t i, const double* by_point, double slopes) const {
     const Embedding embedding = x.embedding(i);
     const float* space = x.space(i);
@@ -195,8 +199,8 @@ struct PackedPanel : Panel {
   std::optional<PackedMatrix> transposed, upright;
 };
 
-// Rows of x against rows of y. A first tile has consecutive rows and computes all its pairs. The
-// tile of a cluster computes only those that are still to do. Both leave their close pairs to do.
+// A block of rows of x against rows of y. A first-pass tile has consecutive rows and computes all
+// its pairs; a cluster's tile computes only the pending ones. Both leave close pairs pending.
 class Tile {
  public:
   Tile(Job& job, const Panel& x, const PackedPanel& y, bool is_cluster)
@@ -223,14 +227,15 @@ class Tile {
   }
 
  private:
-  // The gradient by p is Σ w·(p − q) over the others q, so a second product gives it.
+  // The gradient with respect to p is Σ w·(p − q) over the other points q, so a second matrix
+  // product computes it.
   void add_gradient(const PackedMatrix& y) {
     const bool has_distances = job_.matrices.size() > 1;
     const Temporary arriving(x_.count * stride_);
     copy_part(job_.matrices[0], arriving.get());
     if (has_distances) copy_part(job_.matrices[1], products_.get());
 
-    // The weights w.
+    // Compute the weights w.
     std::vector<PairSums> sums;
     for (std::int64_t i = 0; i < x_.count; ++i) {
       const float* g = arriving.get() + i * stride_;
@@ -239,7 +244,7 @@ class Tile {
       leave_close(i);
     }
 
-    // The sums over all pairs that are not close.
+    // Sum over all pairs that are not close.
     const Temporary pulls(x_.count * dim_);
     y.multiply(products_.get(), x_.count, nullptr, pulls.get());
     std::vector<double> by_point(static_cast<std::size_t>(dim_));
@@ -263,7 +268,7 @@ class Tile {
             &close_};
   }
 
-  // Visits the columns of row i that are still to do, of which a first tile has none.
+  // Visits the pending columns of row i. A first-pass tile has none.
   template <class Visit>
   void for_each_open(std::int64_t i, const Visit& visit) const {
     std::int64_t j = 0;
@@ -282,7 +287,8 @@ class Tile {
     open = close_;
   }
 
-  // This tile's part of a matrix, in padded rows. A transposed one is read in narrow strips.
+  // Copies this tile's part of a matrix into padded rows. A transposed matrix is read in narrow
+  // strips.
   void copy_part(const KernelOperand& matrix, float* to) const {
     const std::int64_t down = matrix.row_stride;
     const std::int64_t across = matrix.col_stride;
@@ -313,7 +319,7 @@ class Tile {
   Indices close_;
 };
 
-// Row i of x and row j of y, computed from their coordinates.
+// The pair of row i of x and row j of y, computed directly from their coordinates.
 class ClosePair {
  public:
   ClosePair(const Job& job, std::int64_t i, std::int64_t j)
@@ -329,7 +335,8 @@ class ClosePair {
     if (is_unresolved()) on_hyperboloid(nullptr, &distance);
   }
 
-  // Adds the gradient to `by_point` and returns its slope, or adds it all to the job's result.
+  // Adds the pair's gradient to `by_point` and returns its slope. If the pair is too close for the
+  // ball to resolve, adds the whole gradient to the job's result instead and returns 0.
   double add_gradient(double* by_point) const {
     const float g = entry(job_.matrices[0], i_, j_);
     if (is_unresolved()) {
@@ -355,7 +362,8 @@ class ClosePair {
            square_ <= kResolution * pair_table().squared_norm(p);
   }
 
-  // The hyperboloid's own kernel for one pair: the distance, or with g the gradient by x.
+  // Runs the hyperboloid's kernel on this pair. Writes the distance or, if g is given, the gradient
+  // with respect to x.
   void on_hyperboloid(const float* g, float* out) const {
     const PointSets& sets = job_.sets;
     LorentzJob job{.info = lorentz_info(LorentzOp::dist), .kappa = sets.kappa, .cols = sets.x.cols};
@@ -370,7 +378,7 @@ class ClosePair {
   double square_, z_;
 };
 
-// Computes what is still to do of row i, one pair at a time.
+// Computes the pending pairs of row i, one at a time.
 void finish_row(Job& job, std::int64_t i) {
   const Indices others = std::exchange(job.close_to(i), {});
   if (!job.is_gradient()) {
@@ -427,8 +435,8 @@ void multiply_cluster(Job& job, const Indices& rows) {
   job.has_clusters = true;
 }
 
-// Mirrors the distances of a set to itself. The two orders of a pair can fall into different
-// clusters, and be rounded differently.
+// Makes the distance matrix of a set with itself symmetric. Pairs (i, j) and (j, i) can fall into
+// different clusters and be rounded differently.
 void make_symmetric(const Job& job) {
   const std::int64_t rows = job.sets.x.rows;
   if (rows != job.sets.y.rows || !std::equal(job.x.row(0), job.x.row(rows), job.y.row(0))) return;
@@ -457,7 +465,7 @@ bool by_product(const PointSets& sets, std::span<const KernelOperand> matrices, 
   job.close.resize(static_cast<std::size_t>(sets.x.rows));
 
   for (std::int64_t first = 0; first < sets.y.rows; first += kChunkRows) {
-    // All pairs of a chunk of y.
+    // Compute all pairs with this chunk of y.
     const std::int64_t last = std::min(sets.y.rows, first + kChunkRows);
     const PackedPanel y(job, indices_between(first, last), centre.data());
     check_interrupt();
@@ -467,7 +475,7 @@ bool by_product(const PointSets& sets, std::span<const KernelOperand> matrices, 
                       Tile(job, x, y, false).run();
                     });
 
-    // Its close pairs.
+    // Recompute the chunk's close pairs.
     const std::vector<Indices> clusters = clusters_of(job);
     parallel_blocks(std::ssize(clusters), 1, [&](std::int64_t k, std::int64_t, std::int64_t) {
       multiply_cluster(job, clusters.data()[k]);

@@ -1,4 +1,4 @@
-// Running sums of rows, and draws from them.
+// Cumulative sums of rows, and sampling from them.
 #include <algorithm>
 #include <cmath>
 

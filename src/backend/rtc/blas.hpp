@@ -10,7 +10,7 @@
 
 namespace spiraltorch::rtc {
 
-/// c = a·b of column-major matrices without gaps, as BLAS names them: c is (m, n).
+/// The product c = a·b of contiguous column-major matrices. As in BLAS, c has shape (m, n).
 struct Gemm {
   std::int32_t m = 0;
   std::int32_t n = 0;
@@ -36,7 +36,8 @@ class Blas : NonCopyable {
 
   struct Outcome {
     bool is_enqueued = false;
-    int status = 0;  ///< of a call that failed; 0 where the library has no kernel for the product
+    /// A failed call's status code, or 0 if the library has no kernel for the product.
+    int status = 0;
     const char* call = "";
   };
   /// Bytes that `multiply` needs at `workspace`.
@@ -44,9 +45,9 @@ class Blas : NonCopyable {
   [[nodiscard]] virtual Outcome multiply(const Gemm& product) = 0;
 };
 
-/// Null where the library is absent or does not start.
+/// Returns null if cuBLASLt is absent or fails to initialise.
 [[nodiscard]] std::unique_ptr<Blas> open_cublas();
-/// Null also where it has no kernels for the architecture.
+/// Returns null if rocBLAS is absent, fails to initialise or has no kernels for the architecture.
 [[nodiscard]] std::unique_ptr<Blas> open_rocblas(const std::string& arch);
 
 }  // namespace spiraltorch::rtc

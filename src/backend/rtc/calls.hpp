@@ -8,8 +8,8 @@ namespace spiraltorch::rtc {
 /// The flag of `create_event` for an event that only orders streams.
 inline constexpr unsigned kEventWithoutTiming = 2;
 
-/// The functions that CUDA's driver and HIP's runtime have in common: the same arguments in the
-/// same order, addresses on the device as wide as a pointer. 0 means success.
+/// The functions that CUDA's driver and HIP's runtime have in common. They take the same arguments
+/// in the same order, with pointer-sized device addresses, and return 0 on success.
 struct Calls {
   int (*init)(unsigned flags) = nullptr;
   int (*device_count)(int* count) = nullptr;
@@ -20,7 +20,7 @@ struct Calls {
   int (*driver_version)(int* version) = nullptr;
   int (*create_stream)(void** stream, unsigned flags) = nullptr;
   int (*wait)(void* stream) = nullptr;
-  int (*wait_device)() = nullptr;  ///< for all streams
+  int (*wait_device)() = nullptr;  ///< waits for all streams
   int (*query)(void* stream) = nullptr;
   int (*destroy_stream)(void* stream) = nullptr;
   int (*create_event)(void** event, unsigned flags) = nullptr;

@@ -70,7 +70,8 @@ const Compiler* Compiler::find(const Platform& platform, DeviceId device, std::s
   return known.get();
 }
 
-// A driver loads the code of compilers up to its own major version.
+// Returns why this compiler cannot be used, or an empty string. A driver loads only code from
+// compilers up to its own major version.
 std::string Compiler::misfit(const std::string& arch, int driver_major) const {
   if (!error_.empty() || type_ == DeviceType::hip) return error_;
   const std::string name = text("NVRTC ", version());

@@ -13,19 +13,19 @@
 
 namespace spiraltorch::rtc {
 
-/// 90 for "sm_90".
+/// Returns an architecture's number, such as 90 for "sm_90".
 [[nodiscard]] int number_of(std::string_view arch);
 
 /// NVRTC or hipRTC, opened at run time.
 class Compiler {
  public:
   Compiler(DeviceType type, Library library);
-  /// The first installed one that fits a device and its driver, cached. Without one, null and the
-  /// reason, which names the package to install.
+  /// Returns the first installed compiler that suits a device and its driver, and caches it. If
+  /// there is none, returns null and sets a reason that names the package to install.
   [[nodiscard]] static const Compiler* find(const Platform& platform, DeviceId device,
                                             std::string& reason);
 
-  /// "13.0".
+  /// Returns the version, such as "13.0".
   [[nodiscard]] std::string version() const { return text(major_, '.', minor_); }
   /// The version and options, as part of a cached kernel's key.
   [[nodiscard]] std::string key() const;
@@ -49,8 +49,8 @@ class Compiler {
   DeviceType type_;
   Library library_;
   CompilerCalls calls_;
-  std::vector<int> known_;  ///< architectures of NVRTC: 75, 80, …
-  std::string error_;       ///< why it cannot be used; empty where it can
+  std::vector<int> known_;  ///< architectures that NVRTC supports: 75, 80, …
+  std::string error_;       ///< why the compiler is unusable; empty if it is usable
   int major_ = 0, minor_ = 0;
   std::vector<const char*> options_;  ///< common to all GPUs
 };

@@ -27,22 +27,23 @@ inline constexpr std::int64_t kDenseThreads = 256;
 
 /// How native/dense_steps.cuh trains a network.
 struct DensePlan {
-  const gpu::Shader* shader = nullptr;  ///< with the network's sizes in its text
-  std::int64_t groups = 0;              ///< at most one a multiprocessor
+  const gpu::Shader* shader = nullptr;  ///< has the network's sizes compiled in
+  std::int64_t groups = 0;              ///< workgroups, at most one per multiprocessor
   std::int64_t state = 0;               ///< floats of the padded weights and their moments
-  std::int64_t columns = 0;             ///< of all layers' outputs, padded
+  std::int64_t columns = 0;             ///< total output columns of all layers, padded
 };
 
 using gpu::ceil_div;
 
 constexpr std::int64_t kSharedNumbers = 12288;  // 48 KiB, which every GPU offers a workgroup
-constexpr std::size_t kMostLayers = 8;          // each lengthens the compilation
+constexpr std::size_t kMostLayers = 8;          // each layer adds compile time
 // The longest sum that one workgroup computes, over a batch or a layer's inputs.
 constexpr std::int64_t kLongestSum = 4096;
-// The most weights times rows in a step. Beyond it, launch overhead is negligible and the vendor's
-// products are faster.
+// The limit on weights × rows per step. Beyond it, launch overhead is negligible and the vendor's
+// matrix products are faster.
 constexpr std::int64_t kMostOfStep = std::int64_t{1} << 30U;
-// The most such work in one launch, which cannot be interrupted: some milliseconds on a large GPU.
+// The limit on weights × rows × steps per launch, since a launch cannot be interrupted. It takes a
+// few milliseconds on a large GPU.
 constexpr std::int64_t kMostOfLaunch = std::int64_t{1} << 35U;
 constexpr std::int64_t kMostSteps = 1024;
 
@@ -263,7 +264,7 @@ std::vector<DenseBatch> batches_in(Parcel& parcel, const dense::Training& traini
   return all;
 }
 
-// `results` has the number of steps taken, then each step's sum of losses and squared gradient
+// Decodes `results`: the number of steps taken, then each step's summed loss and squared gradient
 // norm.
 std::vector<dense::Figures> figures_of(const dense::Training& training,
                                        const std::vector<double>& results) {

@@ -25,13 +25,13 @@ namespace {
 
 // Sets `doubles` and `tiles_from` in `limits`, by which kernels request these parts.
 void offer_ball_parts(const DeviceCaps& caps, gpu::Limits& limits) {
-  // A100, H100 and B200 compute double at half the float32 rate; other GPUs at a 64th.
+  // A100, H100 and B200 compute double at half the float32 rate, and other GPUs at 1/64 of it.
   limits.doubles = caps.arch == "sm_80" || caps.arch == "sm_90" || caps.arch == "sm_100";
-  // Tiled kernels are compiled for each width, which small inputs do not repay.
+  // Tiled kernels are compiled for each width, which is not worthwhile for small inputs.
   limits.tiles_from = 1U << 18U;
 }
 
-// The parts that a kernel asks for by its constants DOUBLES and TILED.
+// Returns the native parts that a kernel requests through its constants DOUBLES and TILED.
 NativeParts ball_parts(std::span<const gpu::Constant> constants) {
   NativeParts parts;
   for (const gpu::Constant& c : constants) {
@@ -66,7 +66,8 @@ OpenDevices& open_devices() {
   return all;
 }
 
-// A kernel in CUDA C++: its constants are macros, and WG is the number of its threads.
+// Returns a native kernel's CUDA C++ source, with its constants as macros and WG as its thread
+// count.
 Translation native_text(const gpu::Shader& shader, std::span<const gpu::Constant> constants) {
   Translation out;
   for (const gpu::Constant& c : constants) {
@@ -171,7 +172,7 @@ void Device::check(std::string_view op, std::string_view call, int code) {
 }
 
 void Device::refuse(std::string_view op, std::string_view call, int code) const {
-  constexpr int kOutOfMemory = 2;  // of both drivers
+  constexpr int kOutOfMemory = 2;  // the same code in CUDA and HIP
   const DriverFailure failure = platform_.failure(call, code, id_);
   const std::string message = text("call on ", to_text(id_), " (", caps_.name, "): got ",
                                    words_of(failure), ", expected success");
@@ -192,7 +193,8 @@ void* Device::stream() const noexcept {
   return scope == nullptr ? nullptr : scope->stream();
 }
 
-// Work may still use what goes.
+// Frees pooled memory beyond `most` bytes. Callers wait first, since enqueued work may still use
+// it.
 void Device::shed(std::uint64_t most) {
   for (void* memory : pool_->shed(most, 0)) platform_.calls().release(memory);
 }
@@ -306,7 +308,7 @@ Device::Kernel Device::make_kernel(const gpu::Shader& shader,
   check(shader.name, "function", platform_.calls().function(&out.function, module, kEntry));
   for (const gpu::Constant& c : constants) {
     if (!shader.is_native || c.name != "SHARED" || c.value <= kSharedBytes) continue;
-    constexpr int kMostDynamicShared = 8;  // of CUfunction_attribute
+    constexpr int kMostDynamicShared = 8;  // a value of CUfunction_attribute
     check(shader.name, "set_attribute",
           platform_.calls().set_attribute(out.function, kMostDynamicShared,
                                           static_cast<int>(c.value)));
@@ -355,7 +357,7 @@ bool Device::dispatch_together(const gpu::Shader& shader, std::span<const gpu::C
 }
 
 bool Device::multiply(Gemm product) {
-  // cuBLASLt chooses kernels for operands aligned to 256 bytes, which borrowed ones need not be.
+  // cuBLASLt's kernels assume 256-byte alignment, which borrowed operands may lack.
   const auto place = [](const void* p) { return reinterpret_cast<std::uintptr_t>(p); };
   if (!uses_native_ || (place(product.a) | place(product.b) | place(product.c)) % 256 != 0) {
     return false;
@@ -367,7 +369,8 @@ bool Device::multiply(Gemm product) {
     if (*blas_ == nullptr) return false;
     bytes = (*blas_)->workspace_for(product);
   }
-  std::optional<gpu::Scratch> workspace;  // outside the lock: a scope's allocator may take Python's
+  // Allocated outside the lock, because a scope's allocator may take Python's GIL.
+  std::optional<gpu::Scratch> workspace;
   if (bytes > 0) product.workspace = address(workspace.emplace(*this, bytes).block(), 0);
   product.stream = stream();
   const Turn turn(*this, "matmul");

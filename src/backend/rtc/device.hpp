@@ -24,7 +24,7 @@ namespace spiraltorch::rtc {
 /// False with SPIRALTORCH_NATIVE_KERNELS=0, which selects the portable kernels wherever they exist.
 [[nodiscard]] bool allows_native();
 
-/// Bytes of the largest buffer, which a kernel can address whole.
+/// Returns the size in bytes of the largest buffer that a kernel can fully address.
 [[nodiscard]] std::uint64_t largest_buffer(const DeviceCaps& caps) noexcept;
 
 /// The device address of a byte in a block.
@@ -36,7 +36,7 @@ namespace spiraltorch::rtc {
 /// of a `StreamScope`. Opened at the first use and kept until the process ends.
 class Device final : public gpu::Device {
  public:
-  /// Throws `device` where there is none, and after a fork.
+  /// Returns the opened device. Throws a `device` error if it does not exist, or after a fork.
   static Device& get(DeviceId id, std::string_view op);
   /// A device that `get` has opened, even if it has failed since.
   static Device& opened(DeviceId id) noexcept;
@@ -44,7 +44,7 @@ class Device final : public gpu::Device {
   [[nodiscard]] const DeviceCaps& caps() const noexcept { return caps_; }
   /// Whether kernels may exchange and reduce values within warps of 32: NVIDIA from sm_80 on.
   [[nodiscard]] bool has_warps() const noexcept { return has_warps_; }
-  /// What `allows_native` said when the device was opened.
+  /// Returns the value that `allows_native` had when the device was opened.
   [[nodiscard]] bool uses_native() const noexcept { return uses_native_; }
 
   [[nodiscard]] DeviceId id() const noexcept override { return id_; }
@@ -58,16 +58,16 @@ class Device final : public gpu::Device {
   void dispatch(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
                 std::span<const gpu::Binding> bindings, std::span<const std::byte> params,
                 std::uint64_t workgroups) override;
-  /// A cooperative dispatch, whose workgroups run at once and may wait for each other. False if the
-  /// GPU, or this process's part of it, cannot run one.
+  /// Launches a cooperative kernel, whose workgroups run at once and may wait for each other.
+  /// Returns false if the GPU, or this process's partition of it, cannot run one.
   [[nodiscard]] bool dispatch_together(const gpu::Shader& shader,
                                        std::span<const gpu::Constant> constants,
                                        std::span<const gpu::Binding> bindings,
                                        std::span<const std::byte> params, std::uint64_t workgroups);
-  /// Enqueues a product by the vendor's library. False without one that serves it.
+  /// Enqueues a matrix product in the vendor's library. Returns false if no library supports it.
   [[nodiscard]] bool multiply(Gemm product);
 
-  /// A block in the memory that `memory` points to and keeps alive.
+  /// Wraps external memory in a block, which `memory` keeps alive.
   [[nodiscard]] gpu::Block* borrow(std::shared_ptr<void> memory, std::uint64_t bytes);
   void mark_exported(gpu::Block& block);
   /// Makes another stream wait for the work enqueued so far.
@@ -87,15 +87,15 @@ class Device final : public gpu::Device {
   struct Borrowed : gpu::Block {
     gpu::Slab own_slab;
     std::shared_ptr<void> owner;
-    bool is_stream_ordered = false;  ///< its owner reuses it only after the stream's work
-    void* event = nullptr;           ///< marks the end of the work on it after its release
+    bool is_stream_ordered = false;  ///< the owner reuses it only after the stream's work
+    void* event = nullptr;           ///< recorded on release, to mark the end of its use
   };
-  /// Released shared memory beyond which the host waits for the GPU.
+  /// The host waits for the GPU once more borrowed memory than this is waiting to be returned.
   static constexpr std::uint64_t kMostDeferredBytes = std::uint64_t{256} << 20U;
   struct Kernel {
     void* function = nullptr;
     std::uint32_t threads = 0;
-    std::uint32_t requested_bytes = 0;  ///< of dynamic shared memory
+    std::uint32_t requested_bytes = 0;  ///< dynamic shared memory
   };
   static std::unique_ptr<Device> open(DeviceId id, std::string_view op);
   Device(DeviceId id, const Platform& platform, const Compiler& compiler, std::string_view op);
@@ -106,8 +106,10 @@ class Device final : public gpu::Device {
   [[nodiscard]] void* stream() const noexcept;
   void check_size(std::string_view op, std::uint64_t bytes) const;
   void give_back(std::unique_ptr<Borrowed> block) noexcept;
-  void return_finished();   ///< without its lock: hands borrowed blocks back to their owners
-  void reclaim_exported();  ///< within its lock: waits for all streams, and reuses the blocks
+  /// Returns borrowed blocks to their owners. The device's lock must not be held.
+  void return_finished();
+  /// Waits for all streams, then reuses the exported blocks. The device's lock must be held.
+  void reclaim_exported();
   void wait(std::string_view op) { check(op, "wait", platform_.calls().wait(stream())); }
   void shed(std::uint64_t most);
   /// Throws if a driver call returned an error. If the stream has failed too, the device is marked
@@ -125,7 +127,7 @@ class Device final : public gpu::Device {
   int process_;
   std::recursive_mutex mutex_;
   void* context_ = nullptr;
-  void* event_ = nullptr;  ///< of `make_wait`
+  void* event_ = nullptr;  ///< used by `make_wait`
   std::unique_ptr<gpu::Pool> pool_;
   std::list<std::unique_ptr<Borrowed>> returning_;  ///< released, oldest first
   std::uint64_t returning_bytes_ = 0;

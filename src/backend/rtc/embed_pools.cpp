@@ -48,14 +48,14 @@ std::uint32_t key_of(std::uint64_t seed, std::int64_t epoch) {
   return static_cast<std::uint32_t>((x ^ (x >> 31U)) >> 32U);
 }
 
-// The scale of the fixed-point sums of updates. A row moves by at most 2 per item, plus 1 as an
-// item, so the sum stays below 2^62.
+// Returns the scale of the fixed-point sums of updates. A row moves by at most 2 per item, plus 1
+// when it is itself the item, so the sum stays below 2^62.
 double fineness_of(std::uint64_t batch, bool wide) {
   return std::ldexp(1.0, std::min(wide ? 48 : 40, 60 - static_cast<int>(std::bit_width(batch))));
 }
 
-// The batches per epoch: more for small hierarchies, which have the time, and in 2 dimensions,
-// where points can hardly pass each other.
+// Returns the batches per epoch. Small hierarchies get more because they are cheap, and so do
+// embeddings in 2 dimensions, where points can hardly pass each other.
 std::uint64_t batches_of(std::uint64_t items, std::int64_t dim) {
   constexpr std::uint64_t kMany = 20000;
   if (dim == 2) return 32;

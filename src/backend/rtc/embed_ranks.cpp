@@ -62,7 +62,7 @@ void rank_all(const KernelArgs& args) {
   const std::uint64_t products = kPart * static_cast<std::uint64_t>(kRowThreads * (table.cols + 1));
   const auto slice = std::min<std::uint64_t>(kMostProducts / products, device.limits().max_groups);
   for (std::uint64_t first = 0; first < all; first += slice) {
-    if (first > 0) device.synchronize();  // else an interrupt would find all slices enqueued
+    if (first > 0) device.synchronize();  // lets an interrupt stop the remaining slices
     check_interrupt();
     gpu::Task screen(device, kScreen, {threads, dim, width});
     screen.bind(table).bind(args.in[1]).bind(rows).bind(gaps).bind(hits).bind(counts).bind(limits);

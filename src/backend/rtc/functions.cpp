@@ -64,7 +64,7 @@ class Arranger {
     bool reads_member = false;
     bool is_settled = false;
     bool is_free = false;
-    bool stands = false;  // whether it is not inlined
+    bool stands = false;  // true if the function is not inlined
   };
 
   void read(std::size_t i) {
@@ -84,7 +84,7 @@ class Arranger {
     }
   }
 
-  // Computes a function's facts once. WGSL has no recursion, so this terminates.
+  // Computes and caches a function's `Facts`. WGSL has no recursion, so this terminates.
   Facts& settled(std::size_t i) {
     Facts& f = facts_[i];
     if (std::exchange(f.is_settled, true)) return f;

@@ -17,14 +17,15 @@ struct Token {
   std::string_view text;
 };
 
-/// Tokens of a text that outlives them; comments are left out. `>` and `<` stand alone, so that
-/// lists of types can end: shifts and comparisons are two tokens without a space between them.
+/// Splits WGSL into tokens, dropping comments. The text must outlive the tokens. `>` and `<` are
+/// always single tokens, so that type lists can close; a shift or comparison is two adjacent
+/// tokens.
 [[nodiscard]] std::vector<Token> tokens_of(std::string_view wgsl);
 
 /// A function of a kernel in CUDA C++.
 struct Function {
   std::string name;
-  std::string head;           ///< result, name and parameters
+  std::string head;           ///< return type, name and parameters
   std::string body;           ///< with its braces
   std::set<std::string> own;  ///< the names of its parameters and local variables
 };
@@ -34,9 +35,9 @@ struct Arrangement {
   std::string members;  ///< member functions of that class
 };
 
-/// Makes free functions of those that use no member of the kernel's class, directly or indirectly.
-/// Free functions of over `large` words that are called more than once are not inlined, which saves
-/// seconds of compile time.
+/// Turns functions that use no member of the kernel's class, directly or indirectly, into free
+/// functions. Free functions of over `large` words that are called more than once are not inlined,
+/// which saves seconds of compile time.
 [[nodiscard]] Arrangement arranged(const std::vector<Function>& functions,
                                    const std::set<std::string>& members, std::size_t large);
 

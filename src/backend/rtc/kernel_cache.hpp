@@ -11,12 +11,12 @@ namespace spiraltorch::rtc {
 
 inline constexpr std::uint64_t kDiskCacheBytes = std::uint64_t{256} << 20U;  ///< bytes of all files
 
-/// The file's name: everything that the code depends on, as 32 digits. `gpu` has the driver's
-/// version, `compiler` its options.
+/// Returns the file name: a 32-digit hash of everything that the code depends on. `gpu` includes
+/// the driver's version, and `compiler` includes the options.
 [[nodiscard]] std::string cache_key(std::string_view text, std::string_view gpu,
                                     std::string_view compiler);
 
-/// None where there is no such file, or a damaged one.
+/// Returns the cached code, or nothing if the file is missing or damaged.
 [[nodiscard]] std::optional<std::string> load_cached(const std::string& name);
 
 /// Stores the code, and evicts the least recently used files beyond `max_bytes` bytes. A folder

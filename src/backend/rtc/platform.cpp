@@ -44,8 +44,8 @@ const std::map<std::string_view, std::pair<const char*, const char*>> kVendorNam
     {"enter", {"cuCtxPushCurrent", "hipSetDevice"}},
 };
 
-// Remembers that a driver is not installed, since the search dominates a new session's cost. It is
-// repeated after a second, or when the variable changes.
+// Caches the fact that a driver is not installed, since the search dominates the cost of a new
+// session. The search is repeated after a second, or when the environment variable changes.
 class Absence {
  public:
   explicit Absence(const char* variable) : variable_(variable) {}

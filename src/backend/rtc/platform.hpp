@@ -14,11 +14,11 @@
 
 namespace spiraltorch::rtc {
 
-/// "cuLaunchKernel: CUDA_ERROR_ILLEGAL_ADDRESS (700)".
+/// Formats a failure, such as "cuLaunchKernel: CUDA_ERROR_ILLEGAL_ADDRESS (700)".
 [[nodiscard]] std::string words_of(const DriverFailure& failure);
 
-/// CUDA or HIP on this machine: the driver, opened at run time. Apart from the names of functions,
-/// what the two do not have in common stands in one file each.
+/// The CUDA or HIP driver, loaded at run time. Apart from function names, the differences between
+/// the two are in cuda.cpp and hip.cpp.
 class Platform : NonCopyable {
  public:
   virtual ~Platform() = default;
@@ -29,19 +29,20 @@ class Platform : NonCopyable {
 
   [[nodiscard]] const Calls& calls() const noexcept { return calls_; }
   [[nodiscard]] int count() const noexcept { return count_; }
-  /// The name of a function as the vendor has it, for messages.
+  /// Returns the vendor's name of a function, for messages.
   [[nodiscard]] std::string_view name_of(std::string_view call) const noexcept;
   /// Describes a failed call: its name, its error code and the device.
   [[nodiscard]] DriverFailure failure(std::string_view call, int code, DeviceId device) const {
     return {std::string(name_of(call)), code, error_name(code), device};
   }
-  /// The same as a message.
+  /// Describes a failed call as a message.
   [[nodiscard]] std::string failed(std::string_view call, int code) const {
     return words_of(failure(call, code, {}));
   }
   [[nodiscard]] virtual DeviceCaps describe(int index) const = 0;
 
-  /// The device's context: opened once, made the thread's for each use. 0 means success.
+  /// Opens the device's context, which is done once; `enter` makes it current for each use. Returns
+  /// 0 on success.
   [[nodiscard]] virtual int open(int index, void** context) const = 0;
   /// Makes the context current. `former` receives the thread's previous one, which `leave` restores
   /// for other libraries.
@@ -58,7 +59,7 @@ class Platform : NonCopyable {
   DeviceType type_;
   Calls calls_;
   bool is_installed_ = false;
-  int count_ = 0;  ///< devices; 0 with the reason in `error_`
+  int count_ = 0;  ///< number of devices; if 0, `error_` has the reason
   int process_ = system::process_id();
   std::string error_;
 };

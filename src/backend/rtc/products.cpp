@@ -13,7 +13,7 @@
 namespace spiraltorch::rtc {
 namespace {
 
-// Smaller products take no longer than a launch, and do not repay loading the library.
+// Smaller products take no longer than a launch, so loading the library is not worthwhile.
 constexpr double kLeastMultiplications = 1 << 22;
 
 const gpu::Shader kFinishLinear{"linear", {native::linear_finish}, true};

@@ -46,7 +46,7 @@ class Rocblas final : public Blas {
 };
 
 // rocBLAS aborts the process on an architecture for which it has no file, such as
-// rocblas/library/TensileLibrary_lazy_gfx90a.dat. Debian has a version's folder in between.
+// rocblas/library/TensileLibrary_lazy_gfx90a.dat. Debian adds a version folder to that path.
 bool has_kernels_for(const Library& library, const std::string& arch) {
   namespace fs = std::filesystem;
   const std::string named = system::variable("ROCBLAS_TENSILE_LIBPATH").value_or("");

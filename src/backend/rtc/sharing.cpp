@@ -75,7 +75,8 @@ void Device::give_back(std::unique_ptr<Borrowed> block) noexcept {
 }
 
 void Device::return_finished() {
-  std::list<std::unique_ptr<Borrowed>> finished;  // outlives the lock: deleters may take Python's
+  // Destroyed after the lock is released, because deleters may take Python's GIL.
+  std::list<std::unique_ptr<Borrowed>> finished;
   const Turn turn(*this, "release");
   const Calls& calls = platform_.calls();
   while (!returning_.empty()) {

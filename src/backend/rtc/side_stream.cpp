@@ -5,7 +5,8 @@
 
 namespace spiraltorch::rtc {
 
-// It takes no lock of the device: the thread that launches kernels never waits for this stream.
+// A second stream that never takes the device's lock, so the thread that launches kernels never
+// waits for it.
 class SecondStream final : public SideStream {
  public:
   explicit SecondStream(DeviceId id)
@@ -37,7 +38,7 @@ class SecondStream final : public SideStream {
   }
 
   bool is_idle() override {
-    constexpr int kNotReady = 600;  // of both drivers
+    constexpr int kNotReady = 600;  // the same code in CUDA and HIP
     int code = 0;
     enter([&](void* stream) { code = calls_.query(stream); });
     if (code != kNotReady) check("query", code);

@@ -28,8 +28,8 @@ const std::set<std::string_view> kTaken{
 // semantics.
 const std::set<std::string_view> kInPrelude{"hide", "two_prod"};
 
-// A function with more tokens, including its calls, is not inlined. With native double pairs,
-// tokens make less code.
+// Functions with more tokens than this, counting their callees, are not inlined. With native double
+// pairs each token generates less code, so the limit is higher.
 constexpr std::size_t kLarge = 250;
 constexpr std::size_t kLargeWithNativePairs = 1000;
 
@@ -283,7 +283,7 @@ class Translator {
   }
 
   // --- statements ----------------------------------------------------------------------------
-  // Behind its opening brace.
+  // Translates a block whose opening brace has been consumed.
   std::string block() {
     std::string out = "{\n";
     while (!take("}")) {
@@ -388,8 +388,8 @@ class Translator {
   }
 
   // --- expressions ---------------------------------------------------------------------------
-  // Up to `end`, or a comma, outside of brackets. WGSL wants brackets wherever its order of
-  // operators is not that of C++.
+  // Translates up to `end` or a comma outside brackets. WGSL requires parentheses wherever its
+  // operator precedence differs from that of C++.
   std::string expression(std::string_view end) {
     std::string out;
     while (!is(end) && !is(",") && now().kind != Kind::end) {

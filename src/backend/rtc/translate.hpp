@@ -9,15 +9,16 @@
 
 namespace spiraltorch::rtc {
 
-/// A kernel in CUDA C++, which hipRTC takes as well.
+/// A kernel in CUDA C++, which hipRTC also accepts.
 struct Translation {
   std::string text;           ///< source that follows prelude.cuh
-  std::uint32_t threads = 0;  ///< of a workgroup
+  std::uint32_t threads = 0;  ///< threads per workgroup
 };
 
 /// CUDA C++ that takes the place of parts of a kernel's WGSL.
 struct NativeParts {
-  /// The type `Pair`, `x_of` and `y_of` for its halves, and functions that replace their namesakes.
+  /// Defines the type `Pair`, its accessors `x_of` and `y_of`, and functions that replace the WGSL
+  /// functions of the same names.
   std::string_view pairs{};
   /// `native_main(Kernel&)`, which runs instead of main.
   std::string_view main{};
@@ -26,9 +27,10 @@ struct NativeParts {
 /// The name of every translated kernel.
 inline constexpr const char* kEntry = "spiraltorch_kernel";
 
-/// Turns a kernel's WGSL into C++: private variables become members of one object, bindings its
-/// pointers. It knows the part of WGSL that the texts of `backend/gpu` use; `internal` names what
-/// it does not know. Shifts count modulo 32 and cases end where they end, as WGSL has it.
+/// Translates a kernel's WGSL into C++. Private variables become members of one object, and
+/// bindings become its pointers. Only the WGSL subset that `backend/gpu` uses is supported;
+/// anything else throws an `internal` error. As in WGSL, shifts are modulo 32 and cases do not fall
+/// through.
 [[nodiscard]] Translation translate(std::string_view name, std::string_view wgsl,
                                     const NativeParts& parts = {});
 

@@ -10,9 +10,11 @@
 namespace spiraltorch::wgpu {
 namespace {
 
-// Several times the cost of a submission, so that small dispatches are still batched.
+// The polling interval: several times the cost of a submission, so that small dispatches are still
+// batched.
 constexpr std::chrono::microseconds kLookInterval{250};
-constexpr int kQuietLooks = 16;  // polls before it sleeps, so that a training loop need not wake it
+// Idle polls before the thread sleeps, so that a training loop need not wake it.
+constexpr int kQuietLooks = 16;
 
 std::atomic<bool> feeders_allowed{true};
 std::atomic<Feeder*> latest_feeder{nullptr};
@@ -62,7 +64,7 @@ void Feeder::run(const std::function<void()>& look) {
 
 void Feeder::stop_all() {
   for (Feeder* one = latest_feeder.exchange(nullptr); one != nullptr; one = one->earlier_) {
-    // its thread belongs to the parent process
+    // After a fork, skip the feeders whose threads belong to the parent process.
     if (one->process_ != system::process_id()) continue;
     one->set(one->is_stopped_);
     one->thread_.join();

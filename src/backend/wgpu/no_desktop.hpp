@@ -5,10 +5,9 @@
 
 namespace spiraltorch::wgpu {
 
-/// Where no desktop runs (XDG_RUNTIME_DIR is unset), Mesa's Vulkan layer has libwayland look for
-/// one at each listing of adapters, and libwayland prints that it found none. It prints nothing on
-/// this thread while an object of this class lives. The environment stays as it is: other threads
-/// read it.
+/// Suppresses libwayland's log output on this thread for the object's lifetime. Without a desktop
+/// (XDG_RUNTIME_DIR is unset), Mesa's Vulkan layer makes libwayland print an error whenever
+/// adapters are listed. The environment is not modified, because other threads may read it.
 class QuietWithoutDesktop : NonCopyable {
  public:
   QuietWithoutDesktop();

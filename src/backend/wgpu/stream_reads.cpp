@@ -88,7 +88,7 @@ void Stream::begin_read(Staging& staging, const Block& from, std::uint64_t offse
 
 void Stream::end_read(Staging& staging, void* to) {
   const Mapped& mapped = staging.mapped;
-  // The poll waits and calls back; a lost device calls back with an error.
+  // The poll blocks and runs the callback. On a lost device the callback receives an error.
   for (int tries = 0; !mapped.done && tries < 1000; ++tries) {
     poll("download", true, tries == 0 ? &staging.submission : nullptr);
   }

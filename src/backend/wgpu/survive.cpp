@@ -20,8 +20,8 @@ namespace {
 
 thread_local sigjmp_buf* way_back = nullptr;
 
-// The process-wide handler is ours while any thread is in a guarded call, and otherwise the
-// program's.
+// Our SIGABRT handler is installed while any thread is in a guarded call. Otherwise the program's
+// handler is.
 struct Handler {
   std::mutex mutex;
   int users = 0;
@@ -67,8 +67,8 @@ bool library_aborts() {
          module_of(walk.caller) == module_of(reinterpret_cast<const void*>(api().DevicePoll));
 }
 
-// Whether the signal is with the program's own handler, which may put this one back and raise again
-// (faulthandler does).
+// Whether the signal has been forwarded to the program's own handler, which may reinstall ours and
+// raise the signal again, as faulthandler does.
 thread_local bool is_passed_on = false;
 
 void on_abort(int) {
@@ -103,7 +103,7 @@ class Guard : NonCopyable {
     if (--h.users > 0) return;
     struct sigaction found {};
     sigaction(SIGABRT, &h.before, &found);
-    // a handler that was set meanwhile stays
+    // Keep a handler that the program installed in the meantime.
     if (found.sa_handler != on_abort) sigaction(SIGABRT, &found, nullptr);
   }
 };

@@ -40,7 +40,7 @@ struct Queries {
         keys(h.causal ? begin + count + h.keys - h.length : h.keys) {}
   std::int64_t first, count;
   std::int64_t lanes;  // count, rounded up to whole vectors
-  std::int64_t keys;   // number of keys that any of them attends to
+  std::int64_t keys;   // number of keys that any of these queries attends to
 };
 
 // c (rows × cols) = a (rows × depth) · panel.
@@ -64,7 +64,7 @@ void multiply(const GemmTable& gemm, const PanelProduct& p) {
   }
 }
 
-// The queries' rows of x, times a factor, as a panel of `width` lines.
+// Copies the queries' rows of x, times a factor, into a panel of `width` lines.
 void to_panel(const float* x, std::int64_t stride, const Queries& q, std::int64_t width,
               float factor, float* panel) {
   if (q.count < q.lanes) std::fill_n(panel, width * kLine, 0.0F);
@@ -88,14 +88,14 @@ void scale_lines(float* column, std::int64_t lines, V factor) {
   }
 }
 
-// eˣ, without the subnormal results that slow the products down.
+// Returns eˣ without subnormal results, which would slow the products down.
 HWY_INLINE V weight_of(V x) {
   return hn::IfThenZeroElse(hn::Lt(x, hn::Set(D(), -69.0F)), safe_exp(D(), x));
 }
 
 float scale_of(const AttentionHead& h) { return 1.0F / std::sqrt(static_cast<float>(h.width)); }
 
-// Scores of the keys from `key` on, −∞ where they are masked. Returns the number of keys.
+// Computes the scores of the keys from `key` on, −∞ where masked. Returns the number of keys.
 std::int64_t score(const AttentionHead& h, const Queries& q, std::int64_t key, const float* queries,
                    float* scores) {
   const std::int64_t keys = std::min(kAttentionKeys, q.keys - key);
@@ -109,8 +109,8 @@ std::int64_t score(const AttentionHead& h, const Queries& q, std::int64_t key, c
   return keys;
 }
 
-// One step of the online softmax for a vector of queries: scores become weights relative to the new
-// maximum. Returns the factor that converts what was summed relative to the old one.
+// Runs one step of the online softmax for a vector of queries: scores become weights relative to
+// the new maximum. Returns the factor that rescales sums taken relative to the old maximum.
 HWY_INLINE V softmax_step(float* scores, std::int64_t keys, float* tops, float* sums) {
   const D d;
   const V before = hn::Load(d, tops);
@@ -159,7 +159,8 @@ void forward(const AttentionHead& h, std::int64_t begin, std::int64_t end) {
   for (; begin < end; begin += kLine) forward_panel(h, Queries(h, begin, end));
 }
 
-// For a vector of queries, scores become weights, and the gradients by the weights those by q·k.
+// For a vector of queries, turns scores into weights, and gradients with respect to the weights
+// into gradients with respect to q·k.
 HWY_INLINE void softmax_backward(float* scores, float* slopes, std::int64_t keys, V log_sum,
                                  V mean_slope, float scale) {
   const D d;
@@ -185,7 +186,7 @@ void backward_panel(const AttentionHead& h, const Queries& q) {
   gemm.pack_b({h.q + q.first * h.q_stride, h.q_stride, 1}, q.count, h.width, q_rows);
   gemm.pack_b({h.g + q.first * h.dim, h.dim, 1}, q.count, h.width, g_rows);
   HWY_ALIGN float log_sums[kLine] = {};
-  HWY_ALIGN float means[kLine];  // ⟨g, out⟩, the weighted mean of the gradients by the weights
+  HWY_ALIGN float means[kLine];  // ⟨g, out⟩: weighted mean of the weights' gradients
   std::copy_n(h.log_sums + q.first, q.count, log_sums);
   for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
     V sum = hn::Zero(d);
@@ -224,10 +225,10 @@ void backward(const AttentionHead& h) {
   }
 }
 
-// A single query takes this many keys at once, which share its loads and its sums' stores.
+// A single query processes this many keys at once, to share loads of the query and stores of sums.
 constexpr std::int64_t kKeysAtOnce = 4;
 
-// Rows of keys or values from `first` on. Beyond the last one, that is repeated.
+// The rows of keys or values from `first` on. Indices past the end repeat the last row.
 struct KeyRows {
   KeyRows(const float* all, const AttentionHead& h, std::int64_t first) {
     for (std::int64_t i = 0; i < kKeysAtOnce; ++i) {
@@ -308,11 +309,11 @@ SoftmaxTotal normalise(float* scores, std::int64_t count) {
 }
 
 void one_query(const AttentionHead& first, std::int64_t heads, SoftmaxTotal* totals) {
-  const AttentionHead h = first;  // a copy: stores of vectors could be to anything else
+  const AttentionHead h = first;  // a local copy, which vector stores cannot alias
   const std::int64_t line = one_query_scratch(h.keys), sharing = h.dim / h.key_dim;
   const float scale = scale_of(h);
 
-  // The weights of each head. Those beyond the last key become 0.
+  // Compute each head's weights. Weights past the last key become 0.
   for (std::int64_t j = 0; j < h.keys; j += kKeysAtOnce) {
     const KeyRows keys(h.k, h, j);
     for (std::int64_t i = 0, column = 0; i < heads; column += h.width) {
@@ -327,7 +328,7 @@ void one_query(const AttentionHead& first, std::int64_t heads, SoftmaxTotal* tot
     totals[i] = normalise(h.scratch + i * line, line);
   }
 
-  // The weighted values.
+  // Sum the weighted values.
   std::fill_n(h.out, heads * h.width, 0.0F);
   for (std::int64_t j = 0; j < h.keys; j += kKeysAtOnce) {
     const KeyRows values(h.k + h.key_dim, h, j);

@@ -10,28 +10,29 @@ struct AttentionHead {
   std::int64_t dim;      ///< columns of all heads: the row stride of out and g
   std::int64_t key_dim;  ///< columns of all heads of the keys: the distance from k to v
   std::int64_t width;    ///< columns of this head
-  std::int64_t length;   ///< queries
+  std::int64_t length;   ///< number of queries
   std::int64_t keys;
-  bool causal;  ///< then the last query sees the last key
+  bool causal;  ///< if set, the last query attends to the last key
   const float* q;
   const float* k;
-  std::int64_t q_stride, k_stride;  ///< of the rows, and of their gradients
+  std::int64_t q_stride, k_stride;  ///< row strides, also used for the gradients
   float* out;
-  float* log_sums;  ///< of each query's exponentials
-  const float* g;   ///< backward only: the gradient by out
+  float* log_sums;  ///< log-sum-exp of each query's scores
+  const float* g;   ///< backward only: the gradient with respect to out
   float* by_q;      ///< backward only
   float* by_k;      ///< backward only
   float* scratch;   ///< `attention_scratch(width)` floats, aligned
 };
 
-inline constexpr std::int64_t kAttentionKeys = 96;  ///< per step: their scores stay in the L1 cache
-inline constexpr std::int64_t kAttentionQueries = 32;  ///< at most, per step: two vectors
+/// Keys per step, few enough that their scores stay in the L1 cache.
+inline constexpr std::int64_t kAttentionKeys = 96;
+inline constexpr std::int64_t kAttentionQueries = 32;  ///< maximum per step: two vectors
 
 [[nodiscard]] constexpr std::int64_t attention_scratch(std::int64_t width) {
   return (2 * kAttentionKeys + 5 * (width + kAttentionQueries)) * kAttentionQueries;
 }
 
-/// The scratch of `one_query`, for each head.
+/// Returns the scratch size that `one_query` needs for each head.
 [[nodiscard]] constexpr std::int64_t one_query_scratch(std::int64_t keys) {
   return (keys + kAttentionQueries - 1) / kAttentionQueries * kAttentionQueries;
 }
@@ -44,12 +45,12 @@ struct SoftmaxTotal {
 struct AttentionTable {
   /// Writes out and log_sums of the queries from `begin` to `end`.
   void (*forward)(const AttentionHead& head, std::int64_t begin, std::int64_t end);
-  /// Writes the gradient by q, and adds to those by k and v.
+  /// Writes the gradient with respect to q, and adds to the gradients with respect to k and v.
   void (*backward)(const AttentionHead& head);
-  /// Writes out for a single query and `heads` heads from this one on, and each head's `totals`.
-  /// They are all the heads of some keys, which it reads in one piece.
+  /// Writes `out` and each head's `totals` for a single query and `heads` heads, starting at
+  /// `first`. The range must hold all heads that share its keys, which are read in one piece.
   void (*one_query)(const AttentionHead& first, std::int64_t heads, SoftmaxTotal* totals);
-  /// `rotate_halves` of one row's first `cols` columns.
+  /// Applies `rotate_halves` to the first `cols` columns of one row.
   void (*rotate)(const float* x, const float* cos, const float* sin, std::int64_t half,
                  std::int64_t cols, float* out);
 };

@@ -17,8 +17,8 @@ HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
 
-// A forward-mode dual number with derivatives by the three products of `Rows`: the SIMD counterpart
-// of `Dual`.
+// A forward-mode dual number with derivatives with respect to the three products of `Rows`: the
+// SIMD counterpart of `Dual`.
 struct Slope {
   W value;
   W by[3];
@@ -60,7 +60,7 @@ HWY_INLINE Slope gap(W kappa, const Slope& squares) {  // 1 − κ|x|²
 
 constexpr double kSeries = 1e-3;  // below this, six terms of the series are exact in double
 
-// f(√n)/√n, whose derivative is ½(f'(√n) − f(√n)/√n)/n, or a series near 0.
+// Returns f(√n)/√n, whose derivative is ½(f'(√n) − f(√n)/√n)/n. Uses a series near 0.
 HWY_INLINE Slope ratio_of(const Slope& n, W f, W derivative, const double (&c)[6]) {
   const W root = hn::Sqrt(n.value);
   const auto near = hn::Lt(n.value, set(kSeries));

@@ -6,18 +6,20 @@
 #include "spiraltorch/base/limits.hpp"
 
 // Vectorised gradients of the ball's most used operations, in double, for rows that are not
-// clipped. The rare others are flagged in `left`, and `../ball_grad.cpp` computes them one by one.
+// clipped. The few other rows are flagged in `left`, and `../ball_grad.cpp` computes them one by
+// one.
 namespace spiraltorch::cpu {
 
 enum class BallGradOp : std::uint8_t { expmap0, logmap0, mobius_add, expmap, logmap, dist, count_ };
 
-/// Rows [0, rows); those of an operand are `stride` apart, 0 for one that is repeated.
+/// A job over rows [0, rows). An operand's rows are `stride` apart; a stride of 0 broadcasts one
+/// row.
 struct BallGradJob {
   std::array<const float*, 2> in{};
   std::array<std::int64_t, 2> stride{};
-  const float* g = nullptr;      ///< the gradient by the result
-  std::int64_t g_stride = 0;     ///< its row stride; `dist` has one number a row
-  std::array<float*, 2> out{};   ///< by the operands; null where it is not wanted
+  const float* g = nullptr;      ///< the gradient with respect to the result
+  std::int64_t g_stride = 0;     ///< row stride of g; `dist` has one number per row
+  std::array<float*, 2> out{};   ///< the operands' gradients; null if not needed
   std::uint8_t* left = nullptr;  ///< set to 1 for each row that was skipped
   std::int64_t rows = 0;
   std::int64_t cols = 0;

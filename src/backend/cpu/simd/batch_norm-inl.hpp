@@ -1,9 +1,10 @@
-// Batch normalisation on the hyperboloid. Per-target include guard, as Highway's headers.
+// Batch normalisation on the hyperboloid. The include guard is per target, as in Highway's headers.
 //
-// All is at curvature −1. Let (t, s) be a point, (m₀, m) the centroid and (b₀, b) the target. The
-// centred point is c = s − αm with α = t − s·m/(1 + m₀), at the distance r with cosh r = tm₀ − s·m.
-// Scaling r to ρ multiplies c by f = sinh ρ/sinh r, and the translation to the target adds βb with
-// β = cosh ρ + f c·b/(1 + b₀). So a result is fs − fαm + βb, and needs three products of its row.
+// All formulas are for curvature −1. Let (t, s) be a point, (m₀, m) the centroid and (b₀, b) the
+// target. The centred point is c = s − αm with α = t − s·m/(1 + m₀), at the distance r with cosh r
+// = tm₀ − s·m. Scaling r to ρ multiplies c by f = sinh ρ/sinh r, and the translation to the target
+// adds βb with β = cosh ρ + f c·b/(1 + b₀). So a result is fs − fαm + βb, which needs three inner
+// products per row.
 #if defined(SPIRALTORCH_SIMD_BATCH_NORM_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_SIMD_BATCH_NORM_INL
 #undef SPIRALTORCH_SIMD_BATCH_NORM_INL
@@ -86,13 +87,13 @@ class BatchNorm {
       by_target[j] += sums[kBoth] * mean_[j] + sums[kTargetTime] * b[j] / target_time_;
     }
 
-    // Lengths are multiplied by √κ, so the gradient by log √κ sums their products with theirs.
+    // Lengths scale with √κ, so the gradient with respect to log √κ sums length × its gradient.
     double by_log_root = bias_backward(by_target, by_bias) - sums[kResult];
     by_log_root -= 2 * by_variance * variance_;
     const double along = dot(by_mean, mean_);
     by_log_root += call_.is_training ? 0 : along;
 
-    // The mean is a normalised total, whose gradient takes its place.
+    // The mean is a normalised sum. Overwrite the mean's gradient with the gradient of that sum.
     const double inverse = call_.is_training ? inverse_total_ : 0;
     for (std::int64_t j = 0; j < cols; ++j) {
       by_mean[j] = (by_mean[j] + along * mean_[j]) * inverse * root_;
@@ -105,34 +106,37 @@ class BatchNorm {
   }
 
  private:
-  static constexpr double kFarthest = 30.0;  // of ρ, so that a squared norm is finite in float32
-  static constexpr double kLeastExcess = 1e-30;  // of cosh r − 1
+  // Upper bound on ρ, so that squared norms stay finite in float32.
+  static constexpr double kFarthest = 30.0;
+  static constexpr double kLeastExcess = 1e-30;  // lower bound on cosh r − 1
 
-  // What the forward pass keeps of each point: t, s·m, c·b, sinh r, r and e^|ρ| − 1.
+  // The values that the forward pass saves for each point: t, s·m, c·b, sinh r, r and e^|ρ| − 1.
   enum Note : std::int64_t { kTime, kWithMean, kWithTarget, kSinh, kRadius, kGrown, kNotes };
   static_assert(kNotes == detail::kBatchNormNotes);
 
-  // What follows from that: sinh ρ, cosh ρ, 1/sinh r, f, α, β and the result's time.
+  // Values derived from the saved ones: sinh ρ, cosh ρ, 1/sinh r, f, α, β and the result's time.
   struct Derived {
     Wide sinh, cosh, inverse, f, alpha, beta, time;
   };
 
-  // A point's gradients by t, s·m and s·b without the variance's part, f, and ∂r²/∂cosh r.
+  // Per-point backward values: the gradients with respect to t, s·m and s·b (excluding the path
+  // through the variance), the factor f, and ∂r²/∂cosh r.
   enum Slope : std::int64_t { kByTime, kByMean, kByTarget, kFactor, kPull, kSlopes };
 
-  // The gradients by each r², and by the time and the space of the batch's total.
+  // The gradients with respect to each r², and to the time and spatial parts of the batch's sum.
   struct Shared {
     double by_square, by_time;
     const double* by_space;
   };
 
-  // The products of the gradients by a tile's results with s, m and b, and the gradients by their
-  // times; then the weights −fα and β of m and b in these results.
+  // For each row of a tile: the output gradient's inner products with s, m and b, its time
+  // component, and the weights −fα and β of m and b in the output.
   struct Arriving {
     TileColumn<> with_point, with_mean, with_target, time, of_mean, of_target;
   };
 
-  // Sums over the points: gradients by k, m₀, b₀ and m·b; Σ pull·t; Σ arriving·result.
+  // Sums over the points: the gradients with respect to k, m₀, b₀ and m·b; Σ pull·t; and Σ (output
+  // gradient)·output.
   enum Sum : std::size_t { kStretch, kMeanTime, kTargetTime, kBoth, kPullTime, kResult, kSums };
 
   template <class Body>
@@ -165,7 +169,7 @@ class BatchNorm {
     const Wide grown = at.load(notes(kGrown, first));
     const Wide own_sinh = at.load(notes(kSinh, first));
     const Wide with_target = at.load(notes(kWithTarget, first));
-    const Wide both = 1.0 / (fused(grown, 2.0, 2.0) * own_sinh);  // one division serves two
+    const Wide both = 1.0 / (fused(grown, 2.0, 2.0) * own_sinh);  // shares one division
     const Wide half = grown * own_sinh * both;
     const Wide inverse = fused(grown, 2.0, 2.0) * both;
     const Wide sinh = with_sign(half * (grown + 2.0), k);
@@ -182,7 +186,7 @@ class BatchNorm {
             fused(cosh, target_time_, along)};
   }
 
-  // Adds the points to their total, whose time comes last. Leaves t − 1 in the place of r.
+  // Adds the points to `total`, whose time coordinate comes last. Stores t − 1 in the slot for r.
   HWY_INLINE void find_times(std::int64_t first, std::int64_t count, double* total) const {
     const FloatRows x = x_;
     double* times = notes(kTime, first);
@@ -219,7 +223,7 @@ class BatchNorm {
                               products[1].add(s, at.load(b));
                             });
 
-    // cosh r − 1 from t − 1 and m₀ − 1, so that points near the origin keep their digits.
+    // Compute cosh r − 1 from t − 1 and m₀ − 1, to stay accurate for points near the origin.
     Dot<double> sum;
     each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       const Wide with_mean = at.load(with_means) * root_;
@@ -266,7 +270,7 @@ class BatchNorm {
     }
   }
 
-  // The running mean moves to its weighted centroid with the batch's.
+  // Moves the running mean to the weighted centroid of itself and the batch's mean.
   void update(const detail::RunningStatistics& running) const {
     std::vector<double> total(running.mean, running.mean + x_.cols);
     const double old_time = std::sqrt(1 + call_.kappa * dot(total.data(), total.data()));
@@ -281,7 +285,8 @@ class BatchNorm {
     *running.variance = static_cast<float>(std::lerp(double{*running.variance}, variance_, share));
   }
 
-  // Adds to the sums, which three vectors follow: the gradients by m and by b, and Σ pull·s.
+  // Adds a tile's terms to `sums`. Three vectors follow the scalar sums there: the gradients with
+  // respect to m and b, and Σ pull·s.
   HWY_INLINE void tile_backward(FloatRows arriving, std::int64_t first, std::int64_t count,
                                 double* sums) const {
     const FloatRows x = x_;
@@ -321,7 +326,7 @@ class BatchNorm {
     });
   }
 
-  // Back through the translation, the scaling and the centring.
+  // Backpropagates through the translation, the scaling and the centring.
   HWY_INLINE void find_slopes(std::int64_t first, std::int64_t count, Arriving& tile,
                               double* sums) const {
     const double k = stretch();
@@ -370,7 +375,8 @@ class BatchNorm {
     }
   }
 
-  // Through b = sinh(‖v‖) v/‖v‖ with v = √κ·bias. Returns the gradient by log √κ.
+  // Backpropagates through b = sinh(‖v‖) v/‖v‖ with v = √κ·bias. Returns the gradient with respect
+  // to log √κ.
   double bias_backward(const double* by_target, float* by_bias) const {
     const std::vector<double> bias(call_.bias, call_.bias + x_.cols);
     const double ratio = shift_ratio();
@@ -383,7 +389,7 @@ class BatchNorm {
     return along * target_time_;
   }
 
-  // Returns the product of the gradients with the points.
+  // Writes the points' gradients, and returns their inner product with the points.
   HWY_INLINE double write_gradients(std::int64_t first, std::int64_t count, const Shared& shared,
                                     FloatRows arriving, FloatRows by_points) const {
     TileColumn<> of_point, of_mean, of_target;

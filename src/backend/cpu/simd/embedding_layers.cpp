@@ -1,7 +1,8 @@
 // Fused kernels that train tables of points: entailment cones, and Adam's step on the hyperboloid.
 //
-// Both split a row into its part along a point's ray and its part across the ray. The second is
-// found coordinate by coordinate in double, because a difference of inner products would cancel.
+// Both kernels split a row into its components parallel and orthogonal to a point's ray. The
+// orthogonal one is computed per coordinate in double, because a difference of inner products would
+// cancel.
 #include <cmath>
 #include <numbers>
 #include <vector>
@@ -28,13 +29,14 @@ using detail::ConeCall;
 // 1/x for x > 0, and 0 for x = 0.
 HWY_INLINE Wide inverse_or_0(Wide x) { return where_at_most(x, 0.0, 0.0, 1.0 / x); }
 
-// Entailment cones. At curvature −1 the parent's spatial coordinates have the norm L, and the
-// child's have the part p along them and A across them. With the times t and u, the direction to
-// the child has the outward part O = tp − Lu. The energy is atan2(A, O) − asin(2K/L), or 0.
+// Entailment cones. At curvature −1, let L be the norm of the parent's spatial coordinates, and p
+// and A the child's components parallel and orthogonal to them. With the time coordinates t and u,
+// the direction to the child has the outward component O = tp − Lu. The energy is atan2(A, O) −
+// asin(2K/L), or 0.
 
-constexpr double kLeastNorm = 1e-15;  // of a parent that has a direction
+constexpr double kLeastNorm = 1e-15;  // a parent with a smaller norm has no direction
 
-// With the parent's row X, the child's is c·X + W, where W is orthogonal to X.
+// Inner products for writing the child's row as c·X + W, where X is the parent's row and W ⟂ X.
 struct ConeProducts {
   TileColumn<> xx, c, ww;
 };
@@ -60,7 +62,7 @@ HWY_INLINE void split_children(const ConeCall& call, std::int64_t first, std::in
                             square->add(w, w);
                           });
 
-  // What is left of a child on its parent's line is rounding error, which has no direction.
+  // For a child on its parent's line, W is only rounding error and has no direction.
   each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
     const Wide c = at.load(out.c.data());
     const Wide ww = at.load(out.ww.data());
@@ -91,7 +93,7 @@ struct Cone {
   Wide xx, yy, c;
   Wide length, along, across;  // L, p and A
   Wide x_time, y_time, outward;
-  Wide cosine;  // of the cone's half-angle, times L
+  Wide cosine;  // cosine of the cone's half-angle, times L
   Wide excess;  // a multiple of the energy's sine, which is at most 0 inside the cone
 };
 
@@ -111,12 +113,12 @@ HWY_INLINE Cone cone_of(const ConeCall& call, const ConeProducts& products, At a
   const Wide x_time = root(fused(length, length, 1.0));
   const Wide y_time = root(fused(along, along, fused(across, across, 1.0)));
 
-  // From the differences to the parent, so that a child at its parent has exactly 0.
+  // Use differences from the parent, so that a child equal to its parent gives exactly 0.
   const Wide rise = along - length;
   const Wide later = fused(rise, along + length, across * across) / (x_time + y_time);
   const Wide outward = x_time * rise - length * later;
 
-  // A parent at the origin entails all.
+  // A parent at the origin entails every point.
   const double sine = 2 * call.aperture;
   const Wide cosine = root(at_least(length * length - sine * sine, kLeastNorm * kLeastNorm));
   const Wide excess = across * cosine - outward * sine;
@@ -154,7 +156,7 @@ HWY_INLINE double find_cone_slopes(const ConeCall& call, const ConeProducts& pro
       return where_at_most(k.excess, 0.0, 0.0, slope * g);
     };
 
-    // With respect to A, p and L.
+    // The gradients with respect to A, p and L.
     const Wide rate = 1.0 / fused(k.across, k.across, k.outward * k.outward);
     const Wide lean = k.length / k.y_time;
     const Wide by_across = fused(k.across * k.across, lean, k.outward) * rate;
@@ -164,7 +166,7 @@ HWY_INLINE double find_cone_slopes(const ConeCall& call, const ConeProducts& pro
     const Wide by_length =
         fused(k.y_time - k.along * k.length / k.x_time, k.across * rate, narrowing);
 
-    // With respect to the logarithms of both norms, and to the angle between the rows.
+    // The gradients with respect to both log norms, and to the angle between the rows.
     const Wide by_log_x = by_length * k.length * fused(k.x.bend, k.xx, 1.0);
     const Wide by_log_y = fused(by_along, k.along, by_across * k.across);
     const Wide by_angle = by_across * k.along - by_along * k.across;
@@ -206,15 +208,15 @@ double cone_gradient(const ConeCall& call, const float* arriving, FloatRows by_p
   return sum_tiles<double>(call.parents, 1, step)[0];
 }
 
-// Adam's step. A point has the spatial coordinates s. The new first moment has the part W across
-// them, which mixes those of the old one and of the gradient. The step follows that moment, so the
-// new point and the moment that is carried there are both combinations of s and W.
+// Adam's step. Let s be a point's spatial coordinates, and W the component of the new first moment
+// orthogonal to s, which mixes the old moment and the gradient. The step follows the new moment, so
+// the new point and the transported moment are both linear combinations of s and W.
 
-constexpr double kLongestStep = 80.0;             // it reaches the end from any point
-constexpr double kFarthest = 1.1769263341851e17;  // sinh 40, where the hyperboloid ends
+constexpr double kLongestStep = 80.0;             // reaches the maximum radius from any point
+constexpr double kFarthest = 1.1769263341851e17;  // sinh 40, at the maximum radius
 
 struct StepProducts {
-  TileColumn<> ss, sm, sg, gg;  // with the old moment m and the gradient g
+  TileColumn<> ss, sm, sg, gg;  // inner products of s, the old moment m and the gradient g
   TileColumn<> c, ww;           // W is β₁m + (1 − β₁)g − c·s
   TileColumn<> g_time;
 };
@@ -274,7 +276,7 @@ HWY_INLINE void find_steps(const AdamCall& call, const StepProducts& products, s
     const Wide ss = at.load(products.ss.data());
     const Wide ww = at.load(products.ww.data());
     const Wide per_s = inverse_or_0(root(ss));
-    const Wide sine = root(ss) * unit;  // of the radius
+    const Wide sine = root(ss) * unit;  // sinh of the radius
     const Wide cosine = root(fused(ss, call.kappa, 1.0));
 
     // The outward parts of the Riemannian gradient, with weight decay, and of the new moment.
@@ -287,7 +289,7 @@ HWY_INLINE void find_steps(const AdamCall& call, const StepProducts& products, s
     const Wide sideways = at_least(at.load(products.gg.data()) - along * along, 0.0);
     const Wide k = step_factor(call, first, fused(rising, rising, sideways), at);
 
-    // Along the geodesic, by the distance n at curvature −1.
+    // Move along the geodesic by the distance n, measured at curvature −1.
     const Wide speed = root(fused(outward, outward, ww)) * unit;
     const Wide n = at_most(magnitude(k) * speed, kLongestStep);
     const Wide grown = exp_minus_1(n);
@@ -350,7 +352,7 @@ HWY_AFTER_NAMESPACE();
 namespace spiraltorch {
 
 const detail::EmbeddingLayerKernels& detail::embedding_layer_kernels() {
-  using namespace cpu;  // the list of versions is written for it
+  using namespace cpu;  // the list of SIMD versions assumes this namespace
   static constexpr SimdVersion<EmbeddingLayerKernels> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kEmbeddingLayers
 #include "backend/cpu/simd/versions.inc"

@@ -21,10 +21,11 @@ using One = hn::CappedTag<float, 1>;
 
 constexpr std::int64_t kLanes = hn::MaxLanes(D());
 constexpr std::int64_t kTerms = 4;    // rows of b that are read side by side
-constexpr std::int64_t kColumns = 3;  // the same of a transposed b
-constexpr std::int64_t kRows = 4;     // of a: their sums with those columns fill 12 registers
+constexpr std::int64_t kColumns = 3;  // columns read side by side if b is transposed
+constexpr std::int64_t kRows = 4;     // rows of a at a time; their sums fill 12 registers
 
-// Adds the terms from k on to the sums of all rows, in some vectors of columns from j on.
+// Adds `terms` terms, starting at k, to the sums of all rows, for `vectors` vectors of columns
+// starting at j.
 template <std::int64_t terms, std::int64_t vectors, class Tag>
 HWY_INLINE void add_terms(Tag d, const FewRows& p, std::int64_t k, std::int64_t j) {
   hn::Vec<Tag> right[terms][vectors];
@@ -72,7 +73,7 @@ HWY_INLINE void add_terms_to_all(const FewRows& p, std::int64_t k) {
 }
 
 void by_rows(const FewRows& product) {
-  const FewRows p = product;  // a copy: stores of vectors could be to anything else
+  const FewRows p = product;  // a local copy, which vector stores cannot alias
   for (std::int64_t i = 0; i < p.rows; ++i) {
     std::fill_n(p.sums + i * p.sums_stride, p.cols, 0.0F);
   }
@@ -85,8 +86,8 @@ void by_rows(const FewRows& product) {
   }
 }
 
-// The inner products of some rows from i on with the columns j, j + step, and so on. The first rows
-// prefetch the columns that follow those.
+// Computes the inner products of `rows` rows, starting at i, with the columns j, j + step, and so
+// on. The first rows also prefetch the next columns.
 template <std::int64_t rows>
 void inner_products(const FewRows& p, std::int64_t i, std::int64_t j, std::int64_t step) {
   const D d;

@@ -1,8 +1,8 @@
 // Fused kernels of the layers whose results are signed distances from hyperplanes.
 //
-// At curvature −1 the point (t, s) has the distance d = asinh(⟨s, z⟩ cosh a/‖z‖ − t sinh a) from
-// the hyperplane with the normal z that is a from the origin. s is a multiple of a row x of the
-// input, so the caller's matrix product is one of x itself, and so are those of the backward pass.
+// At curvature −1, take the hyperplane with normal z at distance a from the origin. The point (t,
+// s) has the distance d = asinh(⟨s, z⟩ cosh a/‖z‖ − t sinh a) from it. Since s is a multiple of an
+// input row x, the caller's matrix products, forward and backward, use x itself.
 #include <algorithm>
 #include <cmath>
 #include <vector>
@@ -29,11 +29,11 @@ using detail::HyperplaneGradients;
 using detail::HyperplaneMatrices;
 using detail::RowMap;
 
-constexpr double kFarthest = 35.0;  // beyond any rim, yet its sinh has a square in float32
+constexpr double kFarthest = 35.0;  // beyond any clipping radius; sinh² still fits float32
 
-// What the notes hold of a row of the input, and after all rows of each hyperplane.
+// The layout of the saved values: one Point per input row, followed by one Plane per hyperplane.
 struct Point {
-  double norm;        // of the row
+  double norm;        // norm of the row
   double factor;      // s/x
   double time;        // t
   double elasticity;  // ∂log‖s‖/∂log √κ
@@ -59,7 +59,8 @@ Point point_at(double norm, double radius) {
   return {norm, sinh / norm, cosh, radius > kFarthest ? 0 : radius * cosh / sinh};
 }
 
-// `clipped` is the point of a row of norm 1 that is clipped.
+// Maps a row with this squared norm to its point. `clipped` is the result for a clipped row of norm
+// 1.
 HWY_INLINE Point point_of(const HyperplaneCall& call, const Point& clipped, double square) {
   const double norm = std::sqrt(square);
   const double unit = std::sqrt(call.kappa) * call.unit;
@@ -84,7 +85,8 @@ Point clipped_point(const HyperplaneCall& call) {
   return has_one ? point_at(1, std::sqrt(call.kappa) * call.unit * call.limit) : Point{};
 }
 
-// Writes the notes but for the lengths, and returns the largest product of a time and a cosh.
+// Writes the saved values except for the normals' lengths, and returns the largest product of a
+// point's time and a hyperplane's cosh a.
 template <class T>
 double describe(const HyperplaneCall& call, detail::Rows<T> x, std::int64_t hyperplanes) {
   const Point clipped = clipped_point(call);
@@ -120,7 +122,7 @@ class Gain {
                                      : call.gain * std::pow(call.kappa, call.gain_power)),
         elasticity_(2 * call.gain_power) {
     if (is_clipped_) {
-      // A random direction has about the cosine 1/√cols with a clipped point.
+      // The cosine between a random direction and a clipped point is about 1/√cols.
       const Point clipped = clipped_point(call);
       const double sine = clipped.factor * mean_unit_;
       const double cosine = std::sqrt(1 + sine * sine);
@@ -147,7 +149,7 @@ class Gain {
   double elasticity_;
 };
 
-// A number for each hyperplane.
+// Evaluates `function` for each hyperplane.
 template <class T, class Function>
 std::vector<T> per_plane(const Plane* planes, std::int64_t count, const Function& function) {
   std::vector<T> found(static_cast<std::size_t>(count));
@@ -198,8 +200,8 @@ bool logits(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRo
   return true;
 }
 
-// With the gradient g by a logit times its row's gain, three terms are summed over the hyperplanes
-// for a point, and over the points for a hyperplane: g·d, g·tanh d and g/cosh d.
+// Let g be a logit's gradient times its row's gain. The terms g·d, g·tanh d and g/cosh d are summed
+// over the hyperplanes for each point, and over the points for each hyperplane.
 template <class T>
 class LogitsGradient {
  public:
@@ -232,7 +234,7 @@ class LogitsGradient {
                         [&](const Plane& z) { return function(z) * gain_.common(); });
   }
 
-  // Returns the gradient by log √κ.
+  // Returns the gradient with respect to log √κ.
   HWY_INLINE double point_gradient(std::int64_t i, const float* arriving, T* sums) const {
     const Point point = points_of(call_)[i];
     const auto size = static_cast<T>(gain_.of(point));
@@ -262,7 +264,7 @@ class LogitsGradient {
       at.store(by_sine * at.load(slopes_.data()) * factor, weighted);
     });
 
-    // The gradients by the logarithms of the factor, of ‖s‖ and of ‖x‖.
+    // The gradients with respect to the logarithms of the factor, of ‖s‖ and of ‖x‖.
     const double sinh = point.factor * point.norm;
     const double by_factor = with_tanh.value() - point.time * by_time.value();
     const double through_time = by_time.value() * sinh * (sinh / point.time);
@@ -278,7 +280,7 @@ class LogitsGradient {
     return point.elasticity * (by_factor + through_time);
   }
 
-  // Returns the gradient by log √κ.
+  // Returns the gradient with respect to log √κ.
   HWY_INLINE double plane_gradient(std::int64_t c, const double* sums) const {
     const Plane& z = planes_[c];
     const double with_distance = gain_.common() * sums[0];
@@ -314,11 +316,11 @@ double logits_gradient(const HyperplaneCall& call, const HyperplaneMatrices<T>& 
   return LogitsGradient<T>(call, in, out).run(arriving);
 }
 
-// Points of the ball. The sinh y of their distances are their spatial coordinates on the
-// hyperboloid of curvature −1.
+// Outputs in the ball. The vector y = sinh(distances) holds the spatial coordinates of the output
+// on the hyperboloid of curvature −1.
 
 struct Projection {
-  double factor;  // from y to the point
+  double factor;  // scales y to the point in the ball
   double bend;    // −∂log factor/∂(‖y‖²/2)
 };
 
@@ -333,7 +335,7 @@ HWY_INLINE Projection projection_of(const BallPointCall& call, std::int64_t i) {
 
 void ball_point(const BallPointCall& call, FloatRows points) {
   each_row(points.rows, block_rows(points.cols), [=](std::int64_t i) HWY_ATTR {
-    // Of a point beyond the rim only the direction counts, which a common shift keeps.
+    // Beyond the boundary only the direction matters, and shifting all distances equally keeps it.
     float* y = call.distances.row(i);
     Floats largest = static_cast<float>(kFarthest);
     each_vector<float>(points.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
@@ -363,7 +365,7 @@ double ball_point_gradient(const BallPointCall& call, FloatRows arriving, FloatR
     const double along = product.value();
     *by_log_kappa -= along * projection.factor / 2;
 
-    // Near the rim the part along y cancels, so the gradient by y is found in double.
+    // Near the boundary the component along y cancels, so y's gradient is computed in double.
     float* out = by_distances.row(i);
     each_vector<double>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
       at.store(fused(at.load(y), -along * projection.bend, at.load(g)) * projection.factor, out);
@@ -375,11 +377,11 @@ double ball_point_gradient(const BallPointCall& call, FloatRows arriving, FloatR
   return sum_rows<double>(arriving.rows, block_rows(cols), 1, step)[0];
 }
 
-// A head whose hyperplanes were described beforehand
+// A head whose hyperplane terms are precomputed
 
 void head(const detail::HeadCall& call, FloatRows products) {
   each_row(products.rows, block_rows(products.cols), [=](std::int64_t i) HWY_ATTR {
-    // What follows from the norm of the features.
+    // Compute the terms that depend on the norm of the features.
     const std::int64_t width = call.features.cols;
     const double length = std::sqrt(squared_norm<double>(call.features.row(i), width));
     double stretch = call.unit;
@@ -417,7 +419,7 @@ HWY_AFTER_NAMESPACE();
 namespace spiraltorch {
 
 const detail::HyperplaneLayerKernels& detail::hyperplane_layer_kernels() {
-  using namespace cpu;  // the list of versions is written for it
+  using namespace cpu;  // the list of SIMD versions assumes this namespace
   static constexpr SimdVersion<HyperplaneLayerKernels> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kHyperplaneLayers
 #include "backend/cpu/simd/versions.inc"

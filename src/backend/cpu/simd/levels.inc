@@ -11,7 +11,7 @@ SPIRALTORCH_SIMD_ROW(sse4, N_SSE4)
 #endif
 #if HWY_TARGETS & HWY_NEON
 SPIRALTORCH_SIMD_ROW(neon, N_NEON)
-#elif defined(HWY_NEON_WITHOUT_AES)  // what later versions of Highway call the same
+#elif defined(HWY_NEON_WITHOUT_AES)  // this target's name in later versions of Highway
 #if HWY_TARGETS & HWY_NEON_WITHOUT_AES
 SPIRALTORCH_SIMD_ROW(neon, N_NEON_WITHOUT_AES)
 #endif

@@ -1,5 +1,5 @@
-// The hyperboloid's operations and their gradients in the plane of their rows, for κ = 1.
-// Per-target include guard, as Highway's headers.
+// The hyperboloid's operations and their gradients in the plane spanned by their rows, for κ = 1.
+// The include guard is per target, as in Highway's headers.
 #if defined(SPIRALTORCH_SIMD_LORENTZ_MAPS_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_SIMD_LORENTZ_MAPS_INL
 #undef SPIRALTORCH_SIMD_LORENTZ_MAPS_INL
@@ -15,17 +15,18 @@
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz {
 
-/// A result, or the gradient by an operand. Its space is a sum over the unit rows along and across
-/// x's ray, the point y, and what the vector v and the result's gradient g have outside the plane.
+/// A result, or the gradient with respect to an operand. Its spatial part is a linear combination
+/// of the unit vectors along and across x's ray, the point y, and the out-of-plane components of
+/// the vector v and of the output gradient g.
 struct Mix {
   Flat flat{};
-  W time = zero();  ///< or the number, if there is no space
+  W time = zero();  ///< the time coordinate, or the value of a scalar result
   W y = zero();
   W v = zero();
   W g = zero();
 };
 
-/// By each operand, in order.
+/// The gradients with respect to each operand, in order.
 using Gradients = std::array<Mix, 3>;
 
 HWY_INLINE Gradients gradients_of(const Mix& first, const Mix& second = {}, const Mix& third = {}) {
@@ -43,17 +44,18 @@ HWY_INLINE Mix value_of(const Place& end) {
           pick(end.radius.is_inside(), end.radius.cosh, set(kMargin))};
 }
 
-/// Converts a tangent vector at x to the gradient by a vector's spatial coordinates; `g` as in Mix.
+/// Converts a tangent vector at x to the gradient with respect to a vector's spatial coordinates.
+/// `g` is as in Mix.
 HWY_INLINE Mix by_vector(const Radius& x, const Flat& c, W g) {
   return {.flat = {c.along / x.cosh, c.across}, .g = g};
 }
-/// Converts a tangent vector at x to the gradient by the point's spatial coordinates.
+/// Converts a tangent vector at x to the gradient with respect to x's spatial coordinates.
 HWY_INLINE Mix by_point(const Radius& x, const Flat& c, W g = zero(), W v = zero()) {
   return {.flat = {pick(x.is_inside(), c.along / x.cosh, zero()), x.clamp * c.across},
           .v = x.clamp * v,
           .g = x.clamp * g};
 }
-/// The same for the second point y, whose frame is rotated by the angle between the rays.
+/// Like `by_point`, for the second point y, whose frame is rotated by the angle between the rays.
 HWY_INLINE Mix by_other(const PlaneInput& in, const Flat& c, W g = zero(), W v = zero()) {
   Mix row = by_point(in.y, c, g, v);
   row.flat = turned_back(row.flat, in.ray);
@@ -134,12 +136,13 @@ inline Mix geodesic(const PlaneInput& in) {
   return {pick(is_sum, {at.on_x * in.x.sinh}, out.flat), out.time, pick(is_sum, at.on_y, zero())};
 }
 
-/// The gradient by one end of a geodesic. The point moves with that end by `share` along the
-/// geodesic's direction `to`, and by `weight` = sinh(part)/sinh d across it.
+/// Returns the gradient with respect to one end of a geodesic. The point moves with that end by
+/// `share` along the geodesic's direction `to`, and by `weight` = sinh(part)/sinh d across it.
 inline Flat by_end(const Between& at, const Flat& g, const Flat& to, W share, W weight,
                    const Arc& part) {
   const W whole = at.whole.excess(), more = share * (part.excess() - whole) / (1.0 + whole);
-  const Mask is_long = hn::Abs(at.from_x.n) == set(kLongest);  // the margin, wherever on it
+  // The length was capped, so the point is at the maximum radius.
+  const Mask is_long = hn::Abs(at.from_x.n) == set(kLongest);
   return pick(at.inside, narrowed(g, to, weight, more),
               stretched(g, to, pick(is_long, zero(), share), pick(is_long, weight, more)));
 }
@@ -148,7 +151,7 @@ inline Gradients geodesic_gradients(const PlaneInput& in) {
   const Between at = between(in);
   const Radius& end = at.end.radius;
   const Angle ray = at.end.ray();
-  const Flat seen = turned({ray.cos, ray.sin}, in.ray);  // from y's ray
+  const Flat seen = turned({ray.cos, ray.sin}, in.ray);  // relative to y's ray
   const W sin =
       pick(end.sinh < set(1.0), seen.across, -at.on_x * in.x.sinh * in.ray.sin / end.sinh);
   const Flat there = arriving(at.end, in);
@@ -185,7 +188,8 @@ inline Gradients logmap_gradients(const PlaneInput& in) {
 inline Mix transport(const PlaneInput& in) {
   const Flat there = turned(vector_of(in), frames_apart(in.x, in.y, in.ray));
   const W time = there.along * in.y.sinh;
-  // The part along y's ray grows by cosh ρ: by 1 over the unit rows, by the rest over y.
+  // The component along y's ray is scaled by cosh ρ: 1 of that goes into the coefficients of the
+  // unit vectors, and the rest into the coefficient of y.
   return {.flat = turned_back(there, in.ray),
           .time = time,
           .y = time / (1.0 + in.y.cosh),
@@ -198,8 +202,8 @@ inline Gradients transport_gradients(const PlaneInput& in) {
   const Flat v = vector_of(in), w = turned(v, apart), g = turned(in.g, in.ray);
   const Covector there = covector_of(in.y, in.g_time, g);
   const Flat here = turned_back(there.flat, apart);
-  // A moved end sweeps a triangle, by whose area the vector turns. Across the rays that all but
-  // undoes what the moved frame does, so both are one factor there.
+  // Moving an end sweeps a triangle, whose area rotates the vector. Across the rays this nearly
+  // cancels the rotation of the moved frame, so both are combined into one factor.
   const W turn = line.half_tanh();
   const Flat to = scaled(line.at_x, set(-1.0));
   const W lean = here.along * pick(in.x.sinh < set(1.0), turn * to.along - in.x.tanh(),
@@ -239,7 +243,7 @@ inline Gradients to_poincare_gradients(const PlaneInput& in) {
   return gradients_of(by_point(in.x, scaled(g, size)));
 }
 
-/// In the ball a vector is its components in its point's frame, divided by 1 + cosh ρ.
+/// A tangent vector in the ball equals its components in its point's frame, divided by 1 + cosh ρ.
 inline Gradients to_poincare_tangent_gradients(const PlaneInput& in) {
   const Flat v = vector_of(in);
   const W size = 1.0 / (1.0 + in.x.cosh), half_tanh = in.x.sinh * size, tanh = in.x.tanh();
@@ -253,17 +257,17 @@ inline Gradients to_poincare_tangent_gradients(const PlaneInput& in) {
 struct BallPoint {
   W clamp, length, factor;
 
-  /// A vector at p, carried to the hyperboloid: (λ²⟨p,v⟩, λv + λ²⟨p,v⟩p).
+  /// Maps a tangent vector at p to the hyperboloid: (λ²⟨p,v⟩, λv + λ²⟨p,v⟩p).
   [[nodiscard]] HWY_INLINE Mix carried(const Flat& v) const {
     const W time = factor * factor * length * v.along;
     return {{factor * v.along + time * length, factor * v.across}, time};
   }
-  /// The gradient by that vector.
+  /// Returns the gradient with respect to the argument of `carried`.
   [[nodiscard]] HWY_INLINE Flat pulled(const PlaneInput& in) const {
     const W normal = in.g_time + length * in.g.along;
     return scaled({in.g.along + factor * length * normal, in.g.across}, factor);
   }
-  /// A gradient by p as one by the row.
+  /// Converts a gradient with respect to p into one with respect to the unclipped row.
   [[nodiscard]] HWY_INLINE Mix by_row(const Flat& c, W g = zero()) const {
     return {.flat = {pick(clamp == set(1.0), c.along, zero()), clamp * c.across}, .g = clamp * g};
   }

@@ -1,10 +1,10 @@
-// Geometry of the hyperboloid for κ = 1, a vector of rows at a time in double. Per-target include
-// guard, as Highway's headers.
+// Geometry of the hyperboloid for κ = 1, in double, with one row per SIMD lane. The include guard
+// is per target, as in Highway's headers.
 //
-// Two rows span a plane with the origin, and everything happens there: what is orthogonal to the
-// plane is only scaled. A point is its distance from the origin and the angle of its ray; a tangent
-// vector has components in the frame of its point, which is the origin's frame carried along the
-// ray. So nothing is a difference of large numbers, however far out the points are.
+// Two rows and the origin span a plane, in which all computation takes place; components orthogonal
+// to it are only scaled. A point is stored as its distance from the origin and the angle of its
+// ray. A tangent vector is stored in its point's frame, which is the origin's frame transported
+// along the ray. This avoids differences of large numbers, however far out the points are.
 #if defined(SPIRALTORCH_SIMD_LORENTZ_PLANE_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_SIMD_LORENTZ_PLANE_INL
 #undef SPIRALTORCH_SIMD_LORENTZ_PLANE_INL
@@ -64,7 +64,7 @@ HWY_INLINE Angle angle_of(const Flat& v, W length) {
   return {pick(length == zero(), set(1.0), inverse * v.along), inverse * v.across};
 }
 
-/// v in axes turned by an angle, and back.
+/// Expresses v in axes rotated by an angle. `turned_back` is the inverse.
 HWY_INLINE Flat turned(const Flat& v, const Angle& by) {
   return {by.cos * v.along + by.sin * v.across, by.cos * v.across - by.sin * v.along};
 }
@@ -109,7 +109,7 @@ inline Arc arc_of(W n) {
   return {n, hn::CopySign(0.5 * (more + less), n), 0.5 * more * less};
 }
 
-/// What an operation reads. Components are those along x's ray and, towards the second row, across.
+/// The inputs of an operation. Components are along x's ray and across it, towards the second row.
 struct PlaneInput {
   Radius x{};
   Radius y{};         ///< the second point, if there is one
@@ -117,15 +117,15 @@ struct PlaneInput {
   W more = zero();    ///< sinh²ρ(y) − sinh²ρ(x)
   Flat v{};           ///< the spatial coordinates of a vector at x
   W t = zero();       ///< a geodesic's parameter, or the time of `egrad2rgrad`'s operand
-  W length = zero();  ///< of the first row itself, where it is not a point of the hyperboloid
-  W g_time = zero();  ///< the gradient by the result's time or scalar value
-  Flat g{};           ///< the gradient by its spatial coordinates
+  W length = zero();  ///< norm of the first row, if it is not a point of the hyperboloid
+  W g_time = zero();  ///< gradient of the result's time or scalar value
+  Flat g{};           ///< gradient of the result's spatial coordinates
 };
 
-/// The angle between the frames of x and y, whose rays are `ray` apart: parallel transport turns by
-/// it. Gauss' formulas for the triangle of both with the origin.
+/// Returns the angle by which parallel transport from x to y rotates the frame; their rays are
+/// `ray` apart. Uses Gauss' formulas for the triangle of x, y and the origin.
 HWY_INLINE Angle frames_apart(const Radius& x, const Radius& y, const Angle& ray) {
-  // In proportion to the cosine and sine of half the angle.
+  // Proportional to the cosine and sine of half the angle.
   const Flat half = pick(ray.cos < zero(), {ray.sin, 1.0 - ray.cos}, Flat{1.0 + ray.cos, ray.sin});
   const W p = half.along * (x.exp() + y.exp());
   const W q = half.across * (1.0 + x.exp() * y.exp());
@@ -135,15 +135,15 @@ HWY_INLINE Angle frames_apart(const Radius& x, const Radius& y, const Angle& ray
 
 /// The geodesic from x to y.
 struct Segment {
-  W sinh, grown;    ///< sinh d and cosh d − 1 of its length
+  W sinh, grown;    ///< sinh d and cosh d − 1, where d is the length
   Flat at_x, at_y;  ///< its direction at either end; 0 where the points coincide
 
   [[nodiscard]] HWY_INLINE Arc arc() const {
     return {hn::Log1p(Wide(), grown + sinh), sinh, grown};
   }
   [[nodiscard]] HWY_INLINE W half_tanh() const { return sinh / (2.0 + grown); }
-  /// 1 − tanh(d/2)·cos of the angle between a ray and the geodesic's direction there: far out both
-  /// are nearly 1.
+  /// Returns 1 − tanh(d/2)·cos θ, where θ is the angle between a ray and the geodesic's direction
+  /// there. It avoids cancellation far out, where both factors are nearly 1.
   [[nodiscard]] HWY_INLINE W less_than_one(const Flat& to) const {
     const W from_one = 2.0 / (2.0 + grown + sinh);
     return pick(to.along > zero(),
@@ -166,9 +166,9 @@ HWY_INLINE Segment segment_of(const PlaneInput& in) {
           scaled({apart + y.cosh * x.sinh * versine, x.sinh * in.ray.sin}, inverse)};
 }
 
-/// What a geodesic from x in the unit direction `to` reaches after n ≥ 0. Along x's ray that is
-/// sinh ρ cosh n + c cosh ρ sinh n; towards the origin these terms cancel, but not those of
-/// ((1+c) sinh(ρ+n) + (1−c) sinh(ρ−n))/2.
+/// Returns the point at distance n ≥ 0 from x in the unit direction `to`. Its component along x's
+/// ray is sinh ρ cosh n + c cosh ρ sinh n, which cancels towards the origin. The equivalent ((1+c)
+/// sinh(ρ+n) + (1−c) sinh(ρ−n))/2 does not.
 HWY_INLINE Flat reached(const Radius& x, const Flat& to, const Arc& arc) {
   const W direct = x.sinh * (1.0 + arc.grown) + x.cosh * to.along * arc.sinh;
   const Mask cancels = hn::And(to.along<zero(), arc.n> set(1.0));
@@ -193,8 +193,8 @@ HWY_INLINE Place place_of(const Flat& at) {
   return {at, {length, hn::Sqrt(1.0 + dot(at, at)), margin_factor(length)}};
 }
 
-/// A gradient by the time and space of a point, or of a vector at it, as a tangent vector there;
-/// and its product with the point.
+/// A gradient with respect to the coordinates of a point, or of a vector at that point. It is
+/// stored as a tangent vector there, plus its inner product with the point.
 struct Covector {
   Flat flat;
   W normal;
@@ -205,20 +205,20 @@ HWY_INLINE Covector covector_of(const Radius& p, W time, const Flat& space) {
   return {{grows + fade * space.along, space.across}, grows + fade * time};
 }
 
-/// The gradient by a resulting point, as a tangent vector at that point.
+/// Returns the gradient with respect to an output point, as a tangent vector at that point.
 HWY_INLINE Flat arriving(const Place& end, const PlaneInput& in) {
   const Flat g = covector_of(end.radius, in.g_time, turned(in.g, end.ray())).flat;
   return {pick(end.radius.is_inside(), g.along, zero()), end.radius.clamp * g.across};
 }
 
-/// v times `stay`, its part across the unit direction `to` times `stay + more`.
+/// Scales v by `stay` along the unit direction `to`, and by `stay + more` across it.
 HWY_INLINE Flat stretched(const Flat& v, const Flat& to, W stay, W more) {
   const W side = more * (to.along * v.across - to.across * v.along);
   return {stay * v.along - to.across * side, stay * v.across + to.along * side};
 }
 
-/// v times `whole`, its part along the unit direction `to` times `whole − more`, where `more` is
-/// small: no part is a difference of large numbers.
+/// Scales v by `whole − more` along the unit direction `to`, and by `whole` across it. `more` is
+/// small, so no component is a difference of large numbers.
 HWY_INLINE Flat narrowed(const Flat& v, const Flat& to, W whole, W more) {
   const W along = more * dot(to, v);
   return {whole * v.along - to.along * along, whole * v.across - to.across * along};

@@ -17,11 +17,12 @@
 #include "backend/cpu/simd/lorentz_maps-inl.hpp"
 #include "hwy/highway.h"
 
-// The rows of an operation are x, its other operands, and the gradient by its result. Each row r
-// after x is reduced to a = p·r − r_p·x, where p is x's largest coordinate (the pivot) and r_p is
-// r's in that column. Products of two float32 are exact in double, so a multiple of x gives exactly
-// 0: towards the origin a rounding error across the ray would grow by e^2ρ. And since a is 0 in the
-// pivot's column, it is never nearly parallel to x, so its inner products do not cancel.
+// An operation's rows are x, its other operands, and the output gradient. Each row r after x is
+// reduced to a = p·r − r_p·x, where p is x's largest coordinate (the pivot) and r_p is r's entry in
+// that column. Products of two float32 are exact in double, so a multiple of x gives exactly 0.
+// This matters because, towards the origin, a rounding error across the ray grows by e^2ρ. Since a
+// is 0 in the pivot's column, it is never nearly parallel to x, so its inner products do not
+// cancel.
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz {
 namespace {
@@ -69,7 +70,7 @@ struct Passes {
   std::int64_t rows, space;
   std::int64_t ahead;  // prefetch distance, in rows
 
-  // Where the second vector of a row begins, how far apart the others are, and where they end.
+  // Returns the offset of a row's second vector, the step between later vectors, and the end.
   [[nodiscard]] HWY_INLINE std::array<std::int64_t, 3> walk(std::int64_t lanes) const {
     if constexpr (kLong) return {(space - 1) % lanes + 1, lanes, space};
     return {kMostBlockRows, kMostBlockRows, space * kMostBlockRows};
@@ -105,7 +106,7 @@ struct Passes {
     for (std::int64_t i = 0; i < rows; i += kLong ? 1 : kLanes) {
       auto largest = hn::Zero(d);
       std::array<decltype(largest), R> found;
-      // the default, for x = 0
+      // Default to the pivot 1, for x = 0.
       for (std::size_t k = 0; k < R; ++k) found[k] = hn::Set(d, k == 0 ? 1.0F : 0.0F);
       for (std::int64_t at = 0, next = second; at < end; at = next, next += step) {
         const auto size = hn::Abs(hn::LoadU(d, row(0, i) + at));
@@ -223,7 +224,7 @@ class Plane {
     return in;
   }
 
-  // The coefficients of scale·mix, whose y and v are in the unit of the rows.
+  // Writes the coefficients of scale·mix. The y and v of `mix` are in the units of the rows.
   HWY_INLINE void express(const Mix& mix, W scale, bool has_v, Coefficients& on) const {
     W along = mix.flat.along, across = mix.flat.across;
     for (std::size_t k = R - 1; k > 0; --k) {
@@ -238,15 +239,16 @@ class Plane {
 
  private:
   std::int64_t i_;
-  W squares_, length_, per_length_;  // of x
+  W squares_, length_, per_length_;  // |x|², |x| and 1/|x|
   W per_pivot_;
-  W per_across_, gap_, across_squares_;  // of the second row; it goes `gap_` further along than x
-  std::array<W, kMostRows> left_;        // the component of a/p along x
-  std::array<Flat, kMostRows> parts_;    // each row's coordinates in the plane
+  // Terms of the second row. Its component along x's ray exceeds that of x by `gap_`.
+  W per_across_, gap_, across_squares_;
+  std::array<W, kMostRows> left_;      // the component of a/p along x
+  std::array<Flat, kMostRows> parts_;  // each row's coordinates in the plane
 };
 
 // Two points, for κ = 1 and after clipping, as y = a + c·x and y − x = a + gap·x. Their distance
-// takes a third of the plane's roots and divisions:
+// needs a third as many square roots and divisions as `Plane` does:
 // cosh d − 1 = x₀y₀ − (1 + ⟨x,y⟩) = (|y − x|² + |x ∧ y|²)/(x₀y₀ + (1 + ⟨x,y⟩)).
 struct Pair {
   HWY_INLINE Pair(double kappa, const Block& block, std::int64_t i) {
@@ -274,8 +276,8 @@ struct Pair {
 
   [[nodiscard]] HWY_INLINE W distance() const { return one * hn::Log1p(Wide(), grown + sinh); }
 
-  // The gradients of g·d are g(e·x − a)/sinh d by x and g(a − e·x)·x₀/(y₀ sinh d) by y, where
-  // e = y₀/x₀ − c. That difference cancels for c > 0, but y₀² − c²x₀² does not.
+  // The gradient of g·d is g(e·x − a)/sinh d with respect to x, and g(a − e·x)·x₀/(y₀ sinh d) with
+  // respect to y, where e = y₀/x₀ − c. This difference cancels for c > 0, but y₀² − c²x₀² does not.
   HWY_INLINE void store_gradients(W g, Block& block, std::int64_t i) const {
     const W squares = aa + 2.0 * c * xa - gap * (1.0 + c), x_time = 1.0 + xx;
     const Mask cancels = c > zero();
@@ -304,7 +306,7 @@ struct Pair {
   W grown = zero(), sinh = zero();     // cosh d − 1 and sinh d
 };
 
-// Distances or their squares, or the coefficients of their gradients.
+// Computes the distances or their squares, or the coefficients of their gradients.
 void find_distances(double kappa, bool squared, bool gradients, std::int64_t rows, Block& block) {
   const double root = std::sqrt(kappa);
   for (std::int64_t i = 0; i < rows; i += kWideLanes) {
@@ -365,7 +367,7 @@ struct Output {
 struct Layout {
   std::int64_t space = 0;
   std::size_t count = 0;                  // number of operand rows
-  std::array<Strided, kMostRows> rows{};  // their spatial coordinates
+  std::array<Strided, kMostRows> rows{};  // the operands' spatial coordinates
   Strided t, g_time;
   std::array<Output, 3> out{};
 };
@@ -478,7 +480,7 @@ struct RowAndBlock {
     }
   }
 
-  // Adds the gradients by y to sums that lie as the panel does.
+  // Adds the gradients with respect to y to `sums`, which has the panel's layout.
   void add_gradients(const Block& block, double* sums) const {
     const RowAndBlock self = *this;  // stores could alias the members
     for (std::int64_t j = 0; j < self.rows; j += kWideLanes) {

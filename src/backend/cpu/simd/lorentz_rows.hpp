@@ -11,26 +11,26 @@
 // (lorentz_maps-inl.hpp), combination.
 namespace spiraltorch::cpu {
 
-/// `ball_to_lorentz`: the point of the hyperboloid for a row that has no time.
+/// Describes `ball_to_lorentz`, which maps a row without a time coordinate to the hyperboloid.
 inline constexpr LorentzInfo kFromPoincare{LorentzOp::project, "to_lorentz", "a",
                                            LorentzResult::point, false};
 
-/// Operands in the order of the operation's roles, in rows of `cols` numbers with time first. The
-/// rows of an operand are `stride` apart, 0 for one that is repeated.
+/// The operands, in the order of the operation's roles, as rows of `cols` numbers with time first.
+/// An operand's rows are `stride` apart; a stride of 0 broadcasts one row.
 struct LorentzJob {
   LorentzInfo info;
   double kappa = 1.0;
-  double rim = kBallMax;  ///< of operands in the ball
+  double rim = kBallMax;  ///< clipping radius of operands in the ball
   std::int64_t cols = 0;
   std::array<const float*, 3> in{};
   std::array<std::int64_t, 3> stride{};
-  const float* g = nullptr;     ///< the gradient by the result, or null to compute the result
-  std::int64_t g_stride = 0;    ///< of its rows
-  std::array<float*, 3> out{};  ///< the result, or the gradients by the operands that are wanted
+  const float* g = nullptr;     ///< the output gradient, or null to compute the result
+  std::int64_t g_stride = 0;    ///< row stride of g
+  std::array<float*, 3> out{};  ///< the result, or the requested operands' gradients
 };
 
-/// All pairs of rows of x and y. The distance of pair (i, j), or the gradient by it, is element
-/// i·x_step + j·y_step of its matrix.
+/// All pairs of rows of x and y. The distance of pair (i, j), or its gradient, is element i·x_step
+/// + j·y_step of its matrix.
 struct LorentzPairs {
   double kappa;
   const float* x;
@@ -38,7 +38,7 @@ struct LorentzPairs {
   std::int64_t x_rows, cols;
   std::int64_t x_step, y_step;
   const float* g;  ///< null to compute the distances
-  float* out;      ///< the distances, or the gradient by y
+  float* out;      ///< the distances, or the gradient with respect to y
 };
 
 struct LorentzTable {

@@ -21,7 +21,8 @@ static_assert(kPairPadding % kWideLanes == 0);
 
 // ‖p‖² + ‖q‖² − 2⟨p, q⟩ may lose two bits by cancellation, and no more.
 constexpr double kLeastFraction = 0.25;
-// Keeps products and weights far from the ends of float32, and above the rounding of the move.
+// The smallest squared distance to take from a product. It keeps products and weights well within
+// float32's range, and above the rounding error of centring.
 constexpr double kLeastSquare = 1e-12;
 
 HWY_INLINE W load_doubles(const double* from) { return hn::LoadU(Wide(), from); }
@@ -32,17 +33,17 @@ HWY_INLINE void store_rounded(W values, float* to) {
 
 HWY_INLINE double sum_of_lanes(W values) { return hn::GetLane(hn::SumOfLanes(Wide(), values)); }
 
-// ‖p‖² + ‖q‖² for the vector of others from j on.
+// Returns ‖p‖² + ‖q‖² for one SIMD vector of points q, starting at j.
 HWY_INLINE W square_sums(const PairRow& row, std::int64_t j) {
   return hn::Add(set(row.square), load_doubles(row.squares + j));
 }
 
-// The ‖p − q‖² below which a pair is close.
+// Returns the threshold on ‖p − q‖² below which a pair counts as close.
 HWY_INLINE W least_squares(const PairRow& row, std::int64_t j) {
   return hn::MulAdd(square_sums(row, j), set(kLeastFraction), set(kLeastSquare));
 }
 
-// Lists the others whose value is below `least` as close, and replaces their values by 0.
+// Records the points q whose value is below `least` as close, and replaces their values by 0.
 HWY_INLINE W without_close(const PairRow& row, std::int64_t j, W values, W least) {
   const auto is_close = hn::Lt(values, least);
   if (hn::AllFalse(Wide(), is_close)) return values;
@@ -85,7 +86,7 @@ PairSums pair_weights(const PairRow& row, const float* g) {
     const W by_z = hn::Div(load_wide(g + j), hn::Sqrt(hn::MulAdd(z, z, z)));
     const W kept = hn::IfThenZeroElse(hn::Eq(square, hn::Zero(Wide())), by_z);
     store_rounded(hn::Mul(hn::Add(kept, kept), scale), row.products + j);
-    weights = hn::Add(weights, load_wide(row.products + j));  // as the product will see them
+    weights = hn::Add(weights, load_wide(row.products + j));  // as rounded for the product
     slopes = hn::MulAdd(kept, z, slopes);
   }
   return {.weights = sum_of_lanes(weights), .slopes = sum_of_lanes(slopes)};
@@ -110,8 +111,8 @@ PairSums weights_from_distances(const PairRow& row, const float* g, double unit)
   return {.weights = sum_of_lanes(weights), .slopes = sum_of_lanes(slopes)};
 }
 
-// Rows of coordinates have no padding: whole vectors come first, and then single numbers. Products
-// are rounded before they are subtracted, so that equal points have the difference 0.
+// Coordinate rows have no padding, so whole vectors are followed by a scalar tail. Products are
+// rounded before they are subtracted, so that equal points differ by exactly 0.
 
 HWY_INLINE W lanes_of(const ScaledRow& p, std::int64_t j) {
   return hn::Mul(set(p.factor), load_wide(p.row + j));

@@ -9,19 +9,21 @@ namespace spiraltorch::cpu {
 /// Rows are padded to a multiple of this many numbers, so that they consist of whole vectors.
 inline constexpr std::int64_t kPairPadding = 8;
 
-/// One point p of the unit ball and `count` others q, all moved by the same vector.
+/// One point p of the unit ball and `count` other points q, all translated by the same vector.
 struct PairRow {
   float* products;  ///< ⟨p, q⟩ or the distances, replaced by the results
   std::int64_t count;
   double square;               ///< ‖p‖²
-  double inverse_gap;          ///< 1/(1 − ‖p‖²) before the move
-  const double* squares;       ///< of the others
-  const double* inverse_gaps;  ///< of the others
-  /// Receives the others that are too close to p for a product. Their results are 0.
+  double inverse_gap;          ///< 1/(1 − ‖p‖²) before the translation
+  const double* squares;       ///< ‖q‖² for each q
+  const double* inverse_gaps;  ///< 1/(1 − ‖q‖²) for each q
+  /// Receives the indices of the points q that are too close to p for a product. Their results are
+  /// 0.
   std::vector<std::int64_t>* close;
 };
 
-/// Sums over a row of pairs. With z = sinh²(d/2), the gradient by log z is h = g·√(z/(1 + z)).
+/// Sums over a row of pairs. With z = sinh²(d/2), the gradient with respect to log z is h =
+/// g·√(z/(1 + z)).
 struct PairSums {
   double weights = 0.0;  ///< Σ 2h/‖p − q‖²
   double slopes = 0.0;   ///< Σ h
@@ -35,11 +37,11 @@ struct ScaledRow {
 };
 
 struct PairTable {
-  /// The results are the distances times `unit`.
+  /// Writes the distances times `unit`.
   void (*distances)(const PairRow& row, double unit);
-  /// The results are the weights 2h/‖p − q‖², for the gradients g by the distances.
+  /// Writes the weights 2h/‖p − q‖², given the gradients g with respect to the distances.
   PairSums (*weights)(const PairRow& row, const float* g);
-  /// The same for a row that holds the results of `distances` in place of the products.
+  /// Like `weights`, for a row that holds the results of `distances` instead of the products.
   PairSums (*weights_from_distances)(const PairRow& row, const float* g, double unit);
   /// Returns ‖p‖².
   double (*squared_norm)(const ScaledRow& p);

@@ -1,5 +1,5 @@
-// Fused kernels of the layers that combine several points: pooling, batch normalisation, the times
-// of a convolution, residual connections and the results of attention.
+// Fused kernels of the layers that combine several points: pooling, batch normalisation, the time
+// coordinates of a convolution, residual connections and the outputs of attention.
 #include <algorithm>
 #include <cmath>
 #include <limits>
@@ -99,7 +99,7 @@ double split_gradient(const WindowCall& call, const float* times, const float* b
   const std::int64_t size = grid_size(call);
   const std::int64_t windows = window_count(call);
   const auto step = [=](std::int64_t number, double* sum) HWY_ATTR {
-    // The gradient by a window's time passes to its points, in proportion to them.
+    // The gradient of a window's time is distributed to its points, in proportion to their values.
     std::vector<float> rates(static_cast<std::size_t>(windows));
     Floats total = 0.0F;
     each_vector<float>(windows, [&](auto at) SPIRALTORCH_VECTOR_BODY {
@@ -126,8 +126,8 @@ double split_gradient(const WindowCall& call, const float* times, const float* b
 }
 
 // Residual connections. The result's spatial coordinates are F·(x + wy). For a centroid, F is the
-// scale divided by √(1 + w² + 2wC), where C is the cosh of the distance at curvature −1. That
-// cancels for close points, and so is found in double.
+// scale divided by √(1 + w² + 2wC), where C is the cosh of the distance at curvature −1. Computing
+// C cancels for close points, so it is done in double.
 
 // The inner products of a tile's rows.
 struct PairProducts {
@@ -194,13 +194,13 @@ void residual(const ResidualCall& call, FloatRows points) {
       });
 }
 
-// The gradients by x and y are combinations of the arriving gradient g, x and y.
+// The gradients with respect to x and y are linear combinations of the output gradient g, x and y.
 struct PairSlopes {
-  TileColumn<> with_x, with_y, by_time;  // g·x, g·y and the gradient by the result's time
+  TileColumn<> with_x, with_y, by_time;  // g·x, g·y and the gradient of the result's time
   TileColumn<> factor, x_of_x, mixed, y_of_y;
 };
 
-// Adds to the gradients by log κ and by the weight.
+// Adds to the gradients with respect to log κ and the weight.
 HWY_INLINE void find_slopes(const ResidualCall& call, const PairProducts& products,
                             std::int64_t count, PairSlopes& slopes, double* sums) {
   const double w = call.weight;
@@ -212,7 +212,7 @@ HWY_INLINE void find_slopes(const ResidualCall& call, const PairProducts& produc
     const Wide with_x = fused(rate * p.factor, fused(p.xy, w, p.xx), at.load(slopes.with_x.data()));
     const Wide with_y = fused(rate * p.factor, fused(p.yy, w, p.xy), at.load(slopes.with_y.data()));
 
-    // By the square under the root, and from it by κ·C.
+    // The gradient with respect to the radicand, and from it the gradient with respect to κ·C.
     const double unit = call.is_centroid ? -0.5 / (call.scale * call.scale) : 0;
     const Wide by_square = fused(with_y, w, with_x) * p.factor * p.factor * p.factor * unit;
     const Wide pull = by_square * (2 * w * call.kappa);
@@ -270,8 +270,8 @@ detail::ScalarGradients residual_gradient(const ResidualCall& call, FloatRows ar
 
 // Sums of points
 
-// What scales a sum onto the hyperboloid of curvature −1, from its time and the squared norm of its
-// space. A time whose square would lose digits counts as an empty sum.
+// Returns the factor that scales a sum onto the hyperboloid of curvature −1, given its time and its
+// squared spatial norm. A time whose square would lose precision counts as an empty sum.
 HWY_INLINE float normalizing_factor(float time, float square) {
   const float length = std::sqrt(square);
   const float behind = std::max(time - length, time * std::numeric_limits<float>::epsilon() / 2);
@@ -337,7 +337,7 @@ HWY_AFTER_NAMESPACE();
 namespace spiraltorch {
 
 const detail::PoolingLayerKernels& detail::pooling_layer_kernels() {
-  using namespace cpu;  // the list of versions is written for it
+  using namespace cpu;  // the list of SIMD versions assumes this namespace
   static constexpr SimdVersion<PoolingLayerKernels> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kPoolingLayers
 #include "backend/cpu/simd/versions.inc"

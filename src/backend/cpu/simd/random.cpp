@@ -23,7 +23,7 @@ using D = hn::ScalableTag<double>;
 using V = hn::Vec<D>;
 
 constexpr std::int64_t kLanes = hn::MaxLanes(D());
-constexpr std::int64_t kBlocks = 64;  // at a time, so that all stages stay in the first-level cache
+constexpr std::int64_t kBlocks = 64;  // blocks per batch, so that all stages stay in the L1 cache
 
 // Word j of block i is at [j][i]. The loops over i are left to the compiler to vectorise.
 using Words = std::uint32_t[4][kBlocks];
@@ -37,7 +37,7 @@ HWY_INLINE void draw(PhiloxState first, std::int64_t blocks, Words& words) {
   }
 }
 
-// Writes n numbers, of which convert(words, blocks, out) makes four for each block.
+// Writes n numbers. `convert(words, blocks, out)` produces four from each block.
 template <class Convert>
 HWY_INLINE void fill(PhiloxState first, float* out, std::int64_t n, Convert convert) {
   HWY_ALIGN Words words = {};
@@ -89,9 +89,9 @@ HWY_INLINE void box_muller(double* uniforms, double* angles) {
   hn::Store(hn::Mul(factor, hn::IfThenElse(is_odd, cosine, sine)), d, angles);
 }
 
-// `box_muller` is nearer than this to `normals_from_words`, relatively. So both round to the same
-// float32, unless a value is this near to where the rounding changes (Ziv 1991). That holds for one
-// number in 10,000, and for zeros, whose signs may differ.
+// A bound on the relative difference between `box_muller` and `normals_from_words`. Both round to
+// the same float32 unless a value is this close to a rounding boundary (Ziv 1991). That happens for
+// one number in 10,000, and for zeros, whose signs may differ.
 constexpr double kDoubt = 0x1p-38;
 
 HWY_INLINE int is_doubtful(double x) {

@@ -7,7 +7,7 @@
 
 namespace spiraltorch::cpu {
 
-/// Each writes n numbers, four for each block from `first` on. All versions give the same bits.
+/// Each function writes n numbers, four per block from `first` on. All versions are bit-identical.
 struct RandomTable {
   /// `uniform_from_word` of each word.
   void (*uniform)(PhiloxState first, float* out, std::int64_t n);

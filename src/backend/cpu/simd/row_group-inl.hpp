@@ -1,5 +1,5 @@
-// Lets a kernel that is written once vectorise along wide rows and across narrow ones. Per-target
-// include guard, as Highway's headers.
+// Lets one kernel vectorise along wide rows and across narrow ones. The include guard is per
+// target, as in Highway's headers.
 #if defined(SPIRALTORCH_SIMD_ROW_GROUP_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_SIMD_ROW_GROUP_INL
 #undef SPIRALTORCH_SIMD_ROW_GROUP_INL
@@ -20,7 +20,7 @@ HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 
 constexpr std::int64_t kLanes = 2 * kWideLanes;
-constexpr std::int64_t kMostAcross = 32;  // columns of rows that are vectorised across
+constexpr std::int64_t kMostAcross = 32;  // widest row that is vectorised across rows
 
 /// As many doubles as a vector has floats.
 struct Doubles {
@@ -30,7 +30,7 @@ struct Doubles {
   HWY_INLINE Doubles(double x) : low(hn::Set(Wide(), x)), high(low) {}
 };
 
-/// f of the low halves, and of the high ones.
+/// Applies f to the low halves and to the high halves.
 #define SPIRALTORCH_HALVES(f, a, b) Doubles(f((a).low, (b).low), f((a).high, (b).high))
 HWY_INLINE Doubles operator+(Doubles a, Doubles b) { return SPIRALTORCH_HALVES(hn::Add, a, b); }
 HWY_INLINE Doubles operator-(Doubles a, Doubles b) { return SPIRALTORCH_HALVES(hn::Sub, a, b); }
@@ -42,7 +42,7 @@ HWY_INLINE Doubles fused(Doubles a, Doubles b, Doubles c) {
   return {hn::MulAdd(a.low, b.low, c.low), hn::MulAdd(a.high, b.high, c.high)};
 }
 HWY_INLINE Doubles root(Doubles a) { return {hn::Sqrt(a.low), hn::Sqrt(a.high)}; }
-/// `yes` where a ≤ b, and `no` elsewhere, so also where either is NaN.
+/// Returns `yes` where a ≤ b and `no` elsewhere, including where a or b is NaN.
 HWY_INLINE Doubles where_at_most(Doubles a, Doubles b, Doubles yes, Doubles no) {
   return {hn::IfThenElse(hn::Le(a.low, b.low), yes.low, no.low),
           hn::IfThenElse(hn::Le(a.high, b.high), yes.high, no.high)};
@@ -59,7 +59,7 @@ HWY_INLINE void store(Doubles x, double* to) {
   hn::StoreU(x.high, Wide(), to + kWideLanes);
 }
 HWY_INLINE void store(Doubles x, float* to) {
-#if HWY_TARGET == HWY_SCALAR || HWY_TARGET == HWY_EMU128  // their DemoteTo makes infinity finite
+#if HWY_TARGET == HWY_SCALAR || HWY_TARGET == HWY_EMU128  // DemoteTo makes infinity finite here
   std::array<double, kLanes> each{};
   store(x, each.data());
   std::ranges::transform(each, to, [](double v) { return static_cast<float>(v); });
@@ -69,8 +69,8 @@ HWY_INLINE void store(Doubles x, float* to) {
 #endif
 }
 
-/// Whole vectors, at 0, kLanes, … `size` of each pointer. Along a row they hold that row, padded.
-/// Across rows, vector j holds column j of kLanes rows.
+/// A group of whole vectors, at offsets 0, kLanes, … `size` from each pointer. When vectorising
+/// along a row they hold that row, padded. Across rows, vector j holds column j of kLanes rows.
 struct RowGroup {
   bool across;
   std::int64_t size;
@@ -78,7 +78,8 @@ struct RowGroup {
   float* out;
   double* results;  ///< one for each lane; along a row they are equal
 
-  /// Lane by lane, what belongs to the whole row: its sum, its maximum, and x's first element.
+  /// These functions give each lane a value of its whole row: the sum, the maximum, or x's first
+  /// element.
   [[nodiscard]] HWY_INLINE Doubles total(Doubles v) const {
     return across ? v : hn::GetLane(hn::SumOfLanes(Wide(), hn::Add(v.low, v.high)));
   }
@@ -88,10 +89,11 @@ struct RowGroup {
   [[nodiscard]] HWY_INLINE Doubles first() const { return across ? load(x) : double{*x}; }
 };
 
-/// Brings a job's rows into groups, and their results back.
+/// Packs a job's rows into groups, and unpacks their results.
 class RowWalk {
  public:
-  /// `pad` fills x's last vector along a row, or else its first element does. Others get zeros.
+  /// When vectorising along a row, x's last vector is padded with `pad`, or by default with x's
+  /// first element. Other operands are padded with zeros.
   RowWalk(const RowJob& job, std::optional<float> pad)
       : job_(job),
         pad_(pad.value_or(0.0F)),
@@ -103,12 +105,12 @@ class RowWalk {
         batch_(across_ ? 4 : 1),
         panels_((3 * batch_ + 2) * size_) {}
 
-  /// The floats and the rows of a group.
+  /// The number of floats, and of rows, in a group.
   [[nodiscard]] std::int64_t size() const { return size_; }
   [[nodiscard]] std::int64_t height() const { return height_; }
 
-  /// Calls kernel(group) for each group. Several are turned at a time, so that the stores of one
-  /// have finished when it is read.
+  /// Calls kernel(group) for each group. Several groups are transposed at a time, so that a group's
+  /// stores have finished when it is read.
   template <class Kernel>
   HWY_INLINE void each(Kernel kernel) {
     const float* weight = bring(job_.weight, 0, 1, panel(3), 0.0F);
@@ -153,13 +155,13 @@ class RowWalk {
   }
 
   RowJob job_;
-  float pad_;  // no optional, which g++ 12 for ARM reports as uninitialised
+  float pad_;  // not an optional, which g++ 12 for ARM reports as uninitialised
   bool has_pad_;
   bool across_;
-  std::int64_t height_;  // rows of a group
+  std::int64_t height_;  // rows per group
   std::int64_t size_;
   bool in_place_;
-  std::int64_t batch_;  // groups that are turned at a time
+  std::int64_t batch_;  // groups that are transposed at a time
   Temporary panels_;
 };
 

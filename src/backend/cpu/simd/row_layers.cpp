@@ -62,11 +62,12 @@ double largest_norm(FloatRows x) {
   return std::sqrt(std::accumulate(parts.begin(), parts.end(), 0.0F, larger));
 }
 
-// Points from their spatial coordinates. With the time t = √(1/κ + ‖s‖²), the gradient by t adds
-// rate·s to that by s, and −rate/2κ to that by log κ, where the rate is the gradient divided by t.
+// Points from their spatial coordinates s, with the time t = √(1/κ + ‖s‖²). Let `rate` be the
+// gradient with respect to t, divided by t. It adds rate·s to the gradient with respect to s, and
+// −rate/2κ to the gradient with respect to log κ.
 
-// Calls `body(coordinates)` with a function of a row and its columns that gives the spatial
-// coordinates. Each kind of call gets a loop without branches. The rectifier lets NaN pass.
+// Calls `body(coordinates)`, where `coordinates` returns the spatial coordinates for a row and
+// columns. Each kind of call gets its own branch-free loop. ReLU propagates NaN.
 template <class Body>
 HWY_INLINE auto with_coordinates(const LiftCall& call, const Body& body) {
   const std::vector<float> zeros(call.bias == nullptr ? static_cast<std::size_t>(call.space.cols)
@@ -111,7 +112,7 @@ void lift(const LiftCall& call, FloatRows points, FloatRows copy) {
   });
 }
 
-// Adds the tile's gradients by the bias and by the row to the sums, from those by the space.
+// Sums the tile's spatial gradients `by_space` into the gradients of the bias and of the row.
 HWY_INLINE void add_column_sums(const LiftCall& call, FloatRows by_space, std::int64_t first,
                                 std::int64_t count, float* sums) {
   each_vector<float>(by_space.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
@@ -148,7 +149,7 @@ HWY_INLINE void lift_tile_gradient(const LiftCall& call, const Coordinates& coor
     sums[2 * cols] += rate.total();
   });
 
-  // No coordinate is at most NaN, so without the rectifier all gradients pass.
+  // Comparisons with NaN are false, so without ReLU all gradients pass.
   const float least = call.relu ? 0.0F : std::numeric_limits<float>::quiet_NaN();
   for (std::int64_t i = first; i < first + count; ++i) {
     float* by_space = spatial_gradient(out.by_space, i, cols);
@@ -173,7 +174,7 @@ HWY_INLINE void lift_tile_gradient(const LiftCall& call, const Coordinates& coor
 }
 
 double lift_gradient(const LiftCall& call, FloatRows arriving, const detail::LiftGradients& out) {
-  // The sums are the gradients by the bias and by the row, and that of the rates.
+  // The sums hold the bias's gradient, the row's gradient and the total of the rates.
   const std::int64_t cols = call.space.cols;
   const std::vector<double> sums = with_coordinates(call, [&](auto coordinates) HWY_ATTR {
     return sum_tiles<float>(
@@ -192,7 +193,7 @@ class NormalizedRow {
  public:
   HWY_INLINE NormalizedRow(const LayerNormCall& call, std::int64_t i)
       : x_(call.space.row(i)), weight_(call.weight), bias_(call.bias) {
-    // From the first element, the mean of a row with a large common part keeps its digits.
+    // Subtracting the first element keeps the mean accurate for a row with a large common offset.
     const std::int64_t cols = call.space.cols;
     Floats total = 0.0F;
     each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
@@ -261,7 +262,7 @@ double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatR
     const float rate = g[0] / std::sqrt(offset + square.value());
     sums[2 * cols] += rate;
 
-    // The gradients by the weight, the bias and the standardised row.
+    // The gradients with respect to the weight, the bias and the standardised row.
     float* out = spatial_gradient(by_space, i, cols);
     Floats total = 0.0F;
     Dot<float> along;
@@ -293,17 +294,17 @@ double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatR
 
 // The exponential map of clipped features
 
-// At curvature −1 a row's point has spatial coordinates of the norm h(r), where h is sinh or tanh.
+// At curvature −1, a row maps to a point whose spatial norm is h(r), where h is sinh or tanh.
 struct Ray {
-  double norm = 0;     // of the features
-  double factor = 1;   // from them to the spatial coordinates
-  double time = 1;     // on the hyperboloid
+  double norm = 0;     // norm of the features
+  double factor = 1;   // scales the features to the spatial coordinates
+  double time = 1;     // time coordinate on the hyperboloid
   double by_root = 1;  // ∂log h/∂log √κ
   double by_norm = 1;  // ∂log h/∂log norm
 };
 
 HWY_INLINE Ray ray_of(const ExpmapCall& call, std::int64_t i) {
-  constexpr double kFarthest = 40.0;  // where the core's hyperboloid ends
+  constexpr double kFarthest = 40.0;  // the library's maximum radius on the hyperboloid
   Ray ray{std::sqrt(squared_norm<double>(call.features.row(i), call.features.cols))};
   const double unit = std::sqrt(call.kappa);
   const double radius = unit * std::min(ray.norm, call.max_norm);
@@ -341,7 +342,7 @@ double expmap_gradient(const ExpmapCall& call, FloatRows arriving, FloatRows by_
     each_vector<double>(
         cols, [&](auto at) SPIRALTORCH_VECTOR_BODY { product.add(at.load(g), at.load(x)); });
 
-    // The gradient by the logarithm of the norm of the spatial coordinates.
+    // The gradient with respect to the logarithm of the spatial norm.
     const double rate = arriving.cols > cols ? arriving.row(i)[0] / ray.time : 0;
     const double square = ray.norm * ray.norm;
     const double by_length = ray.factor * (product.value() + rate * ray.factor * square);
@@ -376,7 +377,7 @@ void attention_rows(const AttentionCall& call, FloatRows result) {
       scale_row(x, cols, factor, result.row(i) + 1);
     }
 
-    // The rows of a token are contiguous. The first token comes last, because it changes too.
+    // A token's rows are contiguous. The first token is processed last, because the others read it.
     for (std::int64_t token = call.tokens - 1; call.subtracts_first && token >= 0; --token) {
       float* rows = result.row(begin + token * call.heads);
       each_vector<float>(call.heads * result.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
@@ -386,7 +387,7 @@ void attention_rows(const AttentionCall& call, FloatRows result) {
   });
 }
 
-// The gradients of the first token's points, which were subtracted from those of all tokens.
+// Returns the gradients of the first token's points, which were subtracted from every token's.
 std::vector<float> first_token_gradients(const AttentionCall& call, FloatRows arriving,
                                          std::int64_t begin) {
   std::vector<float> found(static_cast<std::size_t>(call.heads * arriving.cols));
@@ -454,7 +455,7 @@ HWY_AFTER_NAMESPACE();
 namespace spiraltorch {
 
 const detail::RowLayerKernels& detail::row_layer_kernels() {
-  using namespace cpu;  // the list of versions is written for it
+  using namespace cpu;  // the list of SIMD versions assumes this namespace
   static constexpr SimdVersion<RowLayerKernels> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kRowLayers
 #include "backend/cpu/simd/versions.inc"

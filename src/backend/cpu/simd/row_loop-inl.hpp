@@ -1,5 +1,5 @@
 // Vectors with arithmetic operators, loops over the columns of a row, and sums over blocks of rows.
-// Per-target include guard, as Highway's headers.
+// The include guard is per target, as in Highway's headers.
 #if defined(SPIRALTORCH_SIMD_ROW_LOOP_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_SIMD_ROW_LOOP_INL
 #undef SPIRALTORCH_SIMD_ROW_LOOP_INL
@@ -28,7 +28,7 @@ using detail::FloatRows;
 template <class T>
 using Tag = hn::ScalableTag<T>;
 
-/// A vector of T. In a formula, a number stands for a vector with that number in all lanes.
+/// A SIMD vector of T. Scalars in a formula are broadcast to all lanes.
 template <class T>
 struct Pack {
   hn::Vec<Tag<T>> v;
@@ -42,7 +42,7 @@ struct Pack {
 using Floats = Pack<float>;
 using Wide = Pack<double>;
 
-// Overloads instead of templates, whose arguments would not be converted.
+// These are overloads because templates would not convert their arguments implicitly.
 // NOLINTBEGIN(bugprone-macro-parentheses): P is a type
 #define SPIRALTORCH_PACK_FUNCTIONS(P)                                               \
   HWY_INLINE P operator+(P a, P b) { return hn::Add(a.v, b.v); }                    \
@@ -66,22 +66,22 @@ SPIRALTORCH_PACK_FUNCTIONS(Floats)
 SPIRALTORCH_PACK_FUNCTIONS(Wide)
 #undef SPIRALTORCH_PACK_FUNCTIONS
 
-/// log(1 + x) for x ≥ 0, and NaN for infinity. The second term restores what 1 + x has lost, where
-/// that matters: near 1, 2 − y is about 1/y.
+/// Returns log(1 + x) for x ≥ 0, and NaN for infinity. The second term corrects the rounding of y =
+/// 1 + x. That matters only near y = 1, where 2 − y approximates 1/y.
 template <class T>
 HWY_INLINE Pack<T> log_of_1_plus(Pack<T> x) {
   const Pack<T> y = x + T{1};
   return fused(x - (y - T{1}), at_least(T{2} - y, T{0}), hn::Log(Tag<T>(), y.v));
 }
 
-/// eˣ − 1 for 0 ≤ x ≤ 80. Highway's function would lose NaN.
+/// Returns eˣ − 1 for 0 ≤ x ≤ 80. Unlike Highway's function, it propagates NaN.
 template <class T>
 HWY_INLINE Pack<T> exp_minus_1(Pack<T> x) {
   return fused(x, T{0}, hn::Expm1(Tag<T>(), x.v));
 }
 
-/// The columns that one vector of T covers. A part has fewer than the vector has lanes, and reads
-/// zeros into the others. Memory may hold floats where the lanes are doubles.
+/// The columns that one vector of T covers. With kIsPart there are fewer columns than lanes, and
+/// the spare lanes load zeros. Memory may hold floats even if the lanes are doubles.
 template <class T, bool kIsPart>
 struct Columns {
   std::int64_t first;
@@ -170,7 +170,7 @@ HWY_INLINE void each_vector(std::int64_t cols, const Body& body) {
   }
 }
 
-/// The attributes of a lambda for `each_vector`. Unless it is inlined, its sums go through memory.
+/// The attributes of a lambda for `each_vector`. It must be inlined to keep its sums in registers.
 #undef SPIRALTORCH_VECTOR_BODY
 #if defined(__GNUC__)
 #define SPIRALTORCH_VECTOR_BODY HWY_ATTR __attribute__((always_inline))
@@ -213,7 +213,8 @@ HWY_INLINE void scale_row(const U* from, std::int64_t cols, T factor, U* to) {
                  [&](auto at) SPIRALTORCH_VECTOR_BODY { at.store(at.load(from) * factor, to); });
 }
 
-/// Where row i of a gradient has its `cols` spatial coordinates. It sets a time before them to 0.
+/// Returns a pointer to the `cols` spatial coordinates of row i of a gradient. Sets the row's time
+/// coordinate, if it has one, to 0.
 template <class T>
 HWY_INLINE T* spatial_gradient(detail::Rows<T> gradient, std::int64_t i, std::int64_t cols) {
   if (gradient.cols > cols) {
@@ -234,13 +235,14 @@ inline void round_to(const double* sums, std::int64_t count, float* to) {
   }
 }
 
-/// Rows of a task. It depends on the shape alone, so sums do not depend on the number of threads.
+/// Returns the rows per task. This depends only on the shape, so sums do not depend on the number
+/// of threads.
 inline std::int64_t block_rows(std::int64_t cols) {
   return std::max<std::int64_t>(32, 32'768 / std::max<std::int64_t>(cols, 8));
 }
 
-/// Calls `body(begin, end, sums)` for blocks of rows in parallel, and returns the `count` sums that
-/// it has added to.
+/// Calls `body(begin, end, sums)` for blocks of rows in parallel, and returns the `count`
+/// accumulated sums.
 template <class T, class Body>
 std::vector<double> sum_blocks(std::int64_t rows, std::int64_t block, std::int64_t count,
                                const Body& body) {
@@ -259,26 +261,26 @@ std::vector<double> sum_blocks(std::int64_t rows, std::int64_t block, std::int64
   return sums;
 }
 
-/// The same with `body(i, sums)` for each row i.
+/// Like `sum_blocks`, but calls `body(i, sums)` for each row i.
 template <class T, class Body>
 std::vector<double> sum_rows(std::int64_t rows, std::int64_t block, std::int64_t count,
                              const Body& body) {
   return sum_blocks<T>(rows, block, count, [&](auto begin, auto end, T* sums) HWY_ATTR {
-    const Body own = body;  // stores cannot change a copy, so what it captured stays in registers
+    const Body own = body;  // stores cannot alias a copy, so its captures stay in registers
     for (std::int64_t i = begin; i < end; ++i) {
       own(i, sums);
     }
   });
 }
 
-/// The same without sums.
+/// Calls `body(i)` for each row i, in parallel blocks.
 template <class Body>
 void each_row(std::int64_t rows, std::int64_t block, const Body& body) {
   sum_rows<float>(rows, block, 0, [body](std::int64_t i, float* /*sums*/) HWY_ATTR { body(i); });
 }
 
-/// A tile is as many rows as stay in the cache between passes. What a kernel computes once for each
-/// row, such as a root or a logarithm, it computes for the rows of a tile in vectors.
+/// The rows per tile, few enough to stay in the cache between passes. Per-row values, such as a
+/// square root or a logarithm, are vectorised across the rows of a tile.
 constexpr std::int64_t kTileRows = 32;
 template <class T = double>
 using TileColumn = std::array<T, kTileRows>;
@@ -295,7 +297,8 @@ std::vector<double> sum_tiles(FloatRows matrix, std::int64_t count, const Body& 
   });
 }
 
-/// Several inner products for each row i of a tile. `body(i, at, products)` adds the columns `at`.
+/// Computes several inner products for each row i of a tile. `body(i, at, products)` adds the terms
+/// of the columns `at`.
 template <class T, std::size_t kProducts, class Body>
 HWY_INLINE void row_products(std::int64_t count, std::int64_t cols,
                              const std::array<T*, kProducts>& out, const Body& body) {
@@ -308,7 +311,7 @@ HWY_INLINE void row_products(std::int64_t count, std::int64_t cols,
   }
 }
 
-/// The first column of the rows of a tile.
+/// Copies the first column of the rows of a tile.
 template <class T>
 HWY_INLINE void copy_times(FloatRows x, std::int64_t first, std::int64_t count, T* out) {
   for (std::int64_t i = 0; i < count; ++i) {

@@ -16,7 +16,7 @@ struct SparseProduct {
   const float* values;
   const std::int32_t* order;  ///< entry e has the value values[order[e]]; null: values[e]
   const float* table;
-  std::int64_t cols;  ///< of the table and the result
+  std::int64_t cols;  ///< columns of the table and the result
   float* out;
 };
 
@@ -34,7 +34,7 @@ struct RowSumsTable {
   /// Writes the rows [first, last) of the product.
   void (*multiply)(const SparseProduct& product, std::int64_t first, std::int64_t last);
   void (*add)(const RowSegment& segment);
-  SampledKernels sampled;  ///< its sums over columns depend on the width of vectors
+  SampledKernels sampled;  ///< their sums over columns depend on the SIMD width
 };
 
 [[nodiscard]] const RowSumsTable& row_sums_table();

@@ -56,7 +56,7 @@ HWY_INLINE Doubles sum_of(const RowGroup& g, Term term) {
   return g.total(even + odd);
 }
 
-// A NaN may be passed over: it comes back in the sum of the exponentials.
+// Returns each row's maximum. It may ignore a NaN, which reappears in the sum of the exponentials.
 HWY_INLINE Doubles top_of(const RowGroup& g) {
   Doubles top = load(g.x);
   for (std::int64_t i = kLanes; i < g.size; i += kLanes) top = larger(top, load(g.x + i));
@@ -73,7 +73,7 @@ void row_sums(const RowJob& job) {
   });
 }
 
-// The maximum, or with a sign of −1 the minimum.
+// Computes each row's maximum, or its minimum if `sign` is −1.
 template <int sign>
 void row_extrema(const RowJob& job) {
   RowWalk(job, {}).each([](const RowGroup g) HWY_ATTR {
@@ -127,7 +127,7 @@ void cross_entropy(const RowJob& job) {
     }
     const Doubles sum = sum_of(g, [powers](std::int64_t i) HWY_ATTR { return load(powers + i); });
 
-    // A target of 0 adds nothing, even beside a logit of −∞. The mass of no distribution is NaN.
+    // A target of 0 adds nothing, even with a logit of −∞. A negative target makes the mass NaN.
     Doubles mass = 0.0;
     Doubles loss = 0.0;
     for (std::int64_t i = 0; i < g.size; i += kLanes) {
@@ -146,7 +146,7 @@ void cross_entropy(const RowJob& job) {
   });
 }
 
-// Sums are taken of the differences from a row's first element, so one pass loses no digits.
+// Moments of the differences from a row's first element. The shift keeps a single pass accurate.
 struct Moments {
   Doubles sum, squares;
 
@@ -208,7 +208,7 @@ void layer_norm_grad(const RowJob& job) {
     }
   });
 
-  // Across rows, each lane has its own sum of a column.
+  // When vectorising across rows, each lane holds a partial column sum. Add them up.
   for (std::int64_t j = 0; j < job.cols; ++j) {
     for (std::int64_t i = j * walk.height(); i < (j + 1) * walk.height(); ++i) {
       job.column_sums[j] += memory.data()[i];

@@ -1,13 +1,12 @@
-// Kernels that treat each row by itself, in one version per instruction set. They compute in double
-// and round once, but for the float32 exponential of softmax. A row's result does not depend on
-// the other rows of a job.
+// Row-wise kernels, in one version per instruction set. They compute in double and round once,
+// except for the float32 exponential of softmax. A row's result does not depend on other rows.
 #pragma once
 
 #include <cstdint>
 
 namespace spiraltorch::cpu {
 
-/// Contiguous rows. What a kernel does not use is null.
+/// A job on contiguous rows. Pointers that a kernel does not use are null.
 struct RowJob {
   std::int64_t rows = 0;
   std::int64_t cols = 0;
@@ -35,10 +34,11 @@ struct RowJob {
 using RowKernel = void (*)(const RowJob&);
 
 struct RowsTable {
-  RowKernel sum, sum_squares, max, min;  ///< to `results`; an extremum is NaN if an element is
+  RowKernel sum, sum_squares, max, min;  ///< write `results`; max and min propagate NaN
   RowKernel softmax, log_softmax;
   RowKernel softmax_grad, log_softmax_grad;  ///< x is the result, and `other` its gradient
-  /// `results`: the loss against the distribution `other`; `out`: its gradient times `number`.
+  /// Writes the loss against the distribution `other` to `results`, and the loss's gradient times
+  /// `number` to `out`.
   RowKernel cross_entropy;
   RowKernel layer_norm;       ///< `number` is ε
   RowKernel layer_norm_grad;  ///< `column_sums`: the gradients of the weight and of the bias
@@ -49,7 +49,7 @@ struct RowsTable {
 
 [[nodiscard]] const RowsTable& rows_table();
 
-/// Runs a job on threads. It has no `column_sums`.
+/// Runs a job in parallel. The job must have no `column_sums`.
 void spread_rows(RowKernel kernel, const RowJob& job);
 
 }  // namespace spiraltorch::cpu

@@ -14,9 +14,9 @@
 #include "backend/cpu/simd/ball_block-inl.hpp"
 #include "backend/cpu/simd/select_keys-inl.hpp"
 
-// A word has a key's upper bits and the complement of its column, so that sorting networks need
-// minima and maxima alone (Batcher, AFIPS 1968). The answer is exact where the upper bits of the
-// best k + 1 differ. Other rows are left to the caller.
+// Each word packs a key's upper bits with the complement of its column, so that sorting networks
+// need only min and max (Batcher, AFIPS 1968). The result is exact if the upper bits of the best k
+// + 1 keys differ. Other rows are left to the caller.
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {

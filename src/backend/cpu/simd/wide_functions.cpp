@@ -72,12 +72,12 @@ constexpr std::array kSine{-0.1666666662486, 0.008333331067146, -0.0001984086375
 // Cody and Waite (1980): x − nπ is exact in its first part, which has 33 bits of π.
 void sine(const WideRun& run, double phase) {
   const auto vector = [phase](Doubles x) HWY_ATTR {
-    constexpr double kRounder = 0x1.8p52;  // the last bit of a sum with it is 1
+    constexpr double kRounder = 0x1.8p52;  // adding it rounds to an integer
     const Doubles whole = fused(x, std::numbers::inv_pi, phase) + kRounder;
     const Doubles n = whole - kRounder - phase;
     const Doubles r = fused(n, -1.2154201013012384e-10, fused(n, -0x1.921fb544p1, x));
     const Doubles square = r * r;
-    const Doubles fourth = square * square;  // Estrin's scheme has the shortest chain
+    const Doubles fourth = square * square;  // Estrin's scheme shortens the dependency chain
     const Doubles high = fused(fourth, kSine[4], fused(square, kSine[3], kSine[2]));
     const Doubles series = fused(high, fourth, fused(square, kSine[1], kSine[0]));
     const Doubles sum = r * fused(series, square, 1.0);
@@ -87,7 +87,8 @@ void sine(const WideRun& run, double phase) {
            [phase](double x) { return phase == 0.0 ? std::sin(x) : std::cos(x); });
 }
 
-// Small multiples of ½ are multiplied out: these powers of a float32 stay within double's range.
+// Exponents that are small multiples of ½ use repeated multiplication. Such powers of a float32
+// stay within double's range.
 void power(const WideRun& run, double exponent, double scale) {
   constexpr Interval kPositive{std::numeric_limits<float>::min(),
                                std::numeric_limits<float>::max()};

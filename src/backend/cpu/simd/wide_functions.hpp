@@ -9,7 +9,7 @@ namespace spiraltorch::cpu {
 /// Contiguous elements; `out` may be x.
 struct WideRun {
   const float* x;
-  const float* factors;  ///< of each result, or null
+  const float* factors;  ///< a multiplier for each result, or null
   float* out;
   std::int64_t n;
 };

@@ -1,5 +1,5 @@
-// The windows of grids of points: their centroids, and the times of their concatenations.
-// Per-target include guard, as Highway's headers.
+// Sliding windows over grids of points: their centroids, and the time coordinates of their
+// concatenations. The include guard is per target, as in Highway's headers.
 #if defined(SPIRALTORCH_SIMD_WINDOWS_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_SIMD_WINDOWS_INL
 #undef SPIRALTORCH_SIMD_WINDOWS_INL
@@ -29,7 +29,7 @@ inline std::int64_t window_count(const WindowCall& call) {
   return call.axes[0].count() * call.axes[1].count();
 }
 
-/// Calls `body(number, sum)` for the grids in parallel, and returns the sum that it has added to.
+/// Calls `body(number, sum)` for the grids in parallel, and returns the accumulated sum.
 template <class Body>
 double sum_grids(const WindowCall& call, const Body& body) {
   const std::int64_t size = grid_size(call);
@@ -48,7 +48,7 @@ HWY_INLINE void each_position(const WindowAxis& axis, std::int64_t window, const
   }
 }
 
-/// The sums of a number for each point over the windows of one grid. It adds whole lines first.
+/// Sums one value per point over each window of a grid. It adds whole lines first.
 class WindowSums {
  public:
   explicit WindowSums(const WindowCall& call)
@@ -57,7 +57,7 @@ class WindowSums {
         windows_(across_.count()),
         line_(static_cast<std::size_t>(across_.length + 2 * across_.padding)) {}
 
-  /// sums = the sums of `values`.
+  /// Writes each window's sum of `values` to `sums`.
   HWY_INLINE void gather(const float* values, float* sums) {
     const std::int64_t length = across_.length;
     float* line = line_.data() + across_.padding;
@@ -74,7 +74,7 @@ class WindowSums {
     }
   }
 
-  /// The transpose of that: adds each window's number to the `values` of its points.
+  /// Adds each window's number to the `values` of its points. This is the transpose of `gather`.
   HWY_INLINE void scatter(const float* sums, float* values) {
     const float* line = line_.data() + across_.padding;
     for (std::int64_t y = 0; y < down_.count(); ++y, sums += windows_) {
@@ -98,7 +98,7 @@ class WindowSums {
 
   WindowAxis down_;
   WindowAxis across_;
-  std::int64_t windows_;  // in a line
+  std::int64_t windows_;  // windows per line
   std::vector<float> line_;
 };
 
@@ -132,7 +132,7 @@ class Centroids {
     });
   }
 
-  /// Returns the gradient by log κ.
+  /// Returns the gradient with respect to log κ.
   HWY_INLINE double write_gradients(FloatRows arriving, std::int64_t first_window,
                                     FloatRows by_points, float* by_weights) {
     std::fill_n(by_points.row(first_), size_ * by_points.cols, 0.0F);
@@ -191,9 +191,9 @@ class Centroids {
     time_ = std::sqrt(1 + inverse_ * inverse_ * square);
   }
 
-  // Adds to the gradients of the window's members, and returns the gradient by log κ.
+  // Adds to the gradients of the window's points, and returns the gradient with respect to log κ.
   HWY_INLINE double add_gradients(const float* arriving, FloatRows by_space, float* by_weights) {
-    // The gradient by the total takes its place.
+    // The total is overwritten with its gradient.
     double* total = total_.data();
     Dot<double> product;
     each_vector<double>(x_.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
@@ -234,9 +234,9 @@ class Centroids {
   std::vector<double> times_;
   std::vector<double> total_;
   std::vector<std::int64_t> indices_;
-  std::span<const std::int64_t> members_;  // of the current window
-  double time_ = 1;                        // of the centroid at curvature −1
-  double inverse_ = 1;                     // what scales the total to that centroid
+  std::span<const std::int64_t> members_;  // the points of the current window
+  double time_ = 1;                        // the centroid's time at curvature −1
+  double inverse_ = 1;                     // scales the total to the centroid at curvature −1
 };
 
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE::row_loop
