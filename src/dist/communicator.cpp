@@ -24,7 +24,7 @@ Fold fold_of(std::string_view function, std::string_view op) {
 
 std::size_t words_in(const Tensor& x) { return static_cast<std::size_t>(x.size()); }
 
-// Memory of its own where the transport works: a failure leaves the tensor as it is.
+// Returns a copy of x on the transport's device, so that a failed transfer leaves x unchanged.
 Tensor scratch_of(const Group& group, const Tensor& x) {
   return x.device() == group.memory() ? x.detach().clone() : x.detach().to(group.memory());
 }
@@ -34,8 +34,8 @@ std::string shape_of(std::string_view op, const Tensor& x) {
   return text("shape ", to_text(x.shape()), '\n');
 }
 
-// Which of a NaN and a number is the larger depends on a library's order, and so does that of −0
-// and 0. Zeros lose their signs, and NaNs are counted apart.
+// Reduces by maximum or minimum. For NaN, and for −0 against 0, the result would depend on the
+// library's order of reduction, so zeros lose their sign and NaNs are counted separately.
 Tensor extremes(Group& group, const Tensor& x, Fold fold) {
   if (x.size() == 0) return x;
   Tensor out = x.detach().to(group.memory()) + Tensor(1, 1, {.device = group.memory()});

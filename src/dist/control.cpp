@@ -10,7 +10,7 @@
 namespace spiraltorch::distributed {
 namespace {
 
-constexpr double kBeat = 0.2, kSilence = 5;  // seconds
+constexpr double kBeat = 0.2, kSilence = 5;  // heartbeat interval and timeout, in seconds
 constexpr std::size_t kLongestFailure = 2000;
 
 }  // namespace
@@ -47,7 +47,7 @@ void Control::run() {
         reported = now;
       }
     }
-    // With many ranks something comes all the time, and one round takes all of it.
+    // With many ranks, messages arrive constantly. Sleep, so that one pass handles a batch of them.
     std::this_thread::sleep_for(std::chrono::microseconds(50) * peers_.size());
   }
 }
@@ -93,7 +93,8 @@ Control::Mark Control::slowest() const {
   return out;
 }
 
-// Rank 0 speaks for the group, so it says "left" once all have.
+// Sends this rank's state to its peers. Rank 0 reports for the whole group, so it sets "left" only
+// once all ranks have left.
 void Control::tell() {
   const bool have_all_left = has_left_ && std::ranges::all_of(peers_, &Peer::has_left);
   const Mark slow = rank_ == 0 ? slowest() : Mark{begun_, rank_};

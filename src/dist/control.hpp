@@ -19,21 +19,21 @@ namespace spiraltorch::distributed {
 /// tensor data travel here.
 class Control : NonCopyable {
  public:
-  /// `lines` are those of a Rendezvous.
+  /// `lines` are the connections that a Rendezvous has opened.
   Control(int rank, std::vector<Line> lines);
   ~Control();
 
-  /// This rank begins its next transfer.
+  /// Records that this rank begins its next transfer.
   void count() noexcept { ++begun_; }
   /// Reports a failure to all ranks. Only the first one is recorded.
   void fail(const std::string& why);
-  /// Why this rank's present transfer cannot end; empty if it can.
+  /// Returns why this rank's current transfer cannot finish, or an empty string if it can.
   [[nodiscard]] std::string failure();
-  /// The rank that has begun the fewest transfers, if these are fewer than this rank's; else −1.
+  /// Returns the rank that has begun the fewest transfers if it is behind this rank, or else −1.
   [[nodiscard]] int laggard() const;
-  /// This rank begins no further transfer.
+  /// Records that this rank will begin no further transfer.
   void leave();
-  /// Stops the heartbeat thread, so the other ranks hear no more from this one.
+  /// Stops the heartbeat thread, so the other ranks receive nothing more from this one.
   void stop();
   /// Whether every rank has left or is lost.
   [[nodiscard]] bool is_over() const noexcept { return is_over_; }
@@ -55,7 +55,7 @@ class Control : NonCopyable {
   };
 
   void run();
-  // These need the lock.
+  // The caller of the following functions must hold the lock.
   void listen(Peer& peer, double seconds);
   void note(const std::string& why);
   void tell();
@@ -63,7 +63,7 @@ class Control : NonCopyable {
 
   const int rank_;
   std::atomic<std::int64_t> begun_{0};
-  std::atomic<bool> is_calm_{true};  // nobody has failed or left
+  std::atomic<bool> is_calm_{true};  // no rank has failed or left
   std::atomic<bool> is_over_{false};
   mutable std::mutex mutex_;
   std::vector<Peer> peers_;

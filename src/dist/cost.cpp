@@ -12,8 +12,8 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Messages cost a latency and their bytes (Hockney 1994). src/dist/cost-model.md explains
-// each count.
+// A message costs a fixed latency plus a time per byte (Hockney 1994). src/dist/cost-model.md
+// explains each count.
 namespace spiraltorch::distributed {
 namespace {
 
@@ -47,16 +47,17 @@ class Model {
   }
   [[nodiscard]] double pass(double bytes) const { return bytes / c_.memory_bandwidth; }
   [[nodiscard]] double host_pass(double bytes) const { return bytes / c_.host_bandwidth; }
-  // Relative to 10 dimensions of float32; `fixed` stands for what does not depend on them.
+  // Returns the cost of a point relative to 10 dimensions of float32. `fixed` is the part of the
+  // cost, counted in dimensions, that does not grow with the dimension.
   [[nodiscard]] double width(double fixed) const {
     return (real(w_.dim) + fixed) / (10 + fixed) * number_ / 4;
   }
 
   void embedding(bool is_sharded) {
-    constexpr double kTile = 16, kWave = 8192;  // nodes; those of a rank between two exchanges
+    // Nodes per tile, and nodes that a rank trains between two exchanges.
+    constexpr double kTile = 16, kWave = 8192;
     const double own = n_ / p_, kin = kTile + w_.ancestors;
-    const double met =
-        std::min(n_, 0.85 * real(w_.negatives) + kin) / kTile;  // points, for each node
+    const double met = std::min(n_, 0.85 * real(w_.negatives) + kin) / kTile;  // points per node
     const double message = 4 + point_ + (is_sharded ? point_ + number_ : 0);
     const double padded = 32 * std::ceil((point_ + number_) / 32), tiles = 40 * kin / kTile + 4;
     out_.divided_seconds = own * met * kTile * width(20) / c_.tile_pairs;
@@ -76,7 +77,7 @@ class Model {
   }
 
   void evaluation() {
-    constexpr double kAtOnce = 32768;  // pairs
+    constexpr double kAtOnce = 32768;  // pairs per round
     const double requested = std::min(n_, real(w_.sample)), pairs = requested * w_.ancestors;
     const double rounds = std::ceil(pairs / kAtOnce), guests = std::min(n_, 0.45 * pairs / rounds);
     const double each = requested * width(2) / c_.ranked_pairs;
@@ -108,8 +109,7 @@ class Model {
     with_every_rank(1);
   }
 
-  static constexpr double kName =
-      50;  // bytes of one of up to 15 letters, with its place in a table
+  static constexpr double kName = 50;  // bytes per name of up to 15 letters, with its table entry
   const double p_;
   const Workload& w_;
   const Cluster& c_;
@@ -149,7 +149,7 @@ void check_model(int ranks, const Workload& w, const Cluster& c) {
   check_word("cost", "dtype", w.dtype, {"float32", "float64"});
 }
 
-// In the largest unit that it fills.
+// Formats a value in the largest unit in which it is at least 1.
 std::string in_units(double value, std::initializer_list<std::pair<double, const char*>> units) {
   const auto* unit =
       std::find_if(units.begin(), units.end() - 1, [&](const auto& u) { return value >= u.first; });
@@ -201,7 +201,7 @@ Cost cost(std::string_view part, int ranks, const Workload& work, const Cluster&
 }
 
 std::string simulate(const Workload& work, const Cluster& cluster, int most_ranks) {
-  constexpr double kWorthIt = 1.25;  // the least gain for twice the ranks
+  constexpr double kWorthIt = 1.25;  // least speed-up that justifies twice the ranks
   check_model(most_ranks, work, cluster);
   std::vector<std::vector<std::string>> table{{"ranks"}};
   for (std::int64_t ranks = 1; ranks <= most_ranks; ranks *= 2) table.push_back({text(ranks)});

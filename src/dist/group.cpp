@@ -18,7 +18,7 @@
 namespace spiraltorch::distributed {
 namespace {
 
-// No library promises to leave the buffers of a failed transfer alone, so they are never freed.
+// Leaks the buffers of a failed transfer, because the library may still access them.
 void abandon(const std::vector<Group::Words>& buffers) {
   static std::mutex mutex;
   static auto& all = *new std::vector<Group::Words>;
@@ -30,7 +30,7 @@ std::string words_of_exception() {
   try {
     throw;
   } catch (const std::exception& error) {
-    const std::string_view all = error.what();  // Python's begin with their traceback
+    const std::string_view all = error.what();  // Python errors begin with a traceback
     return std::string(all.substr(all.rfind('\n', all.size() - 2) + 1));
   } catch (...) {
     return "an exception";
@@ -76,7 +76,7 @@ void Group::close() {
 void Group::end() {
   const auto alone = door_.enter("close", "communicator");
   if (control_->is_over()) control_->stop();
-  // MPI takes an abort for a failure of the job.
+  // MPI treats an abort as a failure of the whole job.
   if (transport_ && (has_failed() || !memory().is_cpu())) transport_->abort();
 }
 
@@ -84,8 +84,8 @@ void Group::check_sound() {
   if (const std::string why = control_->failure(); !why.empty()) fail(Errc::device, op_, why);
 }
 
-// An error that has passed through a callback in Python is another object, whose text is a
-// traceback that ends with the message.
+// Compares messages, because an error that has passed through a Python callback is a new object,
+// whose text is a traceback that ends with the original message.
 bool Group::is_thrown_by_all() const {
   try {
     throw;
@@ -116,8 +116,8 @@ void Group::together(std::string_view op, std::string_view facts,
   op_ = outer;
 }
 
-// One reduction of a fixed size, which fits whatever another rank has called. The largest of each
-// part of a checksum and of its negative tell whether all are equal.
+// Uses one reduction of a fixed size, which matches whatever operation another rank has called. The
+// checksums are equal on all ranks if the maxima of each part and of its negative agree.
 bool Group::agree(std::string_view facts, bool flag) {
   check_sound();
   if (ranks() == 1) return flag;
@@ -214,7 +214,7 @@ void Group::transfer(const std::vector<Words>& buffers, std::size_t sent,
     (void)wait_for(
         member_.timeout, [&] { return (is_done = transport_->is_done()) || has_failed(); }, bytes);
   } catch (const DeviceError& error) {
-    // A library may notice a rank's death a moment before the control does, which names the rank.
+    // The library may detect a dead rank just before Control does. Wait, as Control names the rank.
     const NoInterrupt moment;
     (void)wait_for(ranks() > 1 ? 0.3 : 0, [&] { return has_failed(); });
     give_up(text("rank ", rank(), ": ", error.what()));
@@ -277,7 +277,7 @@ void Group::add_up(std::vector<std::uint32_t>& counts) {
   download(*words, 0, counts.data(), 4 * counts.size());
 }
 
-// Short packets travel with the sizes, in one transfer.
+// Short packets are sent together with the sizes, in one transfer.
 Packets Group::gather(const Packet& own) {
   struct Head {
     std::uint64_t size = 0;
@@ -319,7 +319,8 @@ void Group::exchange(Packets& out, Packets& in) {
   for (Packet& packet : out) packet.clear();
 }
 
-// With all other ranks; the packets of `in` have their sizes. Each rank begins with its successor.
+// Exchanges packets with all other ranks, starting with the next higher one. The packets of `in`
+// must already have their sizes.
 void Group::send_and_receive(const Packets& out, Packets& in) {
   const bool on_gpu = !memory().is_cpu();
   std::vector<Parcel> parcels;

@@ -30,8 +30,9 @@ struct Membership {
 
 /// The ranks behind a Communicator, for the layers that work on several of them.
 ///
-/// All that ranks do together stands in `together`. Transfers within it are not compared, so every
-/// rank makes the same ones. A transfer that fails throws DeviceError, and so does each later one.
+/// Every collective operation runs inside `together`. The transfers within it are not compared
+/// across ranks, so every rank must make the same ones. A failed transfer throws DeviceError, and
+/// so does every later one.
 class Group : NonCopyable {
  public:
   /// A single rank needs no transport.
@@ -56,14 +57,14 @@ class Group : NonCopyable {
   void check_sound();
   [[nodiscard]] Control& control() const noexcept { return *control_; }
 
-  /// Runs `work` once all ranks have come with the same `op` and `facts`, which are lines of text.
-  /// An exception that leaves `work` aborts the group, unless all ranks throw it.
+  /// Runs `work` once all ranks have called with the same `op` and `facts` (lines of text that
+  /// describe the call). An exception from `work` aborts the group, unless all ranks throw it.
   void together(std::string_view op, std::string_view facts, const std::function<void()>& work);
   /// Compares `facts` across ranks again, after users' code has run. Returns whether any rank set
   /// `flag`.
   bool agree(std::string_view facts, bool flag = false);
-  /// Runs local `work`. If it throws an Error on any rank, every rank throws that of the first such
-  /// rank.
+  /// Runs local `work`. If it throws an Error on any rank, every rank throws the error of the
+  /// lowest such rank.
   void alike(const std::function<void()>& work);
   /// Like `alike`, and then gathers the packet that each rank's `work` has filled.
   [[nodiscard]] Packets gather_results(const std::function<void(Packet&)>& work);
@@ -71,7 +72,7 @@ class Group : NonCopyable {
   /// group.
   void same(const std::function<void()>& work);
 
-  // Counts are those of words of 32 bits. After a failure a library may still write the buffers.
+  // A transfer buffer. Counts are in 32-bit words. After a failure the library may still write it.
   using Words = std::shared_ptr<Buffer>;
   void reduce(const Words& values, std::size_t count, Fold fold);
   void reduce_scatter(const Words& from, const Words& to, std::size_t each, Fold fold);
@@ -118,10 +119,10 @@ class Group : NonCopyable {
   std::atomic<std::int64_t> bytes_sent_{0};
 };
 
-/// The group that a training uses without being told; null for a process on its own.
+/// Returns the group that training uses by default, or null in a single process.
 [[nodiscard]] std::shared_ptr<Group> current_group();
-/// A line of `facts` that identifies the device's arithmetic, since only equal devices give
-/// bit-identical results.
+/// Returns a line for `facts` that identifies the device's arithmetic, since only equal devices
+/// give bit-identical results.
 [[nodiscard]] std::string arithmetic_of(DeviceId device);
 
 }  // namespace spiraltorch::distributed

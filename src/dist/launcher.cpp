@@ -21,7 +21,7 @@ constexpr int kMostRanks = 1 << 16, kLastPort = 65535;
 struct Variables {
   const char *ranks, *rank, *local_rank, *local_ranks;
 };
-// Launchers run inside each other, so the innermost comes first.
+// Launchers can be nested, so the innermost is listed first.
 constexpr std::array<Variables, 4> kLaunchers{{
     {"WORLD_SIZE", "RANK", "LOCAL_RANK", "LOCAL_WORLD_SIZE"},
     {"OMPI_COMM_WORLD_SIZE", "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_LOCAL_RANK",
@@ -43,7 +43,7 @@ std::optional<int> number_in(const char* name) {
 
 std::optional<int> launched(const char* Variables::*which) {
   for (const Variables& launcher : kLaunchers) {
-    // A batch script of Slurm has a SLURM_PROCID, and is no rank.
+    // A Slurm batch script has SLURM_PROCID set, although it is not a rank.
     if (&launcher == &kLaunchers.back() && !number_in(launcher.ranks)) break;
     if (const auto value = number_in(launcher.*which)) return value;
   }
@@ -77,7 +77,7 @@ std::optional<int> slurm_local_ranks() {
   return {};
 }
 
-// Slurm's count holds where its tasks are the ranks, and no other launcher runs inside them.
+// Slurm's count applies only if its tasks are the ranks, with no other launcher inside them.
 std::optional<int> ranks_on_this_host() {
   if (const auto count = launched(&Variables::local_ranks)) return count;
   const bool are_tasks = launched(&Variables::ranks) == number_in("SLURM_STEP_NUM_TASKS");
@@ -117,7 +117,7 @@ std::optional<Endpoint> given_endpoint() {
   Endpoint out{
       {is_one_host() ? "127.0.0.1" : host}, own ? *own : *master, text_in("SPIRALTORCH_TOKEN")};
   check_count("init", own ? "SPIRALTORCH_PORT" : "MASTER_PORT", out.port, 1, kLastPort);
-  // There torchrun itself listens on MASTER_PORT.
+  // In this mode torchrun itself listens on MASTER_PORT, so use an adjacent port.
   if (!own && text_in("TORCHELASTIC_USE_AGENT_STORE") == "True")
     out.port += out.port < kLastPort ? 1 : -1;
   if (!out.token.empty()) return out;
@@ -128,8 +128,8 @@ std::optional<Endpoint> given_endpoint() {
   return out;
 }
 
-// "none" is the default of torchrun's --rdzv-id. Hosts may share a home folder, so the name tells
-// the host as well as the port.
+// "none" is the default of torchrun's --rdzv-id. Hosts may share a home folder, so the file name
+// identifies the host as well as the port.
 std::string token_file(const Endpoint& given) {
   const bool is_secret = !given.token.empty() && given.token != "none";
   const std::string home = system::cache_home();

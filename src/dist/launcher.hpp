@@ -1,4 +1,4 @@
-// What mpirun, srun or torchrun says in environment variables: the rank, the world size and the
+// Reads the environment variables of mpirun, srun or torchrun: the rank, the world size and the
 // address of the rendezvous.
 #pragma once
 
@@ -30,7 +30,7 @@ struct Launched {
 /// It is empty if the launcher gives a secret, the job has several hosts, or no folder is writable.
 [[nodiscard]] std::string token_file(const Endpoint& given);
 
-/// Returns an endpoint at this process, with a fresh token and no port yet.
+/// Returns an endpoint on this host, with a fresh token and no port yet.
 [[nodiscard]] Endpoint own_endpoint();
 
 }  // namespace spiraltorch::distributed

@@ -26,7 +26,7 @@ class Line {
     socket_.write(unsent_);
   }
 
-  /// The next message, if one has come.
+  /// Returns the next message, if one has arrived.
   [[nodiscard]] std::optional<Json> hear() {
     constexpr std::size_t kLongest = 1 << 16;
     if (!is_open()) return {};

@@ -12,7 +12,8 @@
 namespace spiraltorch::distributed {
 namespace {
 
-// MPI begins and ends once in a process, both on one thread. Threads call it in turns.
+// The process-wide state of MPI, which is initialised and finalised once, on the same thread.
+// Threads call MPI one at a time.
 struct MpiJob {
   const MpiCalls* calls = nullptr;
   std::mutex turn;
@@ -94,7 +95,7 @@ class Mpi final : public Transport {
 
   void abort() noexcept override {
     mpi_was_aborted = true;
-    if (is_made_) mpi().is_broken = true;  // its thread may keep the turn for ever
+    if (is_made_) mpi().is_broken = true;  // its thread may hold the lock for ever
   }
 
  private:
@@ -135,7 +136,7 @@ std::unique_ptr<Transport> mpi_transport(Transport* parent, int color) {
 void finish_mpi() noexcept {
   if (!mpi().has_started || mpi_was_aborted) return;
   mpi().may_finish.set_value();
-  // Other ranks may work on for hours after their last collective.
+  // Wait without a timeout: other ranks may run for hours after their last collective.
   while (!wait_for(1, mpi().has_finished)) continue;
 }
 

@@ -1,4 +1,4 @@
-// NCCL and RCCL: two libraries with the same functions.
+// The transport for NCCL and RCCL, which have the same API.
 #include <array>
 #include <utility>
 
@@ -13,13 +13,14 @@
 namespace spiraltorch::distributed {
 namespace {
 
-// As nccl.h has them.
+// These values are those of nccl.h.
 constexpr int kInProgress = 7;
 constexpr int kUint8 = 1, kUint32 = 3, kFloat32 = 7;
-// Earlier ones keep a call in progress in memory of its thread, which may end before the next call.
+// Earlier versions keep a pending call in the memory of the calling thread, which may exit before
+// the next call.
 constexpr int kOldestNccl = 22700;
 using NcclId = std::array<char, 128>;
-struct NcclConfig {  // later versions take their defaults for what follows
+struct NcclConfig {  // later versions use defaults for the fields after these
   std::size_t size = sizeof(NcclConfig);
   unsigned magic = 0xcafebeef;
   unsigned version = 21400;
@@ -39,7 +40,7 @@ class NcclLibrary {
   }
   [[nodiscard]] const std::string& error() const { return library_.error; }
 
-  // The arguments have the function's own types.
+  // The arguments must have exactly the types of the function's parameters.
   template <class... Arguments>
   void call(const char* function, Arguments... arguments) const {
     const auto found = library_.function<int (*)(Arguments...)>(function);
@@ -71,7 +72,7 @@ class Nccl final : public Transport {
       library_.call(last_, &group_, seat.ranks, id, seat.rank, &config);
     });
   }
-  // No rank uses the group by now. ncclCommDestroy would wait for the others.
+  // Aborts, because ncclCommDestroy would wait for the other ranks. No rank uses the group by now.
   ~Nccl() override { abort(); }
 
   [[nodiscard]] std::string_view name() const override { return library_.name(); }
@@ -101,14 +102,15 @@ class Nccl final : public Transport {
                         group_, stream);
         }
       } catch (const Error&) {
-        library_.call(last_);  // else the thread's later calls would join this group
+        library_.call(last_);  // otherwise the thread's later calls would join this group
         throw;
       }
       library_.call(last_);
     });
   }
 
-  // Work is on the stream once the library has no call in progress. A failure may end it there.
+  // Work reaches the stream only once the library has no call in progress. The stream also becomes
+  // idle after a failure, so the library is checked again.
   bool is_done() override { return is_enqueued() && stream_->is_idle() && is_enqueued(); }
 
   void abort() noexcept override {
@@ -147,7 +149,7 @@ class Nccl final : public Transport {
   NcclLibrary library_;
   std::shared_ptr<SideStream> stream_;
   void* group_ = nullptr;
-  const char* last_ = "ncclCommInitRankConfig";  // whose error may come later
+  const char* last_ = "ncclCommInitRankConfig";  // the last call, whose error may come later
 };
 
 }  // namespace

@@ -54,7 +54,7 @@ std::optional<Json> await_reply(Line& line, double seconds) {
   return out;
 }
 
-// An open line, or the reason.
+// Returns an open connection, or a closed one with the cause in `reason`.
 Line try_connect(const Rendezvous& group, const Endpoint& to, std::string& reason) {
   for (const std::string& host : to.hosts) {
     Line line(system::Socket::connect(host, to.port, reason));
@@ -129,7 +129,7 @@ void Rendezvous::host(const system::Socket& listener, const std::string& token) 
     if (auto socket = listener.accept(); socket.is_open()) {
       clients.emplace_back(Line(std::move(socket)), seconds_now() + kHandshakeSeconds);
     }
-    for (Line& line : lines) (void)line.hear();  // a rank that has hung up may come again
+    for (Line& line : lines) (void)line.hear();  // a disconnected rank may reconnect
     clients.remove_if(is_handled);
     return first_missing() == seat.ranks;
   });

@@ -13,7 +13,7 @@
 
 namespace spiraltorch::distributed {
 
-/// Where rank 0 listens, and the token without which it lets nobody in.
+/// The address at which rank 0 listens, and the token that it requires of every client.
 struct Endpoint {
   std::vector<std::string> hosts{};
   int port = 0;
@@ -23,7 +23,7 @@ struct Endpoint {
   [[nodiscard]] static std::optional<Endpoint> of(std::string_view text);
 };
 
-/// Rank 0's socket. Sets the port where the endpoint has none.
+/// Opens rank 0's listening socket. Sets the endpoint's port if it has none.
 [[nodiscard]] system::Socket listen_at(Endpoint& endpoint);
 [[nodiscard]] std::string random_token();
 [[nodiscard]] bool is_loopback(const std::string& host);
@@ -33,14 +33,15 @@ struct Rendezvous {
 
   Seat seat;
   double timeout = 0;
-  std::string kind;           ///< release and back end, which all ranks must share
-  std::string id{};           ///< NCCL's: rank 0 brings it, and the others get it
-  std::vector<Line> lines{};  ///< by rank: rank 0's to all others, or another's to rank 0
+  std::string kind;  ///< release and back end, which all ranks must share
+  std::string id{};  ///< NCCL's id, which rank 0 sends to the other ranks
+  /// Connections indexed by rank. Rank 0 has one to every other rank, the others only to rank 0.
+  std::vector<Line> lines{};
 
-  /// Rank 0 waits for all others.
+  /// On rank 0, waits until all other ranks have connected.
   void host(const system::Socket& listener, const std::string& token);
-  /// Another rank tries until rank 0 answers. It asks for the endpoint before each attempt.
-  /// `reason` is what the error says if there never is one.
+  /// On the other ranks, retries until rank 0 accepts the connection. `endpoint` is called before
+  /// each attempt. `reason` goes into the error if it never returns an endpoint.
   void join(const std::function<std::optional<Endpoint>()>& endpoint,
             std::string reason = kNoAddress);
 };

@@ -13,8 +13,9 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
-// Each rank offers candidates in the order of their columns. All ranks' candidates side by side are
-// again in that order, so one selection among them breaks ties as one among all columns does.
+// Selection across ranks. Each rank contributes candidates in column order, so their concatenation
+// is in column order too. A selection among the candidates therefore breaks ties exactly as a
+// selection among all columns would.
 namespace spiraltorch::distributed {
 namespace {
 
@@ -48,7 +49,7 @@ Shape first_nan(const Tensor& x) {
   return {at == x.size() ? -1 : at / x.cols(), at % x.cols()};
 }
 
-// `all` has each rank's shape and the place of its first NaN.
+// Sets the shard's position among all columns. `all` holds each rank's shape and first NaN.
 void place_shard(Shard& s, Packets all, std::size_t own) {
   Shape nan{-1, 0};
   for (std::size_t rank = 0; rank < all.size(); ++rank) {
@@ -79,7 +80,7 @@ void place_shard(Shard& s, Packets all, std::size_t own) {
        text("row ", nan.rows, ", column ", nan.cols, ": got NaN, expected a number"));
 }
 
-// This rank's own best, found where its shard lies.
+// Returns this rank's best candidates, selected on the device that holds its shard.
 Packet best_of(const Shard& s, std::int64_t count) {
   Packet out;
   if (s.local.size() == 0) return out;
@@ -97,7 +98,8 @@ Packet best_of(const Shard& s, std::int64_t count) {
   return out;
 }
 
-// Finds the keys of some rows' first and last winners, digit by digit from summed histograms.
+// A distributed radix select. For each row it finds the keys of the first and the last selected
+// element, digit by digit, from histograms that are summed over the ranks.
 class Walk {
  public:
   Walk(Group& group, const Shard& shard, const float* values, std::int64_t rows)
@@ -127,12 +129,12 @@ class Walk {
  private:
   static constexpr std::size_t kDigits = 256;
   struct End {
-    std::uint32_t key = 0;   // its digits so far
-    std::int64_t place = 0;  // among the keys that begin so
-    std::uint32_t here = 0;  // such keys on this rank
+    std::uint32_t key = 0;   // the digits found so far
+    std::int64_t place = 0;  // position among the keys with this prefix
+    std::uint32_t here = 0;  // number of such keys on this rank
   };
 
-  // Keys ascend from the best element.
+  // Visits a row's elements with their sort keys. The best element has the smallest key.
   template <class Visit>
   void each_key(std::size_t row, Visit visit) const {
     const std::int64_t columns = s_.local.cols();
@@ -180,11 +182,12 @@ class Walk {
   Group& group_;
   const Shard& s_;
   const float* values_;
-  std::vector<End> ends_;  // two a row
+  std::vector<End> ends_;  // two per row
 };
 
 Packet candidates_of(Group& group, const Shard& s) {
-  constexpr std::int64_t kMany = 4096;  // candidates that take more bytes than a row's histograms
+  // From this count on, a row's candidates take more bytes than its histograms.
+  constexpr std::int64_t kMany = 4096;
   constexpr std::int64_t kRowsAtOnce = 2048;
   if (s.k == 0) return {};
   if (!s.is("midk") && s.k < kMany) return best_of(s, s.k);
@@ -198,7 +201,8 @@ Packet candidates_of(Group& group, const Shard& s) {
   return out;
 }
 
-// Rows are short only where NaNs take no part, so NaNs fill them.
+// Selects among all ranks' candidates. A row has too few only if NaNs are excluded from the
+// selection, so NaN can serve as padding.
 RankResult select_among(Packets all, const Shard& s, bool sorted, DeviceId device) {
   std::erase_if(all, std::mem_fn(&Packet::is_read));
   const auto rows = static_cast<std::size_t>(s.rows), k = static_cast<std::size_t>(s.k);

@@ -1,4 +1,4 @@
-// The beginning and the end of groups.
+// Creates process groups, and shuts them down.
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
@@ -32,7 +32,7 @@ namespace {
 
 using SharedGroup = std::shared_ptr<Group>;
 
-// A group stays until all its ranks have left: rank 0's control serves the others until then.
+// A group is kept until all its ranks have left, because the others need rank 0's Control.
 struct Groups {
   std::mutex mutex;
   OneThread starting;
@@ -45,8 +45,9 @@ Groups& groups() { return PerProcess<Groups>::get(); }
 
 SharedGroup& in_scope() { return per_thread<SharedGroup, Scope>(); }
 
-// Launchers kill all ranks when one ends badly, as every rank does after a failure. So a rank waits
-// for those that live. One that has abandoned the job gives the others a moment to raise, too.
+// Launchers kill all ranks when one exits with an error, as every rank does after a failure. A rank
+// therefore waits for the live ones. After abandoning the job it waits only briefly, so that the
+// others can raise their errors too.
 void end_process() {
   constexpr double kAfterFailure = 2;
   if (!groups().ends_at_exit) return;  // a forked child
@@ -61,19 +62,19 @@ void end_process() {
     return g->is_abandoned() || g->control().is_over();
   };
   const SharedGroup& world = groups().world;
-  // A rank that one group has waited for in vain may never end.
+  // After a timeout in any group, the missing rank may never exit, so skip the unlimited wait.
   if ((!world || !world->is_abandoned()) && std::ranges::none_of(all, &Group::has_timed_out))
     (void)wait_for(HUGE_VAL, [&] { return std::ranges::all_of(all, has_ended); });
   (void)wait_for(kAfterFailure, are_over);
   try {
     for (const SharedGroup& group : all) group->end();
   } catch (const Error&) {
-    return;  // another thread is still inside
+    return;  // another thread is still using a group
   }
   if (!has_failed()) finish_mpi();
 }
 
-// After the libraries' start, so that it precedes their own ends.
+// Call this after the libraries have started, so that end_process runs before their exit handlers.
 void end_at_exit() {
   if (!std::exchange(groups().ends_at_exit, true)) (void)std::atexit(end_process);
 }
@@ -86,7 +87,7 @@ SharedGroup started(const Membership& member, std::vector<Line> lines,
   return out;
 }
 
-// `parent` and `color` are for MPI.
+// `parent` and `color` are used only by MPI.
 SharedGroup group_of(const Membership& member, Rendezvous& rendezvous, Transport* parent,
                      int color) {
   SharedGroup out =
@@ -140,8 +141,8 @@ std::optional<Endpoint> read_endpoint(const std::string& path) {
   return Endpoint::of({line.data(), static_cast<std::size_t>(file.gcount())});
 }
 
-// The file holds the token, so its owner alone may read it. That of a killed job is replaced.
-// `reason` is what another rank's error says if the file never appears.
+// The file holds the token, so only its owner may read it. A file left by a killed job is replaced.
+// `reason` goes into the other ranks' error if the file never appears.
 void connect_by_file(const std::string& path, Endpoint own, Rendezvous& rendezvous,
                      const std::string& reason = Rendezvous::kNoAddress) {
   if (rendezvous.seat.rank > 0) return rendezvous.join([&] { return read_endpoint(path); }, reason);
@@ -169,7 +170,7 @@ void connect_by_file(const std::string& path, Endpoint own, Rendezvous& rendezvo
   rendezvous.host(listener, own.token);
 }
 
-// GPUs need no plug-in for MPI where the environment names another way.
+// GPU ranks need no MPI plug-in if the environment gives an endpoint or an id file.
 void connect_ranks(const Membership& member, const Launched& launch, bool needs_mpi,
                    Rendezvous& rendezvous) {
   if (auto given = needs_mpi ? std::nullopt : given_endpoint()) {
@@ -191,7 +192,7 @@ void connect_ranks(const Membership& member, const Launched& launch, bool needs_
                       : ", or MASTER_ADDR and MASTER_PORT, or SPIRALTORCH_ID_FILE"));
 }
 
-// A GPU without a number is that of the local rank, or the only one that the process sees.
+// A GPU without an index means the local rank's GPU, or the only one that the process can see.
 DeviceId device_for(const InitOptions& o, int local_rank) {
   const std::string& b = o.backend;
   const std::string name = o.device.value_or(b == "nccl"   ? "cuda"
@@ -224,7 +225,8 @@ void check_options(const InitOptions& o) {
     fail(Errc::invalid_value, "init", text("timeout: got ", o.timeout, ", expected seconds > 0"));
 }
 
-// A number of threads that somebody has chosen stays, and so do cores that a launcher has bound.
+// Divides the cores among the ranks of this host. It respects a thread count that the user has set,
+// and the cores to which a launcher has bound the process.
 void share_cores(int local_ranks) {
   if (local_ranks < 2 || system::variable("SPIRALTORCH_NUM_THREADS") ||
       thread_count() != usable_cores())

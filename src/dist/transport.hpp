@@ -21,9 +21,9 @@ struct Parcel {
   std::size_t size = 0;
 };
 
-/// A library that moves data between ranks. No call waits for another rank: a call begins one
-/// operation, as the constructor does, and `is_done` tells of its end. Buffers lie in `memory`.
-/// Counts are those of words of 32 bits. What the library refuses is a DeviceError.
+/// A library that moves data between ranks. No call waits for another rank: each call, and the
+/// constructor, begins one operation, and `is_done` reports its completion. Buffers are on the
+/// device `memory`, and counts are in 32-bit words. The library's errors become DeviceError.
 class Transport : NonCopyable {
  public:
   virtual ~Transport() = default;
@@ -49,15 +49,14 @@ struct Seat {
 
 /// Opens the plug-in of "openmpi" or "mpich" and initialises MPI, once in a process.
 [[nodiscard]] Seat start_mpi(const std::string& flavor, double timeout);
-/// A transport among the ranks that pass the same color; without a parent, among those of the whole
-/// job.
+/// Returns a transport among the ranks that pass the same color. A null parent means the whole job.
 [[nodiscard]] std::unique_ptr<Transport> mpi_transport(Transport* parent, int color);
 /// Finalises MPI at the end of the process, unless it was aborted: that would hang.
 void finish_mpi() noexcept;
 
-/// Empty, or why NCCL (for cuda) or RCCL (for hip) cannot be used.
+/// Returns why NCCL (for cuda) or RCCL (for hip) cannot be used, or an empty string if it can.
 [[nodiscard]] std::string nccl_absence(DeviceType type);
-/// What the ranks of a new group must all know; its rank 0 makes it.
+/// Creates the unique id of a new group. Rank 0 calls this, and all ranks need the result.
 [[nodiscard]] std::string nccl_id(DeviceId device);
 [[nodiscard]] std::unique_ptr<Transport> nccl_transport(DeviceId device, Seat seat,
                                                         const std::string& id);

@@ -20,7 +20,7 @@ bool wait_for(double seconds, const std::function<bool()>& is_done, std::size_t 
   double waited = 0;
   for (double last = seconds_now(); !is_done();) {
     const double now = seconds_now();
-    waited += std::min(now - std::exchange(last, now), 1.0);  // a suspended job does not wait
+    waited += std::min(now - std::exchange(last, now), 1.0);  // ignore time spent suspended
     if (waited > seconds) return false;
     check_interrupt();
     if (waited < awake) {

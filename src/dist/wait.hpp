@@ -14,8 +14,8 @@ namespace spiraltorch::distributed {
 [[nodiscard]] bool wait_for(double seconds, const std::function<bool()>& is_done,
                             std::size_t bytes = 0);
 
-/// Runs a library's call that may never return on a thread of its own, so `call` owns what it uses.
-/// The result says whether the call has ended, and throws what the call has thrown.
+/// Runs a library call that may never return on a separate thread, so `call` must own its data. The
+/// returned function reports whether the call has finished, and rethrows its exception.
 [[nodiscard]] std::function<bool()> run_aside(std::function<void()> call);
 
 }  // namespace spiraltorch::distributed

@@ -30,7 +30,7 @@ namespace {
 // points, as one process does, and sends each to the rank that owns it.
 
 struct ConstructedShard {
-  ShardPoints points;          ///< of this rank
+  ShardPoints points;          ///< this rank's points
   std::int64_t inexact_nodes;  ///< summed over all ranks
   bool is_final;               ///< whether the points are used without training
 };
@@ -106,7 +106,7 @@ EmbeddingOptions training_options(const EmbeddingOptions& given) {
   return out;
 }
 
-// The model's hierarchy is a tree with short names.
+// Estimates the cost of an epoch. The cost model assumes a tree with short names.
 Cost epoch_cost(const State& state, const Schedule& schedule, const Cluster& cluster) {
   const Skeleton& s = state.tree->skeleton;
   const Workload work{.nodes = s.size(),
@@ -120,7 +120,7 @@ Cost epoch_cost(const State& state, const Schedule& schedule, const Cluster& clu
   return out;
 }
 
-// Ranks of one host share its memory. A control group's limit may be that of a single rank.
+// The ranks of one host share its memory, but a cgroup limit may apply to a single rank.
 void check_host_memory(Group& group, std::string_view op, double bytes) {
   const std::string host = system::process_space();
   Packet own;
@@ -152,7 +152,8 @@ class ShardTraining {
     }
   }
 
-  // A point's direction follows from those above it, which get rows behind this rank's own.
+  // Initialises this rank's points. A point's direction depends on its ancestors, so ancestors that
+  // other ranks own get temporary rows after this rank's rows.
   void start() {
     std::vector<std::int32_t> rows = rows_by_node();
     auto count = static_cast<std::int32_t>(tree_.nodes.size());
@@ -235,7 +236,7 @@ class ShardTraining {
   const EmbeddingOptions options_ = training_options(state_.options);
   const Schedule schedule_{options_, tree_.skeleton.size()};
   const ScopedThreadCount threads_{options_.threads};
-  std::vector<std::int32_t> rows_;  // by local place
+  std::vector<std::int32_t> rows_;  // indexed by local position
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
-// A sharded embedding as a folder: files of ordinary embeddings, and shards.json, which lists them.
-// Each save has a number in its files' names, so the former files stay until the list is replaced.
+// Saves a sharded embedding as a folder of ordinary embedding files and a manifest, shards.json.
+// File names contain the number of the save, so the previous files stay until the manifest is
+// replaced.
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
@@ -28,7 +29,7 @@ namespace {
 using State = ShardedEmbedding::State;
 constexpr const char* kShardsFormat = "spiraltorch.shards/1";
 
-// Rows that follow each other on the rank that wrote them.
+// One file of a save, which holds consecutive rows of the rank that wrote it.
 struct ShardFile {
   std::uint32_t rank = 0, first = 0, rows = 0;
 };
@@ -39,7 +40,7 @@ struct Manifest {
   std::int64_t epochs_done = 0;
   std::string hierarchy{};
   std::vector<ShardFile> files{};
-  /// False in saves whose reader took root marks for nodes and counted repeated records.
+  /// False if the saved hierarchy was read with root marks as nodes and duplicate records counted.
   bool is_normalized = true;
   std::optional<std::int64_t> inexact_nodes{};
 
@@ -99,7 +100,8 @@ struct Manifest {
   }
 };
 
-// Names are in a file's header, which readers of safetensors limit to 100 MB.
+// Writes this rank's rows to as many files as their names need. Names are stored in the header,
+// which readers of safetensors limit to 100 MB.
 std::vector<ShardFile> write_local_shards(const State& state, const Manifest& to) {
   constexpr std::size_t kNameBytes = std::size_t{1} << 22, kBesideName = 5;
   const NodeNames& all = state.tree->names;
@@ -131,7 +133,7 @@ void remove_shards(const std::string& folder,
   for (const auto& path : stale) std::filesystem::remove(path, ignored);
 }
 
-// Then the files of former saves go, also of those that were killed before they had a list.
+// Writes the new manifest, then deletes the files of earlier saves, including interrupted ones.
 void replace_manifest(const Manifest& next) {
   std::set<std::string> listed;
   for (const ShardFile& file : next.files) {
@@ -206,7 +208,7 @@ class ShardLoader {
         if (row < 0 && !by_name_) refuse(name);
         if (row < 0) continue;
         const std::string& found = tree_.names.names()[at(row)];
-        if (found != name && composed(found) != composed(name)) continue;  // a label
+        if (found != name && composed(found) != composed(name)) continue;  // only a label matched
         points_.set(row, point);
         is_loaded_[at(row)] = true;
       }
@@ -224,7 +226,7 @@ class ShardLoader {
   std::vector<bool> is_loaded_ = std::vector<bool>(tree_.nodes.size());
   Packets out_ = group_.empty_packets(), in_;
   std::int64_t writer_ = -1;
-  std::vector<std::int32_t> nodes_;  // that rank's
+  std::vector<std::int32_t> nodes_;  // the nodes of rank `writer_`
 };
 
 // The checksum of a save that is not normalized may differ for the same files. Its rows are then
@@ -251,7 +253,7 @@ void ShardedEmbedding::save(const std::string& folder) const {
   state_->together("save", text("the folder '", folder, '\''), [&] {
     Manifest former{folder};
     Packets found = group.gather_results([&](Packet& own) {
-      std::error_code ignored;  // opening the first file reports it
+      std::error_code ignored;  // an error shows when the first file is opened
       std::filesystem::create_directories(system::path_of(folder), ignored);
       if (group.rank() == 0 && system::facts_of(former.path())) former.read("save");
       own.put(former.save);
@@ -268,7 +270,7 @@ void ShardedEmbedding::save(const std::string& folder) const {
         if (group.rank() == 0) replace_manifest(next);
       });
     } catch (const Error&) {
-      // In a group that has failed, rank 0 may have written the list that names these files.
+      // If the group has failed, rank 0 may already have written a manifest that lists these files.
       if (group.has_failed()) throw;
       const std::string own = text("shard-", next.save, '-', group.rank(), '-');
       remove_shards(folder, [&](const std::string& name) { return name.starts_with(own); });

@@ -21,15 +21,14 @@ class FolderWalk {
     enter("");
     std::ranges::sort(names_);
   }
-  /// Relative to the root.
+  /// Returns the paths relative to the root.
   [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
   [[nodiscard]] std::string path_of(const std::string& name) const {
     return system::text_of(root_ / system::path_of(name));
   }
 
  private:
-  // Names that begin with a dot or an underscore are what Spark and its like leave beside the
-  // parts.
+  // Skips names that begin with a dot or an underscore, which tools such as Spark use for metadata.
   [[nodiscard]] std::set<std::string> entries_of(const std::string& folder) const {
     std::set<std::string> out;
     std::error_code error;

@@ -64,7 +64,8 @@ read::TablePart read_file(const std::string& path, const std::optional<read::Par
   return out;
 }
 
-// As a header does that was taken for an edge. The first record's child is node 0.
+// Returns whether the first edge is disconnected from all others, as a header that was read as an
+// edge would be. The first record's child is node 0.
 bool is_first_edge_isolated(const std::vector<BareEdge>& edges) {
   const auto is_first = [](const BareEdge& e) { return e.child < 2 && e.parent < 2; };
   const auto joins = [](const BareEdge& e) { return (e.child < 2) != (e.parent < 2); };
@@ -78,8 +79,8 @@ struct DoubtedEdge {
   bool is_respelt = false;
 };
 
-// The names of a header are linked to nothing but those of other headers. So may be those of a
-// forest's smallest tree, which is why most doubts are warnings.
+// Reports first records that may be headers: their names are linked only to other such names. A
+// forest's smallest tree can look the same, so most cases are only warnings.
 void check_doubted(const std::vector<DoubtedEdge>& doubted, const std::vector<BareEdge>& edges) {
   if (doubted.empty()) return;
   std::unordered_map<std::int32_t, bool> is_linked;
@@ -102,7 +103,7 @@ void check_doubted(const std::vector<DoubtedEdge>& doubted, const std::vector<Ba
   }
 }
 
-// Returns the edges of all files. Those of this rank's files that have a weight go to `weights`.
+// Returns the edges of all files. The weighted edges of this rank's files also go to `weights`.
 std::vector<BareEdge> read_edges(const std::vector<std::string>& files, const ShardOptions& given,
                                  NameDirectory& directory, std::vector<Edge>& weights) {
   Group& group = *given.comm.group();
@@ -121,7 +122,7 @@ std::vector<BareEdge> read_edges(const std::vector<std::string>& files, const Sh
     });
     const std::vector<std::int32_t> ids = directory.assign_ids(file);
 
-    // It packs the edges as pairs of ids, and keeps their weights.
+    // Pack the edges as pairs of ids, and keep their weights.
     Packet own;
     own.put_list(file.header_like);
     own.put(file.is_respelt);
@@ -133,7 +134,7 @@ std::vector<BareEdge> read_edges(const std::vector<std::string>& files, const Sh
     }
     file = {};
 
-    // All ranks receive all edges. A file's first may be its header.
+    // All ranks receive all edges. A file's first edge may be its header.
     std::size_t next = first;
     for (Packet& from : group.gather(own)) {
       const std::string cells(from.take_text());
@@ -238,8 +239,8 @@ Hierarchy ShardedHierarchy::gather() const {
 
   // Add up the weights of each edge, and order the names by node.
   struct Weight {
-    double given = 0;             // the sum of those that files give
-    std::int64_t unweighted = 1;  // files that have the edge without one
+    double given = 0;             // sum of the weights that files specify
+    std::int64_t unweighted = 1;  // files that list the edge without a weight
   };
   std::map<std::pair<std::int32_t, std::int32_t>, Weight> weights;
   std::vector<NodeText> nodes(at(size()));

@@ -142,13 +142,13 @@ std::uint64_t NameDirectory::distribute_names(ShardedHierarchy::Parts& to) {
   // Order the received names by row.
   std::vector<NodeText> by_row(to.nodes.size());
   for (Packet& from : in_) {
-    for (auto row = to.nodes.begin(); !from.is_read();) {  // a home's ids ascend
+    for (auto row = to.nodes.begin(); !from.is_read();) {  // each sender's ids ascend
       row = std::find(row, to.nodes.end(), from.take<std::int32_t>());
       by_row[at(row - to.nodes.begin())] = NodeText::take(from);
     }
   }
 
-  // Store them, and count the memory of long ones.
+  // Store the names, and count the memory of long ones.
   to.names.reserve(by_row.size());
   for (const auto& [name, label] : by_row) {
     const std::int32_t row = to.names.add(name);

@@ -19,7 +19,7 @@ class NameDirectory {
   explicit NameDirectory(Group& group) : group_(group) {}
   [[nodiscard]] std::int64_t size() const noexcept { return count_; }
 
-  /// Each rank brings one file, and lower ranks have earlier files. Returns the ids of its nodes.
+  /// Each rank passes one file, and lower ranks have earlier files. Returns the ids of its nodes.
   [[nodiscard]] std::vector<std::int32_t> assign_ids(const read::TablePart& file);
   /// Removes the names that mark roots and have no record in any file. Returns their former ids.
   [[nodiscard]] std::vector<std::int32_t> remove_root_marks();

@@ -28,7 +28,7 @@ void sort_distinct(Ids& ids) {
   ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
 }
 
-// The nodes that all ranks offer by their rows; −1 is no row.
+// Gathers on every rank the points and names of the local `rows` of all ranks. −1 is skipped.
 GatheredPoints gather_points(const State& state, Ids rows) {
   std::erase(rows, -1);
   sort_distinct(rows);
@@ -67,10 +67,10 @@ std::string describe_names(List<std::string> names) {
   return out;
 }
 
-// The nodes of names, or of labels that one node alone has.
+// Returns the node for each name. A label is accepted too, if only one node has it.
 Ids find_nodes(const State& state, std::string_view op, List<std::string> names) {
   const NodeNames& known = state.tree->names;
-  std::vector<std::uint32_t> sums;  // for each name: nodes of that name and their id; of that label
+  std::vector<std::uint32_t> sums;  // per name: (count, id) by name, then (count, id) by label
   for (const std::string& name : names) {
     const std::string whole = composed(name);
     const std::int32_t row = known.find_any(name);
@@ -101,7 +101,7 @@ Ids local_rows(const State& state, Ids nodes) {
   return nodes;
 }
 
-// For each link, nearest first: the table's rows that are nearer, without the linked ones.
+// For each link, nearest first, counts the table's unlinked rows that are nearer.
 std::vector<std::uint32_t> count_nearer_rows(const KernelOperand& table, NodeRows links) {
   links.offsets.resize(at(table.rows) + 1, std::ssize(links.ids));
   const auto offsets = to_buffer({}, links.offsets), linked = to_buffer({}, links.ids);
@@ -119,15 +119,15 @@ std::vector<std::uint32_t> count_nearer_rows(const KernelOperand& table, NodeRow
   return {first, first + pairs.cols};
 }
 
-// Ranks the ancestors of some nodes. Each rank counts in a table of the gathered nodes and its own
-// other rows. All ranks but the first then subtract the gathered nodes, so that each node counts
-// once.
+// Ranks the ancestors of some nodes. Each rank counts nearer points in a table of the gathered
+// nodes and its remaining rows. All ranks but the first then subtract the gathered nodes, so that
+// each node counts once.
 class AncestorRanking {
  public:
   explicit AncestorRanking(const State& state)
       : state_(state), depths_(state.tree->skeleton.depths()) {}
 
-  // Nodes ascend.
+  // Nodes must be added in ascending order.
   void add_query(std::int32_t node) {
     constexpr std::size_t kPairsAtOnce = 1 << 15;
     find_ancestors(state_.tree->skeleton.parents, node, ancestors_);
@@ -198,12 +198,12 @@ class AncestorRanking {
 
   const State& state_;
   const Ids depths_;
-  std::vector<std::pair<std::int32_t, std::int64_t>> queries_;  // node, ancestors
+  std::vector<std::pair<std::int32_t, std::int64_t>> queries_;  // node, number of ancestors
   Ids linked_, ancestors_;
   RankSums sums_;
 };
 
-// This rank's nearest rows of each point.
+// Returns this rank's nearest rows for each query point.
 Ids find_nearest_rows(State& state, const ShardPoints& queries, std::int64_t k) {
   k = std::min(k, state.points->rows());
   if (k == 0) return {};
@@ -246,7 +246,7 @@ EmbeddingEvaluation ShardedEmbedding::evaluate(std::optional<std::int64_t> sampl
   return out;
 }
 
-// The answer lies among each rank's nearest, and a small embedding of these gives it.
+// Gathers each rank's nearest points into a small embedding, and searches that for the result.
 std::vector<ShardedEmbedding::Found> ShardedEmbedding::nearest_many(List<std::string> names,
                                                                     std::int64_t k) const {
   constexpr const char* kOp = "nearest";

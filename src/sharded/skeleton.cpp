@@ -19,7 +19,7 @@ NodeRows sorted_parents_of(std::int64_t nodes, const std::vector<BareEdge>& edge
   return out;
 }
 
-// Keeps the first of equal edges; returns whether there were any.
+// Removes duplicate edges, keeping the first of each. Returns whether there were any.
 bool drop_repeated(std::vector<BareEdge>& edges, const NodeRows& parents,
                    const std::function<void(const BareEdge&)>& repeat) {
   std::vector<bool> seen(edges.size());
@@ -34,7 +34,8 @@ bool drop_repeated(std::vector<BareEdge>& edges, const NodeRows& parents,
          }) > 0;
 }
 
-// Each node that is not in the order has a parent that is not either.
+// Returns a node on a cycle. Every node that is missing from the topological order has a parent
+// that is missing too, so following such parents leads into a cycle.
 std::int32_t node_of_cycle(const NodeRows& parents, const Ids& order) {
   std::vector<bool> placed(parents.offsets.size() - 1), seen(placed);
   for (const std::int32_t node : order) placed[at(node)] = true;

@@ -28,7 +28,7 @@ struct BareEdge {
   std::int32_t child, parent;
 };
 
-/// What every rank knows of a sharded hierarchy: 20 bytes a node and 4 an edge.
+/// The part of a sharded hierarchy that every rank holds: 20 bytes per node and 4 per edge.
 struct Skeleton {
   NodeRows parents;  ///< sorted by id
   Forest forest;     ///< the spanning forest of the transitive closure
@@ -41,15 +41,15 @@ struct Skeleton {
                                    const std::function<void(std::int32_t)>& refuse);
 
   [[nodiscard]] std::int64_t size() const { return std::ssize(forest.preorder); }
-  /// A rank's nodes, ascending.
+  /// Returns a rank's nodes in ascending order.
   [[nodiscard]] std::vector<std::int32_t> nodes_of(tiles::Partition partition) const;
-  /// The rank of each node.
+  /// Returns the rank that owns each node.
   [[nodiscard]] std::vector<std::uint16_t> owners(tiles::Partition partition) const;
-  /// The longest path from a root to each node.
+  /// Returns the length of the longest path from a root to each node.
   [[nodiscard]] std::vector<std::int32_t> depths() const;
 };
 
-/// A node's ancestors, each once: its parents first.
+/// Lists a node's ancestors without duplicates, its parents first.
 void find_ancestors(const NodeRows& parents, std::int32_t node, std::vector<std::int32_t>& out);
 
 /// Views of a node's name and label, as ranks exchange them. The label may be empty.
@@ -67,17 +67,18 @@ struct ShardedHierarchy::Parts {
   Skeleton skeleton;
   std::vector<std::int32_t> nodes{};  ///< by row
   NodeNames names{};                  ///< by row
-  std::string checksum{};             ///< of all edges and names
-  std::int64_t long_name_bytes = 0;   ///< of this rank's labels, and of names beyond 15 bytes
+  std::string checksum{};             ///< checksum of all edges and names
+  /// Bytes of this rank's labels, and of its names that exceed 15 bytes.
+  std::int64_t long_name_bytes = 0;
   /// Edges of this rank's files whose weight is not 1. Weight 0 records that a further file has the
   /// edge.
   std::vector<Edge> weights{};
 
-  /// −1 for a node of another rank.
+  /// Returns a node's row, or −1 if another rank owns the node.
   [[nodiscard]] std::int32_t row_of(std::int32_t node) const;
 };
 
-/// Points of the unit ball in an embedding's dtype. There may be none.
+/// Points of the unit ball, stored in an embedding's dtype. The set may be empty.
 class ShardPoints {
  public:
   ShardPoints(const EmbeddingOptions& options, std::int64_t rows);
@@ -113,7 +114,7 @@ struct ShardedEmbedding::State {
   std::int64_t epochs_planned = 0;  ///< 0 if unknown
   std::atomic<bool> in_training{false};
   std::optional<search::SegmentedTree> index{};  ///< built at the first search
-  std::optional<std::int64_t> inexact_nodes{};   ///< of constructed points
+  std::optional<std::int64_t> inexact_nodes{};   ///< only for constructed points
 
   /// Replaces the points, and resets the training to epoch 0.
   void restart(ShardPoints start, std::optional<std::int64_t> inexact);

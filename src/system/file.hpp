@@ -47,7 +47,7 @@ enum class Ready : std::uint8_t { to_read, to_write };
 struct FileFacts {
   bool is_regular = false;
   std::uint64_t size = 0;
-  /// In seconds, by the clock of the machine that stores the file.
+  /// The modification time in seconds, by the clock of the machine that stores the file.
   std::int64_t modified = 0;
   std::uint32_t mode = 0, user = 0, group = 0;  ///< POSIX permissions and owner, where they exist
 };

@@ -7,19 +7,19 @@
 
 namespace spiraltorch::system {
 
-/// Numbers that change when a file is replaced, even by one of the same size and time of
-/// modification. Zeros if it cannot be found.
+/// Returns numbers that change when a file is replaced, even by one with the same size and
+/// modification time. Returns zeros if the file cannot be found.
 [[nodiscard]] std::array<std::uint64_t, 2> identity_of(const std::string& path);
 
-/// What a write to a file changes, unless it falls into the same tick of the file system's clock as
-/// the one before.
+/// File metadata that every write changes, unless it falls in the same tick of the file system's
+/// clock as the previous write.
 struct FileStamp {
   std::uint64_t device = 0, inode = 0, size = 0;
-  std::int64_t changed = 0;   ///< the status, in nanoseconds since 1970; programs cannot set it
-  std::int64_t modified = 0;  ///< the contents, in the same unit
+  std::int64_t changed = 0;   ///< last status change (ns since 1970); programs cannot set it
+  std::int64_t modified = 0;  ///< last change of the contents, in the same unit
   bool operator==(const FileStamp&) const = default;
 };
-/// Nothing where the system keeps no such time.
+/// Returns a file's stamp, or nothing if the system does not record these times.
 [[nodiscard]] std::optional<FileStamp> stamp_of(int file);
 
 }  // namespace spiraltorch::system

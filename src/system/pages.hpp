@@ -1,4 +1,4 @@
-// Memory in whole pages, past the C library's heap.
+// Allocation of whole pages, bypassing the C library's heap.
 #pragma once
 
 #include <cstddef>
@@ -6,11 +6,11 @@
 namespace spiraltorch::system {
 
 [[nodiscard]] std::size_t page_bytes() noexcept;
-/// Returns new pages, which are huge ones where the system has them, or null. `bytes` is a multiple
-/// of `align`, a power of two, to which the address is aligned where that matters for huge pages.
+/// Maps new pages, huge ones where available, or returns null. `align` is a power of two, and
+/// `bytes` a multiple of it. The address is aligned to `align` where huge pages need that.
 [[nodiscard]] void* map_pages(std::size_t bytes, std::size_t align) noexcept;
-/// Gives back any range of such pages, also a part of one call's or those of several. If it returns
-/// false, they are as before.
+/// Unmaps any range of pages from `map_pages`, which may be part of one mapping or span several. If
+/// it returns false, the pages are unchanged.
 [[nodiscard]] bool unmap_pages(void* memory, std::size_t bytes) noexcept;
 
 }  // namespace spiraltorch::system

@@ -7,7 +7,7 @@
 
 namespace spiraltorch::system {
 
-/// Null where the library can't be opened; the reason is put into `error`.
+/// Opens a library. On failure it returns null and puts the reason into `error`.
 [[nodiscard]] void* open_library(const std::string& path, std::string& error);
 void close_library(void* library) noexcept;
 /// The address of a function or variable, or null.

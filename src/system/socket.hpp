@@ -22,7 +22,7 @@ class Socket {
 
   /// An empty host means every address of this machine, and port 0 any free one.
   [[nodiscard]] static Socket listen(const std::string& host, int port, std::string& error);
-  /// Waits a second at most for each address of the host.
+  /// Connects to a host, waiting at most one second for each of its addresses.
   [[nodiscard]] static Socket connect(const std::string& host, int port, std::string& error);
   /// Blocks until a socket can be read or can accept a connection, or until the timeout.
   static void wait(std::span<const Socket* const> sockets, int milliseconds);

@@ -6,8 +6,8 @@
 #include "runtime/calls/ball.hpp"
 #include "runtime/calls/matmul.hpp"
 
-// nn.PoincareLinear from the kernels of its parts. exp0(t) stays in pairs: near the rim float32
-// would cost it digits that b's addition needs.
+// Composes nn.PoincareLinear from other kernels. exp0(t) is kept as pairs of float32, because near
+// the boundary the addition of the bias needs more digits than one float32 has.
 namespace spiraltorch::gpu {
 namespace {
 
@@ -17,7 +17,7 @@ KernelOperand repeated(KernelOperand row, std::int64_t rows) {
   return row;
 }
 
-// What stands between two kernels: rows in pairs, rounded where those would pass the binding.
+// Returns the type of intermediate rows: float32 pairs, or float32 if pairs exceed a binding.
 ElementType between(const KernelArgs& args, const KernelOperand& rows) {
   KernelOperand pairs = rows;
   pairs.type = ElementType::f64;
@@ -43,7 +43,8 @@ void unary_gradient(OpId op, const KernelOperand& x, const KernelOperand& g,
   run_op(OpId::ball_grad, {x, g}, {out}, BallGradCall{.ball = ball, .op = op, .wanted = 1});
 }
 
-// The gradient by exp0(t), from the one behind b's addition; b's own, if wanted.
+// Backpropagates g through the addition of the bias b. Writes the gradient with respect to exp0(t)
+// to `out`, and the gradient with respect to b to `by_b` unless it is null.
 void bias_gradient(const KernelArgs& args, const KernelOperand& t, const KernelOperand& g,
                    const KernelOperand& out, const KernelOperand* by_b, const BallSpace& ball) {
   const Temporary moved(t, {t.rows, t.cols}, between(args, t));

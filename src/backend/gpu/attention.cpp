@@ -16,9 +16,9 @@ namespace {
 const Shader kAttention{"attention", {wgsl::bits, wgsl::math, wgsl::attention}};
 const Shader kAppend{"attention_append", {wgsl::attention_append}};
 const Shader kRotate{"rotate_halves", {wgsl::rotate_halves}};
-constexpr std::uint32_t kLargeTileBytes = 39 * 1024;  // of workgroup memory
+constexpr std::uint32_t kLargeTileBytes = 39 * 1024;  // workgroup memory of a large tile
 
-// A dispatch of the shader: its PASS, and the results among q, k and v that it writes.
+// One dispatch of the attention shader: its PASS constant, and the gradients (q, k, v) it writes.
 struct AttentionPass {
   int number;
   std::int64_t first_part = 0, parts = 1;

@@ -23,7 +23,7 @@ bool gives_number(BallOp op) {
   return op == BallOp::dist || op == BallOp::squared_dist || op == BallOp::conformal_factor;
 }
 
-// Rows of float32 without a time, each beside one of every other operand.
+// Returns whether the operands are float32 rows without a time coordinate, combined row by row.
 bool has_plain_rows(BallOp op, const BallParams& p) {
   const auto is_plain = [&](std::int64_t stride) { return stride == 0 || stride == p.cols; };
   const bool results = gives_number(op) || (!p.wide_out && is_plain(p.g_stride));
@@ -45,7 +45,7 @@ BallLayout ball_layout(const Device& device, BallOp op, const BallParams& params
   }
   const std::int64_t lanes =
       std::bit_ceil(static_cast<std::uint32_t>(ceil_div(params.cols, kLaneEntries)));
-  // The tiles of four operands fit 48 KiB.
+  // The tiles of four operands must fit in 48 KiB of shared memory.
   const std::int64_t warps = params.cols <= lanes * 16 ? 4 : 2;
   return {warps * kWarp, lanes, true};
 }
@@ -127,9 +127,9 @@ void dist_matrix(const KernelArgs& args) {
   params.a_divisor = params.b_modulus = args.out[0].cols;
   params.a_stride = params.b_stride = params.cols;
   constexpr BallLayout kTile{.threads = 128, .lanes = 4};
-  constexpr std::int64_t kLongest = 2048;  // columns that one thread adds up
+  constexpr std::int64_t kLongest = 2048;  // most columns that one thread sums
   const KernelOperand& out = args.out[0];
-  // Pair by pair where tiles would be half empty, or too few for their long rows.
+  // Use the row-wise kernel if tiles would be half empty, or too few for such long rows.
   if (2 * std::min(out.rows, out.cols) < kTile.rows() ||
       params.cols > std::min(kLongest, params.rows / 64)) {
     return run_ball(BallOp::dist, operands, args, params);
@@ -166,7 +166,7 @@ BallParams::BallParams(BallOp op, const BallRows& operands, const BallSpace& bal
   shift = static_cast<int>(std::floor(std::log2(ball.kappa) / 2.0));
   kappa = std::ldexp(ball.kappa, -2 * shift);
   v_shift = shift;
-  if (op == BallOp::sgd_step) {  // the rate's power of two goes into the scale of the gradient
+  if (op == BallOp::sgd_step) {  // move the learning rate's exponent into the gradient's scale
     int power = 0;
     rate = std::frexp(learning_rate, &power);
     v_shift += power;

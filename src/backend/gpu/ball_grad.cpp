@@ -13,7 +13,7 @@ const Shader kBackward{"ball_grad",
                         wgsl::lorentz_coefficients, wgsl::ball_rows, wgsl::ball_lanes,
                         wgsl::ball_backward, wgsl::ball_main}};
 
-// An operation, and the role (a, b, v or t) of each of its operands.
+// An operation of the ball, and the role (a, b, v or t) of each of its operands.
 struct Plan {
   OpId id;
   BallOp op;
@@ -29,7 +29,8 @@ constexpr Plan kPlans[] = {
     {OpId::ball_expmap, BallOp::expmap, "av"},
     {OpId::ball_logmap, BallOp::logmap, "ab"},
     {OpId::ball_gyration, BallOp::gyration, "abv"},
-    {OpId::ball_parallel_transport, BallOp::parallel_transport, "bav"},  // the target is a
+    // the target point has role a
+    {OpId::ball_parallel_transport, BallOp::parallel_transport, "bav"},
     {OpId::ball_dist, BallOp::dist, "ab"},
     {OpId::ball_conformal_factor, BallOp::conformal_factor, "a"},
     {OpId::ball_egrad2rgrad, BallOp::egrad2rgrad, "av"},
@@ -78,7 +79,7 @@ void run_ball_gradient(Device& device, BallOp op, const BallRows& rows,
   Task task = ball_task(device, kBackward, op, params, layout);
   bind_rows(task, rows);
   task.bind(g);
-  // t's gradient stands in the first place without a row's.
+  // The gradient with respect to t uses the first output binding that no row operand needs.
   const KernelOperand* second = rows.b != nullptr ? gradients.b : gradients.t;
   const KernelOperand* third = rows.b != nullptr && rows.v == nullptr ? gradients.t : gradients.v;
   for (const KernelOperand* out : {gradients.a, second, third}) {

@@ -11,7 +11,7 @@ namespace {
 constexpr std::int64_t kThreads = 256;
 constexpr std::int64_t kEach = 4;  // elements per thread
 constexpr std::int64_t kTile = 32;
-constexpr std::int64_t kThin = 8;  // a matrix so thin is transposed without tiles
+constexpr std::int64_t kThin = 8;  // a matrix this thin is transposed without tiles
 
 const Shader kStrided{"strided", {wgsl::strided}};
 const Shader kTranspose{"transpose", {wgsl::transpose}};

@@ -15,15 +15,15 @@ namespace spiraltorch::gpu {
 
 /// The limits and features of a GPU that kernels may rely on.
 struct Limits {
-  std::uint32_t max_workgroup = 256;        ///< threads
-  std::uint32_t shared_bytes = 16384;       ///< workgroup memory
+  std::uint32_t max_workgroup = 256;        ///< threads per workgroup
+  std::uint32_t shared_bytes = 16384;       ///< bytes of workgroup memory
   bool subgroups = false;                   ///< subgroup operations exist
   std::uint32_t subgroup_min = 1;           ///< the subgroup size of a small kernel; it may vary
-  std::uint64_t binding_bytes = 134217728;  ///< of one storage binding
-  std::uint64_t buffer_bytes = 268435456;   ///< of one buffer
+  std::uint64_t binding_bytes = 134217728;  ///< largest storage binding
+  std::uint64_t buffer_bytes = 268435456;   ///< largest buffer
   std::uint32_t max_groups = 65535;         ///< workgroups in x, in y and in z
-  bool doubles = false;                     ///< geometry computes in double, not in pairs
-  /// Elements from which the ball's kernels are tiled; 0: never.
+  bool doubles = false;                     ///< geometry uses double instead of float32 pairs
+  /// The number of elements from which the ball's kernels are tiled; 0 disables tiling.
   std::uint32_t tiles_from = 0;
 };
 
@@ -32,7 +32,7 @@ struct Limits {
 struct Shader {
   std::string_view name;
   std::vector<std::string_view> parts;
-  bool is_native = false;  ///< in CUDA C++, for CUDA and HIP alone
+  bool is_native = false;  ///< written in CUDA C++, so only for CUDA and HIP
 };
 
 /// A compile-time constant, prepended to the source as `const NAME: u32 = 5u;`. Part of the
@@ -55,7 +55,7 @@ struct Slab {
   std::uint64_t idle_since = 0;  ///< the pool's release count when it was last used
 };
 
-/// A piece of device memory: what a `Buffer` holds.
+/// A piece of device memory, held by a `Buffer`.
 struct Block {
   std::uint64_t capacity = 0;  ///< bytes
   Slab* slab = nullptr;
@@ -77,7 +77,7 @@ struct Binding {
 /// the process ends. Calls from several threads are serialised.
 class Device : NonCopyable {
  public:
-  /// The device of a type that was registered with `serve`; throws `device` if it cannot be used.
+  /// Returns a device whose type was registered with `serve`. Throws `device` if it is unusable.
   [[nodiscard]] static Device& get(DeviceId id, std::string_view op);
   using Find = Device& (*)(int index, std::string_view op);
   /// Registers the function that opens the devices of a type.
@@ -85,14 +85,14 @@ class Device : NonCopyable {
 
   [[nodiscard]] const Limits& limits() const noexcept { return limits_; }
   [[nodiscard]] virtual DeviceId id() const noexcept = 0;
-  /// Throws `out_of_memory`.
+  /// Allocates a block, or throws `out_of_memory`.
   [[nodiscard]] virtual Block* allocate(std::uint64_t bytes) = 0;
-  /// The queue runs in order, so work on the block may still be pending.
+  /// Releases a block. The queue runs in order, so work on the block may still be pending.
   virtual void release(Block* block) noexcept = 0;
   virtual void upload(Block& to, std::uint64_t offset, const void* from, std::uint64_t bytes) = 0;
   virtual void download(const Block& from, std::uint64_t offset, void* to, std::uint64_t bytes) = 0;
   virtual void synchronize() = 0;
-  /// Waits, and gives memory that lies unused back to the driver.
+  /// Waits for the queue, and returns unused memory to the driver.
   virtual void free_unused() = 0;
   /// Enqueues one dispatch. Workgroups are numbered through x, then y, then z.
   virtual void dispatch(const Shader& shader, std::span<const Constant> constants,
@@ -106,7 +106,8 @@ class Device : NonCopyable {
   Limits limits_;
 };
 
-/// Workgroups in x, y and z, at most `most` in each; the kernel ignores those beyond `count`.
+/// Spreads `count` workgroups over x, y and z, with at most `most` along each axis. The kernel must
+/// ignore workgroups beyond `count`.
 [[nodiscard]] std::array<std::uint32_t, 3> spread(std::uint64_t count, std::uint64_t most);
 
 /// Identifies a compiled kernel by the address of its source and the values of its constants.

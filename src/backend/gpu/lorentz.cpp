@@ -13,7 +13,7 @@
 namespace spiraltorch::gpu {
 namespace {
 
-// Operations of two rows of the hyperboloid (wgsl/lorentz_plane.wgsl), their operands in order.
+// Operations on two rows of the hyperboloid (wgsl/lorentz_plane.wgsl), with the operands in order.
 
 const Shader kValue{
     "lorentz",
@@ -34,7 +34,7 @@ struct Params {
   std::int64_t wanted = 0;
 };
 
-// As many rows as 16 KiB of workgroup memory hold: one thread evaluates each.
+// Gives a workgroup as many rows as fit in 16 KiB of workgroup memory. One thread evaluates each.
 BallLayout layout_of(std::int64_t cols) {
   const std::int64_t lanes = ball_lanes(cols);
   return {lanes == 1 ? 64 : 128, lanes};
@@ -76,7 +76,7 @@ Params params_of(const LorentzInfo& info, const KernelArgs& args, std::int64_t r
   return p;
 }
 
-// Gradients by the operands whose bit is set in `wanted`.
+// Computes the gradients with respect to the operands whose bit is set in `wanted`.
 void run_lorentz_plane_gradient(const LorentzInfo& info, const KernelArgs& args,
                                 std::int64_t wanted) {
   const KernelOperand& g = args.in[info.roles.size()];
@@ -91,7 +91,8 @@ void run_lorentz_plane_gradient(const LorentzInfo& info, const KernelArgs& args,
   dispatch(task, p, read_call<LorentzRowsCall>(args).kappa);
 }
 
-// The distances of all pairs or, with their gradients, each pair's gradient by its second point.
+// Computes the distances of all pairs or, given the gradients of the distances, each pair's
+// gradient with respect to its second point.
 void run_lorentz_dist_matrix(const KernelArgs& args) {
   const LorentzInfo& info = lorentz_info(LorentzOp::dist);
   const KernelOperand& x = args.in[0];
@@ -111,14 +112,14 @@ void run_lorentz_dist_matrix(const KernelArgs& args) {
   dispatch(task, p, read_call<LorentzRowsCall>(args).kappa);
 }
 
-// Operations of one row of the hyperboloid, and of a vector of the ball: the ball's kernels with
-// coefficients of their own (wgsl/lorentz_coefficients.wgsl).
+// Operations on one row of the hyperboloid, or on a vector of the ball. They use the ball's kernels
+// with other coefficients (wgsl/lorentz_coefficients.wgsl).
 
 BallOp code_of(LorentzOp op) {
   return static_cast<BallOp>(static_cast<int>(BallOp::lorentz) + static_cast<int>(op));
 }
 
-// An operation of the ball whose numbers have the unit of this one's.
+// Returns an operation of the ball whose scalar result has the same unit as the result of `op`.
 BallOp unit_of(LorentzOp op) {
   return op == LorentzOp::conformal_factor ? BallOp::conformal_factor : BallOp::dist;
 }

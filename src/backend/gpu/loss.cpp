@@ -15,7 +15,7 @@ namespace {
 constexpr std::int64_t kThreads = 256;
 constexpr std::int64_t kEach = 8;
 
-using LossShaders = std::array<Shader, 2>;  // without subgroups, with them
+using LossShaders = std::array<Shader, 2>;  // [0] without subgroups, [1] with subgroups
 
 LossShaders loss_shaders(std::string_view name, std::string_view terms) {
   return {Shader{name, {wgsl::bits, wgsl::math, wgsl::total_plain, terms, wgsl::loss_main}},

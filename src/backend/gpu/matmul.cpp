@@ -50,7 +50,7 @@ const Shader& tiled_shader(const KernelArgs& args, std::int64_t first_col, bool 
 
 class TiledProduct {
  public:
-  // The result may have fewer columns than b, from `first_col` on.
+  // The result may cover only some of b's columns, starting at `first_col`.
   TiledProduct(const KernelArgs& args, const MatmulCall& call, std::int64_t first_col = 0)
       : args_(args),
         call_(call),
@@ -92,8 +92,8 @@ class TiledProduct {
     return shorter > 64 && tiles(128) >= kBusyTiles ? 128 : 64;
   }
 
-  // Split-K: too few tiles divide their inner dimension, if it is long enough to pay for a second
-  // dispatch.
+  // Returns the number of split-K pieces. With too few tiles the inner dimension is split, if it is
+  // long enough to justify a second dispatch.
   [[nodiscard]] std::int64_t wanted_pieces() const {
     const std::int64_t most = inner_ / (side_ == 1 ? 32 * kDotThreads : 8 * kInnerSlice);
     if (tiles(side_) >= kBusyTiles || most < 4) return 1;
@@ -133,7 +133,7 @@ class TiledProduct {
 // out[0] = op(in[0])·op(in[1]).
 void matmul(const KernelArgs& args) { TiledProduct(args, read_call<MatmulCall>(args)).run({}); }
 
-// The linear layer as one matrix product, and its gradients by existing kernels.
+// The linear layer is one matrix product, and its gradients are composed of existing kernels.
 
 void linear(const KernelArgs& args) {
   const auto call = read_call<LinearCall>(args);

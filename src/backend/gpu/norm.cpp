@@ -15,7 +15,7 @@ namespace {
 const Shader kWords{"layer_norm", {wgsl::bits, wgsl::layer_norm_words, wgsl::layer_norm}};
 const Shader kFours{"layer_norm", {wgsl::bits, wgsl::layer_norm_fours, wgsl::layer_norm}};
 
-// Absent operands are null. With g, y is the gradient by x.
+// Absent operands are null. If g is given, y receives the gradient with respect to x.
 struct NormOperands {
   const KernelOperand* g = nullptr;
   const KernelOperand* w = nullptr;

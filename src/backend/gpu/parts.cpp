@@ -5,9 +5,9 @@
 namespace spiraltorch::gpu {
 namespace {
 
-constexpr std::int64_t kBindingStep = 64;  // elements of a binding's alignment
+constexpr std::int64_t kBindingStep = 64;  // alignment of a binding, in elements
 
-// The lowest and highest index of an area's elements.
+// Returns the lowest and the highest index of an area's elements.
 std::pair<std::int64_t, std::int64_t> extent(const Place& at, const Area& area) {
   std::int64_t low = at.first + area.row0 * at.row + area.col0 * at.col;
   std::int64_t high = low;

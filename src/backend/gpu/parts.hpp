@@ -32,7 +32,8 @@ struct Area {
   std::int64_t cols;
 };
 
-/// Bytes that a part may have: it begins at a multiple of 256 bytes and ends at one of 16.
+/// Returns the most bytes that one part may have. The margin lets its binding begin at a multiple
+/// of 256 bytes and end at a multiple of 16.
 [[nodiscard]] inline std::int64_t most_part_bytes(const Device& device) {
   return static_cast<std::int64_t>(device.limits().binding_bytes) - 272;
 }
@@ -47,10 +48,10 @@ std::int64_t bind_elements(const Device& device, Task& task, const KernelOperand
 /// Binds the elements of an area, and returns their layout within the binding.
 Place bind_area(const Device& device, Task& task, const Walk& walk, const Area& area);
 
-/// An operand whose part of the area exceeds the largest binding, or null.
+/// Returns an operand whose part of the area exceeds the largest binding, or null.
 const Walk* too_wide(const Device& device, std::span<const Walk> walks, const Area& area);
 
-/// Calls run(area) for areas that make up `whole` and whose elements fit a binding in each operand.
+/// Splits `whole` into areas that fit a binding in every operand, and calls run(area) for each.
 template <class Run>
 void in_areas(const Device& device, std::span<const Walk> walks, const Area& whole,
               const Run& run) {
@@ -78,8 +79,8 @@ inline Task& bind_run(Task& task, const KernelOperand& x, std::int64_t first, st
                          static_cast<std::uint64_t>((count + 3) / 4) * 16);
 }
 
-/// Calls run(first, count) for as few runs of elements as bindings allow, an operand having up to
-/// `bytes` for each. All but the last have a multiple of 64.
+/// Splits `all` elements into as few runs as the binding size allows, and calls run(first, count)
+/// for each. An element has at most `bytes`. Every count but the last is a multiple of 64.
 template <class Run>
 void in_runs(const Device& device, std::int64_t all, std::int64_t bytes, const Run& run) {
   const std::int64_t most = static_cast<std::int64_t>(device.limits().binding_bytes) / bytes;
@@ -88,9 +89,9 @@ void in_runs(const Device& device, std::int64_t all, std::int64_t bytes, const R
   }
 }
 
-/// Calls run(first, rows) for as few ranges of whole rows as bindings allow, `row_bytes` being
-/// those of the operands' longest row. A row over the limit comes alone, and is refused by its
-/// dispatch.
+/// Splits the rows into as few ranges as the binding size allows, and calls run(first, rows) for
+/// each. `row_bytes` is the size of the longest operand row. A row over the limit gets a range of
+/// its own, whose dispatch rejects it.
 template <class Run>
 void in_row_ranges(const Device& device, std::int64_t rows, std::int64_t row_bytes,
                    const Run& run) {

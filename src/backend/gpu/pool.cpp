@@ -70,7 +70,7 @@ void Pool::release(Block* block) noexcept {
   live_ -= block->capacity;
   try {
     free_[block->capacity].push_back(block);
-  } catch (...) {  // no memory for the list: the block stays unused
+  } catch (...) {  // the free list cannot grow, so the block stays unused
   }
 }
 

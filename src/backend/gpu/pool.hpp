@@ -19,14 +19,15 @@ namespace spiraltorch::gpu {
 /// pending.
 class Pool {
  public:
-  /// Gives memory, or null with the driver's reason.
+  /// Allocates memory from the driver. On failure it returns null and sets `reason`.
   using Obtain = std::function<void*(std::uint64_t bytes, std::string& reason)>;
-  /// `largest`: bytes of the largest slab, a multiple of 256.
+  /// `largest` is the size of the largest slab in bytes, a multiple of 256.
   Pool(Obtain obtain, std::uint64_t largest) : obtain_(std::move(obtain)), largest_(largest) {}
-  /// At most `largest`. Null where the device has no memory; `reason` is its message.
+  /// Allocates up to `largest` bytes. Returns null, with the driver's message in `reason`, if the
+  /// device is out of memory.
   Block* allocate(std::uint64_t bytes, std::string& reason);
   void release(Block* block) noexcept;
-  /// Bytes of all slabs.
+  /// Returns the total size of all slabs in bytes.
   [[nodiscard]] std::uint64_t held() const noexcept { return held_; }
   /// The bytes that may stay cached: 1.5 times the peak use. A loop that allocates the same sizes
   /// each time stays below it.
@@ -42,9 +43,9 @@ class Pool {
   Obtain obtain_;
   std::uint64_t largest_;
   std::vector<std::unique_ptr<Slab>> slabs_;
-  std::vector<std::unique_ptr<Block>> blocks_;         // every block ever made and not shed
+  std::vector<std::unique_ptr<Block>> blocks_;         // all blocks that have not been evicted
   std::map<std::uint64_t, std::vector<Block*>> free_;  // by size class
-  Slab* chunk_ = nullptr;                              // small blocks are cut from it
+  Slab* chunk_ = nullptr;                              // the slab from which small blocks are cut
   std::uint64_t chunk_used_ = 0;
   std::uint64_t held_ = 0;
   std::uint64_t live_ = 0;  // bytes in use
@@ -52,7 +53,7 @@ class Pool {
   std::uint64_t releases_ = 0;
 };
 
-/// The size class that holds `bytes`.
+/// Returns the size class that holds `bytes`.
 [[nodiscard]] std::uint64_t size_class(std::uint64_t bytes);
 
 }  // namespace spiraltorch::gpu

@@ -31,13 +31,13 @@ const RankShaders kSort{"sort_local", Reads::yes, {wgsl::rank_bitonic, wgsl::ran
 const RankShaders kTiles{"sort_tiles", Reads::no, {wgsl::rank_bitonic, wgsl::rank_tiles}};
 const RankShaders kMerge{"sort_merge", Reads::yes, {wgsl::rank_merge}};
 
-// One launch's dispatch over a range of rows.
+// Dispatches one launch over a range of rows.
 class Radix {
  public:
   Radix(const RankJob& job, const Launch& launch, const DispatchLayout& layout, RowRange range)
       : job_(job), launch_(launch), layout_(layout), range_(range) {}
 
-  // A launch's name is a word, and for some a number.
+  // Parses the launch's name, a word with an optional number, and runs the matching kernel.
   void issue() {
     const std::string_view name = launch_.kernel;
     const std::size_t letters = std::min(name.find_first_of("0123456789"), name.size());

@@ -9,15 +9,15 @@
 
 namespace spiraltorch::gpu {
 
-/// How rows are spread over threads that keep up to four slots of four elements in registers.
+/// Assigns rows to teams of threads. A thread keeps up to four slots of four elements in registers.
 struct RowTeams {
   static constexpr std::int64_t kUsualThreads = 256;
   static constexpr std::int64_t kMostThreads = 512;
 
-  std::int64_t slots = 4;                ///< of a thread
-  std::int64_t team = kUsualThreads;     ///< threads of a row, or of a piece of it
-  std::int64_t threads = kUsualThreads;  ///< of a workgroup
-  std::int64_t splits = 1;               ///< pieces of a row
+  std::int64_t slots = 4;                ///< slots per thread
+  std::int64_t team = kUsualThreads;     ///< threads per row, or per piece of a row
+  std::int64_t threads = kUsualThreads;  ///< threads per workgroup
+  std::int64_t splits = 1;               ///< pieces per row
   std::int64_t blocks = 0;               ///< workgroups
 
   RowTeams(const Device& device, const KernelOperand& x) {

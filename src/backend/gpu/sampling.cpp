@@ -1,4 +1,4 @@
-// Launches the shaders for running sums, and for draws from them.
+// Launches the shaders for cumulative sums, and for sampling from them.
 #include "backend/gpu/kernels.hpp"
 #include "backend/gpu/task.hpp"
 #include "backend/gpu/wgsl.hpp"
@@ -7,7 +7,7 @@ namespace spiraltorch::gpu {
 namespace {
 
 constexpr std::int64_t kSamplingThreads = 256;
-constexpr std::int64_t kShortRow = 64;  // that one thread sums
+constexpr std::int64_t kShortRow = 64;  // longest row that a single thread sums
 
 const Shader kCumsum{"cumsum", {wgsl::bits, wgsl::sums, wgsl::cumsum}};
 const Shader kInverseCdf{"inverse_cdf", {wgsl::bits, wgsl::inverse_cdf}};

@@ -14,8 +14,8 @@ namespace spiraltorch::gpu {
 namespace {
 
 constexpr std::int64_t kThreads = 256;
-constexpr std::int64_t kEach = 4;       // elements of a thread
-constexpr std::int64_t kBlocks = 4096;  // at most, of kernels whose threads go on in steps
+constexpr std::int64_t kEach = 4;       // elements per thread
+constexpr std::int64_t kBlocks = 4096;  // most workgroups of a grid-stride kernel
 
 const Shader kFill{"fill", {wgsl::fill}};
 const Shader kFind{"extremum_find", {wgsl::extremum_params, wgsl::extremum_find}};
@@ -29,7 +29,7 @@ void set_words(Device& device, const Memory& to, std::int64_t count, std::uint32
   task.bind(to).u(count).u(value).run((static_cast<std::uint64_t>(count) + 1023) / 1024);
 }
 
-// The first element of each group that equals its extremum, then the result.
+// Finds the first element of each group that equals its extremum, then writes the gradient.
 void extremum_grad(const KernelArgs& args) {
   Device& device = device_of(args);
   const KernelOperand& x = args.in[0];
@@ -51,7 +51,7 @@ void extremum_grad(const KernelArgs& args) {
   launch_on(kPut, args.out[0], args.in[2]);
 }
 
-// An operand whose last four can be read as a vector: itself, or a copy.
+// Holds an operand whose last group of four can be read as a vec4, making a padded copy if needed.
 class InFours {
  public:
   explicit InFours(const KernelOperand& x) : x_(x) {
@@ -66,12 +66,12 @@ class InFours {
   std::optional<Temporary> copy_;
 };
 
-// Workgroups over elements in fours.
+// Returns the number of workgroups for `count` elements that are read four at a time.
 std::int64_t blocks_of(std::int64_t count) {
   return std::min(kBlocks, (count + 4 * kThreads - 1) / (4 * kThreads));
 }
 
-// The leading 12 bits, so that products with a half of a float are exact.
+// Keeps the leading 12 bits of v, so that its product with a 12-bit half of a float is exact.
 float leading_half(double v) {
   return std::bit_cast<float>(std::bit_cast<std::uint32_t>(static_cast<float>(v)) & 0xFFFFF000U);
 }

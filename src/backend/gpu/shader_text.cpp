@@ -8,7 +8,7 @@
 namespace spiraltorch::gpu {
 namespace {
 
-// The position after the brace that closes the one at `open`.
+// Returns the position after the brace that closes the one at `open`.
 std::size_t past_block(std::string_view code, std::size_t open) {
   int depth = 0;
   for (std::size_t i = open; i < code.size(); ++i) {
@@ -18,7 +18,7 @@ std::size_t past_block(std::string_view code, std::size_t open) {
   return code.size();
 }
 
-// The value of `const NAME: u32 = 5u;`, -1 without one.
+// Returns the value of a constant such as `const NAME: u32 = 5u;`, or -1 if there is none.
 std::int64_t value_of(std::string_view code, std::string_view name) {
   const std::string head = text("const ", name, ": u32 = ");
   const std::size_t at = code.find(head);
@@ -28,7 +28,7 @@ std::int64_t value_of(std::string_view code, std::string_view name) {
   return value;
 }
 
-// The body of the case for `value`. `clauses` begins after a switch's opening brace.
+// Returns the body of the case for `value`. `clauses` begins after a switch's opening brace.
 std::string_view chosen(std::string_view code, std::string_view clauses, std::int64_t value) {
   std::string_view fallback;
   for (std::size_t at = 0; (at = clauses.find_first_not_of(" \n", at)) != std::string_view::npos;) {

@@ -9,9 +9,9 @@
 
 namespace spiraltorch::gpu {
 
-/// The source of a shader with these constants. A `switch` over a constant is reduced to its
-/// matching case, because compilers inline the dead cases first, which dominates the compile time.
-/// Parts without an entry point get that of entry.wgsl.
+/// Returns the source of a shader with these constants. A `switch` over a constant is reduced to
+/// its matching case, because compilers inline the dead cases first, which dominates the compile
+/// time. If the parts define no entry point, entry.wgsl is added.
 [[nodiscard]] std::string shader_text(std::span<const std::string_view> parts,
                                       std::span<const Constant> constants);
 

@@ -9,7 +9,7 @@
 // Temporary operands for kernels that are composed of other kernels.
 namespace spiraltorch::gpu {
 
-/// Memory of one call, on the device of `like`, as an operand. For kernels of the ball f64 means
+/// An operand that lives for one call, on the device of `like`. For the ball's kernels, f64 means
 /// pairs of float32.
 struct Temporary {
   std::shared_ptr<Buffer> buffer;

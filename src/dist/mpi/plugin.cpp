@@ -30,7 +30,7 @@ MPI_Op op_of(Fold fold) {
   return fold == Fold::max ? MPI_MAX : fold == Fold::min ? MPI_MIN : MPI_SUM;
 }
 
-// MPI counts in int.
+// Splits a transfer into parts, because MPI's counts are of type int.
 template <class T, class Begin>
 int in_parts(void* values, std::size_t count, Begin begin) {
   constexpr std::size_t kPart = std::size_t{1} << 28U;
@@ -61,7 +61,7 @@ int finish() {
   return is_ours && is_over == 0 ? MPI_Finalize() : 0;
 }
 
-// Groups stay until MPI ends: to free one, its ranks would have to meet once more.
+// Groups live until MPI is finalised, because freeing one would be another collective call.
 int split(void* parent, int color, void** group) {
   static auto& all = *new std::list<Ranks>;
   Ranks& made = all.emplace_back();

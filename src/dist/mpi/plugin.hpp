@@ -9,18 +9,19 @@ namespace spiraltorch::distributed {
 /// Reduction operations. `count` sums 32-bit integers, and the others take float32.
 enum class Fold : int { sum, max, min, count };
 
-/// 0 means success. A transfer begins and returns; `test` says when all of a group have ended.
+/// The plug-in's functions, which return 0 on success. Transfers are non-blocking, and `test`
+/// reports whether all transfers of a group have finished.
 struct MpiCalls {
   int (*start)(int* rank, int* ranks);
   int (*finish)();
-  /// Waits for all ranks of `parent`, which is null for those of the job.
+  /// Splits a group, and waits for all ranks of `parent`. A null parent means the whole job.
   int (*split)(void* parent, int color, void** group);
-  /// In place.
+  /// Reduces `values` across all ranks, in place.
   int (*reduce)(void* group, void* values, std::size_t count, Fold fold);
-  /// `count` is that of each rank's block, below 2³¹.
+  /// `count` is the size of each rank's block, and must be below 2³¹.
   int (*reduce_scatter)(void* group, const void* from, void* to, std::size_t count, Fold fold);
   int (*broadcast)(void* group, void* bytes, std::size_t count, int root);
-  /// `count` is that of each rank's words of 32 bits, below 2³¹.
+  /// `count` is the number of 32-bit words from each rank, and must be below 2³¹.
   int (*gather)(void* group, const void* from, void* to, std::size_t count);
   int (*send)(void* group, void* bytes, std::size_t count, int rank);
   int (*receive)(void* group, void* bytes, std::size_t count, int rank);
@@ -28,7 +29,8 @@ struct MpiCalls {
   const char* (*error_text)(int code);
 };
 
-/// The plug-in's entry point, a `const MpiCalls* ()`. Its number changes with the struct.
+/// The name of the plug-in's entry point, a `const MpiCalls* ()`. The number in the name changes
+/// whenever MpiCalls does.
 inline constexpr const char* kMpiEntry = "spiraltorch_mpi_1";
 
 }  // namespace spiraltorch::distributed

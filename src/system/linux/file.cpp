@@ -10,7 +10,7 @@ namespace spiraltorch::system {
 bool copy_access_list(const char* former, int file) {
   constexpr const char* kList = "system.posix_acl_access";
   const ssize_t size = ::getxattr(former, kList, nullptr, 0);
-  if (size <= 0) return true;  // none
+  if (size <= 0) return true;  // no access control list
   std::string list(static_cast<std::size_t>(size), '\0');
   return ::getxattr(former, kList, list.data(), list.size()) == size &&
          ::fsetxattr(file, kList, list.data(), list.size(), 0) == 0;

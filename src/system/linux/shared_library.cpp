@@ -13,7 +13,7 @@ std::string path_of_library(void* library) {
   return map->l_name;
 }
 
-// Sonames of CUDA 11-13, NCCL 2 and ROCm 5-7; their development links come last.
+// Lists the sonames of CUDA 11-13, NCCL 2 and ROCm 5-7. Unversioned development links come last.
 std::vector<std::string> library_files(std::string_view name) {
   static const std::vector<KnownLibrary> known{
       {"libcuda", {"libcuda.so.1"}},
@@ -28,7 +28,7 @@ std::vector<std::string> library_files(std::string_view name) {
        {"librocblas.so.5", "librocblas.so.4", "librocblas.so.3", "librocblas.so.0",
         "librocblas.so"}},
       {"librccl", {"librccl.so.1", "librccl.so"}},
-      // as PyPI's wgpu names it; as its releases do
+      // The name in PyPI's wgpu package, then the name in wgpu-native's releases.
       {"libwgpu_native", {"libwgpu_native-release.so", "libwgpu_native.so"}},
   };
   return files_of(known, name, ".so");

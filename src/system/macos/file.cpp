@@ -10,7 +10,7 @@ namespace spiraltorch::system {
 
 bool copy_access_list(const char* former, int file) {
   const acl_t list = ::acl_get_file(former, ACL_TYPE_EXTENDED);
-  if (list == nullptr) return true;  // none
+  if (list == nullptr) return true;  // no access control list
   const bool done = ::acl_set_fd(file, list) == 0;
   (void)::acl_free(list);
   return done;

@@ -7,7 +7,7 @@
 namespace spiraltorch::system {
 
 std::string process_space() {
-  std::array<char, 64> start{};  // another one after each start of the machine
+  std::array<char, 64> start{};  // the boot session's UUID, which changes at every boot
   std::size_t length = start.size() - 1;
   (void)::sysctlbyname("kern.bootsessionuuid", start.data(), &length, nullptr, 0);
   return start.data();

@@ -7,8 +7,7 @@
 
 namespace spiraltorch::system {
 
-// The loader counts an open library once more where it is opened again: so the handles are
-// compared.
+// Reopening a loaded library returns the same handle, so compare with each loaded image's handle.
 std::string path_of_library(void* library) {
   for (std::uint32_t i = 0; i < ::_dyld_image_count(); ++i) {
     const char* name = ::_dyld_get_image_name(i);

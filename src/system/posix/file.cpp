@@ -76,7 +76,7 @@ std::optional<FileFacts> facts_of(const std::string& path) {
   return ::stat(path.c_str(), &found) == 0 ? std::optional(facts_in(found)) : std::nullopt;
 }
 
-// The time of the last change of status cannot be set, and covers a reused inode.
+// The status change time cannot be set by programs, so it also detects a reused inode.
 std::array<std::uint64_t, 2> identity_of(const std::string& path) {
   struct stat found {};
   if (::stat(path.c_str(), &found) != 0) return {};
@@ -95,7 +95,7 @@ std::optional<FileStamp> stamp_of(int file) {
 }
 
 void give_rights(int file, const std::string& former_path, const FileFacts& former) {
-  // Only root gives files away; for others the owner is the same, or changes.
+  // Only root can change a file's owner. For other users, set only the group.
   if (::fchown(file, former.user, former.group) != 0) {
     (void)!::fchown(file, static_cast<uid_t>(-1), former.group);
   }
@@ -105,7 +105,8 @@ void give_rights(int file, const std::string& former_path, const FileFacts& form
   (void)::fchmod(file, mode);
   const bool same_users = copy_access_list(former_path.c_str(), file);
   if (own.st_uid != former.user) mode &= ~static_cast<mode_t>(S_ISUID);
-  if (own.st_gid != former.group || !same_users) {  // another group: what both it and all may do
+  // If the group or ACL differs, limit the group's permissions to those that everyone has.
+  if (own.st_gid != former.group || !same_users) {
     const auto of_all = static_cast<mode_t>((mode & S_IRWXO) << 3);
     mode &= ~static_cast<mode_t>(S_ISGID | S_IRWXG) | of_all;
   }
@@ -116,7 +117,7 @@ bool make_room(int file, std::uint64_t bytes) {
   const auto former = facts_of(file);
   if (!former || bytes <= former->size) return true;
   const int error = extend(file, bytes);
-  if (error != ENOSPC && error != EFBIG && error != EDQUOT) return true;  // writing tells
+  if (error != ENOSPC && error != EFBIG && error != EDQUOT) return true;  // left to the write
   (void)cut(file, former->size);
   errno = error;
   return false;
@@ -126,7 +127,7 @@ bool cut(int file, std::uint64_t bytes) {
   return ::ftruncate(file, static_cast<off_t>(bytes)) == 0;
 }
 
-// EINVAL and ENOTSUP: a pipe or a device.
+// EINVAL and ENOTSUP mean a pipe or a device, which cannot be synced.
 bool flush(int file) { return ::fsync(file) == 0 || errno == EINVAL || errno == ENOTSUP; }
 
 void flush_folder(const fs::path& folder) {
@@ -148,7 +149,7 @@ bool is_device(const std::string& path) {
 bool is_writable(const std::string& folder) { return ::access(folder.c_str(), W_OK) == 0; }
 
 int own_file(const std::string& path) {
-  constexpr int kMostLinks = 40;  // as Linux has it
+  constexpr int kMostLinks = 40;  // Linux's limit
   const std::string own = "/proc/" + std::to_string(::getpid()) + '/';
   fs::path at = path;
   for (int i = 0; i < kMostLinks; ++i) {

@@ -15,7 +15,7 @@ std::size_t page_bytes() noexcept {
 }
 
 void* map_pages(std::size_t bytes, std::size_t align) noexcept {
-  // Just enough to hold an aligned range. The pages on both sides of it go back.
+  // Map just enough to contain an aligned range, then unmap the pages on both sides of it.
   const std::size_t spare = align - page_bytes();
   void* all =
       ::mmap(nullptr, bytes + spare, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

@@ -124,7 +124,7 @@ std::vector<std::string> own_addresses() {
     char host[NI_MAXHOST];
     if (::getnameinfo(a->ifa_addr, size, host, sizeof host, nullptr, 0, NI_NUMERICHOST) != 0)
       continue;
-    if (!std::string_view(host).starts_with("fe80")) out.emplace_back(host);  // of one link alone
+    if (!std::string_view(host).starts_with("fe80")) out.emplace_back(host);  // skip link-local
   }
   return out;
 }

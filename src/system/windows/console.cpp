@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kMostUnits = 8192;  // older consoles take no more than 64 KiB at once
 
-// Bytes before a character that the end cuts; all of them where there is nothing else.
+// Returns the number of bytes before a truncated last character, or all bytes if none precede it.
 std::size_t whole_characters(std::string_view utf8) {
   std::size_t last = utf8.size();
   while (last > 0 && utf8.size() - last < 3 && (utf8[last - 1] & 0xC0) == 0x80) --last;
@@ -31,7 +31,7 @@ bool is_console(HANDLE file) noexcept {
 }
 
 std::int64_t read_console(HANDLE console, char* to, std::size_t bytes) {
-  constexpr std::size_t kLongest = 3;  // bytes for a unit of UTF-16
+  constexpr std::size_t kLongest = 3;  // most UTF-8 bytes per UTF-16 code unit
   std::wstring text(std::clamp<std::size_t>(bytes / kLongest, 2, kMostUnits), L'\0');
   DWORD got = 0;
   ::SetLastError(0);

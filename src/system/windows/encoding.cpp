@@ -20,7 +20,7 @@ constexpr std::array kPages{
     Page{"tis620", 874},    Page{"macintosh", 10000},
 };
 
-// The page of a name as people write it: "Shift_JIS", "cp932", "windows-1250", "ISO-8859-2".
+// Returns the code page for a name such as "Shift_JIS", "cp932", "windows-1250" or "ISO-8859-2".
 UINT page_of(std::string_view name) {
   std::string plain;
   for (const char c : name) {
@@ -45,7 +45,7 @@ UINT page_of(std::string_view name) {
   return 0;
 }
 
-// Empty where they mean nothing.
+// Decodes bytes to UTF-16. Returns an empty string if they are invalid.
 std::wstring letters_of(UINT page, std::string_view bytes) {
   std::wstring out(bytes.size() + 1, L'\0');
   const int units = ::MultiByteToWideChar(page, MB_ERR_INVALID_CHARS, bytes.data(),
@@ -60,16 +60,16 @@ struct Character {
   std::size_t bytes = 0;
 };
 
-// Without letters where a text begins with what is cut or means nothing.
+// Decodes the first character of a text. `letters` is empty if it is truncated or invalid.
 Character first_character(UINT page, std::string_view text) {
   constexpr std::size_t kLongest = 4;
   constexpr UINT kEucJp = 20932;
-  if (page == kEucJp && text[0] == '\x8F') {  // of three bytes; this page has them as two
+  if (page == kEucJp && text[0] == '\x8F') {  // three bytes, which this code page stores as two
     if (text.size() < 3) return {};
     const std::array two{text[1], static_cast<char>(text[2] & 0x7F)};
     return {letters_of(page, {two.data(), two.size()}), 3};
   }
-  // The shortest bytes that mean something are one character.
+  // The shortest prefix that decodes is one character.
   for (std::size_t bytes = 1; bytes <= std::min(kLongest, text.size()); ++bytes) {
     std::wstring letters = letters_of(page, text.substr(0, bytes));
     if (!letters.empty()) return {std::move(letters), bytes};
@@ -81,7 +81,7 @@ Character first_character(UINT page, std::string_view text) {
 
 struct Encoding::State {
   UINT page;
-  bool keeps_ascii;  // EBCDIC does not
+  bool keeps_ascii;  // false for EBCDIC
 };
 
 Encoding::Encoding(const std::string& name) {
@@ -90,7 +90,7 @@ Encoding::Encoding(const std::string& name) {
   std::string ascii;
   for (char c = ' '; c <= '~'; ++c) ascii += c;
   const std::wstring letters = letters_of(page, ascii);
-  // Empty: what a byte means depends on those before, as in UTF-7.
+  // `letters` is empty for a stateful encoding such as UTF-7.
   if (!letters.empty()) state_.reset(new State{page, narrow(letters) == ascii});
 }
 Encoding::~Encoding() = default;

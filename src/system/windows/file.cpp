@@ -24,7 +24,7 @@ namespace fs = std::filesystem;
 constexpr int kPlain = _O_BINARY | _O_NOINHERIT;
 constexpr std::size_t kMost = std::size_t{1} << 30;  // the C library counts bytes in an int
 
-// The standard streams begin as text, whose line ends the C library would change.
+// The standard streams start in text mode, in which the C library would translate line endings.
 void read_as_bytes(int file) {
   static std::atomic<bool> done[3]{};
   if (file >= kInput && file <= kError && !done[file].exchange(true)) {
@@ -52,7 +52,7 @@ int open_to_write(const std::string& path) {
   return ::_wopen(wide(path).c_str(), _O_WRONLY | kPlain);
 }
 
-// A file has the rights of its folder from the beginning.
+// A new file inherits its folder's permissions, so the flag for private files is unused.
 int create(const std::string& path, bool) {
   return ::_wopen(wide(path).c_str(), _O_WRONLY | _O_CREAT | _O_EXCL | kPlain,
                   _S_IREAD | _S_IWRITE);
@@ -72,7 +72,7 @@ int create_nameless(const std::string& beginning) {
 
 int open_nowhere() { return open_to_write("NUL"); }
 int duplicate(int file) {
-  const int copy = ::_dup(file);  // which child processes would get
+  const int copy = ::_dup(file);  // inheritable by child processes, until the next line
   if (copy >= 0) (void)::SetHandleInformation(handle_of(copy), HANDLE_FLAG_INHERIT, 0);
   return copy;
 }
@@ -105,7 +105,7 @@ std::int64_t write(int file, const void* from, std::size_t bytes) {
   if (is_console(handle)) return write_console(handle, {static_cast<const char*>(from), bytes});
   read_as_bytes(file);
   const int written = ::_write(file, from, static_cast<unsigned>(std::min(bytes, kMost)));
-  if (written < 0 && errno == EINVAL) errno = EPIPE;  // what Windows says of a pipe without readers
+  if (written < 0 && errno == EINVAL) errno = EPIPE;  // Windows reports a broken pipe as EINVAL
   return written;
 }
 
@@ -153,7 +153,7 @@ std::array<std::uint64_t, 2> identity_of(const std::string& path) {
 
 std::optional<FileStamp> stamp_of(int /*file*/) { return {}; }
 
-// The former file's own list of users; what it inherits, the new one has from the same folder.
+// Copies the former file's explicit ACL. The new file inherits the rest from the same folder.
 void give_rights(int file, const std::string& former_path, const FileFacts&) {
   constexpr SECURITY_INFORMATION kUsers = DACL_SECURITY_INFORMATION;
   const std::wstring former = wide(former_path);
@@ -194,7 +194,7 @@ bool flush(int file) {
 
 void flush_folder(const fs::path&) {}
 
-// Who looks at every new file, as a virus scanner does, keeps it open for a moment.
+// Retries, because programs such as virus scanners briefly hold every new file open.
 bool replace(const std::string& from, const std::string& to) {
   constexpr int kAttempts = 40;
   constexpr DWORD kMilliseconds = 50;
@@ -212,7 +212,7 @@ bool replace(const std::string& from, const std::string& to) {
   }
 }
 
-// "NUL" is \\.\NUL in every folder.
+// In every folder, "NUL" resolves to the device \\.\NUL.
 bool is_device(const std::string& path) {
   std::wstring full(32768, L'\0');
   full.resize(::GetFullPathNameW(wide(path).c_str(), static_cast<DWORD>(full.size()), full.data(),

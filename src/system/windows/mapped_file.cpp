@@ -12,7 +12,7 @@ MappedFile::MappedFile(int file, std::size_t bytes) {
   if (map == nullptr) return;
   data_ = static_cast<const char*>(::MapViewOfFile(map, FILE_MAP_READ, 0, 0, bytes));
   if (data_ != nullptr) size_ = bytes;
-  (void)::CloseHandle(map);  // the view keeps it
+  (void)::CloseHandle(map);  // the view keeps the mapping alive
 }
 
 MappedFile::~MappedFile() {

@@ -23,7 +23,7 @@ std::string last_error() {
   return text.empty() ? "cannot be opened" : narrow(text);
 }
 
-// The libraries that this one needs are looked for beside it, if its whole path is given.
+// Given an absolute path, Windows also searches the library's folder for its dependencies.
 HMODULE open_file(const std::filesystem::path& file) {
   std::error_code error;
   const auto whole = std::filesystem::absolute(file, error).make_preferred();
@@ -44,7 +44,8 @@ std::string path_of_module(HMODULE module) {
   return narrow(path);
 }
 
-// NVRTC opens this library later and by its bare name, and a wheel's folder is on no search path.
+// Preloads NVRTC's builtins library. NVRTC opens it later by name alone, and a wheel's folder is
+// not on the search path.
 void open_nvrtc_builtins(const std::filesystem::path& library) {
   if (!library.filename().wstring().starts_with(L"nvrtc64_")) return;
   std::error_code error;
@@ -54,7 +55,7 @@ void open_nvrtc_builtins(const std::filesystem::path& library) {
   }
 }
 
-// The name has the major and the minor version: hiprtc0702.dll.
+// hiprtc's file names contain the major and minor version, as in hiprtc0702.dll.
 std::vector<std::string> hiprtc_files() {
   std::vector<std::string> files;
   for (char major = '7'; major >= '5'; --major) {
@@ -67,8 +68,8 @@ std::vector<std::string> hiprtc_files() {
 
 }  // namespace
 
-// A name alone is looked for where Windows keeps its own and in PATH, but never in the folder where
-// the process happens to be: that may hold anybody's files.
+// A bare name is searched for in the system folders and in PATH, but never in the working
+// directory, which may hold untrusted files.
 void* open_library(const std::string& path, std::string& error) {
   HMODULE module = nullptr;
   if (path.find_first_of("/\\") != std::string::npos) {
@@ -105,7 +106,7 @@ std::string path_of_code(const void* code) {
 
 std::vector<std::string> library_folders() { return {"bin", "bin/x64", "bin/x86_64"}; }
 
-// CUDA 11-13 and HIP 5-7.
+// Lists the file names of CUDA 11-13 and HIP 5-7.
 std::vector<std::string> library_files(std::string_view name) {
   static const std::vector<KnownLibrary> known{
       {"libcuda", {"nvcuda.dll"}},

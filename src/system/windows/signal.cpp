@@ -7,10 +7,10 @@ namespace spiraltorch::system {
 namespace {
 
 using Handler = void (*)(int);
-std::mutex changes;  // Ctrl-C comes in a thread of its own
+std::mutex changes;  // Windows handles Ctrl-C on a separate thread
 Handler handler_now = nullptr;
 
-// Windows forgets a handler as it calls it. One that has been given back meanwhile stays away.
+// Windows resets a handler when it calls it, so reinstall it, unless it was removed meanwhile.
 void call_handler(int number) {
   Handler handler = nullptr;
   {
@@ -29,13 +29,13 @@ void call_handler(int number) {
 
 struct Signal::Former {
   Handler handler = SIG_DFL;
-  Handler called = nullptr;  // where that is call_handler
+  Handler called = nullptr;  // the handler that is called if `handler` is call_handler
 };
 
 Signal::Signal(Kind kind) : kind_(kind), former_(std::make_unique<Former>()) {}
 Signal::~Signal() = default;
 
-// There is no signal for pipes, where writing just fails, and no process can send SIGTERM.
+// Only SIGINT matters here: Windows has no SIGPIPE (the write fails), and SIGTERM cannot be sent.
 void Signal::remember() {
   if (kind_ != Kind::interrupt) return;
   const std::lock_guard lock(changes);

@@ -1,6 +1,6 @@
 #include "system/socket.hpp"
 
-// Sockets serve groups of several ranks alone, and none of their libraries exists for Windows.
+// Sockets are needed only by groups of several ranks, whose libraries do not exist for Windows.
 namespace spiraltorch::system {
 
 Socket::~Socket() = default;

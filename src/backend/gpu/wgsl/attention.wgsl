@@ -1,9 +1,10 @@
-// Attention by tiles of TILE tokens of one sequence and head. A workgroup owns a tile of the result
-// and walks over the tiles of the other tokens. Thread (x, y) has the own tokens y + SIDE·i, which
-// are the components of its vectors. Needs math.
-// PASS 0: out and log_sums. 1: the means ⟨g, out⟩. 2: the gradients by `parts` of q, k and v, from
-// `first_part` on. The rows of qkv begin with q, and those of kv end with k and v. `key_starts` and
-// `key_ends` are positions in offsets. Each of the `key_heads` serves as many consecutive heads.
+// Attention in tiles of TILE tokens of one sequence and head. A workgroup computes one tile of the
+// result (its "own" tokens) and loops over the tiles of the other tokens. Thread (x, y) holds the
+// own tokens y + SIDE·i as the components of its vectors. Needs math.wgsl.
+// PASS 0 writes out and log_sums, and PASS 1 the means ⟨g, out⟩. PASS 2 writes the gradients with
+// respect to `parts` of q, k and v, starting at `first_part`.
+// The rows of qkv begin with q, and the rows of kv end with k and v. `key_starts` and `key_ends`
+// are indices into offsets. Each key head serves heads / key_heads consecutive heads.
 struct Params {
   rows: u32, heads: u32, sequences: u32, tiles: u32, causal: u32, q_stride: u32, kv_stride: u32,
   key_starts: u32, key_ends: u32, first_part: u32, parts: u32, key_heads: u32, scale: f32,
@@ -20,7 +21,7 @@ struct Params {
 
 const SIDE: u32 = TILE / 4u;
 const LINE: u32 = SIDE + 1u;  // padded, so that lines lie in different banks
-const CHUNKS: u32 = (WIDTH + TILE - 1u) / TILE;  // of a head's columns
+const CHUNKS: u32 = (WIDTH + TILE - 1u) / TILE;  // chunks of a head's columns
 const Q: u32 = 0u;
 const K: u32 = 1u;
 const V: u32 = 2u;
@@ -34,7 +35,8 @@ var<workgroup> exchange: array<vec4<f32>, SIDE * SIDE>;
 var<workgroup> found: vec4<u32>;
 var<workgroup> found_keys: vec4<u32>;
 
-// The first row and the number of the sequence's queries and keys; `own` is the tile's first token.
+// A thread's position: the first row and the count of its sequence's queries, and likewise of its
+// keys. `own` is the tile's first token.
 struct Place {
   start: u32, length: u32, key_start: u32, keys: u32, own: u32, head: u32, key_head: u32, x: u32, y: u32,
 }
@@ -49,7 +51,7 @@ fn exps(v: vec4<f32>) -> vec4<f32> { return vec4<f32>(exp(v.x), exp(v.y), exp(v.
 fn is_key(source: u32) -> bool { return source == K || source == V; }
 fn count_of(at: Place, source: u32) -> u32 { return select(at.length, at.keys, is_key(source)); }
 
-// Where the head's columns of a token begin, in the matrix of `source` and in its gradient.
+// Returns the index of a token's first column for this head, in `source` and in its gradient.
 fn row_of(at: Place, source: u32, token: u32) -> u32 {
   let dim = p.heads * WIDTH;
   if (is_key(source)) {
@@ -73,7 +75,7 @@ fn four(at: Place, source: u32, token: u32, col: u32) -> vec4<f32> {
                    entry(at, source, token, col + 2u), entry(at, source, token, col + 3u));
 }
 
-// This thread's share of the tile that begins at (token, col).
+// Loads this thread's part of the tile that begins at (token, col).
 fn fetch(at: Place, source: u32, token: u32, col: u32) -> Block {
   let t = spaced(token + at.y);
   let c = col + 4u * at.x;
@@ -81,7 +83,7 @@ fn fetch(at: Place, source: u32, token: u32, col: u32) -> Block {
                four(at, source, t.w, c));
 }
 
-// Shares two tiles with the workgroup: l in the lines `line` + SIDE·i of `left`, r in `right`.
+// Stores two tiles in workgroup memory: l in the lines `line` + SIDE·i of `left`, r in `right`.
 fn share(at: Place, l: Block, line: u32, slot: u32, r: Block) {
   let i = spaced(line) * LINE + slot;
   let j = spaced(at.y) * LINE + at.x;
@@ -99,7 +101,7 @@ fn dots_onto(sum: vec4<f32>, u: Block, v: vec4<f32>) -> vec4<f32> {
                    dot_onto(sum.w, u.d, v));
 }
 
-// Inner products of the own tokens' rows of `mine` and the other tokens' rows of `theirs`.
+// Returns the inner products of the own tokens' rows in `mine` with the other tokens' in `theirs`.
 fn products(at: Place, mine: u32, theirs: u32, other: u32) -> Block {
   var s = filled(vec4<f32>());
   for (var col = 0u; col < WIDTH; col += TILE) {
@@ -115,7 +117,7 @@ fn products(at: Place, mine: u32, theirs: u32, other: u32) -> Block {
   return s;
 }
 
-// sum + weights · (the other tokens' rows of `source`), for the columns from `col` on.
+// Returns sum + weights · (the other tokens' rows of `source`), for the columns from `col` on.
 fn weighted(at: Place, sum: Block, weights: Block, source: u32, other: u32, col: u32) -> Block {
   share(at, weights, at.x, at.y, fetch(at, source, other, col));
   var s = sum;
@@ -127,7 +129,7 @@ fn weighted(at: Place, sum: Block, weights: Block, source: u32, other: u32, col:
   return s;
 }
 
-// The maximum or the sum over the threads that have the same own tokens.
+// Reduces v by maximum or sum over the threads that hold the same own tokens.
 fn across(at: Place, v: vec4<f32>, is_max: bool) -> vec4<f32> {
   workgroupBarrier();
   exchange[at.x * SIDE + at.y] = v;
@@ -140,7 +142,7 @@ fn across(at: Place, v: vec4<f32>, is_max: bool) -> vec4<f32> {
   return total;
 }
 
-// Scaled scores with one other token, LOWEST where the pair is masked.
+// Returns the scaled scores against one other token, or LOWEST where the pair is masked.
 fn masked(at: Place, s: vec4<f32>, token: u32, own_queries: bool) -> vec4<f32> {
   if (token >= select(at.length, at.keys, own_queries)) { return vec4<f32>(LOWEST); }
   if (p.causal == 0u) { return s * p.scale; }
@@ -167,7 +169,7 @@ fn put_block(at: Place, part: u32, col: u32, s: Block) {
   put(at, part, 3u, c, vec4<f32>(s.a.w, s.b.w, s.c.w, s.d.w));
 }
 
-// The indices of a query's log sum and mean, clamped to the last query.
+// Returns the indices of the queries' log sums and means, clamped to the last query.
 fn slots(at: Place, tokens: vec4<u32>) -> vec4<u32> {
   return at.head * p.rows + at.start + min(tokens, vec4<u32>(at.length - 1u));
 }
@@ -197,7 +199,7 @@ fn weights_of(s: Block, top: Block) -> Block {
   return Block(exps(s.a - top.a), exps(s.b - top.b), exps(s.c - top.c), exps(s.d - top.d));
 }
 
-// The number of keys that any query of the own tile sees.
+// Returns the number of keys that at least one query of the own tile attends to.
 fn seen_keys(at: Place) -> u32 {
   return select(at.keys, min(at.keys, at.own + TILE + at.keys - at.length), p.causal == 1u);
 }
@@ -242,7 +244,8 @@ fn add_gradient(at: Place, before: Block, part: u32, col: u32) -> Block {
   return result;
 }
 
-// The first of the heads that share keys sums the gradients by these.
+// Writes the gradient with respect to q, k or v. Among heads that share keys and values, the first
+// sums the gradients of all.
 fn backward(at: Place, part: u32, col: u32) {
   let heads = select(p.heads / p.key_heads, 1u, part == Q);
   if (at.head % heads != 0u) { return; }
@@ -255,8 +258,8 @@ fn backward(at: Place, part: u32, col: u32) {
   put_block(at, part, col, times(result, vec4<f32>(select(p.scale, 1.0, part == V))));
 }
 
-// Sequence s has the tile numbers from its first row/TILE + s on; the last of them may be empty.
-// Tiles are of keys if the parts begin with them.
+// Finds the sequence of a tile. Sequence s has the tiles from (its first row)/TILE + s on, and the
+// last may be empty. The tiles cover keys instead of queries if `first_part` is k or v.
 fn find(tile: u32) {
   let starts = select(0u, p.key_starts, is_key(p.first_part));
   var low = 0u;
@@ -272,7 +275,7 @@ fn find(tile: u32) {
 }
 
 fn run(group: u32, lid: u32) {
-  let job = group / (p.heads * p.tiles);  // a part of the gradient and a chunk of columns
+  let job = group / (p.heads * p.tiles);  // selects a gradient and a chunk of columns
   if (job >= select(p.parts * CHUNKS, 1u, PASS == 1u)) { return; }
   if (lid == 0u) { find(group / p.heads % p.tiles); }
   let tile = workgroupUniformLoad(&found);

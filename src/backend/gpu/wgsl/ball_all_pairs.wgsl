@@ -1,9 +1,9 @@
-// Distances of all pairs. A workgroup takes ROWS rows of a and as many of b: it finds their norms
-// once, and passes their columns through its memory. A thread has one row of b and OWN_ROWS of a.
-// p.a_divisor is the number of rows b. Needs ball_lanes.wgsl and ball_forward.wgsl.
+// Distances of all pairs. A workgroup takes ROWS rows of a and ROWS rows of b, computes their norms
+// once, and streams their columns through workgroup memory. A thread has one row of b and OWN_ROWS
+// rows of a. p.a_divisor is the number of rows of b. Needs ball_lanes.wgsl and ball_forward.wgsl.
 
 const OWN_ROWS: u32 = ROWS / LANES;
-const CHUNK: u32 = 16u;  // columns in memory at once
+const CHUNK: u32 = 16u;  // columns in workgroup memory at once
 const PITCH: u32 = CHUNK + 1u;  // odd, so that rows lie in different banks
 // Differences within the ball are at most 2. Scaled by this, their squares stay within float32.
 const GROWTH: f32 = 0x1p60f;
@@ -15,7 +15,7 @@ struct Point {
   scale: f32,
   is_finite: u32,
 }
-// The points of a, then those of b.
+// The workgroup's points of a, followed by its points of b.
 var<workgroup> points: array<Point, 2u * ROWS>;
 var<workgroup> entries: array<vec2<f32>, 2u * ROWS * PITCH>;
 

@@ -1,4 +1,5 @@
-// LANES threads a row of the ball, ROWS rows a workgroup. Constants: WG, LANES. Needs ball_rows.wgsl.
+// Splits a row of the ball over LANES threads, with ROWS rows per workgroup. Constants: WG, LANES.
+// Needs ball_rows.wgsl.
 
 const ROWS: u32 = WG / LANES;
 // The size of the exchange buffer, which is unused if each thread has a row of its own.
@@ -6,7 +7,8 @@ const EXCHANGING: u32 = select(WG, 1u, LANES == 1u);
 var<workgroup> tops: array<u32, EXCHANGING * TOPS>;
 var<workgroup> sums: array<Pair, EXCHANGING * SUMS>;
 
-// Takes the scales of the workgroup's row `local`. A thread with a row of its own has them.
+// Sets this thread's scales to those of the workgroup's row `local`. With one thread per row they
+// are already set.
 fn scale_row(local: u32) {
   if (LANES == 1u) { return; }
   var top: Tops;
@@ -17,8 +19,8 @@ fn scale_row(local: u32) {
   set_scales(top);
 }
 
-// All threads call it, each at row tid / LANES, of which it reads `cols` columns. Thread i < ROWS
-// gets the sums and the scales of row i.
+// Sums the inner products of each row. Every thread must call it, positioned at row tid / LANES,
+// and reads from its first `cols` columns. Thread i < ROWS gets the sums and the scales of row i.
 fn sum_rows(tid: u32, cols: u32) -> Sums {
   var top = first_tops();
   for (var j = tid % LANES; j < cols; j = j + LANES) { top = tops_with(top, column(j)); }

@@ -1,5 +1,6 @@
-// Row by row, LANES threads a row: scales, inner products, what finish_products makes of them, and
-// the entries. Comes after ball_forward or ball_backward.
+// The main function of the ball's row-wise kernels, with LANES threads per row. It computes the
+// scales and inner products, calls finish_products, and writes the entries. Comes after
+// ball_forward.wgsl or ball_backward.wgsl.
 const SHARED_ROWS: u32 = select(ROWS, 1u, LANES == 1u);
 var<workgroup> finished_rows: array<Finished, SHARED_ROWS>;
 

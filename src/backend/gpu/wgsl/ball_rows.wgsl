@@ -1,39 +1,41 @@
-// Inner products of rows of the ball, column by column.
-// Rows are scaled by powers of two: points by √κ's, so that κ is in [1, 4) for what follows
-// (p.kappa), and any row so that its entries are at most 2^30. Constants: OP, WIDE (rows a are pairs),
-// GRADIENT (rows g come too), TILED (0, or the columns of rtc/native/ball_tiles.cuh).
+// Inner products of rows of the ball, accumulated column by column.
+// Rows are scaled by powers of two: points so that κ (p.kappa) lies in [1, 4), and every row so
+// that its entries are at most 2^30.
+// Constants: OP, WIDE (a holds float32 pairs), GRADIENT (the incoming gradient g is read too),
+// TILED (0, or the number of columns for rtc/native/ball_tiles.cuh).
 
 struct Params {
   rows: u32,
   cols: u32,
   groups: u32,
-  a_divisor: u32,  // CAN_MEET_ALL: row i meets row i / a_divisor of a, row i % b_modulus of b
+  // If CAN_MEET_ALL, result row i combines row i / a_divisor of a with row i % b_modulus of b.
+  a_divisor: u32,
   b_modulus: u32,
   a_stride: u32,
   b_stride: u32,
   v_stride: u32,
   t_stride: u32,
   g_stride: u32,
-  wanted: u32,      // gradients by a, b, v, t
-  wide_out: u32,    // numbers as float64, rows as pairs
+  wanted: u32,      // one bit for each requested gradient: a, b, v, t
+  wide_out: u32,    // write scalars as float64, and rows as float32 pairs
   shift: i32,       // points are scaled by 2^shift
   v_shift: i32,
-  number_shift: i32,  // numbers by number·2^number_shift
+  number_shift: i32,  // scalar results are scaled by number·2^number_shift
   kappa: f32,
   kappa_low: f32,
   rate: f32,
   rate_low: f32,
   number: f32,
   number_low: f32,
-  g_number: f32,    // OP_WEIGHTED: gradient of the number
+  g_number: f32,    // OP_WEIGHTED: gradient with respect to the scalar result
   g_number_low: f32,
-  blocks: u32,      // ball_sum.wgsl: of the rows that meet one row of a
+  blocks: u32,      // ball_sum.wgsl: blocks of the rows that are summed for one row of a
   block_rows: u32,
   first: u32,       // row of a that the first sum belongs to
-  zero: u32,        // 0
-  rim: f32,         // √κ|x| of the farthest points
+  zero: u32,        // always 0, which the compiler cannot know
+  rim: f32,         // √κ|x| of a point after it is clamped to the ball
   rim_low: f32,
-  edge: f32,        // and of rows that stay where they are
+  edge: f32,        // largest √κ|x| that is not clamped
   edge_low: f32,
 }
 @group(0) @binding(0) var<uniform> p: Params;
@@ -62,7 +64,7 @@ const CLAMPS: bool = ADDS || OP == OP_EXPMAP0 || OP == OP_IMPORT || OP == OP_MOB
                      OP == OP_MOBIUS_SCALAR;
 const ONLY_NUMBER: bool = OP == OP_DIST || OP == OP_SQUARED_DIST || OP == OP_CONFORMAL_FACTOR ||
                           L_NUMBER;
-// The number comes first in the result's rows.
+// Whether the result's rows begin with a time coordinate.
 const TIMED_OUT: bool = OP == OP_TO_LORENTZ || (IS_LORENTZ && !L_NUMBER && OP != OP_L_TO_POINCARE);
 // The result is linear in v, and scaled as v is.
 const LINEAR: bool = OP == OP_GYRATION || OP == OP_TRANSPORT || OP == OP_EGRAD2RGRAD ||
@@ -74,7 +76,7 @@ const OFFSET: u32 = select(0u, 1u, TIMED_IN);
 const TOPS: u32 = 4u + GRADIENT;
 const OF_B: u32 = select(0u, 1u, HAS_B);
 const OF_V: u32 = select(0u, 1u, HAS_V);
-// Slots of the sums; with b, ⟨s, v⟩ stands in |v|²'s.
+// Indices of the inner products in Sums. If there is an operand b, slot VV holds ⟨s, v⟩, not |v|².
 const AA: u32 = 0u;
 const BB: u32 = 1u;
 const SS: u32 = 2u;
@@ -87,7 +89,7 @@ const SUMS: u32 = GA + GRADIENT * (1u + OF_B + OF_V);
 alias Tops = array<u32, TOPS>;  // bits of the largest entries of a, b, v, s and g
 alias Sums = array<Pair, 9>;
 
-// The row a thread is at: where its operands begin, and how they are scaled.
+// The current row of this thread: the offsets of its operands, and their scales.
 var<private> base_a: u32;
 var<private> base_b: u32;
 var<private> base_v: u32;
@@ -98,7 +100,7 @@ var<private> scale_b: f32;
 var<private> scale_v: f32;
 var<private> scale_g: f32;
 var<private> scale_s: f32;
-var<private> power_a: i32;  // what was taken from large entries
+var<private> power_a: i32;  // binary exponent by which a large row was scaled down
 var<private> power_b: i32;
 var<private> power_v: i32;
 var<private> power_g: i32;
@@ -116,7 +118,7 @@ fn to_row(row: u32) {
   index_t = row * p.t_stride;
 }
 
-// Entries are at most 2^30; of the hyperboloid's rows, 2^57, which is beyond its margin.
+// Entries are at most 2^30. On the hyperboloid the limit is 2^57, which is beyond its margin.
 const MOST_BITS: i32 = select(157, 184, IS_LORENTZ);
 fn excess(top: u32, shift: i32) -> i32 { return max(0, i32(top >> 23u) - MOST_BITS + shift); }
 
@@ -140,7 +142,7 @@ fn set_scales(top: Tops) {
   }
 }
 
-// The bits of one column of the operands, or of the results that have their shapes.
+// The bits of one column of each operand, or of the result that has that operand's shape.
 struct Column {
   a: u32,
   a_low: u32,
@@ -170,7 +172,7 @@ fn entry_b(c: Column) -> f32 { return scaled_b(c, scale_b); }
 fn entry_v(c: Column) -> f32 { return scale_v * bitcast<f32>(c.v); }
 fn entry_g(c: Column) -> f32 { return scale_g * bitcast<f32>(c.g); }
 
-// a + b, in the ball rounded where both are float32.
+// Returns a + b, rounded to float32 unless a is a pair (WIDE).
 fn entry_s(a: Pair, b: f32) -> Pair {
   if (WIDE != 0u) { return p_add_f(a, b); }
   return p_of(a.x + b);
@@ -188,7 +190,7 @@ fn accumulate(sum: Pair, a: Pair, b: Pair) -> Pair {
 
 fn magnitude(bits: u32) -> u32 { return bits & 0x7fffffffu; }
 
-// First step: largest entries, beginning with what stands beside the columns.
+// Step 1 finds the largest entries. It starts from the gradient of the scalar result, if any.
 fn first_tops() -> Tops {
   var top: Tops;
   if (HAS_G) { top[TOPS - 1u] = magnitude(bitcast<u32>(raw_g_number())); }
@@ -208,7 +210,7 @@ fn tops_with(before: Tops, c: Column) -> Tops {
   return top;
 }
 
-// Second step: the inner products.
+// Step 2 adds one column's terms to the inner products.
 fn sums_with(before: Sums, c: Column) -> Sums {
   var sum = before;
   let a = entry_a(c);
@@ -237,9 +239,9 @@ fn sums_with(before: Sums, c: Column) -> Sums {
 
 const IMPORT_RADIUS = Pair(1.000100016593933, -1.6593933116482162e-8);
 
-// What brings a row of squared length n back into the ball: 1 inside.
+// Returns the factor that clamps a row of squared length n to the ball, which is 1 inside it.
 fn clamp_factor(n: Pair) -> Pair {
-  if (!TIMED_IN && n.x < 0.999999 * (p.edge * p.edge)) { return p_of(1.0); }  // spares the root
+  if (!TIMED_IN && n.x < 0.999999 * (p.edge * p.edge)) { return p_of(1.0); }  // avoids the sqrt
   let root = p_sqrt(n);
   if (TIMED_IN) {
     if (root.x > L_EDGE) { return p_div(p_of(L_MAX), root); }
@@ -249,10 +251,10 @@ fn clamp_factor(n: Pair) -> Pair {
   return Pair(1.0, 0.0);
 }
 
-// Is a row of squared length n Euclidean data?
+// Returns whether a row of squared length n is so far outside that it counts as Euclidean data.
 fn is_far(n: Pair) -> bool { return p_sub(p_sqrt(n), IMPORT_RADIUS).x >= 0.0; }
 
-// Inner products of the clamped rows, as values; κ included.
+// The inner products of the clamped rows, multiplied by κ.
 struct Gram {
   aa: Pair,
   bb: Pair,
@@ -269,7 +271,7 @@ struct Gram {
   factor_b: Pair,
 }
 
-// Rows brought inside: |s|² and what is beside it anew, from the coordinates.
+// Recomputes |s|², ⟨s, v⟩ and ⟨g, s⟩ from the coordinates, for rows that were clamped to the ball.
 fn sum_again(gram: Gram) -> Gram {
   var out = gram;
   var ss = Pair(0.0, 0.0);
@@ -299,8 +301,8 @@ fn load_t() -> Pair {
   return p_of(clamp(t, -3.6028797e16, 3.6028797e16));
 }
 
-// Third step, once a row: the products from its settled sums, its scales set. `import`: rows
-// far outside are brought in by the exponential map at the origin.
+// Step 3, once per row, turns the finished sums into inner products. The row's scales must be set.
+// With IMPORTS, rows far outside are mapped into the ball by the exponential map at the origin.
 fn products_of(sum: Sums) -> Gram {
   let kappa = Pair(p.kappa, p.kappa_low);
   let one = Pair(1.0, 0.0);

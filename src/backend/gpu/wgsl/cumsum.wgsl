@@ -1,6 +1,6 @@
-// Running sums of rows. TEAM threads share a row, and each takes a run of its columns. A run's last
-// result is computed as the next run's start is, so that an element of 0 repeats the sum before it.
-// Needs sums.
+// Cumulative sums of rows. TEAM threads share a row, and each takes a run of its columns. A run's
+// last result is computed in the same way as the next run's start, so that an element of 0 repeats
+// the previous sum exactly. Needs sums.wgsl.
 struct Params { rows: u32, cols: u32, reversed: u32, blocks: u32, zero: u32 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(1) var<storage, read_write> x: array<f32>;

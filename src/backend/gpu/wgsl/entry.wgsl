@@ -1,5 +1,5 @@
 // The entry point of kernels that define run(workgroup, thread). Workgroups are spread over three
-// axes, so their number may be beyond the count. Constants: WG.
+// axes, so a workgroup's index may exceed the requested count. Constants: WG.
 @compute @workgroup_size(WG)
 fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
         thread: Thread) {

@@ -1,4 +1,5 @@
-// Group of element i of the matrix (a dispatch begins at `begin`): all alike (AXIS 2), its column (0) or its row (1).
+// group_of maps element i of the matrix to its reduction group: its column (AXIS 0), its row (1),
+// or one group for all (2). A dispatch begins at element `begin`.
 struct Params { count: u32, cols: u32, blocks: u32, begin: u32 }
 @group(0) @binding(0) var<uniform> p: Params;
 

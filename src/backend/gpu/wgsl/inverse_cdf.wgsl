@@ -1,4 +1,4 @@
-// Each thread draws one column by binary searches in the running sums of its row. Needs bits.
+// Each thread samples one column by binary searches in its row's cumulative sums. Needs bits.wgsl.
 struct Params { count: u32, cols: u32, draws: u32, has_names: u32, blocks: u32, top_p: f32 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(1) var<storage, read_write> sums: array<f32>;
@@ -6,7 +6,7 @@ struct Params { count: u32, cols: u32, draws: u32, has_names: u32, blocks: u32, 
 @group(0) @binding(3) var<storage, read_write> names: array<u32>;
 @group(0) @binding(4) var<storage, read_write> out: array<u32>;
 
-// The first element from `first` to `last` that exceeds the bound or, if allowed, equals it.
+// Returns the first index in [first, last] whose sum exceeds the bound, or equals it if allowed.
 fn first_beyond(first: u32, last: u32, bound: f32, may_equal: bool) -> u32 {
   var low = first;
   var high = last;

@@ -1,7 +1,8 @@
-// y = x̂⊙w + b (GRAD 0), or the gradient by x and g⊙x̂, whose column sums are that by w (GRAD 1).
-// A team keeps its row in registers, PER slots of four a thread, and takes two rounds of sums. A row
-// of several pieces takes a dispatch for each round, and one for the results. Comes after
-// layer_norm_fours or layer_norm_words.
+// Layer normalisation. GRAD 0 computes y = x̂⊙w + b. GRAD 1 computes the gradient with respect to
+// x, and g⊙x̂, whose column sums are the gradient with respect to w.
+// A team of threads keeps its row in registers (PER slots of four elements per thread) and sums it
+// in two rounds. A row that is split into pieces needs one dispatch per round, and one for the
+// results. Comes after layer_norm_fours.wgsl or layer_norm_words.wgsl.
 struct Params {
   rows: u32,
   cols: u32,
@@ -17,9 +18,10 @@ struct Params {
 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(1) var<storage, read_write> x: array<Unit>;
-@group(0) @binding(2) var<storage, read_write> g: array<Unit>;  // GRAD 0: b
+@group(0) @binding(2) var<storage, read_write> g: array<Unit>;  // GRAD 0: the bias
 @group(0) @binding(3) var<storage, read_write> w: array<Unit>;
-@group(0) @binding(4) var<storage, read_write> y: array<Unit>;  // GRAD 1: the gradient by x
+// GRAD 1: the gradient with respect to x
+@group(0) @binding(4) var<storage, read_write> y: array<Unit>;
 @group(0) @binding(5) var<storage, read_write> products: array<Unit>;
 @group(0) @binding(6) var<storage, read_write> piece_sums: array<f32>;  // [row][sum][piece]
 @group(0) @binding(7) var<storage, read_write> row_levels: array<vec4<f32>>;
@@ -31,11 +33,11 @@ const OF_G: u32 = 1u;
 const OF_W: u32 = 2u;
 const TO_Y: u32 = 0u;
 const TO_PRODUCTS: u32 = 1u;
-// A row with an element above VAST, whose squares may add up beyond float32, is taken times SHRINK.
+// A row with an element above VAST is multiplied by SHRINK, or its sum of squares might overflow.
 const VAST: f32 = 0x1p47f;
 const SHRINK: f32 = 0x1p-80f;
 
-// Where a thread works: its row's number and first element, its piece of the columns.
+// A thread's position: the index and first element of its row, and its range of columns.
 struct Place { row: u32, first: u32, begin: u32, end: u32, lane: u32 }
 struct Slot { number: u32, x: vec4<f32>, g: vec4<f32> }
 // `damping` scales large deviations to about 1, so that their products with g stay within float32.
@@ -53,7 +55,7 @@ fn put_unit(result: u32, i: u32, v: Unit) {
   if (result == TO_Y) { y[i] = v; } else { products[i] = v; }
 }
 
-// Threads without a row get an empty piece of the first.
+// Returns a thread's position. Threads beyond the last row get an empty piece of row 0.
 fn place_of(block: u32, lid: u32) -> Place {
   let task = block * (WG / TEAM) + lid / TEAM;
   let row = task / p.splits;
@@ -75,7 +77,7 @@ fn weighted(at: Place, s: Slot, v: vec4<f32>) -> vec4<f32> {
 
 var<workgroup> exchange: array<vec4<f32>, WG>;
 
-// Every thread gets its team's sums, added in a fixed order: GATHER threads add a share each.
+// Every thread gets its team's sums, added in a fixed order. GATHER threads add one part each.
 const GATHER: u32 = select(select(1u, 4u, TEAM > 8u), 16u, TEAM > 64u);
 fn team_sums(own: vec4<f32>, lid: u32) -> vec4<f32> {
   if (TEAM == 1u) { return own; }
@@ -105,11 +107,11 @@ fn deviations(at: Place, s: Slot, c: Centre) -> vec4<f32> {
   return select(vec4<f32>(), s.x * c.scale - c.mean, inside(at, s.number));
 }
 
-// The first round: sums around the row's first element at both scales, so that a constant row has
-// its exact mean, a count of vast elements, and the shrunk deviations' sizes.
+// Round 1 sums the deviations from the row's first element, unscaled and times SHRINK, so that a
+// constant row gets its exact mean. It also counts elements above VAST and sums |scaled deviation|.
 fn levels_of(at: Place, s: Slot, pivot: f32) -> vec4<f32> {
   if (s.number >= PER) { return vec4<f32>(); }
-  // Drivers would subtract first, which may overflow; they cannot see that p.zero is 0.
+  // The XOR with p.zero (always 0) stops drivers from subtracting first, which may overflow.
   var shrunk = s;
   shrunk.x = bitcast<vec4<f32>>(bitcast<vec4<u32>>(s.x * SHRINK) ^ vec4<u32>(p.zero));
   let small = deviations(at, shrunk, Centre(1.0, pivot * SHRINK, 1.0));
@@ -126,7 +128,7 @@ fn centre_of(levels: vec4<f32>, pivot: f32) -> Centre {
   return Centre(1.0, pivot + levels.x / cols, damping);
 }
 
-// The second round: Σd, Σd², Σh and the damped Σh⊙d of the deviations d.
+// Round 2 computes Σd, Σd², Σh and the damped Σh⊙d, where d are the deviations from the mean.
 fn spreads_of(at: Place, s: Slot, c: Centre) -> vec4<f32> {
   if (s.number >= PER) { return vec4<f32>(); }
   let d = deviations(at, s, c);

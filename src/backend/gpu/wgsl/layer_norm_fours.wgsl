@@ -1,4 +1,4 @@
-// Slots of four neighbours: the columns are a multiple of 4.
+// Slots of four adjacent elements, for a number of columns that is a multiple of 4.
 alias Unit = vec4<f32>;
 
 fn column_of(at: Place, slot: u32) -> u32 { return at.begin + 4u * (slot * TEAM + at.lane); }

@@ -157,14 +157,14 @@ fn segment_of(i: Inputs) -> Segment {
                  p_div(p_div(ONE, c), p_add(c, s)), flat_unit(at_x, sinh), flat_unit(at_y, sinh));
 }
 
-// 1 - tanh(d/2) cos of the angle between a ray and the geodesic's direction there.
+// Returns 1 - tanh(d/2)·cos θ, where θ is the angle between a ray and the geodesic's direction.
 fn less_than_one(line: Segment, to: Flat) -> Pair {
   if (to.along.x <= 0.0) { return p_add_f(-p_mul(line.half_tanh, to.along), 1.0); }
   let rest = p_div(p_mul(line.half_tanh, p_square(to.across)), p_add_f(to.along, 1.0));
   return p_add(line.from_one, rest);
 }
 
-// The length of a geodesic step from x, clamped where it passes the margin.
+// Returns the length n of a geodesic step from x, clamped where the step passes the margin.
 fn followed(to_along: f32, n: Pair) -> Pair {
   let most = select(85.0, 48.0, to_along >= 0.0);
   if (n.x > most) { return p_of(most); }
@@ -278,9 +278,10 @@ fn between(i: Inputs) -> Between {
   return Between(line, n, on_x, on_y, inside, place_of(Reached(at, ONE)));
 }
 
-// H + <X,H>X for H = (-t, v), and the product <X,H>: also what a gradient is as a tangent vector.
+// Holds H + <X,H>X for H = (-t, v), and the product <X,H>. This projection also turns a gradient
+// into a tangent vector.
 struct Covector {
-  both: Pair,  // time and space along the ray
+  both: Pair,  // time component plus the space component along the ray
   rest: Pair,
   flat: Flat,
   normal: Pair,

@@ -1,5 +1,5 @@
-// Gradients of the operations in lorentz_plane.wgsl, by the columns of space of each operand, by a
-// time column that is read, and by t.
+// Gradients of the operations in lorentz_plane.wgsl with respect to each operand's space
+// coordinates, to a time coordinate where one is read, and to t.
 
 struct Gradients {
   x: Mix,

@@ -5,7 +5,7 @@
 @group(0) @binding(6) var<storage, read_write> out_other: array<u32>;
 @group(0) @binding(7) var<storage, read_write> out_third: array<u32>;
 
-// The incoming gradient for space column j; the next function reads that for time or a scalar.
+// raw_g reads the incoming gradient of space column j; raw_g_time that of the time or a scalar.
 fn raw_g(j: u32) -> f32 { return bitcast<f32>(rows_g[base_g + j + select(0u, 1u, TIMED_OUT)]); }
 fn raw_g_time() -> f32 {
   if (!TIMED_OUT && !ONLY_NUMBER) { return 0.0; }

@@ -1,28 +1,30 @@
-// Rows of the operations in lorentz_plane.wgsl, LANES threads a row, ROWS = WG / LANES rows a
-// workgroup. Entries are scaled by powers of two so that the largest of a row is in [1, 2). What a
-// row has across x comes from its minors with x's largest entry, r_j x_k - r_k x_j: exact products,
-// so that a multiple of x leaves nothing. Constants: WG, LANES, OP.
+// Row access for the operations in lorentz_plane.wgsl, with LANES threads per row and ROWS = WG /
+// LANES rows per workgroup. Rows are scaled by powers of two so that their largest entry is in [1,
+// 2). The component of a row r orthogonal to x is computed from the minors r_j x_k - r_k x_j, where
+// x_k is x's largest entry. These products are exact, so a multiple of x gives exactly 0.
+// Constants: WG, LANES, OP.
 
 struct Params {
   rows: u32,
   cols: u32,  // space columns
   groups: u32,
-  x_divisor: u32,  // row i meets row i / x_divisor of x, row i % other_modulus of the other
+  // Result row i combines row i / x_divisor of x with row i % other_modulus of the other operand.
+  x_divisor: u32,
   other_modulus: u32,
   x_stride: u32,
   other_stride: u32,
   third_stride: u32,
   g_stride: u32,
   wanted: u32,  // gradients: bit k for operand k
-  shift: i32,   // the root of κ is root·2^shift
+  shift: i32,   // √κ = root·2^shift
   root: f32,
   root_low: f32,
-  zero: u32,  // 0
+  zero: u32,  // always 0, which the compiler cannot know
 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(1) var<storage, read_write> rows_x: array<u32>;
 @group(0) @binding(2) var<storage, read_write> rows_other: array<u32>;  // y, or v where there is no y
-@group(0) @binding(3) var<storage, read_write> rows_third: array<u32>;  // v beside y, or t
+@group(0) @binding(3) var<storage, read_write> rows_third: array<u32>;  // v if there is a y, or t
 
 const ONLY_NUMBER: bool = OP == OP_DIST || OP == OP_SQUARED_DIST;
 const TWO_POINTS: bool = ONLY_NUMBER || OP == OP_LOGMAP || OP == OP_TRANSPORT || OP == OP_GEODESIC;
@@ -32,11 +34,12 @@ const TIMED_OUT: bool = OP == OP_EXPMAP || OP == OP_EGRAD2RGRAD || (TWO_POINTS &
 const LINEAR: bool = (!TWO_POINTS && OP != OP_EXPMAP) || OP == OP_TRANSPORT;
 
 const ROWS: u32 = WG / LANES;
-const TOPS: u32 = 4u;  // x, the other, the third, the gradient that arrives
+const TOPS: u32 = 4u;  // x, the second and third operands, and the incoming gradient
 var<workgroup> tops: array<u32, WG * TOPS>;
 var<workgroup> pivots: array<u32, WG>;
 
-// Sums: x·x; and of each other row r with its minors q: r·x, q·x, q·q', q' the second row's.
+// Indices of the sums: x·x, then r·x, q·x and q·q' for each other row r, where q are the minors of
+// r, and q' the minors of the second row.
 const XX: u32 = 0u;
 const MORE: u32 = 1u;  // |y|² - |x|²
 const OTHER: u32 = select(1u, 2u, TWO_POINTS);
@@ -53,7 +56,7 @@ var<private> base_g: u32;
 var<private> power: array<i32, TOPS>;
 var<private> scale: array<f32, TOPS>;
 var<private> pivot: u32;
-var<private> pivot_size: f32;  // of x's largest entry, scaled; 1 for a row of zeros
+var<private> pivot_size: f32;  // scaled size of x's largest entry; 1 for a row of zeros
 var<private> pivot_sign: f32;
 var<private> is_finite_row: bool;
 
@@ -64,7 +67,7 @@ fn to_row(row: u32) {
   base_g = row * p.g_stride;
 }
 
-// First step: largest entries.
+// Step 1 finds the largest entry of each row.
 fn find_tops(tid: u32, valid: bool) {
   var top: array<u32, TOPS>;
   var at = 0u;
@@ -114,12 +117,12 @@ fn minor(r: f32, at_pivot: f32, x: f32) -> Pair {
   return p_sub(two_prod(r, pivot_size), two_prod(pivot_sign * at_pivot, x));
 }
 
-// Second step: each lane's part of the sums.
+// Step 2 computes each lane's part of the sums.
 fn sum_products(tid: u32, valid: bool) {
   var sum: array<Pair, SUMS>;
   if (valid) {
     let other_at = entry_other(pivot);
-    // x and y in one scale.
+    // Bring x and y to a common scale.
     let most = max(power[0], power[1]);
     let of_x = p_power_of_two(power[0] - most);
     let of_y = p_power_of_two(power[1] - most);
@@ -152,7 +155,7 @@ fn add_row(sum: ptr<function, array<Pair, SUMS>>, first: u32, r: f32, at_pivot: 
   (*sum)[first + 2u] = p_add((*sum)[first + 2u], p_mul(q, other));
 }
 
-// The sum in slot k over the lanes of a row.
+// Returns the sum in slot k over the lanes of a row.
 fn row_sum(local: u32, k: u32) -> Pair {
   var total = ZERO;
   for (var lane = local * LANES; lane < (local + 1u) * LANES; lane = lane + 1u) {
@@ -187,7 +190,7 @@ fn part_of(local: u32, first: u32, f: Frame) -> Part {
   return Part(p_div(row_sum(local, first), f.length), lean, across);
 }
 
-// Third step, one thread a row.
+// Step 3, on one thread per row, decomposes the rows relative to x.
 fn frame_of(local: u32) -> Frame {
   var f: Frame;
   f.length = p_sqrt(row_sum(local, XX));
@@ -205,7 +208,7 @@ fn root_kappa() -> Pair { return Pair(p.root, p.root_low); }
 const MOST_POWER: i32 = 60;  // beyond the margin
 fn in_range(k: i32) -> i32 { return min(k + p.shift, MOST_POWER); }
 
-// A point of scaled length `length`, its entries scaled by 2^-power.
+// Returns the radius of a point whose entries, scaled by 2^-k, have the norm `length`.
 fn point_of(length: Pair, k: i32) -> Radius {
   let s = p_power_of_two(in_range(k)) * p_mul(root_kappa(), length);
   if (s.x > L_EDGE) { return radius_of(p_of(L_MAX), p_div(p_of(L_MAX), s)); }

@@ -1,15 +1,15 @@
-// Cross-entropy: sums of the terms −t·log softmax, and with GRAD the gradient softmax·Σt − t, each
-// divided by the number of rows. It is appended to the source of log_softmax, whose x and out are
-// the prediction and the gradient. The result is NaN if a target is neither a class (CLASSES) nor
-// probabilities. A slot's columns are STEP apart.
+// Cross-entropy. Sums the terms −t·log softmax and, with GRAD, writes the gradient softmax·Σt − t,
+// both divided by the number of rows. This file is appended to the source of log_softmax, whose x
+// and out are the prediction and the gradient. The result is NaN if a target is not a valid class
+// (with CLASSES) or valid probabilities. The columns of a slot are STEP apart.
 @group(0) @binding(3) var<storage, read_write> goal: array<f32>;
-// one for each row with CLASSES, else for each piece
+// The partial sums of the loss: one per row with CLASSES, otherwise one per piece.
 @group(0) @binding(4) var<storage, read_write> terms: array<f32>;
 // Statistics from an earlier dispatch, for rows that have several pieces:
 @group(0) @binding(5) var<storage, read_write> whole: array<Stats>;
 @group(0) @binding(6) var<storage, read_write> masses: array<f32>;
 
-// What a row's elements share. `mass` is Σt, and NaN where the row has no loss.
+// The values that all elements of a row share. `mass` is Σt, or NaN if the row's loss is undefined.
 struct Common { row: Row, inverse: f32, mass: f32, label: u32, scale: f32 }
 
 fn probability_at(at: Place, col: u32) -> f32 {
@@ -28,7 +28,7 @@ fn probabilities(at: Place, slot: u32) -> vec4<f32> {
 fn sum_of(v: vec4<f32>) -> f32 { return (v.x + v.y) + (v.z + v.w); }
 
 fn team_total(value: f32, lid: u32) -> f32 {
-  workgroupBarrier();  // all have read the sum before
+  workgroupBarrier();  // every thread has now read the previous sum
   return sum_value(team_sum(vec2<f32>(value, 0.0), lid));
 }
 
@@ -47,7 +47,7 @@ fn common_of(at: Place, top: u32, sum: vec2<f32>, own_mass: f32, lid: u32) -> Co
   return c;
 }
 
-// Without mass a term is 0, whatever the logarithm.
+// Returns one term of the loss. It is 0 where the target t is 0, whatever the logarithm is.
 fn term_of(bits: u32, t: f32, c: Common) -> f32 {
   if (is_nan(c.mass) || is_nan(t)) { return nan_value(); }
   if (t == 0.0) { return 0.0; }

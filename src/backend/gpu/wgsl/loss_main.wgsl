@@ -22,7 +22,7 @@ fn pair_at(i: u32) -> vec2<f32> {
   return vec2<f32>(prediction[at], goal[at]);
 }
 
-// Writes the element's gradient, too.
+// Returns the term of element i, and also writes its gradient.
 fn term_at(i: u32, pair: vec2<f32>) -> f32 {
   if (i >= p.count) { return 0.0; }
   let e = evaluate(pair.x, pair.y);
@@ -35,7 +35,7 @@ fn run(block: u32, lid: u32) {
   var sum = 0.0;
   for (var k = 0u; k < EACH; k += 4u) {
     let i = (block * EACH + k) * WG + lid;
-    // All four are read before any is written, so that the loads overlap.
+    // All four elements are read before any is written, so that the loads overlap.
     let first = pair_at(i);
     let second = pair_at(i + WG);
     let third = pair_at(i + 2u * WG);

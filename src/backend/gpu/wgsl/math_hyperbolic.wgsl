@@ -1,12 +1,12 @@
-// Hyperbolic functions, their inverses and what they are built from. Needs bits and math. The
-// formulas are those of cpu/simd/elementwise.cpp, but for log1p and expm1: drivers may simplify
-// (1 + x) − 1, so these use series near 0.
+// Hyperbolic functions, their inverses and their helpers. Needs bits.wgsl and math.wgsl. The
+// formulas follow cpu/simd/elementwise.cpp, except that log1p and expm1 use series near 0, because
+// drivers may simplify (1 + x) − 1.
 
 fn st_copysign(magnitude: f32, x: f32) -> f32 {
   return with_sign(magnitude, sign_bit(x));
 }
 
-// 2·artanh(x/(2 + x)), where 1 + x lies in [√½, √2].
+// Computes log(1 + x), as 2·artanh(x/(2 + x)) where 1 + x lies in [√½, √2].
 fn st_log1p(x: f32) -> f32 {
   if (is_nan(x) || abs(x) < 1.0e-9) {
     return x;
@@ -40,7 +40,7 @@ fn st_expm1(x: f32) -> f32 {
   return fma(y, x * x, x);
 }
 
-// ½e^a for a large a. The half is part of the exponent, as e^a overflows earlier.
+// Returns ½e^a for a large a. The factor ½ goes into the exponent, because e^a overflows earlier.
 fn half_exp(a: f32) -> f32 {
   let c = min(a, 90.0);
   let n = exp_power(c);
@@ -92,7 +92,7 @@ fn st_acosh(x: f32) -> f32 {
   return st_log1p(fma(st_sqrt(x - 1.0), sqrt(x + 1.0), x - 1.0));
 }
 
-// x/(x² + y²), the derivative of atan2 by y, without overflow; 0 at the origin.
+// Returns x/(x² + y²) = ∂atan2(y, x)/∂y without overflow, and 0 at the origin.
 fn st_atan2_slope(y: f32, x: f32) -> f32 {
   if (!is_finite(x) || !is_finite(y)) {
     return nan_value();

@@ -1,4 +1,4 @@
-// Four neighbours of a, one by one. Zeros outside.
+// Loads four adjacent elements of a one by one, with zeros outside the matrix.
 @group(0) @binding(1) var<storage, read_write> a: array<f32>;
 
 fn load_a(i: u32, j: u32) -> vec4<f32> {

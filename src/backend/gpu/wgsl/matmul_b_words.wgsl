@@ -1,4 +1,4 @@
-// Four neighbours of b, one by one. Zeros outside.
+// Loads four adjacent elements of b one by one, with zeros outside the matrix.
 @group(0) @binding(2) var<storage, read_write> b: array<f32>;
 
 fn load_b(i: u32, j: u32) -> vec4<f32> {

@@ -1,4 +1,4 @@
-// Four neighbours of c in one store: its columns are a multiple of 4.
+// Stores four adjacent elements of c as one vec4. The number of columns must be a multiple of 4.
 @group(0) @binding(3) var<storage, read_write> c: array<vec4<f32>>;
 
 fn store(piece: u32, i: u32, j: u32, products: vec4<f32>) {

@@ -1,4 +1,4 @@
-// Elements of c, one by one.
+// Stores the elements of c one by one.
 @group(0) @binding(3) var<storage, read_write> c: array<f32>;
 
 fn store_one(piece: u32, i: u32, j: u32, product: f32) {

@@ -1,5 +1,6 @@
-// One element of c a workgroup, whose threads share the inner length: products with few rows or
-// columns, both operands running along it. `total` comes before this.
+// Each workgroup computes one element of c, and its threads split the inner dimension. This serves
+// products with few rows or columns whose operands are both contiguous along the inner dimension.
+// Comes after a file that defines `total`.
 @group(0) @binding(1) var<storage, read_write> a: array<f32>;
 @group(0) @binding(2) var<storage, read_write> b: array<f32>;
 

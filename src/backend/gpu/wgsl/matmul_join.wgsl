@@ -1,5 +1,5 @@
-// Adds the products of the inner length's pieces in a fixed order: ACROSS elements of c a
-// workgroup, whose other threads share the pieces.
+// Adds the partial products of a split-K product in a fixed order. A workgroup computes ACROSS
+// elements of c, and WG / ACROSS threads share the pieces of each element.
 @group(0) @binding(1) var<storage, read_write> products: array<f32>;
 
 const DOWN: u32 = WG / ACROSS;

@@ -1,5 +1,5 @@
-// c (m,n) = op(a)·op(b). The inner length k is cut into pieces; where these are several, c has a
-// matrix for each, and matmul_join adds them.
+// Parameters of c (m,n) = op(a)·op(b). If the inner dimension k is split into several pieces, c
+// holds one matrix per piece, and matmul_join.wgsl adds them.
 struct Params {
   m: u32,
   n: u32,
@@ -12,7 +12,7 @@ struct Params {
   tiles: u32,
   pieces: u32,
   piece_length: u32,
-  first_col: u32,  // of b and the bias
+  first_col: u32,  // first column of b and of the bias
 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(4) var<storage, read_write> bias: array<f32>;

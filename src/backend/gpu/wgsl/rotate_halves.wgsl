@@ -1,5 +1,5 @@
-// Rotary positions. Each thread computes one element; the first `rotated` columns are runs of two
-// halves.
+// Rotary position embedding. Each thread computes one element. The first `rotated` columns form
+// blocks of two halves.
 struct Params { size: u32, cols: u32, half_width: u32, rotated: u32 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(1) var<storage, read_write> x: array<f32>;

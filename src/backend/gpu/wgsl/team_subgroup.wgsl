@@ -1,7 +1,7 @@
-// Maximum and sum over the teams of TEAM consecutive threads: first within subgroups, then over
-// one result a subgroup; every thread gets its team's result, added up in a fixed order. Each of
-// the two functions may be called once in a shader's run, by all threads. The size of subgroups is
-// that of this run: a driver may choose another for each pipeline.
+// Maximum and sum over teams of TEAM consecutive threads: first within subgroups, then over the
+// subgroups' results. Every thread gets its team's result, added in a fixed order. Each of the two
+// functions may be called once per shader invocation, and by all threads. The subgroup size is read
+// at run time, because a driver may choose another for each pipeline.
 struct Thread {
   @builtin(subgroup_id) subgroup: u32,
   @builtin(subgroup_size) size: u32,
@@ -9,7 +9,7 @@ struct Thread {
 }
 var<private> near: u32;  // threads of a team that share a subgroup
 
-// Numbers follow subgroups and lanes, so that the order of lanes is the order of threads.
+// Numbers the threads by subgroup and lane, so that lane order equals thread order.
 fn number_of(thread: Thread) -> u32 {
   near = min(TEAM, thread.size);
   return thread.subgroup * thread.size + thread.lane;
@@ -19,7 +19,7 @@ var<workgroup> exchange_keys: array<u32, (WG + 3u) / 4u>;  // 4: the smallest su
 var<workgroup> exchange_sums: array<vec2<f32>, (WG + 3u) / 4u>;
 
 fn team_max(key: u32, lid: u32) -> u32 {
-  workgroupBarrier();  // brings a subgroup's lanes together again: drivers may leave them apart
+  workgroupBarrier();  // reconverges a subgroup's lanes, which drivers may leave diverged
   var k = key;
   for (var s = near / 2u; s > 0u; s /= 2u) { k = max(k, subgroupShuffleXor(k, s)); }
   if (TEAM <= 4u || near == TEAM) { return k; }

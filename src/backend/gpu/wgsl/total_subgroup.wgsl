@@ -8,7 +8,7 @@ struct Thread {
 }
 var<private> lanes: u32;
 
-// Numbers follow subgroups and lanes, so that the order of lanes is the order of threads.
+// Numbers the threads by subgroup and lane, so that lane order equals thread order.
 fn number_of(thread: Thread) -> u32 {
   lanes = min(WG, thread.size);
   return thread.subgroup * thread.size + thread.lane;
@@ -17,7 +17,7 @@ fn number_of(thread: Thread) -> u32 {
 var<workgroup> parts: array<f32, (WG + 3u) / 4u>;  // 4: the smallest subgroup
 
 fn total(x: f32, number: u32) -> f32 {
-  workgroupBarrier();  // brings a subgroup's lanes together again: drivers may leave them apart
+  workgroupBarrier();  // reconverges a subgroup's lanes, which drivers may leave diverged
   var sum = x;
   for (var step = lanes / 2u; step > 0u; step /= 2u) {
     sum += subgroupShuffleXor(sum, step);
