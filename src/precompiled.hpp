@@ -1,5 +1,5 @@
-// Compiled once for the library's ordinary sources, for speed alone: each source still includes
-// what it uses (tools/long_checks.sh builds without this).
+// A precompiled header for the library's ordinary sources. It only speeds up the build: each source
+// still includes what it uses (tools/long_checks.sh builds without this).
 #include <algorithm>
 #include <array>
 #include <bit>

@@ -49,7 +49,8 @@ std::vector<KernelOperand> operands_with_rows(const GeometryCall& call, std::int
   return in;
 }
 
-// The gradient by the first operand of `dist_matrix` becomes that by the second, and the reverse.
+// Swaps the two point sets of `dist_matrix`, so that a gradient with respect to the first becomes
+// one with respect to the second, and vice versa.
 void swap_sets(std::vector<KernelOperand>& in) {
   std::swap(in[0], in[1]);
   for (KernelOperand& matrix : std::span(in).subspan(2)) {
@@ -58,7 +59,8 @@ void swap_sets(std::vector<KernelOperand>& in) {
   }
 }
 
-// The ball's kernel gives the gradient by its first operand, the hyperboloid's by its second.
+// The ball's kernel differentiates with respect to its first operand, the hyperboloid's with
+// respect to its second.
 void dist_matrix_backward(const GeometryCall& call, std::vector<KernelOperand> in,
                           std::span<const std::optional<KernelOperand>> gradients) {
   std::swap(in[2], in.back());  // the distances, if given, follow their gradient
@@ -75,7 +77,7 @@ void dist_matrix_backward(const GeometryCall& call, std::vector<KernelOperand> i
   }
 }
 
-// ⟨x, y⟩ in double, in several sums that the compiler keeps in vectors.
+// Returns ⟨x, y⟩ in double. Several partial sums let the compiler vectorise the loop.
 template <class T>
 double inner_product(const T* x, const T* y, std::int64_t count) {
   constexpr std::int64_t kLanes = 8;

@@ -1,4 +1,4 @@
-// The distances of flat space.
+// Euclidean distances.
 #include <algorithm>
 #include <cmath>
 #include <optional>
@@ -26,7 +26,7 @@ double largest_coordinate(const Tensor& x) {
   return largest;
 }
 
-// x times a factor, whose gradient is multiplied by another one.
+// Returns x·factor. The backward pass multiplies by `gradient_factor` instead.
 Tensor rescaled(const Tensor& x, double factor, double gradient_factor) {
   return record(x.detach() * factor, "dist_matrix", {x}, {},
                 [gradient_factor](const BackwardContext& c) {

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kGroupMeans = "group_means";
 
-// Which rows are whose: those of group k are rows[first[k]], …, rows[first[k + 1] − 1].
+// The rows of each group: group k has rows[first[k]], …, rows[first[k + 1] − 1].
 struct Groups {
   std::vector<std::int64_t> rows;
   std::vector<std::int64_t> first;
@@ -73,7 +73,7 @@ class Part {
 
 float* floats(const Tensor& x) { return static_cast<float*>(x.buffer()->native()); }
 
-// The rows of x, those of each group side by side.
+// Returns the rows of x, ordered by group.
 Tensor gathered(const Tensor& x, const Groups& groups) {
   Tensor out = Tensor::empty(x.rows(), x.cols());
   const auto from = x.host();
@@ -84,7 +84,7 @@ Tensor gathered(const Tensor& x, const Groups& groups) {
   return out;
 }
 
-// And back to where they came from, each times its factor.
+// Undoes `gathered`, and multiplies each row by its factor.
 Tensor scattered(const Tensor& x, const Groups& groups, const std::vector<double>& factors,
                  DeviceId device) {
   Tensor out = Tensor::empty(x.rows(), x.cols());
@@ -98,8 +98,8 @@ Tensor scattered(const Tensor& x, const Groups& groups, const std::vector<double
   return out.to(device);
 }
 
-// Weights by group, the largest of each 1, so that none overflows float32; and what they were
-// multiplied by.
+// Weights ordered by group, and their scale factors. Each group's largest weight is scaled to 1, so
+// that none overflows float32.
 struct GroupWeights {
   Tensor column;
   std::vector<double> factors;
@@ -131,7 +131,8 @@ GroupWeights group_weights(const Weights& weights, const Groups& groups) {
   return out;
 }
 
-// body(k, first row, number of rows) for each group; a large one alone uses all threads itself.
+// Calls body(k, first row, number of rows) for each group. A single large group uses all threads
+// itself.
 template <class F>
 void each_group(const Groups& groups, F&& body) {
   parallel_blocks(groups.count(), 1, [&](std::int64_t k, std::int64_t, std::int64_t) {

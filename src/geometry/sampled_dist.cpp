@@ -1,4 +1,4 @@
-// Distances from each query to its own rows of a table, from sums of differences in double.
+// Distances from each query to its sampled rows of a table, from sums of differences in double.
 #include "spiraltorch/geometry/sampled_dist.hpp"
 
 #include <atomic>
@@ -14,7 +14,7 @@ namespace {
 
 // The largest κ‖x‖² on the hyperboloid at which ‖y − x‖² − (y₀ − x₀)² keeps float32's digits.
 constexpr double kFarthestSampled = 1e8;
-// The least ‖y − x‖²/‖x‖² at which a gradient, as a sum of multiples of x and y, keeps them.
+// The smallest ‖y − x‖²/‖x‖² at which a gradient of the form a·x + b·y keeps float32's digits.
 constexpr double kClosest = 1e-16;
 
 // A distance or its square, with its gradient.
@@ -23,13 +23,13 @@ struct PairDistance {
   ops::PairSlopes slopes;
 };
 
-// `slope` is the derivative of `value` by ‖y − x‖²; the others, by ‖x‖² and ‖y‖², are relative to
-// it.
+// `slope` is the derivative of `value` with respect to ‖y − x‖². `by_query` and `by_row` are the
+// derivatives with respect to ‖x‖² and ‖y‖², divided by `slope`.
 PairDistance with_slopes(double value, double slope, double by_query, double by_row) {
   return {value, {-2.0 * slope, 2.0 * slope * (1.0 + by_query), 2.0 * slope * (1.0 + by_row)}};
 }
 
-// A manifold, and what is asked of it.
+// A manifold, and whether its distances are squared.
 struct PairMetric {
   double kappa;
   bool is_lorentz;
@@ -54,7 +54,7 @@ struct PairMetric {
     return from_sinh(gap * scale, scale, gap / (1.0 - xx), gap / (1.0 - yy));
   }
 
-  // d = (2/√κ)·asinh(√u), where `by_gap` is the derivative of u by κ‖y − x‖².
+  // Returns d = (2/√κ)·asinh(√u). `by_gap` is the derivative of u with respect to κ‖y − x‖².
   [[nodiscard]] PairDistance from_sinh(double u, double by_gap, double by_query,
                                        double by_row) const {
     const double root = std::sqrt(u * (1.0 + u));
@@ -83,7 +83,7 @@ Tensor sampled_dist(const Tensor& queries, const Tensor& table, const IndexTenso
   };
   if (!pairs.is_on_host() || table.cols() < 2) return gathered();
 
-  // The slopes come with the distances, and are kept if a backward pass may follow.
+  // The derivatives are computed with the distances, and saved if a backward pass may follow.
   const PairMetric metric{-curvature_of(manifold), is_lorentz, squared};
   const double farthest = is_lorentz ? kFarthestSampled : std::pow(ball_edge(rim_of(manifold)), 2);
   const auto slopes = std::make_shared<std::vector<ops::PairSlopes>>(

@@ -1,4 +1,4 @@
-// Points of the ball as a picture.
+// Plots points of the Poincaré ball.
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -159,7 +159,7 @@ class Drawing {
     }
   }
 
-  // Samples of the geodesics, thinned to what can be seen.
+  // Draws samples of the geodesics, thinned to the visible resolution.
   void line(const PoincareBall& ball, const Tensor& points) {
     constexpr std::int64_t kPieces = 24;
     const std::int64_t n = points.rows();
@@ -194,7 +194,7 @@ class Drawing {
       const Point at = place(data.get() + i * points.cols());
       const double norm = std::hypot(at[0] - 0.5 * options_.size, at[1] - 0.5 * options_.size);
       const double share = std::min(norm / radius_, 1.0);
-      // Smaller towards the rim, where distances look smaller, too.
+      // Dots shrink towards the boundary, as distances do in the plot.
       const double dot = largest * (1.0 - 0.5 * share * share);
       dots.emplace_back(at, dot);
       places.occupy(at, dot);
@@ -214,7 +214,7 @@ class Drawing {
  private:
   [[nodiscard]] std::string colour(std::int64_t i) const {
     if (options_.values.empty()) return kPlain;
-    // Halved, so that the range of any two numbers is one.
+    // The values are halved, so that their differences cannot overflow.
     const double width = 0.5 * range_.second - 0.5 * range_.first;
     const double above = 0.5 * options_.values[static_cast<std::size_t>(i)] - 0.5 * range_.first;
     return colour_at(width > 0.0 ? above / width : 0.5);
@@ -227,7 +227,7 @@ class Drawing {
     return out;
   }
 
-  // A name that the rim crosses is hard to read.
+  // Keeps labels off the boundary circle, where they would be hard to read.
   void keep_rim_clear(LabelLayout& places) const {
     const double middle = 0.5 * options_.size;
     const auto pieces = static_cast<std::int64_t>(std::ceil(2.0 * std::numbers::pi * radius_));
@@ -237,7 +237,7 @@ class Drawing {
     }
   }
 
-  // In the corner that the disc leaves free.
+  // Draws the legend in a corner outside the disc.
   void legend(LabelLayout& places) {
     constexpr int kSteps = 16;
     constexpr double kStep = 5.0;

@@ -50,7 +50,7 @@ double log_sinhc_slope(double x) {
   return 1.0 / std::tanh(x) - 1.0 / x;
 }
 
-// ln(sinh(t·x)/(t·x)) of a column, on the host: differences of float32 would lose it near 0.
+// Computes ln(sinh(t·x)/(t·x)) of a column on the host, since float32 would cancel near 0.
 Tensor log_sinhc(const Tensor& x, double t) {
   const std::vector<float> at = x.data();
   std::vector<double> values(at.size());

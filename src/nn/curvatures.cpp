@@ -16,7 +16,7 @@
 namespace spiraltorch::nn {
 namespace {
 
-// Counting waits for a GPU, so only one batch of so many is counted.
+// Counting synchronises with the GPU, so only one in this many batches is counted.
 constexpr std::int64_t kBatchesPerCount = 16;
 thread_local RimCounts* active_counts = nullptr;
 
@@ -25,7 +25,8 @@ std::optional<LayerSpace> input_space(const Module& layer) {
   return spaces.takes_features ? std::nullopt : spaces.input;
 }
 
-// Points of the hyperboloid are clipped at a radius of their own, or come from a ball's rim.
+// Counts clipped points. On the hyperboloid, these lie at its maximum radius or at the radius that
+// corresponds to a ball's rim.
 std::int64_t count_clipped(const Tensor& points, const LayerSpace& space) {
   const double root = std::sqrt(-space.curvature);
   const double rim = std::min(space.rim, detail::mark_of(points).space.rim);

@@ -18,14 +18,14 @@ namespace spiraltorch::nn {
   return {.curvature = ball.curvature(), .rim = ball.rim()};
 }
 
-/// The `forward` of a hyperbolic layer returns its output through this function, which checks the
-/// input against `layer_spaces` and tells the default step of tapes about the layer.
+/// Checks a hyperbolic layer's input against `layer_spaces`, and marks its output as hyperbolic for
+/// the default step of tapes. Every such `forward` returns through this function.
 [[nodiscard]] Tensor hyperbolic_output(const Module& layer, const Tensor& input, Tensor output);
 
 /// Counts the clipped rows that each hyperbolic layer gets during an epoch.
 class RimCounts {
  public:
-  /// While it lives, the layers that this thread calls are counted, if this batch is sampled.
+  /// Enables counting for the layers that this thread calls in its scope, if this batch is sampled.
   class Scope : NonCopyable {
    public:
     Scope(RimCounts& counts, std::int64_t batch) noexcept;
@@ -47,12 +47,11 @@ class RimCounts {
   std::map<std::uint64_t, Count> counts_;  ///< by the layer's `instance_number`
 };
 
-/// Warns if `points` are marked as those of another space than the layer or loss takes.
+/// Warns if `points` are marked with a different space than the layer or loss expects.
 void check_space(const Module& layer, const Tensor& points);
 void check_space(const Loss& loss, const Tensor& points, const LayerSpace& own);
 
-/// The layer that gets a chain's input, or that makes its output. It serves the checks that come
-/// before any call.
+/// Returns the first or last layer of a chain of modules, for checks that run before any call.
 [[nodiscard]] const Module& layer_at_end(const Module& module, bool is_output);
 
 /// Whether `module` contains a hyperbolic layer none of whose parameters is trained.
@@ -61,8 +60,8 @@ void check_space(const Loss& loss, const Tensor& points, const LayerSpace& own);
 /// Warns of each layer in `module` whose fixed curvature is not the session's.
 void warn_of_other_curvatures(const Module& module, double of_session);
 
-/// Warns if `second` takes points of another space than `first` returns. `position` is that of
-/// `second` in its `Sequential`.
+/// Warns if `second` expects points of a different space than `first` returns. `position` is the
+/// index of `second` in its `Sequential`.
 void warn_of_other_space(const Module& first, const Module& second, std::size_t position);
 
 }  // namespace spiraltorch::nn

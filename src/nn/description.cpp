@@ -67,7 +67,7 @@ using detail::ModuleParts;
 constexpr const char* kLayersKey = "layers";
 constexpr int kDescriptionVersion = 1;
 
-// A class of Python states its name. One of C++ usually does not.
+// Python classes report their own names. C++ classes usually do not, so their type's name is used.
 std::string custom_class_name(const Module& module) {
   const std::string stated = ModuleParts::type_name(module);
   return stated == "Module" && has_type(module) ? short_class_name(typeid(module)) : stated;

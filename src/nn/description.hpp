@@ -1,4 +1,4 @@
-// What a model's file says about its layers. docs/saving.md has the format.
+// The description of the layers in a model's file. docs/saving.md has the format.
 #pragma once
 
 #include <cstddef>
@@ -21,10 +21,10 @@ struct Member {
   const Tensor* tensor = nullptr;
 };
 
-/// What a module has registered itself, without what its parts have.
+/// Access to the members that a module has registered directly, excluding those of its submodules.
 struct ModuleParts {
-  /// With their names, and repeated ones repeatedly. A `RecordedModule` may also have a part that
-  /// holds what it uses of enclosing modules.
+  /// Returns the submodules with their names, including duplicates. A `RecordedModule` may also
+  /// have a submodule that holds the members that it uses from enclosing modules.
   [[nodiscard]] static std::vector<std::pair<std::string, nn::ModulePtr>> modules(
       const nn::Module& module);
   [[nodiscard]] static nn::NamedParameters parameters(const nn::Module& module);
@@ -34,7 +34,7 @@ struct ModuleParts {
   /// Returns the names of the modules and parameters in their order, and then those of the buffers.
   [[nodiscard]] static std::vector<std::string> names(const nn::Module& module);
   [[nodiscard]] static Member member(const nn::Module& module, std::string_view name);
-  /// Also looks into the parts. Returns null if there is no parameter.
+  /// Returns the first parameter, searching submodules too, or null if there is none.
   [[nodiscard]] static const Tensor* first_parameter(const nn::Module& module);
   [[nodiscard]] static std::string type_name(const nn::Module& module) {
     return module.type_name();
@@ -46,29 +46,29 @@ struct ModuleParts {
 
 namespace spiraltorch::nn {
 
-/// One module of a model. Of a module that is not built in, only the class and the parts are known.
+/// The record of one module. For a custom module, only the class and the submodules are known.
 struct LayerRecord {
   std::string type{};
   bool is_custom = false;
   Json settings = Json::object();
-  /// By name, each with its position in the description.
+  /// The name of each submodule, and its index in the description.
   std::vector<std::pair<std::string, std::size_t>> parts{};
-  /// From the layer's own names to those of the model's tensors.
+  /// Maps the layer's own parameter names to the names of the model's tensors.
   std::map<std::string, std::string> parameters{};
   std::map<std::string, std::string> buffers{};
 };
 
-/// Each module once, after its parts. So the model is the last one.
+/// Lists each module once, after its submodules, so the last record is the whole model.
 using Description = std::vector<LayerRecord>;
 
-/// A description, and the module that each of its records stands for.
+/// A description, and the module that each of its records describes.
 struct DescribedModel {
   Description layers{};
   std::vector<const Module*> modules{};
-  std::vector<ModulePtr> equivalents{};  ///< owns the layers that stand for other modules
+  std::vector<ModulePtr> equivalents{};  ///< owns the layers that substitute for other modules
 };
 
-/// `named` is the model's `named_parameters()`.
+/// Describes a model's layers. `named` is the model's `named_parameters()`.
 [[nodiscard]] DescribedModel describe_model(const Module& model, const NamedParameters& named);
 
 /// Adds the description of a model to the metadata of its file.

@@ -13,7 +13,7 @@
 namespace spiraltorch::nn {
 namespace {
 
-// Whether a sequence layer certainly gets no lengths. A class of the user's may give them.
+// Whether a sequence layer certainly gets no lengths. A user-defined module may supply them.
 bool lacks_lengths(const Module& module) {
   if (find_type<const SequenceModule>(&module) != nullptr) return true;
   if (find_type<const Sequential>(&module) == nullptr &&

@@ -6,7 +6,7 @@
 
 namespace spiraltorch::nn {
 
-/// Returns a warning if the module's sequence layers get no lengths, and otherwise an empty text.
+/// Returns a warning if the module's sequence layers get no lengths, or else an empty string.
 [[nodiscard]] std::string advice_on_sequences(const Module& module);
 
 }  // namespace spiraltorch::nn

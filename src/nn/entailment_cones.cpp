@@ -41,7 +41,7 @@ Tensor entailment_energy(const Tensor& parent, const Tensor& child, const Poinca
   return (angle - opposite.atan2(adjacent)).relu();
 }
 
-// A change of units keeps angles.
+// Angles are invariant under rescaling.
 Tensor learnable_entailment_energy(const Tensor& parent, const Tensor& child,
                                    const LearnableBall& ball, double aperture) {
   return entailment_energy(ball.to_unit(parent), ball.to_unit(child),

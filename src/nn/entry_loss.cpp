@@ -14,7 +14,7 @@
 namespace spiraltorch::nn {
 namespace {
 
-// Without weights, one pass over all entries serves.
+// Without weights, one pass over all entries is enough.
 template <class Entry>
 LossResult entry_mean(std::string_view op, const Tensor& prediction, const Tensor& target,
                       const Tensor* weight, const Entry& entry) {
@@ -43,7 +43,7 @@ LossResult entry_mean(std::string_view op, const Tensor& prediction, const Tenso
           gradient.to(device)};
 }
 
-// The entries have no branches, which would be unpredictable.
+// The per-entry formulas avoid branches, which would be mispredicted.
 LossResult absolute(const Tensor& prediction, const Tensor& target, const Tensor* weight) {
   return entry_mean("MeanAbsoluteError", prediction, target, weight, [](double p, double t) {
     const double d = p - t;

@@ -1,4 +1,4 @@
-// What all graph layers share, and the Euclidean ones.
+// The code that all graph layers share, and the Euclidean graph layers.
 #include "spiraltorch/nn/graph.hpp"
 
 #include <algorithm>
@@ -121,7 +121,7 @@ GraphConv::GraphConv(std::int64_t input_dim, std::int64_t output_dim, std::strin
     : GraphLayer("GraphConv", {input_dim, output_dim}, std::move(name), options.bias) {}
 
 Tensor GraphConv::propagate(const Tensor& input, const SparseMatrix& adjacency) {
-  // The sparse product takes the narrower operand.
+  // Order the products so that the sparse one gets the operand with fewer columns.
   const Tensor sums = weight().rows() < weight().cols() ? adjacency.matmul(input).matmul(weight())
                                                         : adjacency.matmul(input.matmul(weight()));
   return bias() ? sums + *bias() : sums;
@@ -159,7 +159,7 @@ Tensor GraphAttention::attend(const Tensor& all, const SparseMatrix& adjacency) 
   const std::int64_t width = all.cols() / options_.heads;
   Dropout dropout(training() ? options_.dropout : 0.0);
 
-  // A GPU takes all heads at once if their scores fit. It draws each head's mask as the CPU does.
+  // A GPU computes all heads at once if their scores fit. Each head's mask is drawn as on the CPU.
   const std::int64_t scores = adjacency.nnz() * options_.heads;
   if (!all.device().is_cpu() && scores > 0 && scores <= ops::most_temporary_numbers(all.device())) {
     Tensor weights = attention_by_heads(all, adjacency, options_.negative_slope);

@@ -1,5 +1,5 @@
 // The graph layers in the Poincaré ball. They compute in the ball of curvature −1, so a trainable
-// curvature costs one change of units on the way in and one on the way out.
+// curvature only costs rescaling the input and the output.
 #include <utility>
 
 #include "nn/curvatures.hpp"
@@ -18,7 +18,7 @@ namespace {
 // The slope of the scores' leaky ReLU in Veličković et al. (2018).
 constexpr double kScoreSlope = 0.2;
 
-// Either kind of ball, as the ball of curvature −1 in other units.
+// A fixed or learnable ball, represented as a rescaled ball of curvature −1.
 class BallUnits {
  public:
   explicit BallUnits(const AnyBall& ball) : fixed_(std::get_if<PoincareBall>(&ball)) {
@@ -36,7 +36,7 @@ class BallUnits {
     if (fixed_ == nullptr) return learned_->from_unit(x);
     return fixed_->radius() == 1.0 ? x : x * fixed_->radius();
   }
-  // The points of this ball for tangent vectors in the units of curvature −1.
+  // Maps tangent vectors, in the units of curvature −1, to points of this ball.
   [[nodiscard]] Tensor points_at(const Tensor& tangent) const {
     const Tensor points = from_unit(unit().expmap0(tangent));
     return fixed_ != nullptr ? detail::computed_in(points, *detail::record_of(*fixed_)) : points;
@@ -100,7 +100,7 @@ Tensor HyperbolicGraphLayer::transform(const Tensor& input, const Tensor* matrix
   const BallUnits from(ball_);
   const PoincareBall unit = from.unit();
 
-  // Transform the points. Features are their own logarithms, so they are multiplied directly.
+  // Transform the points. Euclidean features are tangent vectors, so they are multiplied directly.
   const Tensor shift = bias() ? unit.expmap0(from.to_unit(*bias())) : Tensor();
   Tensor h;
   if (matrix == nullptr) {

@@ -1,5 +1,5 @@
-// To describe a new layer, add its `settings`, its `make` and its row. Files keep these names
-// forever, and a setting that is added later needs a default for the files that lack it.
+// To describe a new layer, add its `settings`, its `make` and its row in the table. Stored names
+// must never change, and a setting that is added later needs a default for older files.
 #include "nn/layer_types.hpp"
 
 #include <cxxabi.h>
@@ -41,7 +41,8 @@ namespace {
 constexpr std::array<std::string_view, 3> kInitNames{"kaiming", "xavier", "zeros"};
 constexpr std::array<std::string_view, 2> kGeluNames{"none", "tanh"};
 
-// The frequencies of a projector's encoder are a part of the file's header, which must stay small.
+// The n-gram frequencies of a projector's encoder are stored in the file's header, which must stay
+// small.
 constexpr std::size_t kMostStoredNgrams = 100'000;
 
 template <class T>
@@ -72,7 +73,8 @@ std::vector<ModulePtr> all_parts(const LayerArguments& a) {
   return out;
 }
 
-// A graph layer's fixed ball is two settings. They are null for a learnable one, which is a part.
+// Stores a graph layer's fixed ball as two settings. They are null for a learnable ball, which is a
+// submodule.
 void store_ball(std::string_view name, const AnyBall& ball, Json& settings) {
   const auto* fixed = std::get_if<PoincareBall>(&ball);
   settings.set(text(name, ".curvature"), fixed != nullptr ? Json(fixed->curvature()) : Json());
@@ -377,7 +379,7 @@ struct BuiltInLayers {
             a.number("init_radius"), a.word("name"),   a.number("rim")};
   }
 
-  // The curvature is only the initial one.
+  // The stored curvature is only the initial value.
   static Settings settings(const nn::LearnableBall& layer) {
     return {.uncompared = {{"curvature", layer.first_}, {"name", layer.name_}},
             .compared = {{"rim", layer.rim()}}};

@@ -1,4 +1,4 @@
-// The table of built-in layers: how each one states its settings, and is made from them.
+// The table of built-in layers: how each reports its settings, and is constructed from them.
 #pragma once
 
 #include <cstdint>
@@ -17,20 +17,20 @@ namespace spiraltorch::nn {
 /// A layer's settings, by the names of its constructor's parameters in Python. The settings of an
 /// argument that is an object have names such as "topos.curvature".
 struct LayerSettings {
-  /// Those that the names and shapes of the weights show, or that have no effect in evaluation.
+  /// Settings that follow from the weights' names and shapes, or have no effect in evaluation.
   Json uncompared = Json::object();
-  /// Those that change the output of the same weights. Loading warns if one differs.
+  /// Settings that change the output for the same weights. Loading warns if one differs.
   Json compared = Json::object();
 
   [[nodiscard]] Json all() const;
 };
 
-/// What a layer is made from. Its functions throw `JsonError` for what is missing or of another
-/// type.
+/// The inputs for constructing a layer. Its accessors throw `JsonError` for a value that is missing
+/// or has the wrong type.
 struct LayerArguments {
   const Json* settings;
   std::vector<std::pair<std::string, ModulePtr>> parts{};
-  const Module* original = nullptr;  ///< of a deep copy
+  const Module* original = nullptr;  ///< the source layer of a deep copy
 
   [[nodiscard]] std::int64_t integer(std::string_view name) const;
   [[nodiscard]] double number(std::string_view name) const;
@@ -43,15 +43,15 @@ struct LayerArguments {
   }
 };
 
-/// A row of the table.
+/// A row of the table of built-in layers.
 struct LayerType {
   std::string_view name;
   const std::type_info* type;
-  bool is_composite;  ///< whether its constructor creates its parts, instead of taking them
+  bool is_composite;  ///< whether its constructor creates its submodules
   LayerSettings (*settings)(const Module&);
   ModulePtr (*make)(const LayerArguments&);
-  /// Whether version 0.8.0 lacks it. Files then name it under "custom", so that the `load` of that
-  /// version does not report it as another class.
+  /// Whether the layer is newer than version 0.8.0. Files then name it under "custom", so that the
+  /// `load` of that version does not report it as another class.
   bool is_after_first_format = false;
 };
 

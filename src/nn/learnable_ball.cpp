@@ -13,7 +13,7 @@ namespace {
 // Within this range, a `PoincareBall` accepts the curvature.
 constexpr float kMostFrozenLog = 27.0F;
 
-// x itself, with the gradients of x·exp(power·(p − p₀)) at p = p₀.
+// Returns x unchanged, but with the gradients of x·exp(power·(p − p₀)) at p = p₀.
 Tensor with_unit_slope(const Tensor& x, const Tensor& p, double power) {
   if (!is_recorded({&p})) return x;
   return record(x.detach(), "scale", {x, p}, {x}, [power](const BackwardContext& c) {
@@ -48,8 +48,8 @@ PoincareBall LearnableBall::frozen() const {
 }
 
 Tensor LearnableBall::dist(const Tensor& x, const Tensor& y, bool squared) const {
-  // Operands are often a row for each edge. On the CPU, where reading the curvature waits for
-  // nothing, they are not rescaled.
+  // Operands often have a row for each edge. On the CPU, reading the curvature needs no
+  // synchronisation, so they are not rescaled.
   if (log_curvature_.device().is_cpu() && std::abs(log_curvature_.item()) < kMostFrozenLog) {
     const auto operand = [this](const Tensor& z) {
       return with_unit_slope(z, log_curvature_, 0.5);
@@ -72,7 +72,7 @@ double LearnableBall::product_dist(const Tensor& x, const Tensor& y) const {
   return frozen().product_dist(x, y);
 }
 
-// This is linear in its last operand, whose unit therefore does not matter.
+// Gyration is linear in its last operand, which therefore needs no rescaling.
 Tensor LearnableBall::gyration(const Tensor& a, const Tensor& b, const Tensor& v) const {
   return unit_.gyration(to_unit(a), to_unit(b), v);
 }

@@ -40,7 +40,7 @@ Tensor LearnableLorentz::to_poincare(const Tensor& x) const {
   return from_unit(unit_.to_poincare(to_unit(x)));
 }
 
-// These are linear in their last operand, whose unit therefore does not matter.
+// These maps are linear in their last operand, which therefore needs no rescaling.
 Tensor LearnableLorentz::from_poincare_tangent(const Tensor& p, const Tensor& w) const {
   return unit_.from_poincare_tangent(to_unit(p), w);
 }

@@ -45,7 +45,7 @@ Tensor LEARNABLE::conformal_factor(const Tensor& x) const {
   return unit_.conformal_factor(to_unit(x));
 }
 
-// These are linear in their last operand, whose unit therefore does not matter.
+// These maps are linear in their last operand, which therefore needs no rescaling.
 Tensor LEARNABLE::parallel_transport(const Tensor& x, const Tensor& y, const Tensor& v) const {
   return unit_.parallel_transport(to_unit(x), to_unit(y), v);
 }

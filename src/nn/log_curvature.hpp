@@ -1,4 +1,4 @@
-// The parameter p of a trainable curvature −exp(p), and the change of units that it implies.
+// The parameter p of a trainable curvature −exp(p), and the rescaling that it implies.
 #pragma once
 
 #include <cmath>

@@ -47,7 +47,7 @@ LossResult mean_of_rows(std::string_view op, const Tensor& prediction, const Ten
   for (std::int64_t i = 0; i < prediction.rows(); ++i) {
     const double w = weights == nullptr ? 1.0 : double{weights.get()[i]};
     const std::span out = std::span(gradient).subspan(static_cast<std::size_t>(i) * cols, cols);
-    if (w == 0.0) continue;  // whatever stands there
+    if (w == 0.0) continue;  // skip the row, whatever values it holds
     const RowValue value = row(row_of(predictions, prediction, i), row_of(targets, target, i), out);
     if (w != 1.0) std::for_each(out.begin(), out.end(), [w](double& g) { g *= w; });
     loss += w * value.loss;

@@ -45,7 +45,7 @@ void train_all_but(Module& model, const std::vector<ModulePtr>& parts) {
   model.train();
   if (parts.empty()) return;
 
-  // Owners go first, because each module's `train` also sets those below it.
+  // Parents go first, because each module's `train` also sets its submodules.
   std::unordered_set<const Module*> evaluated;
   for (const ModulePtr& part : parts) evaluated.insert(part.get());
   const std::vector<SavedMode> modes = modes_of(model);

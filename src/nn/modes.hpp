@@ -8,26 +8,26 @@
 
 namespace spiraltorch::nn {
 
-/// The mode that a module had at some time.
+/// A module's saved training or evaluation mode.
 struct SavedMode {
   Module* module;
   bool is_training;
   bool is_default;
 
-  /// Calls the module's `train`, which also sets the modules below it.
+  /// Calls the module's `train`, which also sets its submodules.
   void restore() const;
 };
 
-/// Lists each module once, after all those below it. Restoring in reverse gives each its own mode.
+/// Lists each module once, after its submodules. Restoring in reverse gives each its own mode.
 [[nodiscard]] std::vector<SavedMode> modes_of(Module& model);
 
-/// Puts a model into evaluation mode in a way that trainers undo, also where it becomes a part.
+/// Puts a model into an evaluation mode that trainers undo, even if it becomes a submodule.
 void evaluate_by_default(Module& model);
 
-/// Returns the parts that are in evaluation mode, unless `evaluate_by_default` put them there.
+/// Returns the submodules in evaluation mode, except those set by `evaluate_by_default`.
 [[nodiscard]] std::vector<ModulePtr> parts_in_evaluation(const Module& model);
 
-/// Puts a model into training mode, except for these parts.
+/// Puts a model into training mode, except for the submodules in `parts`.
 void train_all_but(Module& model, const std::vector<ModulePtr>& parts);
 
 }  // namespace spiraltorch::nn

@@ -1,5 +1,5 @@
-// A model is first built without values, and compared with its description. Only then does it get
-// memory, and no more than the file's tensors take.
+// A model is first built without values, and compared with its description. Only then is memory
+// allocated, and no more than the file's tensors need.
 #include "spiraltorch/nn/open.hpp"
 
 #include <algorithm>
@@ -26,7 +26,7 @@
 namespace spiraltorch::nn {
 namespace {
 
-// A shared layer counts at each of its places, since calls and names visit them all.
+// A shared layer counts once per occurrence, since calls and name listings visit each one.
 constexpr std::size_t kMostLayers = 20'000;
 constexpr std::size_t kMostLevels = 100;
 constexpr std::size_t kMostOperations = 1'000'000;  // in one call of a model
@@ -106,7 +106,7 @@ class ModelBuilder {
   [[nodiscard]] const Tensor& tensor(const std::string& name) const { return tensors_.at(name); }
 
  private:
-  // Adds the layer's name to what goes wrong.
+  // Runs `work`, and adds the layer's name to any error.
   template <class Work>
   void for_layer(std::size_t i, const Work& work) const {
     check_interrupt();
@@ -178,7 +178,7 @@ class ModelBuilder {
     }
   }
 
-  // Nothing in a description is ignored: the model must describe itself in the same way.
+  // Checks that the built model has the stored description, so that no part of it is ignored.
   void check_against_description() const {
     const Module& model = *built_.back();
     const Description made = describe_model(model, model.named_parameters()).layers;
@@ -205,7 +205,7 @@ class ModelBuilder {
   std::map<std::string, Tensor> tensors_;
 };
 
-// Recorded modules that call their parts repeatedly could multiply the work at each level.
+// Limits the operations per call, which nested recorded modules could multiply at each level.
 void check_operations(const Module& model) {
   if (detail::count_operations(model, kMostOperations) > kMostOperations) {
     throw JsonError(text("more than ", kMostOperations, " operations in one call"));
@@ -278,7 +278,7 @@ nn::ModulePtr deep_copy_of(const nn::Module* module) {
   for (const auto& [name, buffer] : buffers) shapes.emplace(name, buffer.shape());
   const nn::ModelBuilder copy = nn::builder_of_copy(described, shapes);
 
-  // Copy their state.
+  // Copy the state of the layers.
   const NoGrad guard;
   for (const auto& [name, parameter] : parameters) {
     nn::copy_parameter(parameter, *nn::Parameter::of(copy.tensor(name)));

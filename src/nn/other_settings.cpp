@@ -1,5 +1,5 @@
-// Compares the layers of a module with those that a file describes. Layers with weights are paired
-// by the names of their weights, as loading pairs them, and the others by their place.
+// Compares the layers of a module with those that a file describes. Layers with weights are matched
+// by their weights' names, as in loading, and the others by position.
 #include <algorithm>
 #include <cmath>
 #include <map>
@@ -52,8 +52,8 @@ bool stands_for_map(const LayerRecord& projector, const LayerRecord& map) {
          setting(map.settings, "method") == (is_inverse ? "logmap0" : "expmap0");
 }
 
-// For each layer the name of one of its weights, or nothing. Containers have none of their own, and
-// neither has a recorded module, which stands for a class of the user's.
+// Returns the name of one weight of each layer, if it has any. Containers have no weights of their
+// own, and neither does a recorded module, which represents a user-defined class.
 std::vector<std::string_view> weight_names(const Description& layers) {
   std::vector<std::string_view> out;
   for (const LayerRecord& layer : layers) {
@@ -110,7 +110,7 @@ class SettingsComparison {
     if (const auto root = module_at(saved, prefix)) pair_by_place(own_.size() - 1, *root);
   }
 
-  // By the position of the module's layer: the rest of a sentence that begins with its name.
+  // Maps a layer's index to its difference, as the rest of a sentence that begins with its name.
   [[nodiscard]] const std::map<std::size_t, std::string>& differences() const { return found_; }
 
  private:
@@ -166,11 +166,12 @@ class SettingsComparison {
     }
   }
 
-  // A layer that the file lacks, such as a new head, is yet to be trained on whatever precedes it.
+  // Skips the layers before one that the file lacks, such as a new head, since that layer will be
+  // trained on whatever they compute.
   void skip_layers_before_new_weights(std::string_view prefix) {
     const std::set<std::string_view> stored(saved_weights_.begin(), saved_weights_.end());
 
-    // Of each layer that has weights at any depth: whether the file lacks the first ones.
+    // For each layer with weights at any depth, whether the file lacks its first weights.
     std::vector<std::optional<bool>> is_new(own_.size());
     for (std::size_t i = 0; i < own_.size(); ++i) {
       const bool is_chain = is_built_in(own_[i], "Sequential");
@@ -210,7 +211,8 @@ class SettingsComparison {
     }
   }
 
-  // If layers were added or removed, those of a class are paired as long as their number is equal.
+  // If layers were added or removed, layers of one class are matched if both chains have equally
+  // many.
   void pair_chains(const Positions& own, const Positions& saved) {
     const auto pair_in_order = [this](const Positions& a, const Positions& b) {
       for (std::size_t i = 0; a.size() == b.size() && i < a.size(); ++i) pair_by_place(a[i], b[i]);

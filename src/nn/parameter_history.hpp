@@ -1,5 +1,5 @@
-// What a parameter remembers of its training: how many steps it took, and whether the last one used
-// its present gradient.
+// A parameter's training history: how many steps it took, and whether the last one used its current
+// gradient.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +10,12 @@
 
 namespace spiraltorch::nn {
 
-/// Notes that an optimiser took this many steps with the present gradients, or with 0, that it
-/// refused them.
+/// Records that an optimiser took `count` steps with the current gradients, or rejected them if
+/// `count` is 0.
 void record_steps(std::span<const Parameter* const> parameters, std::int64_t count);
 /// Returns whether the gradient has not changed since an optimiser used or refused it.
 [[nodiscard]] bool is_gradient_used(const Parameter& parameter);
-/// Notes that the values are loaded ones, which the default step treats as trained.
+/// Records that the values were loaded, so that the default step treats them as trained.
 void record_loading(const Parameter& parameter);
 
 }  // namespace spiraltorch::nn

@@ -12,7 +12,7 @@ namespace spiraltorch::nn {
 /// Indents all lines but the first by two spaces.
 [[nodiscard]] std::string indented(std::string_view block);
 
-/// A container in constructor form: "Sequential([", a module a line, "])".
+/// Formats a container like a constructor call: "Sequential([", one module per line, "])".
 [[nodiscard]] std::string listed(std::string_view type, const std::vector<ModulePtr>& modules);
 
 }  // namespace spiraltorch::nn

@@ -18,7 +18,7 @@ IndexTensor row_numbers(const std::vector<std::int64_t>& rows, DeviceId device) 
   return IndexTensor::from_values(1, std::ssize(rows), rows, ElementType::i32, device);
 }
 
-// `count` rows of zeros, to which the rows of x are added.
+// Returns `count` rows of zeros with row i of x added to row rows[i].
 Tensor sum_into(std::int64_t count, const std::vector<std::int64_t>& rows, const Tensor& x) {
   const Tensor zeros(count, x.cols(), {.requires_grad = false, .device = x.device()});
   return ops::index_add(zeros, row_numbers(rows, x.device()), x);
@@ -49,7 +49,7 @@ void refuse_cache(std::string_view op) {
           "it needs the earlier tokens, which a cache does not hold: use LastTokenPooling");
 }
 
-// A cache that serves only a layer of positions counts tokens, and needs no attention.
+// A cache that belongs to a positional layer only counts tokens, so it needs no attention layer.
 void allow_own_cache(const Module& layer) {
   detail::KVCacheState* cache = detail::KVCacheState::current();
   if (cache != nullptr && cache->tokens.module == &layer) {
@@ -57,7 +57,7 @@ void allow_own_cache(const Module& layer) {
   }
 }
 
-// A model of words and their letters nests sequences on purpose, so this cannot be an error.
+// This only warns, because a model of words and their characters nests sequences on purpose.
 void warn_if_sequences_are_cut(std::int64_t rows) {
   const Sequences* outer = detail::surrounding_sequences();
   if (outer != nullptr && outer->longest() > 1 && outer->offsets().back() == rows) {
@@ -82,7 +82,7 @@ Tensor positions(const Tensor& tokens) {
       tokens.rows(), 1, std::span(numbers), {.requires_grad = false, .device = tokens.device()}};
 }
 
-// By default at the scale of an `Embedding`, whose vectors would drown smaller ones.
+// The default scale matches that of an `Embedding`, whose vectors would dominate smaller ones.
 LearnedPositions::LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name,
                                    double deviation)
     : name_(std::move(name)),
@@ -233,7 +233,7 @@ Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float 
     return detail::marked(sum_into(all, places, out), detail::mark_of(out));
   };
 
-  // With one token in each sequence, the number of rows does not tell whether they are pooled.
+  // With one token per sequence, the number of rows does not show whether pooling took place.
   const bool has_pooled = rows.size() == lengths.size() && poolings != before;
   if (out.rows() == std::ssize(rows) && !has_pooled) {
     return spread(tokens.rows(), rows);

@@ -11,7 +11,7 @@
 
 namespace spiraltorch::nn {
 
-/// The first three are those of `Module::load`.
+/// The first three options match the parameters of `Module::load`.
 struct LoadOptions {
   bool strict = true;
   bool cast = false;
@@ -19,10 +19,10 @@ struct LoadOptions {
   bool compares_settings = true;
 };
 
-/// Returns what the names of the model's tensors begin with: "model/" in a checkpoint.
+/// Returns the prefix of the model's tensor names, which is "model/" in a checkpoint.
 [[nodiscard]] std::string_view scope_of_model(const SafetensorsFile& raw);
 
-/// Returns the shapes of the model's tensors, by the names that the model has for them.
+/// Returns the shapes of the model's tensors, keyed by their names within the model.
 [[nodiscard]] std::map<std::string, Shape> shapes_of_model(std::string_view op,
                                                            const SafetensorsFile& raw);
 

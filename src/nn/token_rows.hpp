@@ -14,7 +14,7 @@ struct TokenRows {
   Tensor prediction;
   Tensor target;
   std::optional<Tensor> weight{};
-  /// The selected rows of the prediction; nothing if all are.
+  /// The selected rows of the prediction, or nothing if all rows are selected.
   std::optional<IndexTensor> selected{};
 };
 

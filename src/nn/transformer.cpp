@@ -22,7 +22,7 @@ void check_activation(std::string_view op, const std::string& name) {
   }
 }
 
-// activation(layer(x)); ReLU is a part of the layer's own kernel.
+// Returns activation(layer(x)). ReLU is fused into the layer's kernel.
 Tensor activated(const Linear& layer, const std::string& activation, const Tensor& x) {
   if (activation == "relu") {
     return layer.forward(x, true);
@@ -76,7 +76,7 @@ MultiheadAttention::MultiheadAttention(std::int64_t dim, std::int64_t heads, boo
   const std::int64_t outputs = dim + 2 * kv_heads * (dim / heads);
   in_ = register_module(
       "in_proj", Linear(dim, outputs, "linear", {.bias = options.bias, .init = Init::xavier}));
-  // PyTorch's first values: weights within 1/√dim, and no bias.
+  // Initialise as PyTorch does: weights within 1/√dim, and no bias.
   const LinearOptions small{
       .bias = options.bias, .init = Init::xavier, .gain = 1.0 / std::sqrt(3.0)};
   out_ = register_module("out_proj", Linear(dim, dim, "linear", small));
@@ -120,13 +120,13 @@ Tensor MultiheadAttention::cross_attention(const Tensor& query, const Tensor& ke
   }
   check_same_shape("attention", "v", value.shape(), key.shape());
 
-  // Without their lengths, as many keys as queries would pass for self-attention.
+  // Without key lengths, equal numbers of keys and queries would be mistaken for self-attention.
   const bool is_one = Sequences::current(kOp, query.rows()).count() == 1;
   require(is_one || key_lengths, Errc::shape_mismatch, kOp,
           "the queries are several sequences: give key_lengths, the rows of key for each of them");
   const Sequences keys = key_lengths ? *key_lengths : Sequences::uniform(key.rows(), key.rows());
 
-  // A cache stores the keys and values, for as long as they are made of the same tensors.
+  // A cache reuses the projected keys and values while their source tensors stay the same.
   const auto project = [&](const Tensor& x, std::int64_t first, std::int64_t count) {
     return detail::linear_columns(x, in_->weight(), in_->bias() ? &*in_->bias() : nullptr, first,
                                   count);

@@ -19,8 +19,8 @@ namespace {
 
 thread_local const Sequences* scoped_sequences = nullptr;
 
-// Returns the result and the log sums of queries of `dim` columns, whose keys and values are in
-// `kv`.
+// Returns the attention output and the log-sum-exps for queries of `dim` columns. `kv` holds the
+// keys and values.
 std::array<Tensor, 2> attend_to(const Tensor& q, std::int64_t dim, const Tensor& kv,
                                 const IndexTensor& offsets, const AttentionCall& call) {
   using ops::operand_of;
@@ -168,7 +168,7 @@ Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
 
 Tensor detail::attention_to(const Tensor& q, const Tensor& kv,
                             const ops::AttentionOptions& options) {
-  // These keys are not appended, which is right only if they do not depend on the earlier tokens.
+  // These keys are not appended to the cache, so they must not depend on earlier tokens.
   KVCacheState* cache = KVCacheState::current();
   require(cache == nullptr || (options.key_lengths && !options.causal), Errc::invalid_value,
           "attention",

@@ -1,4 +1,4 @@
-// What the attention layers need beside `ops::attention`.
+// Helpers for the attention layers, in addition to `ops::attention`.
 #pragma once
 
 #include <cstdint>
@@ -19,12 +19,12 @@ namespace spiraltorch::detail {
 /// Returns the sequences of the innermost `SequenceScope`, or null.
 [[nodiscard]] const Sequences* surrounding_sequences() noexcept;
 
-/// Attention to other tokens, whose keys and values lie side by side in `kv`.
+/// Computes cross-attention to tokens whose keys and values are concatenated by column in `kv`.
 [[nodiscard]] Tensor attention_to(const Tensor& q, const Tensor& kv,
                                   const ops::AttentionOptions& options);
 
-/// Returns each row's position in its sequence. Positions continue behind
-/// the tokens of a `KVCache` that is taking a step.
+/// Returns each row's position in its sequence. During a step of a `KVCache`, positions continue
+/// after the cached tokens.
 [[nodiscard]] std::vector<std::int64_t> token_positions(std::string_view op, std::int64_t rows);
 
 /// The settings of rotary positions.

@@ -37,7 +37,7 @@ Mask compared(std::string_view op, const Tensor& a, const Tensor& b, Holds holds
   return {shape.rows, shape.cols, std::move(out)};
 }
 
-// x where `chosen` is 1, and 0 elsewhere, whatever x is there: the gradient of relu does that.
+// Returns x where `chosen` is 1, and 0 elsewhere even if x is not finite, using ReLU's gradient.
 Tensor kept(const Tensor& chosen, const Tensor& x, Shape shape) {
   return run_new(OpId::relu_grad, shape, x.device(),
                  {operand_of(chosen, shape), operand_of(x, shape)});
@@ -47,7 +47,7 @@ Tensor selected_columns(const Tensor& x, const IndexTensor& cols) {
   return transpose(index_select(transpose(x), cols));
 }
 
-// n numbers where the mask has its n true ones; 0 elsewhere.
+// Places the n values at the mask's n true positions, and 0 elsewhere.
 Tensor scattered(const Mask& mask, const Tensor& values) {
   const IndexTensor positions = mask.positions(values.device());
   const Tensor none = zeros({mask.size(), 1}, values.device());

@@ -47,7 +47,7 @@ Gradients checked_gradients(const std::string& name, Gradients gradients,
   return gradients;
 }
 
-// A result gets a handle of its own, and memory of its own if it is an input or a parameter.
+// Detaches a result, and copies it if it is an input or a parameter.
 Tensor own_result(const std::string& name, const Tensor& result,
                   const std::vector<Tensor>& inputs) {
   require(result.defined(), Errc::empty_input, name, "forward returned a tensor without a shape");
@@ -68,7 +68,7 @@ bool depends_on(const Tensor& output, const Tensor& leaf) {
   return gradient_by(leaf, output, ones).has_value();
 }
 
-// While it lives, a tensor and all its handles have other values. Its own memory is not written.
+// Temporarily gives a tensor and all its handles other values, without writing to its memory.
 class Substitution : NonCopyable {
  public:
   Substitution(Tensor tensor, const Tensor& values)
@@ -81,7 +81,8 @@ class Substitution : NonCopyable {
   std::shared_ptr<detail::Storage> own_;
 };
 
-// Row k holds the derivatives of element k of `output` by the elements of a leaf and its original.
+// Returns the Jacobian from autograd. Row k holds the derivatives of element k of `output` with
+// respect to the elements of a leaf and of the tensor that it was copied from.
 std::vector<std::vector<float>> recorded_jacobian(const Tensor& leaf,
                                                   const std::optional<Tensor>& original,
                                                   const Tensor& output) {
@@ -98,8 +99,8 @@ std::vector<std::vector<float>> recorded_jacobian(const Tensor& leaf,
   return rows;
 }
 
-// Describes the first entry of the Jacobian by input `which` that disagrees, if one does. That
-// input is a copy of `given`, which the function may read in its place, and which then changes too.
+// Describes the first mismatch, if any, in the Jacobian with respect to input `which`. That input
+// is a copy of `given`, which is perturbed too, since the function may read it instead.
 std::optional<std::string> find_mismatch(const CheckedFunction& function,
                                          std::vector<Tensor> inputs, std::size_t which,
                                          const std::optional<Tensor>& given, const Tensor& output,
@@ -120,7 +121,8 @@ std::optional<std::string> find_mismatch(const CheckedFunction& function,
       return result.data();
     };
 
-    // The step is the difference of the rounded ends, which the function really saw.
+    // The step size is the difference of the rounded end points that the function actually
+    // received.
     const double x = leaf.at(at.rows, at.cols);
     const auto low = static_cast<float>(x - options.eps * std::max(1.0, std::abs(x)));
     const auto high = static_cast<float>(x + options.eps * std::max(1.0, std::abs(x)));

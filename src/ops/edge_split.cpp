@@ -21,17 +21,17 @@
 namespace spiraltorch {
 namespace {
 
-using EdgeEnds = std::vector<std::int64_t>;  // two for each edge
+using EdgeEnds = std::vector<std::int64_t>;  // two nodes for each edge
 
 constexpr const char* kSplitEdges = "split_edges";
 
 constexpr const char* kTranspose = "Transpose an edge_index, a row of sources and a row of targets";
 
-// The graph in one numbering. If it is bipartite, the targets follow the sources.
+// A graph with one numbering for all nodes. If it is bipartite, the targets follow the sources.
 struct GraphToSplit {
   EdgeEnds ends;
   std::int64_t nodes;
-  std::int64_t first_target;  // 0 with one kind of node
+  std::int64_t first_target;  // 0 unless the graph is bipartite
 };
 
 GraphToSplit read_graph(const IndexTensor& edges, const EdgeSplitOptions& options) {
@@ -57,10 +57,10 @@ GraphToSplit read_graph(const IndexTensor& edges, const EdgeSplitOptions& option
   return {std::move(ends), counts[0] + counts[1], counts[0]};
 }
 
-// Whether no node is in both columns, as the edges are given or with the smaller node first.
-// The centre of a star is no kind.
+// Whether no node is in both columns, with the edges as given or with the smaller node first. Each
+// column must have more than one node, so a star does not count.
 bool has_two_kinds(const GraphToSplit& graph, bool sorts_ends) {
-  std::vector<unsigned char> columns(at(graph.nodes));  // a bit for each
+  std::vector<unsigned char> columns(at(graph.nodes));  // one bit for each column
   for (std::size_t i = 0; i < graph.ends.size(); i += 2) {
     const std::size_t first = sorts_ends && graph.ends[i] > graph.ends[i + 1] ? 1 : 0;
     columns[at(graph.ends[i + first])] |= 1U;
@@ -109,9 +109,9 @@ IndexTensor edge_rows(EdgeEnds ends, std::int64_t first_target = 0) {
   return IndexTensor::from_values(std::ssize(ends) / 2, 2, ends);
 }
 
-// The matrix whose free positions are the possible negatives. A bipartite graph's has a row for
-// each source and a column for each target. If it is square, a full column is appended, because
-// the diagonal of a square matrix is never drawn.
+// Returns the matrix whose unoccupied positions are the possible negatives. For a bipartite graph,
+// rows are sources and columns are targets. If that matrix is square, a full column is appended,
+// because the diagonal of a square matrix is never sampled.
 SparseMatrix taken_positions(const GraphToSplit& graph) {
   if (graph.first_target == 0) return SparseMatrix::from_edges(edge_rows(graph.ends), graph.nodes);
 
@@ -129,7 +129,7 @@ SparseMatrix taken_positions(const GraphToSplit& graph) {
                                 Tensor::ones(edges.rows(), 1), shape);
 }
 
-// Draws different pairs without an edge. Each round keeps the new ones of a sample.
+// Draws distinct node pairs without an edge. Each round samples pairs and keeps the new ones.
 EdgeEnds draw_negatives(const GraphToSplit& graph, std::int64_t count, bool directed,
                         WordStream& random) {
   const SparseMatrix taken = taken_positions(graph);
@@ -142,7 +142,7 @@ EdgeEnds draw_negatives(const GraphToSplit& graph, std::int64_t count, bool dire
       const SparseMatrix::NodePair pair{drawn[i], graph.first_target + drawn[i + 1]};
       const SparseMatrix::NodePair sorted = std::minmax(pair.first, pair.second);
       if (seen.insert(sorted).second) {
-        // Undirected edges have the smaller node first. Another order would tell the label.
+        // Undirected edges have the smaller node first. Another order would leak the label.
         const auto [a, b] = directed ? pair : sorted;
         out.insert(out.end(), {a, b});
       }
@@ -151,7 +151,8 @@ EdgeEnds draw_negatives(const GraphToSplit& graph, std::int64_t count, bool dire
   return out;
 }
 
-// Such negatives are easy to tell from edges. A few are usual in a graph with isolated nodes.
+// Negatives with unused node numbers are too easy to distinguish from edges. A few are normal in a
+// graph with isolated nodes.
 void warn_of_unused_numbers(const GraphToSplit& graph, const EdgeEnds& negatives) {
   std::vector<bool> is_used(at(graph.nodes), false);
   for (const std::int64_t node : graph.ends) is_used[at(node)] = true;
@@ -187,7 +188,7 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
   require(held < pairs.size(), Errc::invalid_value, kSplitEdges,
           "no edge is left for training: validation and test must add up to less than 1");
 
-  // Deal the shuffled pairs to the test, validation and training edges.
+  // Split the shuffled pairs into test, validation and training edges.
   WordStream random(detail::seed_or_drawn(options.seed), 0, PhiloxDomain::split);
   shuffle_in_place(pairs.data(), pairs.size(), random);
   std::array<EdgeEnds, 3> parts;
@@ -199,7 +200,7 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
     if (pairs[i].backward) part.insert(part.end(), {b, a});
   }
 
-  // Draw the negatives of both parts together, so that they differ.
+  // Draw the test and validation negatives together, so that they are distinct.
   const std::int64_t wanted = (std::ssize(test) + std::ssize(validation)) / 2;
   check_free_pairs(graph, std::ssize(pairs), wanted);
   const EdgeEnds negatives = draw_negatives(graph, wanted, options.directed, random);
@@ -213,7 +214,7 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
 
   warn_of_unused_numbers(graph, negatives);
 
-  // Count the held-out edges of which the training edges say nothing.
+  // Count the held-out edges with a node that has no training edge.
   std::vector<bool> is_trained(at(graph.nodes), false);
   for (const std::int64_t node : train) is_trained[at(node)] = true;
   std::int64_t isolated = 0;

@@ -66,7 +66,7 @@ Tensor filtered_ranks(const ScoreRows& score, const IndexTensor& examples, const
               to_text(known.shape()), ", expected rows of a query and then its true row in both"));
   }
 
-  // Known examples are sorted, so that those of one query stand together.
+  // Sort the known examples, so that those of one query are adjacent.
   const std::vector<std::int64_t> numbers = examples.data();
   const std::vector<std::int64_t> known_numbers = known.data();
   const std::vector<Example> tests = examples_in(numbers, cols);
@@ -85,7 +85,7 @@ Tensor filtered_ranks(const ScoreRows& score, const IndexTensor& examples, const
     const Tensor scores =
         score(IndexTensor::from_values(n, cols - 1, queries, examples.type(), examples.device()));
 
-    // The first batch tells how many rows the table has.
+    // The first batch determines how many rows the table has.
     if (first == 0) count = scores.cols();
     check_same_shape(kFilteredRanks, "the result of score", scores.shape(), {n, count});
     if (first == 0) check_true_rows("examples", tests, count);

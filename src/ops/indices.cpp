@@ -15,7 +15,7 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kExactIntegers = std::int64_t{1} << 24;  // of float32
+constexpr std::int64_t kExactIntegers = std::int64_t{1} << 24;  // float32 is exact up to here
 
 // Copies the array's elements of type From to the host, or returns nullopt if one does not fit To.
 template <class To, class From>
@@ -44,7 +44,7 @@ IndexTensor copied_integers(const ArrayView& array) {
   return *std::move(out);
 }
 
-// Reads a part of a tensor on the host in place.
+// Reads a slice of a host tensor in place.
 template <class T>
 std::vector<std::int64_t> sliced_values(const IndexTensor& x, ops::Range down, ops::Range across) {
   const auto* all = static_cast<const T*>(host_view(*x.buffer()));
@@ -124,7 +124,7 @@ IndexTensor ops::slice_indices(const IndexTensor& x, Slice rows, Slice cols) {
   Range down = resolve("slice", rows, x.rows());
   const Range across = resolve("slice", cols, x.cols());
 
-  // A GPU sends only the rows from the first selected one to the last.
+  // A GPU transfers only the rows from the first selected one to the last.
   IndexTensor host = x;
   if (!x.device().is_cpu() && down.length * across.length > 0) {
     const std::int64_t last = down.start + (down.length - 1) * down.step;

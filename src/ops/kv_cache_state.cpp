@@ -29,14 +29,14 @@ void check_room(std::int64_t sequences, std::int64_t capacity) {
           kOwnName, "the cache would have room for 2^31 tokens or more: divide the batch");
 }
 
-// A handle of the same elements with another number of rows.
+// Returns a view of the same elements with a different number of rows.
 Tensor with_rows(std::int64_t rows, const Tensor& x) {
   Tensor out = x.detach();
   out.impl()->shape = {rows, x.size() / rows};
   return out;
 }
 
-// Copies the unused room too, so that the number of launches does not grow with the batch.
+// Copies the unused capacity too, so that the number of launches does not grow with the batch.
 Tensor copied_on_gpu(const Tensor& kv, std::int64_t count, std::span<const std::int64_t> sequences,
                      std::int64_t capacity) {
   const std::int64_t chosen = std::ssize(sequences);
@@ -53,8 +53,8 @@ Tensor copied_on_gpu(const Tensor& kv, std::int64_t count, std::span<const std::
   return out;
 }
 
-// Returns the tokens of some sequences of a layer, with room for `capacity` of each. `lengths` are
-// those of all its sequences.
+// Copies a layer's tokens for the selected sequences, with room for `capacity` tokens in each.
+// `lengths` covers all sequences of the layer.
 Tensor copied_tokens(const Tensor& kv, const std::vector<std::int64_t>& lengths,
                      std::span<const std::int64_t> sequences, std::int64_t capacity) {
   if (!kv.device().is_cpu()) {
@@ -76,7 +76,7 @@ Tensor copied_tokens(const Tensor& kv, const std::vector<std::int64_t>& lengths,
   return out;
 }
 
-// A snapshot on the host shares the memory of a large tensor until that is changed.
+// A snapshot of a large host tensor shares its memory until the tensor is changed.
 bool equals_snapshot(const Tensor& x, const Tensor& snapshot) {
   if (x.shape() != snapshot.shape() || x.device() != snapshot.device()) {
     return false;
@@ -109,7 +109,7 @@ KVCacheState*& KVCacheState::current() noexcept {
 }
 
 void KVCacheState::begin(const void* module, std::uint64_t instance) {
-  // An empty cache drops what a failed first step has left.
+  // An empty cache discards any state that a failed first step has left.
   if (tokens.lengths.empty()) {
     tokens.layers.clear();
     tokens.capacity = 0;
@@ -137,7 +137,7 @@ void KVCacheState::commit() {
     refuse_other_layers();
   }
 
-  // Cross-attention alone needs no earlier tokens, unless it lies between layers that count them.
+  // Cross-attention alone needs no earlier tokens, unless the model also has positional layers.
   const bool is_used = calls_ > 0 || (has_cross_attention && !has_positions_);
   if (!is_used && needs_attention) {
     warn_model(
@@ -201,7 +201,7 @@ const std::vector<std::int64_t>& KVCacheState::first_positions(std::string_view 
   return starts_;
 }
 
-// The keys and values of the next call, with room for the step's tokens.
+// Returns the keys and values of the next attention call, with capacity for the step's tokens.
 Tensor& KVCacheState::next_layer(std::int64_t cols, DeviceId device) {
   const std::int64_t sequences = std::ssize(ends_);
   if (const std::int64_t needed = std::ranges::max(ends_); needed > tokens.capacity) {

@@ -13,7 +13,7 @@
 namespace spiraltorch {
 namespace {
 
-// Where fewer than one position in this many is free, they are listed instead of being tried.
+// If fewer than one position in this many is free, list them instead of using rejection sampling.
 constexpr std::int64_t kMostTries = 8;
 
 // A number below `bound` from 64 random bits; the bias is below bound/2⁶⁴.
@@ -28,7 +28,7 @@ bool is_free_position(const detail::SparsePattern& pattern, std::int64_t row, st
   return !std::binary_search(columns.begin(), columns.end(), col);
 }
 
-// All free positions of a dense matrix; none of one in which random tries soon succeed.
+// Lists all free positions of a nearly full matrix, and none if rejection sampling is fast enough.
 std::vector<SparseMatrix::NodePair> listed_free_positions(const detail::SparsePattern& pattern) {
   const Shape shape = pattern.shape;
   const std::int64_t taken = pattern.entries() + (shape.rows == shape.cols ? shape.rows : 0);

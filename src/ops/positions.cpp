@@ -18,7 +18,7 @@ Tensor rotate_halves(const Tensor& x, const Tensor& cos, const Tensor& sin, std:
                       {operand_of(x), operand_of(cos), operand_of(sin)}, {}, {cols});
 }
 
-// The angles are products in float32, as in the programs that trained the published models.
+// The angles are float32 products, as in the code that trained the published models.
 KVCacheState::Angles angles_of(const std::vector<std::int64_t>& positions, Rotation rotation,
                                DeviceId device) {
   std::vector<double> rates;

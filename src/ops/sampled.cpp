@@ -1,4 +1,4 @@
-// Sums over each query's own rows of a table, and their gradients.
+// Sums over each query's sampled rows of a table, and their gradients.
 #include "spiraltorch/ops/sampled.hpp"
 
 #include <algorithm>
@@ -16,11 +16,11 @@
 namespace spiraltorch::ops {
 namespace {
 
-constexpr std::int64_t kRowsAhead = 12;  // between a prefetch and its use
+constexpr std::int64_t kRowsAhead = 12;  // the prefetch distance
 
 SampledKernels kernels() { return offer_of<SampledKernelsOf>(DeviceType::cpu)(); }
 
-// The rows of a matrix on the host, from some column on.
+// A view of the rows of a host matrix, starting at some column.
 struct Rows {
   float* first;
   std::int64_t stride;
@@ -29,18 +29,18 @@ struct Rows {
   Rows(const Tensor& x, std::int64_t first_col)
       : first(elements_of(x) + first_col), stride(x.cols()), cols(stride - first_col) {}
   [[nodiscard]] float* operator[](std::int64_t i) const { return first + i * stride; }
-  // Prefetches a later one of the listed rows.
+  // Prefetches a row that comes later in `list`.
   void prefetch(std::span<const std::int64_t> list, std::int64_t position) const {
     const std::int64_t later = std::min<std::int64_t>(position + kRowsAhead, std::ssize(list) - 1);
     prefetch_row((*this)[list.data()[later]], cols);
   }
-  // How many tasks of so many pairs are worth a thread.
+  // Returns how many tasks of `pairs` pairs each justify a thread.
   [[nodiscard]] std::int64_t grain(std::int64_t pairs) const {
     return std::max<std::int64_t>(1, 65536 / (pairs * (cols + 32)));
   }
 };
 
-// What a backward pass reads.
+// The data that a backward pass reads.
 struct Backward {
   Rows queries;
   Rows table;
@@ -153,7 +153,7 @@ Tensor SampledPairs::recorded(Tensor result, Slopes slopes) const {
     }
     if (!c.needed[0]) return out;
 
-    // The gradient of few rows stays these rows, so that a lazy step reads nothing else.
+    // A gradient of few rows stays sparse, so that a lazy optimiser step reads only those rows.
     const RowGroups groups = group_by_row(rows->data(), std::ssize(*rows));
     const bool compact = c.rows != nullptr &&
                          groups.size() * detail::kRowGradientShare <= table.rows() &&
@@ -182,7 +182,7 @@ SampledProducts sampled_products(const Tensor& queries, const Tensor& table,
     return {(x * y).sum(Axis::cols).reshape(n, k), (y * y).sum(Axis::cols).reshape(n, k)};
   }
 
-  // One result holds the products above the norms, so that one backward pass serves both.
+  // One result stacks the products above the norms, so that both share one backward pass.
   Tensor both = Tensor::empty(2 * n, k);
   float* out = elements_of(both);
   pairs.visit(false, [=](std::int64_t i, double, std::span<const PairSums> sums) {

@@ -20,7 +20,7 @@ using NodeList = std::vector<std::int64_t>;
 
 constexpr const char* kSample = "sample_neighbors";
 
-// `count` different numbers below `bound`, by Floyd's method (Bentley & Floyd 1987).
+// Draws `count` distinct numbers below `bound`, by Floyd's method (Bentley & Floyd 1987).
 NodeList draw_distinct(std::int64_t count, std::int64_t bound, WordStream& random) {
   NodeList out(at(count));
   std::iota(out.begin(), out.end(), 0);
@@ -43,7 +43,8 @@ class NeighborSampler {
     for (std::size_t i = 0; i < nodes_.size(); ++i) numbers_.emplace(nodes_[i], i);
   }
 
-  /// Returns the block whose rows are the nodes so far, and adds the neighbours that it draws.
+  /// Returns a block with a row for each node so far, and appends the sampled neighbours to the
+  /// nodes.
   SparseMatrix next_block(std::int64_t fanout) {
     const std::int64_t count = std::ssize(nodes_);
     Entries block;
@@ -98,7 +99,7 @@ class NeighborSampler {
   const detail::SparsePattern& pattern_;
   Tensor values_;
   NodeList nodes_;
-  std::unordered_map<std::int64_t, std::int64_t> numbers_;  // the place of each in `nodes_`
+  std::unordered_map<std::int64_t, std::int64_t> numbers_;  // each node's index in `nodes_`
   WordStream random_;
 };
 

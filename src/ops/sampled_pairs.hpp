@@ -1,4 +1,4 @@
-// What operations on each query's own rows of a table share: checks, sums and gradients.
+// Checks, sums and gradients for operations on each query's sampled rows of a table.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,8 @@
 
 namespace spiraltorch::ops {
 
-/// The gradient of a pair's result: cross·y + query·x by its query x, cross·x + row·y by its row y.
+/// The gradient of a pair's result is cross·y + query·x with respect to its query x, and cross·x +
+/// row·y with respect to its row y.
 struct PairSlopes {
   double cross = 0.0;
   double query = 0.0;
@@ -29,21 +30,21 @@ class SampledPairs {
   SampledPairs(std::string_view op, const Tensor& queries, const Tensor& table,
                const IndexTensor& rows, std::int64_t first_col = 0);
 
-  /// (n,k).
+  /// Returns the result's shape, (n,k).
   [[nodiscard]] Shape shape() const { return shape_; }
-  /// Whether `visit` and `recorded` serve these operands.
+  /// Whether `visit` and `recorded` support these operands.
   [[nodiscard]] bool is_on_host() const { return table_.device().is_cpu() && shape_.size() > 0; }
   /// The query and the row of each pair as two (n·k,c) tensors, for existing operations.
   [[nodiscard]] std::pair<Tensor, Tensor> copies() const;
 
-  /// Gets a query's number, its squared norm and the sums of its k pairs.
+  /// A callback that receives a query's index, its squared norm and the sums of its k pairs.
   using Visitor = std::function<void(std::int64_t, double, std::span<const PairSums>)>;
-  /// Calls `visitor` for each query, on threads.
+  /// Calls `visitor` for each query, in parallel.
   void visit(bool differences, const Visitor& visitor) const;
 
-  /// Gets the result's gradient, and writes the slopes of all pairs.
+  /// A callback that receives the result's gradient, and writes the slopes of all pairs.
   using Slopes = std::function<void(const float* gradient, std::span<PairSlopes>)>;
-  /// Returns `result` as the outcome of an operation on the queries and the table.
+  /// Records `result` for autograd as a function of the queries and the table, and returns it.
   [[nodiscard]] Tensor recorded(Tensor result, Slopes slopes) const;
 
  private:
@@ -52,7 +53,7 @@ class SampledPairs {
   Tensor table_;
   Shape shape_;
   std::int64_t first_col_;
-  std::shared_ptr<const std::vector<std::int64_t>> rows_;  // a copy, which nobody changes
+  std::shared_ptr<const std::vector<std::int64_t>> rows_;  // an immutable copy
 };
 
 /// The elements of a new tensor on the host.

@@ -20,7 +20,7 @@ void check_one_axis(std::string_view op, Axis axis) {
   require(axis != Axis::all, Errc::invalid_value, op, "dim: got none, expected 0 or 1");
 }
 
-// The position in x, row by row, of each element that `gather` takes.
+// Returns the row-major index in x of each element that `gather` selects.
 IndexTensor flat_positions(const Tensor& x, Axis axis, const IndexTensor& index) {
   const bool is_down = axis == Axis::rows;
   if (is_down ? index.cols() > x.cols() : index.rows() > x.rows()) {
@@ -58,8 +58,9 @@ void check_choices(std::string_view op, const Tensor& x) {
   }
 }
 
-// A column of the weights for each uniform number, or its name among `names`. Only these come to
-// the host, to find a row whose weights have no positive and finite sum: `problem` describes it.
+// Samples a column of `weights` for each uniform number, mapped through `names` if given. Only the
+// samples are read on the host, to find a row whose sum is not positive and finite. `problem`
+// describes such a row in the error.
 IndexTensor draw_columns(std::string_view op, const Tensor& weights, const Tensor& uniforms,
                          double top_p, const std::optional<IndexTensor>& names,
                          std::string_view problem) {
@@ -151,7 +152,7 @@ IndexTensor sample_logits(const Tensor& logits, const SamplingOptions& options) 
          text("top_p: got ", options.top_p, ", expected a number in (0, 1]"));
   }
 
-  // The candidates. Top-p needs them in descending order.
+  // Select the candidates. Top-p needs them in descending order.
   const std::int64_t k =
       options.temperature == 0 ? 1 : std::min(options.top_k.value_or(logits.cols()), logits.cols());
   Tensor candidates = logits;
@@ -160,7 +161,7 @@ IndexTensor sample_logits(const Tensor& logits, const SamplingOptions& options) 
     std::tie(candidates, tokens) = topk(logits, k).pair();
   }
 
-  // Their weights. A row's maximum is NaN if any logit is, which top-k alone would skip.
+  // Weight the candidates. A row's maximum is NaN if any logit is, which top-k alone would skip.
   constexpr double kLargest = std::numeric_limits<float>::max();
   const double factor = std::clamp(1.0 / std::abs(options.temperature), 1e-37, kLargest);
   const Tensor weights = ((candidates - logits.max(Axis::cols)) * factor).exp();

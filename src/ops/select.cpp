@@ -13,7 +13,7 @@ namespace {
 
 using Rank = RankResult (*)(const Tensor&, std::int64_t, const RankOptions&);
 
-// Floats are a row of a tensor as they lie there, which is only read.
+// Selects from floats by wrapping them, without a copy, in a one-row tensor that is only read.
 std::vector<Selected> select(std::string_view op, Rank rank, std::span<const float> numbers,
                              std::int64_t k) {
   check_count(op, "k", k, 0, std::ssize(numbers));
@@ -29,8 +29,8 @@ std::vector<Selected> select(std::string_view op, Rank rank, std::span<const flo
   return out;
 }
 
-// Doubles in float32 would lose their order, but not by much: those that are chosen lie between the
-// least and the largest that are chosen as floats. Only these are put in order.
+// Selects from doubles. Rounding to float32 only creates ties, so the result lies between the
+// smallest and the largest value selected as floats. Only that range is sorted in double.
 template <class Before>
 std::vector<Selected> select(std::string_view op, Rank rank, std::span<const double> numbers,
                              std::int64_t k, Before before) {

@@ -18,13 +18,13 @@ namespace {
 
 using SharedPattern = std::shared_ptr<const SparsePattern>;
 
-// Rows of x by a pattern's indices, which need no check.
+// Gathers rows of x by a pattern's indices, which need no bounds check.
 Tensor gathered(const Tensor& x, const IndexTensor& rows) {
   return ops::run_new(OpId::gather_rows, {rows.size(), x.cols()}, x.device(),
                       {operand_of(x), rows.operand()});
 }
 
-// `count` rows with the sums of the entries of each row of the pattern, and zeros beyond those.
+// Returns the sum of the entries in each row of the pattern, padded with zeros to `count` rows.
 Tensor sums_of_rows(const SparsePattern& a, const Tensor& entries, std::int64_t count) {
   Tensor out = ops::zeros({count, entries.cols()}, entries.device());
   const KernelOperand table = operand_of(out);
@@ -44,14 +44,14 @@ Tensor row_totals(const SparsePattern& a, const Tensor& entries) {
   return gathered(sums_of_rows(a, entries, a.shape.rows), a.rows);
 }
 
-// The same memory with another number of columns.
+// Returns a view of the same memory with a different number of columns.
 Tensor with_columns(const Tensor& x, std::int64_t cols) {
   Tensor same = x.detach();
   same.impl()->shape = {x.size() / cols, cols};
   return same;
 }
 
-// Two parts of x's columns. They end between heads, unless there is only one.
+// Splits x's columns into two parts, at a boundary between heads unless there is only one head.
 std::array<Tensor, 2> halves_of(const Tensor& x, std::int64_t heads) {
   const std::int64_t middle = heads > 1 ? heads / 2 * (x.cols() / heads) : x.cols() / 2;
   return {x.slice({}, {0, middle}), x.slice({}, {middle, x.cols()})};
@@ -95,7 +95,7 @@ Tensor heads_sampled_product(const SparsePattern& a, const Tensor& x, const Tens
   return with_columns(with_columns(terms, x.cols() / heads).sum(Axis::cols), heads);
 }
 
-// Records a linear operation of one operand, whose gradient is `adjoint` of the result's.
+// Records a linear operation of one operand. `adjoint` maps the result's gradient to the operand's.
 template <class Adjoint>
 Tensor record_linear(Tensor result, const char* name, const Tensor& x, const SparseMatrix& a,
                      Adjoint adjoint) {
@@ -182,7 +182,7 @@ Tensor softmax_by_heads(const SparseMatrix& a, const Tensor& scores) {
 Tensor product_by_heads(const SparseMatrix& a, const Tensor& values, const Tensor& x) {
   const SharedPattern& pattern = SparsePattern::of(a);
 
-  // Each operand is needed for the other's gradient alone.
+  // Each operand is saved only if the other one needs a gradient.
   std::vector<Tensor> saved;
   if (is_recorded({&x})) {
     saved.push_back(values);

@@ -1,6 +1,6 @@
 // Differentiable operations on the entries of a sparse matrix, composed from gathers and from sums
 // of sorted rows. GPUs use them in place of the CPU's sparse kernels. Nothing is sorted in a call:
-// sums over columns use the pattern's cached transpose. A tensor of entries has a row for each.
+// sums over columns use the pattern's cached transpose. A tensor of entries has one row per entry.
 #pragma once
 
 #include "spiraltorch/ops/sparse.hpp"
@@ -20,8 +20,8 @@ namespace spiraltorch::detail {
 
 /// The softmax over each row's entries, for each column of `scores`.
 [[nodiscard]] Tensor softmax_by_heads(const SparseMatrix& a, const Tensor& scores);
-/// Column h of `values` gives the matrix that multiplies the h-th of as many equal groups of x's
-/// columns. The values of `a` are not read.
+/// Splits x's columns into one equal group per head, and multiplies group h by the sparse matrix
+/// whose values are column h of `values`. The values of `a` are not read.
 [[nodiscard]] Tensor product_by_heads(const SparseMatrix& a, const Tensor& values, const Tensor& x);
 
 }  // namespace spiraltorch::detail

@@ -37,7 +37,7 @@ void check_vector(std::string_view name, Shape shape, std::int64_t length) {
        text(name, ": got shape ", to_text(shape), ", expected one row or column of ", length));
 }
 
-// `width` indices belong to each entry or edge, which the message calls `name`.
+// Checks the indices. Each entry or edge has `width` of them, and errors call it `name`.
 void check_indices(std::string_view name, const Indices& indices, std::int64_t length,
                    std::int64_t width = 1) {
   const auto bad =
@@ -140,7 +140,7 @@ SparseMatrix SparseMatrix::from_edges(const IndexTensor& edges, std::optional<st
       detail::read_edges(kSparse, edges, nodes,
                          "from_edge_index takes a row of sources and a row of targets; "
                          "to transpose a directed edge_index would reverse its edges here");
-  const auto for_each_entry = [&, &ends = ends](const auto& put) {  // with the edge that it is from
+  const auto for_each_entry = [&, &ends = ends](const auto& put) {  // also passes the entry's edge
     for (std::size_t i = 0; i < ends.size(); i += 2) {
       const auto edge = static_cast<std::int64_t>(i / 2);
       put(ends[i], ends[i + 1], edge);
@@ -199,7 +199,7 @@ SparseMatrix SparseMatrix::from_edge_index(const IndexTensor& edge_index,
   if (options.normalize != Normalization::symmetric || out.nnz() == 0)
     return out.normalize(options.normalize);
 
-  // Both ends are scaled by their in-degree, and a source without one sends nothing.
+  // Both ends are scaled by their in-degree, and a source with in-degree 0 contributes nothing.
   const Tensor shares = out.normalize(Normalization::row).values();
   const Tensor degrees = out.matmul(column_of_ones(sources, out.device()));
   const Tensor zeros = ops::zeros(degrees.shape(), out.device());

@@ -56,7 +56,7 @@ Tensor SparseMatrix::matmul(const Tensor& x) const {
     return sparse_product(*pattern_, values_, x);
   };
 
-  // Each operand is needed for the other's gradient alone.
+  // Each operand is saved only if the other one needs a gradient.
   std::vector<Tensor> saved;
   if (is_recorded({&x})) saved.push_back(values_);
   if (is_recorded({&values_})) saved.push_back(x);

@@ -22,7 +22,7 @@ IndexTensor new_index_row(std::int64_t length) {
   return IndexTensor::empty(1, length, ElementType::i32);
 }
 
-// Every row has an offset of eight bytes, even an empty one. They may take a quarter of the memory.
+// Checks that the row offsets, eight bytes even for an empty row, fit in a quarter of the memory.
 void check_offsets_fit(std::int64_t rows) {
   static const std::int64_t most = usable_memory() / 4 / 8;
   if (rows <= most) return;
@@ -41,7 +41,7 @@ std::shared_ptr<const SparsePattern> compress_positions(Shape shape, const Posit
   pattern->offsets = IndexTensor::empty(1, shape.rows + 1, ElementType::i64);
   const auto offsets = host_elements<std::int64_t>(pattern->offsets);
 
-  // Group the columns by row, by counting. Then offsets[i] is the end of row i.
+  // Group the columns by row with a counting sort. Then offsets[i] is the end of row i.
   std::ranges::fill(offsets, 0);
   positions([&](std::int64_t row, std::int64_t) { ++offsets[at(row) + 1]; });
   std::partial_sum(offsets.begin(), offsets.end(), offsets.begin());
@@ -52,7 +52,7 @@ std::shared_ptr<const SparsePattern> compress_positions(Shape shape, const Posit
     columns[at(offsets[at(row)]++)] = static_cast<std::int32_t>(col);
   });
 
-  // Sort each row, and move its distinct columns behind those of the rows before.
+  // Sort each row, and move its distinct columns directly after those of the previous rows.
   auto first = columns.begin(), end = columns.begin();
   for (std::int64_t row = 0; row < shape.rows; ++row) {
     if (row % 4096 == 0) check_interrupt();

@@ -27,7 +27,7 @@ struct SparsePattern {
   IndexTensor offsets;       ///< i64 (1, rows + 1), on the host
   IndexTensor host_columns;  ///< i32 (1, entries)
   IndexTensor rows;          ///< i32 (1, entries), on the matrix's device
-  IndexTensor columns;       ///< the same
+  IndexTensor columns;       ///< i32 (1, entries), on the matrix's device
 
   [[nodiscard]] static const std::shared_ptr<const SparsePattern>& of(const SparseMatrix& matrix) {
     return matrix.pattern_;
@@ -35,10 +35,10 @@ struct SparsePattern {
   [[nodiscard]] std::int64_t entries() const noexcept { return columns.size(); }
   /// The ascending columns of a row's entries.
   [[nodiscard]] std::span<const std::int32_t> columns_of(std::int64_t row) const;
-  /// The number of the first entry at or after a position.
+  /// Returns the index of the first entry at or after a position.
   [[nodiscard]] std::int64_t entry_at(std::int64_t row, std::int64_t col) const;
   [[nodiscard]] std::shared_ptr<const SparsePattern> to(DeviceId device) const;
-  /// Computed at the first call.
+  /// Returns the transposed pattern, which is computed on first use.
   [[nodiscard]] const Transposed& transposed() const;
   /// Tables for the maximum of each row by gathers alone, computed at the first call. Table k maps
   /// an entry to the one 2^k places later in its row, cyclically. After the maximum with each of
@@ -55,19 +55,20 @@ struct EdgeList {
   std::vector<std::int64_t> ends;
   std::int64_t nodes;
 };
-/// Checks the arguments of `SparseMatrix::from_edges`. The advice is for edges in two rows.
+/// Checks the arguments of `SparseMatrix::from_edges`. The advice is shown if edges are given as
+/// two rows.
 [[nodiscard]] EdgeList read_edges(std::string_view op, const IndexTensor& edges,
                                   std::optional<std::int64_t> nodes,
                                   std::string_view edge_index_advice);
 
-/// The seed, or else one from the process-wide generator.
+/// Returns `seed`, or else draws one from the process-wide generator.
 [[nodiscard]] std::uint64_t seed_or_drawn(std::optional<std::uint64_t> seed);
 
 /// Calls its argument with the row and the column of each position.
 using Positions = std::function<void(const std::function<void(std::int64_t, std::int64_t)>&)>;
 
-/// Sorts positions that lie inside `shape`, and merges repeated ones. It lists them twice, so that
-/// it needs no more memory than the result.
+/// Sorts positions that lie inside `shape`, and merges duplicates. It iterates over them twice, so
+/// that it needs no more memory than the result.
 [[nodiscard]] std::shared_ptr<const SparsePattern> compress_positions(Shape shape,
                                                                       const Positions& positions,
                                                                       DeviceId device);

@@ -50,13 +50,13 @@ IndexTensor extreme(const char* op, const Tensor& x, Axis axis, Better better) {
                                   narrow ? ElementType::i32 : ElementType::i64, x.device());
 }
 
-// The mean of float32 numbers is rounded; that of what is left by it takes the rest away.
+// Subtracts the mean in two passes. The second removes the float32 rounding error of the first.
 Tensor centred(const Tensor& x, Axis axis) {
   const Tensor rest = sub(x, mean(x.detach(), axis));
   return sub(rest, mean(rest, axis));
 }
 
-// By the count of elements less ddof, or by its root.
+// Divides sums by the number of elements minus ddof, or by the square root of that.
 Tensor per_element(const Tensor& sums, const Tensor& x, Axis axis, double ddof, bool root) {
   const std::int64_t n = axis == Axis::all ? x.size() : axis == Axis::rows ? x.rows() : x.cols();
   const double left = static_cast<double>(n) - ddof;

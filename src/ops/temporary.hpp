@@ -1,4 +1,4 @@
-// The limit of intermediate results on GPUs.
+// The size limit for intermediate results on GPUs.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,8 @@
 
 namespace spiraltorch::ops {
 
-/// The most numbers of one intermediate result; larger work runs in blocks. A WebGPU adapter need
-/// not bind more than 128 MiB.
+/// Returns the maximum number of elements in one intermediate result; larger work runs in blocks. A
+/// WebGPU adapter need not bind more than 128 MiB.
 [[nodiscard]] inline std::int64_t most_temporary_numbers(DeviceId device) {
   return std::int64_t{1} << (device.type == DeviceType::wgpu ? 24 : 28);
 }

@@ -11,7 +11,7 @@
 
 namespace spiraltorch::optim {
 
-/// It holds the optimiser for this thread while it lives.
+/// Reserves the optimiser for this thread for the lifetime of the object.
 class FusedStepAccess {
  public:
   /// Whether it is a built-in optimiser with one parameter group, one step count and dense

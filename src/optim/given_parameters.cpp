@@ -29,7 +29,7 @@ void record_given(std::span<const nn::Parameter> parameters) {
     }
   }
 
-  // Sweeping after each doubling takes a constant time per entry.
+  // Removing dead entries after each doubling takes amortised constant time.
   if (given.by_identity.size() > 2 * given.alive_at_last_sweep) {
     std::erase_if(given.by_identity, [](const auto& entry) { return entry.second.expired(); });
     given.alive_at_last_sweep = given.by_identity.size();

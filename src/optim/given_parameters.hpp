@@ -1,5 +1,5 @@
-// The parameters that have ever been given to an optimiser, by which a trainer tells a second
-// network from a part that its module has lost. The record keeps no parameter alive.
+// A record of the parameters that were ever given to an optimiser. A trainer uses it to distinguish
+// a second network from a part that its module no longer lists. It keeps no parameter alive.
 #pragma once
 
 #include <span>

@@ -16,7 +16,7 @@ namespace {
 // Operations recompute the time coordinate, so a row of zeros is the origin.
 Tensor origin_beside(const Tensor& x) { return {1, x.cols(), {.device = x.device()}}; }
 
-// The moments of idle rows decay to 0, not to denormal numbers, at which some processors are slow.
+// Flushes denormal moments of idle rows to 0, because denormals are slow on some processors.
 Tensor without_denormals(const Tensor& x) {
   constexpr double kLeast = std::numeric_limits<float>::min();
   return x - x.clamp(-kLeast, kLeast);
@@ -48,7 +48,7 @@ std::vector<Tensor> stepped_state(const Lorentz& hyperboloid, const OptimStepCal
     h = h - rule.decay * hyperboloid.logmap(x, origin_beside(x));
   Tensor direction = update_moments(hyperboloid, rule, h, state);
 
-  // AdamW first moves the point towards the origin, and its vectors with it.
+  // AdamW first moves the point towards the origin, and transports its tangent vectors with it.
   if (rule.decay != 0.0 && rule.decoupled) {
     const Tensor nearer =
         hyperboloid.expmap0(hyperboloid.logmap0(x) * (1.0 - rule.rate * rule.decay));

@@ -11,13 +11,13 @@
 
 namespace spiraltorch::optim {
 
-/// Carries tangent vectors at x to the origin, where their Euclidean norm is their length. At x,
-/// the Minkowski product would cancel.
+/// Transports tangent vectors from x to the origin, where their Euclidean norm is their length. At
+/// x, the Minkowski product would suffer cancellation.
 [[nodiscard]] Tensor vectors_at_origin(const Lorentz& hyperboloid, const Tensor& x,
                                        const Tensor& v);
 
-/// The step of one parameter. It is computed first and applied later, so that an optimiser can
-/// refuse before it changes anything.
+/// The step of one parameter. It is computed first and applied later, so that an optimiser can fail
+/// before it changes anything.
 class HyperboloidStep {
  public:
   /// `state` holds the parameter, then its slots in the order of `ball_optim_step`. With `rows`,

@@ -4,7 +4,7 @@
 
 #include "spiraltorch/rank/plan.hpp"
 
-// What the planner and the executor of NVIDIA's own rank kernels share.
+// Definitions shared by the planner and the executor of the native rank kernels for NVIDIA GPUs.
 namespace spiraltorch::ranking {
 
 /// A GPU whose native kernels are disabled lists this name as an unusable library. Libraries are

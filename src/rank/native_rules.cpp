@@ -8,21 +8,22 @@
 #include "rank/rules.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// NVIDIA's own kernels (src/backend/rtc/native/rank_*.cuh). The choices are measured on an H200.
+// Planning rules for the native NVIDIA kernels (src/backend/rtc/native/rank_*.cuh), tuned on an
+// H200.
 namespace spiraltorch::ranking {
 namespace {
 
-constexpr std::int64_t kStaticShared = 49152;    // bytes that a kernel has without asking
-constexpr std::int64_t kWarpColumns = 256;       // that a warp holds in registers
+constexpr std::int64_t kStaticShared = 49152;    // bytes of shared memory without opting in
+constexpr std::int64_t kWarpColumns = 256;       // columns that a warp holds in registers
 constexpr std::int64_t kStaticListed = 2048;     // the largest k whose lists fit kStaticShared
-constexpr std::int64_t kMostListed = 8192;       // and the largest whose lists fit an A100's
-constexpr std::int64_t kLongestRow = 1 << 30;    // columns and their padding count in 32 bits
-constexpr std::int64_t kLongestChunk = 1 << 22;  // so does a chunk for each warp beyond them
+constexpr std::int64_t kMostListed = 8192;       // the largest k for an A100's shared memory
+constexpr std::int64_t kLongestRow = 1 << 30;    // padded column indices must fit 32 bits
+constexpr std::int64_t kLongestChunk = 1 << 22;  // they must still fit with one more chunk per warp
 constexpr std::int64_t kQuad = 4;                // columns of one load
-constexpr std::int64_t kLaneColumns = 16;        // that a lane has in flight at least
+constexpr std::int64_t kLaneColumns = 16;        // the fewest columns in flight per lane
 constexpr std::int64_t kUsualThreads = 256;
 
-// A row that begins within a quad is read from the quad's beginning.
+// Counts a row's chunks. An unaligned row is read from the previous multiple of four columns.
 std::int64_t chunks_of(const RankProblem& q, std::int64_t chunk) {
   return ceil_div(q.cols + (q.cols % kQuad == 0 ? 0 : kQuad - 1), chunk);
 }
@@ -41,7 +42,7 @@ bool wants_split(const RankProblem& q, const DeviceCaps& caps) {
 
 std::int64_t sorting_threads(const RankProblem& q) { return ceil_pow2(std::min(q.k, q.cols)) / 4; }
 
-// Small workgroups hide each other's barriers; few rows need large ones to fill the GPU.
+// Small workgroups hide each other's barrier latency. With few rows, large ones fill the GPU.
 std::int64_t whole_row_threads(const RankProblem& q, const DeviceCaps& caps) {
   const std::int64_t busy = floor_pow2(q.cols / (2 * kLaneColumns));
   const std::int64_t filling = floor_pow2(kNativeThreads * caps.compute_units / q.rows);
@@ -49,7 +50,8 @@ std::int64_t whole_row_threads(const RankProblem& q, const DeviceCaps& caps) {
   return std::clamp(std::max(reading, sorting_threads(q)), kNativeLanes, kNativeThreads);
 }
 
-// Of `select_chunks`. Where rows are split, the plan's workgroup is that of `find_maxima`.
+// Returns the workgroup size of `select_chunks`. If rows are split, the plan's workgroup size
+// applies to `find_maxima` instead.
 std::int64_t selecting_threads(const RankPlanFields& p) {
   if (p.choice.channel_stride == 0) return p.choice.workgroup;
   const std::int64_t busy = ceil_pow2(chunks_of(p.problem, p.choice.tile) / 8);
@@ -65,7 +67,7 @@ ChunkLayout lists_for(std::int64_t k) {
   return l;
 }
 
-// sizeof(Memory) of rank_bound.cuh, which asserts it.
+// Returns sizeof(Memory) of rank_bound.cuh, where an assertion checks this value.
 std::int64_t memory_bytes(const ChunkLayout& l, std::int64_t threads) {
   constexpr std::int64_t kCounters = 288;
   return std::max(8 * l.listed, 4 * l.held) + 16 * (threads + 1) + 4 * l.chosen + kCounters;
@@ -75,7 +77,7 @@ std::int64_t selecting_bytes(const RankPlanFields& p) {
   return memory_bytes(chunk_layout(p), selecting_threads(p));
 }
 
-// Histograms that narrow 32 bits down to one number.
+// Returns the number of histogram passes that determine a 32-bit value.
 std::int64_t histograms(std::int64_t threads) {
   std::int64_t count = 0;
   for (std::int64_t left = std::int64_t{1} << 32; left > 1; left /= floor_pow2(4 * threads))
@@ -86,7 +88,7 @@ std::int64_t histograms(std::int64_t threads) {
 }  // namespace
 
 bool has_native_kernels(const DeviceCaps& caps) {
-  const std::string first = "sm_80";  // with reductions within a warp
+  const std::string first = "sm_80";  // needed for warp-level reductions
   const bool is_recent =
       caps.arch.starts_with("sm_") && (caps.arch.size() > first.size() || caps.arch >= first);
   const bool is_off = std::ranges::any_of(
@@ -116,7 +118,7 @@ ChunkLayout chunk_layout(const RankPlanFields& plan) {
   if (c.channel_stride > 0) l.pieces = ceil_div(plan.problem.cols, c.channel_stride);
   l.pitch = ceil_div(chunks_of(plan.problem, std::max(kQuad, c.tile)), 8) * 8;
   l.held = l.pieces > 1 ? kQuad : std::min<std::int64_t>(16 * c.workgroup, 4096);
-  if (l.pieces == 1 && l.most_k > kStaticListed) l.held = 2 * l.listed;  // the list's own room
+  if (l.pieces == 1 && l.most_k > kStaticListed) l.held = 2 * l.listed;  // reuses the list's memory
   return l;
 }
 

@@ -50,7 +50,7 @@ void fall_back_to_cpu(OpId op, const KernelArgs& args, DeviceId device) {
   HostCopies copies;
   const std::vector<KernelOperand> in = copies.copy_of(args.in);
   const std::vector<KernelOperand> out =
-      copies.copy_of(args.out);  // a kernel may write a part alone
+      copies.copy_of(args.out);  // a kernel may write only part of an output
   launch(op, {.in = in, .out = out, .scalars = args.scalars, .ints = args.ints});
   for (const KernelOperand& x : args.out) {
     upload(*x.buffer, 0, copies.copy_of(*x.buffer).native(), x.buffer->bytes());

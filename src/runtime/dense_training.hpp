@@ -14,7 +14,7 @@
 namespace spiraltorch::dense {
 
 enum class Activation : std::uint8_t { none, relu, tanh, sigmoid };
-/// The mean squared error, or the cross entropy with class numbers or probabilities as targets.
+/// The mean squared error, or the cross entropy with class indices or probabilities as targets.
 enum class Loss : std::uint8_t { squares, classes, probabilities };
 
 struct Layer {
@@ -39,21 +39,22 @@ struct Training {
   OptimStepCall rule{};  ///< without bias corrections, which follow from `steps_before`
   std::int64_t steps_before = 0;
   std::optional<double> clip_norm{};
-  std::int64_t rows = 0;  ///< of every batch
+  std::int64_t rows = 0;  ///< rows in every batch
   std::vector<Samples> batches{};
 };
 
 struct Figures {
   double loss = 0.0;
-  double norm = 0.0;  ///< of the gradient, before clipping
+  double norm = 0.0;  ///< the gradient's norm before clipping
 };
 
 struct Trainer {
-  /// Whether it supports this device, these layer sizes and this batch size.
+  /// Returns whether the back end supports this device, these layer sizes and this batch size.
   bool (*serves)(const Training& training) = nullptr;
-  /// Takes one step for each of the first batches, waits, and returns their losses and norms. It
-  /// stops before a step with an invalid target or a non-finite number, and takes no step if the
-  /// driver refuses the launch. A step's result does not depend on how batches are grouped.
+  /// Takes one step for each of the leading batches, synchronises, and returns their losses and
+  /// gradient norms. It stops before a step with an invalid target or a non-finite number, and
+  /// takes no step if the driver rejects the launch. A step's result does not depend on how batches
+  /// are grouped.
   std::vector<Figures> (*train)(const Training& training) = nullptr;
 };
 

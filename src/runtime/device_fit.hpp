@@ -10,14 +10,15 @@
 
 namespace spiraltorch {
 
-/// Why a library cannot be used; empty if it can.
+/// Returns why a library cannot be used, or an empty string if it can.
 using LibraryObjection = std::function<std::string(const Library& library)>;
 
-/// `open_library`, which skips the candidates that `objection` rejects.
+/// Works like `open_library`, but skips the candidates that `objection` rejects.
 [[nodiscard]] Library open_fitting_library(std::string_view name,
                                            const LibraryObjection& objection);
 
-/// For `offer_of`: why a device that its driver lists cannot compute; empty if it can.
+/// An optional feature (see `offer_of`) that returns why a device listed by its driver is unusable,
+/// or an empty string.
 using DeviceObstacle = std::string (*)(DeviceId device);
 
 }  // namespace spiraltorch

@@ -38,7 +38,7 @@ struct DistanceEpoch {
   Buffer* narrow = nullptr;        ///< output: the next points in float32
 };
 
-/// Waits, and returns the average distortion before the epoch.
+/// Runs the epoch, synchronises, and returns the average distortion before the epoch.
 using RunDistanceEpoch = double (*)(const DistanceEpoch& epoch);
 
 }  // namespace spiraltorch

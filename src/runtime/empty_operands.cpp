@@ -57,7 +57,7 @@ void settle_empty(OpId op, const KernelArgs& args) {
     } else if (is_sum(op)) {
       write_zeros(out);
     } else if (op == OpId::scatter_add_rows) {
-      const KernelOperand& x = args.in[0];  // to which no row is added
+      const KernelOperand& x = args.in[0];  // no rows are added, so the result is x
       const auto bytes = static_cast<std::size_t>(out.size()) * size_of(out.type);
       if (x.buffer != out.buffer) copy_bytes(*x.buffer, 0, *out.buffer, 0, bytes);
     } else if (op == OpId::matmul) {

@@ -89,7 +89,7 @@ class Packet {
   std::size_t room_ = 0, size_ = 0, read_ = 0;
 };
 
-/// One packet for each rank, or from each.
+/// One packet for each rank, to send or as received.
 using Packets = std::vector<Packet>;
 
 }  // namespace spiraltorch

@@ -9,8 +9,8 @@
 
 namespace spiraltorch {
 
-/// While it lives, several processes launch the same kernel on equal operands. A kernel that
-/// supports it computes one part, and gathers the others' results.
+/// Marks a scope in which several processes launch the same kernel on equal operands. A kernel that
+/// supports this computes one part, and gathers the other processes' results.
 class Peers : NonCopyable {
  public:
   using Gather = std::function<Packets(const Packet& own)>;

@@ -10,17 +10,17 @@
 
 namespace spiraltorch {
 
-/// Prefetches the beginning of a row, after which the processor follows by itself.
+/// Prefetches the beginning of a row. The hardware prefetcher loads the rest.
 inline void prefetch_row(const float* row, std::int64_t cols) {
   __builtin_prefetch(row);
   __builtin_prefetch(row + std::min<std::int64_t>(cols, 32) - 1);
-  __asm__ volatile("");  // or GCC removes calls of functions that only prefetch
+  __asm__ volatile("");  // otherwise GCC removes calls of functions that only prefetch
 }
 
-/// The positions of a list, by ascending row and then ascending.
+/// The indices into a list of rows, sorted by row and then by index.
 struct RowGroups {
-  std::vector<std::int64_t> rows;    ///< the distinct ones
-  std::vector<std::int64_t> starts;  ///< where each group begins in `order`, and the last ends
+  std::vector<std::int64_t> rows;    ///< the distinct rows
+  std::vector<std::int64_t> starts;  ///< each group's offset in `order`, then the final end
   std::vector<std::int64_t> order;
 
   [[nodiscard]] std::int64_t size() const { return std::ssize(rows); }
@@ -30,8 +30,7 @@ struct RowGroups {
   }
 };
 
-/// A radix sort, whose digits have about as many values as the list has entries. No row is
-/// negative.
+/// Groups by radix sort, with a radix of about the list's length. Rows must not be negative.
 template <class Index>
 [[nodiscard]] RowGroups group_by_row(const Index* rows, std::int64_t count) {
   const auto length = static_cast<std::size_t>(count);

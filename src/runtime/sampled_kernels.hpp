@@ -1,4 +1,4 @@
-// The inner loops of operations on each query's own rows of a table, which the CPU offers.
+// The CPU's inner loops for operations on each query's sampled rows of a table.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +10,8 @@ namespace spiraltorch {
 
 /// Two sums over the columns of a query x and a row y, in double.
 struct PairSums {
-  double first;   ///< x·y; of differences, ‖y − x‖²
-  double second;  ///< ‖y‖²; of differences, ‖y‖² − ‖x‖² without cancellation
+  double first;   ///< x·y, or ‖y − x‖² in difference mode
+  double second;  ///< ‖y‖², or ‖y‖² − ‖x‖² without cancellation in difference mode
 };
 
 /// A term of a linear combination of rows.
@@ -27,7 +27,7 @@ struct SampledKernels {
   void (*combine)(std::span<const WeightedRow> terms, std::int64_t cols, float* out);
 };
 
-/// For `offer_of`: the kernels of the current instruction set.
+/// An optional feature (see `offer_of`) that returns the kernels for the current instruction set.
 using SampledKernelsOf = SampledKernels (*)();
 
 }  // namespace spiraltorch

@@ -24,7 +24,7 @@ struct ForeignLayout {
 /// How a GPU back end shares memory with other libraries.
 struct Sharing {
   void* (*address)(const Buffer& buffer);
-  /// A buffer in another library's memory, which `memory` points to and keeps alive.
+  /// Wraps another library's memory in a buffer. `memory` points to it and keeps it alive.
   std::shared_ptr<Buffer> (*borrow)(DeviceId device, std::shared_ptr<void> memory,
                                     std::size_t bytes);
   /// Notes that another library may use the buffer, on any stream.
@@ -34,7 +34,8 @@ struct Sharing {
   void (*make_wait)(DeviceId device, void* stream);
 };
 
-/// Throws `device` unless it is a CUDA or HIP device of this build.
+/// Returns a device's sharing interface. Throws `device` unless it is a CUDA or HIP device of this
+/// build.
 [[nodiscard]] const Sharing& sharing_of(std::string_view op, DeviceId device);
 
 }  // namespace spiraltorch

@@ -25,7 +25,7 @@ class SideStream : NonCopyable {
   [[nodiscard]] virtual std::byte* address_of(const Buffer& buffer) const = 0;
 };
 
-/// For `offer_of`.
+/// An optional feature (see `offer_of`) that opens a side stream on a device.
 using OpenSideStream = std::unique_ptr<SideStream> (*)(DeviceId device);
 
 }  // namespace spiraltorch

@@ -30,7 +30,7 @@ struct Bfloat {
 template <class From, class To>
 To element(const std::byte* at) {
   From value;
-  std::memcpy(&value, at, sizeof value);  // which may lie anywhere
+  std::memcpy(&value, at, sizeof value);  // the source may be unaligned
   return static_cast<To>(static_cast<double>(value));
 }
 
@@ -46,7 +46,7 @@ void copy_row(const std::byte* from, std::int64_t stride, To* to, std::int64_t c
   }
 }
 
-// Columns that lie one after the other: some rows together, so that each cache line is read once.
+// Copies a column-major array in blocks of rows, so that each cache line is read once.
 template <class From, class To>
 void copy_columns(const ArrayView& array, std::int64_t begin, std::int64_t end, To* to) {
   constexpr std::int64_t kRows = 16;
@@ -64,7 +64,7 @@ void copy_columns(const ArrayView& array, std::int64_t begin, std::int64_t end, 
 
 template <class From, class To>
 void copy_all(ArrayView array, To* to) {
-  constexpr std::int64_t kGrain = 1 << 16;  // elements worth a thread
+  constexpr std::int64_t kGrain = 1 << 16;  // the fewest elements per thread
   if (array.is_contiguous()) {              // one long row, which threads can share
     array.cols *= std::exchange(array.rows, 1);
     array.col_stride = sizeof(From);
@@ -156,7 +156,7 @@ ArrayView::ArrayView(const void* first, NumberType number, std::int64_t row_coun
 }
 
 ArrayView ArrayView::within(std::span<const std::byte> memory, std::int64_t offset) const {
-  // In double: products of a hostile shape overflow.
+  // Compute in double, because a malicious shape could overflow integer products.
   double first = static_cast<double>(offset);
   double end = first + static_cast<double>(byte_size(type));
   for (const auto& [size, stride] : {std::pair(rows, row_stride), std::pair(cols, col_stride)}) {

@@ -8,7 +8,7 @@
 namespace spiraltorch::detail {
 namespace {
 
-constexpr std::int64_t kLeastLent = 4096;  // elements: fewer are copied in a microsecond
+constexpr std::int64_t kLeastLent = 4096;  // smaller tensors are copied in a microsecond
 
 Tensor copy_of(const Tensor& x, Shape shape) {
   Tensor out = Tensor::empty(shape.rows, shape.cols, x.device());
@@ -28,7 +28,7 @@ void stop_sharing(const Tensor& x, Storage& storage) {
 }  // namespace
 
 Tensor reshaped(const Tensor& x, Shape shape) {
-  // A parameter's next step would leave it with two buffers for good.
+  // Parameters are not shared: their next step would leave them with two buffers permanently.
   if (x.size() >= kLeastLent && x.device().is_cpu() && x.impl()->sink == nullptr) {
     Storage& storage = *x.impl()->storage;
     const std::lock_guard lock(storage.lending);

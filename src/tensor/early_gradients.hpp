@@ -9,14 +9,14 @@
 
 namespace spiraltorch::detail {
 
-/// Who takes the gradients of some leaves, which are then not accumulated in these.
+/// A receiver for the gradients of some leaves, which then do not accumulate them.
 struct GradientTaker {
   std::function<bool(const Tensor& leaf)> wants;
   std::function<void(const Tensor& leaf, const Tensor& gradient, GradientPath path)> take;
 };
 
-/// `result.backward(gradient)`, which hands over each wanted gradient, as a dense one, as soon as
-/// it is complete.
+/// Works like `result.backward(gradient)`, but passes each requested gradient to `taker`, in dense
+/// form, as soon as it is complete.
 void backward_by_leaf(const Tensor& result, const Tensor& gradient, const GradientTaker& taker);
 
 }  // namespace spiraltorch::detail

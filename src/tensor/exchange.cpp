@@ -64,7 +64,7 @@ std::shared_ptr<Managed> owned(Managed* array) {
   return {array, release<Managed>};
 }
 
-// What a consumer holds. Graphs keep copies of what it may write.
+// The state that a DLPack consumer owns. Autograd graphs keep copies of memory that it may write.
 template <class Managed>
 struct Export {
   std::shared_ptr<Buffer> buffer;
@@ -179,13 +179,13 @@ Tensor adopt_array(const ArrayView& array, DeviceId device, std::shared_ptr<void
   impl->shape = layout.shape;
   impl->storage = std::make_shared<detail::Storage>();
   impl->storage->buffer = buffer;
-  impl->storage->writers = 1;  // whoever gave the memory
+  impl->storage->writers = 1;  // the library that provided the memory
   return Tensor(std::move(impl));
 }
 
 Tensor from_dlpack(DLManagedTensorVersioned* array, CopyPolicy copy) {
   const auto owner = owned(array);
-  if (array->version.major != 1) {  // the rest may lie elsewhere then
+  if (array->version.major != 1) {  // the other fields may have another layout
     fail(Errc::unsupported, "from_dlpack",
          text("version: got ", array->version.major, ".", array->version.minor, ", expected 1"));
   }
@@ -199,13 +199,13 @@ Tensor from_dlpack(DLManagedTensor* array, CopyPolicy copy) {
 }
 
 DLManagedTensorVersioned* to_dlpack(const Tensor& x, CopyPolicy copy) {
-  // Some consumers write what is marked as read-only (PyTorch), so a live graph's memory stays
-  // here.
+  // Some consumers (PyTorch) write to memory that is marked read-only, so a live graph's memory is
+  // never shared.
   const bool in_graph = x.is_kept_by_graph() || !x.is_leaf();
   require(!in_graph || copy != CopyPolicy::never, Errc::no_copy, "to_dlpack",
           "copy=False: got a tensor of a live graph, expected a free one");
   const bool copies = in_graph || copy == CopyPolicy::always;
-  // Who asks for a copy may write it; who gets one unasked would wonder that nothing changes.
+  // A requested copy is writable. An implicit copy is read-only, as writes to it would be lost.
   const bool read_only = is_frozen(x) && copy != CopyPolicy::always;
   auto* out = exported<DLManagedTensorVersioned>(copies ? x.detach().clone() : x, read_only);
   out->version = {1, 0};

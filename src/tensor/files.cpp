@@ -35,7 +35,7 @@ namespace {
 
 constexpr const char* kName = "tensor";
 
-// Of safetensors' names; nothing for complex numbers and those of less than a byte.
+// Returns the type for a safetensors dtype, or nothing for complex and sub-byte types.
 std::optional<NumberType> type_of(std::string_view name) {
   constexpr std::array<std::pair<std::string_view, NumberType>, 13> kTypes{
       {{"F32", NumberType::float32},
@@ -73,7 +73,7 @@ float small_float(std::byte byte, int mantissa_bits) {
   return bits == magnitude ? value : -value;
 }
 
-// Returns the first of these integers that float32 does not hold, as text.
+// Returns, as text, the first of these integers that float32 cannot represent exactly.
 template <class Integer>
 std::optional<std::string> rounded_integer(const std::byte* bytes, std::int64_t count) {
   for (std::int64_t i = 0; i < count; ++i, bytes += sizeof(Integer)) {
@@ -100,7 +100,7 @@ Tensor converted(std::string_view dtype, const std::byte* bytes, std::int64_t co
   return {1, count, std::span<const float>(values), kOnHost};
 }
 
-// Returns the first integer in a piece of an entry that float32 does not hold.
+// Returns the first integer in a chunk of an entry that float32 cannot represent exactly.
 std::optional<std::string> rounded_integer(std::string_view dtype,
                                            std::span<const std::byte> piece) {
   const std::byte* bytes = piece.data();
@@ -154,7 +154,7 @@ std::map<std::string, Tensor> read_tensors(
   return out;
 }
 
-// A matrix has a shape whose first axes multiply to its rows, and whose others to its columns.
+// Checks that the leading stored axes multiply to the matrix's rows, and the rest to its columns.
 void check_stored_shape(const std::string& name, const std::vector<std::int64_t>& axes, Shape own) {
   const auto product = [](auto begin, auto end) {
     return std::accumulate(begin, end, 1.0, [](double all, std::int64_t axis) {
@@ -258,7 +258,8 @@ void save_safetensors_with_shapes(const std::map<std::string, Tensor>& tensors,
         shapes.contains(name) ? shapes.at(name) : std::vector{tensor.rows(), tensor.cols()};
     entries.push_back({name, "F32", axes, std::as_bytes(numbers)});
 
-    // A module refuses a file with another space, but any parameter may be given computed points.
+    // Only stored points record their space. A module rejects a file with another space, but
+    // computed points may be loaded into any parameter.
     const bool is_stored = detail::mark_of(tensor).content == detail::Content::points;
     if (const auto space = is_stored ? detail::space_of(tensor) : std::nullopt) {
       spaces[space->is_lorentz ? "hyperboloids" : "manifolds"][name] = space->curvature;

@@ -15,7 +15,7 @@ struct GradientMutex {
   bool survives_fork() { return std::unique_lock(mutex, std::try_to_lock).owns_lock(); }
 };
 
-// A leaf's next gradient, after all that can fail.
+// A leaf's next gradient, prepared so that storing it cannot fail.
 class Contribution {
  public:
   explicit Contribution(const FoundGradient& found) : leaf_(found.leaf.get()), path_(found.path) {
@@ -34,8 +34,8 @@ class Contribution {
     if (before_.rows != nullptr) rows.push_back(*before_.rows);
     rows.insert(rows.end(), found.rows.begin(), found.rows.end());
     if (found.dense) {
-      // Storage of its own: a gradient may be shared with another leaf or the caller, and what was
-      // found stays as it is for another try.
+      // The new gradient needs its own storage: the incoming one may be shared with another leaf or
+      // the caller, and must stay unchanged for a retry.
       if (before_.dense) {
         next_.dense = before_.dense->add(*found.dense);
       } else if (!rows.empty()) {
@@ -53,7 +53,7 @@ class Contribution {
     for (const RowGradient& part : rows) add_rows(part, *next_.dense);
   }
 
-  // Both with the lock held.
+  // Call both of these functions with the lock held.
   [[nodiscard]] bool is_current() const {
     if (sink_) return leaf_->sink->stores == stores_;
     const bool same = before_.dense ? leaf_->grad && leaf_->grad->is_same(*before_.dense)
@@ -69,7 +69,7 @@ class Contribution {
   }
 
  private:
-  // Few rows stay rows.
+  // Merges sparse gradients. The sum stays sparse if it has few rows.
   void keep_rows(std::span<const RowGradient> parts) {
     RowGradient sum = merged(parts);
     if (sum.values.rows() * kRowGradientShare <= leaf_->shape.rows) {
@@ -97,7 +97,7 @@ StoredGradient stored_gradient(const TensorImpl& leaf) {
 
 void store_gradient(TensorImpl& leaf, StoredGradient gradient) {
   const GradientLock lock;
-  std::swap(leaf.grad, gradient.dense);  // what was there goes with the caller's, after the lock
+  std::swap(leaf.grad, gradient.dense);  // the caller frees the old gradient after unlocking
   std::swap(leaf.row_grad, gradient.rows);
   if (leaf.sink != nullptr) ++leaf.sink->stores;
 }

@@ -13,8 +13,8 @@
 /// Thread-safe accumulation of gradients in leaf tensors.
 namespace spiraltorch::detail {
 
-/// Holds the reentrant lock of all gradients, in leaves and in tapes. Sums are made outside of it,
-/// and made again where another thread was quicker.
+/// Holds the reentrant lock for all gradients, in leaves and in tapes. Sums are computed outside
+/// the lock, and recomputed if another thread changed the gradient first.
 class GradientLock {
  public:
   [[nodiscard]] GradientLock();

@@ -24,7 +24,8 @@ void record_pass(std::span<const FoundGradient> leaves);
 /// and forgets those passes. A parameter appears once for each pass.
 [[nodiscard]] std::vector<Tensor> take_unlisted_since(std::uint64_t count,
                                                       const IsListed& is_listed);
-/// The same for the passes of any thread that also reached a listed parameter.
+/// Works like `take_unlisted_since`, for the passes of any thread that also reached a listed
+/// parameter.
 [[nodiscard]] std::vector<Tensor> take_unlisted_beside(const IsListed& is_listed);
 
 }  // namespace spiraltorch::detail

@@ -40,7 +40,7 @@ SavedForeignMemory::~SavedForeignMemory() {
   Ranges& ranges = PerProcess<Ranges>::get();
   const std::lock_guard lock(ranges.mutex);
   const auto found = std::find(ranges.all.begin(), ranges.all.end(), std::pair(begin_, end_));
-  if (found == ranges.all.end()) return;  // a forked child's list may have begun anew
+  if (found == ranges.all.end()) return;  // the list may have been reset in a forked child
   *found = ranges.all.back();
   ranges.all.pop_back();
 }

@@ -13,7 +13,7 @@ namespace spiraltorch::detail {
 /// in-place changes through tensors are errors.
 inline constexpr std::int64_t kCopiedBytes = std::int64_t{1} << 20;
 
-/// Registers x's memory as saved for a backward pass, while it lives.
+/// Registers x's memory as saved for a backward pass, for the lifetime of the object.
 class SavedForeignMemory {
  public:
   explicit SavedForeignMemory(const Tensor& x);

@@ -8,8 +8,8 @@
 
 namespace spiraltorch::detail {
 
-/// Returns a function that converts the pieces of an entry of real numbers into the tensor's
-/// elements, one after the other. The entry has as many numbers as the tensor.
+/// Returns a function that converts successive chunks of a real-valued entry into the tensor's
+/// elements. The entry has as many numbers as the tensor.
 [[nodiscard]] SafetensorsReader::Take filler_of(const Tensor& tensor, std::string_view dtype);
 
 }  // namespace spiraltorch::detail

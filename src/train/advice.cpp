@@ -58,7 +58,7 @@ std::string advice_on_parameters(std::string_view op, const nn::Module& module,
       known.insert(parameter.identity());
     }
   }
-  std::size_t own = 0;  // counts the optimiser's; the others may belong to a loss
+  std::size_t own = 0;  // counts the optimiser's parameters; others may belong to a loss
   std::size_t trained = 0;
   std::vector<std::string> left;
   for (const auto& [name, parameter] : named) {
@@ -166,7 +166,7 @@ void ClassCounts::add(const Tensor& target) {
 }
 
 std::string ClassCounts::advice(const ClassCounts& training, const ClassCounts& validation) {
-  constexpr double kSure = 7.0;  // with so many expected, none is drawn once in a thousand times
+  constexpr double kSure = 7.0;  // at this expected count, P(none drawn) is about 0.001
   if (training.all_ == 0 || validation.all_ == 0) return {};
   std::vector<std::string> missing;
   for (std::size_t k = 0; k < training.rows_.size(); ++k) {

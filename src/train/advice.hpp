@@ -11,10 +11,10 @@
 #include "spiraltorch/optim/scheduler.hpp"
 #include "spiraltorch/train/stats.hpp"
 
-/// Warnings about a training. Each function named `advice` returns its message, or an empty text.
+/// Warnings about training. Each function named `advice` returns its message, or an empty string.
 namespace spiraltorch::train {
 
-/// Gives the message as a warning of the category `model`, unless it is empty.
+/// Emits the message as a warning of the category `model`, unless it is empty.
 void advise(const std::string& message);
 
 /// Warns of parameters that no optimiser updates.
@@ -25,14 +25,15 @@ void advise(const std::string& message);
 /// Warns if a fit ends after `done` steps, which are only a small part of its schedule.
 [[nodiscard]] std::string advice_on_schedule(const optim::Scheduler& scheduler, std::int64_t done,
                                              std::int64_t batches);
-/// Warns if a schedule counts batches, though each step of several `ranks` takes one for each rank.
-/// The fit ends after `done` steps, of which an epoch has `steps`.
+/// Warns if a schedule counts batches, although each step consumes one batch on each of `ranks`
+/// ranks. The fit ends after `done` steps, and an epoch has `steps`.
 [[nodiscard]] std::string advice_on_ranks(const optim::Scheduler& scheduler, std::int64_t done,
                                           std::int64_t steps, std::int64_t ranks);
 /// Warns of an epoch whose gradients were all 0, though its loss was not.
 [[nodiscard]] std::string advice_on_gradient(std::string_view op, const EpochStats& stats);
-/// Warns of a loss that grew a thousandfold since the first batch. A bounded step is hardly
-/// shorter at a lower rate, and `clip_norm` would turn the bound off.
+/// Warns of a loss that grew a thousandfold since the first batch. The advice differs if
+/// `is_bounded`: a lower learning rate hardly shortens such a step, and `clip_norm` would disable
+/// the bound.
 [[nodiscard]] std::string advice_on_loss(double first, double now, bool is_bounded);
 
 /// Warns that parameters of a hyperbolic model have no tapes, and so take unbounded steps.

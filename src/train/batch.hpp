@@ -1,6 +1,6 @@
 #pragma once
 
-// What training, evaluation and prediction share about a batch: its device, its weight, and the
+// Batch helpers for training, evaluation and prediction: a batch's device, its weight, and the
 // result of a step on it.
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace spiraltorch::train {
 
 struct StepResult {
   double loss = 0.0;
-  double norm = 0.0;  ///< of the gradient, before clipping
+  double norm = 0.0;  ///< the gradient's norm before clipping
   std::optional<BandEnergy> energy{};
   std::int64_t rows = 0;
   double mass = 0.0;           ///< the denominator of the mean loss: see `divisor_of`
@@ -27,8 +27,8 @@ struct StepResult {
   /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
   bool is_hyperbolic = false;  ///< whether the model has a hyperbolic layer
-  bool is_bounded = false;     ///< whether it was the default step of such a model
-  bool lacks_tapes = false;    ///< whether it was, but some parameters took plain steps
+  bool is_bounded = false;     ///< whether a hyperbolic model took the default step
+  bool lacks_tapes = false;    ///< whether a default step left some parameters unbounded
 };
 
 /// Moves a tensor to a device, detached from the graph.
@@ -37,7 +37,7 @@ struct StepResult {
 [[nodiscard]] Batch beside(const Tensor& output, const Tensor& input, const Batch& batch);
 /// The device of a module's parameters, or nothing.
 [[nodiscard]] std::optional<DeviceId> device_of(const nn::Module& module);
-/// `each_output` on a device. Without a device, batches are not moved.
+/// Runs `each_output` on a device. Without a device, batches are not moved.
 void each_output_on(std::optional<DeviceId> device, nn::Module& module, const EpochSource& batches,
                     const VisitOutput& visit);
 /// The number of batches in an epoch, for progress reports; 0 if it is unknown.
@@ -45,12 +45,12 @@ void each_output_on(std::optional<DeviceId> device, nn::Module& module, const Ep
 /// For a cross entropy, reduces output and batch to one row per token that is not ignored, so that
 /// metrics and ranks count the same rows as the loss.
 void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch);
-/// The rows that the loss averages over, or the sum of the weights.
+/// Returns the number of rows that the loss averages over, or the sum of their weights.
 [[nodiscard]] double mass_of(const nn::Loss& loss, const Batch& batch);
 /// The class weights, if they enter the denominator of a batch's mean loss.
 [[nodiscard]] std::span<const double> class_weights_of(const nn::Loss& loss, const Batch& batch);
-/// The denominator of a batch's mean loss: its mass, with the class weights. The loss has
-/// checked the targets.
+/// Returns the denominator of a batch's mean loss: `mass_of`, with the class weights applied. The
+/// loss has checked the targets.
 [[nodiscard]] double divisor_of(const nn::Loss& loss, const Batch& batch);
 /// Locates a batch's first non-finite value, as in "row 3 of the target"; empty if there is none.
 [[nodiscard]] std::string bad_row(const Batch& batch, std::string_view input = "input");

@@ -18,7 +18,7 @@ constexpr double kNone = std::numeric_limits<double>::quiet_NaN();
 
 double ratio(double part, double whole) { return whole > 0 ? part / whole : 0.0; }
 
-// log(eᵃ + eᵇ), which overflows for no a and b.
+// Returns log(eᵃ + eᵇ) without overflow.
 double log_of_sum(double a, double b) {
   const double top = std::max(a, b);
   return std::isinf(top) ? top : top + std::log1p(std::exp(std::min(a, b) - top));
@@ -48,7 +48,7 @@ struct Tally {
   double right = 0.0;
   double said = 0.0;
   double truth = 0.0;
-  bool occurs = false;  // in targets or predictions, with whatever weight
+  bool occurs = false;  // in targets or predictions, even with weight 0
 };
 
 class Counted final : public ClassMetric {
@@ -155,7 +155,7 @@ class LogLoss final : public ClassMetric {
   }
 
  private:
-  // -Σ t·log softmax(z); one column z is the logits (0, z).
+  // Returns -Σ t·log softmax(z). A single column z represents the logits (0, z).
   static double loss_of(const ClassRows& rows, std::int64_t i) {
     const float* z = rows.scores.get() + i * rows.cols;
     const std::int64_t truth = rows.truth[at(i)];
@@ -317,7 +317,8 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   rows.truth = classes_in(name_, where + "target, ", batch.target, classes);
   rows.weights = weights_in(name_, where + "weight, ", batch, rows.count);
   rows.scores = as_logits(prediction);
-  const bool needs_logits = rows.cols == 1 || name_ == "log_loss";  // the others need the argmax
+  // other metrics need only the argmax
+  const bool needs_logits = rows.cols == 1 || name_ == "log_loss";
   if (needs_logits && marked_scores(prediction) == Scores::logits) {
     seen_.add(rows.scores.get(), rows.count, rows.cols);
   }

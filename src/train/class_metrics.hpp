@@ -54,8 +54,8 @@ class ClassMetric : public Metric {
   std::int64_t batches_ = 0;
 };
 
-/// Throws unless `from` can be merged into `into`: `same` says that their kinds match, and they
-/// must be distinct objects.
+/// Throws unless `from` can be merged into `into`: they must be distinct objects of the same kind,
+/// which `same` indicates.
 void check_merge(const Metric& into, const Metric& from, bool same);
 
 /// The classification metric with this name, or null.

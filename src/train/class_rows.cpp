@@ -156,7 +156,7 @@ std::int64_t first_invalid_score(const Tensor& outputs, Scores scores) {
     const float* row = numbers.get() + i * cols;
     if (std::all_of(row, row + cols, is_finite)) continue;
 
-    // One column of log-probabilities leaves the whole probability to class 0.
+    // With one column of log-probabilities, −∞ is valid: class 0 then has probability 1.
     const bool has_other_class = std::any_of(row, row + cols, is_finite) ||
                                  (cols == 1 && scores == Scores::log_probabilities);
     const bool may_mask = scores != Scores::probabilities && has_other_class;

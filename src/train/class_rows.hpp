@@ -30,18 +30,18 @@ namespace spiraltorch::train {
 /// Throws `non_finite` with the row and column of a value that is not finite.
 void check_numbers(std::string_view op, std::string_view where, const Tensor& x);
 
-/// What outputs are by their mark. Those without one are logits.
+/// Returns the kind of scores that the outputs are marked with. Unmarked outputs are logits.
 [[nodiscard]] Scores marked_scores(const Tensor& outputs);
 
-/// Returns the position of the first score that no class can have, or -1. Among the logits or
-/// log-probabilities of several classes, −∞ masks a class, if the row has a finite number too.
+/// Returns the index of the first invalid score, or -1. Among the logits or log-probabilities of
+/// several classes, −∞ masks a class, if the row has a finite number too.
 [[nodiscard]] std::int64_t first_invalid_score(const Tensor& outputs, Scores scores);
-/// Throws `non_finite` with the row and column of that score.
+/// Throws `non_finite` with the row and column of the first invalid score.
 void check_class_scores(std::string_view op, std::string_view where, const Tensor& outputs,
                         Scores scores);
 
-/// Detects probabilities without a mark, such as a clamped sigmoid or a mean of several. As logits
-/// of one column, they would put every row into class 1.
+/// Detects unmarked probabilities, such as a clamped sigmoid or a mean of several sigmoids. Read as
+/// one column of logits, they would put every row into class 1.
 class LogitsSeen {
  public:
   void add(const float* scores, std::int64_t rows, std::int64_t cols);

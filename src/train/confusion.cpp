@@ -339,9 +339,9 @@ ConfusionMatrix confusion_matrix(const Prediction& prediction, const DataLoader&
                                  std::int64_t ignore_index) {
   const std::vector<std::int64_t> said = prediction.classes();
   std::vector<std::string> names = names_for(prediction);
-  // Another table may number its classes otherwise.
+  // The targets' table may number its classes differently.
   const auto& encoding = targets.encoding();
-  // Names that include none of its classes are the prediction's own names for them.
+  // If no name is one of that table's classes, the names are only the prediction's own labels.
   const bool by_name = !prediction.names().empty() && encoding != nullptr &&
                        std::ranges::find_first_of(names, encoding->classes()) != names.end();
   const auto classes = std::ssize(by_name ? encoding->classes() : names);

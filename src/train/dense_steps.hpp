@@ -20,8 +20,9 @@
 
 namespace spiraltorch::train {
 
-/// A training of linear layers with plain activations, a plain loss, and an optimiser of exactly
-/// their parameters. Callbacks may change any of these, so it is checked before each launch.
+/// A training run of linear layers with plain activations, a plain loss, and an optimiser of
+/// exactly their parameters. Callbacks may change any of these, so they are checked before each
+/// launch.
 class DenseSteps {
  public:
   [[nodiscard]] static std::optional<DenseSteps> find(const nn::Module& module,
@@ -29,7 +30,7 @@ class DenseSteps {
                                                       optim::Optimizer* optimizer, DeviceId device);
   /// Whether the GPU supports this network with a batch of this size.
   [[nodiscard]] bool serves(const Batch& batch) const { return outline_for(batch).has_value(); }
-  /// Takes one step for each of the first batches, possibly none. It stops at an invalid batch
+  /// Takes one step for each of the leading batches, possibly none. It stops at an invalid batch
   /// without throwing, so that the ordinary step reports the error.
   [[nodiscard]] std::vector<dense::Figures> take(std::span<const Batch> batches,
                                                  std::optional<double> clip_norm) const;
@@ -53,11 +54,11 @@ class DenseSteps {
   DeviceId device_{};
 };
 
-/// A source may reuse one tensor for every batch. So a waiting batch is copied if it is on the
-/// host, and protected against in-place changes if it is on a GPU.
+/// Batches that were read ahead. A source may reuse one tensor for every batch, so a waiting batch
+/// is copied if it is on the host, and protected against in-place changes if it is on a GPU.
 class DrawnBatches {
  public:
-  /// How many batches to draw at most, given the first.
+  /// Returns the maximum number of batches to read ahead, given the first.
   using Most = std::function<std::int64_t(const Batch& first)>;
 
   DrawnBatches(NextBatch next, Most most);

@@ -59,7 +59,7 @@ void warn_of_unused(const FitTableOptions& o) {
 
 Loaders parts_of(const Table& table, const FitTableOptions& o) {
   if (!o.test_rows.empty()) {
-    // The options name the test rows, but a table's parts are given by the training rows.
+    // The options list the test rows, but a table is split by listing its training rows.
     std::vector<bool> tests(static_cast<std::size_t>(table.rows()));
     for (const std::int64_t row : o.test_rows) {
       if (row < 0 || row >= table.rows() || tests[static_cast<std::size_t>(row)]) {
@@ -117,7 +117,7 @@ std::vector<optim::ParamGroup> groups_of(const TableModel& model, const FitTable
 History teach(const std::shared_ptr<TableModel>& model, const Loaders& loaders,
               const nn::Loss& loss, const FitTableOptions& o) {
   const std::int64_t rows = *loaders.first.len();
-  const std::int64_t ranks = distributed::current().world_size();  // they divide each batch
+  const std::int64_t ranks = distributed::current().world_size();  // the ranks split each batch
   const std::int64_t size = (o.batch_size.value_or(batch_size_for(rows)) - 1) / ranks + 1;
   const std::int64_t steps = ((rows + size - 1) / size + ranks - 1) / ranks;
   const std::int64_t epochs = o.epochs.value_or(epochs_for(steps));
@@ -181,7 +181,7 @@ std::string words(std::string name) {
   return name;
 }
 
-// Says which classes "f1" covers. With two, the other class's value may be the one that matters.
+// Describes which classes "f1" covers. With two classes, the user may want the other one's F1.
 std::string scope_of_f1(const TableReport& report) {
   if (!report.positive_class || !report.confusion) return " (macro average over the classes)";
   const double precision = report.confusion->precision()[0], recall = report.confusion->recall()[0];

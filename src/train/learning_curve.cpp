@@ -40,14 +40,14 @@ class CurveScale {
     most_ = std::log10(most_);
   }
 
-  /// NaN for what is not finite.
+  /// Returns a value's height, or NaN if the value is not finite.
   [[nodiscard]] double height(double value) const {
     if (!std::isfinite(value)) return kGap;
     const double at = in_tens_ ? std::log10(value) : value;
     return most_ > least_ ? std::clamp((at - least_) / (most_ - least_), 0.0, 1.0) : 0.5;
   }
 
-  /// The number at a height.
+  /// Returns the value at a height.
   [[nodiscard]] double value(double height) const {
     const double at = least_ + height * (most_ - least_);
     return in_tens_ ? std::pow(10.0, at) : at;
@@ -76,7 +76,7 @@ std::vector<double> in_pieces(const std::vector<double>& values, std::size_t mos
   return out;
 }
 
-// Whether any of them is finite.
+// Whether any of the values is finite.
 bool has_finite(const std::vector<double>& values) {
   return std::any_of(values.begin(), values.end(), [](double v) { return std::isfinite(v); });
 }

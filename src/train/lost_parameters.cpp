@@ -11,7 +11,8 @@
 namespace spiraltorch::train {
 namespace {
 
-// A module may never take another step, for example if a loop builds a new container each time.
+// Limits the wait for a module's next step, which may never come, for example if a loop builds a
+// new container each time.
 constexpr int kMostOtherSteps = 64;
 
 bool may_be_lost(const nn::Parameter& parameter) {
@@ -45,7 +46,7 @@ std::string advice_on_lost(std::string_view op, const std::vector<Shape>& shapes
 
 std::string LostParameters::after_step(std::string_view op, const nn::Module& module,
                                        const std::vector<Tensor>& unlisted) {
-  // Judge the suspects of an earlier step.
+  // Check whether the suspects of an earlier step are lost.
   if (!suspects_.empty()) {
     if (module.instance_number() != module_number_ && ++other_steps_ < kMostOtherSteps) {
       return {};
@@ -55,7 +56,7 @@ std::string LostParameters::after_step(std::string_view op, const nn::Module& mo
     }
   }
 
-  // Note those of this step.
+  // Record the suspects of this step.
   for (const Tensor& leaf : unlisted) {
     if (const auto parameter = nn::Parameter::of(leaf); parameter && may_be_lost(*parameter)) {
       suspects_.push_back({*parameter, changes_of(*parameter)});

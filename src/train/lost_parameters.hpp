@@ -10,27 +10,27 @@
 
 namespace spiraltorch::train {
 
-/// A backward pass may rightly reach another network, as a generator's reaches the discriminator.
-/// So an unlisted parameter counts as lost only if, by the module's next step, it has no tape, was
-/// never given to an optimiser, and has not changed.
+/// A backward pass may legitimately reach another network, as a generator's reaches the
+/// discriminator. So an unlisted parameter counts as lost only if, by the module's next step, it
+/// has no tape, was never given to an optimiser, and has not changed.
 class LostParameters {
  public:
   /// Takes the unlisted parameters that a step's backward passes reached. Returns a warning, or an
-  /// empty text.
+  /// empty string.
   [[nodiscard]] std::string after_step(std::string_view op, const nn::Module& module,
                                        const std::vector<Tensor>& unlisted);
 
  private:
   struct Suspect {
     nn::Parameter parameter;
-    std::uint64_t changes;  ///< of its storage, when it was found
+    std::uint64_t changes;  ///< its storage's change count when it was found
   };
   /// Returns the shapes of the suspects that are lost, and forgets all suspects.
   [[nodiscard]] std::vector<Shape> take_lost(const nn::Module& module);
 
   std::vector<Suspect> suspects_;
-  std::uint64_t module_number_ = 0;  ///< of the module in whose step they were found
-  int other_steps_ = 0;              ///< of other modules since then
+  std::uint64_t module_number_ = 0;  ///< identifies the module whose step found the suspects
+  int other_steps_ = 0;              ///< steps of other modules since then
 };
 
 }  // namespace spiraltorch::train

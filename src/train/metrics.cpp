@@ -54,7 +54,7 @@ class MeasuredMetric final : public Metric {
     return std::make_unique<MeasuredMetric>(name_, measure_, higher_);
   }
   void update(const Tensor& prediction, const Batch& batch) override {
-    // These are copies, since a source may reuse its memory.
+    // Copy the tensors, since a source may reuse its memory.
     Tensor said = prediction.detach().clone().to({});
     targets_.push_back(batch.target.detach().clone().to({}));
     predictions_.push_back(std::move(said));
@@ -78,7 +78,7 @@ class MeasuredMetric final : public Metric {
   std::vector<Tensor> targets_;
 };
 
-// Rows by class, grown as classes are met.
+// The number of rows in each class. It grows as new classes appear.
 class ClassCounts {
  public:
   ClassCounts(std::optional<std::int64_t> classes, std::int64_t ignored)

@@ -30,7 +30,7 @@ std::optional<TableEncoding> stored_encoding(const nn::Module& module) try {
   if (!detail::has_table_encoding(module)) return {};
   return table_encoding_of(module);
 } catch (const FormatError&) {
-  return {};  // the user keeps something else under that key
+  return {};  // the user stores something else under this key
 }
 
 // A module without an encoding continues the task of a part that was trained on the same table.
@@ -63,8 +63,8 @@ EpochSource in_encoding_of(std::string_view op, const nn::Module& module,
   return batches;
 }
 
-// Returns the number of the module's outputs for a batch of the loader, or nothing if it refuses
-// it.
+// Returns the module's number of outputs for a batch of the loader, or nothing if the module
+// rejects the batch.
 std::optional<std::int64_t> outputs_for(nn::Module& module, const DataLoader& loader) {
   std::optional<std::int64_t> columns;
   const auto batch = loader.prefetch(0).at_epoch(0).next();
@@ -75,7 +75,7 @@ std::optional<std::int64_t> outputs_for(nn::Module& module, const DataLoader& lo
   } catch (const Interrupted&) {
     throw;
   } catch (const std::exception&) {
-    return {};  // training raises it again, unless the width of the input was the cause
+    return {};  // training throws the error again, unless the input's width caused it
   }
   return columns;
 }
@@ -85,7 +85,8 @@ bool is_head_for(std::optional<std::int64_t> outputs, const TableEncoding& encod
   return classes > 0 && (outputs == classes || (outputs == 1 && classes == 2));
 }
 
-// Refuses more classes than the module has outputs for, which would fail only after some steps.
+// Rejects more classes than the module has outputs, which would otherwise fail only after some
+// steps.
 void check_room_for_classes(std::string_view op, nn::Module& module, const Encodings& both,
                             const DataLoader& loader, const std::string& obstacle) {
   const std::size_t known = both.of_module.classes().size(),
@@ -114,8 +115,8 @@ std::optional<DataLoader> to_continue(std::string_view op, nn::Module& module,
     return {};
   }
 
-  // The module may have got a first or last layer of the table's size. A loader with a `map` is not
-  // tried, since its function may draw random numbers.
+  // The module's first or last layer may have been replaced to fit the new table. A loader with a
+  // `map` is not probed, since its function may draw random numbers.
   const bool has_same_sizes = both.of_module.width() == both.of_loader.width() &&
                               both.of_module.classes().size() == both.of_loader.classes().size();
   if (has_same_sizes || given.encoding() == nullptr) return loader;
@@ -151,13 +152,13 @@ EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource&
   const auto both = is_new_encoding ? std::nullopt : encodings_of(module, batches);
   if (both && table::has_same_task(*batches.loader(), both->of_module)) {
     if (const auto loader = to_continue(op, module, *both, *batches.loader())) {
-      // The encoding may be that of a part, or of the model that this one is a slice of.
+      // The encoding may come from a submodule, or from the model that this one is a slice of.
       if (!module.metadata().contains("classes")) describe_table(module, both->of_module);
       return *loader;
     }
   }
 
-  // Begin a new one.
+  // Begin a new task.
   describe_text(module, batches);
   if (encoding != nullptr) describe_table(module, *encoding);
   return batches;

@@ -1,4 +1,4 @@
-// A module that was trained on a table gets the rows of later tables in its own encoding.
+// Re-encodes later tables with the encoding of the table that a module was trained on.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,7 @@ namespace spiraltorch::train {
 /// as they are.
 [[nodiscard]] EpochSource to_evaluate(std::string_view op, const nn::Module& module,
                                       const EpochSource& batches);
-/// The same for the inputs alone.
+/// Works like `to_evaluate`, but encodes only the inputs.
 [[nodiscard]] EpochSource to_predict(std::string_view op, const nn::Module& module,
                                      const EpochSource& batches);
 

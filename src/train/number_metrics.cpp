@@ -21,7 +21,7 @@ struct Moments {
   double weight = 0.0;
   double absolute = 0.0;  // Σw·|p - t|
   double squares = 0.0;   // Σw·(p - t)²
-  double mean = 0.0;      // of the targets
+  double mean = 0.0;      // the mean of the targets
   double spread = 0.0;    // Σw·(t - mean)²
 
   void add(double prediction, double target, double w) {

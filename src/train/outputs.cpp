@@ -26,7 +26,7 @@ struct Evaluation {
   std::vector<nn::SavedMode> modes{};
 };
 
-// Keeps a module in evaluation mode while it lives, also if several threads evaluate it.
+// Keeps a module in evaluation mode for the object's lifetime, even if several threads evaluate it.
 class Evaluated : NonCopyable {
  public:
   explicit Evaluated(nn::Module& module) : module_(&module) {
@@ -42,7 +42,7 @@ class Evaluated : NonCopyable {
     }
   }
   ~Evaluated() { leave(); }
-  /// Restores the flags. It throws what an overridden `train` throws.
+  /// Restores the flags. Exceptions from an overridden `train` propagate.
   void put_back() {
     const auto turn = door().take_turn();
     if (std::exchange(inside_, false)) {
@@ -52,7 +52,7 @@ class Evaluated : NonCopyable {
         running().erase(own);
       }
     }
-    // `train` also sets submodules, so owners go first, and each module ends with its own flag.
+    // `train` also sets submodules, so parents go first, and each module ends with its own flag.
     while (!modes_.empty()) {
       const nn::SavedMode mode = modes_.back();
       modes_.pop_back();

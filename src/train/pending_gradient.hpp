@@ -1,4 +1,4 @@
-// The gradient that a parameter has gathered for its next step, as a part of a checkpoint.
+// The gradient that a parameter has accumulated for its next step, as a part of a checkpoint.
 #pragma once
 
 #include <optional>
@@ -10,8 +10,8 @@ namespace spiraltorch::train {
 
 struct PendingGradient {
   Tensor values;  ///< in the parameter's shape
-  /// If the gradient is of few rows, a column with 1 for each of them. A lazy optimiser leaves the
-  /// other rows alone.
+  /// For a sparse gradient, a column with 1 for each of its rows. A lazy optimiser skips the other
+  /// rows.
   std::optional<Tensor> rows{};
   GradientPath path{};
 };
@@ -19,7 +19,7 @@ struct PendingGradient {
 /// Returns nothing if the parameter has no gradient, or one that an optimiser has used or refused.
 /// It leaves the gradient as it is.
 [[nodiscard]] std::optional<PendingGradient> pending_gradient(const nn::Parameter& parameter);
-/// Replaces the parameter's gradient. The values are on its device.
+/// Replaces the parameter's gradient. The values are on the parameter's device.
 void set_pending_gradient(nn::Parameter& parameter, const PendingGradient& gradient);
 
 }  // namespace spiraltorch::train

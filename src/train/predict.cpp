@@ -97,7 +97,8 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
                         [&outputs](const Tensor& output, const Batch& batch) {
                           const Tensor here = output.detach().to({});
                           const bool is_input =
-                              here.buffer() == batch.input.buffer();  // which its owner may change
+                              // the input's owner may change it
+                              here.buffer() == batch.input.buffer();
                           outputs.push_back(is_input ? here.clone() : here);
                         });
   require(!outputs.empty(), Errc::empty_input, "predict", "rows must not be empty");

@@ -104,8 +104,8 @@ std::vector<std::string> Prediction::labels() const {
   return out;
 }
 
-// Softmax in double, of the logits (0, z) where there is one column. Log-probabilities of several
-// classes are logits, as they are for the losses and metrics.
+// Computes the softmax in double; a single column z represents the logits (0, z). Log-probabilities
+// of several classes are treated as logits, as in the losses and metrics.
 std::vector<double> Prediction::shares(std::int64_t row) const {
   const std::int64_t cols = outputs_.cols();
   const auto scores = outputs_.host();

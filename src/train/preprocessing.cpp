@@ -22,8 +22,8 @@ namespace {
 
 constexpr const char* kTextEncodingKey = "text_encoding";
 
-// The encodings that were used last, by their texts. So a change of a module's metadata takes
-// effect at once, and copies of a model share an entry.
+// A cache of recently parsed encodings, keyed by their text. A change of a module's metadata
+// therefore takes effect at once, and copies of a model share an entry.
 template <class Encoding>
 class ParsedEncodings {
  public:
@@ -113,7 +113,7 @@ void train::warn_of_raw_numbers(const nn::Module& module, const Tensor& rows) {
   try {
     column = table::column_of_raw_numbers(parsed_table_encoding(*json), rows);
   } catch (const FormatError&) {
-    return;  // the user keeps something else under this key
+    return;  // the user stores something else under this key
   }
   if (!column) return;
   warn_data(text("[predict] rows: got numbers on the scale of the raw table, as in the column '",

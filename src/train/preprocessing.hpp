@@ -13,7 +13,8 @@
 
 namespace spiraltorch::train {
 
-/// `find_type` for a final class, at a tenth of the cost, which a prediction for one row notices.
+/// Works like `find_type` for a final class, at a tenth of the cost, which matters for one-row
+/// predictions.
 template <class Layer>
 [[nodiscard]] const Layer* as_layer(const nn::Module& module) noexcept {
   static_assert(std::is_final_v<Layer>);
@@ -25,17 +26,17 @@ template <class Layer>
 /// there is none.
 [[nodiscard]] const std::string* input_metadata(const nn::Module& module, const std::string& key);
 
-/// Parses a table's encoding, unless it is among those that were parsed last.
+/// Parses a table's encoding, or returns it from a cache of recent ones.
 [[nodiscard]] dataset::TableEncoding parsed_table_encoding(const std::string& json);
 
 /// Stores the encoder of a loader of `from_text` in the module. Warns if it replaces another one.
 void describe_text(nn::Module& module, const EpochSource& batches);
 
-/// Warns if the loader encodes texts otherwise than the module's training did.
+/// Warns if the loader encodes texts differently from the module's training.
 void warn_of_other_text_encoding(std::string_view op, const nn::Module& module,
                                  const EpochSource& batches);
 
-/// Warns if the module expects standardised numbers, and the rows plainly are raw.
+/// Warns if the module expects standardised numbers, and the rows are clearly unscaled.
 void warn_of_raw_numbers(const nn::Module& module, const Tensor& rows);
 
 }  // namespace spiraltorch::train

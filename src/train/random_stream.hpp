@@ -22,7 +22,7 @@ class RandomStream {
   /// Overwrites a parameter with uniform numbers in [-bound, bound), or standard normal ones.
   void fill_uniform(Tensor parameter, double bound);
   void fill_normal(Tensor parameter);
-  /// 0 with probability p, else 1/(1 - p). Each rank gets other masks.
+  /// Returns a mask of 0 with probability p, and else 1/(1 - p). Each rank gets different masks.
   [[nodiscard]] Tensor dropout_mask(const Tensor& like, double p, int rank);
 
  private:

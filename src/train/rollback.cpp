@@ -34,7 +34,7 @@ void SavedStatistics::save() {
   for (auto& [buffer, saved] : buffers_) saved = buffer.clone();
 }
 
-// A graph reads the statistics only of a layer that does not update them.
+// Statistics that a graph has saved are skipped: only a layer that does not update them saves them.
 void SavedStatistics::restore() {
   const NoGrad guard;
   const NoInterrupt whole;

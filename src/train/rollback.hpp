@@ -11,14 +11,15 @@
 
 namespace spiraltorch::train {
 
-/// What a trainer sets before its first step: the modes, and the encoding in the metadata.
+/// Saves the state that a trainer sets before its first step: the modes, and the encoding in the
+/// metadata.
 class SavedSettings {
  public:
   explicit SavedSettings(nn::ModulePtr module);
   void restore() const;
 
  private:
-  std::vector<nn::ModulePtr> modules_;  // the model last; a callback may remove a part from it
+  std::vector<nn::ModulePtr> modules_;  // the model is last; a callback may remove a submodule
   std::vector<nn::SavedMode> modes_;
   std::map<std::string, std::string> metadata_;
 };

@@ -23,7 +23,8 @@ namespace spiraltorch::train {
 /// mean weight of all training rows: a batch's own sum of weights would cancel a rare heavy row's.
 class TableLoss final : public nn::Loss {
  public:
-  /// `weights`: `weight_by_class` of the `rows` training rows. `balanced`: classes count equally.
+  /// `weights` is `weight_by_class` of the `rows` training rows. With `balanced`, all classes count
+  /// equally.
   TableLoss(const dataset::EncodedTarget& target, const std::vector<double>& weights,
             std::int64_t rows, bool balanced);
 
@@ -49,9 +50,9 @@ class TableLoss final : public nn::Loss {
                                         const Tensor* weight) const;
 
   std::unique_ptr<nn::Loss> inner_;
-  double unit_ = 1.0;  // the factor of predictions and targets
+  double unit_ = 1.0;  // the scale factor for predictions and targets
   double mean_weight_;
-  std::vector<double> class_weights_;  // none unless balanced
+  std::vector<double> class_weights_;  // empty unless balanced
 };
 
 }  // namespace spiraltorch::train

@@ -44,7 +44,7 @@ void check(const TableModelOptions& options) {
        text("dropout: got ", options.dropout, ", expected a value in [0, 1)"));
 }
 
-// Wide enough to tell the categories apart, narrow enough to be learnt from few rows each.
+// Returns a width that separates the categories, but can be learned from few rows per category.
 std::int64_t embedding_width(std::size_t categories) {
   constexpr double kMost = 32.0;
   return static_cast<std::int64_t>(
@@ -197,7 +197,8 @@ std::shared_ptr<TableModel> TableModel::open(const std::string& path) {
     throw FormatError("open", text("file '", path, "', metadata '", kModel, "': got ", error.what(),
                                    ", expected hidden and dropout"));
   }
-  // The initial weights are replaced at once, and take no numbers of the process-wide generator.
+  // The initial weights are replaced at once, so they are not drawn from the process-wide
+  // generator.
   auto model = train::SeededTableModel(TableEncoding::from_json(entry(kTable)), options, 0).model();
   model->load_state_dict(file.tensors);
   nn::set_metadata_of(*model, file.modules);  // including metadata that others have added

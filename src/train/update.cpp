@@ -70,7 +70,8 @@ void Update::list_parameters() {
   std::ranges::sort(identities_);
 }
 
-// The optimiser updates them too, so they are measured and clipped with the module's.
+// Adds the optimiser's parameters from outside the module, so that they are measured and clipped
+// too.
 void Update::add_foreign_parameters() {
   std::set<std::uintptr_t> known;
   for (const auto& parameter : parameters_) known.insert(parameter.identity());
@@ -92,7 +93,8 @@ detail::IsListed Update::is_listed() const {
       [this](std::uintptr_t identity) { return std::ranges::binary_search(identities_, identity); };
 }
 
-// The parts of a model may have had backward passes of their own, and a frozen layer has none.
+// Checks each gradient's path, since submodules may have had separate backward passes. Frozen
+// layers get no gradient, so they are tracked separately.
 bool Update::is_of_hyperbolic_model() const {
   return has_frozen_hyperbolic_layer_ || std::ranges::any_of(parameters_, [](const auto& p) {
            return pending_path(p).has_hyperbolic_layer;
@@ -155,7 +157,7 @@ void Update::apply(StepResult& result) {
   clear();
 }
 
-// All that may refuse comes first: either every parameter takes its step, or none.
+// All checks come first, so that either every parameter takes its step, or none does.
 void Update::step_tapes(bool is_bounded) {
   std::vector<std::pair<Hypergrad*, detail::TapeStep>> steps;
   for (const nn::Parameter& parameter : on_tape_) {
@@ -176,8 +178,8 @@ void Update::clear() {
   if (foreign_) options_.optimizer->zero_grad();
 }
 
-// Parameters of a loss, or of layers that the module does not tell of, have gradients; those of a
-// former network have none.
+// Parameters of a loss, or of layers that the module does not list, have gradients. Parameters of a
+// previous network have none.
 void Update::check_reached() const {
   const auto own = options_.optimizer->parameters();
   if (std::ranges::none_of(own, [](const auto& p) { return p.grad().has_value(); })) {

@@ -1,4 +1,4 @@
-// What follows the backward passes of a step: clipping, the update, and clearing the gradients.
+// The work after a step's backward passes: clipping, the update, and clearing the gradients.
 #pragma once
 
 #include <cstdint>
@@ -15,25 +15,25 @@
 
 namespace spiraltorch::train {
 
-/// The path of the gradient that a parameter has now, in its tape or in itself.
+/// Returns the path of a parameter's current gradient, whether it is stored in a tape or not.
 [[nodiscard]] GradientPath pending_path(const nn::Parameter& parameter);
 
-/// Updates a module whose parts stay what they are meanwhile.
+/// Updates a module's parameters. The module's structure must not change meanwhile.
 class Update {
  public:
   /// `op` names the call in errors.
   Update(std::string_view op, const nn::Module& module, const TrainerOptions& options,
          std::shared_ptr<const double> fallback_rate);
 
-  /// Takes note of parameters that were frozen or unfrozen since, for example by a callback.
+  /// Picks up parameters that have been frozen or unfrozen, for example by a callback.
   void refresh();
 
   [[nodiscard]] const nn::NamedParameters& named() const noexcept { return named_; }
-  /// The parameters that require gradients: the module's, then the optimiser's others.
+  /// The parameters that require gradients: the module's, then the optimiser's remaining ones.
   [[nodiscard]] const std::vector<nn::Parameter>& parameters() const noexcept {
     return parameters_;
   }
-  /// Tells whether a parameter is one of these. The function must not outlive this object.
+  /// Returns a predicate for membership in `parameters()`. It must not outlive this object.
   [[nodiscard]] detail::IsListed is_listed() const;
   [[nodiscard]] bool has_tapes() const noexcept { return !on_tape_.empty(); }
   /// Whether it trains parameters of the module and no others.
@@ -47,7 +47,7 @@ class Update {
 
   /// Sets the gradient's norm in `result`. Throws `non_finite`, in which `what` names that norm.
   void measure(StepResult& result, std::string_view what) const;
-  /// Clips, updates and clears. `result` has the gradient's finite norm. When it throws, only
+  /// Clips, updates and clears. `result` has the gradient's finite norm. If it throws, only
   /// gradients may have changed.
   void apply(StepResult& result);
   /// Sets the gradients to zero.
@@ -58,7 +58,7 @@ class Update {
   void add_foreign_parameters();
   [[nodiscard]] bool is_of_hyperbolic_model() const;
   void step_tapes(bool is_bounded);
-  /// `invalid_value` where the optimizer has nothing that has a gradient.
+  /// Throws `invalid_value` if none of the optimiser's parameters has a gradient.
   void check_reached() const;
 
   std::string_view op_;
@@ -66,15 +66,16 @@ class Update {
   const TrainerOptions& options_;
   std::shared_ptr<const double> fallback_rate_;
   nn::NamedParameters named_;
-  std::vector<bool> is_trained_;       ///< for each of `named_`
-  nn::NamedParameters foreign_named_;  ///< by their positions in the optimiser
+  std::vector<bool> is_trained_;       ///< one flag for each entry of `named_`
+  nn::NamedParameters foreign_named_;  ///< named by their indices in the optimiser
   std::vector<nn::Parameter> parameters_;
-  std::vector<std::uintptr_t> identities_;  ///< of `parameters_`, sorted
+  std::vector<std::uintptr_t> identities_;  ///< the sorted identities of `parameters_`
   std::vector<nn::Parameter> on_tape_;
   bool has_frozen_hyperbolic_layer_ = false;
-  bool foreign_ = false;  ///< whether the optimizer has parameters beside the module's
-  bool reaches_ = true;   ///< whether it has any of the module's, or a batch gave it a gradient
-  std::unique_ptr<optim::SGD> fallback_;  ///< of the parameters without tape
+  bool foreign_ = false;  ///< whether the optimiser has parameters outside the module
+  /// whether the optimiser has any of the module's parameters, or got a gradient from a batch
+  bool reaches_ = true;
+  std::unique_ptr<optim::SGD> fallback_;  ///< updates the parameters without a tape
 };
 
 }  // namespace spiraltorch::train

@@ -15,13 +15,13 @@ constexpr Colour kWhite{255, 255, 255};
 constexpr Colour kFirst{40.8, 107.1, 183.6};
 constexpr Colour kLast{216.75, 89.25, 40.8};
 constexpr double kMargin = 24.0;
-constexpr double kLeastTop = 1e-30;  // a density that was emptied since is drawn as nothing
+constexpr double kLeastTop = 1e-30;  // a density that was later zeroed is drawn as empty
 
 std::string stage_name(const BarycenterIntermediate& stage) {
   return text("α = ", stage.interpolation);
 }
 
-// The largest value of each of at most `most` pieces of a row.
+// Splits a row into at most `most` pieces, and returns the maximum of each.
 std::vector<double> outline(std::span<const float> density, std::size_t most) {
   std::vector<double> out(std::min(density.size(), most), 0.0);
   for (std::size_t i = 0; i < density.size(); ++i) {
@@ -70,8 +70,8 @@ Svg curves(const std::vector<BarycenterIntermediate>& stages, std::size_t cells)
   return out;
 }
 
-// Means over blocks of cells, so that no side has more than `most`. Each axis has blocks of its
-// own: what lies in different rows of a long grid stays apart.
+// Means over blocks of cells, so that no side has more than `most`. Each axis has its own block
+// size, so the rows of a long, narrow grid are not merged.
 struct Map {
   std::size_t rows, cols;
   std::vector<double> values;
@@ -95,7 +95,7 @@ Map shrunk(const Tensor& density, std::size_t most) {
   return out;
 }
 
-// Cells of one shade beside each other are one rectangle, which keeps files small.
+// Adjacent cells of one shade are merged into one rectangle, which keeps files small.
 void draw_map(Svg& out, const Map& map, Svg::Point corner, Svg::Point cell, const Colour& colour) {
   constexpr double kShades = 16.0;
   const double top = std::max(kLeastTop, *std::max_element(map.values.begin(), map.values.end()));
@@ -118,7 +118,7 @@ void draw_map(Svg& out, const Map& map, Svg::Point corner, Svg::Point cell, cons
 
 Svg maps(const std::vector<BarycenterIntermediate>& stages) {
   constexpr double kSide = 128.0;
-  constexpr double kLeastSide = 16.0;  // of long grids, whose rows would be hairlines
+  constexpr double kLeastSide = 16.0;  // keeps the rows of long grids visible
   constexpr double kGap = 16.0;
   std::vector<Map> all;
   all.reserve(stages.size());
@@ -151,7 +151,7 @@ Svg bars(const std::vector<BarycenterIntermediate>& stages, const Tensor& colors
     const double y = kMargin + kHeight * static_cast<double>(k);
     out.label({kMargin, y + 20.0}, stage_name(stages[k]), kQuiet);
     const auto density = stages[k].density.data();
-    // Slivers are left out, and the others fill the bar.
+    // Values below 5% of the maximum are omitted, and the rest fill the bar.
     const float least = 0.05F * *std::max_element(density.begin(), density.end());
     const auto seen = [least](float v) { return v >= least ? static_cast<double>(v) : 0.0; };
     double sum = 0.0;

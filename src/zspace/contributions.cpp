@@ -29,27 +29,28 @@ std::int64_t column_for(std::string_view op, std::span<const double> row,
   fail(Errc::out_of_range, op, text("output: got ", *output, ", expected 0 to ", cols - 1));
 }
 
-// Half of the .001 that is promised. Where the answer changes by less than 1, its changes count.
+// Half of the documented tolerance of 0.001. If the output changes by less than 1, the tolerance is
+// relative to that change, down to kSmallestChange.
 constexpr double kAim = 5e-4;
 constexpr double kSmallestChange = 0.1;
-// What float32 loses in a model's answer, as a share of it.
+// The relative rounding error of a model's float32 output.
 constexpr double kRounding = 4e-7;
 constexpr std::size_t kFurtherCalls = 2000;
 constexpr int kRounds = 16;
-// Gauss and Legendre's rule of three nodes on [-1, 1].
+// Three-point Gauss-Legendre quadrature on [-1, 1].
 constexpr std::array<double, 3> kNodes{-0.7745966692414834, 0.0, 0.7745966692414834};
 constexpr std::array<double, 3> kWeights{5.0 / 9.0, 8.0 / 9.0, 5.0 / 9.0};
 constexpr std::size_t kCallsToSplit = 1 + 2 * kNodes.size();
 
-// A part of the line between two points: from and to are shares of that line.
+// A segment of the line between two points. `from` and `to` are fractions of that line.
 struct Piece {
   std::size_t line;
   double from, to;
-  double before, after;            // the explained sum at its ends
-  std::array<double, 3> slopes{};  // of that sum, at the nodes
-  Numbers shares{};                // of each input
-  Numbers errors{};                // squares; 1 is what may remain
-  double gap = 0.0;                // between shares and change; 1 is what may remain
+  double before, after;            // the explained sum at both ends
+  std::array<double, 3> slopes{};  // that sum's derivative at the nodes
+  Numbers shares{};                // each input's attribution
+  Numbers errors{};                // squared errors, relative to the tolerance
+  double gap = 0.0;                // |Σ shares − change|, relative to the tolerance
   [[nodiscard]] double worst() const { return std::max(gap, *std::ranges::max_element(errors)); }
 };
 
@@ -58,8 +59,8 @@ struct Spot {
   double position = 0.5;
 };
 
-// Where to split a piece: where its slope jumps, if it has one value before and another after that,
-// as networks of linear pieces have. The change then tells the place. Else in the middle.
+// Returns where to split a piece. If its slope jumps between two constant values, as in piecewise
+// linear networks, the total change locates the jump. Otherwise it is split in the middle.
 double split_of(const Piece& p) {
   const auto [first, middle, last] = p.slopes;
   const double jump = last - first;
@@ -71,13 +72,13 @@ double split_of(const Piece& p) {
   return p.from + share * (p.to - p.from);
 }
 
-// Inputs whose answers are explained by one sum: a row, or all if the model mixes rows. Errors of
-// the shares have any sign, so their squares add up; gaps are added as they are.
+// Inputs whose attributions explain one sum: a row, or all rows if the model mixes rows.
+// Attribution errors have either sign, so they are added in quadrature; gaps are added linearly.
 struct Group {
   std::size_t begin, size;
   double rounding, allowed_gap, allowed_error = 0.0;
   std::vector<Piece> pieces{};
-  Numbers shares{}, errors{};  // of what is settled
+  Numbers shares{}, errors{};  // totals over the accepted pieces
   double gap = 0.0;
 
   void measure(Piece& p, std::span<const Numbers> slopes, const Numbers& way) const {
@@ -92,8 +93,8 @@ struct Group {
         p.slopes[k] += s[k];
         p.shares[i] += half * kWeights[k] * s[k];
       }
-      // The rule less that of the middle node, which is far more than its error where the slope is
-      // smooth: there its bend is small beside its change.
+      // The difference from the midpoint rule far overestimates the error where the slope is
+      // smooth, so it is scaled by bend/change, which is small there.
       const double noise = kRounding * (std::abs(s[0]) + 2.0 * std::abs(s[1]) + std::abs(s[2]));
       const double bend = std::max(0.0, std::abs(s[0] - 2.0 * s[1] + s[2]) - noise);
       const double change = std::max(bend, std::abs(s[2] - s[0]));
@@ -103,7 +104,7 @@ struct Group {
     p.gap = std::max(0.0, std::abs(sum - (p.after - p.before)) - rounding) / allowed_gap;
   }
 
-  // Errors become squares of parts of what may remain.
+  // Divides the errors by the tolerance, and squares them.
   void scale_errors() {
     for (Piece& p : pieces) {
       for (double& e : p.errors) e = e * e / (allowed_error * allowed_error);
@@ -118,7 +119,7 @@ struct Group {
     gap += p.gap;
   }
 
-  // Settles what is right, and leaves at most so many pieces to split.
+  // Accepts the pieces that are accurate enough, and leaves at most `most` pieces to split.
   void select(std::size_t most) {
     const double part = 0.5 / static_cast<double>(std::max<std::size_t>(pieces.size(), 1));
     constexpr double kNone = std::numeric_limits<double>::infinity();
@@ -221,13 +222,13 @@ class Integral {
     return {first_.rows(), first_.cols(), std::span<const double>(x), {.device = first_.device()}};
   }
 
-  // Each group at a place of its own: that of `place` in its piece of this number. An input that is
-  // equal at both ends of a line is so in between, bit for bit.
+  // Returns an input in which each group is at position `place` of its piece `number`. An input
+  // that is equal at both ends of a line stays bit-identical along it.
   template <class F>
   [[nodiscard]] Tensor spread(std::size_t number, F&& place) const {
     Numbers x(points_[0].size());
     for (const Group& g : groups_) {
-      Spot at;  // any, for a group that has fewer
+      Spot at;  // arbitrary for a group with fewer pieces
       if (!g.pieces.empty()) {
         const Piece& p = g.pieces[std::min(number, g.pieces.size() - 1)];
         at = {p.line, place(p)};
@@ -277,8 +278,8 @@ class Integral {
     for (std::size_t g = 0; g < groups_.size(); ++g) groups_[g].pieces = std::move(parts[g]);
   }
 
-  // Whether each row of the answer depends on its own row of the input alone: then it stays the
-  // same when the other rows are elsewhere on the path. Each row comes to each point.
+  // Whether each output row depends only on its own input row, so that it stays the same when the
+  // other rows move along the path. Each row is tested at each point.
   [[nodiscard]] bool rows_are_apart() const {
     const auto rows = static_cast<std::size_t>(first_.rows());
     if (rows != ones_.size()) return false;
@@ -337,9 +338,9 @@ class Integral {
   const Tensor& first_;
   Numbers ones_;
   std::vector<Numbers> points_, answers_;
-  std::vector<Numbers> ways_;  // from each point to the next
+  std::vector<Numbers> ways_;  // the difference from each point to the next
   std::vector<Group> groups_;
-  Numbers changes_;  // of the groups' sums, along the whole path
+  Numbers changes_;  // the change of each group's sum along the whole path
 };
 
 }  // namespace

@@ -26,7 +26,7 @@ class ExplainedOutputs {
   [[nodiscard]] const std::vector<std::int64_t>& columns() const noexcept { return columns_; }
   /// The selected output of each row.
   [[nodiscard]] std::vector<double> at(const Tensor& x) const;
-  /// The gradient by x of the weighted sum of the selected outputs.
+  /// Returns the gradient with respect to x of the weighted sum of the selected outputs.
   [[nodiscard]] std::vector<double> gradient(const Tensor& x,
                                              std::span<const double> weights) const;
   /// The directional derivative of each selected output.

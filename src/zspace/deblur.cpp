@@ -65,8 +65,8 @@ void centre(std::vector<Share>& shares) {
 
 }  // namespace
 
-// The last round of the deconvolution also uses where each cell's mass is centred without the blur.
-// So a point between cells is shared among them in proportion to its nearness.
+// The last iteration of the deconvolution also uses the unblurred centroid of each cell's mass. So
+// a point between cells is divided among them in proportion to its nearness.
 Numbers deblurred(const TransportCells& cells, const TransportPlan& plan, double epsilon) {
   constexpr std::int64_t kReach = 2;
   const Region& region = plan.target();

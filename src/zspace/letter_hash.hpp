@@ -9,7 +9,7 @@ namespace spiraltorch::zspace {
 inline constexpr std::uint64_t kBasis = 0xCBF29CE484222325U;
 inline constexpr std::uint64_t kPrime = 0x100000001B3U;
 
-/// The last step of MurmurHash3 (Appleby): every bit depends on every letter.
+/// The finaliser of MurmurHash3 (Appleby), after which every bit depends on every character.
 [[nodiscard]] constexpr std::uint64_t mixed(std::uint64_t x) noexcept {
   x = (x ^ x >> 33) * 0xFF51AFD7ED558CCDU;
   x = (x ^ x >> 33) * 0xC4CEB9FE1A85EC53U;

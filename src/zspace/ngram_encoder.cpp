@@ -29,7 +29,7 @@ constexpr std::size_t kLongest = 4;
 using zspace::kBasis;
 using zspace::kPrime;
 
-// Small letters, one space for white space, and one at either end.
+// Lower-cases the text, collapses white space to one space, and pads both ends with a space.
 std::vector<std::uint32_t> letters_of(std::string_view op, std::string_view text) {
   require(!text.empty(), Errc::empty_input, op, "the text is empty");
   const std::vector<std::uint32_t> codes = decode_utf8(op, text);
@@ -46,7 +46,7 @@ std::vector<std::uint32_t> letters_of(std::string_view op, std::string_view text
   return out;
 }
 
-// Calls take(hash, its number of letters) for each group.
+// Calls take(hash, n) for each character n-gram.
 template <class Take>
 void each_group(const std::vector<std::uint32_t>& letters, Take&& take) {
   for (std::size_t i = 0; i < letters.size(); ++i) {
@@ -65,7 +65,7 @@ std::uint64_t hash_of(const std::vector<std::uint32_t>& letters) {
   return zspace::mixed(hash);
 }
 
-// Of all that was added, what is left by rounding alone.
+// A norm below this fraction of the total weight is only rounding error.
 constexpr double kCancelled = 1e-12;
 
 void check_dim(std::string_view op, std::int64_t dim) {
@@ -75,7 +75,7 @@ void check_dim(std::string_view op, std::int64_t dim) {
 
 }  // namespace
 
-/// How much each group of letters counts.
+/// The weight of each character n-gram.
 class NgramEncoder::Rarity {
  public:
   explicit Rarity(std::span<const std::string> texts) : count_(std::ssize(texts)) {
@@ -155,7 +155,7 @@ NgramFrequencies NgramEncoder::frequencies() const {
   return rarity_ ? rarity_->frequencies() : NgramFrequencies{};
 }
 
-// A row of the length: sums in double, rounded once.
+// Encodes a text as a row of `dim` numbers, which are summed in double and rounded once.
 Tensor NgramEncoder::row(std::string_view op, std::string_view text, std::int64_t dim,
                          double length) const {
   const std::vector<std::uint32_t> letters = letters_of(op, text);
@@ -167,11 +167,11 @@ Tensor NgramEncoder::row(std::string_view op, std::string_view text, std::int64_
   };
   if (rarity_) {
     each_group(letters, [&](std::uint64_t hash, std::size_t) { add(hash, (*rarity_)(hash)); });
-  } else {  // whole numbers, so that sums are exact: 6, 4 and 3
+  } else {  // the weights 6, 4 and 3 are integers, so that sums are exact
     each_group(letters, [&](std::uint64_t hash, std::size_t n) { add(hash, 12.0 / double(n)); });
   }
   double norm = std::sqrt(std::inner_product(sums.begin(), sums.end(), sums.begin(), 0.0));
-  // In a few numbers the groups may cancel: the text as a whole then decides.
+  // With few dimensions the n-grams may cancel. Then the hash of the whole text is used.
   if (norm <= kCancelled * total) {
     std::fill(sums.begin(), sums.end(), 0.0);
     add(hash_of(letters), 1.0);

@@ -12,7 +12,7 @@ constexpr std::string_view kNoDeformation = "the trace has no deformation: call 
 constexpr std::string_view kNoModel = "the trace has no kernel or module: call via";
 constexpr std::string_view kNoPath = "the trace has no path: call via or compared_with";
 
-// What a trace without this value lacks.
+// Explains which part of a trace is missing if the value `name` is unavailable.
 std::string_view lacking(std::string_view name, bool has_path) {
   if (name == "homotopy_flow" || name == "commutator") return kNoDeformation;
   if (name == "functor_value") return kNoModel;

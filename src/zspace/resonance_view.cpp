@@ -25,7 +25,7 @@ constexpr double kMargin = 24.0;
 constexpr double kTop = 84.0;  // below title and captions
 constexpr double kPanel = 208.0;
 constexpr std::size_t kBars = 10;
-constexpr double kNames = 212.0;  // the width of bars' names
+constexpr double kNames = 212.0;  // the width of the bar labels
 constexpr double kBarsWidth = 340.0;
 
 double largest_of(const Numbers& values) {
@@ -34,8 +34,8 @@ double largest_of(const Numbers& values) {
   return out;
 }
 
-// Numbers of one size with equally many decimals: three digits of the largest, and as many more as
-// show a difference, if floats have them. Very small and large ones are written with powers of ten.
+// Formats numbers with a common number of decimals: three digits of the largest, and more to show a
+// difference if float32 has them. Very small and large numbers use scientific notation.
 class Digits {
  public:
   explicit Digits(const Numbers& values, double difference = 0.0) {
@@ -74,7 +74,7 @@ std::string fill_of_share(double share, double largest) {
   return fill(share < 0.0 ? kLowers : kRaises, strength);
 }
 
-// One number by itself, without zeros at its end.
+// Formats a single number without trailing zeros.
 std::string plain(double value) {
   std::string out = Digits({value}).of(value);
   if (out.find('.') == std::string::npos || out.find('e') != std::string::npos) return out;
@@ -89,7 +89,7 @@ double cell_size(Shape shape) {
 
 bool begins_letter(char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }
 
-// How many bytes of a text fit, in whole letters.
+// Returns how many bytes of a text fit into `room`, without splitting a character.
 std::size_t fitting_bytes(std::string_view name, double room, double font_size) {
   std::size_t out = 0;
   double width = 0.0;
@@ -101,7 +101,7 @@ std::size_t fitting_bytes(std::string_view name, double room, double font_size) 
   return out;
 }
 
-// A name that fits its place, without its middle: names often differ at their ends.
+// Shortens a name to fit by removing its middle, since names often differ at their ends.
 std::string fitting(std::string_view name, double room) {
   if (Svg::width_of(name) <= room) return std::string(name);
   room -= Svg::width_of("…");
@@ -116,7 +116,7 @@ std::string fitting(std::string_view name, double room) {
   return text(name.substr(0, begin), "…", name.substr(end));
 }
 
-// On one line, else on two; what is longer than that ends in "…".
+// Draws the title on one or two lines, and truncates a longer one with "…".
 void draw_title(Svg& svg, std::string_view title, double room) {
   constexpr double kSize = 17.0 * 1.12;  // letters are bold
   constexpr std::string_view kStyle = "font-size=\"17\" font-weight=\"600\" fill=\"#222\"";
@@ -152,7 +152,7 @@ void draw_cells(Svg& svg, Svg::Point corner, Shape shape, const Numbers& values,
            kAxis);
 }
 
-// Which colour means what.
+// Draws the colour scale.
 void draw_scale(Svg& svg, Svg::Point corner, double largest) {
   constexpr int kCells = 26;
   constexpr double kCell = kPanel / kCells;
@@ -166,7 +166,7 @@ void draw_scale(Svg& svg, Svg::Point corner, double largest) {
             kQuietEnd);
 }
 
-// The input as it is, and what each of its cells adds.
+// Draws the input image and the attribution of each of its cells.
 void draw_image(Svg& svg, Shape shape, const Numbers& inputs, const Numbers& shares) {
   const auto [low, high] = std::minmax_element(inputs.begin(), inputs.end());
   const double lowest = *low, span = *high > *low ? *high - *low : 1.0;
@@ -184,7 +184,7 @@ void draw_image(Svg& svg, Shape shape, const Numbers& inputs, const Numbers& sha
 struct Curve {
   Numbers positions, answers;
   bool ends_at_input;
-  // Where the answer began and ended, in digits that tell the two apart.
+  // Formats the output at the path's start and end, with enough digits to distinguish them.
   [[nodiscard]] std::array<std::string, 2> ends() const {
     const Digits digits(answers, answers.back() - answers.front());
     return {digits.of(answers.front()), digits.of(answers.back())};
@@ -217,7 +217,7 @@ struct Bar {
   double share;
 };
 
-// The strongest contributions, and what all others add up to.
+// Returns bars for the largest contributions, and one for the sum of the rest.
 std::vector<Bar> strongest(const Numbers& shares, const Numbers& inputs,
                            const std::vector<std::string>& names) {
   std::vector<std::size_t> order(shares.size());

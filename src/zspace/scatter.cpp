@@ -17,7 +17,7 @@ constexpr double kPlotSide = 320.0, kPlotRadius = 135.0;
 constexpr std::int64_t kMostDots = 2000;
 constexpr std::size_t kMostJoined = 150;  // the arcs of more steps would fill the plot
 
-// Every step-th row, if it is finite.
+// Returns a dot for every step-th row that is finite.
 std::vector<Svg::Point> dots_of(const Tensor& x, std::int64_t step) {
   const auto values = x.detach().host();
   std::vector<Svg::Point> dots;
@@ -30,7 +30,7 @@ std::vector<Svg::Point> dots_of(const Tensor& x, std::int64_t step) {
   return dots;
 }
 
-// Radius and angle change evenly from each dot to the next.
+// Interpolates radius and angle linearly from each dot to the next.
 std::vector<Svg::Point> arcs_through(const std::vector<Svg::Point>& dots) {
   constexpr int kPieces = 16;
   constexpr double kTurn = 2.0 * std::numbers::pi;
@@ -51,7 +51,7 @@ std::vector<Svg::Point> arcs_through(const std::vector<Svg::Point>& dots) {
 void draw_scatter(Svg& out, const Scatter& plot, Svg::Point centre) {
   const std::int64_t step = std::max<std::int64_t>(1, (plot.points.rows() - 1) / kMostDots + 1);
   const auto dots = dots_of(plot.points, step);
-  // A series fills the plot; points have one scale, around the origin.
+  // A series fills the plot. Points use one scale for both axes, centred on the origin.
   const bool series = plot.points.cols() == 1;
   const double middle = series ? 0.5 * static_cast<double>(plot.points.rows() - 1) : 0.0;
   double extent = plot.boundary.value_or(0.0);

@@ -18,7 +18,7 @@ struct Scatter {
   std::optional<double> boundary{};  ///< the radius of a ball to draw
 };
 
-/// The plots side by side, three in a line, each of at most 2,000 evenly chosen rows.
+/// Draws the plots side by side, three per row. Each shows at most 2,000 evenly spaced tensor rows.
 [[nodiscard]] std::string scatter_svg(const std::vector<Scatter>& plots);
 void write_svg(const std::string& path, const std::string& svg);
 

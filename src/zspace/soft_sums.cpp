@@ -29,10 +29,10 @@ using zspace::Numbers;
 constexpr double kNegligible = 30.0;  // terms this far below the largest logarithm are left out
 constexpr std::int64_t kTile = 8;     // results of one matrix product
 constexpr double kHalfTile = 0.5 * (kTile - 1);
-// A product's matrix lies within e^±300 and its vector within e^±350, so all terms are normal.
+// A product's matrix lies within e^±300 and its vector within e^±350, so no term is denormal.
 constexpr double kMatrixRange = 300.0;
 constexpr double kVectorRange = 350.0;
-constexpr std::int64_t kGrain = 1 << 16;  // terms that are worth a thread
+constexpr std::int64_t kGrain = 1 << 16;  // the fewest terms per thread
 constexpr std::size_t kBlock = CostRows::kBlock;
 
 using Doubles = hn::CappedTag<double, kBlock>;
@@ -76,12 +76,12 @@ class AxisSums {
     }
   }
 
-  // `lines` has the lanes of each cell together. The first `used` lines are written to `out`.
+  // `lines` is interleaved: each cell's lanes are adjacent. The first `used` lines go to `out`.
   void sum(const double* lines, std::int64_t used, double* out) const {
     double centre = static_cast<double>(to_.first - from_.first) + kHalfTile;
     std::int64_t begin = reach(lines, centre - 0.5 * kTile, 0).first;
     for (std::int64_t j = 0; j < to_.count; j += kTile, centre += kTile) {
-      // The cells that matter move right as z does, so the tile's borders bound them.
+      // The significant cells move right as z does, so the tile's borders bound them.
       const auto [next, end] = reach(lines, centre + 0.5 * kTile, begin);
       Tile tile = product(lines, begin, std::min(end, begin + rows_), centre);
       for (std::int64_t x = begin + rows_; x < end; x += rows_) {
@@ -109,7 +109,8 @@ class AxisSums {
     return load(lines + x * kWidth) - all(scale_ * distance * distance);
   }
 
-  // The range of cells, from `begin` on, whose terms matter at z. It is never empty.
+  // Returns the range of cells, from `begin` on, whose terms are significant at z. It is never
+  // empty.
   [[nodiscard]] HWY_INLINE std::pair<std::int64_t, std::int64_t> reach(const double* lines,
                                                                        double z,
                                                                        std::int64_t begin) const {
@@ -165,7 +166,7 @@ HWY_INLINE Vector add_exponentials(Vector sums, Vector terms, Vector top) {
   return any_above(terms, top - all(kNegligible)) ? sums + exponential(terms - top) : sums;
 }
 
-// Calls body(first, last) for parts of [0, count), where each item has that many terms.
+// Calls body(first, last) in parallel for parts of [0, count). Each item has `terms` terms.
 template <class F>
 void in_parallel(std::size_t count, std::size_t terms, const F& body) {
   const std::int64_t grain = 1 + kGrain / static_cast<std::int64_t>(terms);
@@ -247,7 +248,7 @@ Numbers to_rows(Numbers in, const CostRows& costs, double scale) {
   return out;
 }
 
-// Replaces each number by f of it.
+// Applies f to each number.
 template <class F>
 HWY_INLINE Numbers mapped(Numbers numbers, F f) {
   const std::size_t size = numbers.size();

@@ -1,5 +1,5 @@
-// Products with the Gibbs kernel in logarithms, so that nothing underflows however far cells are
-// apart: out[z] = ln Σ_x exp(in[x] − scale · |x − z|²).
+// Products with the Gibbs kernel in the log domain, so that nothing underflows however far cells
+// are apart: out[z] = ln Σ_x exp(in[x] − scale · |x − z|²).
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@ namespace spiraltorch::zspace {
 
 using Numbers = std::vector<double>;
 
-constexpr double kEmpty = -1e200;  ///< stands for the logarithm of 0
+constexpr double kEmpty = -1e200;  ///< represents the logarithm of 0
 
 /// Consecutive cells along one axis of a grid.
 struct Interval {
@@ -23,14 +23,14 @@ struct Interval {
 struct CostRows {
   std::vector<const double*> rows;
   std::size_t columns = 0;
-  static constexpr std::size_t kBlock = 4;  ///< rows are padded to a multiple of it
+  static constexpr std::size_t kBlock = 4;  ///< rows are padded to a multiple of this
 };
 
 /// The kernels, in one version for each instruction set.
 struct SoftSums {
   /// Sums along the first axis of `in`, whose cells are 1 apart. That axis is the result's last.
   Numbers (*along)(const Numbers& in, Interval from, Interval to, double scale);
-  /// `in` has a number for each row and the result one for each column, or the reverse.
+  /// `to_columns` maps one number per row to one per column, and `to_rows` does the reverse.
   Numbers (*to_columns)(const Numbers& in, const CostRows& costs, double scale);
   Numbers (*to_rows)(Numbers in, const CostRows& costs, double scale);
   Numbers (*exponentials)(Numbers logs);

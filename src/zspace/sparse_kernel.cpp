@@ -6,10 +6,11 @@
 namespace spiraltorch::zspace {
 namespace {
 
-// A pair is left out if it has less than e⁻¹² of both its row and its column. At three times the
-// scale that becomes about e⁻³⁶.
+// A pair is dropped if it has less than e⁻¹² of both its row's and its column's mass. At three
+// times the scale that becomes about e⁻³⁶.
 constexpr double kLeastShare = -12.0;
-constexpr std::size_t kSparser = 4;  // than the dense kernel, or that is as quick
+// unless it is this many times sparser, the dense kernel is as fast
+constexpr std::size_t kSparser = 4;
 
 // Returns ln(product(exp(in − before))) − after.
 template <class Product>
@@ -35,7 +36,7 @@ Numbers in_logarithms(Numbers in, const Numbers& before, const Numbers& after, P
 
 std::optional<SparseKernel> SparseKernel::of(const CostRows& costs, const Plan& plan,
                                              double ratio) {
-  // Columns are scaled to the sum 1, since the mass of a barycenter's empty cells underflows.
+  // Columns are normalised to sum to 1, since the mass of a barycenter's empty cells underflows.
   SparseKernel out;
   for (std::uint32_t x = 0; x < costs.rows.size(); ++x) {
     for (std::uint32_t z = 0; z < costs.columns; ++z) {

@@ -10,7 +10,7 @@
 namespace spiraltorch::zspace {
 
 /// A truncated kernel that has absorbed the potentials (Schmitzer 2019), so that its soft sums need
-/// no exponential for a pair. They are right as long as the potentials stay near the absorbed ones.
+/// no exponential per pair. They are accurate while the potentials stay near the absorbed ones.
 class SparseKernel {
  public:
   /// A solved plan, which moves exp(rows[x] + columns[z] − scale·cost) from x to z.
@@ -24,12 +24,12 @@ class SparseKernel {
   [[nodiscard]] static std::optional<SparseKernel> of(const CostRows& costs, const Plan& plan,
                                                       double ratio);
 
-  /// As those of `SoftSums`.
+  /// These functions compute the same sums as their namesakes in `SoftSums`.
   [[nodiscard]] Numbers to_columns(Numbers in) const;
   [[nodiscard]] Numbers to_rows(Numbers in) const;
 
  private:
-  std::vector<std::size_t> starts_{0};  // of each row's pairs
+  std::vector<std::size_t> starts_{0};  // the offset of each row's pairs
   std::vector<std::uint32_t> indices_;  // the column of each pair
   Numbers values_;  // exp(rows_[row] + columns_[column] − scale·cost) of each pair
   Numbers rows_, columns_;

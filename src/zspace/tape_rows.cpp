@@ -17,7 +17,7 @@ TapeValues independent_copy(const TapeValues& source) {
     copy = source;
   }
 
-  // A parameter's `grad` is a handle of the buffer, through which it may be written.
+  // Clone the buffer, because a parameter's `grad` aliases it and may write to it.
   Tensor& buffer = copy.gradient.buffer;
   buffer = copy.gradient.is_blank || !buffer.defined() ? Tensor() : buffer.detach().clone();
   copy.is_referenced = false;
@@ -46,7 +46,7 @@ TapeGradient TapeRows::held(const Hypergrad& tape) {
 
 void TapeRows::hold(Hypergrad& tape, TapeGradient gradient) {
   const GradientLock lock;
-  std::swap(tape.state_.gradient, gradient);  // the former one is freed after the lock
+  std::swap(tape.state_.gradient, gradient);  // the old gradient is freed after unlocking
 }
 
 std::shared_ptr<const RowGradient> TapeRows::of(const Hypergrad& tape) {
@@ -91,13 +91,14 @@ Tensor TapeRows::dense(const Hypergrad& tape) {
 TapeGradient TapeRows::blank(const Hypergrad& tape, DeviceId device) {
   const GradientLock lock;
   TapeGradient out{.device = device, .path = tape.state_.gradient.path};
-  if (tape.state_.is_referenced) {  // whoever kept that reference reads zeros
+  if (tape.state_.is_referenced) {  // an existing reference must read zeros
     out.buffer = whole(tape, out);
   }
   return out;
 }
 
-// Without a home the gradient is zero or made of texts, and follows the first tensor that is given.
+// Unless `has_home` is set, the gradient is zero or comes from texts, and it moves to the device of
+// the first tensor that is added.
 TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
                            const Tensor& differential) {
   const NoGrad guard;
@@ -107,7 +108,7 @@ TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
     total = (gradient.has_home ? before : before.to(total.device())).add(total);
   }
 
-  // Finite terms: a sum may overflow, which the guard cuts, but is never NaN.
+  // The terms are finite, so the sum is never NaN. It may overflow, which the guard clamps.
   return {.buffer = tape.topos_.rewrite("gradient", total),
           .device = total.device(),
           .is_blank = false,

@@ -1,4 +1,4 @@
-// A tape's gradient, which may be of few rows, for parameters, steps and checkpoints.
+// Access to a tape's dense or sparse gradient, for parameters, steps and checkpoints.
 #pragma once
 
 #include <cstdint>
@@ -10,25 +10,25 @@
 
 namespace spiraltorch::detail {
 
-/// The largest count of steps that a tape is given, from which counting on cannot overflow.
+/// The largest step count that can be assigned to a tape. Counting on from it cannot overflow.
 inline constexpr std::int64_t kMostTapeSteps = std::int64_t{1} << 62;
 
-/// A change takes the gradient by `held`, computes the next one without the lock, and stores it by
-/// `hold`. So other threads see it before or after the change, and a failure changes nothing.
+/// An update reads the gradient with `held`, computes the next one without the lock, and stores it
+/// with `hold`. So updates are atomic for other threads, and a failure changes nothing.
 struct TapeRows {
   [[nodiscard]] static TapeValues values(const Hypergrad& tape);
   [[nodiscard]] static TapeGradient held(const Hypergrad& tape);
   static void hold(Hypergrad& tape, TapeGradient gradient);
 
-  /// Returns the rows, which may be none, or null if the tape holds a whole matrix.
+  /// Returns the sparse gradient, which may be empty, or null if the tape holds a dense matrix.
   [[nodiscard]] static std::shared_ptr<const RowGradient> of(const Hypergrad& tape);
   /// Whether the gradient is certainly zero.
   [[nodiscard]] static bool is_blank(const Hypergrad& tape);
   /// The path of the gradient that the tape holds now. An empty tape has none.
   [[nodiscard]] static GradientPath pending_path(const Hypergrad& tape);
-  /// Returns a gradient of this tape as a whole matrix.
+  /// Returns a gradient of this tape as a dense matrix.
   [[nodiscard]] static Tensor whole(const Hypergrad& tape, const TapeGradient& gradient);
-  /// Makes the tape hold the whole matrix, since the caller may write into it, and returns that.
+  /// Makes the tape's gradient dense, since the caller may write into it, and returns it.
   [[nodiscard]] static Tensor dense(const Hypergrad& tape);
 
   /// Returns the gradient of an empty tape, whose zeros would be on this device.
@@ -36,10 +36,10 @@ struct TapeRows {
   /// Returns the saturated sum. The caller has checked `differential`.
   [[nodiscard]] static TapeGradient sum(const Hypergrad& tape, const TapeGradient& gradient,
                                         const Tensor& differential);
-  /// The same for a matrix that is zero outside these rows, which it checks.
+  /// Returns the saturated sum with a sparse gradient, which this overload checks itself.
   [[nodiscard]] static TapeGradient sum(const Hypergrad& tape, const TapeGradient& gradient,
                                         std::span<const RowGradient> parts);
-  /// `replace_buffer` by such a matrix.
+  /// Works like `replace_buffer`, for a sparse gradient.
   static void replace(Hypergrad& tape, const RowGradient& gradient);
   /// Counts a step, stores `emptied`, and drops the targets.
   static void end_step(Hypergrad& tape, TapeGradient emptied);

@@ -14,9 +14,9 @@
 namespace spiraltorch::detail {
 namespace {
 
-// The constants of the default step, which docs/training.md describes. With a larger first bound,
+// The constants of the default step, which docs/training.md describes. With a larger initial bound,
 // ReLUs die on raw inputs in bench/bench_default_step.py. Small parameters, such as biases that
-// start at 0, count as having entries of the least size.
+// start at 0, are treated as if their entries had a minimum size.
 constexpr double kShortStepGain = 10;
 constexpr double kFirstBound = 0.02;
 constexpr double kStepsToHalfBound = 30;
@@ -38,9 +38,9 @@ Tensor gradient_lengths(const Manifold& manifold, const Tensor& points, const Te
   return gradient.norm(Axis::cols);
 }
 
-// The gradient's length as a fraction of the parameter's size. Only rows with a gradient count, so
-// it does not matter whether the tape holds the others. Points count as small wherever they are,
-// since their space looks the same everywhere.
+// Returns the gradient's length as a fraction of the parameter's size. Only rows with a gradient
+// count, so dense and sparse gradients agree. Points count as small wherever they are, since their
+// space is homogeneous.
 double relative_length(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
   const std::vector<float> lengths = gradient_lengths(tape.manifold(), points, gradient).data();
   const std::vector<float> sizes =

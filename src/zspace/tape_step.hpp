@@ -9,15 +9,16 @@
 
 namespace spiraltorch::detail {
 
-/// A step count from which on the default step has its least bound. Loaded parameters start there.
+/// The step count at which the default step reaches its smallest bound. Loaded parameters start
+/// there.
 inline constexpr std::int64_t kStepsToLeastBound = 600;
 
 struct TapeStepOptions {
   bool is_bounded = false;    ///< whether it is the default step of a hyperbolic model
-  bool may_take_rows = true;  ///< whether a gradient of few rows gives a step of only these
+  bool may_take_rows = true;  ///< whether a sparse gradient updates only its rows
 };
 
-/// A step is computed first and taken later, so that several tapes take theirs all or none.
+/// A step is computed first and applied later, so that several tapes step either all or not at all.
 class TapeStep {
  public:
   /// Makes every check of `Hypergrad::apply`, and changes nothing.
@@ -25,12 +26,12 @@ class TapeStep {
 
   /// The new values of the rows that move.
   [[nodiscard]] const Tensor& next() const noexcept { return next_; }
-  /// Writes them into the weights, empties the tape, and counts the step.
+  /// Writes the new values into the weights, empties the tape, and counts the step.
   void take(Hypergrad& tape);
 
  private:
   Tensor weights_;
-  std::optional<IndexTensor> rows_;  // by default all
+  std::optional<IndexTensor> rows_;  // unset means all rows
   Tensor before_, next_;
 };
 

@@ -13,7 +13,7 @@
 namespace spiraltorch {
 namespace {
 
-// An encoder of a user's own may forget the width.
+// Checks a point's shape, since a user-defined encoder may ignore the requested width.
 void check_width(std::string_view op, const Tensor& point, std::int64_t width) {
   if (point.rows() == 1 && point.cols() <= width) return;
   fail(Errc::shape_mismatch, op,
@@ -43,7 +43,7 @@ Tensor TextEncoder::encode_rows(List<std::string> texts, std::optional<std::int6
   require(!texts.empty(), Errc::empty_input, kName, "texts must not be empty");
   std::vector<std::optional<Tensor>> ready(texts.size());
   std::int64_t width = dim.value_or(this->dim().value_or(0));
-  if (!dim && width == 0) {  // the texts decide
+  if (!dim && width == 0) {  // use the width of the widest encoded text
     zspace::each_text(kName, texts.size(),
                       [&](std::size_t i) { ready[i] = encode_z_space(texts[i]); });
     for (const auto& point : ready) width = std::max(width, point->cols());

@@ -12,7 +12,7 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::size_t kMostViewed = 100;  // more squares than anyone reads
+constexpr std::size_t kMostViewed = 100;  // a larger grid would be unreadable
 constexpr double kSquare = 34.0;          // pixels
 constexpr double kMargin = 12.0;
 
@@ -28,13 +28,13 @@ TextLabel text_label(std::string_view text) {
   const std::vector<std::uint32_t> codes = decode_utf8("view", text);
   for (std::size_t i = 0; i < std::min(codes.size(), kMostLetters); ++i) {
     append_utf8(out.text, codes[i]);
-    out.width += codes[i] < 0x1100 ? 6.8 : 12.0;  // of 12 pixels' height
+    out.width += codes[i] < 0x1100 ? 6.8 : 12.0;  // for a 12-pixel font
   }
   if (codes.size() > kMostLetters) out.text += "\xE2\x80\xA6";
   return out;
 }
 
-// Cosines of the rows' angles.
+// Returns the pairwise cosine similarities of the rows.
 std::vector<double> closeness_of(const Tensor& points) {
   const auto n = static_cast<std::size_t>(points.rows());
   const auto width = static_cast<std::size_t>(points.cols());

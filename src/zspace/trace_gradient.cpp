@@ -1,4 +1,4 @@
-// The gradient of a trace's objective, which joins its model, flow, barycenter and tower.
+// The gradient of a trace's objective, which combines its model, flow, barycenter and tower.
 #include <algorithm>
 #include <limits>
 
@@ -76,7 +76,7 @@ Tensor SpiralDifferentialTrace::objective_gradient(const TraceWeights& weights) 
                          of_tower);
   }
 
-  // The model enters as its tangent at the end of the flow, so that its parameters get no gradient.
+  // The model is linearised at the end of the flow, so that its parameters get no gradient.
   const Recording recording;
   Tensor seed = seed_.clone();
   seed.requires_grad_();

@@ -9,14 +9,15 @@
 #include "zspace/checks.hpp"
 #include "zspace/contributions.hpp"
 
-// The path of a trace, and what is said along it.
+// The path of a trace, and the values that are computed along it.
 namespace spiraltorch {
 namespace {
 
 constexpr int kSteps = 32;
-constexpr double kPromisedGap = 0.001;  // between a row's contributions and its change
+// the tolerance between a row's contributions and its change
+constexpr double kPromisedGap = 0.001;
 
-// Where points lie: those of the steps and the ends of the path's parts, from 0 to 1.
+// Returns the positions, from 0 to 1, of the steps and of the ends of the path's parts.
 std::vector<double> positions_of(std::vector<double> radii, std::size_t parts) {
   if (radii.empty()) {
     for (int k = 1; k <= kSteps; ++k) radii.push_back(k);
@@ -52,7 +53,7 @@ Tensor SpiralDifferentialTrace::in_ball(std::string_view op, std::string_view wh
   return point;
 }
 
-// Returns the point at which a path or a flow has the input or the baseline.
+// Returns the point that represents the input or the baseline on a path or a flow.
 Tensor SpiralDifferentialTrace::entered(std::string_view what, const Tensor& given) const {
   const std::optional<OpenTopos>& guard = settings_.topos;
   Tensor point = in_ball("resonate", what, given);
@@ -134,7 +135,7 @@ void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
   put("path_positions", matrix(way.positions, count, seed_.device()));
   const bool has_density = barycenter_ && barycenter_->shape() == seed_.shape();
   std::optional<Tensor> tower;
-  if (has_density) {  // which is the tower where there are no levels
+  if (has_density) {  // without levels, the density serves as the tower
     tower = distances(way, "barycenter", {&*barycenter_, 1});
     put("path_barycenter_distances", *tower);
   }

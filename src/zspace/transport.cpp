@@ -17,14 +17,14 @@ class Quantiles {
  public:
   explicit Quantiles(const std::vector<double>& shares) : shares_(shares) { settle(); }
 
-  /// The mass up to the end of the present cell.
+  /// The cumulative mass up to the end of the current cell.
   [[nodiscard]] double end() const { return end_; }
-  /// The place where the mass `t` of this cell is reached.
+  /// Returns the position in this cell at which the cumulative mass reaches `t`.
   [[nodiscard]] double at(double t) const {
     const double part = (t - begin_) / shares_[cell_];
     return static_cast<double>(cell_) - 0.5 + std::clamp(part, 0.0, 1.0);
   }
-  /// On to the next cell that holds something; false after the last one.
+  /// Advances to the next cell with mass. Returns false after the last one.
   bool next() {
     begin_ = end_;
     ++cell_;
@@ -43,7 +43,7 @@ class Quantiles {
   double end_ = 0.0;
 };
 
-// Rounding would leak a trace of mass into the next cell.
+// Snaps a position, since rounding errors would leak a little mass into the next cell.
 double snapped(double position) {
   const double border = std::floor(position) + 0.5;
   return std::abs(position - border) < 1e-9 ? border : position;
@@ -68,9 +68,8 @@ void deposit(std::vector<double>& density, double mass, double from, double to) 
   }
 }
 
-// On a line the optimal plans are monotone, so that the barycenter's quantile function is the mean
-// of the densities' (Agueh & Carlier 2011, section 6.1).
-// The exact barycenter in one dimension, by averaging quantile functions.
+// Computes the exact barycenter in one dimension. Optimal plans on a line are monotone, so its
+// quantile function is the mean of the densities' (Agueh & Carlier 2011, section 6.1).
 TransportStage line_barycenter(const std::vector<std::vector<double>>& shares,
                                const std::vector<double>& shares_of_stage,
                                const std::vector<double>& weights) {
@@ -112,7 +111,7 @@ constexpr std::int64_t kMargin = 2;  // cells around an image that its blur reac
 // that is less than 1%.
 constexpr double kFar = 75.0;
 constexpr std::int64_t kMixUnits = Transport::kUnits * 3 / 4;  // the rest is for the energy
-constexpr double kLeastFactor = 1e-9;  // a lighter density does not take part in a barycenter
+constexpr double kLeastFactor = 1e-9;  // densities with less weight are left out of a barycenter
 
 // Mass at a point of an image, which may lie between cells.
 struct Atom {
@@ -128,9 +127,9 @@ bool lie_apart(const std::vector<Atom>& atoms) {
   });
 }
 
-// The exact barycenter of a few single cells, whose blurs would merge. Two of the images may have
-// several cells, if those of one do not touch: touching cells are an area, which must be stretched.
-// Returns nothing in all other cases.
+// Returns the exact barycenter of a few single cells, whose blurs would merge. Two images may have
+// several cells, if the cells of one do not touch: touching cells form an area, which must be
+// stretched. Returns nothing in all other cases.
 Numbers moved_cells(const TransportCells& cells, const std::vector<const Numbers*>& images,
                     const Numbers& factors, std::size_t cols) {
   constexpr std::size_t kFew = 16;
@@ -148,7 +147,7 @@ Numbers moved_cells(const TransportCells& cells, const std::vector<const Numbers
     if (atoms.size() > 1) several.push_back(&image);
     if (atoms.size() > kFew || several.size() > 2 || (!lie_apart(atoms) && ++areas > 1)) return {};
 
-    // Pair the atoms with those before, by the optimal plan if there is a choice.
+    // Match these atoms with the previous ones, by the optimal plan if there is a choice.
     std::optional<TransportPlan> plan;
     if (atoms.size() > 1 && several.size() == 2)
       plan.emplace(cells, *several[0], image, 0).solve_exactly();
@@ -236,8 +235,8 @@ TransportStage Transport::stage(const Numbers& weights, double alpha, bool solve
   }
   if (!cells_) return line_barycenter(shares_, factors, weights);
 
-  // The plans' own distances will do if their error is small beside the energy. For images it is
-  // that of the blur. Elsewhere it is 1% of what the stage minimises, which at α = 1 is the energy.
+  // The plans' own distances suffice if their error is small relative to the energy. For images the
+  // error is the blur's. Elsewhere it is 1% of the stage's objective, which at α = 1 is the energy.
   auto [density, distances] = mixed(factors, solves_energy ? kMixUnits : kUnits);
   double energy = 0.0;
   double minimised = 0.0;

@@ -21,7 +21,7 @@ class Transport {
   /// The most by which a distance or a stage advances the current `LongCall`.
   static constexpr std::int64_t kUnits = 1 << 16;
 
-  /// Refuses too many cells. `shares` must outlive the object.
+  /// Throws if there are too many cells. `shares` must outlive the object.
   Transport(const std::vector<Numbers>& shares, Shape shape, std::span<const float> positions);
 
   /// The squared distance between two of the densities.
@@ -32,12 +32,13 @@ class Transport {
                                      bool solves_energy) const;
 
  private:
-  /// The barycenter off a line, and its squared distance from each density; NaN where unknown.
+  /// Returns the barycenter of cells that are not on one line, and its squared distance from each
+  /// density (NaN where unknown).
   [[nodiscard]] std::pair<Numbers, Numbers> mixed(const Numbers& factors, std::int64_t units) const;
 
   const std::vector<Numbers>& shares_;
   std::size_t image_cols_ = 0;           // 0 with positions
-  std::optional<TransportCells> cells_;  // none for one row or column, which is solved exactly
+  std::optional<TransportCells> cells_;  // unset for one row or column, which is solved exactly
 };
 
 }  // namespace spiraltorch::zspace

@@ -15,10 +15,11 @@ namespace {
 
 constexpr std::size_t kMostCells = 1 << 20;
 constexpr std::int64_t kMostAlongAxis = 8192;
-constexpr std::size_t kMostNumbers = 1 << 24;  // of all densities on a grid, or of distances
+constexpr std::size_t kMostNumbers = 1 << 24;  // limits all densities on a grid, or the distances
 constexpr std::size_t kFewCells = 64;
-constexpr double kUneven = 1e-3;  // of a step: float32 rounds the longest axis by half as much
-constexpr double kTail = 1e-10;   // mass that may lie beyond each side of a support's box
+// the spacing tolerance in steps; float32 rounds the longest axis by half as much
+constexpr double kUneven = 1e-3;
+constexpr double kTail = 1e-10;  // mass that may lie beyond each side of a support's box
 
 }  // namespace
 
@@ -156,7 +157,7 @@ Region TransportCells::listed(Region support, const Numbers& density, const Regi
     if (!has_mass(support.cells[x])) {
       continue;
     }
-    // Squared distances add up over the axes, of which the last runs fastest.
+    // Squared distances add up over the axes. The last axis varies fastest.
     Numbers row{0.0};
     auto rest = static_cast<std::int64_t>(x);
     for (std::size_t k = axes_.size(); k-- > 0; rest /= support.box[k].count) {

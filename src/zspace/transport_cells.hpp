@@ -1,4 +1,5 @@
-// Where the cells of densities lie: on an evenly spaced grid with any number of axes, or anywhere.
+// The positions of the cells of densities: an evenly spaced grid with any number of axes, or
+// arbitrary points.
 #pragma once
 
 #include <cstddef>
@@ -11,26 +12,26 @@
 
 namespace spiraltorch::zspace {
 
-/// Some of the cells. Numbers on a region are in the order of `cells`.
+/// A subset of the cells. Values on a region are in the order of `cells`.
 struct Region {
   static constexpr std::size_t kOutside = -std::size_t{1};
   std::vector<std::size_t> cells;  ///< indices into a density, or `kOutside` in a grid's margin
   std::vector<Interval> box;       ///< on a grid, its extent along each axis
   CostRows costs;                  ///< for a list of cells, their distances to a target's
-  std::shared_ptr<std::vector<Numbers>> storage{};  ///< of a grid's `costs`
+  std::shared_ptr<std::vector<Numbers>> storage{};  ///< owns a grid's `costs`
 };
 
 class TransportCells {
  public:
-  /// An image, whose cells are 1 apart. Both constructors refuse too many cells.
+  /// Creates the cells of an image, which are 1 apart. Both constructors throw for too many cells.
   TransportCells(Shape image, std::size_t densities);
   /// `positions` has a row of coordinates for each cell. They may form a grid, in any order.
   TransportCells(std::span<const float> positions, const std::vector<Numbers>& densities);
 
   /// The cells with mass; on a grid, the box around them.
   [[nodiscard]] Region support(const Numbers& density) const;
-  /// A grid's support as a list, if it has so few cells with mass that their pairs with `target`
-  /// are quicker than sums along the axes.
+  /// Converts a grid's support to a list, if so few cells have mass that summing over their pairs
+  /// with `target` is faster than summing along the axes.
   [[nodiscard]] Region listed(Region support, const Numbers& density, const Region& target) const;
   /// The cells on which a barycenter of these supports can lie, and on a grid `margin` more.
   [[nodiscard]] Region between(std::span<const Region> supports, const Numbers& factors,
@@ -55,7 +56,7 @@ class TransportCells {
     std::int64_t count;
     double step;
   };
-  std::vector<Axis> axes_;          // none without a grid
+  std::vector<Axis> axes_;          // empty without a grid
   std::vector<std::size_t> order_;  // the index in a density of each cell of the row-major grid
   std::size_t densities_;
   std::vector<Numbers> costs_;  // without a grid, a row for each cell that ever has mass

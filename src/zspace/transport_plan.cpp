@@ -14,8 +14,8 @@ namespace {
 
 constexpr double kNarrower = 3.0;  // the ratio of one ε to the next
 constexpr std::size_t kHistory = 6;
-constexpr int kMostSteps = 1000;      // at one ε
-constexpr int kLastSteps = 50;        // of Sinkhorn's iteration, if those did not suffice
+constexpr int kMostSteps = 1000;      // the limit for one value of ε
+constexpr int kLastSteps = 50;        // Sinkhorn steps, if kMostSteps did not suffice
 constexpr double kOverRelaxed = 2.0;  // the longest multiple of Sinkhorn's step that is stable
 
 double dot(const Numbers& a, const Numbers& b) {
@@ -114,7 +114,7 @@ Numbers TransportPlan::to_source(Numbers in, std::size_t u) const {
 }
 
 TransportPlan::Point TransportPlan::evaluate(Numbers potentials) const {
-  // What each source would bring to the target's cells without g_u, and the mean logarithm of that.
+  // Compute the mass that each source would send to the target without g_u, and its mean logarithm.
   Point out;
   std::vector<Numbers> brought;
   Numbers mean(target_.cells.size(), 0.0);
@@ -124,7 +124,7 @@ TransportPlan::Point TransportPlan::evaluate(Numbers potentials) const {
     mean = plus(std::move(mean), factors_[u], brought.back());
   }
 
-  // The g_u turn it into the target's density, up to a total mass.
+  // The g_u rescale that mass to the target's density, up to a constant factor.
   const bool is_given = !wanted_.empty();
   const double log_total = is_given ? 0.0 : log_sum(mean);
   out.value = is_given ? dot(wanted_, mean) : log_total;
@@ -158,7 +158,7 @@ void TransportPlan::compare(std::size_t u, double log_total, Point& point) const
   const Numbers ratios = exponentials(log_ratios);
   point.log_ratios.insert(point.log_ratios.end(), log_ratios.begin(), log_ratios.end());
 
-  // Cells that hold too little to matter take shorter steps, or they would overshoot.
+  // Cells with negligible mass take shorter steps, or they would overshoot.
   const double least = 3.0 * tolerance_ / static_cast<double>(ratios.size());
   const double factor = factors_[u];
   for (std::size_t k = 0; k < ratios.size(); ++k) {
@@ -175,7 +175,7 @@ void TransportPlan::compare(std::size_t u, double log_total, Point& point) const
   }
 }
 
-// The two loops of L-BFGS (Nocedal 1980). The result points uphill.
+// The two-loop recursion of L-BFGS (Nocedal 1980). The result is an ascent direction.
 Numbers TransportPlan::direction(const std::deque<Secant>& history) const {
   Numbers out = now_.gradient;
   Numbers parts;
@@ -222,8 +222,8 @@ bool TransportPlan::search(std::deque<Secant>& history) {
   return false;
 }
 
-// Takes steps until the unmatched mass is tolerable. `last` is the ε expected at the end.
-// Returns false if no step could be found before that.
+// Takes steps until the unmatched mass is within the tolerance. `last` is the expected final ε.
+// Returns false if the line search fails first.
 bool TransportPlan::converge(double last) {
   const double first_error = now_.error;
   std::deque<Secant> history;
@@ -237,7 +237,7 @@ bool TransportPlan::converge(double last) {
     }
   }
 
-  // Long steps that end unfinished can leave mass on distant cells. Sinkhorn's steps take it back.
+  // Unconverged long steps can leave mass on distant cells, which Sinkhorn steps remove.
   for (int step = 0; step < kLastSteps && now_.error > tolerance_; ++step) {
     now_ = evaluate(plus(now_.potentials, -1.0, now_.log_ratios));
   }
@@ -252,7 +252,7 @@ bool TransportPlan::prune() {
     if (source.region.costs.rows.empty()) {
       continue;
     }
-    // The sums are those that the plan has, which may differ from the masses.
+    // Use the plan's actual marginals, which may differ from the masses.
     const Numbers rows = supply(now_.potentials, u);
     const Numbers& columns = now_.attractions[u];
     const SparseKernel::Plan plan{rows, columns, 1.0 / epsilon_,
@@ -264,7 +264,7 @@ bool TransportPlan::prune() {
   return is_sparse;
 }
 
-// Moves to the start for a new ε. In units of cost, the potentials of the last two ε are
+// Initialises the potentials for a new ε. In units of cost, those of the last two ε are
 // extrapolated linearly, which saves up to half of the steps.
 void TransportPlan::predict() {
   if (++descents_ == 1) {
@@ -291,15 +291,15 @@ void TransportPlan::descend(double epsilon, double last) {
   const bool is_sparse = prune();
   epsilon_ = epsilon;
 
-  // Unmatched mass changes the cost if it has far to go. Large problems settle for more.
+  // Unmatched mass changes the cost if it must move far. Large problems get a looser tolerance.
   const double size = 1e-6 * static_cast<double>(target_.cells.size());
   tolerance_ = std::clamp(accuracy_ * cost_ / extent_, std::min(1e-4, size * size), 2e-3);
   predict();
   const Numbers start = now_.potentials;
   const bool has_moved = converge(last);
 
-  // If a pair that was left out was needed, the steps stall, or the dense kernel finds more
-  // unmatched mass. Then that kernel starts again.
+  // If a pruned pair was needed, the steps stall or the dense kernel finds more unmatched mass. The
+  // solve then restarts with the dense kernel.
   if (is_sparse) {
     for (Source& source : sources_) {
       source.kernel.reset();
@@ -348,8 +348,8 @@ double TransportPlan::solve_at(double epsilon) {
 
 double TransportPlan::solve_exactly() {
   constexpr double kSharp = 16.0;
-  // The gap between the cost and its lower bound. For a few cells, more digits cost little. A
-  // small barycenter needs them, or a little distant mass would allow the rest to be blurred.
+  // Choose the allowed duality gap. With few cells, more digits are cheap. A small barycenter needs
+  // them, or a little distant mass would allow the rest to be blurred.
   const bool has_few =
       std::ranges::all_of(sources_, [](const Source& s) { return s.used.size() <= 16; });
   double gap = 8e-3;

@@ -17,17 +17,17 @@ namespace spiraltorch::zspace {
 /// preconditioner.
 class TransportPlan {
  public:
-  /// To the barycenter of `densities`, whose `factors` sum to 1. `margin` leaves room for its blur.
-  /// Solving advances the current `LongCall` by `units`.
+  /// Creates plans to the barycenter of `densities`, whose `factors` sum to 1. `margin` leaves room
+  /// for its blur. Solving advances the current `LongCall` by `units`.
   TransportPlan(const TransportCells& cells, const std::vector<const Numbers*>& densities,
                 Numbers factors, std::int64_t margin, std::int64_t units);
-  /// From one density to another.
+  /// Creates a plan from one density to another.
   TransportPlan(const TransportCells& cells, const Numbers& from, const Numbers& to,
                 std::int64_t units);
 
   /// Lowers ε step by step down to `epsilon`, and returns the plans' mean squared distance.
   double solve_at(double epsilon);
-  /// Lowers ε until the mean squared distance is within 1% of the least, and returns it.
+  /// Lowers ε until the mean squared distance is within 1% of the optimum, and returns it.
   double solve_exactly();
 
   [[nodiscard]] const Region& target() const { return target_; }
@@ -35,7 +35,8 @@ class TransportPlan {
   [[nodiscard]] Numbers arrived() const;
   /// The mean squared distance of each source's plan.
   [[nodiscard]] const Numbers& costs() const { return costs_; }
-  /// Between two densities on a grid: the part of the mass at one cell that goes to another.
+  /// Returns the fraction of the mass at cell `from` that moves to cell `to`, for two densities on
+  /// a grid.
   [[nodiscard]] double share(std::size_t from, std::size_t to) const;
   /// For images: the mean coordinate, over all sources, from which each cell's mass comes.
   [[nodiscard]] Numbers mean_origins(std::size_t axis) const;
@@ -45,15 +46,15 @@ class TransportPlan {
     Region region;
     Numbers masses, log_masses;
     std::vector<std::size_t> used;       // the region's cells with mass
-    std::size_t first;                   // of its unknowns
+    std::size_t first;                   // the index of the source's first unknown
     std::optional<SparseKernel> kernel;  // replaces the dense sums, while there is one
   };
   struct Point {
-    // One number for each unknown. A potential is f_u less the logarithm of the cell's mass.
+    // One number for each unknown. A potential is f_u minus the logarithm of the cell's mass.
     Numbers potentials, gradient, step_sizes;
-    Numbers log_ratios;                // of what a cell sends to its mass
+    Numbers log_ratios;                // ln(mass that a cell sends / its mass)
     std::vector<Numbers> attractions;  // g_u
-    Numbers log_density;               // of the target
+    Numbers log_density;               // the target's log density
     double value = 0.0;
     double error = 0.0;  // the unmatched mass
   };
@@ -76,20 +77,20 @@ class TransportPlan {
   void report(double fraction);
   [[nodiscard]] Numbers duals(double sharpness) const;
 
-  static constexpr double kLeastExtent = 1e-100;  // stands for 0, where all cells coincide
+  static constexpr double kLeastExtent = 1e-100;  // replaces 0 if all cells coincide
   const TransportCells& cells_;
   std::int64_t units_;
   std::int64_t reported_ = 0;
   Numbers factors_;
   std::vector<Source> sources_;
   Region target_;
-  Numbers wanted_, log_wanted_;   // the target's mass; none for a barycenter
-  double extent_ = kLeastExtent;  // the largest of the sources' and the target's
+  Numbers wanted_, log_wanted_;   // the target's mass; empty for a barycenter
+  double extent_ = kLeastExtent;  // the largest extent of the sources and the target
   double epsilon_ = 0.0;
   double accuracy_ = 0.01;  // the fraction of the cost that unmatched mass may change
-  double tolerance_ = 0.0;  // for the unmatched mass
+  double tolerance_ = 0.0;  // the limit on unmatched mass
   double cost_ = 0.0;       // the mean squared distance at the last ε
-  Numbers costs_;           // the same of each source
+  Numbers costs_;           // each source's mean squared distance at the last ε
   Point now_;
   Numbers former_;  // the potentials at the last ε, in the units of the present one
   int descents_ = 0;

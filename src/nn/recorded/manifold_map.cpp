@@ -1,4 +1,4 @@
-// The layer is a program of one step, so the table of operations says which methods there are.
+// The layer is a one-step program, so the table of operations determines the available methods.
 #include "spiraltorch/nn/manifold_map.hpp"
 
 #include <utility>
@@ -83,7 +83,7 @@ std::string ManifoldMap::repr() const {
 
 namespace spiraltorch::detail {
 
-// A learnable manifold is a part, and its setting is null.
+// A learnable manifold is a submodule, and its setting is null.
 nn::LayerSettings RecordedLayers::settings_of_map(const nn::Module& module) {
   const auto& layer = dynamic_cast<const nn::ManifoldMap&>(module);
   const auto stored = []<class Given>(const Given& manifold) {

@@ -1,6 +1,6 @@
-// The table of the operations that a recorded `forward` may use. Files keep their names and the
-// order of their parameters forever, so a changed operation needs a new name. Parameters are named
-// as in Python, where the recorder reads this table, and null stands for Python's default.
+// The table of the operations that a recorded `forward` may use. Files store their names and
+// parameter order, so a changed operation needs a new name. Parameters are named as in Python,
+// where the recorder reads this table, and null means Python's default.
 #include <algorithm>
 #include <string>
 #include <type_traits>
@@ -30,7 +30,7 @@ namespace {
 using OperationTable = std::map<std::string, Operation, std::less<>>;
 using Integers = std::vector<std::int64_t>;
 
-// Arguments that several operations read alike.
+// Argument readers that several operations share.
 
 std::int64_t integer_at(const StepCall& c, std::size_t i, std::int64_t otherwise = 0) {
   return c.literal<std::int64_t>(i).value_or(otherwise);
@@ -158,7 +158,7 @@ IndexTensor size_of_axis(const StepCall& c) {
   return as_size(axis_at(c, 1) == Axis::rows ? shape.rows : shape.cols);
 }
 
-// Python's arithmetic, whose division rounds down.
+// Computes a size with Python's integer arithmetic, in which division rounds down.
 IndexTensor computed_size(const StepCall& c, char sign) {
   constexpr std::int64_t kLargestSize = std::int64_t{1} << 31;  // so that products fit
   const std::int64_t a = size_at(c, 0), b = size_at(c, 1);
@@ -173,7 +173,7 @@ IndexTensor computed_size(const StepCall& c, char sign) {
 
 // Operations that need more than one expression.
 
-// As in Python, a tensor that is not tracked counts as its number.
+// As in Python, a tensor that is not tracked by autograd is treated as a plain number.
 template <Tensor (*by_tensor)(const Tensor&, const Tensor&),
           Tensor (*by_number)(const Tensor&, double)>
 Tensor with_factor(const StepCall& c) {
@@ -274,7 +274,7 @@ Tensor on_manifold(const StepCall& c, const Method& method) {
   return std::visit(apply, c.manifold(0));
 }
 
-// The table.
+// The table of operations.
 
 std::vector<std::string_view> pieces(std::string_view whole, char separator) {
   std::vector<std::string_view> out;
@@ -286,8 +286,8 @@ std::vector<std::string_view> pieces(std::string_view whole, char separator) {
   return out;
 }
 
-// A signature reads "name:type|type name -> type type". Parameters and the result are tensors
-// unless it says otherwise.
+// A signature has the form "name:type|type name -> type type". Parameters and results without a
+// type are tensors.
 Operation operation_of(std::string_view signature, AnyTensor (*run)(StepCall&)) {
   const std::size_t arrow = std::min(signature.find(" -> "), signature.size());
   Operation out{{}, {"tensor"}, run};

@@ -15,7 +15,7 @@ namespace spiraltorch::detail {
 namespace {
 
 constexpr int kProgramVersion = 1;
-constexpr std::size_t kKeptValue = SIZE_MAX;  // as the last reader of a value: the caller
+constexpr std::size_t kKeptValue = SIZE_MAX;  // the "last reader" of a value that is returned
 
 void check_members(const Json& object, std::initializer_list<std::string_view> known) {
   for (const auto& [name, value] : object.items()) {
@@ -35,7 +35,7 @@ Operand literal_operand(const Json& stored) {
     (void)stored.get<std::int64_t>();
     out.types = {"int", "number"};
   } else if (stored.is_string()) {
-    // JSON has no numbers that are not finite.
+    // JSON cannot represent non-finite numbers, so they are stored as strings.
     const bool is_number = stored == "inf" || stored == "-inf" || stored == "nan";
     out.types = {is_number ? "number" : "word"};
   } else {

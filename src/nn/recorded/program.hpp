@@ -37,7 +37,7 @@ struct OperationParameter {
   std::vector<std::string_view> types;
 };
 
-/// A row of the table.
+/// A row of the table of operations.
 struct Operation {
   std::vector<OperationParameter> parameters;
   std::vector<std::string_view> results;
@@ -51,18 +51,18 @@ struct Operation {
 struct Operand {
   enum class Source : std::uint8_t { literal, value, constant, member, list };
   Source source = Source::literal;
-  std::vector<std::string_view> types{};  ///< all that it counts as, the most specific first
-  std::size_t index = 0;                  ///< of a value or a constant
-  std::vector<std::string> path{};        ///< to a member of the module, or of one of its parts
+  std::vector<std::string_view> types{};  ///< all types that it matches, the most specific first
+  std::size_t index = 0;                  ///< the index of a value or a constant
+  std::vector<std::string> path{};        ///< the path to a member of the module or of a submodule
   std::vector<Operand> items{};
   Json literal{};
   Slice slice{};
   Manifold manifold{};
-  nn::ModulePtr layer{};  ///< one without weights that is no member
+  nn::ModulePtr layer{};  ///< a layer without weights that is not a member
 };
 
-/// A program is immutable, so threads and copies of a model may share it. It finds members by their
-/// names in each run, and so follows layers and parameters that were replaced.
+/// A program is immutable, so threads and copies of a model may share it. It looks members up by
+/// name in each run, so it sees layers and parameters that were replaced.
 class Program {
  public:
   /// Checks every step against the table and against the members of `owner`. Throws `JsonError`.
@@ -70,13 +70,13 @@ class Program {
 
   [[nodiscard]] const Json& json() const noexcept { return stored_; }
   [[nodiscard]] std::size_t step_count() const noexcept { return steps_.size(); }
-  /// Returns the layers that it calls, once for each call.
+  /// Returns the layers that the program calls, once for each call.
   [[nodiscard]] std::vector<const nn::Module*> called_layers(const nn::Module& owner) const;
 
-  /// `name` begins the messages of errors.
+  /// Runs the program. `name` is the prefix of error messages.
   [[nodiscard]] std::vector<AnyTensor> run(std::string_view name, const nn::Module& owner,
                                            std::vector<AnyTensor> values) const;
-  /// The same for one input and one output.
+  /// Runs a program that has one input and one output.
   [[nodiscard]] Tensor forward(std::string_view name, const nn::Module& owner,
                                const Tensor& input) const;
 
@@ -84,8 +84,8 @@ class Program {
   friend class StepCall;
   class Reader;
   struct Input {
-    std::size_t type;                        // a position in kTensorTypes
-    std::optional<std::int64_t> rows, cols;  // if the steps hold for this size alone
+    std::size_t type;                        // an index into kTensorTypes
+    std::optional<std::int64_t> rows, cols;  // set if the steps are valid only for this size
   };
   struct Step {
     const Operation* operation;
@@ -108,7 +108,7 @@ class Program {
   mutable std::list<std::pair<DeviceId, std::vector<AnyTensor>>> uploaded_;
 };
 
-/// Gives an operation its arguments, by their positions. The program has checked their types.
+/// Gives an operation access to its arguments by index. The program has checked their types.
 class StepCall {
  public:
   StepCall(const Program& program, const nn::Module& owner, const std::vector<AnyTensor>& values);
@@ -130,7 +130,7 @@ class StepCall {
   [[nodiscard]] nn::AnyManifold manifold(std::size_t i) const;
   [[nodiscard]] DeviceId device() const noexcept { return device_; }
 
-  // These return nothing for null.
+  // These accessors return nothing for a null argument.
   [[nodiscard]] std::optional<double> number(std::size_t i) const;
   template <class T>
   [[nodiscard]] std::optional<T> literal(std::size_t i) const {
@@ -139,7 +139,7 @@ class StepCall {
   }
 
   std::span<const Operand> arguments;
-  AnyTensor second;  ///< where an operation of two results leaves the other one
+  AnyTensor second;  ///< the second result, if the operation has two
 
  private:
   [[nodiscard]] const AnyTensor& held(const Operand& operand) const {
@@ -162,7 +162,8 @@ class StepCall {
 /// Returns the number of operations in one call of a model, or more than `most`.
 [[nodiscard]] std::size_t count_operations(const nn::Module& model, std::size_t most);
 
-// The JSON of constants and of fixed manifolds. The readers throw `JsonError` or `InvalidArgument`.
+// Convert constants and fixed manifolds to and from JSON. The readers throw `JsonError` or
+// `InvalidArgument`.
 [[nodiscard]] Json constant_as_json(const AnyTensor& constant);
 [[nodiscard]] AnyTensor constant_from_json(const Json& stored);
 [[nodiscard]] Json manifold_as_json(const Manifold& manifold);

@@ -158,7 +158,7 @@ std::shared_ptr<nn::RecordedModule> RecordedLayers::make(std::string name,
   return out;
 }
 
-// The order of the members decides the names of what they share. A part is listed by its name.
+// The order of the members determines the names of shared tensors. A submodule is listed by name.
 nn::LayerSettings RecordedLayers::settings(const nn::Module& module) {
   Json members = Json::array();
   for (const auto& [name, member] : Recordings::members(module)) {

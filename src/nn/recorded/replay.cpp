@@ -17,7 +17,7 @@ namespace {
 constexpr std::array<std::string_view, 4> kTensorClasses{"a Tensor", "an IndexTensor", "a Mask",
                                                          "a SparseMatrix"};
 
-// Constants go where the model's weights are, or else where its input is.
+// Returns the device for constants: that of the model's weights, or else of its input.
 DeviceId device_of_run(const nn::Module& owner, const std::vector<AnyTensor>& inputs) {
   if (const Tensor* weight = ModuleParts::first_parameter(owner)) return weight->device();
   for (const AnyTensor& input : inputs) {
@@ -80,7 +80,7 @@ nn::AnyManifold StepCall::manifold(std::size_t i) const {
     return std::visit([](const auto& fixed) { return nn::AnyManifold(fixed); },
                       arguments[i].manifold);
   }
-  // The owner keeps it alive during the call.
+  // The owner keeps the module alive during the call.
   nn::Module* module = &layer(i);
   if (auto* ball = find_type<nn::LearnableBall>(module)) {
     return std::shared_ptr<nn::LearnableBall>(nn::ModulePtr(), ball);
@@ -104,7 +104,7 @@ const std::vector<AnyTensor>& Program::constants_on(DeviceId device) const {
   };
   if (const auto* known = find()) return *known;
 
-  // An upload may run Python's signal handlers, so it holds no lock.
+  // An upload may run Python's signal handlers, so no lock is held during it.
   std::vector<AnyTensor> copies = constants_;
   for (AnyTensor& copy : copies) {
     std::visit(

@@ -1,4 +1,4 @@
-// What the description of a model needs of `RecordedModule` and `ManifoldMap`.
+// The interface through which model descriptions handle `RecordedModule` and `ManifoldMap`.
 #pragma once
 
 #include <memory>
@@ -16,7 +16,7 @@ struct LayerSettings;
 
 namespace spiraltorch::detail {
 
-/// The name of the member that holds what a program uses of enclosing modules.
+/// The name of the member that holds the members that a program uses from enclosing modules.
 inline constexpr std::string_view kOuterMember = "^";
 
 /// The rows of `RecordedModule` and `ManifoldMap` in the table of built-in layers.

@@ -55,8 +55,8 @@ struct BallSgdStepCall {
 struct BallGradCall {
   BallSpace ball;
   OpId op = OpId::ball_project;
-  bool squared = false;     ///< of `ball_dist`
-  std::int64_t wanted = 0;  ///< bit k: the gradient by operand k
+  bool squared = false;     ///< the option of `ball_dist`
+  std::int64_t wanted = 0;  ///< bit k requests the gradient with respect to operand k
 
   auto fields() { return std::tie(ball.kappa, ball.rim, op, squared, wanted); }
 };
@@ -64,7 +64,7 @@ struct BallGradCall {
 /// `poincare_mlr_grad` `poincare_linear_grad`
 struct BallLayerGradCall {
   BallSpace ball;
-  std::int64_t wanted = 0;  ///< bit k: the gradient by operand k
+  std::int64_t wanted = 0;  ///< bit k requests the gradient with respect to operand k
 
   auto fields() { return std::tie(ball.kappa, ball.rim, wanted); }
 };

@@ -9,8 +9,8 @@
 
 #include "spiraltorch/runtime/kernel.hpp"
 
-// A call is a struct that gives a kernel's numbers their names. `fields()` ties them in the order
-// of src/runtime/calls/README.md: doubles stand in `KernelArgs::scalars`, all others in
+// A call is a struct that names a kernel's scalar arguments. `fields()` ties them in the order of
+// src/runtime/calls/README.md: doubles go in `KernelArgs::scalars`, all others in
 // `KernelArgs::ints`.
 namespace spiraltorch {
 

@@ -30,11 +30,11 @@ struct EmbedTrainCall {
 inline constexpr std::int64_t kMostRankedDim = 64;
 
 /// The weight of another ancestor among the negatives of a parent; an unrelated node has 1. A
-/// larger weight ranks ancestors worse, and a smaller one parents.
+/// larger weight worsens the ranks of ancestors, and a smaller one those of parents.
 inline constexpr double kParentRival = 0.7;
 
-/// A node's gradient sums over its ancestors, so its step is normalised to this many, and grows
-/// with the square root of their number. WordNet's nouns have nine on average.
+/// A node's gradient sums over its ancestors, so its step is normalised to this number of
+/// ancestors, and grows with the square root of their number. WordNet's nouns have nine on average.
 inline constexpr double kUsualLinks = 9;
 
 /// The lower bound of 1 − |x|² for a point, which is radius 14.5 in float32.
@@ -54,7 +54,7 @@ struct EmbedPoolsCall {
   std::int64_t local = 0;  ///< how many of the negatives come from the neighbourhood
   bool grouped = true;     ///< items are nodes, not pairs
   bool weighted = false;   ///< negatives are drawn by `weights`
-  bool euclidean = false;  ///< flat space, not the ball
+  bool euclidean = false;  ///< Euclidean space, not the ball
 
   auto fields() {
     return std::tie(rate, scale, power, unit, parent, seed, epoch, negatives, local, grouped,

@@ -21,7 +21,7 @@ struct LorentzRowsCall {
 struct LorentzRowsGradCall {
   double kappa = 1.0;
   LorentzOp op = LorentzOp::project;
-  std::int64_t wanted = 0;  ///< bit k: the gradient by operand k
+  std::int64_t wanted = 0;  ///< bit k requests the gradient with respect to operand k
 
   auto fields() { return std::tie(kappa, op, wanted); }
 };

@@ -20,7 +20,7 @@ struct MatmulCall {
 /// `linear`
 struct LinearCall {
   bool relu = false;
-  std::int64_t first_col = 0;  ///< of the weight and the bias, if the result has fewer columns
+  std::int64_t first_col = 0;  ///< the first column of the weight and bias to use
 
   auto fields() { return std::tie(relu, first_col); }
 };

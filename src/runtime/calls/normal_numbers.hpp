@@ -8,7 +8,8 @@
 
 namespace spiraltorch {
 
-/// For `offer_of`: writes `normals_from_words` of the stream from `first` on, rounded to float32.
+/// An optional feature (see `offer_of`) that writes `normals_from_words` of the stream from `first`
+/// on, rounded to float32.
 using DrawNormals = void (*)(PhiloxState first, std::span<float> out);
 
 }  // namespace spiraltorch

@@ -10,7 +10,7 @@ namespace spiraltorch {
 
 /// `range_count` `range_emit`
 struct RangeCall {
-  double low = 0.0;  ///< this and `high` are float32 values
+  double low = 0.0;  ///< `low` and `high` are float32 values
   double high = 0.0;
   std::int64_t piece = 1;  ///< columns counted at a time
 

@@ -20,7 +20,7 @@ struct AllCloseCall {
 /// `layer_norm_grad`
 struct LayerNormGradCall {
   double eps = 0.0;
-  std::int64_t wanted = 0;  ///< bit 0: the gradient by x, 1 by w, 2 by b
+  std::int64_t wanted = 0;  ///< bits 0, 1, 2 request the gradients with respect to x, w, b
 
   auto fields() { return std::tie(eps, wanted); }
 };

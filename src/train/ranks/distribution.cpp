@@ -12,7 +12,7 @@ namespace spiraltorch {
 namespace train {
 namespace {
 
-constexpr const char* kGenerators = "generators";  // metadata: seed and block of each rank
+constexpr const char* kGenerators = "generators";  // metadata key for each rank's seed and block
 using Generators = std::vector<std::array<std::uint64_t, 2>>;
 
 std::string residual_name(std::size_t rank, std::string_view parameter) {
@@ -95,7 +95,7 @@ void Distribution::write_checkpoint(nn::StateFile& file, bool together,
   });
 }
 
-// With fewer ranks than wrote the file, a rank takes the residuals of several.
+// If there are fewer ranks than when the file was written, a rank takes several ranks' residuals.
 RankState Distribution::take_own(nn::StateFile& file, const nn::NamedParameters& all) const {
   const auto ranks = group();
   const auto own = static_cast<std::size_t>(ranks ? ranks->rank() : 0);

@@ -16,7 +16,7 @@ namespace spiraltorch::train {
 /// For each parameter, the error-feedback residual that compression has not sent yet.
 using Residuals = std::map<std::string, Tensor>;
 
-/// What a checkpoint holds of one rank.
+/// One rank's state in a checkpoint.
 struct RankState {
   std::optional<PhiloxState> generator{};
   Residuals residuals{};
@@ -24,7 +24,7 @@ struct RankState {
 
 /// The distributed state that persists between a trainer's calls.
 struct Distribution {
-  std::shared_ptr<distributed::Group> chosen{};  ///< by `distribute`
+  std::shared_ptr<distributed::Group> chosen{};  ///< set by `distribute`
   distributed::DistributeOptions options{};
   distributed::Traffic traffic{};
   Residuals residuals{};
@@ -32,8 +32,8 @@ struct Distribution {
 
   /// The group to train with, or null for single-process training.
   [[nodiscard]] std::shared_ptr<distributed::Group> group() const;
-  /// Adds each rank's own state to a checkpoint. Rank 0 writes it, and all ranks learn the outcome.
-  /// After a failure, or without `together`, this process writes only what it has.
+  /// Adds each rank's own state to a checkpoint. Rank 0 writes it, and all ranks receive the
+  /// outcome. After a failure, or without `together`, this process writes only its local state.
   void write_checkpoint(nn::StateFile& file, bool together,
                         const std::function<void()>& write) const;
   /// Removes the ranks' states from a loaded file, and returns this rank's.

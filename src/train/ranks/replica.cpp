@@ -31,7 +31,7 @@ Tensor piece_of(const Tensor& flat, std::size_t offset, const Tensor& like) {
   return brought_to(out, like.device());
 }
 
-// While it lives, ranks with equal seeds draw different dropout masks.
+// Within its scope, ranks with equal seeds draw different dropout masks.
 class OwnRandomNumbers : NonCopyable {
  public:
   explicit OwnRandomNumbers(int rank)
@@ -48,15 +48,15 @@ class OwnRandomNumbers : NonCopyable {
   std::uint64_t salt_;
 };
 
-// The module's parameters in reverse, as a backward pass reaches them, followed by the optimiser's
-// others.
+// Returns the module's parameters in reverse, as a backward pass reaches them, followed by the
+// optimiser's other parameters.
 nn::NamedParameters in_backward_order(const nn::Module& module, const optim::Optimizer* optimizer) {
   nn::NamedParameters out = all_parameters(module, optimizer);
   std::reverse(out.begin(), out.begin() + std::ssize(module.named_parameters()));
   return out;
 }
 
-// The text of a user's class may hold its address, which differs between processes.
+// Strips the address from the repr of a user's class, since it differs between processes.
 std::string portable(const std::string& repr) { return repr.substr(0, repr.find(" at 0x")); }
 
 std::string settings_of(const ModuleTrainer::State& state) {
@@ -270,7 +270,7 @@ std::function<void()> Buckets::transfer_of(Bucket& bucket) {
   };
 }
 
-// A tape checks the sum, as it checks the gradient of a single process.
+// A tape validates the summed gradient, as it validates the gradient of a single process.
 void Buckets::deliver(Bucket& bucket) {
   const DeviceId device = entries_[bucket.first].parameter.device();
   Tensor sum = brought_to(std::exchange(bucket.values, {}), device);
@@ -440,7 +440,8 @@ NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
   const Share share(group_, source, state_.ranks.options.shard);
   is_sharded_ = share.is_sharded();
   if (done > 0) {
-    // Where ranks bring their own batches, a checkpoint tells little about their number.
+    // If each rank has its own source, a checkpoint gives only a weak bound on its number of
+    // batches.
     const Position& place = state_.to_finish->place;
     const std::int64_t ranks = group_.ranks();
     const std::int64_t least =

@@ -24,15 +24,15 @@ namespace spiraltorch::train {
 /// the backward pass has filled it.
 class Buckets {
  public:
-  /// `parameters` are in the order in which their gradients are expected. The `tables` among them
-  /// are sent as rows.
+  /// `parameters` are in the order in which their gradients are expected. Those in `tables` are
+  /// sent as sparse rows.
   Buckets(distributed::Group& group, Distribution& kept, const nn::NamedParameters& parameters,
           const Tables::Identities& tables);
 
-  /// Runs this rank's backward pass, if it has an `output`, and leaves in each parameter the sum
-  /// over the ranks of `share` times their gradient. An Error of any rank is thrown on all.
+  /// Runs this rank's backward pass, if it has an `output`, and stores in each parameter the sum
+  /// over the ranks of `share` times their gradient. An Error on any rank is thrown on all ranks.
   void sum(const Tensor& output, const Tensor& gradient, double share, bool compresses);
-  /// Confirms that the step was taken, and carries what compression did not send over to the next.
+  /// Confirms that the step was taken, and carries the compression residuals over to the next step.
   void commit();
 
  private:
@@ -40,7 +40,7 @@ class Buckets {
     std::string name;
     nn::Parameter parameter;
     std::size_t bucket, offset;  // in bytes
-    Tensor gradient{};           // until it is packed
+    Tensor gradient{};           // kept until it is packed
     bool is_present = false;
     GradientPath path{};
   };
@@ -78,9 +78,9 @@ class Buckets {
 struct Forward {
   Batch batch{};
   Tensor output{};
-  Tensor gradient{};  ///< of the loss with respect to the output
+  Tensor gradient{};  ///< the loss's gradient with respect to the output
   StepResult result{};
-  /// The batch's share of the denominator of the step's mean gradient. Where it is 0, loss and
+  /// The batch's contribution to the denominator of the step's mean gradient. If it is 0, loss and
   /// gradient are means over `result.mass`.
   double divisor = 0;
 };
@@ -95,11 +95,12 @@ class Replica {
   Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module);
 
   /// Checks that module and trainer match those of the other ranks, and copies rank 0's parameters,
-  /// buffers and tapes' counts of steps. `loss` is null in a loop of the user's own.
+  /// buffers and tape step counts. `loss` is null in a custom training loop.
   void synchronise(const nn::Loss* loss) const;
-  /// A batch for each step of all ranks. Where this rank has none, its tensors are undefined.
+  /// Returns one batch per global step. If this rank has no batch for a step, its tensors are
+  /// undefined.
   [[nodiscard]] NextBatch next_epoch(const EpochSource& source, std::int64_t done);
-  /// Compares the ranks' settings before a step. Returns whether any of them has work for it.
+  /// Compares the ranks' settings before a step. Returns whether any rank has work for the step.
   bool begin_step(bool has_work);
   /// Takes one step on all ranks: `forward` on this rank's batch, the all-reduce of the gradients,
   /// and `update` with the combined result.

@@ -24,7 +24,7 @@ using VisitOutcome = std::function<void(const Outcome&)>;
 
 class Share {
  public:
-  /// `shard` is that of `DistributeOptions`, and `name` what warnings call the source.
+  /// `shard` is the option from `DistributeOptions`, and `name` identifies the source in warnings.
   Share(distributed::Group& group, const EpochSource& source, bool shard,
         std::string_view name = "batches");
 
@@ -36,11 +36,11 @@ class Share {
   void evaluate(DeviceId device, nn::Module& module,
                 const std::function<Outcome(const Tensor&, const Batch&)>& measure,
                 bool with_inputs, const VisitOutcome& visit) const;
-  /// The number of steps that this many batches of the source take.
+  /// Returns the number of steps needed for `batches` batches of the source.
   [[nodiscard]] std::int64_t steps_of(std::int64_t batches) const {
     return is_sharded_ ? (batches + group_.ranks() - 1) / group_.ranks() : batches;
   }
-  /// Whether the ranks take turns at one source. Otherwise each brings its own batches.
+  /// Whether the ranks share one source in round-robin order. Otherwise each has its own batches.
   [[nodiscard]] bool is_sharded() const noexcept { return is_sharded_; }
 
  private:
@@ -53,8 +53,8 @@ class Share {
   bool is_sharded_;
 };
 
-/// Visits each rank's outcome, if it has one; false if none has. Without `with_inputs`, only the
-/// inputs' numbers of rows are sent.
+/// Visits each rank's outcome, if it has one, and returns false if no rank has. Without
+/// `with_inputs`, only the inputs' row counts are sent.
 bool visit_ranks(distributed::Group& group, const std::function<Outcome()>& own, bool with_inputs,
                  const VisitOutcome& visit);
 

@@ -14,7 +14,7 @@ namespace {
 using detail::RowGradient;
 using detail::TapeRows;
 
-// The whole gradient of a smaller table costs about as much as the exchange itself.
+// For a smaller table, sending the dense gradient costs about as much as the exchange's overhead.
 constexpr std::int64_t kLeastTableRows = 1024;
 
 enum class GradientForm : std::uint8_t { none, rows, dense };

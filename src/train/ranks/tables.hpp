@@ -1,4 +1,4 @@
-// Sums the gradients of large tables over the ranks, as the rows that were read.
+// Sums the sparse row gradients of large tables over the ranks.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +12,15 @@
 
 namespace spiraltorch::train {
 
-/// These parameters stay out of the buckets: a backward pass leaves their gradients in themselves,
-/// or in their tapes.
+/// The parameters that stay out of the buckets. A backward pass accumulates their gradients in the
+/// parameters themselves, or in their tapes.
 class Tables {
  public:
   using Identities = std::unordered_set<std::uintptr_t>;
 
   /// Returns the large parameters whose step reads only the rows with a gradient: those with a tape
-  /// or a lazy optimiser. Compression selects among all entries of a bucket, so it leaves none.
+  /// or a lazy optimiser. With compression, which selects among all entries of a bucket, there are
+  /// none.
   [[nodiscard]] static Identities find(const nn::NamedParameters& parameters,
                                        const optim::Optimizer* optimizer,
                                        const Distribution& ranks);
@@ -27,11 +28,11 @@ class Tables {
   Tables(distributed::Group& group, Distribution& ranks, const nn::NamedParameters& parameters,
          const Identities& tables);
 
-  /// Before the backward pass: weights the pending gradients by this rank's share.
+  /// Weights the pending gradients by this rank's share. Call it before the backward pass.
   void weigh(double share);
-  /// After it: writes this rank's rows.
+  /// Writes this rank's gradient rows to the packet. Call it after the backward pass.
   void put(Packet& own) const;
-  /// Leaves the sum of all ranks' gradients in each table. If one of them is dense, all are.
+  /// Stores the sum of all ranks' gradients in each table. If one of them is dense, all are.
   void sum(Packets& all);
 
  private:
