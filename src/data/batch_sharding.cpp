@@ -27,7 +27,7 @@ class PeekedStream final : public SampleStream {
   std::unique_ptr<SampleStream> rest_;
 };
 
-// A source without a length, whose next pass has begun.
+// A source of unknown length whose next pass continues a stream that is already open.
 class PeekedSource final : public SampleSource {
  public:
   PeekedSource(std::shared_ptr<const SampleSource> source, std::unique_ptr<SampleStream> begun)

@@ -11,24 +11,24 @@
 
 namespace spiraltorch::data {
 
-/// The batches first, first + every, …
+/// Selects the batches with the indices first, first + every, and so on.
 struct BatchSharding {
   std::int64_t first = 0;
   std::int64_t every = 1;
 };
 
-/// A loader that makes these batches alone. Its epochs count from 0.
+/// Returns a loader that yields only the selected batches. It counts its epochs from 0.
 [[nodiscard]] DataLoader shard_batches(const DataLoader& loader, BatchSharding sharding);
 /// Whether the loader is already sharded.
 [[nodiscard]] bool is_shard(const DataLoader& loader);
-/// A description that is equal for two loaders if they cut one source into the same batches.
+/// Returns a string that is equal for two loaders if they split a source into the same batches.
 [[nodiscard]] std::string describe_order(const DataLoader& loader);
 /// Returns the source's first sample. If the source can be read only once, `loader` is replaced by
 /// one whose next pass still has that sample.
 [[nodiscard]] std::optional<Sample> peek_sample(DataLoader& loader);
 
-/// Whether `next` is another loader, whose next epoch repeats the shuffled order that `earlier` has
-/// just delivered.
+/// Returns whether `next` is a different loader whose next epoch repeats the shuffled order that
+/// `earlier` has just used.
 [[nodiscard]] bool repeats_shuffle(const DataLoader& earlier, const DataLoader& next);
 
 }  // namespace spiraltorch::data

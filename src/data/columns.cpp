@@ -2,7 +2,7 @@
 
 namespace spiraltorch::dataset {
 
-// These are not inline, to save compile time in every program that includes the header.
+// These functions are not inline, to save compile time in every program that includes the header.
 Columns::Columns(std::initializer_list<Column> all) : all_(all) {}
 Columns::Columns(std::span<const Column> all) : all_(all.begin(), all.end()) {}
 Columns::Columns(const Columns& other) = default;

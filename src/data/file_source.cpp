@@ -23,13 +23,14 @@ struct FileStamp {
   std::int64_t size;
   std::filesystem::file_time_type modified;
   std::array<std::uint64_t, 2> identity;
-  std::string head;  // shows a new header where the file system's clock is too coarse
+  std::string head;  // detects a changed header when file timestamps are too coarse
 
   bool operator==(const FileStamp&) const = default;
 };
 using FileStamps = std::optional<std::vector<FileStamp>>;
 
-// Nothing if a file cannot be opened again: it has been deleted, or is a pipe or a descriptor.
+// Returns the files' stamps, or nullopt if a file cannot be reopened because it has been deleted,
+// or is a pipe or a file descriptor.
 FileStamps stamps_of(const std::vector<std::string>& paths) {
   std::vector<FileStamp> out;
   for (const std::string& path : paths) {
@@ -57,7 +58,7 @@ class FileSource final : public SampleSource {
     std::unique_lock lock(mutex_);
     if (!stamps || *stamps == stamps_) return opened_;
 
-    lock.unlock();  // opening may warn, and a handler may use the loader
+    lock.unlock();  // opening may warn, and the warning handler may use the loader
     SourcePtr reopened = open_(paths_);
     lock.lock();
     stamps_ = std::move(*stamps);
@@ -91,7 +92,8 @@ class FileSource final : public SampleSource {
   }
 
  private:
-  // The version that was opened last, which may be shorter than the one the caller counted.
+  // Returns the most recently opened version of the files. Throws if an index is out of range,
+  // since the files may have shrunk after the caller counted their rows.
   [[nodiscard]] SourcePtr holding(std::span<const std::int64_t> indices) const {
     std::unique_lock lock(mutex_);
     SourcePtr version = opened_;

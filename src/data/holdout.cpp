@@ -15,15 +15,15 @@ namespace {
 
 using Numbers = std::vector<std::int64_t>;
 using Plan = DataLoader::Plan;
-constexpr std::int64_t kChunk = 4096;  // targets read at once
+constexpr std::int64_t kChunk = 4096;  // number of targets read at once
 
 /// Each sample's class, numbered in order of first appearance.
 struct Classes {
   std::vector<std::int32_t> of;
   Numbers sizes;
-  std::unordered_map<double, std::int32_t> numbers;  // by target
+  std::unordered_map<double, std::int32_t> numbers;  // maps a target to its class number
 
-  /// Counts a target; false if it is not a class.
+  /// Counts a target. Returns false if it is not a valid class label.
   [[nodiscard]] bool add(double target) {
     if (target != std::floor(target) || !std::isfinite(target)) return false;
     const auto [at, is_new] = numbers.try_emplace(target, static_cast<std::int32_t>(sizes.size()));
@@ -36,7 +36,8 @@ struct Classes {
   [[nodiscard]] std::int64_t count() const noexcept { return std::ssize(of); }
 };
 
-// Counts all targets. Returns an empty text, or a description of the first that is not a class.
+// Counts all targets. Returns a description of the first one that is not a class label, or an empty
+// string.
 std::string count_targets(const std::shared_ptr<const Plan>& plan, const Positions& places,
                           Classes& counter) {
   const auto add = [&](const Tensor& targets, std::int64_t rows) -> std::string {
@@ -72,7 +73,7 @@ std::string count_targets(const std::shared_ptr<const Plan>& plan, const Positio
   return bad;
 }
 
-// The classes to stratify by; nothing for an unstratified split.
+// Returns the classes to stratify by, or nullopt for an unstratified split.
 std::optional<Classes> classes_of(const std::shared_ptr<const Plan>& plan, const Positions& places,
                                   std::optional<bool> stratify) {
   if (stratify == false) return {};
@@ -84,7 +85,8 @@ std::optional<Classes> classes_of(const std::shared_ptr<const Plan>& plan, const
         Errc::invalid_value, "holdout",
         text("stratify: got ", bad, " in sample ", out.count(), ", expected a class, one integer"));
   }
-  // Integers of which many are unique are regression targets. A few unique ones are rare classes.
+  // If many integers occur only once, they are regression targets. A few such values are rare
+  // classes.
   const auto unique = std::count(out.sizes.begin(), out.sizes.end(), 1);
   const bool few = 2 * unique <= std::ssize(out.sizes) && 10 * unique <= std::ssize(out.of);
   const bool known = plan->encoding != nullptr && !plan->encoding->classes().empty();
@@ -131,8 +133,8 @@ Numbers held_of_classes(const Numbers& sizes, std::int64_t held) {
     out.push_back(pair ? std::clamp(whole, least, sizes[i] - spared) : whole);
     left -= out.back();
   }
-  // Largest remainder method: adds to the class that lacks most, or takes from the one with most
-  // excess.
+  // Largest remainder method: add a sample to the class furthest below its exact share, or remove
+  // one from the class furthest above it.
   const std::int64_t step = left > 0 ? 1 : -1;
   std::priority_queue<Share> queue;
   const auto enqueue = [&](std::size_t i) {

@@ -11,16 +11,17 @@
 
 namespace spiraltorch::data {
 
-/// The indices of a loader's samples in its source, ascending.
+/// Returns the indices of a loader's samples in its source, in ascending order.
 [[nodiscard]] std::vector<std::int64_t> sorted_places(const DataLoader::Plan& plan);
 
-/// The indices of the training samples and of the held-out ones, for a loader in ascending order.
+/// Returns the indices of the training samples and of the held-out samples. The loader must be in
+/// ascending order.
 [[nodiscard]] std::pair<std::vector<std::int64_t>, std::vector<std::int64_t>> holdout_positions(
     const std::shared_ptr<const DataLoader::Plan>& plan, double share, std::uint64_t seed,
     std::optional<bool> stratify);
 
-/// How many samples of each class are held out, `held` in all: by largest remainder, but classes of
-/// two samples or more keep one on either side where `held` allows.
+/// Apportions `held` held-out samples among the classes by the largest remainder method. Where
+/// `held` allows, a class of two or more samples keeps at least one on each side of the split.
 [[nodiscard]] std::vector<std::int64_t> held_of_classes(const std::vector<std::int64_t>& sizes,
                                                         std::int64_t held);
 

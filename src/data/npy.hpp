@@ -19,7 +19,8 @@ struct ElementSource {
 };
 
 [[nodiscard]] ElementSource npy_elements(const char* op, const std::string& path);
-/// The same for a file of little-endian integers without a header. `dtype` is NumPy's name.
+/// Opens a headerless file of little-endian integers for reading on demand. `dtype` is a NumPy type
+/// name.
 [[nodiscard]] ElementSource raw_integers(const char* op, const std::string& path,
                                          std::string_view dtype);
 

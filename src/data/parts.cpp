@@ -104,7 +104,7 @@ DataLoader DataLoader::from_parts(const Parts& parts) {
   }
   try {
     const Json settings = Json::parse(parts.settings);
-    const Json& order = settings.at("order");  // the last adapter first
+    const Json& order = settings.at("order");  // lists the last adapter first
     for (std::size_t i = order.size(); i-- > 0;) {
       Order next = order_of(order[i]);
       next.before = plan->order;

@@ -7,9 +7,9 @@
 
 namespace spiraltorch::data {
 
-/// Rounds the numbers of one column to float32, and reports the first integer that this changes,
-/// such as an id or a timestamp beyond 2²⁴. Numbers beyond 64 bits count as measurements. All
-/// passes over a source share it.
+/// Rounds the numbers of one column to float32, and warns of the first integer that rounding
+/// changes, such as an id or a timestamp beyond 2²⁴. Numbers beyond 64 bits are treated as
+/// measurements, not integers. All passes over a source share one instance.
 class Rounding {
  public:
   /// `column()` names the column for the message.

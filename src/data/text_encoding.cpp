@@ -19,8 +19,8 @@ namespace {
 
 constexpr int kTextEncodingVersion = 1;
 
-// An n-gram is stored as its hash and the number of its texts, in 16 characters. A file's header
-// may have 100 MB.
+// An n-gram is stored in 16 characters, as its hash and its document frequency. A file's header is
+// limited to 100 MB.
 constexpr std::size_t kNgramBytes = sizeof(std::uint64_t) + sizeof(std::uint32_t);
 constexpr std::size_t kMostEncodedNgrams = 4'000'000;
 

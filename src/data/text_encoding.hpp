@@ -1,4 +1,5 @@
-// How a loader of `from_text` turns a text into a row, in a form that a model's file can store.
+// The encoding by which a `from_text` loader turns a text into a row. It can be stored in a model
+// file.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +20,7 @@ class TextEncoding {
       : encoder_(std::move(encoder)), width_(width) {}
   /// Throws `Unsupported` if the encoder was not stored, and `FormatError` for a malformed text.
   [[nodiscard]] static std::shared_ptr<const TextEncoding> from_json(std::string_view json);
-  /// Returns the short beginning of such a text that identifies all of it.
+  /// Returns the short prefix of an encoding's JSON that identifies the whole encoding.
   [[nodiscard]] static std::string_view identity_of(std::string_view json);
 
   [[nodiscard]] Tensor encode(List<std::string> texts) const {
@@ -33,10 +34,11 @@ class TextEncoding {
   mutable Lazy<std::string> json_;
 };
 
-/// Returns the loader with an encoding, which the loaders that are derived from it keep.
+/// Returns the loader with a text encoding attached. Derived loaders inherit the encoding.
 [[nodiscard]] DataLoader with_text_encoding(const DataLoader& loader,
                                             std::shared_ptr<const TextEncoding> encoding);
-/// Returns null unless the loader is one of `from_text` without a `map`.
+/// Returns the loader's text encoding, or null unless the loader comes from `from_text` and has no
+/// `map`.
 [[nodiscard]] const TextEncoding* text_encoding_of(const DataLoader& loader);
 
 }  // namespace spiraltorch::data

@@ -25,7 +25,8 @@ std::string_view last_part(std::string_view name) {
   return name.substr(std::min(name.find_last_of('/') + 1, name.size()));
 }
 
-// `doubtful`: a name that merely begins as a README's or a licence's does, such as "notices.txt".
+// Whether an archive member holds data. `doubtful` is for names that only begin like a README or
+// licence file, such as "notices.txt".
 enum class Purpose : std::uint8_t { data, doubtful, no_data };
 
 Purpose purpose_of(const std::string& path) {
@@ -71,7 +72,8 @@ class Bounded final : public ByteSource {
   std::uint64_t left_;
 };
 
-// A seekable file with these bytes: the file itself if possible, else a temporary copy.
+// Returns a seekable file with these bytes: the original file if possible, or else a temporary
+// copy.
 std::shared_ptr<const File> at_hand(const ArchiveBytes& errors, std::unique_ptr<ByteSource> from) {
   constexpr std::uint64_t kMostOfPipe = std::uint64_t{1} << 34;
   Lookahead bytes(std::move(from));

@@ -35,11 +35,11 @@ class ArchivedTables final : public Table {
   std::vector<std::size_t> files_;
 };
 
-/// The indices of the names that may hold data: no README, licence or system file. If some have a
-/// table's suffix, only those.
+/// Returns the indices of the names that may hold data, excluding README, licence and system files.
+/// If some names have a table suffix, returns only those.
 [[nodiscard]] std::vector<std::size_t> data_files(const std::vector<std::string>& names);
-/// Those `names` of an archive or folder that may hold data and are not among `read`: no README,
-/// licence, checksum or system file.
+/// Returns the `names` of an archive or folder that may hold data but are not in `read`. README,
+/// licence, checksum and system files are excluded.
 [[nodiscard]] std::vector<std::string> unread_files(const std::vector<std::string>& names,
                                                     const std::vector<std::size_t>& read);
 /// Warns of the `unread_files`, if there are any.

@@ -15,7 +15,8 @@ namespace spiraltorch::io {
 
 /// Throws `invalid_value` if the stream has been released.
 void check_live(const char* op, const ArrowArrayStream* stream);
-/// The schema of record batches; FormatError for a stream of something else, `io` where it fails.
+/// Returns the schema of a stream of record batches. Throws a FormatError for any other stream, and
+/// `io` if the stream fails.
 [[nodiscard]] data::ArrowOwned<ArrowSchema> batch_schema(const char* op, ArrowArrayStream* stream);
 /// Fetches the next batch; false at the end. FormatError if it is not a struct array.
 [[nodiscard]] bool next_batch(const char* op, ArrowArrayStream* stream,
@@ -23,7 +24,7 @@ void check_live(const char* op, const ArrowArrayStream* stream);
 /// The validity bitmap of a batch's rows, or null if all are valid.
 [[nodiscard]] const unsigned char* valid_rows(const ArrowArray& batch);
 
-/// A cursor over the rows of all record batches of a stream, which it takes over.
+/// A cursor over the rows of all record batches of a stream. It takes ownership of the stream.
 class ArrowRows {
  public:
   ArrowRows(const char* op, ArrowArrayStream* stream) : op_(op) {
@@ -32,7 +33,8 @@ class ArrowRows {
   }
 
   [[nodiscard]] data::ArrowOwned<ArrowSchema> schema() { return batch_schema(op_, stream_.get()); }
-  /// Advances to the next row; false at the end. `bind` gets each new batch that has rows.
+  /// Advances to the next row, and returns false at the end. Calls `bind` for each new non-empty
+  /// batch.
   template <class Bind>
   bool next(const Bind& bind) {
     for (++in_batch_; in_batch_ >= batch_rows_; batch_rows_ = batch_->length) {
@@ -49,7 +51,7 @@ class ArrowRows {
   /// The current row's index among all rows (-1 before the first), and within its batch.
   [[nodiscard]] std::int64_t number() const noexcept { return number_; }
   [[nodiscard]] std::int64_t in_batch() const noexcept { return in_batch_; }
-  /// Its index in the arrays of the batch's columns.
+  /// Returns the current row's index in the batch's column arrays.
   [[nodiscard]] std::int64_t element() const noexcept { return batch_->offset + in_batch_; }
   [[nodiscard]] bool is_null() const {
     const unsigned char* valid = valid_rows(*batch_);
@@ -63,8 +65,8 @@ class ArrowRows {
   std::int64_t batch_rows_ = 0, in_batch_ = 0, number_ = -1;
 };
 
-/// Strings, dictionary-encoded strings, numbers and booleans are given as text. A column of another
-/// type is an error once `only` selects it.
+/// Reads Arrow record batches as a table. Strings, dictionary-encoded strings, numbers and booleans
+/// are returned as text. Selecting a column of another type with `only` is an error.
 class ArrowTable final : public Table {
  public:
   ArrowTable(const char* op, ArrowArrayStream* stream, const TableOptions& options);

@@ -19,7 +19,7 @@ using Type = ArrowValues::Type;
 struct ArrowFormat {
   std::string_view format;
   Type type;
-  std::string_view element;  // as in elements.hpp
+  std::string_view element;  // the element type, as elements.hpp names it
 };
 constexpr ArrowFormat kArrowFormats[] = {
     {"n", Type::nothing, ""},    {"b", Type::truth, ""},      {"c", Type::whole, "i1"},
@@ -32,7 +32,8 @@ constexpr ArrowFormat kArrowFormats[] = {
     {"ttn", Type::moment, "i8"}, {"tDs", Type::span, "i8"},   {"tDm", Type::span, "i8"},
     {"tDu", Type::span, "i8"},   {"tDn", Type::span, "i8"}};
 
-// Timestamps have their zone behind the colon; values are in UTC where they have one.
+// Returns whether a format is a timestamp. Its time zone follows the colon, and if it has one, the
+// values are in UTC.
 bool is_timestamp(std::string_view format) {
   return format.size() > 3 && format.starts_with("ts") && format[3] == ':';
 }
@@ -126,7 +127,7 @@ void ArrowValues::refuse(std::string_view message) const {
 void ArrowValues::bind(const ArrowArray& array, std::int64_t needed) {
   const bool views = format_ == "vu";
   const std::int64_t expected = type_ == Type::nothing ? 0 : type_ == Type::text ? 3 : 2;
-  const bool unused = type_ == Type::nothing && array.n_buffers == 1;  // as Polars exports Null
+  const bool unused = type_ == Type::nothing && array.n_buffers == 1;  // how Polars exports Null
   const bool buffers = views ? array.n_buffers >= expected : array.n_buffers == expected || unused;
   if (!buffers || array.offset < 0 || array.length < needed ||
       (array.buffers == nullptr && expected > 0)) {
@@ -191,7 +192,7 @@ std::string_view ArrowValues::text(std::int64_t i, std::int64_t row) {
   }
 }
 
-// Exact, without zeros at the end of the fraction.
+// Formats a decimal element exactly, without trailing zeros in the fraction.
 std::string_view ArrowValues::decimal(std::int64_t at) {
   auto low = load<std::uint64_t>(first_, 2 * at);
   auto high = load<std::uint64_t>(first_, 2 * at + 1);
@@ -210,7 +211,7 @@ std::string_view ArrowValues::moment(std::int64_t value, std::int64_t row) {
   const std::int64_t units = format_ == "tdD" ? 1 : units_of(format_);
   const std::int64_t day = format_ == "tdD" ? 1 : kDay * units;
   const std::int64_t days = value / day - (value % day < 0 ? 1 : 0);
-  constexpr std::int64_t kFirst = -719162, kLast = 2932896;  // of the years 1 to 9999
+  constexpr std::int64_t kFirst = -719162, kLast = 2932896;  // the days of the years 1 to 9999
   if (days < kFirst || days > kLast) {
     refuse(spiraltorch::text("row ", row,
                              ": got a date of another age, expected the years 1 to 9999"));

@@ -11,7 +11,7 @@
 
 namespace spiraltorch::io {
 
-/// The elements of one array at a time, as the schema's field describes them.
+/// Reads the elements of one array at a time, with the type that the schema's field declares.
 class ArrowValues {
  public:
   /// `decimal` and `span` (a duration in seconds) are available through `text` only.
@@ -27,7 +27,7 @@ class ArrowValues {
     span
   };
 
-  /// `label` begins the messages: "column 0 'parent'".
+  /// `label` is the prefix of error messages, such as "column 0 'parent'".
   ArrowValues(const char* op, std::string label, const ArrowSchema& field);
 
   [[nodiscard]] Type type() const noexcept { return type_; }
@@ -38,8 +38,8 @@ class ArrowValues {
   /// Throws the FormatError "[op] label: message".
   [[noreturn]] void refuse(std::string_view message) const;
 
-  /// Prepares reading elements [0, needed) of an array, which must outlive it. FormatError where
-  /// the array does not fit the field.
+  /// Prepares to read elements [0, needed) of an array, which must stay alive while they are read.
+  /// Throws a FormatError if the array does not match the field.
   void bind(const ArrowArray& array, std::int64_t needed);
   [[nodiscard]] std::int64_t size() const noexcept { return length_; }
   [[nodiscard]] bool has(std::int64_t i) const noexcept {
@@ -77,7 +77,7 @@ class ArrowValues {
   std::int64_t length_ = 0;
   const unsigned char* first_ = nullptr;  // numbers, offsets or views
   const unsigned char* text_ = nullptr;   // bytes of strings
-  const void** buffers_ = nullptr;        // of string views
+  const void** buffers_ = nullptr;        // the data buffers of string views
   std::int64_t buffer_count_ = 0;
   std::array<char, 64> digits_{};
 };

@@ -24,7 +24,7 @@ inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 class ByteSource : NonCopyable {
  public:
   virtual ~ByteSource() = default;
-  /// The next chunk, valid until the next call. It is empty at the end, and only there.
+  /// Returns the next chunk, which is valid until the next call. It is empty only at the end.
   virtual std::string_view next() = 0;
 };
 
@@ -58,7 +58,7 @@ class OwnedBytes final : public ByteSource {
   std::string_view rest_;
 };
 
-/// Wraps a source so that callers can peek at the coming bytes.
+/// Wraps a source so that callers can peek at the upcoming bytes.
 class Lookahead final : public ByteSource {
  public:
   explicit Lookahead(std::unique_ptr<ByteSource> from) : from_(std::move(from)) {}
@@ -75,13 +75,14 @@ class Lookahead final : public ByteSource {
 /// A file that is read by offset, from several threads at once.
 class File : NonCopyable {
  public:
-  /// `io` where it cannot be opened, or is no regular file. `op` is a literal.
+  /// Throws `io` if the path cannot be opened or is not a regular file. `op` must be a string
+  /// literal.
   File(const char* op, std::string path);
   /// Copies `from` into an anonymous temporary file.
   File(const char* op, ByteSource& from);
   ~File();
 
-  /// Up to `bytes` bytes; fewer only at the end.
+  /// Reads `bytes` bytes at `offset`, or fewer at the end of the file. Returns the number read.
   std::size_t read(std::uint64_t offset, char* to, std::size_t bytes) const;
   [[nodiscard]] std::uint64_t size() const;
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
@@ -103,7 +104,7 @@ inline constexpr std::string_view kStandardInput = "-";
 
 /// The raw bytes of a file, a pipe or standard input. Throws `io` if it cannot be read.
 [[nodiscard]] std::unique_ptr<ByteSource> open_file(const char* op, const std::string& path);
-/// Bytes [begin, end) of a file.
+/// Returns a source for the bytes [begin, end) of a file.
 [[nodiscard]] std::unique_ptr<ByteSource> open_range(std::shared_ptr<const File> file,
                                                      std::uint64_t begin, std::uint64_t end);
 
@@ -112,7 +113,7 @@ inline constexpr std::string_view kStandardInput = "-";
 /// The start of a regular file; empty for anything else.
 [[nodiscard]] std::string first_bytes(const std::string& path);
 [[nodiscard]] bool is_safetensors(const std::string& path);
-/// Whether it is safetensors in any version of the format "spiraltorch.`name`".
+/// Returns whether a file is a safetensors file in any version of the format "spiraltorch.`name`".
 [[nodiscard]] bool has_format(const std::string& path, std::string_view name);
 
 }  // namespace spiraltorch::io

@@ -6,8 +6,8 @@
 #include "io/opening.hpp"
 #include "spiraltorch/base/columnar.hpp"
 
-/// Parquet and Feather files, through the installed `ColumnarCodec`. Without one, these functions
-/// say what to use instead.
+/// Reads and writes Parquet and Feather files through the installed `ColumnarCodec`. Without a
+/// codec, these functions throw an error that suggests an alternative.
 namespace spiraltorch::io {
 
 [[nodiscard]] std::unique_ptr<Table> open_columnar(Opening);

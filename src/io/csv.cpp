@@ -9,7 +9,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// The character that a line "sep=;" names, or 0.
+// Returns the delimiter that a line such as "sep=;" declares, or 0 for any other line.
 char named_separator(std::string_view line) {
   if (line.size() > 2 && line.front() == '"' && line.back() == '"') {
     line = line.substr(1, line.size() - 2);
@@ -85,7 +85,7 @@ CsvTable::CsvTable(LineReader lines, const CsvTable& like, bool part)
   if (!part) read_separator();
 }
 
-// The first lines to come, without a byte-order mark.
+// Returns the first unread lines, without a byte-order mark.
 std::string_view CsvTable::head() {
   std::string_view out = lines_.ahead_lines(kHead);
   if (lines_.number() == 0 && out.starts_with(kByteOrderMark)) {
@@ -144,14 +144,15 @@ bool CsvTable::is_empty_row(std::string_view line) {
                                                      line.find(layout_.delimiter) != kNone);
   if (of_samples_ && has_cells) return true;
   const bool single = of_samples_ && layout_.width == 1;
-  // Empty lines at the end of a file are more often an editor's than missing values.
+  // Empty lines at the end of a file are more likely left by an editor than missing values.
   if (single && lines_.ahead(kHead).find_first_not_of(" \t\r\n") != kNone) return true;
   if (single && !lines_.at_end()) return true;
   if (begun_ && (has_cells || single)) count_like_row();
   return false;
 }
 
-// "#metal,music" is a row, and "# metal, music" a comment.
+// Returns whether a line with the comment prefix is a comment, and counts it if so. For example,
+// "#metal,music" is a row, but "# metal, music" is a comment.
 bool CsvTable::is_comment(std::string_view line) {
   const std::string_view rest = line.substr(comment_.size());
   const bool blank = rest.empty() || rest[0] == ' ' || rest[0] == '\t';

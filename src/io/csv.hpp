@@ -18,10 +18,11 @@ namespace spiraltorch::io {
 /// an ordinary character.
 class CsvTable final : public Table {
  public:
-  /// Detects from the first lines what the options leave open, and honours Excel's "sep=;" line.
+  /// Detects from the first lines whatever the options do not specify, and honours Excel's "sep=;"
+  /// line.
   CsvTable(LineReader lines, const TableOptions& options);
-  /// Reads with the layout that `like` detected: the same table again or, with `part`, a range of
-  /// its records.
+  /// Reuses the layout that `like` detected, to read the same table again or, with `part`, a range
+  /// of its records.
   CsvTable(LineReader lines, const CsvTable& like, bool part);
 
   bool next() override;
@@ -36,7 +37,7 @@ class CsvTable final : public Table {
   [[nodiscard]] char line_end() { return lines_.end(); }
 
  private:
-  /// A cell of a quoted record, by the end of its text in `text_`.
+  /// A cell of a record with quotes, stored as the end offset of its text in `text_`.
   struct Part {
     std::size_t end;
     bool quoted;
@@ -79,8 +80,8 @@ class CsvTable final : public Table {
 
 void put_quoted(std::string& out, std::string_view cell);
 
-/// Prefixes a single quote to text that a spreadsheet would run as a formula. Such text that
-/// already has quotes gets one more, so that distinct texts stay distinct.
+/// Prefixes a single quote to text that a spreadsheet would run as a formula. If such text already
+/// has leading quotes, it gets one more, so that distinct texts stay distinct.
 [[nodiscard]] std::string without_formula(std::string_view text);
 
 /// Escapes formulas after each ';' too. Spreadsheets that separate cells by ';' ignore the quotes
@@ -90,14 +91,14 @@ void put_quoted(std::string& out, std::string_view cell);
 struct CsvStyle {
   char delimiter = ',';
   bool guard_formulas = false;
-  /// Appends a text that is not empty, in quotes where the file's readers need them.
+  /// Appends a non-empty text, quoted if the file's readers require it.
   void (*put_text)(std::string& out, std::string_view cell) = put_quoted;
   std::string (*number_text)(double) = to_text;
 };
 using PutText = std::function<void(std::string_view)>;
 
 void put_row(std::string& out, const ResultTable::Row& row, const CsvStyle& style);
-/// Passes the header and the rows to `put`, in pieces of a bounded size.
+/// Passes the header and the rows to `put`, in chunks of bounded size.
 void write_csv(const ResultTable& table, const CsvStyle& style, const PutText& put);
 [[nodiscard]] std::string csv_text(const ResultTable& table, const CsvStyle& style);
 

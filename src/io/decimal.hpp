@@ -24,7 +24,7 @@ struct Decimal {
 /// point, which counts as known if the delimiter is a comma.
 [[nodiscard]] Decimal decimal_of(Table& table, std::span<const std::size_t> columns);
 
-/// Parses a formatted number (see `table::read_number`). Nothing for other text, and for an
+/// Parses a formatted number (see `table::read_number`). Returns nullopt for other text and for an
 /// ambiguous number.
 [[nodiscard]] std::optional<double> amount_of(std::string_view text, Decimal decimal);
 

@@ -39,7 +39,7 @@ Records records_of(const Head& head, char delimiter) {
   Records out;
   for (std::string_view left = head.text; !left.empty() && out.size() < kRecords;) {
     std::string_view line = left.substr(0, record_length(left, delimiter, head.line_end));
-    // the sample ends inside this line
+    // Drop a line that is cut off by the end of the sample.
     if (line.size() == left.size() && !head.whole && !out.empty()) break;
     left.remove_prefix(std::min(line.size() + 1, left.size()));
     if (line.ends_with('\r')) line.remove_suffix(1);
@@ -113,9 +113,9 @@ bool all_end_in_colons(const Records& records) {
   });
 }
 
-// The layout of a table whose title rows have no delimiter and outnumber its records. The header
-// has no delimiter before a space, unlike prose, and no digit, unlike data. A line that appears
-// again in the table is a root, not a title.
+// Detects the layout of a table whose title rows have no delimiter and outnumber its records. The
+// header is recognised by having no delimiter before a space (unlike prose) and no digit (unlike
+// data). A line that recurs in the table is a root node, not a title.
 std::optional<Layout> layout_below_titles(const Records& records, const Fit& blanks) {
   constexpr std::string_view kDelimiters = "\t,;";
   constexpr std::size_t kFewestRecords = 3;

@@ -16,12 +16,12 @@ struct Layout {
 };
 
 /// Finds the layout that gives nearly all lines of `head` the same number of cells, ignoring
-/// comments. `whole` says that `head` is the entire text. `given` is the delimiter, if known.
+/// comments. `whole` means that `head` is the entire text. `given` is the delimiter, if known.
 [[nodiscard]] Layout layout_of(std::string_view head, bool whole, char line_end,
                                std::string_view comment, char given = 0);
 
-/// Finds the layout of a text that continues one with the layout `former`, which decides when the
-/// text has too few lines, or only lines that look like comments.
+/// Finds the layout of a text that continues an earlier text with the layout `former`. Falls back
+/// to `former` if the text has too few lines, or only lines that look like comments.
 [[nodiscard]] Layout layout_after(const Layout& former, std::string_view head, bool whole,
                                   char line_end, std::string_view comment);
 

@@ -17,8 +17,8 @@
 namespace spiraltorch::io {
 namespace {
 
-// The characters of the bytes from 0x80 on, or from 0xA0 on if a row has 96. A full stop marks an
-// undefined byte. The data are from the Unicode Consortium's mapping tables.
+// A code page's characters for the bytes from 0x80, or from 0xA0 if the row has 96 characters. A
+// full stop marks an undefined byte. The data are from the Unicode Consortium's mapping tables.
 struct Row {
   std::string_view name;
   std::string_view other_name;

@@ -79,7 +79,7 @@ bool is_blank_or_comment(const Table& table) {
          (record.starts_with('#') && table.size() == 1);
 }
 
-// Numbers without a digit are "nan" and "inf", which count as missing.
+// Converts a cell to a scalar. The numbers without a digit, "nan" and "inf", count as missing.
 Cell scalar_cell(const Table& record, std::size_t i) {
   if (record.missing(i)) return {};
   if (record[i].kind != Cell::Kind::number) return {trimmed(record.text(i))};
@@ -128,8 +128,8 @@ class LineTable final : public Table {
     cells_ = {{text_}, {label_, labels.size() > 1 ? Cell::Kind::nested : Cell::Kind::text}};
   }
 
-  // In "__label__sport,goal match" the label includes the text's first word. "Food,_Drink" is one
-  // name whose blank was replaced.
+  // Warns of a label that includes the text's first word, as in "__label__sport,goal match". A
+  // label such as "Food,_Drink" is accepted as one name whose space was replaced.
   void warn_of_joined_text(std::string_view word) {
     const std::size_t sign = word.find_first_of(",;");
     if (sign == std::string_view::npos || sign + 1 == word.size()) return;
@@ -165,7 +165,8 @@ FlatTable::FlatTable(const char* op, std::string path, std::unique_ptr<Table> so
   if (is_sparse()) names_.emplace_back("label");
 }
 
-// Sparse and aligned rows cannot be blank or begin with "#".
+// Returns the next record, or null at the end. In sparse and aligned files, it skips blank lines
+// and lines that begin with "#".
 const Table* FlatTable::next_record() {
   if (!head_) return source_->next() ? source_.get() : nullptr;
   while (const Table* record = head_->next_in(*source_)) {

@@ -43,10 +43,11 @@ class FlatTable final : public Table {
   [[nodiscard]] bool is_sparse() const noexcept { return dialect_ == Dialect::sparse; }
   /// The number of blank records and comments with which the table began.
   [[nodiscard]] std::size_t preamble() const noexcept { return preamble_; }
-  /// From now on, a new JSON key is skipped with a warning, and a new LIBSVM index is an error.
+  /// Freezes the columns. Afterwards, a new JSON key is skipped with a warning, and a new LIBSVM
+  /// index is an error.
   void fix_columns() noexcept { fixed_after_ = records_; }
 
-  /// "penguins.csv, line 3", or "row 2" of a data frame.
+  /// Describes a location for messages: "penguins.csv, line 3", or "row 2" for a data frame.
   [[nodiscard]] std::string where_is(std::int64_t line) const;
 
  private:
@@ -60,22 +61,23 @@ class FlatTable final : public Table {
   void put_nested(const std::string& name, const Json& value);
 
   std::unique_ptr<Table> source_;
-  std::optional<TableHead> head_;  // of CSV, from which the dialect is detected
+  std::optional<TableHead> head_;  // the first records of a CSV file, used to detect the dialect
   Dialect dialect_ = Dialect::plain;
   std::size_t most_columns_;
   std::size_t records_ = 0, preamble_ = 0;
   std::optional<std::size_t> fixed_after_;
-  std::unordered_set<std::string> late_columns_;  // left out, since they begin behind that record
+  // Columns that are skipped because they first appear after the record `fixed_after_`.
+  std::unordered_set<std::string> late_columns_;
   std::int64_t line_ = 0;
-  std::unordered_map<std::string, std::size_t> columns_;  // by name
+  std::unordered_map<std::string, std::size_t> columns_;  // column indices by name
   std::deque<std::string> nested_;                        // the storage of flattened values
 };
 
-/// Whether a text begins as fastText's training files do.
+/// Returns whether a text begins like a fastText training file.
 [[nodiscard]] bool has_fasttext_labels(std::string_view head);
 
-/// Has the column "text". With `fasttext`, words that begin with "__label__" go to a column "label"
-/// instead, as a list if there are several.
+/// Opens a file with one text per line as a table with the column "text". With `fasttext`, words
+/// that begin with "__label__" go to a column "label" instead, as a list if there are several.
 [[nodiscard]] std::unique_ptr<Table> open_text_lines(const char* op, const std::string& path,
                                                      std::unique_ptr<ByteSource> text,
                                                      bool fasttext);

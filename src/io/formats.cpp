@@ -33,7 +33,8 @@ std::unique_ptr<Table> open_json(Opening o) {
   return std::make_unique<JsonTable>(o.op, o.path, std::move(o.bytes), o.options);
 }
 
-// An object, or a list of objects or lists: "[Term]" begins another format.
+// Returns whether a text begins with a JSON object, or with a list of objects or lists. Other
+// bracketed text, such as "[Term]", belongs to another format.
 bool is_json(std::string_view head) {
   if (head.starts_with(kByteOrderMark)) head.remove_prefix(kByteOrderMark.size());
   const auto first = [&head] {
@@ -85,13 +86,14 @@ bool has_xml_root(std::string_view head) {
   return XmlName(root).local == kRoot;
 }
 
-// A workbook is a zip archive that names its sheets.
+// Detects a workbook: a zip archive with the member names of Office Open XML.
 bool is_workbook(std::string_view head) {
   return head.starts_with(kZip) && (head.find("xl/"sv) != std::string_view::npos ||
                                     head.find("[Content_Types].xml"sv) != std::string_view::npos);
 }
 
-// A header's length in eight bytes, then the header.
+// Detects safetensors, which begins with the header's length in eight bytes, followed by the
+// header.
 bool is_safetensors(std::string_view head) {
   return head.size() > 8 && head[7] == '\0' && head.substr(8).starts_with(kSafetensors);
 }
@@ -120,7 +122,7 @@ bool is_gml(std::string_view head) {
   return head.starts_with(kWord) && behind_lines(head.substr(kWord.size()), {}).starts_with('[');
 }
 
-// "*Vertices 3", perhaps below the network's name.
+// Detects Pajek's format by a line such as "*Vertices 3", which may follow the network's name.
 bool is_pajek(std::string_view head) {
   constexpr std::string_view kWord = "*vertices";
   head = behind_lines(head, {"%", "*Network", "*network"});
@@ -189,7 +191,8 @@ constexpr std::array kFormats{
     Format{"csv", "a table of text", ".csv .tsv .txt .tab .dmp", true, nullptr, open_csv}};
 
 const Format* by_name(const char* op, std::string_view name) {
-  if (name == "tsv" || name == "skos") name = name == "tsv" ? "csv" : "turtle";  // as `write` says
+  // These are the names that `write` uses for the two formats.
+  if (name == "tsv" || name == "skos") name = name == "tsv" ? "csv" : "turtle";
   const auto* found = std::ranges::find_if(
       kFormats, [name](const Format& f) { return f.open != nullptr && f.name == name; });
   if (found != kFormats.end()) return found;
@@ -200,8 +203,8 @@ const Format* by_name(const char* op, std::string_view name) {
   fail(Errc::invalid_value, op, text("format: got '", name, "', expected one of ", known));
 }
 
-// Whether a text begins with the titles of a hierarchy's levels or paths, as `write` makes them.
-// Such a table's rows may look like lines of paths or of arrows.
+// Returns whether a text begins with the header that `write` produces for a hierarchy's levels or
+// paths. The rows of such a table could be mistaken for the path or arrow formats.
 bool has_node_titles(std::string_view head) {
   std::string titles(head.substr(0, head.find_first_of("\r\n")));
   std::ranges::replace(titles, '\t', ',');
@@ -209,7 +212,8 @@ bool has_node_titles(std::string_view head) {
   return titles == "id,path" || titles.starts_with("id,level_1,level_2,");
 }
 
-// Whether a text begins as the JSON of `write` does. Otherwise the format "json" means records.
+// Returns whether a text begins like the JSON that `write` produces. For other texts, the format
+// "json" means a table of records.
 bool is_written_json(std::string_view head) {
   const std::string_view line = head.substr(0, head.find('\n'));
   return line.starts_with("{\"directed\":") || line.ends_with("\"children\":[");
@@ -244,7 +248,7 @@ void check_format(const char* op, const std::string& path, const Format& format,
       code);
 }
 
-// Rejects an option of another format. YAML is checked as the JSON that it becomes.
+// Rejects options that belong to another format. YAML is checked as JSON, to which it is converted.
 void check_options(const char* op, const Format& format, const TableOptions& options) {
   if (is_listed("zip tar", format.name)) return;
   const auto check = [&](bool is_given, std::string_view option, std::string_view names) {
@@ -287,13 +291,13 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
                                   std::unique_ptr<ByteSource> from, const TableOptions& options) {
   const std::string suffix = suffix_of(without_packing(path));
   const Format* named = by_suffix(suffix, options.graphs);
-  // Files of many formats are called .txt, .csv or .tree, so their content decides.
+  // The suffixes .txt, .csv and .tree are used for many formats, so detect these files by content.
   const bool is_vague = named == &kFormats.back() || is_listed(".tree .tre", suffix);
   const Format* format = options.format ? by_name(op, *options.format) : is_vague ? nullptr : named;
   auto bytes = std::make_unique<Lookahead>(unpacked(op, path, std::move(from)));
   const std::string_view head = bytes->ahead(kHead);
   const Format* found = by_content(head, false, options.graphs);
-  // A text may begin as XML does: "<s> <p> <o> ."
+  // A text format may look like XML at first, as "<s> <p> <o> ." does.
   if (format != nullptr && format->text && !declares_xml(head) && is_xml(head)) found = nullptr;
   if (found != nullptr) check_format(op, path, *found, options.code);
   // For an archive, an explicit format applies to its members.

@@ -10,12 +10,13 @@
 
 namespace spiraltorch::io {
 
-/// A format is one row of the table in formats.cpp, and one file with its `open`.
+/// Describes a file format. Each format has one row in the table in formats.cpp, and one source
+/// file that defines its `open`.
 struct Format {
   std::string_view name;      ///< as `TableOptions::format` names it
   std::string_view title;     ///< for messages: "an Excel workbook"
   std::string_view suffixes;  ///< lower-case: ".csv .tsv"
-  bool text;                  ///< whether bytes are decoded first (XML names its encoding itself)
+  bool text;  ///< whether the bytes are decoded first (XML declares its own encoding)
   /// Detects the format by a file's beginning; null accepts any.
   bool (*begins)(std::string_view head);
   /// Null for a format that is recognised but not supported.
@@ -30,7 +31,7 @@ struct Format {
 [[nodiscard]] std::string suffix_of(std::string_view path);
 /// Whether a file with this beginning is an archive or a workbook.
 [[nodiscard]] bool has_parts(std::string_view head);
-/// Chooses among the JSON formats, for a text that is known to be JSON.
+/// Chooses among the JSON formats for a text that is known to be JSON.
 [[nodiscard]] const Format& json_format(const char* op, std::string_view head,
                                         const TableOptions& options);
 

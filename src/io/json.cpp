@@ -66,8 +66,8 @@ void JsonTable::read_cell(std::size_t column) {
   append_value(texts_[column]);
 }
 
-// The current value as JSON without spaces. Numbers keep their spelling: a double would merge 1.1
-// with 1.10, and long ids.
+// Appends the current value as compact JSON. Numbers keep their spelling, since converting to
+// double would merge 1.1 with 1.10, and distinct long ids with each other.
 void JsonTable::append_value(std::string& out) {
   const Token kind = json_.kind();
   if (kind == Token::text) return append_json(out, json_.text());

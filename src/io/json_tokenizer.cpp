@@ -9,8 +9,8 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
-// Valid strings and common numbers are decoded here. The JSON library checks the others, and
-// describes their errors.
+// Valid strings and common numbers are decoded here. All other values go to the JSON library, which
+// validates them and describes their errors.
 namespace spiraltorch::io {
 namespace {
 
@@ -23,7 +23,7 @@ bool ends_word(int c) {
          c == '"' || is_space(c);
 }
 
-// A number that is too short to overflow a double.
+// Returns whether a word is a number that is too short to overflow a double.
 bool is_plain_number(std::string_view word) {
   const auto are_digits = [](std::string_view part) {
     return !part.empty() && std::ranges::all_of(part, [](char c) { return c >= '0' && c <= '9'; });
@@ -38,7 +38,8 @@ bool is_plain_number(std::string_view word) {
          (point == word.size() || are_digits(word.substr(point + 1)));
 }
 
-// Removes an escape such as \u00e9 from the beginning of `raw`, and returns its number, or else -1.
+// Removes an escape such as \u00e9 from the beginning of `raw`, and returns its code unit, or -1 if
+// there is none.
 std::int32_t take_code_unit(std::string_view& raw) {
   std::uint16_t unit = 0;
   if (raw.size() < 6 || !raw.starts_with("\\u") ||
@@ -49,7 +50,7 @@ std::int32_t take_code_unit(std::string_view& raw) {
   return unit;
 }
 
-// False for control characters and invalid escapes.
+// Unescapes a JSON string into `out`. Returns false for control characters and invalid escapes.
 bool unescape(std::string_view raw, std::string& out) {
   constexpr std::string_view kEscapes = "\"\\/bfnrt", kMeanings = "\"\\/\b\f\n\r\t";
   constexpr std::int32_t kHigh = 0xD800, kLow = 0xDC00, kSurrogates = 0x400;
@@ -127,7 +128,8 @@ void JsonTokenizer::check_length(std::size_t bytes) const {
   refuse(spiraltorch::text("a value of more than ", longest_, " bytes"), "a shorter one");
 }
 
-// Inside a record, the JSON library reports the error, since it knows the column too.
+// Throws a syntax error. Inside a record, the JSON library reports it, since its message includes
+// the column.
 void JsonTokenizer::refuse(std::string_view got, std::string_view expected) const {
   if (in_record_) (void)parse_record();
   throw FormatError(op_,
@@ -147,7 +149,7 @@ void JsonTokenizer::expect(char sign) {
   skip_space();
 }
 
-// The position of the closing quote, or of a `stop` or the end before it.
+// Returns the position of the closing quote, or of the byte `stop` or the end if that comes first.
 std::size_t JsonTokenizer::string_end(std::size_t quote, int stop) {
   for (std::size_t i = quote + 1;; ++i) {
     const int c = peek(i);
@@ -163,7 +165,7 @@ void JsonTokenizer::read_string(std::string& out) {
   const std::string_view raw = std::string_view(buffer_).substr(quote + 1, end - quote - 1);
   check_length(raw.size());
   at_ = end + 1;
-  const auto is_valid = [&] {  // graph readers check plain names themselves
+  const auto is_valid = [&] {  // graph readers validate unescaped names themselves
     return (!in_record_ && out.size() == raw.size()) ||
            std::ranges::all_of(raw, [](unsigned char c) { return c < 0x80; }) ||
            !find_invalid_utf8(raw);
@@ -278,7 +280,7 @@ std::size_t JsonTokenizer::line_end() {
   return end;
 }
 
-// The end of the current value, by its brackets and quotes alone.
+// Finds the end of the current value by matching only brackets and quotes.
 std::size_t JsonTokenizer::value_end() {
   std::int64_t depth = 0;
   for (std::size_t i = at_;; ++i) {
@@ -300,7 +302,7 @@ bool JsonTokenizer::next_record() {
     at_ = std::exchange(limit_, buffer_.size());
     in_record_ = false;
   }
-  const bool is_line = by_line_;  // the first record decides for those after it
+  const bool is_line = by_line_;  // the first record determines the mode of later ones
   if (!find_record()) return false;
   const std::size_t end = is_line ? line_end() : value_end();
   check_length(end - begin_);
@@ -320,7 +322,7 @@ Json JsonTokenizer::parse_record(std::string_view expected) const {
 }
 
 void JsonTokenizer::check_record_end() {
-  if (skip_space() != kEnd) (void)parse_record();  // which allows padding with NULs
+  if (skip_space() != kEnd) (void)parse_record();  // the parser accepts NUL padding
 }
 
 void JsonTokenizer::refuse_record(std::string_view message, std::size_t byte) const {

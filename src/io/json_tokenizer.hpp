@@ -20,14 +20,15 @@ class JsonTokenizer {
   enum class Kind : std::uint8_t {
     object,  ///< the start of an object
     list,
-    end,  ///< of the innermost open object or list
+    end,  ///< the end of the innermost open object or list
     text,
     number,
     other,  ///< null, true, false; outside records also Python's NaN and Infinity
-    finish  ///< of the file
+    finish  ///< the end of the file
   };
 
-  /// `path` is for messages and may be empty. `longest`: most bytes of a token or a record.
+  /// `path` is for messages and may be empty. `longest` is the maximum size of a token or a record
+  /// in bytes.
   JsonTokenizer(const char* op, std::string path, std::unique_ptr<ByteSource> text,
                 std::size_t longest, Errc code = Errc::io);
 
@@ -38,25 +39,26 @@ class JsonTokenizer {
   [[nodiscard]] Kind kind() const noexcept { return kind_; }
   /// The key of the current value; empty in a list and for `end`.
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
-  /// A string without escapes; a number or a literal as the file spells it.
+  /// Returns the current string, unescaped, or a number or literal in its original spelling.
   [[nodiscard]] const std::string& text() const noexcept { return text_; }
   /// The number of open objects and lists.
   [[nodiscard]] std::size_t depth() const noexcept { return open_.size(); }
-  /// The line of the current token, or that where the current record begins.
+  /// Returns the line on which the current record begins or, outside records, that of the current
+  /// token.
   [[nodiscard]] std::int64_t line() const noexcept { return in_record_ ? record_line_ : line_; }
 
   /// Finds the next record: a line of JSON Lines, an item of the outer list, or a value over
   /// several lines. False at the end.
   bool next_record();
-  /// Valid until `next_record`.
+  /// Returns the current record's raw text, which is valid until `next_record`.
   [[nodiscard]] std::string_view record() const noexcept {
     return std::string_view(buffer_).substr(begin_, in_record_ ? limit_ - begin_ : 0);
   }
-  /// The byte of the text where the record begins.
+  /// Returns the byte offset of the current record in the text.
   [[nodiscard]] std::uint64_t offset() const noexcept { return base_ + begin_; }
-  /// The record as a value. The FormatError names line and column, and what was `expected`.
+  /// Parses the current record. A FormatError gives the line, the column and `expected`.
   [[nodiscard]] Json parse_record(std::string_view expected = "a JSON object") const;
-  /// FormatError if text follows the record's last token.
+  /// Throws a FormatError if text follows the record's last token.
   void check_record_end();
   /// Throws the FormatError "[op] edges.jsonl, line 7, column 3: message" for a byte of the record,
   /// counted from 1.
@@ -84,21 +86,21 @@ class JsonTokenizer {
 
   const char* op_;
   std::string path_;
-  std::unique_ptr<ByteSource> from_;  // null at its end
+  std::unique_ptr<ByteSource> from_;  // null once it is exhausted
   std::size_t longest_;
   Errc code_;
 
   std::string buffer_;
   std::uint64_t base_ = 0;        // offset of the buffer in the text
-  std::size_t begin_ = 0;         // of the current record, or else of the current token
+  std::size_t begin_ = 0;         // the start of the current record, or else of the current token
   std::size_t at_ = 0;            // the next byte to read
   std::size_t limit_ = 0;         // the end of the current record, or else of the buffer
-  std::int64_t line_ = 1;         // of `at_`
-  std::uint64_t line_begin_ = 0;  // offset of that line
+  std::int64_t line_ = 1;         // the line that contains `at_`
+  std::uint64_t line_begin_ = 0;  // the offset of the start of `line_`
 
   Kind kind_ = Kind::finish;
   std::string name_, text_;
-  std::string open_;       // brackets
+  std::string open_;       // the stack of open brackets
   bool is_first_ = false;  // the next value is the first of its object or list
 
   std::int64_t record_line_ = 0;  // 0 before the first record

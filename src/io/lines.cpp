@@ -13,8 +13,8 @@
 namespace spiraltorch::io {
 namespace {
 
-// Whether a text is ASCII without NULs, eight bytes at a time: subtracting 1 sets a byte's high bit
-// only if it was 0 or above 0x80.
+// Returns whether a text is ASCII without NULs. It tests eight bytes at a time: subtracting 1 sets
+// a byte's high bit only if the byte was 0 or above 0x80.
 bool is_simple(std::string_view text) noexcept {
   constexpr std::uint64_t kOnes = 0x0101010101010101U;
   constexpr std::uint64_t kHigh = 0x8080808080808080U;
@@ -156,8 +156,8 @@ bool LineReader::join() {
   return false;
 }
 
-// Whether other text is UTF-8 beyond ASCII, more often than by accident. Of the later lines, those
-// count that have been read ahead.
+// Returns whether the text around an invalid byte has more valid non-ASCII UTF-8 than chance would
+// explain. Later lines count only if they are already buffered.
 bool LineReader::mixes_encodings(std::string_view valid_part) const {
   std::int64_t valid = utf8_lines_ + (is_simple(valid_part) ? 0 : 1);
   std::int64_t invalid = 1;

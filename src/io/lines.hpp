@@ -18,7 +18,7 @@ struct LineRules {
   /// The longest line, or run of joined lines, in bytes.
   std::size_t longest = std::size_t{1} << 20;
   char end = 0;          ///< LF or CR; 0 detects it from the first lines
-  Errc code = Errc::io;  ///< of FormatErrors
+  Errc code = Errc::io;  ///< the error code of FormatErrors
 };
 
 /// Reads a text line by line, with memory bounded by `LineRules::longest`.
@@ -54,7 +54,7 @@ class LineReader {
   /// Throws a FormatError with the byte offset if the line, from byte `from` on, is not UTF-8 or
   /// has a NUL.
   void check_text(std::size_t from = 0) const;
-  /// "edges.csv, line 7": for messages.
+  /// Describes the current location for messages: "edges.csv, line 7".
   [[nodiscard]] std::string place() const {
     return text(path_, path_.empty() ? "" : ", ", "line ", number_);
   }
@@ -94,7 +94,7 @@ class Characters {
 
   explicit Characters(std::unique_ptr<ByteSource> text);
 
-  /// The current byte, or a later one; `kEnd` past the end.
+  /// Returns the byte `ahead` positions after the current one, or `kEnd` past the end.
   [[nodiscard]] int peek(std::size_t ahead = 0) {
     return at_ + ahead < buffer_.size() ? static_cast<unsigned char>(buffer_[at_ + ahead])
                                         : beyond(ahead);
@@ -111,7 +111,7 @@ class Characters {
   bool take(std::string_view text);
   /// Skips all bytes that are in `set`.
   void skip(std::string_view set);
-  /// Appends to `out` up to the first byte of `stops`, or the end. False once `out` exceeds
+  /// Appends bytes to `out` until one of `stops` or the end. Returns false if `out` grows beyond
   /// `longest`.
   bool take_until(std::string_view stops, std::string& out, std::size_t longest);
   /// The current line, counted from 1.

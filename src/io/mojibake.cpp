@@ -8,7 +8,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// The text in windows-1252. Control characters stand for themselves, as in Latin-1.
+// Encodes a text in windows-1252. Control characters map to their own byte values, as in Latin-1.
 std::optional<std::string> western_bytes(std::string_view text) {
   static const CodePage page = code_page("windows-1252").value_or(CodePage());
   std::string out;
@@ -24,8 +24,9 @@ std::optional<std::string> western_bytes(std::string_view text) {
   return out;
 }
 
-// Correct texts such as "CAFÉ®" and "5 Å²" are valid UTF-8 by accident. Mojibake begins with Â, Ã
-// or â, stands beside a small letter, or has several sequences in a row.
+// Returns whether a text is clearly mojibake: it begins with Â, Ã or â, is next to a lower-case
+// letter, or has several sequences in a row. Correct texts such as "CAFÉ®" and "5 Å²" also give
+// valid UTF-8, but only by accident.
 bool is_plain_mojibake(std::string_view bytes) {
   const auto is_small = [&](std::size_t i) {
     return i < bytes.size() && bytes[i] >= 'a' && bytes[i] <= 'z';
@@ -50,7 +51,7 @@ bool is_plain_mojibake(std::string_view bytes) {
 }  // namespace
 
 std::optional<std::string> repaired_mojibake(std::string_view text) {
-  if (text.find('\xC3') == std::string_view::npos) {  // the first byte of all of Â to ô
+  if (text.find('\xC3') == std::string_view::npos) {  // the UTF-8 lead byte of Â to ô
     return {};
   }
   std::optional<std::string> bytes = western_bytes(text);

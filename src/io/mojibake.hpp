@@ -1,4 +1,4 @@
-// Recognises UTF-8 that a program took for windows-1252, as "SÃ¤gen" stands for "Sägen".
+// Detects UTF-8 that was wrongly decoded as windows-1252, such as "SÃ¤gen" for "Sägen".
 #pragma once
 
 #include <optional>
@@ -7,7 +7,7 @@
 
 namespace spiraltorch::io {
 
-/// The original of a text that was plainly decoded twice, or nothing.
+/// Returns the original of a text that was clearly decoded twice, or nullopt for other text.
 [[nodiscard]] std::optional<std::string> repaired_mojibake(std::string_view text);
 
 }  // namespace spiraltorch::io

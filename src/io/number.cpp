@@ -42,7 +42,7 @@ std::optional<double> plain_number(std::string_view text) {
 }  // namespace
 
 std::string_view trimmed(std::string_view text) noexcept {
-  // It runs for every cell of a table, and few cells have anything to strip.
+  // Fast path: this function runs for every cell, and few cells have spaces to strip.
   const bool is_bare = text.empty() || (text.front() > ' ' && text.back() > ' ');
   return is_bare ? text : strip(text, " \t");
 }

@@ -10,7 +10,7 @@ namespace spiraltorch::io {
 /// gives infinity, and underflow 0. Nothing for other text.
 [[nodiscard]] std::optional<double> number_of(std::string_view text, char decimal = '.');
 
-/// ASCII digits and letters, whatever the locale.
+/// These functions test for ASCII digits and letters, independently of the locale.
 [[nodiscard]] constexpr bool is_digit(int c) noexcept { return c >= '0' && c <= '9'; }
 [[nodiscard]] constexpr bool is_letter(int c) noexcept {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');

@@ -9,7 +9,7 @@
 namespace spiraltorch::table {
 
 /// Parses a finite number such as "1,250.00", "$980", "45%" (0.45), "(3.50)" (−3.5) or "1 250".
-/// `decimal` is '.' or ','; the other one, spaces and apostrophes separate thousands.
+/// `decimal` is '.' or ','. The other mark, spaces and apostrophes are thousands separators.
 [[nodiscard]] std::optional<double> read_number(std::string_view text, char decimal);
 
 /// Whether exactly three digits follow the last point or comma, which may then separate thousands.
@@ -26,7 +26,8 @@ namespace spiraltorch::table {
 /// "007", "1.10" and long ids are unchanged.
 [[nodiscard]] std::string plain_numeral(std::string_view text);
 
-/// The name of a value that its format stores as a number: "7" of 7.0, "100000" of 1e+05.
+/// Returns the canonical name of a value that the file format stores as a number: "7" for 7.0, and
+/// "100000" for 1e+05.
 [[nodiscard]] std::string name_of_number(std::string_view text);
 
 /// Whether a double represents every integer of this magnitude exactly.
@@ -48,9 +49,9 @@ class DecimalEvidence {
   [[nodiscard]] char sure() const noexcept;
   /// Whether no cell requires one of the two marks.
   [[nodiscard]] bool silent() const noexcept { return points_ == 0 && commas_ == 0; }
-  /// The more likely decimal mark: that of the majority of cells. If all are ambiguous, it is a
-  /// point when the unmarked integers are all below 1000, a comma when they are all larger, and 0
-  /// otherwise.
+  /// Returns the decimal mark that most cells require. If all marked cells are ambiguous, returns a
+  /// point for money or if the unmarked integers are all below 1000, a comma if they are all
+  /// larger, and 0 otherwise.
   [[nodiscard]] char likely() const noexcept;
   /// An ambiguous cell such as "1,234", or an empty text if there was none.
   [[nodiscard]] std::string_view doubtful() const noexcept { return doubtful_; }

@@ -12,7 +12,8 @@
 
 namespace spiraltorch::io {
 
-/// The bytes are already decompressed and, for text formats, decoded.
+/// The input of a format's reader. The bytes are already decompressed and, for text formats,
+/// decoded.
 struct Opening {
   const char* op;
   const std::string& path;
@@ -20,15 +21,16 @@ struct Opening {
   const TableOptions& options;
   std::string_view title;  ///< the format's name for messages: "an outline"
 
-  /// Hands the bytes to a reader of lines.
+  /// Moves the bytes into a `LineReader`.
   [[nodiscard]] LineReader lines() {
     return {op, path, std::move(bytes), {.longest = options.longest, .code = options.code}};
   }
 };
 
-/// The table in a zip or tar archive: that of the file that `TableOptions::part` names, else of the
-/// only one that holds data; several are `ArchivedTables`. A zip archive may be a workbook. Members
-/// have any format, so this function (archive.cpp) calls back into the table of formats.
+/// Opens the table in a zip or tar archive: the member that `TableOptions::part` names, or else the
+/// only member with data. Several data members yield `ArchivedTables`, and a zip archive may be a
+/// workbook. Members can have any format, so this function (archive.cpp) calls back into the format
+/// registry.
 [[nodiscard]] std::unique_ptr<Table> open_archive(Opening);
 
 }  // namespace spiraltorch::io

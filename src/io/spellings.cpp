@@ -37,7 +37,7 @@ std::optional<std::string> find_spellings(std::span<const std::string> names,
                                           std::string_view things) {
   std::unordered_map<std::string, const std::string*> known;
   for (const std::string& name : names) {
-    if (number_of(name)) continue;  // "1e3" and "1E3"
+    if (number_of(name)) continue;  // "1e3" and "1E3" are the same number
     const auto [first, is_new] = known.emplace(without_case_and_spaces(name), &name);
     if (!is_new) return describe_spellings(*first->second, name, things);
   }

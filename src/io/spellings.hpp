@@ -9,12 +9,13 @@
 /// remain distinct, but are often meant to be one.
 namespace spiraltorch::io {
 
-/// A key that is equal for such names.
+/// Returns a key that is equal for names that differ only in case, spacing or Unicode form.
 [[nodiscard]] std::string without_case_and_spaces(std::string_view name);
-/// The warning for two such names. `things` is what they name, such as "nodes".
+/// Returns the warning for two near-identical names. `things` is what they name, such as "nodes".
 [[nodiscard]] std::string describe_spellings(std::string_view one, std::string_view other,
                                              std::string_view things);
-/// That warning for the first such pair among distinct names.
+/// Returns the warning for the first pair of near-identical names in a list of distinct names, if
+/// there is one.
 [[nodiscard]] std::optional<std::string> find_spellings(std::span<const std::string> names,
                                                         std::string_view things);
 

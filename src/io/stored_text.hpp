@@ -12,15 +12,15 @@
 namespace spiraltorch::io {
 
 /// A text that several threads can read repeatedly, whole or by byte range of its decoded content.
-/// A compressed or non-UTF-8 file is copied to a temporary file when a range is first requested,
-/// and a pipe at once.
+/// A compressed or non-UTF-8 file is copied to a temporary file when a range is first requested. A
+/// pipe is copied immediately.
 class StoredText {
  public:
-  /// `io` where the file cannot be read. `op` is a literal.
+  /// Throws `io` if the file cannot be read. `op` must be a string literal.
   StoredText(const char* op, std::string path, std::optional<std::string> encoding = {});
 
   [[nodiscard]] std::unique_ptr<ByteSource> whole() const;
-  /// Bytes [begin, end).
+  /// Returns a source for the bytes [begin, end) of the decoded text.
   [[nodiscard]] std::unique_ptr<ByteSource> part(std::uint64_t begin, std::uint64_t end) const;
 
   [[nodiscard]] const char* op() const noexcept { return op_; }

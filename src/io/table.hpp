@@ -32,11 +32,11 @@ struct Place {
 struct Cell {
   enum class Kind : std::uint8_t {
     text,
-    number,  ///< as its source spells it: "1", "1.0", "1e3"
+    number,  ///< in its original spelling: "1", "1.0", "1e3"
     truth,   ///< "true" or "false"
     nested,  ///< a list or an object, as JSON
     null,    ///< "null" of JSON and Arrow
-    absent   ///< the record has no such cell, an object no such key
+    absent   ///< the record has no such cell, or the object has no such key
   };
   std::string_view text{};  ///< UTF-8 without quotes and escapes; valid until `Table::next`
   Kind kind = Kind::text;
@@ -50,11 +50,12 @@ struct Skipped {
   std::string heading{};      ///< the last comment before the first record, without its mark
   /// Other content that the format skipped, with its count: "obsolete terms", 2.
   std::vector<std::pair<std::string, std::int64_t>> others{};
-  /// Skipped CSV lines that may have been meant as rows, and the line of the first: comments below
-  /// the first record, and rulings or empty lines that contain the delimiter.
+  /// The number of skipped CSV lines that may have been meant as rows, and the line number of the
+  /// first. They are comments below the first record, and rulings or empty lines that contain the
+  /// delimiter.
   std::int64_t like_rows = 0;
   std::int64_t first_like_row = 0;
-  std::int64_t repeated_paths = 0;  ///< paths that an earlier record has too
+  std::int64_t repeated_paths = 0;  ///< the number of paths that repeat an earlier record's path
 };
 
 /// A stream of records, whatever the file's format. A CSV table yields all its records, and the
@@ -88,12 +89,12 @@ class Table : NonCopyable {
     }
     return false;
   }
-  /// Names of the columns where the format has them (keys of JSON, fields of Arrow), else none.
-  /// Keys are added as objects bring them, so the list can grow until the last record.
+  /// Returns the column names if the format has them (JSON keys, Arrow fields), or else an empty
+  /// list. JSON keys are added as they appear, so the list can grow until the last record.
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   /// Declares the columns that will be read. From now on, other cells may be empty.
   virtual void only(std::span<const std::size_t> columns) { (void)columns; }
-  /// "CSV", "JSON", "Arrow": for messages.
+  /// Returns the format's name for messages: "CSV", "JSON" or "Arrow".
   [[nodiscard]] virtual std::string_view format() const noexcept = 0;
   /// The delimiter, or 0 if the format has none.
   [[nodiscard]] virtual char delimiter() const noexcept { return 0; }
@@ -103,7 +104,8 @@ class Table : NonCopyable {
   [[nodiscard]] virtual Place place() const noexcept = 0;
   /// The current record's raw text, valid until `next`; empty for a binary format.
   [[nodiscard]] virtual std::string_view record() const noexcept { return {}; }
-  /// "edges.csv, line 3, column 2" of a cell, "edges.csv, line 3, 'dog,mammal'" of the record.
+  /// Describes a cell ("edges.csv, line 3, column 2") or the whole record ("edges.csv, line 3,
+  /// 'dog,mammal'") for messages.
   [[nodiscard]] virtual std::string where(std::optional<std::size_t> cell = {}) const;
   /// Throws the FormatError "[op] edges.csv, line 3, column 2: got X, expected Y".
   [[noreturn]] void refuse(std::string_view got, std::string_view expected,
@@ -139,9 +141,9 @@ struct TableOptions {
   /// The sheet of a workbook or the file of an archive; by default the first one with a table.
   std::optional<std::string> part{};
   /// The CSV delimiter. By default it is detected, and if there is none, each line is one cell. A
-  /// detected space stands for a run of spaces; a given one does not.
+  /// detected space matches a run of spaces, but an explicit space matches only one.
   std::optional<char> delimiter{};
-  /// The CSV quote character. Without one it is detected among the single and the double quote.
+  /// The CSV quote character. If it is unset, either the single or the double quote is detected.
   std::optional<char> quote = '"';
   /// Keys of nested JSON and YAML. By default they are detected.
   struct Keys {
@@ -149,14 +151,15 @@ struct TableOptions {
     std::string id{};
     std::vector<std::string> label{};  ///< joined by spaces
   } keys{};
-  /// Selects the keys of nodes in JSON and GraphML whose texts are yielded besides id and label.
+  /// Selects the node keys in JSON and GraphML whose texts are yielded in addition to the id and
+  /// label.
   bool (*is_text_key)(std::string_view) = nullptr;
   /// The preferred language of labels in RDF.
   std::string language{};
-  /// The layout of the CSV table that this one continues, instead of `delimiter`.
+  /// The layout of an earlier CSV table that this one continues. It is used instead of `delimiter`.
   std::optional<Layout> continues{};
-  /// "utf-8", "utf-16", "latin-1", "windows-1252", "cp850", … By default UTF-8, unless there is
-  /// another byte-order mark.
+  /// The text encoding, such as "utf-8", "utf-16", "latin-1", "windows-1252" or "cp850". The
+  /// default is UTF-8, unless a byte-order mark indicates another encoding.
   std::optional<std::string> encoding{};
   /// The prefix of CSV comment lines; empty for none. With "#", a line is still a record if no
   /// space follows and it has as many cells as the others.
@@ -164,10 +167,9 @@ struct TableOptions {
   /// For numeric tables: a line "# …" with as many cells as the others is always a record, and a
   /// given space delimiter matches runs of white space if the columns are aligned.
   bool of_numbers = false;
-  /// A table of samples, where a skipped row would shift the later ones. A sheet's empty rows are
-  /// records. In CSV these are records
-  /// too: a line "# …" with as many cells as the others, a line of delimiters alone, and an empty
-  /// line between the values of a single column.
+  /// Whether the table holds samples, where skipping a row would shift the later ones. If so, a
+  /// sheet's empty rows are records. In CSV, so are a line "# …" with as many cells as the others,
+  /// a line of only delimiters, and an empty line between the values of a single column.
   bool of_samples = false;
   /// Lets the caller correct the CSV layout that was detected.
   std::function<Layout(std::string_view head, char line_end, const Layout& found)> relayout{};

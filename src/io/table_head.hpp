@@ -17,10 +17,10 @@
 /// header below title rows, and the lookup of columns by name or number.
 namespace spiraltorch::io {
 
-/// A text without white space around it, no-break and zero-width spaces included.
+/// Strips surrounding white space, including no-break and zero-width spaces.
 [[nodiscard]] std::string_view stripped(std::string_view text) noexcept;
 
-/// A head ends when it has this many records or bytes.
+/// The maximum number of records and bytes that a `TableHead` buffers.
 struct HeadSize {
   std::size_t rows = 1000;
   std::size_t bytes = std::size_t{1} << 20;
@@ -83,18 +83,18 @@ class TableHead final : public Table {
   }
   /// The width of the widest record.
   [[nodiscard]] std::size_t columns() const noexcept { return columns_; }
-  /// A lookup whose errors are those of `refuse_file`.
+  /// Finds a column by name or number, and reports errors through `refuse_file`.
   [[nodiscard]] std::size_t find_column(
       const std::vector<std::string>& titles, std::string_view what,
       const std::variant<std::int64_t, std::string>& column) const;
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
-  /// Throws the FormatError "[op] PATH: got X, expected Y", of the file as a whole.
+  /// Throws the FormatError "[op] PATH: got X, expected Y" for the file as a whole.
   [[noreturn]] void refuse_file(std::string_view got, std::string_view expected) const;
   [[nodiscard]] const char* op() const noexcept { return op_; }
 
  private:
   struct StoredCell {
-    std::uint32_t end;  // in the row's text
+    std::uint32_t end;  // the cell's end offset in the row's text
     Cell::Kind kind;
     bool quoted;
   };
@@ -117,17 +117,18 @@ class TableHead final : public Table {
 
 using Titles = std::vector<std::string>;
 
-/// The number of the first record that `is_header` accepts, below at most 50 title rows. Records
-/// without a value do not count. `cells_of` is called with 0, 1, 2 … and returns nothing at the
-/// end.
+/// Returns the index of the first record that `is_header` accepts, after at most 50 title rows.
+/// Blank records do not count towards that limit. `cells_of` is called with 0, 1, 2 … and must
+/// return nullopt at the end.
 [[nodiscard]] std::optional<std::size_t> find_header(
     const std::function<std::optional<Titles>(std::size_t row)>& cells_of,
     const std::function<bool(std::size_t row, const Titles& cells)>& is_header);
 
-/// The usual test of a header: whether it has all the columns that the caller wants.
+/// Returns whether a record has all the wanted column names. This is the usual test for a header.
 [[nodiscard]] bool has_titles(const Titles& cells, std::span<const std::string> wanted);
 
-/// The first column of this name, or else the only one whose name differs in letter case alone.
+/// Returns the first column with this name, or else the only column whose name matches when case is
+/// ignored.
 [[nodiscard]] std::optional<std::size_t> find_title(const Titles& titles, const std::string& name);
 
 struct FoundHeader {
@@ -139,11 +140,12 @@ struct FoundHeader {
 /// record has the wanted columns, the result is the first record.
 [[nodiscard]] FoundHeader read_header(const char* op, Table& table, Titles wanted);
 
-/// Finds columns by name or number. The error lists the titles and suggests a near one.
+/// Finds columns by name or number. The error for an unknown column lists the names and suggests a
+/// similar one.
 struct ColumnLookup {
   const char* op;
   const Titles& titles;
-  std::size_t width = 0;  ///< columns that can be given by number
+  std::size_t width = 0;  ///< the number of columns that can be selected by index
   Errc code = Errc::out_of_range;
   bool format_error = false;  ///< whether the error is a FormatError
   bool unique = false;        ///< whether a repeated title is an error; else the first one is taken

@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-// the largest window: zstd's default limit, and twice what xz -9 needs
+// The largest decompression window. It is zstd's default limit, and twice what xz -9 needs.
 constexpr std::size_t kLookBack = std::size_t{1} << 27;
 
 // The bytes that one decompression step consumed and produced.
@@ -47,7 +47,7 @@ class Gzip final : public Method {
   ~Gzip() override { (void)inflateEnd(&state_); }
 
   Step step(std::string_view in, std::span<char> out, bool) override {
-    if (between_) {  // after a member come zero padding or another member
+    if (between_) {  // zero padding or another member may follow a member
       const std::size_t zeros = std::min(in.find_first_not_of('\0'), in.size());
       if (zeros > 0 || in.empty()) return {.taken = zeros, .whole = true};
       if (in[0] != '\x1F') return {.fault = "more after the end of the compressed data"};

@@ -26,7 +26,8 @@ std::size_t named_sheet(const Archive& archive, const std::vector<SheetPart>& sh
   archive.bytes().refuse(text("the unknown sheet '", shown(name), "'"), "one of " + known);
 }
 
-// A single-column sheet as text, with one line per cell; nothing if it has several columns.
+// Returns a single-column sheet as text with one line per cell, or nullopt if the sheet has several
+// columns.
 std::optional<std::string> only_column(SheetTable& sheet) {
   std::string out;
   std::optional<std::size_t> column;
@@ -44,7 +45,8 @@ std::optional<std::string> only_column(SheetTable& sheet) {
   return out;
 }
 
-// Opens such text as an outline, paths, arrows or explicitly delimited cells. Null for other text.
+// Opens the text of a single-column sheet as an outline, paths, arrows or explicitly delimited
+// cells. Returns null for other text.
 std::unique_ptr<Table> open_lines(const ArchiveBytes& from, std::string text,
                                   TableOptions options) {
   options.part.reset();
@@ -56,7 +58,8 @@ std::unique_ptr<Table> open_lines(const ArchiveBytes& from, std::string text,
   return reported ? std::move(lines) : nullptr;
 }
 
-// A damaged sheet counts as not empty, and is no error unless it is read.
+// Returns whether a sheet is empty. A damaged sheet counts as non-empty, and causes an error only
+// when it is read.
 template <class Open>
 bool is_empty_sheet(const Open& open) {
   try {
@@ -68,7 +71,7 @@ bool is_empty_sheet(const Open& open) {
 
 }  // namespace
 
-// The first bytes only suggest a workbook; the archive's directory decides.
+// The first bytes only suggest a workbook, so open the file as an archive and check its directory.
 std::unique_ptr<Table> open_workbook(Opening o) { return open_archive(std::move(o)); }
 
 std::unique_ptr<Table> open_sheet(std::shared_ptr<const Archive> archive,

@@ -12,7 +12,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
-// Parts, their relationships and elements are those of ECMA-376.
+// The parts, relationships and elements of a workbook are specified in ECMA-376.
 namespace spiraltorch::io {
 namespace {
 
@@ -55,7 +55,7 @@ class RelationshipEvents final : public XmlEvents {
 class WorkbookEvents final : public XmlEvents {
  public:
   void begin(XmlName name, const XmlAttributes& attributes) override {
-    if (name.local == "workbookPr") {  // Excel writes a second one, x15:workbookPr, without it
+    if (name.local == "workbookPr") {  // Excel also writes x15:workbookPr, which has no date1904
       const std::string_view value = attributes.value("date1904");
       if (!value.empty()) from_1904 = value == "1" || value == "true";
     }
@@ -99,7 +99,8 @@ class StringEvents final : public XmlEvents {
   bool spoken_ = false;
 };
 
-// "yyyy\-mm\-dd" and "h:mm" are dates, "[h]:mm" is a duration, "0.00" and "[Red]0" are plain.
+// Classifies a number format code. "yyyy\-mm\-dd" and "h:mm" are dates, "[h]:mm" is a duration, and
+// "0.00" and "[Red]0" are plain numbers.
 NumberStyle style_of_code(std::string_view code) {
   bool has_time = false, is_elapsed = false;
   for (std::size_t i = 0; i < code.size() && code[i] != ';'; ++i) {
@@ -118,7 +119,7 @@ NumberStyle style_of_code(std::string_view code) {
   return is_elapsed ? NumberStyle::duration : NumberStyle::date;
 }
 
-// The numbers below 164 are Excel's own formats.
+// Classifies one of Excel's built-in number formats, whose ids are below 164.
 NumberStyle built_in_style(int n) {
   if (n == 46) return NumberStyle::duration;
   const bool is_date =

@@ -46,7 +46,8 @@ struct WorkbookParts {
   SharedParts shared{};
 };
 
-/// FormatError for an Office document that is not a workbook, and for a binary workbook.
+/// Reads a workbook's list of sheets and its shared parts. Throws a FormatError for an Office
+/// document that is not a workbook, and for a binary workbook.
 [[nodiscard]] WorkbookParts read_workbook(const Archive& archive, Errc code);
 
 /// Decodes escapes such as "_x000D_", which stand for characters that XML does not allow.

@@ -16,7 +16,7 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr double kLastSheetDay = 2958466;  // the first of January 10000
+constexpr double kLastSheetDay = 2958466;  // the serial number of 1 January 10000
 constexpr std::int64_t kSheetDay = 86400, kSheetHour = 3600, kSheetMinute = 60;
 
 std::string two_digits(std::int64_t number) {
@@ -221,7 +221,7 @@ void SheetTable::end(XmlName name) {
   }
 }
 
-// An otherwise empty row stays empty.
+// Copies the values of merged ranges into the row. An otherwise empty row stays empty.
 void SheetTable::fill_merged() {
   const Row& row = rows_[count_];
   if (row.values.empty()) return;
@@ -262,7 +262,7 @@ void SheetTable::begin_cell(const XmlAttributes& attributes) {
   if (column_ >= kMostSheetColumns) {
     refuse_cell(spiraltorch::text("a cell in column ", column_ + 1), "one of 16384 columns");
   }
-  // Types: b, d, e, n, s (a shared text), str (a formula's) and inlineStr.
+  // The cell types are b, d, e, n, s (shared string), str (formula result) and inlineStr.
   type_ = type.empty() ? 'n' : type == "str" ? 'i' : type[0];
   style_ = whole_value(attributes.value("s"), std::size_t{0});
   value_.clear();

@@ -27,7 +27,7 @@ struct SheetPosition {
 [[nodiscard]] SheetPosition sheet_position(std::string_view reference);
 
 /// Rounds a stored number to the 15 digits that Excel shows: "0.30000000000000004" becomes "0.3",
-/// and "1.0" "1". Integers and other text are unchanged.
+/// and "1.0" becomes "1". Integers and other text are unchanged.
 [[nodiscard]] std::string shown_number(std::string_view stored);
 
 /// Converts a serial date to ISO 8601: "2020-01-31", "10:30:00" or "2020-01-31T10:30:00". Nothing
@@ -37,12 +37,12 @@ struct SheetPosition {
 /// Converts a number of days to a duration: "1.5" becomes "36:00:00". Nothing for other text.
 [[nodiscard]] std::optional<std::string> duration_text(std::string_view stored);
 
-/// A vertical range of merged cells. The first one holds the value of all.
+/// A vertical range of merged cells. Only the first cell stores the value.
 struct MergedCells {
   std::size_t column = 0;
   std::int64_t first = 0;  ///< the range's first and last row
   std::int64_t last = 0;
-  Cell::Kind kind = Cell::Kind::null;  ///< of the value, once it is known
+  Cell::Kind kind = Cell::Kind::null;  ///< the value's kind, once it is known
   std::string text{};
 };
 

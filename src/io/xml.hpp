@@ -35,7 +35,7 @@ class XmlAttributes {
   [[nodiscard]] std::string_view value(std::string_view local) const {
     return find(local).value_or(std::string_view{});
   }
-  /// Calls `use(XmlName, value)` for each.
+  /// Calls `use(XmlName, value)` for each attribute.
   template <class Use>
   void each(Use use) const {
     for (const char** pair = pairs_; *pair != nullptr; pair += 2) use(XmlName(pair[0]), pair[1]);
@@ -90,7 +90,7 @@ class XmlReader : NonCopyable {
   std::exception_ptr thrown_;
   std::int64_t depth_ = 0;
   std::uint64_t fed_ = 0;   // number of bytes parsed
-  std::int64_t above_ = 0;  // lines before the document
+  std::int64_t above_ = 0;  // the number of lines skipped before the document
   bool finished_ = false;
 };
 

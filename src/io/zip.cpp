@@ -36,8 +36,8 @@ std::string_view zip_method_name(unsigned method) {
   return "an unusual method";
 }
 
-// Decodes a member's name as UTF-8 if it is valid, whatever its flag says, and otherwise as code
-// page 437.
+// Decodes a member's name as UTF-8 if it is valid, regardless of the UTF-8 flag, and otherwise as
+// code page 437.
 std::string zip_name(std::string_view name) {
   if (!find_invalid_utf8(name)) return std::string(name);
   const CodePage page = *code_page("cp437");

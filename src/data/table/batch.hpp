@@ -8,7 +8,7 @@
 
 namespace spiraltorch::table {
 
-/// A table reader over the rows of a batch, which must outlive it.
+/// Returns a table reader over the rows of a batch. The batch must outlive the reader.
 [[nodiscard]] std::unique_ptr<io::Table> open_batch(const char* op,
                                                     const dataset::ColumnBatch& batch);
 

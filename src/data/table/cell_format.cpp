@@ -38,7 +38,7 @@ bool is_given_missing(std::string_view text, std::span<const std::string> missin
   const auto number = by_value ? io::number_of(text) : std::nullopt;
   const auto whole = plain_integer(text);
   return std::any_of(missing_values.begin(), missing_values.end(), [&](const std::string& missing) {
-    // compared by all digits
+    // Compare integers as text, so that every digit counts.
     if (whole && plain_integer(missing)) return plain_integer(missing) == whole;
     return missing == text || (number && io::number_of(missing) == number);
   });

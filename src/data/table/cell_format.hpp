@@ -13,26 +13,26 @@ namespace spiraltorch::table {
 
 using dataset::ColumnKind;
 
-/// Whether a text marks a missing value: "", "?", "NA", "nan", "inf", "null", "#DIV/0!", and unless
-/// `signs` also "-" and ".".
+/// Returns whether a text is a standard missing-value marker: "", "?", "NA", "nan", "inf", "null"
+/// or "#DIV/0!". Unless `signs` is set, "-" and "." are markers too.
 [[nodiscard]] bool is_usual_missing(std::string_view text, bool signs);
 /// Whether a text is one of the caller's markers of missing values. "-999" also matches "-999.0",
 /// as data frames write it. With `by_value` any spelling of the same number matches.
 [[nodiscard]] bool is_given_missing(std::string_view text,
                                     std::span<const std::string> missing_values, bool by_value);
 
-/// The rules by which the cells of a column are read, in training and in prediction. They are
-/// stored with a model, and each sees one cell alone.
+/// The rules for parsing a column's cells, in training and in prediction. They are stored with the
+/// model, and each rule depends only on the cell being parsed.
 struct CellFormat {
   ColumnKind kind = ColumnKind::skip;
   char decimal = '.';
-  bool fixed_decimal = false;  ///< new rows cannot have the other mark
+  bool fixed_decimal = false;  ///< new rows must use the same decimal mark
   DateOrder order = DateOrder::day_first;
   bool numeric = false;   ///< the names of the categories are numbers
-  bool integers = false;  ///< they are plain whole numbers, so "1.00" is "1"
-  bool by_value = false;  ///< names that are equal as doubles are one, as in format version 1
-  bool signs = false;     ///< "-" and "." are values, as "+" is
-  bool literal = false;   ///< "NA" and the other usual markers are values
+  bool integers = false;  ///< the category names are plain integers, so "1.00" is read as "1"
+  bool by_value = false;  ///< merges names that are equal as doubles, as format version 1 did
+  bool signs = false;     ///< "-" and "." are ordinary values like "+", not missing values
+  bool literal = false;   ///< "NA" and the other standard missing-value markers are ordinary values
   std::vector<std::string> missing_values{};  ///< further markers of missing values
   double smallest = 0.0;                      ///< the range of magnitudes in the training table
   double largest = 0.0;
@@ -42,12 +42,13 @@ struct CellFormat {
   }
   [[nodiscard]] char other_decimal() const noexcept { return decimal == '.' ? ',' : '.'; }
   [[nodiscard]] bool is_missing(std::string_view text) const;
-  /// The category or point that a cell names. `typed`: its format stores it as a number.
+  /// Returns the name of the category or point in a cell. `typed` means that the file format stores
+  /// the cell as a number.
   [[nodiscard]] std::string name_of(std::string_view text, bool typed) const;
   /// Sets `smallest` and `largest` for numbers in [least, most].
   void set_range(double least, double most) noexcept;
-  /// Whether a number is closer to the training range when scaled by 1000, as after a misread
-  /// decimal mark.
+  /// Returns whether scaling a number up or down by 1000 brings it closer to the training range,
+  /// which suggests a misread decimal mark.
   [[nodiscard]] bool is_far(double number) const noexcept;
 };
 

@@ -13,10 +13,11 @@ namespace spiraltorch::table {
 
 namespace {
 
-// distinct words that may mean "missing" among numbers or dates
+// The maximum number of distinct words that are treated as missing values among numbers or dates.
 constexpr std::size_t kMostWords = 3;
 
-// Unicode's blocks of Thai, Lao, Tibetan, Myanmar, Khmer, kana and Chinese characters.
+// Returns whether a code point is in a script written without spaces: Thai, Lao, Tibetan, Myanmar,
+// Khmer, kana or Chinese.
 bool is_unspaced_script(std::uint32_t code) {
   return (code >= 0x0E00 && code <= 0x109F) || (code >= 0x1780 && code <= 0x17FF) ||
          (code >= 0x3000 && code <= 0x9FFF) || (code >= 0x20000 && code <= 0x323AF);
@@ -30,7 +31,7 @@ bool is_long_integer(std::string_view text) {
 }
 
 bool has_several_words(std::string_view text) {
-  constexpr std::size_t kLongestWord = 4;  // characters of a name in a script without spaces
+  constexpr std::size_t kLongestWord = 4;  // in characters, for scripts without spaces
   std::size_t unspaced = 0;
   while (!text.empty()) {
     const auto code = first_code_point(text);
@@ -100,7 +101,7 @@ void ColumnProfile::profile_numbers() {
     if (!is_typed(value)) decimal_.add(value, count);
   }
   const char decimal = decimal_.likely() == ',' ? ',' : '.';
-  // A program prints a number in one way: "250.0" beside "250.00" are codes.
+  // Programs format numbers consistently, so "250.0" and "250.00" in one column are codes.
   std::unordered_set<std::string> with_fraction;
   const auto is_integer = [&](std::string_view value) {
     const auto name = printed_integer(value, decimal);

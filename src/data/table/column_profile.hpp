@@ -24,7 +24,7 @@ class ColumnProfile {
   ColumnProfile(const NamedRows& rows, std::size_t column, const dataset::TableChoices& choices,
                 bool literal);
 
-  /// Different values in the order of their first rows, and how many rows have each.
+  /// Returns the distinct values in order of first appearance, each with its row count.
   [[nodiscard]] const std::vector<std::pair<std::string_view, std::size_t>>& values() const {
     return values_;
   }
@@ -38,7 +38,7 @@ class ColumnProfile {
   [[nodiscard]] bool numbers() const noexcept { return filled_ > 0 && numbers_ == filled_; }
   /// Whether all values are numbers, apart from a few words or a small fraction of the cells.
   [[nodiscard]] bool mostly_numbers() const noexcept;
-  /// Rows with a number.
+  /// Returns the number of rows that contain a number.
   [[nodiscard]] std::size_t number_rows() const noexcept { return numbers_; }
   [[nodiscard]] bool whole() const noexcept { return whole_; }
   /// Whether all numbers are plain whole numbers, such as "7" and "7.0" but not "007".
@@ -46,7 +46,8 @@ class ColumnProfile {
   /// Whether some number has more digits than a double holds exactly.
   [[nodiscard]] bool inexact() const noexcept { return inexact_; }
   [[nodiscard]] const DecimalEvidence& decimal() const noexcept { return decimal_; }
-  /// A value as a number. Those that are numbers by their format have a decimal point.
+  /// Parses a value as a number. Values that the file format stores as numbers always use a decimal
+  /// point, whatever `decimal` is.
   [[nodiscard]] std::optional<double> number(std::string_view value, char decimal) const;
   /// Whether the values look like a row index: ascending integers, which may restart as in
   /// concatenated frames.
@@ -54,7 +55,7 @@ class ColumnProfile {
 
   /// Whether most values have several words.
   [[nodiscard]] bool several_words() const noexcept { return 2 * multi_word_ > filled_; }
-  /// The first record with a value.
+  /// Returns the index of the first record that contains `value`.
   [[nodiscard]] std::size_t record_of(std::string_view value) const;
 
  private:
@@ -77,8 +78,8 @@ class ColumnProfile {
   bool dates_ = false;
   bool integers_ = true;
   bool inexact_ = false;
-  bool typed_ = true;  // the format stores all values as numbers
-  // those that it stores as numbers, if not all
+  bool typed_ = true;  // the file format stores all values as numbers
+  // The values that the file format stores as numbers, if `typed_` is false.
   std::unordered_set<std::string_view> typed_values_;
   DecimalEvidence decimal_;
   DateEvidence order_;

@@ -31,7 +31,7 @@ class Finder {
         looks_.emplace_back(rows, i, choices, true);
       }
       const ColumnProfile& look = looks_.back();
-      // Codes such as "1,2" or "3.10" say nothing about how amounts are written.
+      // Codes such as "1,2" or "3.10" are not evidence for the table's decimal mark.
       const bool amounts = look.mostly_numbers() && (measured || kind == ColumnKind::skip);
       const char mark = amounts ? look.decimal().sure() : '\0';
       points_ = points_ || mark == '.';
@@ -115,7 +115,8 @@ void Finder::settle(FoundColumn& column, ColumnKind kind) const {
   if (decimal_of(column) == ',') column.format.decimal = ',';
 }
 
-// '.' or ',' by the caller, the cells or the other columns; 0 where nothing decides.
+// Returns the column's decimal mark, '.' or ',', from the caller's option, the column's cells or
+// the other columns. Returns 0 if it is ambiguous.
 char Finder::decimal_of(const FoundColumn& column) const {
   if (choices_.decimal) return *choices_.decimal;
   const DecimalEvidence& evidence = looks_[column.place].decimal();
@@ -125,7 +126,7 @@ char Finder::decimal_of(const FoundColumn& column) const {
 }
 
 // Treats words such as "unknown" among numbers or dates as missing, but rejects likely typos such
-// as "3o". `is_value` tests whether a text is `what`.
+// as "3o". `is_value` tests whether a text is of the type that `what` names.
 template <class F>
 void Finder::take_words_as_missing(FoundColumn& column, const char* what, F&& is_value) const {
   const auto refuse = [&](std::string_view value, const std::string& way_out) {
@@ -174,7 +175,7 @@ void Finder::settle_date(FoundColumn& column) const {
   if (choices_.dates == "dmy") {
     column.format.order = DateOrder::day_first;
   } else if (choices_.dates) {
-    // A column with "15.01.2023" begins with the day, whatever the others do.
+    // A column with dates such as "15.01.2023" is day-first, regardless of the other columns.
     const auto& values = looks_[column.place].values();
     const bool dotted_days = std::any_of(values.begin(), values.end(), [](const auto& value) {
       return !read_date(value.first, DateOrder::month_always) &&
@@ -196,14 +197,14 @@ void Finder::settle_date(FoundColumn& column) const {
   });
 }
 
-// Whether it is a data frame's index: an unnamed first column of distinct integers.
+// Returns whether a column is a data frame's index: an unnamed first column of distinct integers.
 bool is_index(const FoundColumn& column, const ColumnProfile& look) {
   if (column.place != 0 || !look.numbers() || !look.whole()) return false;
   if (column.name != name_of_column(0) && column.name != "Unnamed: 0") return false;
   return look.values().size() == look.filled() || look.counts_rows();
 }
 
-// Whether a word ends at `place`: "parent|Id", "parent|_id".
+// Returns whether `place` is a word boundary, marked here by a bar: "parent|Id", "parent|_id".
 bool ends_word(std::string_view name, std::size_t place) {
   const auto is_small = [](char c) { return c >= 'a' && c <= 'z'; };
   const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
@@ -213,7 +214,8 @@ bool ends_word(std::string_view name, std::size_t place) {
          (is_small(before) && is_capital(behind));
 }
 
-// "id", "parent_id", "parentId", "id_parent", "parent"; not "COVID".
+// Returns whether a column name suggests ids. It matches "id", "parent_id", "parentId", "id_parent"
+// and "parent", but not "COVID".
 bool names_ids(std::string_view name) {
   const std::string small = small_letters(name);
   if (small == "parent" || small == "parentid" || small == "uuid") return true;
@@ -221,7 +223,7 @@ bool names_ids(std::string_view name) {
          (small.starts_with("id") && ends_word(name, 2));
 }
 
-// Whether a title is a usual one for row identifiers.
+// Returns whether a column name is a common name for row identifiers.
 bool names_rows(std::string_view name) {
   constexpr std::array<std::string_view, 10> kNames{
       "", "index", "no", "nr", "row", "rowid", "rownames", "row names", "obs", "unnamed: 0"};
@@ -239,7 +241,7 @@ bool names_rows(std::string_view name) {
 void Finder::find_out(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
-  constexpr std::size_t kFewest = 10;  // with so many rows, an all-distinct column is an identifier
+  constexpr std::size_t kFewest = 10;  // minimum rows to treat a column of distinct values as ids
   if (look.filled() == 0) {
     column.why =
         rows_.complete() ? "no value" : text("no value in the first ", rows_.seen(), " rows");
@@ -284,7 +286,8 @@ void Finder::find_out_text(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
   const bool mostly_distinct = 2 * different > look.filled();
-  constexpr std::size_t kFewest = 20;  // with so many rows, distinct values are not categories
+  // minimum rows for all-distinct values to rule out categories
+  constexpr std::size_t kFewest = 20;
   if (mostly_distinct && look.filled() >= kFewest) {
     if (different == look.filled() && !look.several_words()) {
       column.why = "another word in every row";
@@ -297,14 +300,14 @@ void Finder::find_out_text(FoundColumn& column) const {
   settle(column, ColumnKind::category);
 }
 
-// Whether the target's numbers name classes.
+// Returns whether the numbers in the target column are class labels.
 bool Finder::requests_classes(const FoundColumn& column) const {
   constexpr std::size_t kFewestEach = 5;  // rows per class
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
   if (!look.numbers()) {
     if (different <= kMostClasses) return true;
-    if (look.mostly_numbers()) return false;  // its few words are missing values, as in inputs
+    if (look.mostly_numbers()) return false;  // the few words count as missing, as in input columns
     if (2 * look.number_rows() <= look.filled() || 2 * different <= look.filled()) return true;
     fail(Errc::invalid_value, rows_.op(),
          text("target: got ", look.number_rows(), " numbers and ",

@@ -12,10 +12,10 @@
 /// Type inference for a table's columns, from its first rows.
 namespace spiraltorch::table {
 
-/// The most distinct numbers for which a numeric target is inferred to be classes.
+/// A numeric target with at most this many distinct values is inferred to hold classes.
 inline constexpr std::size_t kMostClasses = 20;
 
-/// The most distinct integers for which an input column is inferred to be categorical.
+/// An input column with at most this many distinct integers is inferred to be categorical.
 inline constexpr std::size_t kMostCodes = 6;
 
 struct FoundColumn {
@@ -24,14 +24,16 @@ struct FoundColumn {
   CellFormat format{};
   std::vector<std::string> examples{};
   std::string why{};
-  bool provisional = false;  ///< the kind rests on how few values the first rows have
+  /// the kind was inferred from the few distinct values in the first rows
+  bool provisional = false;
 };
 
 struct FoundTable {
-  std::vector<FoundColumn> inputs;  ///< all but target and weight, skipped ones too
+  /// all columns except the target and the weight, including skipped ones
+  std::vector<FoundColumn> inputs;
   FoundColumn target;
   std::optional<FoundColumn> weight;
-  bool positional = false;  ///< the columns have no names but their numbers
+  bool positional = false;  ///< the columns are unnamed, and are identified by position
 };
 
 /// Finds the header, and infers each column's type. An ambiguous column throws FormatError or

@@ -19,7 +19,7 @@ struct Digits {
   std::size_t count = 0;
 };
 
-/// The unparsed rest of a text.
+/// A cursor over the unparsed remainder of a text.
 class Cursor {
  public:
   explicit Cursor(std::string_view text) : rest_(text) {}
@@ -69,7 +69,7 @@ int month_of(std::string_view word) {
   return found == kMonths.end() ? 0 : static_cast<int>(found - kMonths.begin()) + 1;
 }
 
-/// A year, a month and a day in some order.
+/// The year, month and day of a date.
 struct Date {
   int year = 0;
   int month = 0;
@@ -98,7 +98,7 @@ std::optional<Date> eight_digits(int value) {
   return out;
 }
 
-// What follows a first number: "-01-15", "/1/2023", ". January 2023".
+// Parses the rest of a date that begins with a number: "-01-15", "/1/2023" or ". January 2023".
 std::optional<Date> after_number(Cursor& text, const Digits& first, DateOrder order) {
   const char mark = text.at_hand();
   if (mark != '-' && mark != '/' && mark != '.' && mark != ' ') return {};
@@ -130,7 +130,7 @@ std::optional<Date> after_number(Cursor& text, const Digits& first, DateOrder or
                      : Date{year, second.value, first.value};
 }
 
-// "Jan 15, 2023", "January 2023".
+// Parses the rest of a date that begins with a month's name: "Jan 15, 2023" or "January 2023".
 std::optional<Date> after_month(Cursor& text, int month) {
   (void)text.take('.');
   (void)text.take('-');
@@ -197,7 +197,7 @@ std::optional<double> time_of(Cursor& text, const Digits& hour) {
   return kHour * hours + kMinute * minute.value + seconds;
 }
 
-// "36:00:00" and "-0:30:00", as sheets show them.
+// Parses an elapsed time as spreadsheets display it, such as "36:00:00" or "-0:30:00".
 std::optional<double> elapsed_time(std::string_view written) {
   constexpr std::size_t kMostDigits = 8;
   Cursor text(written);
@@ -218,7 +218,7 @@ std::optional<double> elapsed_time(std::string_view written) {
 double as_sheet_date(double elapsed) noexcept {
   constexpr double kDayZero = -25568 * kDay;  // 31 December 1899
   if (elapsed < kDay) return elapsed;
-  return kDayZero + elapsed - (elapsed < 60 * kDay ? 0.0 : kDay);  // sheets have 29 February 1900
+  return kDayZero + elapsed - (elapsed < 60 * kDay ? 0.0 : kDay);  // Excel counts 29 February 1900
 }
 
 std::optional<Moment> read_date(std::string_view written, DateOrder order) {

@@ -6,37 +6,39 @@
 #include <string>
 #include <string_view>
 
-/// Dates and times as people write them in tables.
+/// Parses dates and times in the formats that are common in tables.
 namespace spiraltorch::table {
 
-/// What 03/04/2021 means. 03.04.2021 begins with the day unless the order is `month_always`.
+/// The order of day and month in a date such as 03/04/2021. A dotted date such as 03.04.2021 is
+/// day-first unless the order is `month_always`.
 enum class DateOrder : std::uint8_t { day_first, month_first, month_always };
 
 inline constexpr double kDay = 86400.0;  // seconds
 
 struct Moment {
   double seconds =
-      0.0;            ///< since 1970, in UTC where a zone is given; of a time alone since midnight
-  bool day = false;   ///< a date is given
+      0.0;           ///< since 1970 (UTC if a zone is given), or since midnight if there is no date
+  bool day = false;  ///< a date is given
   bool time = false;  ///< a time of the day is given
   bool zone = false;  ///< a time zone is given
 };
 
-/// "2023-01-15", "20230115", "15.01.2023", "1/15/2023", "15 Jan 2023", "Jan 15, 2023", "2023-01",
-/// each also with a time ("2023-01-15T08:30:00Z", "1/15/2023 8:30 PM"), a time alone, and an
-/// elapsed time ("36:00:00"). Nothing for other text, and for dates that no calendar has.
+/// Parses a date such as "2023-01-15", "20230115", "15.01.2023", "1/15/2023", "15 Jan 2023", "Jan
+/// 15, 2023" or "2023-01", optionally with a time ("2023-01-15T08:30:00Z", "1/15/2023 8:30 PM").
+/// Also parses a time alone, and an elapsed time ("36:00:00"). Returns nullopt for other text and
+/// for nonexistent dates.
 [[nodiscard]] std::optional<Moment> read_date(std::string_view text, DateOrder order);
 
-/// The date with the same serial number in a sheet. Models of format version 1 were trained on it
-/// for elapsed times of a day or more.
+/// Converts an elapsed time to the date with the same spreadsheet serial number. Models of format
+/// version 1 were trained on this date for elapsed times of a day or more.
 [[nodiscard]] double as_sheet_date(double elapsed) noexcept;
 
-/// What the cells of a column say about the order of day and month.
+/// Infers the order of day and month from the cells of a column.
 class DateEvidence {
  public:
   void add(std::string_view text, std::size_t count);
 
-  /// The order that the cells prove; nullopt if they prove neither, or both.
+  /// Returns the order that the cells require, or nullopt if they are ambiguous or contradictory.
   [[nodiscard]] std::optional<DateOrder> sure() const noexcept;
   /// An ambiguous cell such as "03/04/2021"; empty if there is none.
   [[nodiscard]] std::string_view doubtful() const noexcept { return doubtful_; }

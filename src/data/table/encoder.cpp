@@ -18,7 +18,7 @@
 namespace spiraltorch::table {
 namespace {
 
-constexpr double kYear = 365.2425 * kDay;  // of the Gregorian calendar, on average
+constexpr double kYear = 365.2425 * kDay;  // the mean Gregorian year
 
 float* put_cycle(double turns, bool missing, float* to) {
   const double angle = 2.0 * std::numbers::pi * (turns - std::floor(turns));
@@ -42,7 +42,7 @@ void warn_of_other_zones(const LearntColumn& column, const Field& field) {
                       "pass the training's clock times (in pandas, by dt.tz_localize(None))"));
 }
 
-/// Looks up texts in a list of names. The first of equal names wins.
+/// Looks up texts in a list of names. For a duplicate name, the first index is returned.
 class Places {
  public:
   Places(const std::vector<std::string>& names, bool by_value) : by_value_(by_value) {
@@ -51,7 +51,7 @@ class Places {
   void add(const std::string& name, std::int32_t position) {
     exact_.emplace(name, position);
     const auto [same, is_new] = small_.emplace(loose(name), position);
-    if (!is_new && same->second != position) same->second = -1;  // "a" and "A" are two names
+    if (!is_new && same->second != position) same->second = -1;  // ambiguous, as "a" and "A" are
   }
   [[nodiscard]] std::vector<std::int32_t> of(const std::vector<std::string>& texts) const {
     std::vector<std::int32_t> out(texts.size());
@@ -73,7 +73,8 @@ class Places {
     return like == small_.end() ? -1 : like->second;
   }
   [[nodiscard]] std::string loose(const std::string& name) const {
-    // Libraries write one ISO date in several ways. No other key has a capital letter.
+    // Normalise ISO dates, which libraries format differently. The prefix "T" cannot collide with
+    // other keys, which are lower-case.
     if (name.size() >= 10 && name[4] == '-' && name[7] == '-') {
       const auto moment = read_date(name, DateOrder::day_first);
       if (moment) return "T" + to_text(moment->seconds);

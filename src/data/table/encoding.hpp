@@ -25,31 +25,34 @@ struct LearntColumn {
   double centre = 0.0;
   double spread = 0.0;
   double mean = 0.0;
-  double deviation = 0.0;       ///< 0: the number has no input column
+  double deviation = 0.0;       ///< 0 if the number produces no input column
   bool missing_values = false;  ///< whether an input column marks missing values
   bool years = false;           ///< adds sine and cosine of the day of the year
-  bool weeks = false;           ///< adds the same for the day of the week
-  bool days = false;            ///< adds the same for the time of day
-  /// Whether the dates had time zones. It is unknown if only some had, and before version 0.9.0.
+  bool weeks = false;           ///< adds sine and cosine of the day of the week
+  bool days = false;            ///< adds sine and cosine of the time of day
+  /// Whether the training dates had time zones. It is unset if only some did, and in encodings from
+  /// before version 0.9.0.
   std::optional<bool> zones{};
   std::vector<std::string> categories{};
-  bool others = false;   ///< an input column marks values that are no category
-  bool indices = false;  ///< one input column has the category's number, from 1
+  bool others = false;   ///< an input column flags values outside the categories
+  bool indices = false;  ///< a single input column holds the category's index, counted from 1
   std::shared_ptr<const dataset::NamedPoints> points{};
 
   [[nodiscard]] std::int64_t width() const;
 };
 
-/// The index of each text among the names, or −1. "true" also matches "True" and 1, "9606.0"
-/// matches "9606", and "1,5" matches "1.5". `by_value` is as in `CellFormat`.
+/// Returns the index of each text in the names, or −1 if it is absent. "true" also matches "True"
+/// and 1, "9606.0" matches "9606", and "1,5" matches "1.5". For `by_value`, see `CellFormat`.
 [[nodiscard]] std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
                                                   const std::vector<std::string>& names,
                                                   bool by_value);
-/// The row of the point that each text names, by the same rules; −1 where it is none.
+/// Returns the row of the point that each text names, or −1 if there is none. Texts are matched as
+/// in the overload for a list of names.
 [[nodiscard]] std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
                                                   const dataset::NamedPoints& points,
                                                   bool by_value);
-/// What a message about a text that names no point ends in: "; did you mean 'pug'?", or nothing.
+/// Returns a suggestion to append to a message about an unknown point name, such as "; did you mean
+/// 'pug'?", or an empty string.
 [[nodiscard]] std::string point_meant(const std::string& text, const dataset::NamedPoints& points);
 
 /// Warns if some of a field's times have a zone and others have none.
@@ -61,18 +64,17 @@ class Encoder {
   /// `fields` describe the records.
   Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
           std::span<const Field> fields);
-  /// `to` has room for the encoding's width.
+  /// Encodes one record into `to`, which must have room for the encoding's width.
   void encode(const char* record, float* to) const;
-  /// Warns of values that the training has not seen: texts in the fields that name no point,
-  /// numbers that are no known category, and times that differ from the training's in having a
-  /// zone.
+  /// Warns of values not seen in training: unknown point names, numbers that match no category, and
+  /// times that have a zone when the training times had none, or vice versa.
   void warn_of_unknown(std::span<const Field> fields) const;
 
  private:
   struct Step {
     const LearntColumn* column;
     std::size_t offset;
-    std::vector<std::int32_t> places{};  // for each of the field's names, its category or point
+    std::vector<std::int32_t> places{};  // the category or point index of each of the field's names
   };
   static float* encode_number(const LearntColumn& column, double value, float* to);
   static float* encode_date(const LearntColumn& column, double seconds, float* to);
@@ -87,8 +89,8 @@ class Encoder {
     const std::shared_ptr<const dataset::TableEncoding::State>& encoding,
     std::unique_ptr<io::Table> opened, const std::string& path);
 
-/// Mean and deviation of a field of numbers in some rows, or in all; 1 for equal ones. `weight`
-/// may be null.
+/// Returns the mean and standard deviation of a numeric field over `rows`, or over all rows if
+/// `rows` is null. The deviation is 1 if all numbers are equal. `weight` may be null.
 [[nodiscard]] std::pair<double, double> moments(const RecordStore& records, const Field& field,
                                                 const Field* weight,
                                                 const std::vector<std::int64_t>* rows);
@@ -106,12 +108,13 @@ namespace spiraltorch::dataset {
 struct TableEncoding::State {
   std::vector<table::LearntColumn> learnt;  ///< the columns that produce inputs
   EncodedTarget target;
-  bool positional = false;       ///< the table's columns have no names but their numbers
-  std::size_t table_width = 0;   ///< columns of the table
+  bool positional = false;      ///< the table's columns are unnamed, and are identified by position
+  std::size_t table_width = 0;  ///< the number of columns in the table
   std::size_t target_index = 0;  ///< the index of the target column
-  char delimiter = 0;            ///< of the training file, if it had one
-  std::string text_encoding{};   ///< of that file, if it was given
-  bool first_version = false;    ///< it was stored in format version 1, whose rules it keeps
+  char delimiter = 0;            ///< the training file's delimiter, if it had one
+  std::string text_encoding{};   ///< the training file's text encoding, if one was given
+  /// the encoding was stored in format version 1, and follows that version's rules
+  bool first_version = false;
   std::vector<EncodedColumn> columns{};
   std::int64_t width = 0;
 

@@ -49,7 +49,7 @@ std::shared_ptr<const NamedPoints> points_of(const Json& json) {
       NamedPoints{std::move(names), std::move(points), std::move(also)});
 }
 
-/// Calls f(name, member) for all that is stored as it is.
+/// Calls f(name, member) for each member that is stored without conversion.
 template <class Column, class F>
 void each_member(Column& column, F&& f) {
   f("name", column.name);
@@ -69,7 +69,7 @@ void each_member(Column& column, F&& f) {
   f("others", column.others);
   f("indices", column.indices);
   f("fixed decimal", column.format.fixed_decimal);
-  if (column.format.by_value) return;  // version 1
+  if (column.format.by_value) return;  // format version 1 lacks the members below
   f("integers", column.format.integers);
   f("literal", column.format.literal);
   f("smallest", column.format.smallest);
@@ -93,7 +93,8 @@ Json written(const LearntColumn& column) {
   return out;
 }
 
-// Version 1 has no range of a column's numbers. Nearly all lie within four deviations of the mean.
+// Estimates the range of a column's numbers, which format version 1 does not store. Nearly all
+// values lie within four standard deviations of the mean.
 void estimate_range(LearntColumn& column) {
   constexpr double kDeviations = 4.0;
   const auto at = [&column](double deviations) {
@@ -138,7 +139,7 @@ std::string dataset::TableEncoding::to_json() const {
            {"positional", state_->positional},
            {"width", state_->table_width},
            {"columns", std::move(columns)}};
-  // As a number: a single byte need not be UTF-8.
+  // Store the delimiter as a number, since a single byte may not be valid UTF-8.
   if (state_->delimiter != 0)
     out.set("delimiter", int{static_cast<unsigned char>(state_->delimiter)});
   if (!state_->text_encoding.empty()) out.set("encoding", state_->text_encoding);

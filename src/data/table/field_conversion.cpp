@@ -41,7 +41,7 @@ std::optional<FieldConversion> FieldConversion::find(const Field& from, const Ce
   return out;
 }
 
-// Returns whether every name is a value of the model's format.
+// Converts the field's names, and returns whether all of them are valid in the model's format.
 bool FieldConversion::read_names() {
   const CellFormat& format = to_.format;
   for (const std::string& name : from_->names.texts()) {

@@ -1,5 +1,5 @@
-// Reading a packed column as another kind, such as numbers as categories. Kinds are inferred from a
-// table's own rows, so a new table may have other ones than the table that a model was trained on.
+// Converts a packed column to another kind, such as numbers to categories. Kinds are inferred from
+// each table's own rows, so those of a new table may differ from those of the training table.
 #pragma once
 
 #include <optional>
@@ -20,9 +20,10 @@ class FieldConversion {
                                                            const CellFormat& format,
                                                            const std::vector<std::string>& known);
 
-  /// Describes the converted values. It has the names of numbers once they have been converted.
+  /// Returns the field that describes the converted values. A number's name is added to it when
+  /// that number is converted.
   [[nodiscard]] Field& field() noexcept { return to_; }
-  /// Writes the value of `record` to its offset in `converted`.
+  /// Converts the field's value in `record`, and writes it at the field's offset in `converted`.
   void convert(const char* record, char* converted);
 
  private:
@@ -34,9 +35,11 @@ class FieldConversion {
 
   const Field* from_;
   Field to_;
-  std::vector<double> values_;          // for each name; NaN if the model takes it as missing
-  std::vector<double> missing_values_;  // the model's markers that are numbers
-  std::unordered_map<double, std::optional<std::string>> spellings_;  // of known names, if unique
+  // the numeric value of each name; NaN if the model treats it as missing
+  std::vector<double> values_;
+  std::vector<double> missing_values_;  // the model's numeric missing-value markers
+  // Maps a number to the known name with that value, if the name is unique.
+  std::unordered_map<double, std::optional<std::string>> spellings_;
   NgramEncoder texts_{kTextWidth};
 };
 

@@ -21,7 +21,7 @@ struct TrainingRows {
   [[nodiscard]] std::int64_t size() const {
     return rows == nullptr ? records.rows() : std::ssize(*rows);
   }
-  /// Calls f(i, record) for each.
+  /// Calls f(i, record) for each training row.
   template <class F>
   void for_each(F&& f) const {
     constexpr std::int64_t kBatchRows = 4096;
@@ -61,7 +61,8 @@ struct Moments {
     if (count == 0) return 0.0;
     return std::isfinite(sum) ? first + sum / mass : std::midpoint(least, most);
   }
-  /// Half the range is used if the squares overflow or underflow, beyond 1e±154.
+  /// Returns the standard deviation, or half the range if the squares overflow or underflow (beyond
+  /// 1e±154).
   [[nodiscard]] double deviation() const {
     if (count == 0 || least == most) return 0.0;
     const double variance = squares / mass - sum / mass * (sum / mass);
@@ -106,7 +107,7 @@ void accumulate(const Field& field, const char* record, bool sampled, ColumnStat
 // Applies an asinh transform to numbers that span several orders of magnitude. A few outliers do
 // not trigger it, since a linear model would lose more than it gains.
 void fit_heavy_tail(ColumnStatistics& statistics, LearntColumn& out) {
-  // the spread is 1.5 for normal data, and 4 or 60 for log-normal with σ = 1 or 2
+  // The spread is 1.5 for normal data, and 4 or 60 for log-normal data with σ = 1 or 2.
   constexpr double kFar = 8.0;
   std::vector<double> apart;
   for (const double x : statistics.sample) {

@@ -23,9 +23,9 @@ void store(char* to, T value) {
   std::memcpy(to, &value, sizeof value);
 }
 
-// The stored mark decides. A cell that only the other mark can read is read with that one. So is
-// "1,143" where the file's delimiter goes with that mark and only that reading is near the
-// training rows' numbers.
+// Parses a number in a new row with the decimal mark stored from training. The other mark is used
+// if only it can parse the cell. It is also used for an ambiguous cell such as "1,143" if the
+// file's delimiter suggests it and only that reading is near the training range.
 std::optional<double> new_number(Field& field, std::string_view text) {
   const CellFormat& format = field.format;
   const auto own = read_number(text, format.decimal);
@@ -43,7 +43,7 @@ std::optional<double> new_number(Field& field, std::string_view text) {
   return own ? own : other;
 }
 
-/// A source that yields buffered bytes, and then the rest.
+/// A byte source that yields buffered bytes first, and then the rest of another source.
 class Joined final : public io::ByteSource {
  public:
   Joined(std::string held, io::ByteSource& rest) : held_(std::move(held)), rest_(rest) {}

@@ -18,29 +18,32 @@
 #include "spiraltorch/zspace/ngram_encoder.hpp"
 #include "system/mapped_file.hpp"
 
-/// The rows of a table as records of equal size: read once from text, then by every epoch.
+/// Packs a table's rows into fixed-size records, so that the text is parsed once and every epoch
+/// reads the records.
 namespace spiraltorch::table {
 
-/// Interns distinct texts, numbered in the order of their first rows.
+/// Interns distinct texts, and numbers them in order of first appearance.
 class Names {
  public:
-  /// The number of a text, a new one if need be; −2 once there are too many.
+  /// Returns the index of a text, adding the text if it is new. Returns −2 if there are too many.
   [[nodiscard]] std::int32_t number_of(std::string_view text);
   [[nodiscard]] const std::vector<std::string>& texts() const noexcept { return texts_; }
 
  private:
   std::unordered_map<std::string, std::int32_t> numbers_;
   std::vector<std::string> texts_;
-  std::int32_t last_ = -1;  // rows of equal names often follow each other
+  // caches the last lookup, since consecutive rows often have the same name
+  std::int32_t last_ = -1;
   std::string key_;
 };
 
-/// Which decimal marks a column of new rows had. It serves warnings only, and changes no value.
+/// The decimal marks seen in a column of new rows. They are used only for warnings, and affect no
+/// value.
 struct DecimalNotes {
   bool points = false;  ///< some cell parses only with a decimal point
   bool commas = false;
   std::string kept{};     ///< the first ambiguous cell read with the stored mark
-  std::string changed{};  ///< the first one read with the other mark
+  std::string changed{};  ///< the first ambiguous cell read with the other mark
 
   [[nodiscard]] bool needs(char mark) const noexcept { return mark == '.' ? points : commas; }
 };
@@ -56,17 +59,19 @@ struct Field {
   std::int64_t missing_values = 0;
   double least = std::numeric_limits<double>::infinity();
   double most = -std::numeric_limits<double>::infinity();
-  bool written = false;        ///< some number was parsed from text
-  bool lenient = false;        ///< a cell that cannot be read is counted in `unread`, not refused
-  std::int64_t unread = 0;     ///< of a lenient field that is skipped: all cells with a value
+  bool written = false;  ///< some number was parsed from text
+  bool lenient = false;  ///< unparsable cells are counted in `unread` instead of raising an error
+  /// unparsable cells; for a skipped lenient field, all non-missing cells
+  std::int64_t unread = 0;
   std::int64_t with_zone = 0;  ///< counts the dates that have a time zone
   std::int64_t without_zone = 0;
-  /// The number of distinct names beyond which no further cell is read, or 0 for no limit.
+  /// Cells are no longer read once there are more distinct names than this. 0 means no limit.
   std::size_t most_names = 0;
   // These members are used only for new rows.
   bool foreign = false;  ///< the file's delimiter suggests the other decimal mark
   DecimalNotes notes{};
-  /// Categories by the name of their value, for cells that are stored as numbers: 7 is "007".
+  /// Maps a number's canonical text to its category, such as "7" to "007". It is used for cells
+  /// that are stored as numbers.
   std::unordered_map<std::string, std::string> spellings{};
 
   [[nodiscard]] std::size_t bytes() const noexcept;
@@ -80,7 +85,7 @@ struct Field {
 /// The number of input columns for a text column.
 inline constexpr std::int64_t kTextWidth = 256;
 
-/// A value of a record, which is not aligned.
+/// Loads a value from a record, where it may be unaligned.
 template <class T>
 [[nodiscard]] T load(const char* from) {
   T out;
@@ -91,11 +96,11 @@ template <class T>
 /// Writes the `kTextWidth` floats of a text column.
 void pack_text(const NgramEncoder& encoder, std::string_view text, char* to);
 
-/// Turns rows into records, a piece at a time.
+/// Converts rows to packed records, one chunk at a time.
 class Packer final : public io::ByteSource {
  public:
-  /// Rows whose target, the field of index `target`, is missing are dropped. Pass −1 without a
-  /// target.
+  /// `target` is the index of the target field, or −1 if there is none. Rows with a missing target
+  /// are dropped.
   Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t target);
   std::string_view next() override;
   [[nodiscard]] std::size_t record() const noexcept { return record_; }
@@ -120,15 +125,16 @@ class Packer final : public io::ByteSource {
   NgramEncoder texts_{kTextWidth};
 };
 
-/// The records, in memory or, where they are many, in a file without a name. Any thread may read.
+/// Stores the records in memory or, if they are large, in an anonymous temporary file. Reading is
+/// thread-safe.
 class RecordStore {
  public:
   static constexpr std::size_t kInMemory = std::size_t{1} << 26;
 
-  /// Takes all that the packer gives; more than `in_memory` bytes go to a file.
+  /// Stores all records from `packer`. If they exceed `in_memory` bytes, they go to a file.
   RecordStore(const char* op, Packer& packer, std::size_t in_memory = kInMemory)
       : RecordStore(op, packer, packer.record(), in_memory) {}
-  /// The same for any source of records with `record` bytes each.
+  /// Stores all records from any byte source. Each record has `record` bytes.
   RecordStore(const char* op, io::ByteSource& source, std::size_t record, std::size_t in_memory);
 
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
@@ -136,8 +142,8 @@ class RecordStore {
   [[nodiscard]] const char* row(std::int64_t number) const noexcept {
     return data_ + static_cast<std::size_t>(number) * record_;
   }
-  /// The records of these rows, contiguous. If they are not consecutive they are copied into
-  /// `held`.
+  /// Returns the records of these rows as one contiguous block. If the rows are not consecutive,
+  /// their records are copied into `held`.
   [[nodiscard]] const char* gather(std::span<const std::int64_t> rows, std::string& held) const;
   /// Call after reading these rows. It releases mapped pages, so that a pass over a large file
   /// needs little memory.

@@ -15,7 +15,8 @@ constexpr std::int64_t kInspectedRows = 64;
 // average, and seven for a single number.
 constexpr double kLeastMeanSquare = 9.0;
 constexpr double kLeastSumOfSquares = 49.0;
-constexpr double kLeastRatioOfSquares = 4.0;  // to the squares of the same numbers, read as raw
+// The minimum ratio between the sum of squares as given and the sum of squares after standardising.
+constexpr double kLeastRatioOfSquares = 4.0;
 
 double standardised(const LearntColumn& column, double raw) {
   const double x = column.spread > 0.0 ? std::asinh((raw - column.centre) / column.spread) : raw;
@@ -31,7 +32,7 @@ std::optional<std::string> column_of_raw_numbers(const dataset::TableEncoding& e
   const auto values = (is_short ? rows : rows.detach().slice({0, kInspectedRows}, {})).host();
   const std::int64_t inspected = std::min(rows.rows(), kInspectedRows);
 
-  // Sum the squares of the numbers as they are, and of what the encoding would make of them.
+  // Sum the squares of the numbers as given, and after standardising them as if they were raw.
   double as_given = 0.0, as_raw = 0.0, count = 0.0, largest = 0.0;
   const LearntColumn* furthest = nullptr;
   const std::vector<LearntColumn>& learnt = encoding.state().learnt;

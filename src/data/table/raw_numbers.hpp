@@ -1,4 +1,4 @@
-// Notices raw numbers that are given in place of a table's encoded rows.
+// Detects raw numbers that are passed where a table's encoded rows are expected.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,8 @@
 
 namespace spiraltorch::table {
 
-/// Returns the name of a column that shows it, if the first rows are far from standardised and fit
-/// the table's own scales much better.
+/// Checks whether the first rows are far from standardised and fit the table's original scales much
+/// better. If so, returns the name of a column that shows the mismatch.
 [[nodiscard]] std::optional<std::string> column_of_raw_numbers(
     const dataset::TableEncoding& encoding, const Tensor& rows);
 

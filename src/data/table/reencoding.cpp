@@ -20,7 +20,7 @@ namespace {
 using dataset::Table;
 using dataset::TableEncoding;
 
-// The names of a data frame's columns may have spaces around them.
+// Finds a column by name, ignoring surrounding spaces, which a data frame's names may have.
 template <class Column>
 const Column* column_named(const std::vector<Column>& columns, const std::string& name) {
   auto found = std::ranges::find(columns, name, &Column::name);
@@ -31,7 +31,7 @@ const Column* column_named(const std::vector<Column>& columns, const std::string
   return found != columns.end() ? &*found : nullptr;
 }
 
-// Whether the options of `from_table` ask for another encoding of this column than the given one.
+// Returns whether the options of `from_table` conflict with the given encoding of this column.
 bool is_chosen_otherwise(const dataset::TableChoices& choices, const LearntColumn& column) {
   const ColumnKind kind = column.format.kind;
   if (std::ranges::count(choices.skip, column.name) > 0) return true;
@@ -85,13 +85,14 @@ class ConvertedRecords final : public io::ByteSource {
   std::string piece_;
 };
 
-/// Makes a table of some rows of another one, whose columns have the kinds of an encoding.
+/// Builds a table from selected rows of another table, converting the columns to the kinds of an
+/// encoding.
 class TableConversion {
  public:
   TableConversion(EncodedRows source, const TableEncoding::State& encoding, Targets targets)
       : source_(std::move(source)), encoding_(encoding), targets_(targets) {}
 
-  /// Returns null if there is an obstacle.
+  /// Returns the converted table, or null if the rows cannot be converted.
   [[nodiscard]] std::shared_ptr<const Table::State> run() {
     const Table::State& table = *source_.table;
     for (const LearntColumn& column : encoding_.learnt) {
@@ -106,7 +107,7 @@ class TableConversion {
     out->records = std::make_unique<const RecordStore>("encoded_as", records, records.record(),
                                                        RecordStore::kInMemory);
 
-    // Describe them.
+    // Describe the converted records.
     out->width = table.width;
     for (const LearntColumn& column : encoding_.learnt) {
       out->inputs.push_back(std::move(conversions_[out->inputs.size()].field()));
@@ -134,7 +135,8 @@ class TableConversion {
       return false;
     }
 
-    // The cells' spellings come first. Dates are the exception, since only their field knows zones.
+    // Prefer the field with the cells' original text. For dates, prefer the parsed field, since
+    // only it records time zones.
     const Field* spelt = column_named(source_.table->as_names, column.name);
     std::array fields{spelt != nullptr && !spelt->has_too_many_names() ? spelt : nullptr, field};
     if (column.format.kind == ColumnKind::date) std::swap(fields[0], fields[1]);
@@ -199,7 +201,7 @@ bool has_same_task(const DataLoader& loader, const TableEncoding& encoding) {
   const TableEncoding::State& known = encoding.state();
   if (io::trimmed(own.target().name) != io::trimmed(known.target.name)) return false;
 
-  // An encoding does not name the columns that were constant in its table, but it counts them.
+  // An encoding omits the names of constant columns, but `table_width` includes them.
   const bool has_new_input = std::ranges::any_of(own.state().learnt, [&](const LearntColumn& one) {
     return column_named(known.learnt, one.name) == nullptr;
   });
@@ -250,5 +252,5 @@ spiraltorch::DataLoader spiraltorch::DataLoader::encoded_as(
     fail(Errc::invalid_value, "encoded_as",
          text("the rows cannot be given in this encoding, because the loader has ", obstacle));
   }
-  return DataLoader(std::make_shared<const Plan>(Plan::of(*loader)));  // with a counter of its own
+  return DataLoader(std::make_shared<const Plan>(Plan::of(*loader)));  // has its own epoch counter
 }

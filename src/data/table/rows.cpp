@@ -36,8 +36,8 @@ bool is_name_of_column(const std::string& name) {
   return false;
 }
 
-// Whether the first record is a header: it has no numbers other than 0, 1, 2 …, and some column has
-// numbers below. Nothing if it is ambiguous.
+// Returns whether the first record is a header, or nullopt if that is ambiguous. A header has no
+// numbers other than 0, 1, 2 …, and some column has numbers below it.
 std::optional<bool> begins_with_names(const NamedRows& rows) {
   constexpr std::size_t kLooked = 100;
   constexpr std::size_t kFewest = 3;  // consecutive column numbers that make a header
@@ -69,8 +69,8 @@ std::string record_of(const NamedRows& rows, std::size_t record) {
   return shown(out);
 }
 
-// The first record with all these names. Comments are tried last, since they may mention the
-// columns.
+// Finds the first record that contains all the wanted names. Comments are tried last, since they
+// may mention the columns.
 std::optional<std::size_t> record_with(const NamedRows& rows, std::span<const std::string> wanted) {
   if (wanted.empty()) return {};
   io::Titles names(wanted.begin(), wanted.end());
@@ -88,7 +88,8 @@ std::optional<std::size_t> record_with(const NamedRows& rows, std::span<const st
   return {};
 }
 
-// Takes the header, and warns of full rows above it. A title row has fewer cells.
+// Uses a record as the header, and warns of full rows above it. Title rows, which have fewer cells,
+// cause no warning.
 void take_header(NamedRows& rows, std::size_t record) {
   rows.take_names(record);
   for (std::size_t r = rows.top(); r < record; ++r) {
@@ -115,8 +116,8 @@ void take_no_header(NamedRows& rows) {
   rows.number_columns(first);
 }
 
-// The types of the columns with these names. In Arrow, a categorical column has a dictionary, and a
-// time zone follows the colon of a format such as "tsu:".
+// Returns the declared types of the named columns. In Arrow, a categorical column has a dictionary,
+// and a time zone follows the colon of a format such as "tsu:".
 std::vector<DeclaredType> declared_types(const io::Table& source, const io::Titles& names) {
   const auto* arrow = dynamic_cast<const io::ArrowTable*>(&source);
   if (arrow == nullptr) return {};
@@ -238,7 +239,7 @@ bool find_titles(NamedRows& rows, std::span<const std::string> wanted,
     return true;
   }
   std::optional<bool> named = header;
-  // so that the error about a missing column lists the titles
+  // Assume a header, so that the error about a missing column lists the column names.
   if (!named && !wanted.empty()) named = true;
   if (!named) named = begins_with_names(rows);
   if (!named) {

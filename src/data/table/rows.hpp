@@ -16,7 +16,8 @@
 
 namespace spiraltorch::table {
 
-/// Selects the columns of a data frame that will be read. One of an unsupported type is refused.
+/// Selects the columns of a data frame that will be read. Throws if a selected column has an
+/// unsupported type.
 template <class F>
 void select_columns(io::Table& table, F&& wanted) {
   std::vector<std::size_t> places;
@@ -30,17 +31,17 @@ void select_columns(io::Table& table, F&& wanted) {
 /// The generated name of a column whose header is blank.
 [[nodiscard]] std::string name_of_column(std::size_t column);
 
-/// What the type of a data frame's column says beyond the texts of its cells.
+/// Type information that a data frame declares for a column, and that the cells' texts do not show.
 struct DeclaredType {
   bool is_categorical = false;
-  bool has_zone = false;  ///< its times have a zone, and their texts are in UTC
+  bool has_zone = false;  ///< the column has a time zone, and its cells' texts are in UTC
 };
 
 /// The rows of an `io::FlatTable` below its header. The first records can be examined before
 /// reading begins. Cells that a sparse row omits are "0".
 class NamedRows {
  public:
-  /// `most_columns`: of sparse rows.
+  /// `most_columns` limits the number of columns in sparse rows.
   NamedRows(const char* op, std::string path, std::unique_ptr<io::Table> table,
             std::int64_t most_columns);
 
@@ -58,26 +59,28 @@ class NamedRows {
   }
   [[nodiscard]] std::size_t cells(std::size_t record) const noexcept { return head_.width(record); }
   [[nodiscard]] bool is_blank(std::size_t record) const noexcept;
-  /// Whether it begins as a comment does, and only such records and blank ones come before it.
+  /// Returns whether a record is a leading comment: it begins like a comment, and only comments and
+  /// blank records precede it.
   [[nodiscard]] bool is_remark(std::size_t record) const noexcept {
     return record < top() && !is_blank(record);
   }
-  /// The first record that is neither blank nor a remark; `seen()` if there is none.
+  /// Returns the first record that is neither blank nor a leading comment, or `seen()` if there is
+  /// none.
   [[nodiscard]] std::size_t top() const noexcept { return std::min(table_.preamble(), seen()); }
 
   // --- names ----------------------------------------------------------------------------------
   /// Whether the format itself names the columns.
   [[nodiscard]] bool has_names() const noexcept { return named_; }
   [[nodiscard]] bool sparse() const noexcept { return table_.is_sparse(); }
-  /// Takes the names from a record; rows begin behind it.
+  /// Takes the column names from a record. Data rows begin after it.
   void take_names(std::size_t record);
-  /// The names are "0", "1", …; rows begin at that record.
+  /// Names the columns "0", "1", and so on. Data rows begin at the record `first`.
   void number_columns(std::size_t first);
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   [[nodiscard]] DeclaredType declared(std::size_t column) const noexcept {
     return column < declared_.size() ? declared_[column] : DeclaredType{};
   }
-  /// The first record that is a row.
+  /// Returns the index of the first record that is a data row.
   [[nodiscard]] std::size_t first_row() const noexcept { return first_; }
 
   // --- rows -----------------------------------------------------------------------------------
@@ -90,21 +93,22 @@ class NamedRows {
     return (*row_)[column].kind == io::Cell::Kind::number;
   }
 
-  /// "penguins.csv, line 3, column 'island'"; of the row at hand, or of a record among the first.
+  /// Describes a cell of the current row or of a buffered record, for messages: "penguins.csv, line
+  /// 3, column 'island'".
   [[nodiscard]] std::string where(std::size_t column) const;
   [[nodiscard]] std::string where(std::size_t column, std::size_t record) const;
   /// Throws the FormatError "[op] penguins.csv, line 3, column 'island': message".
   [[noreturn]] void refuse(std::size_t column, std::string_view message) const;
-  /// The same of the table as a whole.
+  /// Throws a FormatError about the table as a whole.
   [[noreturn]] void refuse(std::string_view message) const { table_.fail_file(message); }
   [[nodiscard]] const char* op() const noexcept { return head_.op(); }
-  /// "penguins.csv, line 3" of a record among the first.
+  /// Describes the location of a buffered record: "penguins.csv, line 3".
   [[nodiscard]] std::string where_is(std::size_t record) const {
     return table_.where_is(head_.line_number(record));
   }
   [[nodiscard]] char delimiter() const noexcept { return table_.delimiter(); }
   [[nodiscard]] std::string_view format() const noexcept { return table_.format(); }
-  /// After the last row: warns of lines and sheets that the reader left out.
+  /// Warns of lines and sheets that the reader skipped. Call it after the last row.
   void warn_of_skipped() const;
 
  private:
@@ -115,7 +119,7 @@ class NamedRows {
 
   io::FlatTable table_;
   io::TableHead head_;
-  const io::Table* row_ = &head_;  // which of the two holds the current row
+  const io::Table* row_ = &head_;  // the table that holds the current row: `head_` or `table_`
   std::vector<std::string> names_;
   std::vector<DeclaredType> declared_;  // empty unless the source is Arrow
   bool named_;
@@ -129,7 +133,7 @@ class NamedRows {
 bool find_titles(NamedRows& rows, std::span<const std::string> wanted,
                  const std::optional<bool>& header);
 
-/// The index of a column by name; `out_of_range` for an unknown one.
+/// Returns the index of the named column. Throws `out_of_range` for an unknown name.
 [[nodiscard]] std::size_t place_of(const NamedRows& rows, const std::string& name,
                                    const char* what);
 

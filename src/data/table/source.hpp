@@ -22,13 +22,13 @@ struct dataset::Table::State {
   std::optional<table::Field> weight;
   std::unique_ptr<const table::RecordStore> records;
   std::int64_t left_out = 0;
-  std::size_t width = 0;                 // columns of the file
-  char delimiter = 0;                    // of the file, if it has one
-  std::vector<std::string> classes{};    // in order
-  std::vector<std::int32_t> class_of{};  // of the target's names
+  std::size_t width = 0;                 // the number of columns in the file
+  char delimiter = 0;                    // the file's delimiter, if it has one
+  std::vector<std::string> classes{};    // the class names, by class index
+  std::vector<std::int32_t> class_of{};  // the class index of each of the target's names
   std::vector<TableColumn> columns{};
-  /// Inputs once more, as their cells are spelt. A trained model may have other rules for them than
-  /// these rows suggest, such as a category "more" that looks like a missing number here.
+  /// A second copy of input columns, with the cells' original text. A trained model may parse them
+  /// differently than these rows suggest: its category "more" may look like a missing number here.
   std::vector<table::Field> as_names{};
 };
 
@@ -36,7 +36,7 @@ namespace table {
 
 using Rows = std::vector<std::int64_t>;
 
-/// A source of the encoded inputs and targets of these rows, or of all if `rows` is null.
+/// Returns a source of the encoded inputs and targets of `rows`, or of all rows if `rows` is null.
 [[nodiscard]] std::shared_ptr<const SampleSource> source_of(
     std::shared_ptr<const dataset::Table::State> state,
     std::shared_ptr<const dataset::TableEncoding::State> encoding,
@@ -48,14 +48,14 @@ struct EncodedRows {
   std::shared_ptr<const dataset::TableEncoding::State> encoding;
   std::shared_ptr<const Rows> rows;
 };
-/// Returns what a source was made of, or nothing if `source_of` did not make it.
+/// Returns the arguments from which `source_of` created a source, or nullopt for any other source.
 [[nodiscard]] std::optional<EncodedRows> rows_in(const SampleSource& source);
 
-/// Warns of rows without a target. `first`: the first such cell that is not empty.
+/// Warns of rows without a target. `first` is the first non-empty marker of a missing target.
 void warn_of_left_out(const dataset::Table::State& state, const std::string& first);
-/// Warns of categories and classes such as "Food" beside "FOOD".
+/// Warns of categories and classes with near-identical spellings, such as "Food" and "FOOD".
 void warn_of_spellings(const dataset::Table::State& state);
-/// Warns of choices that had no effect on the table that was read from these rows.
+/// Warns of options that had no effect on the table that was read from these rows.
 void warn_of_unused_choices(const dataset::Table::State& state, const NamedRows& rows);
 
 /// Implements `from_table` for any reader. `path` is for messages and may be empty.

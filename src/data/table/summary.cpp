@@ -12,7 +12,7 @@ namespace spiraltorch {
 namespace {
 
 constexpr std::size_t kParts = 5;
-constexpr std::size_t kMostLines = 60;  // columns to show
+constexpr std::size_t kMostLines = 60;  // the maximum number of columns to show
 using Line = std::array<std::string, kParts>;
 
 std::string short_text(std::string_view text) {

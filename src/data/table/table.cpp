@@ -48,7 +48,7 @@ void check_choices(const TableChoices& choices) {
   }
 }
 
-// Class numbers follow the order of names, or of numbers.
+// Numbers the classes in sorted order, by name or by numeric value.
 void sort_classes(Table::State& state) {
   const std::vector<std::string>& names = state.target.names.texts();
   if (names.size() < 2) {
@@ -118,8 +118,8 @@ Field field_of(const FoundColumn& found) {
   return {.name = found.name, .place = found.place, .format = found.format};
 }
 
-// A second reading of a column whose kind is provisional: a category as numbers, and an empty
-// column for whether it stays empty.
+// Returns a field that tests a column's provisional kind on all rows. It parses a categorical
+// column as numbers, and checks whether an empty column stays empty.
 Field trial_of(const FoundColumn& found) {
   Field out = field_of(found);
   out.lenient = true;
@@ -131,7 +131,7 @@ Field trial_of(const FoundColumn& found) {
   return out;
 }
 
-// Corrects a provisional kind by all rows.
+// Corrects a provisional kind using the evidence from all rows.
 void revise(FoundColumn& found, Field& field, Field trial) {
   const std::size_t different = field.names.texts().size();
   if (field.format.kind == ColumnKind::skip) {
@@ -162,8 +162,8 @@ Field checked_weight(Field weight) {
             " in column '", shown(weight.name), "', expected a number >= 0 in every row"));
 }
 
-// Whether a model might read a column's cells otherwise than they are read here, and no option
-// says how. The first rows of a long table are evidence enough.
+// Returns whether to keep a column's original text, because no option fixes its kind and a model
+// might parse it differently. For a long table, the kind inferred from the first rows is trusted.
 bool needs_spellings(const FoundColumn& found, const TableChoices& choices, const NamedRows& rows) {
   const bool is_chosen = choices.kinds.contains(found.name) ||
                          choices.points.contains(found.name) ||
@@ -178,9 +178,9 @@ bool needs_spellings(const FoundColumn& found, const TableChoices& choices, cons
   return has_words || !(is_typed || choices.decimal || rows.sparse());
 }
 
-// The fields of `Table::State::as_names`.
+// Creates the fields for `Table::State::as_names`.
 std::vector<Field> fields_as_names(const Table::State& state, const NamedRows& rows) {
-  constexpr std::size_t kMostSpellings = 1024;  // with more, numbers and dates are no categories
+  constexpr std::size_t kMostSpellings = 1024;  // numbers or dates with more are not categorical
   std::vector<Field> out;
   for (const FoundColumn& found : state.found.inputs) {
     if (!needs_spellings(found, state.choices, rows)) continue;
@@ -196,7 +196,7 @@ std::vector<Field> fields_as_names(const Table::State& state, const NamedRows& r
   return out;
 }
 
-// Reads all rows into records. Returns the first missing target that is not empty.
+// Reads all rows into records. Returns the first non-empty marker of a missing target.
 std::string read_records(Table::State& state, NamedRows& rows) {
   std::vector<FoundColumn>& inputs = state.found.inputs;
   std::vector<Field> fields;
@@ -317,7 +317,7 @@ std::pair<DataLoader, DataLoader> Table::holdout(double share, std::uint64_t see
          text("share: got ", share, ", expected a value in (0, 1)"));
   }
   if (!stratify) stratify = !classes().empty();
-  // The split does not depend on the encoding, so an empty one serves.
+  // The split does not depend on the encoding, so an empty encoding is enough.
   auto plan = std::make_shared<DataLoader::Plan>();
   plan->source = table::source_of(state_, std::make_shared<TableEncoding::State>(), nullptr);
   auto [first, second] = data::holdout_positions(plan, share, seed, stratify);

@@ -30,7 +30,7 @@ constexpr const char* kEncode = "encode";
 
 using Lines = std::vector<std::string_view>;
 
-// The first lines with a value, those that begin with "#" last.
+// Returns the first non-blank lines, with those that begin with "#" moved to the end.
 Lines first_lines(std::string_view head, char line_end) {
   constexpr std::size_t kMost = 32;
   Lines out;
@@ -44,7 +44,7 @@ Lines first_lines(std::string_view head, char line_end) {
   return out;
 }
 
-// Whether a cell of the line is that name. With the delimiter 0 the line is one cell.
+// Returns whether a cell of the line equals `name`. If `delimiter` is 0, the line is one cell.
 bool line_has(std::string_view line, char delimiter, std::string_view name) {
   for (std::size_t begin = 0; begin <= line.size();) {
     const std::size_t end = std::min(line.find(delimiter, begin), line.size());
@@ -71,7 +71,7 @@ io::Layout by_header(const TableEncoding::State& encoding, const Lines& lines,
       };
       if (!std::all_of(encoding.learnt.begin(), encoding.learnt.end(), is_there)) continue;
       const io::Layout own = layout_by(line, delimiter);
-      // R quotes names, and has none for its column of row names.
+      // R quotes column names, and writes no name for its column of row names.
       const bool row_names = line.starts_with('"') && lines.size() > 1 &&
                              lines[1].starts_with('"') &&
                              layout_by(lines[1], found.delimiter).width == own.width + 1;
@@ -91,9 +91,9 @@ io::Layout by_width(const TableEncoding::State& encoding, std::string_view line,
   return found.delimiter == ',' || found.delimiter == ' ' ? io::Layout{} : found;
 }
 
-// The dialect of a CSV file of new rows. The header decides, or without one the training file's
-// delimiter, so that commas and spaces within cells do not mislead. If neither fits, the result is
-// `found`, the dialect detected from the first lines.
+// Returns the CSV dialect of a file of new rows. It is chosen by the header or, without one, by the
+// training file's delimiter, so that commas and spaces within cells do not mislead. If neither
+// fits, returns `found`, the dialect detected from the first lines.
 io::Layout layout_of_new_rows(const TableEncoding::State& encoding, std::string_view head,
                               char line_end, const io::Layout& found) {
   const Lines lines = first_lines(head, line_end);
@@ -104,12 +104,14 @@ io::Layout layout_of_new_rows(const TableEncoding::State& encoding, std::string_
 
 bool is_like(std::string_view a, std::string_view b) { return io::trimmed(a) == io::trimmed(b); }
 
-// Commas between cells go with decimal points, and semicolons with decimal commas.
+// Returns whether the file's delimiter suggests the other decimal mark. Comma delimiters imply
+// decimal points, and semicolons imply decimal commas.
 bool is_foreign(const NamedRows& rows, const TableEncoding::State& encoding, char decimal) {
   return rows.delimiter() != encoding.delimiter && rows.delimiter() == (decimal == '.' ? ';' : ',');
 }
 
-// A frame that was read from the training file has 7 for "007". Equal values name no category.
+// Maps numbers to category names, since a data frame reads "007" in the training file as 7. A
+// number that several categories share is mapped to itself.
 std::unordered_map<std::string, std::string> spellings_of(const LearntColumn& column) {
   std::unordered_map<std::string, std::string> out;
   if (column.format.by_value) return out;
@@ -179,7 +181,7 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
   }
   const bool by_place = encoding.positional && !rows.has_names();
   (void)find_titles(rows, wanted, by_place ? std::optional(false) : std::nullopt);
-  // Rows to be predicted may lack the target, which moves the columns behind it.
+  // Rows for prediction may lack the target column, which shifts the columns after it.
   const bool lacks_target = by_place && rows.names().size() + 1 == encoding.table_width;
   if (by_place && !lacks_target && rows.names().size() != encoding.table_width) {
     fail(Errc::shape_mismatch, kEncode,
@@ -230,7 +232,7 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
 
 Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
                    std::unique_ptr<io::Table> opened, const std::string& path) {
-  // unrequested columns are skipped anyway
+  // The limit can be high, since columns that are not requested are skipped.
   constexpr std::int64_t kMostColumns = std::int64_t{1} << 20;
   select_columns(*opened, [&](const std::string& name) {
     return std::any_of(encoding->learnt.begin(), encoding->learnt.end(),
@@ -316,7 +318,7 @@ Tensor TableEncoding::encode(const std::string& path,
   if (encoding || state_->text_encoding.empty() || !io::is_regular(path)) return read(encoding);
   try {
     return read({});
-  } catch (const FormatError&) {  // a file that is not UTF-8 has the training file's encoding
+  } catch (const FormatError&) {  // not UTF-8: retry with the training file's text encoding
     return read(state_->text_encoding);
   }
 }

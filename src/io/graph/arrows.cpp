@@ -22,7 +22,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// counts as an arrow if the lines are not paths
+// This separator counts as an arrow if the lines are not paths.
 constexpr std::string_view kAngle = " > ";
 
 /// An arrow within a line.
@@ -30,7 +30,7 @@ struct Arrow {
   std::size_t begin;
   std::size_t end;
   bool left;   ///< whether it has a head on the left
-  bool right;  ///< whether it has one on the right
+  bool right;  ///< whether it has a head on the right
 };
 
 // Parses an ASCII arrow: "->", "-->", "=>" or "<-". "<=" and ">=" are comparisons.
@@ -93,7 +93,7 @@ std::string_view without_arrow_note(std::string_view line) {
   return line;
 }
 
-/// How the first lines join names.
+/// The notation that connects the names, as detected from the first lines.
 enum class ArrowDialect : std::uint8_t { none, arrows, angles, colons, mermaid };
 
 // Splits a list such as "dog, cat" at `sign`. Without a separator, it is one name.
@@ -132,9 +132,9 @@ std::string_view behind_colon(std::string_view line) {
   return enclosed ? list.substr(1, list.size() - 2) : list;
 }
 
-// The separator of the children in "animal: mammal, bird", or 0 if the lines are not such lists.
-// Each child must have one parent, and if no child is a parent, most lines must list several:
-// "Dune: Part Two,Films" is a CSV record.
+// Returns the separator of the children in "animal: mammal, bird", or 0 if the lines are not such
+// lists. Each child must have one parent. If no child is itself a parent, most lines must list
+// several children, so that "Dune: Part Two,Films" is read as a CSV record.
 char colon_list_sign(std::string_view head) {
   const TextLines all = first_lines(head), lines = without_remarks(all, ":");
   std::unordered_set<std::string_view> parents, children;
@@ -187,8 +187,8 @@ ArrowDialect arrow_dialect(std::string_view head) {
   return shape.rises() || shape.chained() ? ArrowDialect::angles : ArrowDialect::none;
 }
 
-// Whether arrows point to lists, as in "mammal -> dog, cat": most do, or their parts occur before
-// other arrows. "Fish, bony" is one name.
+// Returns whether arrows point to lists, as in "mammal -> dog, cat". Either most arrows must do so,
+// or the list items must be the tails of other arrows. Otherwise "Fish, bony" is one name.
 bool arrows_lead_to_lists(std::string_view head, char sign) {
   const TextLines lines = without_remarks(first_lines(head), "->");
   std::unordered_set<std::string_view> tails, lists;
@@ -200,7 +200,7 @@ bool arrows_lead_to_lists(std::string_view head, char sign) {
     tails.insert(trimmed(line.substr(0, arrow->begin)));
     const std::string_view rest = trimmed(line.substr(arrow->end));
     if (rest.find(sign) == std::string_view::npos || next_arrow(rest, false)) continue;
-    if (!lists.insert(rest).second && sign == ',') return false;  // a repeated list is a name
+    if (!lists.insert(rest).second && sign == ',') return false;  // repeated, so it is one name
     ++listing;
   }
   const auto names_tail = [&](std::string_view list) {
@@ -219,8 +219,8 @@ char list_sign(ArrowDialect dialect, std::string_view head) {
   return 0;
 }
 
-// The separator before annotations. It is ": " if all lines have it and a name before it has its
-// own line. "Star Trek: Voyager" is one name.
+// Returns the separator before annotations. It is ": " only if all lines have it and a name before
+// it also begins a line, so that "Star Trek: Voyager" stays one name.
 std::string_view remark_joint(std::string_view head) {
   constexpr std::string_view kUsual = " : ";
   constexpr std::string_view kClose = ": ";
@@ -273,7 +273,7 @@ class ArrowTable final : public GraphTable {
   }
 
  private:
-  // "dog -> mammal; mammal -> animal".
+  // Reads a line that may have several statements: "dog -> mammal; mammal -> animal".
   void read_lines(std::string_view line) {
     for (std::size_t end = line.find("; "); end != std::string_view::npos; end = line.find("; ")) {
       if (!next_arrow(line.substr(0, end), false) || !next_arrow(line.substr(end), false)) break;
@@ -310,7 +310,7 @@ class ArrowTable final : public GraphTable {
     }
   }
 
-  // "mammal: dog, cat".
+  // Reads a parent and its children: "mammal: dog, cat".
   void read_children(std::string_view line) {
     const std::size_t colon = line.find(": ");
     if (colon == 0 || colon == std::string_view::npos) {
@@ -346,7 +346,8 @@ class ArrowTable final : public GraphTable {
 
 }  // namespace
 
-// In a few lines, a common end is no evidence against paths: "Hats > Women", "Shirts > Women".
+// Detects the arrow format. A few lines with the same last name, such as "Hats > Women" and "Shirts
+// > Women", may still be paths, so they are not treated as arrows.
 bool is_arrows(std::string_view head) {
   constexpr std::size_t kFewLines = 8;
   const ArrowDialect dialect = arrow_dialect(head);

@@ -76,7 +76,7 @@ class DotTable final : public GraphTable {
   struct Part {
     std::size_t begin;
     std::size_t end;
-    std::string port{};  // of a node
+    std::string port{};  // the node's port
     [[nodiscard]] std::size_t size() const noexcept { return end - begin; }
   };
   struct Scope {
@@ -143,23 +143,24 @@ class DotTable final : public GraphTable {
     end_part();
   }
 
-  // "node [shape=box]" applies to all following nodes, so a label in it is ignored.
+  // Reads default attributes such as "node [shape=box]". They apply to all following nodes, so a
+  // default node label is ignored.
   void read_defaults() {
     const bool edges = tokens_.is_word("edge");
     go_on();
     if (!tokens_.is_sign('[')) refuse_token("'[', or quotes around a node that is called so");
     DotAttributes defaults = read_attributes({}, edges ? scopes_.back().edges : DotAttributes{});
     if (!edges) return;
-    // it may be long, and every edge would copy it
+    // Drop a label that names no relation, since it may be long and every edge would copy it.
     if (defaults.edge_name() != defaults.label) defaults.label.clear();
     scopes_.back().edges = std::move(defaults);
   }
 
   // Reads a node, or an assignment such as "rankdir = LR". In an unquoted name a colon begins a
-  // port, except in ontology ids such as GO:0008150, which NetworkX writes so.
+  // port, except in ontology ids such as GO:0008150, which NetworkX writes unquoted.
   void read_node() {
-    constexpr std::size_t kLongest = 4096;    // bytes of a name, which each of its edges repeats
-    constexpr std::size_t kFewestDigits = 4;  // so many digits are an id, not a port
+    constexpr std::size_t kLongest = 4096;    // bytes per name, since each edge copies it
+    constexpr std::size_t kFewestDigits = 4;  // this many digits indicate an id, not a port
     const bool html = tokens_.kind() == DotTokens::Kind::html;
     const bool word = tokens_.kind() == DotTokens::Kind::word;
     std::string name = html ? dot_html_text(tokens_.text()) : tokens_.text();
@@ -195,7 +196,7 @@ class DotTable final : public GraphTable {
     return out;
   }
 
-  // After a node or a subgraph: continues with an arrow, or ends the statement.
+  // Continues with an arrow after a node or a subgraph, or ends the statement.
   void end_part() {
     Scope& scope = scopes_.back();
     const auto arrow = directed_ ? DotTokens::Kind::arrow : DotTokens::Kind::line;
@@ -253,7 +254,7 @@ class DotTable final : public GraphTable {
   // Rejects an arrow between large subgraphs, which implies quadratically many edges, and DOID:7 ->
   // DOID:4, which would be a self-edge with ports.
   void check_parts(const Part& from, const Part& to) {
-    // the edges allowed, plus those for each name
+    // The limit on implied edges is `kMost`, plus `kEach` for each name in the file.
     constexpr std::size_t kMost = 1'000'000, kEach = 8;
     if (from.size() == 1 && to.size() == 1) {
       const std::string& name = names_[from.begin];
@@ -292,7 +293,7 @@ class DotTable final : public GraphTable {
     }
   }
 
-  // Each node once, in the order of the text.
+  // Returns the distinct nodes of a part, in order of appearance.
   [[nodiscard]] std::vector<std::string_view> nodes_of(const Part& part) const {
     std::vector<std::string_view> out;
     std::unordered_set<std::string_view> known;
@@ -319,8 +320,8 @@ class DotTable final : public GraphTable {
   DotTokens tokens_;
   bool begun_ = false;
   bool directed_ = true;
-  bool bottom_up_ = false;          // first nodes are drawn below second ones
-  std::int64_t down_ = 0;           // edges that point to their second node, minus the others
+  bool bottom_up_ = false;          // rankdir=BT: an edge's first node is drawn below its second
+  std::int64_t down_ = 0;           // the number of forward edges minus the number with dir=back
   std::vector<Scope> scopes_;       // the graph and its open subgraphs
   std::vector<std::string> names_;  // the node names to which open statements may refer
   std::size_t written_ = 0;         // number of names so far
@@ -329,7 +330,8 @@ class DotTable final : public GraphTable {
 
 }  // namespace
 
-// Unquoted names with punctuation still count as DOT, so that the reader can report them.
+// Detects DOT. It accepts unquoted names with punctuation, so that the reader can report them as
+// errors.
 bool is_dot(std::string_view head) {
   DotTokens tokens(std::make_unique<TextBytes>(head), head.size());
   if (tokens.is_word("strict")) tokens.next();

@@ -30,7 +30,7 @@ class DotTokens {
 
   void next();
   [[nodiscard]] Kind kind() const noexcept { return kind_; }
-  /// The token's text. In a quoted string only \" is unescaped.
+  /// Returns the token's text. In a quoted string, only \" is unescaped.
   [[nodiscard]] const std::string& text() const noexcept { return text_; }
   [[nodiscard]] std::string_view expected() const noexcept { return expected_; }
   /// Whether the token can be an identifier.

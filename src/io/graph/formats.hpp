@@ -10,7 +10,7 @@
 /// formats, and raw bytes for XML.
 namespace spiraltorch::io {
 
-/// Names indented by depth: with tabs or blanks, as lists or headings of Markdown, or with the
+/// Outlines, in which indentation shows depth: tabs or spaces, Markdown lists or headings, or the
 /// lines that `tree` draws.
 [[nodiscard]] bool is_outline(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_outline(Opening);
@@ -36,21 +36,22 @@ namespace spiraltorch::io {
 [[nodiscard]] bool is_json_ld(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_json_ld(Opening);
 
-/// YAML, with any layout of JSON. By its content only YAML with records is detected: names alone
-/// are an outline too.
+/// YAML, in any of the layouts supported for JSON. Only YAML with records is detected by content,
+/// since YAML with names alone is also a valid outline.
 [[nodiscard]] bool is_yaml(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_yaml(Opening);
-/// Any YAML as JSON, with numbers as strings. `path` is for messages.
+/// Converts any YAML to JSON, with numbers as strings. `path` is for messages.
 [[nodiscard]] std::string yaml_as_json(const char* op, const std::string& path,
                                        std::string_view yaml);
-/// Lists of nodes and of edges, as networkx, d3, Cytoscape and ontologies' tools write them.
+/// JSON with lists of nodes and edges, as NetworkX, d3, Cytoscape and ontology tools write it.
 [[nodiscard]] bool is_json_graph(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_json_graph(Opening);
 [[nodiscard]] bool is_graphml(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_graphml(Opening);
 [[nodiscard]] bool is_gexf(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_gexf(Opening);
-/// Nested elements of one name: OPML, mind maps, and classifications such as ICD-10-CM.
+/// XML in which elements of one name are nested: OPML, mind maps, and classifications such as
+/// ICD-10-CM.
 [[nodiscard]] bool is_xml_tree(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_xml_tree(Opening);
 /// The OBO flat file format of the Open Biomedical Ontologies.

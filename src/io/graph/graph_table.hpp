@@ -26,18 +26,18 @@ class GraphTable : public Table {
     node,        ///< declares a node, optionally with a label
     edge,        ///< declares `kNode` a child of `kParent`, and both as nodes
     label,       ///< gives a label to a node, if it is declared
-    synonym,     ///< gives it a synonym
-    related,     ///< gives it a related synonym, which does not name it
-    definition,  ///< gives it a definition
-    removed,     ///< removes a node whatever other records say: an obsolete term
-    cell,        ///< gives it the text `kLabel` under the key `kRelation`
-    replaces,    ///< gives it the id of an obsolete term that it replaces
-    prefix,      ///< declares that ids with the prefix `kNode` stand for IRIs after `kLabel`
-    unread,      ///< counts a statement of the kind `kRelation` that is not read
+    synonym,     ///< gives a node a synonym
+    related,     ///< gives a node a related synonym, which is not a name for the node
+    definition,  ///< gives a node a definition
+    removed,     ///< removes a node, such as an obsolete term, regardless of other records
+    cell,        ///< gives a node the text `kLabel` under the key `kRelation`
+    replaces,    ///< gives a node the id of an obsolete term that it replaces
+    prefix,      ///< declares `kNode` as an id prefix that expands to the IRI prefix `kLabel`
+    unread,      ///< counts a skipped statement of the kind `kRelation`
     // Statements about any resource, whose property is `kRelation` and whose value is `kLabel`.
     // Their texts are unchecked.
-    text,   ///< `kWeight` is its language tag
-    typed,  ///< `kWeight` is its datatype
+    text,   ///< the value is a text, and `kWeight` is its language tag
+    typed,  ///< the value is a typed literal, and `kWeight` is its datatype
     link    ///< the value is a resource
   };
 
@@ -45,15 +45,16 @@ class GraphTable : public Table {
   enum class Names : std::uint8_t {
     keys,    ///< `kNode` is the name, and labels are additional
     labels,  ///< `kNode` is an internal id, and the label is the name
-    paths    ///< as `labels`, and siblings with equal names are merged
+    paths    ///< like `labels`, but siblings with equal names are merged
   };
 
   /// Which end of an edge is the parent.
   enum class Ends : std::uint8_t {
-    known,       ///< `kParent`
-    drawn,       ///< the edge points from `kNode` to `kParent`, and either may be the parent
-    drawn_down,  ///< as `drawn`, but `kNode` is the parent unless the graph's shape says otherwise
-    undirected   ///< the edges have no direction
+    known,  ///< `kParent` is the parent
+    drawn,  ///< the edge points from `kNode` to `kParent`, and either may be the parent
+    /// like `drawn`, but `kNode` is the parent unless the graph's shape suggests otherwise
+    drawn_down,
+    undirected  ///< the edges have no direction
   };
 
   bool next() final;
@@ -65,14 +66,17 @@ class GraphTable : public Table {
   [[nodiscard]] virtual Names node_names() const noexcept { return Names::keys; }
   /// Which end of an edge is the parent; valid once `next` has returned false.
   [[nodiscard]] virtual Ends ends() const noexcept { return Ends::known; }
-  /// Whether the file maps each name to a list of names, which may also be meant as two levels.
+  /// Returns whether the file maps each name to a list of names. Such a file could also describe a
+  /// two-level hierarchy.
   [[nodiscard]] virtual bool is_mapping() const noexcept { return false; }
-  /// Whether the lines, taken for edges that lead up, may also be paths that lead down.
+  /// Returns whether lines that were read as child-to-parent edges could also be paths from the
+  /// root.
   [[nodiscard]] virtual bool may_be_paths() const noexcept { return false; }
-  /// A doubt about the reading, or an empty text; valid once `next` has returned false.
+  /// Returns a warning about how the file was interpreted, or an empty string. It is valid once
+  /// `next` has returned false.
   [[nodiscard]] virtual std::string warning() const { return {}; }
-  /// If leaves have lists of named objects that were skipped: the keys of children that would
-  /// include them.
+  /// If lists of named objects were skipped in leaves, returns the children keys that would include
+  /// those objects.
   [[nodiscard]] virtual std::vector<std::string> keys_with_lost_children() const { return {}; }
   /// Whether the names are IRIs.
   [[nodiscard]] virtual bool is_rdf() const noexcept { return false; }
@@ -80,7 +84,7 @@ class GraphTable : public Table {
   [[nodiscard]] virtual bool is_thesaurus() const noexcept { return false; }
 
  protected:
-  /// How many records a `read` adds at most from what was parsed before.
+  /// The maximum number of already parsed records that one call of `read` adds.
   static constexpr std::size_t kBatchRecords = 1000;
 
   explicit GraphTable(const Opening& opening);
@@ -107,7 +111,8 @@ class GraphTable : public Table {
   }
   void add_statement(Record kind, std::string_view subject, std::string_view property,
                      std::string_view value, std::string_view tag = {});
-  /// Whether `TableOptions::is_text_key` selects a key, whose texts then go to `add_cell`.
+  /// Returns whether `TableOptions::is_text_key` selects a key. Pass the texts of such keys to
+  /// `add_cell`.
   [[nodiscard]] bool is_text_key(std::string_view key);
   void add_cell(std::string_view node, std::string_view key, std::string_view text);
   void remove_node(std::string_view node) { (void)add(Record::removed, node); }
@@ -128,7 +133,7 @@ class GraphTable : public Table {
 
   std::string title_;
   bool (*is_text_key_)(std::string_view);
-  std::map<std::string, bool, std::less<>> known_keys_;  // its results
+  std::map<std::string, bool, std::less<>> known_keys_;  // caches the results of `is_text_key_`
   std::vector<StoredRecord> records_;                    // a reused buffer
   std::size_t count_ = 0;                                // number of valid entries in `records_`
   std::size_t at_ = 0;                                   // one past the current record

@@ -135,11 +135,12 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
 
   XmlReader reader_;
   std::unordered_map<std::string, std::string> keys_;  // names of attributes by the ids of <key>
-  std::unordered_map<std::string, std::string> text_keys_;  // the wanted ones, as they are written
-  std::string key_id_;                                      // of the open <data>
+  // the selected attributes' names, in their original spelling
+  std::unordered_map<std::string, std::string> text_keys_;
+  std::string key_id_;          // the key id of the open <data>
   std::string declared_;        // the attribute of the last <key>, if it is for edges
   Edge usual_;                  // the default attributes of edges
-  std::vector<bool> directed_;  // for each open graph
+  std::vector<bool> directed_;  // whether each open graph is directed
   std::vector<Node> nodes_;     // the open node elements
   std::vector<Edge> edges_;     // the open edge element
   std::string attribute_;       // the attribute whose text is being read

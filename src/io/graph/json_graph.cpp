@@ -30,7 +30,7 @@ class JsonItem {
     std::string way;
     std::string text;
     bool number = false;
-    std::string key{};  ///< as it is written, if it is the object's own
+    std::string key{};  ///< the key's original spelling, if it is a direct member of the object
   };
 
   /// Reads the object or list that has just begun, to its end.
@@ -78,7 +78,7 @@ class JsonItem {
     return found;
   }
 
-  /// The text of `find(keys)`, or an empty one.
+  /// Returns the text of `find(keys)`, or an empty string if there is none.
   [[nodiscard]] std::string_view text(std::string_view keys) const {
     const Value* value = find(keys);
     return value == nullptr ? std::string_view{} : std::string_view(value->text);
@@ -148,8 +148,8 @@ class JsonGraphTable final : public DrawnTable {
 
  private:
   using Kind = JsonTokenizer::Kind;
-  // The content of an open object or list. `way` leads to the graph, and a `row` has one node's
-  // neighbours.
+  // What an open object or list contains. `way` is a container on the path to the graph, and `row`
+  // lists one node's neighbours.
   enum class Holds : std::uint8_t { way, nodes, edges, elements, rows, row };
   // An edge between numbers, which are ids or indices into the list of nodes.
   struct Numbered {
@@ -339,10 +339,10 @@ class JsonGraphTable final : public DrawnTable {
   JsonTokenizer json_;
   JsonItem item_;
   std::vector<Holds> open_;
-  std::vector<std::string> ids_;  // of the nodes
+  std::vector<std::string> ids_;  // the nodes' ids
   std::vector<Numbered> numbered_;
-  std::size_t next_ = 0;                                    // the next numbered edge to yield
-  std::optional<bool> places_;                              // whether their numbers are indices
+  std::size_t next_ = 0;        // the next numbered edge to yield
+  std::optional<bool> places_;  // whether the numbered edges refer to nodes by index
   std::unordered_map<std::string, std::string> relations_;  // the label of each relation id
   std::unordered_set<std::string> rows_;                    // the nodes whose rows have been read
   std::size_t row_ = 0;                                     // one past the current row
@@ -351,7 +351,8 @@ class JsonGraphTable final : public DrawnTable {
   bool ontology_ = false;  // whether edges state which end is the parent
 };
 
-// Cytoscape's elements: each has its data, an edge's with source and target.
+// Returns whether a list holds Cytoscape elements. Each element has a "data" object, and that of an
+// edge has "source" and "target".
 bool holds_json_elements(const Json& list) {
   return std::any_of(list.begin(), list.end(), [](const Json& item) {
     const Json* data = json_member(item, "data");

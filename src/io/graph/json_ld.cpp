@@ -12,8 +12,8 @@
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Reads JSON-LD and JSKOS as triples. A context in the file applies from there to the end. A remote
-// context is never fetched: the usual terms of SKOS and RDFS replace it.
+// Reads JSON-LD and JSKOS as triples. An inline context applies from its position to the end of the
+// file. A remote context is never fetched; the common SKOS and RDFS terms are assumed instead.
 namespace spiraltorch::io {
 namespace {
 
@@ -52,7 +52,7 @@ class JsonLdTable final : public RdfTable {
     bool is_by_language = false;  ///< whether its objects map languages to texts
     bool is_list = false;         ///< whether its arrays are ordered
     std::string datatype{};
-    std::optional<std::string> language{};  ///< replaces the default one
+    std::optional<std::string> language{};  ///< overrides the default language
   };
 
   bool parse() override {
@@ -165,7 +165,7 @@ class JsonLdTable final : public RdfTable {
         says == RdfSays::related || says == RdfSays::explanation || term.is_by_language ||
         term.address.ends_with("Note") || is_listed("note example", rdf_local_name(term.address));
 
-    // A list of names, parents or children says no more than a set of them does.
+    // Lists of names, parents or children are read as sets, since their order does not matter.
     const bool is_edge =
         (says == RdfSays::above || says == RdfSays::below) && !term.address.ends_with("List");
     const Json* items = term.is_list && value.is_array() ? &value : value.find("@list");
@@ -210,7 +210,7 @@ class JsonLdTable final : public RdfTable {
     triple(last, link, {kRdfNil});
   }
 
-  // {"en": …, "de": …}, rather than a resource.
+  // Returns whether a value is a language map such as {"en": …, "de": …}, rather than a resource.
   static bool is_language_map(const Json& value) {
     return value.is_object() && std::ranges::none_of(value.items(), [](const JsonMember& member) {
              return member.name != "@none" && member.name.find_first_of("@:") != std::string::npos;
@@ -249,8 +249,8 @@ bool is_list_of_terms(const Json& list) {
 
 }  // namespace
 
-// Objects with an "@id" or a context may be a plain tree or table too, so a term of RDF must
-// appear.
+// Detects JSON-LD. An RDF term must appear, since plain trees and tables may also have an "@id" or
+// a context.
 bool is_json_ld(std::string_view head) {
   if (!begins_json(head)) return false;
   const auto has = [head](std::string_view word) {

@@ -19,7 +19,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// A rank after those of all known keys.
+// A precedence rank that is greater than the ranks of all known keys.
 constexpr std::size_t kFurther = kIdKeys.size() + kNameKeys.size();
 
 TableOptions::Keys normalised(TableOptions::Keys keys) {
@@ -52,9 +52,9 @@ class JsonTreeTable final : public NestedTable {
   using Kind = JsonTokenizer::Kind;
   // What an open object or list holds.
   struct Open {
-    // `maybe`: a node if it has a list of children
+    // `maybe` is an object that counts as a node only if it has a list of children.
     enum class Holds : std::uint8_t { way, nodes, node, maybe, names } holds;
-    std::int32_t node;      // the enclosing node, or the node that it is
+    std::int32_t node;      // the node that this object represents, or else the enclosing node
     std::size_t place = 0;  // length of the prefix of place_ that leads here
   };
 
@@ -83,8 +83,9 @@ class JsonTreeTable final : public NestedTable {
     if (node == skipped_.first && is_last(node)) lost_keys_.insert(skipped_.second);
   }
 
-  // Whether this is a sibling of the root, as in {"roots": {"bar": {"children": []}, "other":
-  // {"children": []}}}. `outside` is the length of the path to their object.
+  // Returns whether the current value is a sibling of the root, as in {"roots": {"bar":
+  // {"children": []}, "other": {"children": []}}}. `outside` is the length of the path to the
+  // object that contains both.
   [[nodiscard]] bool is_beside_root(std::size_t outside) const {
     return outside > 0 && dialect_.place.rfind('/') == outside &&
            dialect_.place.size() > outside + 1 &&
@@ -133,8 +134,8 @@ class JsonTreeTable final : public NestedTable {
     }
   }
 
-  // Skips a value under another key, which is an attribute of the node even if it looks like a
-  // child.
+  // Skips a value that is not under a children key. It is an attribute of the node, even if it
+  // looks like a child.
   void skip_part() {
     const std::size_t outside = json_.depth() - 1;
     const std::pair list(open_.back().node, json_.name());
@@ -184,7 +185,8 @@ class JsonTreeTable final : public NestedTable {
     if (key.empty()) return;
     if (key == dialect_.id) offer_id(kFurther);
     if (key == dialect_.name) offer_name(find_word(kNameKeys, "description"));
-    // With a key of children for each level, the names may have one too: "ward_name".
+    // If each level has its own children key, it may have its own name key too, such as
+    // "ward_name".
     if (given_.children.size() > 1 && key.ends_with("name")) offer_name(2 * kFurther);
   }
 
@@ -199,7 +201,7 @@ class JsonTreeTable final : public NestedTable {
     parts[static_cast<std::size_t>(part - given_.label.begin())] = json_.text();
     std::vector<std::string> known = parts;
     const std::size_t missing = std::erase(known, "");
-    set_name(node, join(known, " "), missing);  // the name with the most parts wins
+    set_name(node, join(known, " "), missing);  // prefer the name with the most parts
   }
 
   void take_name_key() {
@@ -228,14 +230,15 @@ class JsonTreeTable final : public NestedTable {
   JsonTokenizer json_;
   JsonTreeDialect dialect_;
   TableOptions::Keys given_;
-  std::vector<std::string> unseen_;  // given keys that no node has had so far
-  std::unordered_map<std::int32_t, std::vector<std::string>> label_parts_;  // of the open nodes
-  std::set<std::string> children_keys_, lost_keys_;  // as the file spells them
+  std::vector<std::string> unseen_;  // keys from the options that no node has had so far
+  // The label parts of each open node.
+  std::unordered_map<std::int32_t, std::vector<std::string>> label_parts_;
+  std::set<std::string> children_keys_, lost_keys_;  // in their original spelling
   // The last node that had a list of named objects beside its children, and that list's key.
   std::pair<std::int32_t, std::string> skipped_{kNoNode, {}};
   std::vector<Open> open_;
   std::string place_;
-  std::size_t id_rank_ = std::string::npos;  // of `id_key_`
+  std::size_t id_rank_ = std::string::npos;  // the precedence rank of `id_key_`
 };
 
 }  // namespace

@@ -16,7 +16,7 @@ constexpr std::string_view kJsonChildren =
     "subtree subtrees subfolders branches descendants narrower hyponyms reports directreports";
 constexpr std::string_view kGraphKeys = "edges links adjacency";
 
-// "children", and "child_ids" alike.
+// Returns whether a key holds children, as "children" and "child_ids" do.
 bool is_children_key(std::string_view key) {
   return is_listed(kJsonChildren, key) ||
          (key.ends_with("ids") && is_listed(kJsonChildren, key.substr(0, key.size() - 3)));
@@ -33,7 +33,7 @@ bool has_json_name(const Json& object) {
   });
 }
 
-// The first key with a string or number value that ends in one of `words`.
+// Returns the first key that ends in one of `words` and has a string or number value.
 std::string key_ending_in(const Json& object, std::initializer_list<std::string_view> words) {
   if (!object.is_object()) return {};
   for (const JsonMember& m : object.items()) {
@@ -52,7 +52,7 @@ void find_own_keys(const Json& node, JsonTreeDialect& dialect) {
   if (dialect.name.empty() && dialect.id.empty()) dialect.name = key_ending_in(node, {""});
 }
 
-// treelib's node: its name, or an object with the name as its only key.
+// Returns whether a value is a treelib node: a name, or an object with the name as its only key.
 bool is_wrapped_node(const Json& node) {
   if (!node.is_object()) return names_json(node);
   if (node.size() != 1 || !node.items()[0].value.is_object()) return false;
@@ -127,8 +127,8 @@ class JsonChildFinder {
            });
   }
 
-  // Whether a list names children, as in {"id": "a", "children": ["b", "c"]}. If the objects name
-  // parents too, those decide.
+  // Returns whether a list refers to children by name, as in {"id": "a", "children": ["b", "c"]}.
+  // If the objects also name their parents, the parents take precedence.
   static bool names_children(const Json& object, const std::string& key, const Json& list) {
     if (!list.is_array() || list.empty() || !is_children_key(key)) return false;
     return std::ranges::all_of(list, names_json) &&
@@ -137,7 +137,8 @@ class JsonChildFinder {
            });
   }
 
-  // {"name": "app", "dependencies": {"left": {"dependencies": {"pad": {}}}}}, and XMind's topics.
+  // Ranks an object as a container of children. This covers XMind's topics, and trees such as
+  // {"name": "app", "dependencies": {"left": {"dependencies": {"pad": {}}}}}.
   static Rank rank_of_object(const std::string& key, const Json& children) {
     if (const Json* list = children.find(kAttachedJson)) return rank_of("children", *list);
     const auto& members = children.items();
@@ -186,7 +187,8 @@ class JsonNameFinder {
   }
 
  private:
-  // {"child": ["dog", "cat"], "parent": ["mammal", "mammal"]}.
+  // Returns whether an object is a data frame stored by column, such as {"child": ["dog", "cat"],
+  // "parent": ["mammal", "mammal"]}.
   static bool is_frame(const Json& value) {
     const std::vector<JsonMember>& columns = value.items();
     return columns.size() > 1 && std::all_of(columns.begin(), columns.end(), [&](const auto& c) {
@@ -195,7 +197,7 @@ class JsonNameFinder {
   }
 
   bool take(const Json& value, int level) {
-    constexpr int kLeavesHaveValues = 3;  // at lesser depths, objects of numbers are a table
+    constexpr int kLeavesHaveValues = 3;  // shallower objects of numbers are a table
     if (value.is_array()) {
       return std::all_of(value.begin(), value.end(), [&](const Json& item) {
         if (item.is_object()) return take(item, level);
@@ -231,7 +233,7 @@ class JsonNameFinder {
   bool nested_ = false;
 };
 
-// The objects of a JSON Lines text; empty for another text.
+// Returns the objects of a JSON Lines text, or an empty value for any other text.
 Json json_lines(std::string_view head) {
   Json out = Json::array();
   while (!head.empty()) {

@@ -39,8 +39,8 @@ enum class JsonNameKeys : std::uint8_t {
 };
 [[nodiscard]] JsonNameKeys json_name_keys(const Json& value);
 
-/// Detects the layout from a text's beginning; nothing if it holds no tree. `children` are the
-/// keys of the children, normalised by `json_key`, if they are given.
+/// Detects the layout from a text's beginning, or returns nullopt if it holds no tree. `children`
+/// are the children keys, if the caller gave any, normalised by `json_key`.
 [[nodiscard]] std::optional<JsonTreeDialect> json_tree_dialect(
     std::string_view head, const std::vector<std::string>& children = {});
 

@@ -66,7 +66,7 @@ MermaidLines::Kind MermaidLines::read(std::string_view line) {
   links_.clear();
   if (line.starts_with("%%")) return Kind::comment;
   rest_ = line;
-  if (line.starts_with("```")) begun_ = false;  // what follows is text
+  if (line.starts_with("```")) begun_ = false;  // the rest is not part of the chart
   if (!begun_) {
     const string_view direction = flow_direction(line);
     if (direction.empty()) return Kind::layout;
@@ -99,7 +99,7 @@ bool MermaidLines::take_statement() {
   return true;
 }
 
-// "A & B".
+// Parses a group of nodes, such as "A & B".
 bool MermaidLines::take_group(Group& group) {
   group.clear();
   for (;;) {
@@ -132,7 +132,7 @@ bool MermaidLines::take_node(Group& group) {
   return true;
 }
 
-// "{ shape: rect, label: \"Animal\" }".
+// Parses a node's attributes, such as { shape: rect, label: "Animal" }.
 bool MermaidLines::take_shape(std::string_view& label) {
   const std::size_t end = rest_.find('}');
   if (end == string_view::npos) return false;
@@ -145,7 +145,7 @@ bool MermaidLines::take_shape(std::string_view& label) {
   return true;
 }
 
-// "[Animal]", "((Animal))", "[/Animal/]", "[\"Animal (all)\"]".
+// Parses a bracketed label: [Animal], ((Animal)), [/Animal/] or ["Animal (all)"].
 bool MermaidLines::take_label(std::string_view& label) {
   constexpr string_view kClosing = "])}";
   const std::size_t begin = rest_.find_first_not_of("[({>/\\");
@@ -167,7 +167,7 @@ bool MermaidLines::take_label(std::string_view& label) {
   return true;
 }
 
-// "-->", "---", "-.->", "==>", "--o", "-- text -->", "-->|text|".
+// Parses a link: "-->", "---", "-.->", "==>", "--o", "-- text -->" or "-->|text|".
 bool MermaidLines::take_link(std::string_view& text) {
   text = {};
   if (link_at(rest_) != 0) return false;

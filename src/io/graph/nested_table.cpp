@@ -31,14 +31,15 @@ void NestedTable::set_text(Text& of, std::string_view text, std::size_t rank) {
   texts_ += text;
 }
 
-// Whether a node repeats its parent, as a block with a single category does. Both are merged.
+// Returns whether a node duplicates its parent, as in a block with a single category. The two nodes
+// are then merged.
 bool NestedTable::same_as_parent(const Node& node) const {
   return node.parent != kNoNode &&
          text(node.id) == text(nodes_[static_cast<std::size_t>(node.parent)].id);
 }
 
-// Whether every node has a unique id. An id without a name or children refers to the node that has
-// it.
+// Returns whether every node has a unique id. An entry with an id but no name or children is a
+// reference to the node with that id.
 bool NestedTable::ids_name_nodes() const {
   // each id, and whether it is only a reference
   std::vector<std::pair<std::string_view, bool>> ids;
@@ -59,7 +60,8 @@ bool NestedTable::ids_name_nodes() const {
   return true;
 }
 
-// Every node needs the id that the user has named, except a root, whose name can stand for it.
+// Checks that every node has an id under the key that the user gave. A root may use its name as its
+// id.
 void NestedTable::check_given_ids() {
   Texts ids;
   for (const Node& node : nodes_) ids.insert(text(node.id));
@@ -73,8 +75,8 @@ void NestedTable::check_given_ids() {
   }
 }
 
-// An id that recurs with the same name is probably one node with several parents. Ids that only
-// number siblings recur with other names.
+// Warns of an id that recurs with the same name, which is probably one node with several parents.
+// Ids that merely number siblings recur with different names.
 void NestedTable::warn_of_recurring_ids() {
   std::unordered_map<std::string_view, std::string_view> names;
   std::vector<std::string_view> same, other;

@@ -40,11 +40,12 @@ class NestedTable : public GraphTable {
   }
   /// Whether no node has been added after this one, so that it has no children yet.
   [[nodiscard]] bool is_last(std::int32_t node) const { return node + 1 == std::ssize(nodes_); }
-  /// Keeps a further text of a node, if its key is wanted.
+  /// Stores an additional text for a node, if its key is selected.
   void set_cell(std::int32_t node, std::string_view key, std::string_view text) {
     if (is_text_key(key)) further_texts_[static_cast<std::size_t>(node)].emplace_back(key, text);
   }
-  /// Offers an id or a name for a node. The lowest rank wins, and the first among equal ranks.
+  /// Proposes an id or a name for a node. The candidate with the lowest rank is kept, or the first
+  /// of equal rank.
   void set_id(std::int32_t node, std::string_view text, std::size_t rank) {
     set_text(nodes_[static_cast<std::size_t>(node)].id, text, rank);
   }
@@ -52,15 +53,16 @@ class NestedTable : public GraphTable {
     set_text(nodes_[static_cast<std::size_t>(node)].name, text, rank);
   }
 
-  /// Whether the children of an unnamed node move up to its parent. Otherwise it is an error.
+  /// Whether the children of an unnamed node move up to its parent. If false, an unnamed node with
+  /// children is an error.
   bool skips_unnamed_ = false;
-  bool needs_ids_ = false;  ///< whether the user has named their key
-  std::string id_key_;      ///< the key that the ids came from, for advice
+  bool needs_ids_ = false;  ///< whether the user gave the key of the ids
+  std::string id_key_;      ///< the key that the ids came from, for messages
 
  private:
   struct Text {
     std::uint64_t begin = 0;  // offset in texts_
-    std::uint32_t size = 0;   // 0: none
+    std::uint32_t size = 0;   // 0 if there is no text
     std::uint32_t rank = 0;
   };
   struct Node {
@@ -91,7 +93,7 @@ class NestedTable : public GraphTable {
 
   std::string texts_, warning_;
   std::unordered_map<std::size_t, std::vector<std::pair<std::string, std::string>>> further_texts_;
-  std::vector<Node> nodes_;  // a parent before its children
+  std::vector<Node> nodes_;  // each parent precedes its children
   std::size_t next_ = 0;     // the next node to yield
   Names names_ = Names::labels;
   bool is_parsed_ = false;

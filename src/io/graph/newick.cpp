@@ -62,7 +62,7 @@ class NexusCommands {
     return piece;
   }
 
-  // "1 dog, 2 cat;"
+  // Reads a translation table, such as "1 dog, 2 cat;".
   Newick read_translation(NewickTokens& tokens) {
     for (;;) {
       std::string written, name;
@@ -138,7 +138,7 @@ class NewickTable final : public GraphTable {
   struct Numbered {
     std::string key;
     std::string number;
-    std::string name;  // its name if the number is a support value
+    std::string name;  // the node's name if the number is a support value
     std::string label;
   };
 
@@ -172,7 +172,7 @@ class NewickTable final : public GraphTable {
     return piece != Newick::finished;
   }
 
-  // False at the end of the text.
+  // Advances to the next tree. Returns false at the end of the text.
   bool find_tree() {
     const Newick piece = nexus_ ? commands_.next_tree(tokens_) : Newick::open;
     check(piece);
@@ -264,7 +264,7 @@ class NewickTable final : public GraphTable {
   // Rejects alternative trees of the same leaves, such as posterior samples, whose roots have no
   // distinct names.
   void refuse_alternatives(const std::string& root) {
-    constexpr std::size_t kFew = 2;  // so few leaves admit only one tree
+    constexpr std::size_t kFew = 2;  // this few leaves admit only one tree
     if (trees_++ == 0) {
       first_root_ = root;
       std::sort(first_leaves_.begin(), first_leaves_.end());
@@ -293,12 +293,13 @@ class NewickTable final : public GraphTable {
   std::string first_root_;
   std::vector<std::size_t> first_leaves_;  // hashes of the first tree's leaves
   std::size_t leaves_ = 0;                 // number of leaves in a later tree
-  std::size_t shared_leaves_ = 0;          // how many of them the first tree has too
+  std::size_t shared_leaves_ = 0;          // how many of those leaves are also in the first tree
 };
 
 }  // namespace
 
-// Other texts begin with a parenthesis too, so the whole head must parse as trees.
+// Detects Newick. The whole head must parse as trees, since other texts can begin with a
+// parenthesis too.
 bool is_newick(std::string_view head) {
   constexpr std::size_t kCut = std::size_t{1} << 15;  // a head of this size may be truncated
   NewickTokens tokens(std::make_unique<TextBytes>(head), head.size());
@@ -308,7 +309,7 @@ bool is_newick(std::string_view head) {
   for (Newick last = Newick::end, piece = tokens.next();; last = piece, piece = tokens.next()) {
     if (piece == Newick::wrong) return open && tokens.at_end() && head.size() > kCut;
     if (piece == Newick::finished) break;
-    // A tree of one node has a line of its own: cells of a table end in semicolons too.
+    // A single-node tree must begin a new line, since table cells can end in semicolons too.
     const bool alone = piece == Newick::label && tokens.line() > last_end;
     if (last == Newick::end && piece != Newick::open && !alone) return false;
     if (piece == Newick::end) last_end = tokens.line();

@@ -230,7 +230,7 @@ Newick NewickTokens::next_word() {
   return Newick::label;
 }
 
-// A quote inside a word, as in O'Brien, does not begin a string.
+// Skips the rest of a NEXUS command. A quote inside a word, as in O'Brien, does not begin a string.
 void NewickTokens::skip_command() {
   constexpr std::string_view kStops = " \t\r\n[;=,()";
   const auto skip_to = [this](std::string_view stops) {

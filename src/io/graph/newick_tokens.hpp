@@ -14,8 +14,8 @@ namespace spiraltorch::io {
 
 /// The annotations of a comment such as [&label="Dog",weight=2].
 struct NewickFacts {
-  std::string label{};   ///< in addition to the node's name
-  std::string weight{};  ///< of the edge to its parent
+  std::string label{};   ///< a label in addition to the node's name
+  std::string weight{};  ///< the weight of the edge to the node's parent
 };
 
 /// The kind of a token.
@@ -24,8 +24,8 @@ enum class Newick : std::uint8_t {
   close,     ///< ')': their parent's label and length follow
   comma,     ///< the next child follows
   label,     ///< a node's name
-  length,    ///< of the branch above a node
-  end,       ///< of a tree
+  length,    ///< the length of the branch above a node
+  end,       ///< the end of a tree
   finished,  ///< the end of the input
   wrong      ///< a syntax error, described by `got` and `expected`
 };

@@ -80,7 +80,7 @@ bool is_obo_number(std::string_view id) {
   return digits > 0 && digits < id.size() && (id[digits - 1] == ':' || id[digits - 1] == '_');
 }
 
-/// OBO: stanzas of lines "tag: value", one for each term.
+/// Reads OBO, in which each term is a stanza of "tag: value" lines.
 class OboTable final : public GraphTable {
  public:
   explicit OboTable(Opening o)
@@ -241,8 +241,8 @@ class OboTable final : public GraphTable {
     }
   }
 
-  // A logical definition gives parents only to a term without "is_a", since its genus may be a
-  // distant ancestor.
+  // Adds the records of the current term. A logical definition supplies parents only if the term
+  // has no "is_a", since its genus may be a distant ancestor.
   void emit_term() {
     if (obsolete_) {
       remove_node(id_);
@@ -299,14 +299,15 @@ class OboTable final : public GraphTable {
   std::vector<std::string> replacements_;
   std::vector<Edge> edges_;
   std::vector<Edge> definition_;
-  // edges by relation ids such as "RO:0002202", whose names may come later
+  // Edges whose relation is an id such as "RO:0002202". They are deferred, since the relation's
+  // name may come later.
   std::vector<Edge> numbered_;
   std::unordered_map<std::string, std::string> relation_names_;
 };
 
 }  // namespace
 
-// A header with the version, or the first stanza of a file without one.
+// Detects OBO by a header with the format version or, without a header, by the first stanza.
 bool is_obo(std::string_view head) {
   bool stanza = false;
   while (!head.empty()) {

@@ -55,7 +55,7 @@ bool is_drawn_tree(const TextLines& lines) {
   return drawn && 2 * below + 2 >= names.size();
 }
 
-// Whether equally many words stand in all lines: a table may be aligned so.
+// Returns whether all lines have the same number of words, which suggests a space-aligned table.
 bool have_equal_words(const TextLines& lines) {
   const auto words = [](string_view line) { return count_cells(line, ' ', true); };
   return lines.size() > 1 && words(lines[0]) > 1 &&
@@ -96,7 +96,8 @@ bool has_headings(const TextLines& all, char mark) {
   if (levels.empty()) return false;
   if (mark != '#' && (levels.size() == 1 || (mark != '=' && *levels.begin() != 1))) return false;
   if (text.empty()) return levels.size() > 1 || listed > 0;
-  // A name above a list whose marks show depth.
+  // One plain line above lines that begin with "*" is the root of a bulleted list, not prose above
+  // headings.
   if (mark == '*' && text.size() == 1 && text[0] == lines[0] && text[0][0] != '#') return false;
   const bool table = have_cells(text) || have_equal_words(text);
   return mark != '-' && levels.size() > 1 && !table && (between || listed > 0 || text.size() == 1);
@@ -205,14 +206,14 @@ std::size_t tab_width(const TextLines& lines) {
   return least == kUsual ? kUsual : 0;
 }
 
-// "dog  # barks", "dog: # barks".
+// Returns whether some line has a trailing comment, as in "dog  # barks" or "dog: # barks".
 bool has_notes(const TextLines& lines) {
   return std::any_of(lines.begin(), lines.end(), [](string_view line) {
     return line.find("  # ") != kNone || line.find(": # ") != kNone;
   });
 }
 
-// Lines of a diagram: "A --> B", "A <|-- B".
+// Returns whether at least half of the lines are diagram links, such as "A --> B" or "A <|-- B".
 bool are_linked(const TextLines& lines) {
   const auto linked = std::count_if(lines.begin(), lines.end(), [](string_view line) {
     return line.find("-->") != kNone || line.find("|--") != kNone || line.find("--|") != kNone;
@@ -261,7 +262,7 @@ std::optional<OutlineDialect> indented_dialect(TextLines lines) {
 std::optional<OutlineDialect> outline_dialect(string_view head) {
   const TextLines lines = first_lines(head);
   if (lines.empty()) return {};
-  // `pstree` puts several names in a row
+  // `pstree` prints several names on one line.
   for (const string_view row : {"-+-", "\u2500\u252C\u2500"}) {
     if (lines[0].find(row) != kNone) return {};
   }
@@ -332,7 +333,7 @@ class OutlineTable final : public GraphTable {
   }
 
  private:
-  /// An open name, which may still get children.
+  /// A name that may still get children.
   struct Open {
     std::size_t depth;
     std::size_t wide_depth;
@@ -363,7 +364,7 @@ class OutlineTable final : public GraphTable {
              "one before it");
     }
     numbers_.emplace(line.id);
-    // "01.11" that follows "01.1" is below it. "1.11" that follows "1.10" and "1.9" is not.
+    // "01.11" after "01.1" is its child, but "1.11" after "1.9" and "1.10" is their sibling.
     while (!open_numbers_.empty() && !line.id.starts_with(open_numbers_.back())) {
       open_numbers_.pop_back();
     }

@@ -89,7 +89,8 @@ std::size_t roman_number(string_view text) {
   return sum;
 }
 
-// "12. ", "12) ", "(12) ", "b) ", "iv) ", and "B. " and "IV. " where outlines have them.
+// Removes a list marker such as "12. ", "12) ", "(12) ", "b) " or "iv) ". With `lettered`, it also
+// removes "B. " and "IV. ".
 bool take_ordinal(string_view& line, OutlineLine& out, bool lettered) {
   constexpr std::size_t kLongest = 7;
   string_view rest = line;
@@ -130,7 +131,7 @@ string_view without_markup(string_view name) {
   return name;
 }
 
-// "dog:", "dog: {}", "'sea lion':".
+// Extracts the name from a YAML-style key: "dog:", "dog: {}" or "'sea lion':".
 string_view without_colon(string_view name) {
   for (const string_view nothing : {" {}", " []", " null", " ~"}) {
     const string_view key = name.substr(0, name.size() - std::min(nothing.size(), name.size()));
@@ -142,7 +143,8 @@ string_view without_colon(string_view name) {
   return quoted ? name.substr(1, name.size() - 2) : name;
 }
 
-// "id((Dogs))", "[Dogs]"; a line "::icon(…)" names nothing.
+// Extracts the name from a Mermaid shape such as "id((Dogs))" or "[Dogs]". Returns an empty name
+// for a line such as "::icon(…)".
 string_view without_shape(string_view name) {
   if (name.starts_with("::")) return {};
   const std::size_t open = name.find_first_of("([{)");
@@ -167,7 +169,7 @@ void read_indented(OutlineLine& out, string_view line, const OutlineDialect& dia
   out.listed = marks > 0;
   const bool headings = dialect.kind == OutlineDialect::Kind::headings;
   const bool is_text = !out.listed && (headings || (dialect.listed && out.depth > 0));
-  // A list may belong to a name without being indented.
+  // List markers add depth, since a list may be below a name without being indented.
   out.depth = kIndentStep * out.depth + marks;
   out.wide_depth = kIndentStep * out.wide_depth + marks;
   out.name = out.listed ? without_markup(line) : line;

@@ -10,7 +10,7 @@ namespace spiraltorch::io {
 /// An outline's dialect: how it shows depth and writes names.
 struct OutlineDialect {
   enum class Kind : std::uint8_t {
-    indented,  ///< by blanks or tabs, perhaps as a list
+    indented,  ///< by spaces or tabs, optionally with list markers
     headings,  ///< "## Dogs" below "# Animals", with lists below headings
     numbered,  ///< "1.1 Dogs" below "1 Animals"
     drawn      ///< with box-drawing lines, as the `tree` command prints
@@ -44,7 +44,7 @@ struct OutlineLine {
   std::string_view name{};
   std::string_view id{};    ///< the number of a numbered name: "1.1"
   std::size_t ordinal = 0;  ///< the number of a list marker such as "2. ", or 0
-  std::size_t roman = 0;    ///< that number if the marker is read as a Roman numeral
+  std::size_t roman = 0;    ///< the marker's value if it is read as a Roman numeral
   bool listed = false;      ///< whether it has a list marker, including "- "
   bool branch = false;      ///< whether a box-drawing line leads to it
 };

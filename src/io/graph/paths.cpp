@@ -18,8 +18,8 @@ namespace {
 
 constexpr std::size_t kDeepestPath = 256;  // the most names in a path
 
-/// Nodes are identified by their paths. If lines have ids, a parent's may come after its children,
-/// so the nodes are yielded at the end.
+/// Reads paths as a graph, in which nodes are identified by their paths. If lines have ids, nodes
+/// are yielded only at the end, since a parent's line may follow those of its children.
 class PathTable final : public GraphTable {
  public:
   PathTable(const Opening& opening, PathSource source)
@@ -139,12 +139,13 @@ class PathTable final : public GraphTable {
   std::function<std::optional<PathRecord>()> next_;
   std::string plain_;  // the current path, without quotes and line ends
   TextLines names_;
-  std::unordered_map<std::string, std::int32_t> known_;  // by parent and text, as bytes
-  std::string place_;                                    // the lookup key for `known_`
-  std::vector<Node> nodes_;                              // used only if lines have ids
-  std::vector<bool> has_record_;                         // by node
-  std::int32_t top_ = kNoParent;                         // the node of "/", once it has a line
-  std::int32_t told_ = 0;                                // number of nodes yielded
+  // node indices, keyed by the bytes of the parent index and the name
+  std::unordered_map<std::string, std::int32_t> known_;
+  std::string place_;             // the lookup key for `known_`
+  std::vector<Node> nodes_;       // used only if lines have ids
+  std::vector<bool> has_record_;  // whether each node has a record
+  std::int32_t top_ = kNoParent;  // the node for "/", once a line has named it
+  std::int32_t told_ = 0;         // number of nodes yielded
 };
 
 }  // namespace

@@ -52,13 +52,13 @@ bool leaves_cell_open(std::string_view line) {
 
 using std::string_view;
 
-// The evidence that a separator needs for lines to count as paths. The first separator that has it
-// wins.
+// The evidence that a separator requires before lines count as paths. The first separator with
+// enough evidence is chosen.
 enum class PathProof : std::uint8_t {
-  itself,   // none: it is rarely used for anything else
-  arrow,    // more than pairs, which would be edges
-  cells,    // lines of unequal length, since it separates cells too
-  branches  // shared prefixes in most paths, since it is common in names
+  itself,   // no evidence, since the separator has few other uses
+  arrow,    // lines with more than two names, since pairs would be edges
+  cells,    // lines of unequal length, since the separator also delimits cells
+  branches  // shared prefixes in most paths, since the separator is common in names
 };
 struct PathSeparator {
   string_view text;
@@ -185,7 +185,8 @@ std::size_t count_joined(const TextLines& lines, string_view separator) {
   }));
 }
 
-// "src/main.c" beside "LICENSE": most last names have a suffix.
+// Returns whether the lines are file paths, such as "src/main.c" and "LICENSE". Most last
+// components must have a suffix.
 bool are_files(const TextLines& lines, const PathDialect& dialect) {
   if (dialect.separator != "/" && dialect.separator != "\\") return false;
   const std::size_t words = count_cells(lines[0], ' ', true);
@@ -215,17 +216,18 @@ bool are_paths(const TextLines& lines, const PathDialect& dialect, PathProof pro
   if (proof == PathProof::arrow) {
     return s.joined == s.lines && s.longest > 2 && s.firsts < s.lasts && 2 * s.again < s.firsts;
   }
-  // Folders have the names of others at any depth.
+  // Chained lines are edges, except in longer folder paths, where a name may recur at any depth.
   if (s.chained() && (proof != PathProof::branches || s.longest == 2)) return false;
   if (proof == PathProof::itself) return true;
   if (s.lines > 1 && s.firsts + s.lasts == 2) return false;  // all lines are equal, such as "N/A"
-  // The first line of a table names its columns.
+  // In a table, the first line is a header, so no other line shares its first name.
   if (proof == PathProof::cells && (s.shortest == s.longest || !s.first_shared)) return false;
   return 3 * s.alone <= s.lines && 3 * s.shared >= 2 * s.joined;
 }
 
-// "Assets : Cash" and "Assets:Cash" in charts of accounts. Since ids and times have colons too, the
-// path to some parent must have a line of its own or, with spaces, begin several lines.
+// Detects colon-separated paths, such as "Assets : Cash" and "Assets:Cash" in charts of accounts.
+// Ids and times have colons too, so some parent path must have its own line or, if the colons have
+// spaces, begin several lines.
 std::optional<PathDialect> colon_dialect(const TextLines& lines) {
   const std::unordered_set<string_view> all(lines.begin(), lines.end());
   for (const string_view separator : {" : ", ":"}) {

@@ -33,16 +33,17 @@ struct PathDialect {
   bool titled = false;         ///< the first line is a header
 };
 [[nodiscard]] std::optional<PathDialect> path_dialect(std::string_view head);
-/// The dialect of a text that the user declares to be paths: its most common separator.
+/// Returns the dialect of a text that the user declares to be paths, using its most common
+/// separator.
 [[nodiscard]] std::optional<PathDialect> declared_path_dialect(std::string_view head);
 
 /// All separators that paths are split at, the most specific first.
 [[nodiscard]] std::vector<std::string_view> path_separators();
 /// Whether a separator, such as " > ", is rarely used for anything but paths.
 [[nodiscard]] bool joins_paths_alone(std::string_view separator) noexcept;
-/// Whether a column's title says that it holds paths: "Category Path", "Taxon".
+/// Returns whether a column name indicates paths, such as "Category Path" or "Taxon".
 [[nodiscard]] bool names_paths(std::string_view title);
-/// Whether a column's title means a shop's category: "product_type".
+/// Returns whether a column name indicates a product category, such as "product_type".
 [[nodiscard]] bool names_category(std::string_view title);
 
 /// Splits a path into names, root first. A URL's first name is its host: "https://example.org".
@@ -51,7 +52,7 @@ void split_path(std::string_view path, const PathDialect& dialect, TextLines& na
 /// A line's id and its path: "3237 - Pets > Dogs", "https://ex.org/3 : Pets > Dogs".
 struct NumberedPath {
   std::string_view id;
-  std::string_view path;  ///< the whole line where it has no id
+  std::string_view path;  ///< the whole line if it has no id
 };
 [[nodiscard]] NumberedPath numbered_path(std::string_view line) noexcept;
 
@@ -66,9 +67,9 @@ struct PathRecord {
 struct PathSource {
   PathDialect dialect;
   bool has_ids = false;                             ///< whether `PathRecord::id` is set
-  std::function<std::optional<PathRecord>()> next;  ///< nothing at the end
+  std::function<std::optional<PathRecord>()> next;  ///< returns nullopt at the end
 };
-/// Reads paths from a table's cells. The opening's bytes are not used.
+/// Reads paths from a table's cells. The byte source in `opening` is not used.
 [[nodiscard]] std::unique_ptr<GraphTable> open_path_cells(const Opening& opening,
                                                           PathSource source);
 
@@ -80,11 +81,11 @@ struct PathShape {
   std::size_t lines = 0;
   std::size_t joined = 0;    ///< lines with several names
   std::size_t alone = 0;     ///< lines with one name that begins no other line
-  std::size_t shared = 0;    ///< joined lines whose first name begins another line too
-  std::size_t firsts = 0;    ///< distinct first names of joined lines
+  std::size_t shared = 0;    ///< multi-name lines whose first name also begins another line
+  std::size_t firsts = 0;    ///< distinct first names of multi-name lines
   std::size_t lasts = 0;     ///< distinct last names
   std::size_t again = 0;     ///< first names that also occur later in a path
-  std::size_t shortest = 0;  ///< the fewest and most names in a joined line
+  std::size_t shortest = 0;  ///< the minimum and maximum number of names in a multi-name line
   std::size_t longest = 0;
   bool first_shared = false;  ///< the first line begins with the same name as another one
 

@@ -11,8 +11,8 @@
 
 namespace spiraltorch::io {
 
-/// Triples come in any order, so nodes and edges are yielded after the whole file is parsed. Each
-/// triple is also yielded as a statement when it is met.
+/// The base class of RDF tables. Triples come in any order, so nodes and edges are yielded after
+/// the whole file is parsed. Each triple is also yielded as a statement as soon as it is parsed.
 class RdfTable : public GraphTable {
  public:
   [[nodiscard]] Ends ends() const noexcept final {

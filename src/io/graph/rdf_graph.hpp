@@ -51,9 +51,9 @@ struct RdfObject {
   std::string_view datatype{};
 };
 
-/// What the triples say about one resource.
+/// The facts that the triples state about one resource.
 struct RdfThing {
-  std::string label;                   ///< names a relation
+  std::string label;                   ///< the name to use if the resource is a relation
   std::vector<std::int32_t> replaced;  ///< the obsolete terms that it replaces
   std::int64_t line = 0;               ///< the line of its first mention
   bool is_concept = false;
@@ -71,7 +71,8 @@ struct RdfEdge {
   RdfGroup group;
 };
 
-/// Extracts a SKOS thesaurus, an OWL ontology, or resources with other relations between them.
+/// Extracts a hierarchy from a SKOS thesaurus, an OWL ontology, or resources linked by other
+/// relations.
 class RdfGraph {
  public:
   /// With `all_relations`, non-hierarchical relations are retained too.
@@ -119,16 +120,17 @@ class RdfGraph {
   RdfNames predicates_;
   std::vector<RdfWord> words_;  // indexed like `predicates_`
   RdfNames relations_;
-  // their relations index `predicates_` at first, and finally `relations_`
+  // An edge's relation is an index into `predicates_` at first, and into `relations_` at the end.
   std::vector<RdfEdge> edges_;
   RdfClasses classes_;
-  // a class and its equivalent class expression
+  // Pairs of a class and its equivalent class expression.
   std::vector<std::pair<std::int32_t, std::int32_t>> definitions_;
   std::vector<std::pair<std::int32_t, std::int32_t>> replacements_;  // a term and its successor
   std::vector<std::pair<std::string_view, std::int64_t>> left_out_;
   std::int64_t line_ = 0;
   std::int64_t imports_ = 0;
-  std::int64_t text_relations_ = 0;  // such as a skos:broader whose value is a text
+  // counts relations, such as skos:broader, whose value is a literal
+  std::int64_t text_relations_ = 0;
   std::string language_;
   bool all_relations_;
   bool thesaurus_ = false;

@@ -114,8 +114,8 @@ void RdfGraph::describe_classes() {
   leave_out("descriptions of classes", unsaid);
 }
 
-// Of two equivalent classes, one without a superclass becomes a child of the other. Classes of
-// other vocabularies do not become nodes by this.
+// Joins two equivalent classes by making one without a superclass a child of the other. This does
+// not add classes of other vocabularies as nodes.
 void RdfGraph::join_equal(std::int32_t one, std::int32_t other) {
   if (thing(one).has_class_above) std::swap(one, other);
   if (!thing(one).is_class || thing(one).has_class_above || !thing(other).has_class_above) return;
@@ -138,8 +138,8 @@ void RdfGraph::drop_nameless() {
   leave_out("relations of nodes without a name", nameless);
 }
 
-// Chooses between concepts and classes by which has more edges, since a thesaurus has a few classes
-// and an ontology a few concepts. Unknown relations count only if there is no ontology.
+// Chooses SKOS concepts or ontology classes, whichever has more edges, since a thesaurus may have a
+// few classes and an ontology a few concepts. Unknown relations count only if there is no ontology.
 void RdfGraph::choose_edges() {
   std::array<std::int64_t, kGroups> counts{}, dropped{};
   for (const RdfEdge& edge : edges_) ++counts[static_cast<std::size_t>(edge.group)];

@@ -18,7 +18,7 @@ inline constexpr std::string_view kRdfBlank = "_:";
 /// The longest base, prefix or namespace. Without a limit, a short file could expand to gigabytes.
 inline constexpr std::size_t kLongestRdfBase = 1000;
 
-/// For look-ups by a view.
+/// A transparent hash, for lookups by `string_view`.
 struct RdfHash : std::hash<std::string_view> {
   using is_transparent = void;
 };
@@ -26,7 +26,7 @@ struct RdfHash : std::hash<std::string_view> {
 /// Numbers resources in the order of their first appearance.
 class RdfNames {
  public:
-  /// The number of a name, new or known.
+  /// Returns the index of a name, adding the name if it is new.
   std::int32_t number(std::string_view name);
   [[nodiscard]] const std::string& operator[](std::int32_t number) const {
     return *names_[static_cast<std::size_t>(number)];
@@ -57,7 +57,7 @@ inline constexpr std::string_view kOwlSpace = "http://www.w3.org/2002/07/owl#";
 enum class RdfSays : std::uint8_t {
   nothing,
   label,
-  title,  ///< a label of last resort
+  title,  ///< a fallback label
   synonym,
   related,      ///< a related synonym
   explanation,  ///< a definition in words
@@ -79,7 +79,7 @@ enum class RdfSays : std::uint8_t {
   rest
 };
 
-/// Relations that are read together.
+/// Groups of relations that are selected together.
 enum class RdfGroup : std::uint8_t {
   concepts,     ///< a thesaurus
   transitive,   ///< a thesaurus's transitive closure
@@ -102,7 +102,7 @@ struct RdfWord {
 /// Looks up a predicate by its IRI.
 [[nodiscard]] RdfWord understand_predicate(std::string_view address);
 
-/// What an rdf:type says about its subject.
+/// The kind of resource that an rdf:type declares its subject to be.
 enum class RdfType : std::uint8_t {
   skos_concept,
   owl_class,

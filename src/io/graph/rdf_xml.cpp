@@ -20,7 +20,7 @@ constexpr std::string_view kOwlXmlRoot = "http://www.w3.org/2002/07/owl# Ontolog
 // Early files write RDF's attributes without a namespace.
 bool is_rdf_attribute(XmlName name) { return name.space == kRdfSpace || name.space.empty(); }
 
-/// Elements for resources and for their properties alternate.
+/// Reads RDF/XML, in which resource elements and property elements alternate by depth.
 class RdfXmlTable final : public RdfTable, private XmlEvents {
  public:
   explicit RdfXmlTable(Opening o)
@@ -32,7 +32,7 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
     relations,  // properties of `subject`
     object,     // the object of `predicate`: a resource or a literal
     list,       // a collection of resources
-    markup      // an XML literal, of which only the property is noted
+    markup      // an XML literal; only its property is recorded
   };
   struct Level {
     Holds holds = Holds::markup;
@@ -45,7 +45,7 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
     std::size_t bases = 0;  // the sizes of bases_ and languages_ inside the element
     std::size_t languages = 0;
   };
-  // RDF's own attributes. All others are triples.
+  // The values of RDF's syntax attributes. All other attributes are triples.
   struct Marks {
     std::optional<std::string> thing;   // a resource's about, ID or nodeID
     std::optional<std::string> object;  // a property's resource or nodeID
@@ -150,7 +150,7 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
     relation.predicate = kRdfRest;
   }
 
-  // Notes what xml:base and xml:lang say inside the element.
+  // Records the xml:base and xml:lang that apply inside the element.
   void inherit(Level& level, const XmlAttributes& attributes) {
     attributes.each([&](XmlName name, std::string_view value) {
       if (name.space != kXmlSpace) return;

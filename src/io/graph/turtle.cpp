@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t kDeepestTurtle = 10'000;  // the limit on nested brackets
 
-/// Turtle, and with it N-Triples, N-Quads and TriG, whose graphs are read as one.
+/// Reads Turtle, N-Triples, N-Quads and TriG. All named graphs are merged into one.
 class TurtleTable final : public RdfTable {
  public:
   explicit TurtleTable(Opening o)
@@ -29,7 +29,7 @@ class TurtleTable final : public RdfTable {
   struct Level {
     char closing;
     Next next = Next::subject;
-    bool may_end = false;   // whether it may end instead of another predicate
+    bool may_end = false;   // whether the level may close where a predicate is expected
     std::string subject{};  // in a list, its last cell
     std::string predicate{};
     std::string first{};  // in a list, its first cell
@@ -109,7 +109,7 @@ class TurtleTable final : public RdfTable {
     }
   }
 
-  // The last statement of a graph needs no full stop.
+  // Consumes the level's closing character. The last statement of a graph needs no full stop.
   [[nodiscard]] bool take_closing(const Level& level) {
     const bool graph_ends = in_graph_ && level.closing == '.' && terms_.peek() == '}';
     return graph_ends || terms_.take(level.closing);
@@ -202,7 +202,7 @@ std::string_view next_turtle_word(std::string_view& line) {
   return word;
 }
 
-// "@prefix a: <b>", "BASE <b>".
+// Returns whether a line is a declaration such as "@prefix a: <b>" or "BASE <b>".
 bool is_turtle_declaration(std::string_view line) {
   const std::string word = small_letters(next_turtle_word(line));
   if (word == "@prefix" || word == "prefix") {
@@ -212,7 +212,8 @@ bool is_turtle_declaration(std::string_view line) {
   return (word == "@base" || word == "base") && line.starts_with('<');
 }
 
-// Whether a line is a statement such as "<a:b> <c:d> … .". A table of triples lacks the final mark.
+// Returns whether a line is a statement such as "<a:b> <c:d> … .". The rows of a table of triples
+// lack the final full stop.
 bool is_turtle_statement(std::string_view line) {
   const bool ends = line.ends_with('.') || line.ends_with(';') || line.ends_with(',');
   const std::string_view subject = next_turtle_word(line);

@@ -188,7 +188,7 @@ void TurtleTerms::read_string(std::string& out) {
     const int c = text_.peek();
     if (c == '\\') {
       read_escape(out);
-      // the last three quotes close it
+      // In a run of quotes, the last three close a long string.
     } else if (!(is_long && text_.peek(3) == quote) && text_.take(end)) {
       return;
     } else if (c == quote) {

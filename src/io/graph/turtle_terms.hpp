@@ -31,7 +31,7 @@ class TurtleTerms {
 
   /// The next byte after white space and comments, or `Characters::kEnd`.
   int peek();
-  /// Consumes that byte if it equals `byte`.
+  /// Consumes the byte that `peek` returns, if it equals `byte`.
   bool take(char byte);
   /// Consumes `word` if it comes next, in any case.
   bool take_word(std::string_view word);

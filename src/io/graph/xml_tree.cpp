@@ -36,9 +36,10 @@ inline constexpr std::string_view kXmlNotes = "desc description definition";
 
 /// The elements of an XML document that are the nodes of a tree.
 struct XmlTreeDialect {
-  std::vector<std::string> nodes;  ///< element names: one that nests in itself, and those around it
-  std::string naming;              ///< the attribute or child element that names a node
-  bool by_attribute = false;       ///< whether `naming` is an attribute
+  /// the name of the element that nests in itself, and of those around it
+  std::vector<std::string> nodes;
+  std::string naming;         ///< the attribute or child element that names a node
+  bool by_attribute = false;  ///< whether `naming` is an attribute
 
   [[nodiscard]] bool is_node(std::string_view element) const {
     return std::find(nodes.begin(), nodes.end(), element) != nodes.end();
@@ -105,7 +106,7 @@ std::optional<XmlTreeDialect> xml_tree_dialect(std::string_view head) {
   try {
     while (reader.next()) continue;
   } catch (const FormatError&) {
-    // The head is a truncated document.
+    // Ignore the error, since the head is a truncated document.
   }
   return nesting.found();
 }
@@ -118,7 +119,7 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
         reader_(o.op, o.path, std::move(bytes), o.options, *this),
         given_id_(json_key(o.options.keys.id)) {
     needs_ids_ = !o.options.keys.id.empty();
-    // A mind map's node may be an image alone.
+    // A mind map's node may have an image and no text.
     skips_unnamed_ = dialect_.naming == "text" && !dialect_.is_node("outline");
   }
 
@@ -233,7 +234,7 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   std::string given_id_;  // the attribute or child element that the option `id` names
   std::vector<Open> open_;
   int naming_ = 0;  // the depth inside the element whose text is a name
-  std::string by_;  // that element's name
+  std::string by_;  // the name of the element whose text is being read as a name
   std::string text_;
 };
 

@@ -21,7 +21,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// Aliases may expand to so many bytes, or to ten times the file if that is more.
+// Aliases may expand to this many bytes, or to ten times the file size if that is larger.
 constexpr std::size_t kMostAliasBytes = std::size_t{1} << 26;
 
 struct YamlEvent : yaml_event_t, NonCopyable {
@@ -49,7 +49,7 @@ class YamlConverter : NonCopyable {
   }
   ~YamlConverter() { yaml_parser_delete(&parser_); }
 
-  /// Several documents become a list.
+  /// Converts the YAML to JSON. Several documents become a list.
   std::string convert() {
     std::size_t documents = 0;
     for (YamlEvent event; next(event) != YAML_STREAM_END_EVENT;) {
@@ -72,7 +72,7 @@ class YamlConverter : NonCopyable {
       return false;
     }
   }
-  /// Whether the reading stopped only because the text ended.
+  /// Returns whether parsing stopped only because the text was truncated.
   [[nodiscard]] bool is_cut() const {
     return parser_.error != YAML_NO_ERROR && parser_.eof != 0 && parser_.unread <= 1;
   }
@@ -110,7 +110,7 @@ class YamlConverter : NonCopyable {
   void add_value(YamlEvent& event, int depth) {
     if (depth >= Json::kDepth) refuse(text("YAML has ", Json::kTooDeep));
     const bool is_scalar = event.type == YAML_SCALAR_EVENT;
-    // In libyaml's union, every kind of node has its anchor first.
+    // In libyaml's event union, the anchor is the first member for every kind of node.
     const auto* anchor = reinterpret_cast<const char*>(event.data.alias.anchor);
     const std::string name = anchor == nullptr ? "" : anchor;
     for (; line_ < at_ && !event.is_null(); ++line_) json_ += '\n';
@@ -139,7 +139,7 @@ class YamlConverter : NonCopyable {
     std::erase(anchors_[name] = json_.substr(begin), '\n');
   }
 
-  // "1.10", "010" and "no" stay text.
+  // Appends a scalar. Values such as "1.10", "010" and "no" remain strings.
   void add_scalar(const YamlEvent& event) {
     if (event.is_null()) {
       json_ += "null";
@@ -223,7 +223,8 @@ class YamlConverter : NonCopyable {
   bool has_values_ = false, joins_lines_ = false;
 };
 
-// Indented names without values are an outline if YAML would join them, or reject their tabs.
+// Returns whether to read indented names without values as an outline, because YAML would join
+// their lines or reject their tabs.
 bool is_plain_outline(const Opening& o, std::string_view source) {
   if (o.options.format || !o.options.graphs || source.find(": ") != std::string_view::npos)
     return false;
@@ -235,7 +236,7 @@ bool is_plain_outline(const Opening& o, std::string_view source) {
 }  // namespace
 
 bool is_yaml(std::string_view head) {
-  // Records have keys. Without one the parser would read a whole table as one scalar.
+  // Require a key, since the parser would otherwise read a whole table as one scalar.
   if (head.find(": ") == head.npos && head.find(":\n") == head.npos &&
       head.find(":\r") == head.npos)
     return false;
