@@ -1,6 +1,6 @@
-// The spatial index of the construction's spherical caps, by the rows of a scaffold. It is a
-// bounding-volume hierarchy whose shape is known in advance: a row that indexes others has an
-// extent, the chord from its centre within which all caps below it lie.
+// The spatial index of the construction's spherical caps, by scaffold row. It is a bounding-volume
+// hierarchy whose shape is known in advance. A row that indexes other rows has an extent: the chord
+// from its centre within which all caps below it lie.
 #pragma once
 
 #include <cstdint>
@@ -29,8 +29,8 @@ class CapIndex {
   /// Collects and applies the extents of rows that were set.
   void cover(std::span<const std::int32_t> rows);
 
-  /// Calls `visit(row)` for each cap below the row `top` whose edge is within `slack` of `x`, or
-  /// that holds it. `stack` is empty scratch space. Returns the number of rows that were compared.
+  /// Calls `visit(row)` for each cap below the row `top` that contains `x` or whose edge is within
+  /// `slack` of `x`. `stack` is empty scratch space. Returns the number of rows that were compared.
   template <class F>
   std::int64_t find(std::int32_t top, const float* x, float slack, std::vector<std::int32_t>& stack,
                     const F& visit) const {

@@ -17,7 +17,7 @@
 // Distances between directions are chords; a cap's size is the chord from its centre to its edge.
 namespace spiraltorch::construct {
 
-/// The norm of a point at this distance from the origin, where curvature is −1, and back.
+/// Convert between a point's distance from the origin (at curvature −1) and its norm.
 [[nodiscard]] inline double norm_at(double radius) { return std::tanh(radius / 2); }
 [[nodiscard]] inline double radius_at(double norm) { return 2 * std::atanh(norm); }
 
@@ -25,7 +25,7 @@ namespace spiraltorch::construct {
   return static_cast<float>(std::sqrt(2 * (1 - norm)));
 }
 
-/// The chord below which a point of norm `point` lies in the cap of one of norm `cap`.
+/// Returns the chord below which a point of norm `point` lies in the cap of a point of norm `cap`.
 [[nodiscard]] inline float cap_border(double point, double cap) {
   const double inset = (1 - point) * (1 - point) * cap / point;
   return static_cast<float>(std::sqrt(std::max(0.0, 2 * (1 - cap) - inset)));
@@ -46,15 +46,15 @@ template <class T>
 
 /// The radii that a dtype's precision allows, as distances from the origin.
 struct Precision {
-  double rim;       ///< of leaves; the rest is room for nodes that are added later
-  double deep_rim;  ///< of leaves in a hierarchy that needs more depth
-  double limit;     ///< of any node
-  float rounding;   ///< the most that storing a point changes its norm
+  double rim;       ///< the leaves' radius; beyond it is room for nodes added later
+  double deep_rim;  ///< the leaves' radius in a hierarchy that needs more depth
+  double limit;     ///< the largest radius of any node
+  float rounding;   ///< the largest change of a norm when a point is stored
 
   [[nodiscard]] static constexpr Precision of(bool is_float64) {
     return is_float64 ? Precision{20, 23, 24, 0} : Precision{12, 14, 14.4, 6e-8F};
   }
-  /// The most that rounding moves the edge of a cap of this size, or a direction.
+  /// Returns the largest rounding error in a direction, or in the edge of a cap of this size.
   [[nodiscard]] float error(float size) const { return rounding / size + 2e-7F; }
 };
 
@@ -103,7 +103,7 @@ class CapBlocks : NonCopyable {
     const float* from = centre(i);
     for (std::int64_t k = 0; k < dim_; ++k) x[k] = from[k * kLanes];
   }
-  /// The point of this norm in the entry's direction.
+  /// Writes the point that has this norm and the entry's direction.
   template <class T>
   void get_point(std::int64_t i, double norm, T* point) const {
     const float* from = centre(i);
@@ -133,7 +133,8 @@ class CapBlocks : NonCopyable {
       visit(first, compare_(centre(first), dim_, x, slack.first, slack.second), valid);
     }
   }
-  /// Calls `visit(i)` for the entries in [begin, end) within their inner threshold plus the slack.
+  /// Calls `visit(i)` for each entry in [begin, end) whose chord is below its inner threshold plus
+  /// the slack.
   template <class F>
   void find(std::int64_t begin, std::int64_t end, const float* x, float slack,
             const F& visit) const {

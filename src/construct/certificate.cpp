@@ -10,7 +10,8 @@
 namespace spiraltorch::construct {
 namespace {
 
-// Compares the caps that hold a node with its ancestors. Each thread has its own.
+// Compares the caps that contain a node with the node's ancestors. Each thread has its own
+// instance.
 template <class T>
 class NodeCheck {
  public:
@@ -39,7 +40,8 @@ class NodeCheck {
     return holders_ == ancestors_;
   }
 
-  // Of the last node, if it is not exact. Ties count as wrong, and missed ancestors as 0.
+  // Returns a lower bound on the average precision of the last node checked, if it was inexact.
+  // Ties count as wrong, and missed ancestors as 0.
   [[nodiscard]] double least_precision() const {
     std::vector<std::pair<double, bool>> ranked;
     for (const std::int32_t other : holders_) {

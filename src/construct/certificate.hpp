@@ -10,7 +10,7 @@
 namespace spiraltorch::construct {
 
 struct Certificate {
-  std::int64_t inexact = 0;  ///< nodes
+  std::int64_t inexact = 0;  ///< the number of inexact nodes
   double least_map = 0;      ///< a lower bound of the mean average precision
 };
 

@@ -7,10 +7,10 @@
 namespace spiraltorch::construct {
 namespace {
 
-constexpr int kMarginSweeps = 8;  // over which the margin falls to 0
+constexpr int kMarginSweeps = 8;  // sweeps over which the margin falls to 0
 constexpr int kSweeps = 24;
-constexpr float kUnderRelaxation = 0.7F;  // with a margin: ends between conflicting ranges
-constexpr float kOverRelaxation = 1.2F;   // without: ends in finitely many steps
+constexpr float kUnderRelaxation = 0.7F;  // with a margin: settles between conflicting ranges
+constexpr float kOverRelaxation = 1.2F;   // without a margin: ends in finitely many steps
 constexpr float kRelativeError = 1e-6F;   // of a chord in float32
 constexpr std::uint64_t kDirectionBlocks = std::uint64_t{7} << 60;
 

@@ -6,20 +6,21 @@
 
 #include "construct/caps.hpp"
 
-// Where one point of a given norm may lie: for each other point a range of chords to it. A
-// direction within all ranges is found by projecting onto one violated range after the other (the
-// relaxation method of Agmon, and of Motzkin and Schoenberg, 1954).
+// The allowed directions of one point of a given norm, as a range of chord lengths to each other
+// point. A direction within all ranges is found by projecting onto one violated range after the
+// other (the relaxation method of Agmon, and of Motzkin and Schoenberg, 1954).
 namespace spiraltorch::construct {
 
 class Constraints {
  public:
-  /// Further constraints are dropped, and count as violated.
+  /// Constraints beyond `capacity` are dropped, and count as violated.
   Constraints(std::int64_t dim, std::int64_t capacity, Precision precision)
       : ranges_(dim, capacity), capacity_(capacity), precision_(precision) {}
 
   /// Removes all constraints, and sets the norm of the next point.
   void reset(double norm);
-  /// Each adds the constraint for another point, given by its direction in a block and its norm.
+  /// These functions add the constraint for another point, given its direction in a block and its
+  /// norm.
   void add_ancestor(const float* centre, double norm);
   void add_descendant(const float* centre, double norm);
   void add_unrelated(const float* centre, double norm);
@@ -30,8 +31,8 @@ class Constraints {
   /// The least chord between unrelated points of these norms.
   [[nodiscard]] float separation(double norm, double other) const;
 
-  /// Moves `x` into all ranges, if possible `margin` deep. Returns the sum of the violations that
-  /// remain: 0 if there are none.
+  /// Moves `x` into all ranges, if possible at least `margin` from their borders. Returns the sum
+  /// of the remaining violations, or 0 if there are none.
   float project(std::span<float> x, float margin);
   /// The number of constraint comparisons so far, as a measure of work.
   [[nodiscard]] std::int64_t work() const { return work_; }

@@ -12,17 +12,19 @@
 namespace spiraltorch::construct {
 namespace {
 
-// The core of a graph with joins. A join must lie in the caps of several branches, which no rule
-// places, so directions and radii come from gradient descent (Adam; Kingma and Ba 2015) on a
-// hinge loss. Its negatives are not sampled: a range search lists all caps near a point.
+// Fits the core of a graph with joins (nodes with several parents). A join must lie in the caps of
+// several branches, which no fixed rule achieves, so directions and radii come from gradient
+// descent (Adam; Kingma and Ba 2015) on a hinge loss. Negatives are not sampled: a range search
+// lists all caps near a point.
 
 constexpr int kSteps = 300;
-constexpr float kRate = 0.3F;                   // of a step, in units of the cap's size
-constexpr float kTravelBetweenSearches = 3.5F;  // as a sum of the steps' rates
+constexpr float kRate = 0.3F;                   // the learning rate, in units of the cap's size
+constexpr float kTravelBetweenSearches = 3.5F;  // as a sum of the steps' learning rates
 constexpr float kFirstMargin = 0.15F;           // in ln(chord), falling geometrically
 constexpr float kLastMargin = 0.03F;
-constexpr float kSkin = 0.08F;  // beyond the margin: caps that may come near before the next search
-constexpr float kPush = 0.5F;   // the weight of an unrelated cap beside an ancestor's
+// extra search range, for caps that may come near before the next search
+constexpr float kSkin = 0.08F;
+constexpr float kPush = 0.5F;  // the weight of an unrelated cap relative to an ancestor's
 constexpr float kSmallestRadius = 0.007F;
 constexpr std::size_t kMostNegatives = 1024;
 constexpr std::int64_t kPointGrain = 256;
@@ -30,7 +32,7 @@ constexpr std::size_t kMostShards = 8;
 
 using Points = std::vector<std::int32_t>;
 
-// A range of points with a gradient of its own, so that sums have a fixed order.
+// A range of points with its own gradient buffer, so that sums have a fixed order.
 struct Shard {
   NodeRows negatives;
   Aligned<float> memory;
@@ -61,8 +63,8 @@ class Core {
     }
   }
 
-  // Moves the core's rows from where the index has them; anchors keep their norms. Afterwards the
-  // index holds the core's caps, anchors included.
+  // Optimises the core's rows, starting from their positions in the index. Anchors keep their
+  // norms. Afterwards the index holds the core's caps, anchors included.
   void fit() {
     float travelled = kTravelBetweenSearches;
     for (int step = 0; step < kSteps; ++step) {
@@ -106,9 +108,10 @@ class Core {
     insets_[at(i)] = 2 / (growth * (growth + 2));
   }
 
-  // A point weighs the root of the number of nodes that it stands for, shared among its ancestors.
+  // Lists the points to optimise. A point's weight is the square root of the number of nodes that
+  // it represents, divided among its ancestors.
   void list_points(const SpanningTree& tree) {
-    // The core's nodes and anchors are the points. A hanging row counts for its anchor.
+    // The points are the core's nodes and anchors. A row outside the core maps to its anchor.
     Points point_of_node(at(tree.size()), -1), above;
     point_of_row_.assign(scaffold_.rows.size(), -1);
     for (std::int32_t row = 1; row < scaffold_.size(); ++row) {
@@ -126,7 +129,7 @@ class Core {
     }
     std::ranges::reverse(core_rows_);
 
-    // List each point's ancestors. An anchor has those of the node above it, and that node.
+    // List each point's ancestors. An anchor's are its parent node and that node's ancestors.
     for (std::int32_t i = 0; i < std::ssize(rows_); ++i) {
       std::int32_t row = rows_[at(i)];
       while (row > 0 && scaffold_.rows[at(row)].node < 0) row = scaffold_.rows[at(row)].parent;
@@ -191,7 +194,8 @@ class Core {
     }
   }
 
-  // Adam, with one second moment for the direction and one for the radius. Clears the gradient.
+  // Takes an Adam step, with one second moment for the direction and one for the radius, and clears
+  // the gradient.
   void take_step(std::int32_t i, float rate) {
     float* x = direction(i);
     float* gradient = shards_[0].by_direction + i * stride_;
@@ -227,9 +231,9 @@ class Core {
   const std::int64_t dim_ = index_.caps.dim();
   const std::int64_t stride_ = (dim_ + kLanes - 1) & -kLanes;
   float largest_radius_;
-  Points core_rows_;     // extra ones included, children before parents
+  Points core_rows_;     // including extra rows, children before parents
   Points rows_;          // by point: the core's nodes and anchors
-  Points point_of_row_;  // of a hanging row its anchor
+  Points point_of_row_;  // a row outside the core maps to its anchor
   Points step_scales_;   // by point: the point whose cap is the unit of its steps
   NodeRows ancestors_{{0}, {}};
   Aligned<float> memory_;
@@ -238,17 +242,18 @@ class Core {
   std::vector<Shard> shards_;
 };
 
-// The root's level for each unit of its need predicts success.
+// Thresholds on (the root's level) / (the root's need), which predicts whether the construction
+// succeeds.
 constexpr double kSafeRate = 0.8;
 constexpr double kHopelessRate = 0.45;
 constexpr double kLeastCoreRate = 0.6;
-// Ancestors outside the spanning tree, for each node and dimension, beyond which training is as
-// good. On dependency and citation graphs the construction won at 4 and at 7, and tied at 34.
+// The number of ancestors outside the spanning tree, per node and dimension, above which training
+// is as good. On dependency and citation graphs the construction won at 4 and at 7, and tied at 34.
 constexpr std::int64_t kMostExtraAncestors = 10;
 constexpr std::int64_t kMostAdvisedDims = 64;
-constexpr double kStartRim = 5;   // of the core, before the descent
+constexpr double kStartRim = 5;   // the core's outer radius before the descent
 constexpr double kCoreInset = 2;  // the core stays this far inside the leaves
-// From this size on, training stays below `kLargeMap`, and is slow.
+// From this number of nodes on, training is slow and its MAP stays below `kLargeMap`.
 constexpr std::int64_t kLargeHierarchy = 20'000;
 constexpr double kLargeMap = 0.965;
 constexpr double kNearlyExactMap = 0.998;
@@ -263,7 +268,8 @@ class Builder {
   Builder(const SpanningTree& tree, const Options& options, Effort effort)
       : tree_(tree), options_(options), effort_(effort) {}
 
-  // A deep tree needs leaves farther out, and a long chain at its top norms near 0.
+  // Tries several scales: a deep tree needs its leaves farther out, and a long chain at the top of
+  // a tree needs norms near 0.
   [[nodiscard]] Construction build_forest() {
     const double rim = precision_.rim, deep = precision_.deep_rim;
     Construction best;
@@ -364,7 +370,8 @@ bool accepts(const SpanningTree& tree, const Options& options) {
   return graph_scale(scaffold, precision).of_root() / scaffold.need[0] >= kLeastCoreRate;
 }
 
-// Why it is not, and the smallest dimension in which it is.
+// Explains why the graph is not worth constructing, and gives the smallest dimension in which it
+// is.
 std::string describe_obstacle(const SpanningTree& tree, const Options& options) {
   const auto is_refused = [&](std::int64_t dim) {
     return !accepts(tree, {dim, options.dtype, options.seed});

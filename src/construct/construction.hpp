@@ -19,7 +19,7 @@ struct Options {
   std::uint64_t seed;
 };
 
-/// When a construction that is not exact gives up.
+/// Determines when an inexact construction is abandoned.
 enum class Effort : std::uint8_t {
   exact,     ///< after the first few nodes that cannot be placed
   economic,  ///< once training is expected to score higher
@@ -35,7 +35,7 @@ struct Construction {
   std::string obstacle{};  ///< a clause such as "the hierarchy is too deep"; empty with points
 
   [[nodiscard]] bool has_points() const { return !narrow.empty() || !wide.empty(); }
-  /// Whether no training is expected to score higher, within 0.002 MAP.
+  /// Returns whether training is not expected to score more than 0.002 MAP higher.
   [[nodiscard]] bool beats_training(std::int64_t nodes) const;
 };
 
@@ -46,14 +46,14 @@ struct Construction {
 struct PlacementOptions {
   Precision precision;
   std::uint64_t seed;
-  /// Only the core's rows, and only against their ancestors and siblings: a start for `Core::fit`.
-  /// Otherwise all rows outside the core.
+  /// If true, places only the core's rows, and only against their ancestors and siblings, as a
+  /// start for `Core::fit`. If false, places all rows outside the core.
   bool is_core_start = false;
-  std::int64_t most_failures = 0;  ///< the budget of rows that cannot be placed
+  std::int64_t most_failures = 0;  ///< the most rows that may fail to be placed
 };
 
-/// `levels` orders the rows, whose norms are set. Returns false where it stopped at the budget of
-/// failures, or because the caps are so crowded that the searches take too long.
+/// Places the rows in the order given by `levels`; their norms must be set. Returns false if it
+/// exceeds `most_failures`, or if the caps are so crowded that the searches take too long.
 [[nodiscard]] bool place_caps(CapIndex& index, const std::vector<float>& levels,
                               const PlacementOptions& options);
 

@@ -10,7 +10,7 @@
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "construct/kernels.cpp"
 #include "hwy/foreach_target.h"
-// Highway's headers follow foreach_target, which sets their target.
+// Highway's headers must be included after foreach_target, which sets their target.
 #include "hwy/highway.h"
 
 HWY_BEFORE_NAMESPACE();
@@ -21,7 +21,7 @@ namespace hn = hwy::HWY_NAMESPACE;
 using Tag = hn::CappedTag<float, kLanes>;
 constexpr auto kWidth = static_cast<std::int64_t>(hn::MaxLanes(Tag()));
 
-// A negative threshold is above no chord.
+// No chord is below a negative threshold.
 std::uint32_t lanes_below(hn::Vec<Tag> squares, const float* thresholds, float slack) {
   const Tag d;
   const auto limit = hn::Add(hn::Load(d, thresholds), hn::Set(d, slack));
@@ -47,14 +47,14 @@ LaneMasks compare(const float* block, std::int64_t dim, const float* x, float in
 }
 
 // A point is in a cap if q < area. The loss is a hinge in z = ½ ln(q / area), smoothed over the
-// margin, where (q − area) / (q + area) = tanh z stands in for z.
+// margin, with z approximated by tanh z = (q − area) / (q + area).
 struct Term {
   std::int32_t cap;
   float q;
   float rise;  // the slope times q + area
 };
 
-// Writes the terms that have a slope, without a branch, and returns their number.
+// Writes the terms with a non-zero slope, without branching, and returns their number.
 std::size_t find_terms(const CoreGradient& s, std::int32_t point,
                        std::span<const std::int32_t> caps, float steepness, Term* out) {
   const Tag d;

@@ -30,7 +30,7 @@ struct CoreGradient {
 struct Kernels {
   LaneMasks (*compare)(const float* block, std::int64_t dim, const float* x, float inner_slack,
                        float outer_slack);
-  /// Adds the gradient that pulls a point into these caps, or with a negative weight out of them.
+  /// Adds the gradient that pulls a point into these caps. A negative weight pushes it out of them.
   void (*add_gradient)(const CoreGradient& sums, std::int32_t point,
                        std::span<const std::int32_t> caps, float weight);
 };

@@ -14,21 +14,21 @@ namespace {
 
 constexpr std::int64_t kTaskRows = 64;
 constexpr std::int64_t kRoundTasks = 64;
-constexpr float kClassWidth = 0.05F;  // levels that count as equal
+constexpr float kClassWidth = 0.05F;  // levels this close count as equal
 constexpr std::int64_t kMostConstraints = 2048;
 constexpr int kAttempts = 8;
-constexpr int kSearches = 4;                // in one attempt
+constexpr int kSearches = 4;                // range searches per attempt
 constexpr std::int64_t kMostWork = 20'000;  // comparisons for each row, on average
-constexpr float kSpread = 0.8F;             // of first directions, in units of the parent's size
+constexpr float kSpread = 0.8F;             // spread of initial directions, in parent cap sizes
 // In units of the cap's size:
 constexpr float kInnerMargin = 0.6F;  // room around an inner node, for its descendants
 constexpr float kLeafMargin = 0.1F;
 constexpr float kSearchSlack = 0.2F;  // how far a point may move within what a search found
-constexpr float kSizeSpread = 0.06F;  // by which an earlier cap may be smaller
+constexpr float kSizeSpread = 0.06F;  // how much smaller an earlier cap may be
 
 using Rows = std::vector<std::int32_t>;
 
-// A run of rows of one class, placed in order.
+// A task that places consecutive rows of one level class, in order.
 class PlacementTask {
  public:
   PlacementTask(CapIndex& index, const PlacementOptions& options)
@@ -40,7 +40,8 @@ class PlacementTask {
         best_(x_),
         searched_at_(x_) {}
 
-  // Only reads the index. Once no failure is left the whole placement is given up.
+  // Places the rows without writing to the index. The whole placement stops once `failures_left` is
+  // negative.
   void place(std::span<const std::int32_t> rows, std::atomic<std::int64_t>& failures_left) {
     rows_ = rows;
     extent_ = 0;
@@ -56,13 +57,13 @@ class PlacementTask {
     }
   }
 
-  // A ball around all its caps.
+  // Stores a bounding ball of this task's caps as entry `i` of `bounds`.
   void put_bounds(CapBlocks& bounds, std::int64_t i) const {
     bounds.set_centre(i, own_.centre(0), kLanes);
     bounds.inner(i) = extent_;
   }
 
-  // Writes its caps to the index, except those that collide with a cap of an earlier task.
+  // Writes this task's caps to the index, except those that collide with a cap of an earlier task.
   void commit(const std::deque<PlacementTask>& tasks, const CapBlocks& bounds,
               std::int64_t earlier) {
     extents.clear();
@@ -107,7 +108,8 @@ class PlacementTask {
     return index_.scaffold.rows[at(row)].parent;
   }
 
-  // Up to the root, or to the anchor of a hanging tree. Returns that row.
+  // Adds the row's ancestors up to the root, or up to the anchor if the row is in a tree below the
+  // core. Returns that top row.
   std::int32_t add_ancestors(std::int32_t row) {
     path_.clear();
     while ((row = parent_of(row)) > 0) {
@@ -138,7 +140,8 @@ class PlacementTask {
     });
   }
 
-  // Projects among all near caps, and searches again if the point leaves the searched range.
+  // Projects onto the constraints of all nearby caps, and searches again if the point leaves the
+  // searched range.
   float project_among_all(std::int32_t top, float size, float margin) {
     const float range = margin + kSearchSlack * size;
     float violation = 0;
@@ -152,7 +155,7 @@ class PlacementTask {
     return violation + slack_of(size);
   }
 
-  // Leaves the direction that violates least in `best_`.
+  // Places the next row, and leaves the direction with the smallest violation in `best_`.
   bool place_next() {
     const std::int32_t row = rows_[at(count_)], parent = parent_of(row);
     const float size = std::min(cap_size(index_.norms[at(row)]), 0.7F);
@@ -176,9 +179,9 @@ class PlacementTask {
   CapIndex& index_;
   const PlacementOptions& options_;
   std::span<const std::int32_t> rows_;
-  CapBlocks own_;  // of the rows that it has placed
+  CapBlocks own_;  // the caps of the rows that this task has placed
   std::int64_t count_ = 0;
-  std::uint64_t failed_ = 0;  // a bit for each of them
+  std::uint64_t failed_ = 0;  // one bit per row, set if its placement failed
   float extent_ = 0;
   Constraints constraints_;
   std::int64_t searched_ = 0;
@@ -186,7 +189,7 @@ class PlacementTask {
   std::vector<float> x_, best_, searched_at_;
 };
 
-// Rows by falling level. A child's class is later than its parent's.
+// Groups rows into classes by decreasing level. A child's class comes after its parent's.
 std::vector<Rows> classes_of(const Scaffold& scaffold, const std::vector<float>& levels,
                              bool of_core) {
   std::vector<Rows> out;

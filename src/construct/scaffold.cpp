@@ -13,14 +13,14 @@ namespace spiraltorch::construct {
 namespace {
 
 constexpr std::size_t kLargestFamily = 32;
-constexpr double kLeastRate = 0.75;       // level for each unit of need that a subtree is due
-constexpr double kParentStep = 0.6;       // need that a parent adds, times `power_`
-constexpr int kFewestIndexed = 8;         // rows below one that are worth a node of the index
+constexpr double kLeastRate = 0.75;  // the level per unit of need that a subtree is entitled to
+constexpr double kParentStep = 0.6;  // need that a parent adds, times `power_`
+constexpr int kFewestIndexed = 8;    // the fewest rows below a row that justify an index node
 constexpr double kLargestHanging = 0.05;  // cap size up to which an anchor acts like a point
 
 using Nodes = std::vector<std::int32_t>;
 
-// Children in the order of their ids. `parent` has −1 for the root.
+// Returns each node's children, sorted by id. `parent` has −1 for the root.
 NodeRows children_of(const Nodes& parent) {
   NodeRows out{large_list<std::int64_t>(parent.size() + 2),
                large_list<std::int32_t>(parent.size())};
@@ -34,7 +34,7 @@ NodeRows children_of(const Nodes& parent) {
   return out;
 }
 
-// The scaffold by node: the hierarchy's own, then extra ones.
+// Builds the scaffold by node. The hierarchy's nodes come first, followed by extra nodes.
 class ScaffoldBuilder {
  public:
   ScaffoldBuilder(const SpanningTree& tree, std::int64_t dim, double rim)
@@ -58,7 +58,8 @@ class ScaffoldBuilder {
     if (root_ == tree.size()) visit(root_, children);
   }
 
-  // An indexing row's range holds all rows below it down to the next such rows.
+  // Writes the rows. An indexing row's range holds all rows below it, down to the next indexing
+  // rows.
   void lay_out(Scaffold& out) {
     NodeRows children = children_of(parent_);
     reserve_large(out.rows, parent_.size());
@@ -89,7 +90,7 @@ class ScaffoldBuilder {
       out.rows[at(top)].count = static_cast<std::uint16_t>(out.size() - first);
     }
 
-    // Mark the rows that are no nodes of the hierarchy.
+    // Mark the rows that are not nodes of the hierarchy.
     for (Scaffold::Row& row : out.rows) {
       if (row.node < tree_.size()) continue;
       row.node = facts_[at(row.node)].is_anchor ? Scaffold::kAnchor : Scaffold::kExtra;
@@ -99,7 +100,7 @@ class ScaffoldBuilder {
  private:
   struct Facts {
     float need = 0;
-    std::uint8_t unindexed = 0;  // rows below it that no row below it indexes
+    std::uint8_t unindexed = 0;  // descendant rows that no lower row indexes
     bool indexes = false;
     bool in_core = false;
     bool is_anchor = false;
@@ -136,7 +137,8 @@ class ScaffoldBuilder {
     adopt(node, family_);
   }
 
-  // Decides whether the node is in the core. Then its children outside it hang from an anchor.
+  // Decides whether the node is in the core. If it is, its children outside the core are attached
+  // to an anchor.
   void add_anchor(std::int32_t node) {
     const auto is_core = [&](std::int32_t n) { return facts_[at(n)].in_core; };
     const auto first = std::stable_partition(family_.begin(), family_.end(), is_core);
@@ -151,7 +153,8 @@ class ScaffoldBuilder {
     anchor = {.need = anchor.need, .indexes = true, .in_core = true, .is_anchor = true};
   }
 
-  // Caps add up like volumes of `power_` dimensions, and a parent's is larger by a fixed factor.
+  // Returns a parent's need. The children's caps add up like volumes in `power_` dimensions, and
+  // the parent's cap is larger by a fixed factor.
   [[nodiscard]] float need_of(const Nodes& family) const {
     const float most = facts_[at(std::ranges::min(family, NeedsMore{facts_}))].need;
     double sum = 0;
@@ -159,7 +162,8 @@ class ScaffoldBuilder {
     return most + static_cast<float>((std::log(sum) + kParentStep) / power_);
   }
 
-  // Of a large family the smallest join under extra nodes first, as in a Huffman code.
+  // Attaches the children to the node. If there are too many, the smallest are grouped under extra
+  // nodes first, as in a Huffman code.
   void adopt(std::int32_t node, Nodes& family) {
     const NeedsMore order{facts_};
     if (family.size() > kLargestFamily) std::ranges::make_heap(family, order);
@@ -208,8 +212,8 @@ double Levels::norm(double level) const {
   return 1 / std::sqrt(1 + inverse * inverse);
 }
 
-// A small subtree gets all that it is due, up to the level of its largest sibling: one deep branch
-// must not starve the others.
+// A small subtree gets at least `kLeastRate` per unit of need, capped at the level of its largest
+// sibling, so that one deep branch does not leave the others too little room.
 std::vector<float> Levels::assign(const Scaffold& scaffold) const {
   std::vector<float> level = large_list(scaffold.rows.size(), static_cast<float>(of_root()));
   double most = 0;

@@ -23,7 +23,7 @@ struct Scaffold {
     bool in_core;
   };
   std::vector<Row> rows;
-  /// By row: the logarithm of how much larger than a leaf's its cap should be.
+  /// By row: the logarithm of the required cap size relative to a leaf's cap.
   std::vector<float> need;
 
   Scaffold(const SpanningTree& tree, std::int64_t dim, double rim);
@@ -31,7 +31,7 @@ struct Scaffold {
   [[nodiscard]] std::int64_t size() const { return std::ssize(rows); }
 };
 
-/// The level for each unit of need in a tree that hangs from the core.
+/// Returns the level per unit of need for a tree that is attached below the core.
 [[nodiscard]] constexpr double hanging_rate(std::int64_t dim) { return dim < 8 ? 1.15 : 0.8; }
 
 /// The scale of levels: a cap at level L is about e^L times as large as a leaf's.

@@ -6,14 +6,15 @@
 
 #include "hierarchy/ancestors.hpp"
 
-// An acyclic graph as a spanning forest, plus the ancestors of the nodes that the forest does not
-// describe. Edges that others imply play no part, so a tree's closure is still a tree.
+// An acyclic graph as a spanning forest, plus ancestor lists for the nodes whose ancestors the
+// forest does not give. Transitively implied edges are ignored, so a tree's closure is still a
+// tree.
 namespace spiraltorch::construct {
 
 class SpanningTree {
  public:
-  /// `order` has parents before children. Reading stops, and `is_dense` is set, once the forest
-  /// lacks more than `most_extra` pairs of a node and an ancestor.
+  /// `order` has parents before children. Reading stops, and `is_dense` is set, once more than
+  /// `most_extra` (node, ancestor) pairs are missing from the forest.
   SpanningTree(const NodeRows& parents, std::vector<std::int32_t> order, std::int64_t most_extra);
 
   /// Replaces `out` with the node's ancestors, in no particular order.
@@ -26,9 +27,9 @@ class SpanningTree {
   /// The nodes with a further parent that is not an ancestor of their parent in the forest.
   [[nodiscard]] const std::vector<std::int32_t>& joins() const { return joins_; }
   [[nodiscard]] bool is_dense() const { return is_dense_; }
-  /// The pairs of a node and an ancestor that the forest lacks.
+  /// The number of (node, ancestor) pairs that are missing from the forest.
   [[nodiscard]] std::int64_t extra() const { return extra_; }
-  /// The edges on the forest's longest path.
+  /// The number of edges on the forest's longest path.
   [[nodiscard]] std::int32_t depth() const;
 
  private:

@@ -28,7 +28,8 @@ inline void normalise(std::span<double> v) {
   for (double& x : v) x = norm > 0 ? x / norm : 0.0;
 }
 
-/// Fills v with normal numbers. `block_of(j)` gives the random words for coordinates j and j + 1.
+/// Fills v with normally distributed numbers. `block_of(j)` gives the random words for coordinates
+/// j and j + 1.
 template <class Block>
 void fill_with_normals(std::span<double> v, const Block& block_of) {
   for (std::size_t j = 0; j < v.size(); j += 2) {
@@ -51,7 +52,8 @@ inline void towards(std::span<const double> x, std::span<const double> y, std::s
   normalise(out);
 }
 
-/// Moves x by `length` along the geodesic of the unit vector `direction`: x⊕tanh(length/2)·way.
+/// Moves x by `length` along the geodesic of the unit vector `direction`, which gives
+/// x⊕tanh(length/2)·direction.
 inline void move(std::span<double> x, std::span<const double> direction, double length) {
   const double t = std::tanh(length / 2);
   double dot = 0.0;

@@ -58,7 +58,7 @@ EmbeddedNodes::EmbeddedNodes(const Hierarchy& hierarchy)
   }
 }
 
-// Hierarchies read from files have composed names.
+// Hierarchies read from files have names in Unicode's composed form.
 std::int64_t EmbeddedNodes::find(std::string_view name) const {
   if (const std::int32_t row = table->find(name); row >= 0) return row;
   if (!others.empty()) {

@@ -6,8 +6,8 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kFewDims = 5;      // up to here, links need a softer loss and more epochs
-constexpr std::int64_t kFocusedDims = 8;  // from here on "focused" scores higher than "papers"
+constexpr std::int64_t kFewDims = 5;  // up to this dim, links need a softer loss and more epochs
+constexpr std::int64_t kFocusedDims = 8;  // from this dim on, "focused" beats "papers"
 
 template <class T, class U>
 void choose(std::optional<T>& option, U value) {

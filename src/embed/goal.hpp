@@ -28,9 +28,10 @@ namespace spiraltorch {
   return options.goal != EmbeddingGoal::distances;
 }
 
-/// Whether a report compares other settings: they may rank ancestors, and can do better.
+/// Whether a report should compare other settings: the goal ranks ancestors, and not all nodes are
+/// certified exact.
 [[nodiscard]] bool has_alternatives(const HierarchyEmbedding& embedding);
-/// The most nodes that a report's comparison takes.
+/// The largest number of nodes in a report's comparison.
 [[nodiscard]] std::int64_t compared_nodes(const EmbeddingOptions& model);
 
 }  // namespace spiraltorch

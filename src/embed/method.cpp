@@ -27,7 +27,8 @@ construct::Construction run_construction(NodeRows parents, std::vector<std::int3
                               {options.dim, options.dtype, options.seed}, effort);
 }
 
-// Parents before children, whatever the order of the edges; `invalid_value` naming a cycle.
+// Orders parents before children, independently of the order of the edges. Throws `invalid_value`,
+// naming the cycle, if there is one.
 std::vector<std::int32_t> canonical_order(std::string_view op, const Hierarchy& hierarchy,
                                           const NodeRows& parents) {
   std::vector<std::int32_t> order = placed_order(parents, transpose(parents));

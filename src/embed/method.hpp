@@ -12,7 +12,8 @@
 
 namespace spiraltorch {
 
-/// Runs the construction as the method asks. `unsupported` if "construct" gives no points.
+/// Runs the construction as `method` requires. Throws `unsupported` if the method "construct" gives
+/// no points.
 [[nodiscard]] construct::Construction construct_by_method(NodeRows parents,
                                                           std::vector<std::int32_t> order,
                                                           const EmbeddingOptions& options);
@@ -27,7 +28,7 @@ namespace spiraltorch {
 /// Warns, on one rank, if "auto" keeps a construction in which over 1% of the nodes are inexact.
 void warn_of_inexact_nodes(std::int64_t inexact, std::int64_t nodes,
                            const EmbeddingOptions& options);
-/// Warns, on one rank, that "auto" trains, and why.
+/// Warns, on one rank, that the method "auto" falls back to training, and gives the reason.
 void warn_of_training(std::string_view reason, const EmbeddingOptions& options);
 
 /// Whether the construction is good enough that training need not be tried.
@@ -39,9 +40,9 @@ inline constexpr std::int64_t kComparedNodes = 5000;
 [[nodiscard]] bool training_wins(double trained, double constructed,
                                  const EmbeddingOptions& options);
 
-/// The constructed state, or none where the training's is kept. `train` fits the embedding by
-/// training, and returns whether it finished. Under the method "train" it chooses as "auto" does,
-/// but gives no warning.
+/// Returns the constructed state, or nullopt if the trained state is kept. `train` trains the
+/// embedding and returns whether it finished. The method "train" chooses as "auto" does, but
+/// without a warning.
 [[nodiscard]] std::optional<EmbeddingState> construct_or_train(const HierarchyEmbedding& embedding,
                                                                const Hierarchy& hierarchy,
                                                                const std::function<bool()>& train);

@@ -36,7 +36,7 @@ EmbeddingOptions parse_options(const Json& json) {
       FieldReader<>{json}(field.name, out.*field.member);
     }
   });
-  // becomes "auto" if that is equivalent, since "auto" fits all other options
+  // Replace "tiles" with "auto" if equivalent, since "auto" is valid with all other options.
   if (out.mode == "tiles") {
     out.mode = "auto";
     if (mode_of(out) != TrainingMode::tiles) out.mode = "tiles";

@@ -10,10 +10,11 @@ namespace spiraltorch {
 
 /// All options as they were given.
 [[nodiscard]] Json all_options_json(const EmbeddingOptions& options);
-/// Everything that the result of `fit` depends on, as files store it: without device and threads,
-/// and with the mode that "auto" stands for.
+/// Returns the options that determine the result of `fit`, as files store them: without device and
+/// threads, and with the mode "auto" resolved.
 [[nodiscard]] Json options_json(EmbeddingOptions options);
-/// The inverse of `options_json`. `JsonError` for a missing option or one of another type.
+/// The inverse of `options_json`. Throws `JsonError` for an option that is missing or has the wrong
+/// type.
 [[nodiscard]] EmbeddingOptions parse_options(const Json& json);
 
 }  // namespace spiraltorch

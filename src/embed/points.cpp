@@ -1,5 +1,5 @@
 // Converts between an embedding and named points: `from_points` wraps points that were trained
-// elsewhere, and `named_points` gives those with which a table's categories are encoded.
+// elsewhere, and `named_points` returns the points that encode a table's categories.
 #include "spiraltorch/embed/points.hpp"
 
 #include <algorithm>
@@ -19,7 +19,7 @@ namespace spiraltorch {
 
 // Points of the unit ball by name, label and alias.
 dataset::NamedPoints named_points(const HierarchyEmbedding& embedding) {
-  // A copy stays as it is while another thread trains the embedding.
+  // A copy is unaffected if another thread trains the embedding.
   const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
   const EmbeddingOptions& options = now.options();
   Tensor points = now.vectors().to({});
@@ -50,7 +50,7 @@ HierarchyEmbedding HierarchyEmbedding::from_points(std::vector<std::string> name
   std::ranges::transform(unit, narrow.begin(), [](double x) { return static_cast<float>(x); });
   if (std::equal(unit.begin(), unit.end(), narrow.begin())) {
     unit.clear();
-  } else {  // float32 would move them
+  } else {  // rounding to float32 would move the points
     out.options_.dtype = "float64";
     narrow = rounded_points(unit, dim);
   }

@@ -24,11 +24,11 @@
 
 namespace spiraltorch {
 
-/// What `Relatives` computes on first use for the nodes of an immutable table. Threads share it
-/// without a lock, because racing threads compute the same values.
+/// The values that `Relatives` computes lazily for the nodes of an immutable table. Threads share
+/// them without a lock, because racing threads compute the same values.
 struct PredictionCache {
   static constexpr std::int32_t kNone = -1;     ///< as a parent: the node is a root
-  static constexpr std::int32_t kUnknown = -2;  ///< not looked for yet
+  static constexpr std::int32_t kUnknown = -2;  ///< not computed yet
 
   struct Entry {
     /// The next node on the predicted path to the root.
@@ -49,8 +49,8 @@ struct PredictionCache {
 /// The names and labels of an embedding's nodes. The names are shared with the hierarchy.
 struct EmbeddedNodes {
   std::shared_ptr<const NameTable> table;
-  const std::vector<std::string>& names;                 ///< the table's, by row
-  std::vector<std::string> labels;                       ///< by row; none where they are the names
+  const std::vector<std::string>& names;  ///< the name table's names, by row
+  std::vector<std::string> labels;        ///< by row; empty if the labels equal the names
   std::unordered_map<std::string, std::int64_t> others;  ///< rows of labels and merged names
   bool is_distinct = true;                               ///< whether no name is given twice
 
@@ -61,14 +61,14 @@ struct EmbeddedNodes {
       : table(std::move(all)), names(table->names()) {}
   /// Extends `former` by one node, the last name of `all`.
   EmbeddedNodes(const EmbeddedNodes& former, std::shared_ptr<const NameTable> all);
-  /// Reads the labels that `put_labels` wrote into a file's metadata; `std::out_of_range` for an
-  /// invalid row.
+  /// Reads the labels that `put_labels` wrote into a file's metadata. Throws `std::out_of_range`
+  /// for an invalid row.
   void read_labels(const std::map<std::string, std::string>& metadata);
   void put_labels(std::map<std::string, std::string>& metadata) const;
 
-  /// -1 for an unknown name.
+  /// Returns the row of a name, or -1 if it is unknown.
   [[nodiscard]] std::int64_t find(std::string_view name) const;
-  /// The row of a name; `out_of_range`, with suggestions, for an unknown one.
+  /// Returns the row of a name. Throws `out_of_range`, with suggestions, if it is unknown.
   [[nodiscard]] std::int64_t index(std::string_view name, std::string_view op = "index") const;
   [[nodiscard]] const std::string& label(std::int64_t row) const;
   bool operator==(const EmbeddedNodes& other) const {
@@ -76,11 +76,11 @@ struct EmbeddedNodes {
   }
 };
 
-/// By row, the radius within which a node's ancestors lie. It is given as their number k:
-/// the radius is the distance of the k-th nearest inner node, which only a query has to search for.
-/// Rows beyond the end have none.
+/// The number k of each node's ancestors, by row. They lie within the distance of the k-th nearest
+/// inner node, which is searched for only at query time. Rows beyond the end have no count.
 using AncestorCounts = std::shared_ptr<const std::vector<std::int32_t>>;
-/// Null for options whose training does not draw all ancestors near a node.
+/// Counts each node's ancestors. Returns null if training with these options does not pull all
+/// ancestors towards a node.
 [[nodiscard]] AncestorCounts ancestor_counts(const EmbeddingOptions& options,
                                              const NodeRows& parents);
 
@@ -91,24 +91,25 @@ struct EmbeddingState {
   EmbeddingTable table;
   std::int64_t epochs_done = 0;
   std::shared_ptr<IndexCache> tree = std::make_shared<IndexCache>();  ///< the table's search index
-  std::shared_ptr<const Hierarchy> hierarchy{};  ///< trained on; null if unknown
+  std::shared_ptr<const Hierarchy> hierarchy{};  ///< the training hierarchy; null if unknown
   /// The table's cached predictions.
   std::shared_ptr<PredictionCache> guesses = std::make_shared<PredictionCache>();
   std::shared_ptr<TableCache> cache = std::make_shared<TableCache>();
-  std::string stored_checksum{};  ///< of the edges, as the file had it
+  std::string stored_checksum{};  ///< the edge checksum that was read from the file
   /// For a constructed embedding, an upper bound on the number of nodes that are not exact.
   std::optional<std::int64_t> inexact_nodes{};
-  /// Trained in tiles under another mode than "tiles". GPUs and earlier releases leave other
-  /// geometry, for which parents are predicted by another rule.
+  /// Whether the table was trained in tiles although the mode is not "tiles". GPUs and earlier
+  /// releases give a different geometry, for which parents are predicted by another rule.
   bool by_tiles = false;
-  std::int64_t epochs_planned = 0;  ///< of its training; 0 if unknown
-  /// Null for exact constructions and imported points, and in files that lack them.
+  std::int64_t epochs_planned = 0;  ///< the planned number of epochs; 0 if unknown
+  /// The ancestor counts. Null for exact constructions, imported points and files that lack them.
   AncestorCounts counts{};
 
-  /// The row of a node as `Hierarchy::index` names it; `find` gives -1 where `index` throws.
+  /// Return the row of a node, resolving names as `Hierarchy::index` does. For an unknown name,
+  /// `find` returns -1 and `index` throws.
   [[nodiscard]] std::int64_t find(std::string_view name) const;
   [[nodiscard]] std::int64_t index(std::string_view name, std::string_view op = "index") const;
-  /// A checksum of the edges that it was trained on, whatever their order; empty if unknown.
+  /// Returns an order-independent checksum of the training edges, or an empty string if unknown.
   [[nodiscard]] std::string edges_checksum(const EmbeddingOptions& options) const;
   /// An embedding's current state, after checking that its points are finite.
   [[nodiscard]] static std::shared_ptr<const EmbeddingState> of(const HierarchyEmbedding& embedding,

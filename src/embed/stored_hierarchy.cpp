@@ -1,5 +1,5 @@
-// The calls of an embedding that default to the hierarchy it contains. Those that only read work on
-// a copy, so that hierarchy and points belong together while another thread trains.
+// The methods of an embedding that default to its stored hierarchy. Read-only methods work on a
+// copy, so that hierarchy and points stay consistent while another thread trains.
 #include "embed/state.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/embed/report.hpp"

@@ -15,7 +15,7 @@
 namespace spiraltorch {
 namespace {
 
-// One warning for those of the options that are set.
+// Issues one warning that lists those of the given options that are set.
 void warn_if_set(std::string_view op, std::string_view reason,
                  const std::vector<std::pair<const char*, bool>>& options) {
   std::string names;
@@ -29,7 +29,7 @@ void warn_if_set(std::string_view op, std::string_view reason,
 
 void warn_for_distances(std::string_view op, EmbeddingOptions o) {
   const EmbeddingOptions usual;
-  EmbeddingOptions automatic = o;  // files store the mode that "auto" stood for
+  EmbeddingOptions automatic = o;  // files store the resolved mode, not "auto"
   automatic.mode = usual.mode;
   if (mode_of(o) == mode_of(automatic)) o.mode = usual.mode;
   if (o.burn_in == 0) o.burn_in.reset();

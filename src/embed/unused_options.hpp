@@ -10,7 +10,7 @@
 
 namespace spiraltorch {
 
-/// Warns of options that are set, and that a training with the other options does not use.
+/// Warns of options that are set but have no effect on training, given the other options.
 void warn_of_unused_options(std::string_view op, const EmbeddingOptions& options);
 
 /// Warns if the options name a GPU and the training runs on the CPU.

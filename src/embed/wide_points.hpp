@@ -11,8 +11,8 @@
 
 namespace spiraltorch {
 
-/// A table's coordinates in float64, or none. They never change, so copies share them. Those that a
-/// GPU has trained stay there, and are fetched when the host first asks for them.
+/// A table's coordinates in float64, possibly empty. They are immutable, so copies share them.
+/// Coordinates trained on a GPU stay there until the host first reads them.
 class WidePoints {
  public:
   WidePoints() = default;

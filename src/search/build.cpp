@@ -214,7 +214,7 @@ class Cutter {
   std::vector<double> costs_;
 };
 
-// The order that a typical row's k-th neighbour has.
+// Estimates the order of a typical row's k-th neighbour.
 float typical_order(const TreePoints& x, const std::vector<float>& inverses) {
   const std::int64_t k = std::min(kTypical, x.count - 1);
   const std::int64_t queries = std::min(kTypicalQueries, x.count);
@@ -253,8 +253,8 @@ std::vector<float> inverses_of(const TreePoints& x) {
 // A tree as ranges of a permutation of the rows. Each range begins at a group boundary.
 struct Cuts {
   std::vector<std::int32_t> order;
-  // For each node, breadth first, the boundaries of its up to 16 parts. Each part that is larger
-  // than a leaf is the next unassigned node.
+  // For each node, breadth first, the boundaries of its up to 16 parts. Parts larger than a leaf
+  // become the following nodes, in order.
   std::vector<std::vector<std::int32_t>> nodes;
 };
 
@@ -263,7 +263,7 @@ Cuts cut_points(const TreePoints& x, const std::vector<float>& inverses) {
   out.order.resize(static_cast<std::size_t>(x.count));
   std::iota(out.order.begin(), out.order.end(), 0);
   const auto all = static_cast<std::int32_t>(x.count);
-  if (all <= kMostGroups * kGroup) return out;  // so few points are a single leaf
+  if (all <= kMostGroups * kGroup) return out;  // this few points form a single leaf
   const float typical = typical_order(x, inverses);
   std::vector<std::pair<std::int32_t, std::int32_t>> level{{0, all}};
   while (!level.empty()) {
@@ -275,7 +275,7 @@ Cuts cut_points(const TreePoints& x, const std::vector<float>& inverses) {
         const auto [begin, end] = level[static_cast<std::size_t>(i)];
         std::vector<std::int32_t>& parts = nodes[static_cast<std::size_t>(i)];
         parts = {begin, end};
-        while (std::ssize(parts) <= kGroup) {  // the largest is cut next
+        while (std::ssize(parts) <= kGroup) {  // split the largest part next
           std::size_t largest = 0;
           for (std::size_t p = 1; p + 1 < parts.size(); ++p) {
             if (parts[p + 1] - parts[p] > parts[largest + 1] - parts[largest]) largest = p;

@@ -56,7 +56,8 @@ struct IndexState {
   std::shared_ptr<const RowNames> names;  ///< null if rows are named by their numbers
 };
 
-/// The current state and the names of points that were added since, guarded for concurrent use.
+/// The current state and the names of points added since the index was built, guarded for
+/// concurrent use.
 class IndexParts {
  public:
   explicit IndexParts(std::shared_ptr<const IndexState> state) : state_(std::move(state)) {}

@@ -11,7 +11,7 @@
 namespace spiraltorch::search {
 namespace {
 
-// The row that a number names; −1 for other texts.
+// Parses a name as a row number. Returns −1 for any other text.
 std::int64_t row_in(std::string_view name, std::int64_t count) {
   std::int64_t row = -1;
   const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), row);

@@ -6,17 +6,17 @@
 #include "base/per_thread.hpp"
 #include "search/walk.hpp"
 
-// What the vector part lets pass is decided here, in double and without fused operations. The
-// vector part reads rounded numbers u' and v'. With e ≥ |u−u'| + |v−v'| and any s > 0,
-//   |u'−v'|² ≤ (1+s)|u−v|² + (1+1/s)e²,  and the same with the pairs exchanged.
-// So sums of squares that start from −(1+1/s)e² give an order of at most (1+s)f, and f is bounded
-// by what they give. Where nothing was rounded e is 0. Sums of n terms in float32 are off by n·2⁻²⁴
-// at most.
+// The candidates of the SIMD traversal are checked here, in double and without fused operations.
+// The traversal reads rounded points u' and v'. With e ≥ |u−u'| + |v−v'| and any s > 0,
+// |u'−v'|² ≤ (1+s)|u−v|² + (1+1/s)e², and likewise with the pairs exchanged.
+// Sums of squares that start from −(1+1/s)e² therefore give at most (1+s)f, where f is the exact
+// order, and they also give a bound on f. If nothing was rounded, e is 0. A float32 sum of n terms
+// is off by at most n·2⁻²⁴.
 namespace spiraltorch::search {
 namespace {
 
 constexpr double kFloatEps = 0x1p-24;
-constexpr double kSpread = 0x1p-5;  // s
+constexpr double kSpread = 0x1p-5;  // the s of the error bound above
 constexpr auto kMost = std::numeric_limits<float>::max();
 
 struct Scratch {
@@ -72,7 +72,7 @@ void grow(Walk& w) {
   w.waiting_room = std::ssize(s.waiting);
 }
 
-// Rounds the query to float32, and sets the error bounds for that.
+// Rounds the query to float32, and sets the bounds on the rounding error.
 void set_rounding(const Tree& tree, const double* point, Scratch& s, Walk& w) {
   double lost = 0.0;
   for (std::int64_t j = 0; j < tree.dim; ++j) {

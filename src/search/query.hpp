@@ -27,12 +27,12 @@ struct RowSet {
 
 /// One query. Its rows are global: the tree's own rows begin at `first`.
 struct Query {
-  const double* point = nullptr;  ///< of the unit ball, or of flat space
-  /// With 0, all points within the limit are returned.
+  const double* point = nullptr;  ///< in the unit ball, or in Euclidean space
+  /// The number of neighbours. If 0, all points within the limit are returned.
   std::int64_t k = 0;
   double limit = std::numeric_limits<double>::infinity();  ///< the largest order to return
   std::int64_t skip = -1;                                  ///< a row that is left out
-  bool inner = false;             ///< only points nearer the origin than this one
+  bool inner = false;             ///< if set, only points nearer the origin than the query
   const RowSet* among = nullptr;  ///< null: all rows
   std::int64_t first = 0;         ///< the number of the tree's first row
   /// Also returns points whose order exceeds the k-th by at most this fraction.

@@ -26,13 +26,13 @@ struct SegmentedTree {
   SegmentedTree() = default;
   explicit SegmentedTree(std::shared_ptr<const Tree> tree);
   [[nodiscard]] const Part& part_of(std::int64_t row) const;
-  /// A row's coordinates, exactly.
+  /// Writes a row's exact coordinates to `out`.
   void point(std::int64_t row, double* out) const;
   [[nodiscard]] double distance(const double* point, std::int64_t row) const;
   [[nodiscard]] std::size_t bytes() const noexcept;
 };
 
-/// As `search_tree`, over all parts.
+/// Runs `search_tree` over all parts.
 void search_segments(const SegmentedTree& segments, const Query& query, std::vector<Hit>& out);
 
 /// The distances of sorted hits. They are made non-decreasing where rounding would swap two.

@@ -12,7 +12,7 @@ namespace spiraltorch::search {
 namespace {
 
 constexpr double kOffSheet = 1e-3;  // relative tolerance for the time coordinate
-constexpr double kLastTime = 1e15;  // beyond this time, ball coordinates round to the rim
+constexpr double kLastTime = 1e15;  // beyond this time, ball coordinates round to the boundary
 
 bool is_inside(const double* point, std::int64_t dim) { return square_of(point, dim) < 1.0; }
 

@@ -1,7 +1,7 @@
-// A k-d tree over points of the unit ball. For a fixed u the distance of v grows with its order
-// f(v) = |u−v|²/(1−|v|²), so a hyperbolic ball is a Euclidean one with another centre, and boxes of
-// ball coordinates bound it well: |u−box|² over the greatest 1−|v|² within. Metric trees prune
-// nothing here. Depth is a further axis of the tree.
+// A k-d tree over points of the unit ball. For a fixed u, the distance to v grows with the order
+// f(v) = |u−v|²/(1−|v|²), so a hyperbolic ball is a Euclidean ball with another centre. Boxes in
+// ball coordinates bound the order well: |u−box|² divided by the largest 1−|v|² in the box. Metric
+// trees would prune nothing here. The tree can also split on depth, as an extra axis.
 #pragma once
 
 #include <algorithm>
@@ -64,7 +64,7 @@ struct Tree {
                 sizeof out);
     return out;
   }
-  /// A row's coordinates, exactly.
+  /// Writes a row's exact coordinates to `out`.
   inline void point(std::int64_t row, double* out) const;
 };
 
@@ -98,8 +98,8 @@ template <class T>
   return 1.0 - square_of(point, dim);
 }
 
-/// The result does not depend on the number of threads. `points.wide` is not copied, and `owner`
-/// keeps it alive.
+/// Builds a tree, which does not depend on the number of threads. `points.wide` is not copied, and
+/// `owner` keeps it alive.
 [[nodiscard]] Tree build_tree(const TreePoints& points, std::shared_ptr<const void> owner = {});
 
 }  // namespace spiraltorch::search

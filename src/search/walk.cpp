@@ -9,7 +9,7 @@
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "search/walk.cpp"
 #include "hwy/foreach_target.h"
-// Highway's header follows foreach_target, which sets its target.
+// Highway's header must be included after foreach_target, which sets its target.
 #include "hwy/highway.h"
 
 HWY_BEFORE_NAMESPACE();
@@ -58,7 +58,7 @@ HWY_INLINE void pop(Walk& w) {
   heap[at] = item;
 }
 
-// The orders of a group or of boxes, and which of them pass.
+// The orders of a group of points or of boxes, and which of them pass the limit.
 struct Orders {
   alignas(64) float values[kGroup];
   std::uint32_t passed;

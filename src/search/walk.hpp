@@ -21,7 +21,7 @@ struct Walk {
   std::int32_t root = 0;
 
   const float* point = nullptr;  ///< the query, rounded to float32
-  /// Initial value of the sums of squares: minus a bound on rounding.
+  /// The initial value of the sums of squares: the negated bound on the rounding error.
   float start = 0;
   float limit = 0;         ///< candidates have at most this order
   std::int32_t skip = -1;  ///< a row that is left out
@@ -45,7 +45,8 @@ struct Walk {
 
   Seen* seen = nullptr;
   std::int64_t seen_count = 0, seen_room = 0;
-  /// The heap of unvisited children, each packed below its bound's bits.
+  /// The heap of unvisited children. Each entry has the bound in its high bits and the child in its
+  /// low bits.
   std::uint64_t* waiting = nullptr;
   std::int64_t waiting_count = 0, waiting_room = 0;
   void (*grow)(Walk& walk) = nullptr;  ///< enlarges `seen` and `waiting` to hold 16 more entries

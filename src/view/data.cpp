@@ -24,7 +24,7 @@
 namespace spiraltorch::detail {
 namespace {
 
-// Little-endian words in base64.
+// Encodes little-endian words in base64.
 struct Base64 {
   std::string bytes{};
   void put(std::uint32_t word, int bits = 32) {
@@ -40,7 +40,7 @@ std::string floats_of(const Numbers& numbers) {
   return out.finish();
 }
 
-// Points of the unit ball; for what lies elsewhere there is no disk.
+// Returns the points in the unit ball. Rejects a Euclidean embedding, which the disk cannot show.
 std::vector<double> unit_points(const HierarchyEmbedding& embedding) {
   const EmbeddingOptions& o = embedding.options();
   require(o.manifold != "euclidean", Errc::unsupported, "view",
@@ -49,8 +49,8 @@ std::vector<double> unit_points(const HierarchyEmbedding& embedding) {
   return embedding.unit_coordinates();
 }
 
-// Of each of the page's rows a parent, of a top its own row; then further parents as pairs.
-// `row_of` has the row of each node.
+// Writes one parent for each of the page's rows (a root is its own parent), and then any further
+// edges as pairs. `row_of` has the row of each node.
 void put_edges(Json& data, const Hierarchy& hierarchy, const std::vector<std::uint32_t>& row_of,
                std::size_t rows) {
   std::vector<std::uint32_t> up(rows);
@@ -59,7 +59,7 @@ void put_edges(Json& data, const Hierarchy& hierarchy, const std::vector<std::ui
   for (const Edge& e : hierarchy.edges()) {
     const std::uint32_t child = row_of[static_cast<std::size_t>(e.child)];
     const std::uint32_t parent = row_of[static_cast<std::size_t>(e.parent)];
-    if (up[child] == child) {  // also where the embedding has merged the two
+    if (up[child] == child) {  // also if the embedding merged the child with a parent
       up[child] = parent;
     } else if (child != parent) {
       further.put(child);
@@ -81,7 +81,8 @@ std::vector<double> lengths_of(const std::vector<double>& tangents, std::size_t 
   return out;
 }
 
-// Directions as parts of one in 24 bits: as exact as float32, and a quarter shorter.
+// Encodes unit directions in 24-bit fixed point, which is as accurate as float32 and a quarter
+// shorter.
 std::string directions_of(const std::vector<double>& tangents, const std::vector<double>& lengths,
                           std::size_t dim) {
   constexpr double kOne = 0x7FFFFF;
@@ -103,9 +104,9 @@ std::string doubles_of(const std::vector<double>& numbers) {
   return out.finish();
 }
 
-// What the page computes distances from. At the distance r from the centre a rounded direction
-// moves a point by about 1e-7 sinh r: beyond 0.01 the page gets the embedding's own coordinates
-// instead.
+// Writes the data from which the page computes distances. At distance r from the centre, rounding a
+// direction moves a point by about 1e-7 sinh r. If that exceeds 0.01, the page gets the embedding's
+// own coordinates instead.
 void put_distance_data(Json& data, const std::vector<double>& points,
                        const EmbeddingOptions& options, std::optional<std::size_t> centre) {
   constexpr double kFarthestRounded = 12.5;
@@ -139,13 +140,13 @@ std::vector<std::uint32_t> rows_of(const HierarchyEmbedding& embedding,
   return out;
 }
 
-// The hierarchy in the language of the options, if they have one.
+// Returns the hierarchy translated into the options' language, if they specify one.
 std::optional<Hierarchy> translation_of(const Hierarchy* hierarchy, const ViewOptions& options) {
   if (!options.language) return {};
   return hierarchy->with_language(*options.language);
 }
 
-// What people call the nodes: labels of the hierarchy, else of the embedding.
+// Returns each node's label, from the hierarchy if it has one, and otherwise from the embedding.
 std::vector<std::string> labels_of(const HierarchyEmbedding& embedding,
                                    const Hierarchy* hierarchy) {
   std::vector<std::string> out;
@@ -170,7 +171,8 @@ std::string note_of(std::int64_t dim, std::string_view centre, bool laid_out) {
               " are true; angles are the projection's.");
 }
 
-// What the page shows of nodes besides their labels. `shown` is an embedding or a hierarchy.
+// Writes the node attributes that the page shows besides labels. `shown` is an embedding or a
+// hierarchy.
 template <class Shown>
 void put_cells(Json& data, const ViewOptions& options, const std::vector<std::string>& names,
                const Shown& shown, const Hierarchy* hierarchy) {
@@ -226,7 +228,7 @@ Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options) 
             {"from", from},
             {"names", labels_of(embedding, translated ? &*translated : hierarchy)}};
   if (hierarchy != nullptr) put_edges(data, *hierarchy, rows, embedding.names().size());
-  if (laid_out && embedding.exact_nodes()) {  // most caps are small, so they would crowd the rim
+  if (laid_out && embedding.exact_nodes()) {  // small caps would crowd the boundary
     data.set("schematic", true);
     data.set("note",
              text("A constructed embedding in ", dim, " dimensions, laid out by its hierarchy. ",
@@ -243,7 +245,7 @@ Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options) 
 }
 
 Json view_data(const Hierarchy& hierarchy, const ViewOptions& options) {
-  (void)hierarchy.depth();  // refuses cycles, which have no top
+  (void)hierarchy.depth();  // rejects cycles, which have no root
   const auto translated = translation_of(&hierarchy, options);
   const Hierarchy& labelled = translated ? *translated : hierarchy;
   std::vector<std::string> names;

@@ -1,4 +1,4 @@
-// What a table says of a hierarchy's nodes besides their parents.
+// Reads node attributes, other than parents, from a table.
 #include "view/node_attributes.hpp"
 
 #include <algorithm>
@@ -37,7 +37,7 @@ namespace {
 // "Japan/Other", and the cells to the left complete the name.
 class CellNodes {
  public:
-  // `names` and `find` outlive it.
+  // `names` and `find` must outlive this object.
   CellNodes(const std::vector<std::string>& names, const FindNode& find) : find_(find) {
     for (const std::string_view name : names) {
       check_interrupt();
@@ -70,7 +70,8 @@ class CellNodes {
   std::unordered_set<std::string_view> ends_;  // what follows each '/' of the names
 };
 
-// Numbers of rows, ranks and counts may all be ids of nodes as well, so naming many is not enough.
+// Row numbers, ranks and counts may all look like node ids, so matching many nodes does not
+// identify the column.
 
 class KeyChooser {
  public:
@@ -98,8 +99,8 @@ class KeyChooser {
     for (const Edge& e : hierarchy->edges()) edges_.emplace(row(e.child), row(e.parent));
   }
 
-  // The column that says which node a record is about. `invalid_value` if none names a node; a
-  // warning if another one fits as well and names other nodes.
+  // Returns the column that identifies each record's node. Throws `invalid_value` if no column
+  // names a node, and warns if another column fits equally well but names other nodes.
   [[nodiscard]] std::size_t choose() const {
     require(most_ > 0, Errc::invalid_value, "view", "the table has no column with names of nodes");
     std::vector<std::pair<Evidence, std::size_t>> candidates;
@@ -125,12 +126,12 @@ class KeyChooser {
 
  private:
   struct Column {
-    std::vector<std::int64_t> nodes{};  // by record; -1: none
+    std::vector<std::int64_t> nodes{};  // each record's node, or -1
     std::size_t distinct = 0;
     std::ptrdiff_t hits = 0;
   };
-  // The strongest first: it is an end of the records' edges, its title says that it names nodes, it
-  // names many, it has a title.
+  // The evidence for a column, strongest first: it holds one end of the records' edges; its title
+  // suggests node names; the number of distinct nodes that it names; it has a title.
   using Evidence = std::tuple<bool, bool, std::size_t, bool>;
 
   [[nodiscard]] bool has_title(std::size_t c) const {
@@ -140,14 +141,14 @@ class KeyChooser {
     return has_title(c) ? text("'", shown(titles_[c]), "'") : text(c);
   }
 
-  // As `TableLayout::text` says it. The table may be another one, with other contents under that
-  // title.
+  // Whether the hierarchy was read with this column as the child, according to `TableLayout::text`.
+  // The cells are checked too, since this may be another table with the same title.
   [[nodiscard]] bool was_read_as_child(std::size_t c) const {
     return has_title(c) && read_as_.starts_with(text("child ", title(c), ',')) &&
            10 * columns_[c].hits >= 9 * most_hits_;
   }
 
-  // In nine records of ten that name a parent.
+  // Whether the two columns form an edge in at least 90% of the records that name a parent.
   [[nodiscard]] bool holds_edges(std::size_t child, std::size_t parent) const {
     const Column &below = columns_[child], &above = columns_[parent];
     if (edges_.empty() || above.hits == 0) return false;
@@ -172,8 +173,8 @@ class KeyChooser {
     return {is_end, names_nodes, columns_[c].distinct, has_title(c)};
   }
 
-  // What a record with a child and its parent says, it says of the child, whose children may be in
-  // a third column.
+  // Follows edges from a column down to the lowest child column. A record with a child and its
+  // parent describes the child, and a third column may hold that child's children.
   [[nodiscard]] std::size_t find_child_column(std::size_t column) const {
     for (std::size_t moves = 0, other = 0; moves < columns_.size(); ++moves, other = 0) {
       check_interrupt();
@@ -186,10 +187,10 @@ class KeyChooser {
 
   const std::vector<std::string>& titles_;
   std::vector<Column> columns_;
-  std::size_t most_ = 0;  // distinct nodes of a column
+  std::size_t most_ = 0;  // the most distinct nodes in any column
   std::ptrdiff_t most_hits_ = 0;
   std::string read_as_;
-  std::set<std::pair<std::int64_t, std::int64_t>> edges_;  // by the rows of the page
+  std::set<std::pair<std::int64_t, std::int64_t>> edges_;  // as pairs of the page's rows
 };
 
 struct ShownColumn {
@@ -206,7 +207,7 @@ std::unique_ptr<io::Table> open_rows(const ViewOptions& options) {
   return io::open_table("view", options.table, how);
 }
 
-// By name; where none has it, by number.
+// Finds a column by its title or, if no column has that title, by its index.
 std::size_t place_of(const std::string& column, const char* use,
                      const std::vector<std::string>& titles, std::size_t columns) {
   std::size_t number = 0;
@@ -217,7 +218,7 @@ std::size_t place_of(const std::string& column, const char* use,
   return io::ColumnLookup{"view", titles, columns}.find(use, column);
 }
 
-// As people write numbers: "1,250.50", "1.250,50 €".
+// Parses a formatted number, such as "1,250.50" or "1.250,50 €".
 std::optional<double> number_in(std::string_view cell, io::Decimal decimal) {
   auto number = io::number_of(cell, decimal.mark);
   if (!number) number = io::amount_of(cell, decimal);
@@ -229,9 +230,10 @@ io::Decimal decimal_in(io::TableHead& sample, const ShownColumn& column) {
   return io::decimal_of(sample, {&column.place, 1});
 }
 
-// Where a column holds numbers alone, the page shows steps and reads them as JavaScript does.
+// Rewrites a column that holds only numbers in plain notation, because the page parses them in
+// JavaScript to sort them into colour bins.
 void write_plainly(ShownColumn& column, io::Decimal decimal) {
-  constexpr std::size_t kKinds = 8;  // up to which there are no steps, see page/kinds.js
+  constexpr std::size_t kKinds = 8;  // up to this many values are not binned; see page/kinds.js
   std::vector<std::string> plain(column.cells.size());
   std::unordered_set<double> values;
   for (std::size_t i = 0; i < plain.size(); ++i) {
@@ -290,7 +292,7 @@ Json view_cells(const ViewOptions& options, const std::vector<std::string>& name
   }
   const CellNodes nodes(names, find);
   const std::size_t key = KeyChooser(sample, titled, nodes, hierarchy).choose();
-  std::vector<bool> known(names.size());  // of several records of a node the first counts
+  std::vector<bool> known(names.size());  // if a node has several records, the first is used
   const auto take = [&](const io::Table& record) {
     const std::int64_t node =
         nodes.node([&](std::size_t c) { return io::trimmed(record.text(c)); }, key);

@@ -19,11 +19,12 @@
 #include "view/data.hpp"
 #include "view/page.hpp"
 
-// The page's parts stand in src/view/page; here they are filled.
+// Fills in the page template, whose parts are in src/view/page.
 namespace spiraltorch {
 namespace {
 
-// JSON inside a script element: "<" never stands there as itself, so no name can end the element.
+// Serialises JSON for a script element. "<" is always escaped, so that no name can close the
+// element.
 std::string script_json(const Json& data) {
   const std::string plain = data.dump({.sorted = true, .repair = true});
   std::string out;
@@ -38,10 +39,10 @@ std::string script_json(const Json& data) {
   return out;
 }
 
-// A page's texts, in the order in which they stand there.
+// The texts that fill a page, in document order.
 struct Page {
   std::string heading, data;
-  bool has_images = false;  // which the browser may load then
+  bool has_images = false;  // if set, the browser is allowed to load images
 
   [[nodiscard]] std::vector<std::string_view> parts() const {
     std::vector<std::string_view> out{view_page::kTop};
@@ -62,7 +63,7 @@ Page page_of(Json data, const std::string& title, const ViewOptions& options) {
   return {detail::escape_xml(title), script_json(data), options.columns.image.has_value()};
 }
 
-// What two embeddings differ in, for their titles: "dim 2, objective focused".
+// Lists the options in which two embeddings differ, for their titles: "dim 2, objective focused".
 std::string told_apart(const HierarchyEmbedding& one, const HierarchyEmbedding& other) {
   const EmbeddingOptions &a = one.options(), &b = other.options();
   std::string out;
@@ -80,7 +81,7 @@ std::string told_apart(const HierarchyEmbedding& one, const HierarchyEmbedding& 
 
 Page page_of(const HierarchyEmbedding& given, const ViewOptions& options,
              const std::optional<std::string>& default_title) {
-  const HierarchyEmbedding embedding(given);  // as it is now, whoever trains it meanwhile
+  const HierarchyEmbedding embedding(given);  // a snapshot, since another thread may train it
   require(embedding.is_fitted(), Errc::empty_input, "view",
           "the embedding is not fitted: call fit or load first");
   const std::string title = options.title.value_or(default_title.value_or(

@@ -25,8 +25,8 @@ namespace {
 constexpr const char* kCompare = "compare_settings";
 constexpr std::uint64_t kSampleBlocks = std::uint64_t{3} << 60;  // evaluate draws from 2 << 60 on
 
-// Samples random non-root nodes with all their ancestors, up to `most`. It stops at the first that
-// does not fit, unless half of the room is still free.
+// Samples random non-root nodes with all their ancestors, up to `most` nodes. Sampling stops at the
+// first node that does not fit, unless the sample is still half empty.
 std::set<std::int32_t> sample_nodes(const Hierarchy& hierarchy, std::int64_t most,
                                     std::uint64_t seed) {
   const NodeGraph& graph = acyclic_graph_of(kCompare, hierarchy);
@@ -72,12 +72,12 @@ EmbeddingOptions apply_setting(EmbeddingOptions model, const ComparedSetting& se
   model.method = setting.method;
   model.dim = setting.dim;
   model.objective = constructs(model) ? with_goal(model).objective : setting.objective;
-  model.method = EmbeddingMethod::train;  // which also keeps the warnings of "auto" quiet
+  model.method = EmbeddingMethod::train;  // this also suppresses the warnings of "auto"
   return model;
 }
 
-// Whether a setting with fewer dimensions has left the default method nothing to gain. The first
-// setting always gets one to be compared with.
+// Whether to skip a setting because the default method was already nearly exact in fewer
+// dimensions. The first setting is always compared with at least one other.
 bool is_needless(const ComparedSetting& setting, const std::vector<ComparedSetting>& measured) {
   constexpr double kNearlyExactMap = 0.995;
   return setting.method == EmbeddingMethod::automatic && measured.size() > 1 &&
@@ -103,7 +103,7 @@ SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& m
   for (std::size_t i = 0; i < settings.size(); ++i) {
     if (is_needless(settings[i], out.settings)) continue;
     bool goes_on = true;
-    // Reports the epochs of all trainings as one progress.
+    // Reports the epochs of all training runs as one progress count.
     const auto on_epoch = [&](EmbeddingProgress p) {
       if (!progress) return true;
       const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - began;

@@ -29,12 +29,12 @@
 namespace spiraltorch {
 namespace {
 
-// held in memory, and evaluated by default: 6,325 nodes
+// The most pairs held in memory and evaluated by default: all pairs of 6,325 nodes.
 constexpr std::int64_t kMaxPairs = 20'000'000;
 constexpr std::uint64_t kBlocks = std::uint64_t{7} << 60;  // refinement.cpp draws from 6 << 60 on
 constexpr float kNone = -1.0F;                             // marks a pair without a path
 
-// All nodes, beginning with a random sample of `sample`.
+// Returns all nodes, with a random sample of size `sample` first.
 std::vector<std::int32_t> shuffle_prefix(std::int64_t nodes, std::int64_t sample,
                                          std::uint64_t seed) {
   std::vector<std::int32_t> out(at(nodes));
@@ -113,8 +113,8 @@ struct Bin {
 };
 constexpr std::uint32_t kBins = 1U << 16U;
 
-// The bin in which the cumulative sum of ratios passes `rest`. The earlier bins are subtracted from
-// `rest`.
+// Finds the bin in which the cumulative sum of ratios passes `rest`, and subtracts the earlier bins
+// from `rest`.
 std::uint32_t find_median_bin(std::span<const Bin> bins, double& rest) {
   std::uint32_t found = 0;
   for (std::uint32_t i = 0; i < kBins; ++i) {
@@ -133,8 +133,8 @@ double deviation(std::span<const Bin> bins, double scale) {
   return sum;
 }
 
-// The deviation is least where the scale is the median of the ratios, each counted by its size. One
-// walk finds the upper half of that median's bits, and a second one the lower half.
+// The deviation is smallest when the scale is the median of the ratios, each weighted by its value.
+// One pass finds the upper 16 bits of that median, and a second pass the lower 16.
 DistanceEvaluation summarise(Ratios& ratios) {
   DistanceEvaluation out;
   std::vector<Bin> coarse(kBins), fine(kBins);
@@ -177,7 +177,8 @@ DistanceEvaluation measure_distortion(const PointTable& table, const EmbeddedNod
     return measure_distortion(table, nodes, joined_by(hierarchy, rows, nodes.names), sample, seed);
   }
   const std::int64_t count = hierarchy.size();
-  const std::int64_t all = std::max<std::int64_t>(1, count - 1);  // the last one has no pair left
+  // the last node has no later node to pair with
+  const std::int64_t all = std::max<std::int64_t>(1, count - 1);
   const bool few = all <= 2 * kMaxPairs / count;
   const std::int64_t from =
       std::min(all, sample.value_or(few ? all : std::max<std::int64_t>(1, kMaxPairs / count)));

@@ -38,7 +38,7 @@ void keep_least(std::vector<Item>& items, std::int64_t most, const Key& key) {
 
 std::vector<ReportedNode> worst_nodes(const HierarchyEmbedding& embedding, const NodeRanks& ranks,
                                       std::int64_t most) {
-  std::vector<std::int32_t> rows;  // without those whose ancestors are ranked perfectly
+  std::vector<std::int32_t> rows;  // omits nodes whose ancestors are ranked perfectly
   const auto nodes = static_cast<std::int32_t>(ranks.sums.size());
   for (std::int32_t row = 0; row < nodes; ++row) {
     if (ranks.sums[at(row)] > ranks.links.size(row)) rows.push_back(row);
@@ -114,7 +114,7 @@ std::vector<ReportedBranch> worst_branches(const HierarchyEmbedding& embedding,
   return out;
 }
 
-// Compares the answers of `ancestors` with the links that were ranked.
+// Returns the F1 score of the predictions of `ancestors` against the links that were ranked.
 double ancestors_f1(const HierarchyEmbedding& embedding, const EmbeddedNodes& nodes,
                     const NodeRows& links, std::uint64_t seed) {
   std::vector<std::int32_t> rows = linked_nodes(links);

@@ -22,11 +22,12 @@
 #include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 
-// Reconstruction and link prediction: ranks by kernel, figures from them.
+// Evaluates reconstruction and link prediction: a kernel computes the ranks, and the metrics are
+// derived from them.
 namespace spiraltorch {
 namespace {
 
-// The rows of a hierarchy's nodes under the ids that they have here, sorted.
+// Maps the rows of a hierarchy's nodes to the given ids, and sorts them.
 NodeRows renamed(const NodeRows& rows, const std::vector<std::int64_t>& ids, std::int64_t nodes) {
   const auto id = [&](std::int32_t i) { return ids[static_cast<std::size_t>(i)]; };
   NodeRows out{std::vector<std::int64_t>(static_cast<std::size_t>(nodes) + 1, 0),
@@ -47,8 +48,8 @@ NodeRows renamed(const NodeRows& rows, const std::vector<std::int64_t>& ids, std
   return out;
 }
 
-// Ranks the linked nodes of each. `known` ones are left out of a node's ranking. The kernel reads
-// both lists from one array, their offsets as two rows.
+// Ranks each node's linked nodes, leaving its `known` nodes out of the ranking. The kernel reads
+// both lists from one array, with their offsets as two rows.
 NodeRanks rank(const KernelOperand& table, NodeRows links, const NodeRows* known,
                std::vector<std::int64_t> depths) {
   const DeviceId device = table.buffer->device();
@@ -79,7 +80,7 @@ NodeRanks rank(const KernelOperand& table, NodeRows links, const NodeRows* known
   return ranked;
 }
 
-// Peers take the nodes in turn.
+// Distributes the nodes to the peers in round-robin order.
 NodeRanks rank_among(const Peers& peers, const KernelOperand& table, NodeRows links,
                      std::vector<std::int64_t> depths) {
   const std::vector<std::int32_t> nodes = linked_nodes(links);
@@ -101,8 +102,8 @@ NodeRanks rank_among(const Peers& peers, const KernelOperand& table, NodeRows li
   return out;
 }
 
-// Longest path from a node without ancestors to each node, along the links of both; a node of a
-// cycle, or below one, is never reached and stays -1.
+// Returns the length of the longest path from a root to each node, along the links of `a` and `b`.
+// A node in or below a cycle is never reached and gets -1.
 std::vector<std::int64_t> depths_along(const NodeRows& a, const NodeRows& b) {
   NodeRows parents{{0}, {}};
   for (std::int32_t node = 0; node + 1 < std::ssize(a.offsets); ++node) {
@@ -127,7 +128,7 @@ EmbeddingEvaluation evaluated(const PointTable& places, const EmbeddedNodes& nod
   return rank_ancestors("evaluate", places, hierarchy, rows, sample, seed, ranked).figures();
 }
 
-// Scores of edges that the embedding has seen say nothing about prediction.
+// Warns if test edges were trained on, since their scores do not measure prediction.
 void warn_of_leakage(const EmbeddedNodes& nodes, const Hierarchy& fitted, const Hierarchy& test) {
   const std::vector<std::int64_t> fitted_rows = rows_in(nodes, fitted);
   const std::vector<std::int64_t> test_rows = rows_in(nodes, test);
@@ -345,7 +346,7 @@ EmbeddingEvaluation HierarchyEmbedding::evaluate_links(const Hierarchy& train,
         "them by the other pairs. Training with the goal 'links' gives those a better mean rank");
   }
   EmbeddingEvaluation result = links_evaluated(places(now, false), *now->nodes, train, test);
-  // Edges that `test` shares with `train` itself have been refused.
+  // Edges that `test` shares with `train` itself have already been rejected.
   if (now->hierarchy && now->hierarchy.get() != &train)
     warn_of_leakage(*now->nodes, *now->hierarchy, test);
   return result;

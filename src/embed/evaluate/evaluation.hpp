@@ -16,15 +16,16 @@
 
 namespace spiraltorch {
 
-/// The embedding's row for each node of a hierarchy; `out_of_range` for a node that it lacks.
+/// Returns the embedding's row for each node of a hierarchy. Throws `out_of_range` for a missing
+/// node.
 [[nodiscard]] std::vector<std::int64_t> rows_in(const EmbeddedNodes& nodes,
                                                 const Hierarchy& hierarchy);
 
 /// Throws `invalid_value` for a sample size below 1.
 void check_sample(std::optional<std::int64_t> sample);
-/// The nodes that have links, ascending.
+/// Returns the nodes that have links, in ascending order.
 [[nodiscard]] std::vector<std::int32_t> linked_nodes(const NodeRows& links);
-/// The links of these nodes alone, which ascend.
+/// Returns only the links of `nodes`, which must be in ascending order.
 [[nodiscard]] NodeRows links_of(const NodeRows& links, const std::vector<std::int32_t>& nodes);
 /// Step i of a Fisher-Yates shuffle, which draws from the Philox block `first_block` + i.
 void shuffle_step(std::vector<std::int32_t>& nodes, std::size_t i, std::uint64_t seed,
@@ -55,15 +56,15 @@ struct NodeRanks {
   std::vector<std::int64_t> depths;  ///< longest path from a root
   bool sampled = false;
 
-  /// Means over pairs and over nodes, whole and by depth.
+  /// Returns the means over pairs and over nodes, in total and by depth.
   [[nodiscard]] EmbeddingEvaluation figures() const;
 };
 
 /// Which relatives of a node are ranked.
 enum class Ranked : std::uint8_t { ancestors, parents };
 
-/// Ranks each node's ancestors, as `HierarchyEmbedding::evaluate` does, or its parents. `rows`:
-/// where the hierarchy's nodes are in the embedding, all different.
+/// Ranks each node's ancestors, as `HierarchyEmbedding::evaluate` does, or its parents. `rows`
+/// holds the embedding's row for each node of the hierarchy, without duplicates.
 [[nodiscard]] NodeRanks rank_ancestors(std::string_view op, const PointTable& points,
                                        const Hierarchy& hierarchy,
                                        const std::vector<std::int64_t>& rows,

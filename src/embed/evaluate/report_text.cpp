@@ -61,8 +61,8 @@ std::string describe_gain(const ComparedSetting& first, const ComparedSetting& o
   return other.map < first.map - kNotableMap ? rank + ", but MAP as well, " + map : rank;
 }
 
-// Describes the gain from more dimensions. Nothing if none were tried, and empty if they do not
-// help.
+// Describes the gain from more dimensions. Returns nullopt if none were tried, and an empty string
+// if they do not help.
 std::optional<std::string> describe_dim_gain(std::span<const ComparedSetting> settings) {
   const ComparedSetting& first = settings.front();
   std::vector<ComparedSetting> more;

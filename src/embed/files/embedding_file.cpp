@@ -25,12 +25,12 @@ namespace spiraltorch {
 namespace {
 
 constexpr const char* kFormat = "spiraltorch.embedding/2";
-// of version 0.1, which trained in batches
+// The format of version 0.1, which trained in batches.
 constexpr const char* kBatchFormat = "spiraltorch.embedding/1";
 constexpr const char* kEdgesChecksum = "edges_checksum";
 constexpr const char* kByTiles = "by_tiles";
-constexpr const char* kInexactNodes = "inexact_nodes";  // only of constructed points
-constexpr const char* kCounts = "ancestor_counts";      // not of exact ones
+constexpr const char* kInexactNodes = "inexact_nodes";  // stored only for constructed points
+constexpr const char* kCounts = "ancestor_counts";      // not stored for exact constructions
 
 // Whether the tensor "vectors" is the table in the unit ball itself.
 bool is_unit(const EmbeddingOptions& o) { return o.manifold == "poincare" && o.curvature == -1.0; }
@@ -151,7 +151,7 @@ void HierarchyEmbedding::save(const std::string& path, bool index) const {
 void HierarchyEmbedding::save(const std::string& path, const EmbeddingSaveOptions& options) const {
   const State now = options.index ? finite("save") : fitted("save");
   Contents all = contents(now);
-  // Without the report, equal hierarchies give equal files, from whatever they were read.
+  // Omit the report, so that equal hierarchies give equal files whatever their source.
   if (options.hierarchy) all.put_hierarchy(false);
   std::shared_ptr<const search::Tree> tree;
   if (options.index) {
@@ -239,7 +239,7 @@ HierarchyEmbedding HierarchyEmbedding::read(const SafetensorsFile& file, const s
     const std::int64_t rows = std::ssize(state->nodes->names), cols = out.options_.dim;
     std::vector<float> values;
     std::vector<double> wide;
-    if (out.options_.dtype == "float64") {  // its float32 copy may be rounded out of the ball
+    if (out.options_.dtype == "float64") {  // rounding may put the float32 copy outside the ball
       wide = values_of<double>(stored.entry<double>("wide_vectors", cols, rows));
       check_inside(wide, cols, stored);
       values = rounded_points(wide, cols);

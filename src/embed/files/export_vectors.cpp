@@ -1,8 +1,8 @@
-// Points for vector databases. A hyperbolic ball about u is a Euclidean one about u/(1+t), t the
-// order |u−v|²/(1−|v|²) on its surface: so with the order that the k-th neighbour usually has, L2
-// ranks the neighbours first. Where all points lie about as deep, that order varies, and inner
-// products of the hyperboloid, −cosh of the distance, do better: they lose their digits only far
-// out.
+// Exports points for vector databases. A hyperbolic ball about u is a Euclidean ball about u/(1+t),
+// where t is the order |u−v|²/(1−|v|²) on its surface. With t set to the typical order of the k-th
+// neighbour, L2 distance therefore ranks the neighbours first. If all points have similar radii,
+// that order varies, and inner products on the hyperboloid (−cosh of the distance) do better. They
+// lose precision only far from the origin.
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -34,7 +34,7 @@ constexpr std::int64_t kMinQueries = 20, kMaxQueries = 200;  // sample queries f
 constexpr double kSameDepth = 1.0;  // spread of the radii in the ball of curvature −1
 
 struct UnitPoints {
-  std::vector<double> points;  // of the unit ball, row by row
+  std::vector<double> points;  // in the unit ball, row-major
   std::int64_t dim;
   [[nodiscard]] std::int64_t count() const { return std::ssize(points) / dim; }
   [[nodiscard]] std::span<const double> row(std::int64_t i) const {
@@ -86,7 +86,7 @@ struct Sample {
 };
 
 Sample sample_queries(const HierarchyEmbedding& embedding, const UnitPoints& unit) {
-  constexpr std::int64_t kCompared = 20'000'000;  // vectors
+  constexpr std::int64_t kCompared = 20'000'000;  // the budget of vector comparisons
   const std::int64_t count = unit.count();
   const std::int64_t queries =
       std::min(count, std::clamp(kCompared / count, kMinQueries, kMaxQueries));
@@ -275,7 +275,7 @@ VectorGuide export_vectors(const HierarchyEmbedding& embedding, const std::strin
         "[export_vectors] float32 vectors cannot hold the exact caps of a float64 embedding: "
         "construct it in float32, or use export_table");
   }
-  // The test for an ancestor needs the ball's coordinates.
+  // The ancestor test needs coordinates in the ball.
   const bool inner = !now.exact_nodes() && is_one_shell(unit);
   VectorGuide guide{.engine = engine,
                     .metric = inner ? "ip" : "l2",

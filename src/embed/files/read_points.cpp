@@ -35,7 +35,7 @@ namespace spiraltorch {
 namespace {
 
 constexpr const char* kRead = "read_points";
-constexpr std::size_t kLongest = std::size_t{1} << 24;  // bytes of a line
+constexpr std::size_t kLongest = std::size_t{1} << 24;  // the most bytes in a line
 
 struct NamedRows {
   std::vector<std::string> names;
@@ -59,8 +59,8 @@ std::vector<double> numbers_of(const SafetensorsEntry& entry) {
   return out;
 }
 
-// Finds the space of a matrix without a record in the curvature that is stored beside it. The
-// layers for PyTorch do not store the model, but no point of the hyperboloid lies inside the ball.
+// Infers the space of a matrix that has no recorded space from the curvature stored beside it. The
+// PyTorch layers do not store the model, but no point of the hyperboloid lies inside the ball.
 detail::KnownSpace space_beside(const SafetensorsFile& file, const std::string& name,
                                 double first_coordinate, bool is_stated) {
   const std::string own = name.substr(0, name.rfind('.') + 1) + "manifold.";
@@ -88,7 +88,7 @@ detail::KnownSpace space_beside(const SafetensorsFile& file, const std::string& 
 }
 
 // Reads the file's matrix. If there are several, it takes the one with a usual name for points, or
-// else the only one of several points that has a recorded space.
+// else the only matrix that has several points and a recorded space.
 NamedRows read_tensors(const SafetensorsFile& file, const std::string& path, bool is_stated) {
   std::vector<const SafetensorsEntry*> tables;
   std::vector<std::string> called;
@@ -198,7 +198,7 @@ NamedRows read_lines(const std::string& path) {
   return out;
 }
 
-// Takes a record of a table: its name, a label if `first` is 2, and its coordinates.
+// Appends a table's record: its name, a label if `first` is 2, and its coordinates.
 void append_record(const io::Table& table, std::size_t first, std::size_t cells, NamedRows& into) {
   if (table.size() != cells || cells <= first) {
     table.refuse(text(table.size(), " cells"),
@@ -214,7 +214,8 @@ void append_record(const io::Table& table, std::size_t first, std::size_t cells,
   into.may_lack_names = into.may_lack_names && !table.quoted(0);
 }
 
-// pandas numbers the columns of an array from 0. A point may have these coordinates as well.
+// Warns of an ambiguous first row: pandas numbers an array's columns from 0, but a point may have
+// these coordinates too.
 void warn_of_numbered_header(const io::Table& table) {
   const std::size_t first = table.text(0) == "0" ? 0 : 1;
   if (table.size() < first + 2) return;
@@ -232,7 +233,7 @@ NamedRows read_table(const std::string& path, char delimiter) {
   options.delimiter = delimiter;
   options.comment = "";
   options.longest = kLongest;
-  // Not `open_table`, which would take a first name such as "<a>" for the mark of another format.
+  // Avoid `open_table`, which would mistake a first name such as "<a>" for another format.
   io::CsvTable table({kRead,
                       path,
                       io::decoded(kRead, path, io::open_bytes(kRead, path), {}),
@@ -257,7 +258,7 @@ NamedRows read_table(const std::string& path, char delimiter) {
   return out;
 }
 
-// The delimiter of a table with this head; 0 for space-separated lines.
+// Detects a table's delimiter from the start of the file. Returns 0 for space-separated lines.
 char delimiter_of(std::string_view head, const std::string& path) {
   const std::string_view line = io::trimmed(head.substr(0, head.find_first_of("\r\n")));
   if (line.starts_with("id\tx0") || line.starts_with("id\tlabel\t")) return '\t';
@@ -281,8 +282,8 @@ bool fit_in_space(const search::PointRows& points, const PointSpace& space) {
   return true;
 }
 
-// A first column of numbers holds names if they are distinct whole numbers, or may be codes such as
-// "1.2". Else it is the first coordinate, as in what numpy.savetxt writes.
+// Decides whether a numeric first column holds names. It does if the values are distinct integers
+// or may be codes such as "1.2". Otherwise it is the first coordinate, as numpy.savetxt writes it.
 void detect_first_column(NamedRows& read, bool has_names, const PointSpace& space) {
   const auto all_made_of = [&](const char* characters) {
     return std::ranges::all_of(read.names, [&](const std::string& name) {
@@ -325,7 +326,7 @@ HierarchyEmbedding with_labels(const HierarchyEmbedding& points, std::vector<std
   return EmbeddingState::embedding(points.options(), std::move(state));
 }
 
-// An embedding's own file keeps its space, whatever is stated.
+// A file saved by an embedding keeps its stored space, whatever the caller specifies.
 HierarchyEmbedding with_names(HierarchyEmbedding own, std::vector<std::string> names,
                               const detail::StatedSpace& stated) {
   const PointSpace space{own.options().manifold, own.options().curvature};

@@ -38,7 +38,7 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kMaxSampled = 2048;  // sampled from the moving nodes, and from all nodes
+constexpr std::int64_t kMaxSampled = 2048;  // each from the moving nodes and from all nodes
 
 // Adds an evenly spaced sample of at most kMaxSampled nodes.
 void add_sample(const std::vector<std::int32_t>& nodes, std::set<std::int32_t>& chosen) {
@@ -108,7 +108,7 @@ NodeRows links_of(std::string_view op, const Hierarchy& hierarchy, bool closure)
   return closure ? ancestors_of(op, hierarchy) : TrainingLinks(op, hierarchy, false).links;
 }
 
-// The whole hierarchy, given only its new edges.
+// Builds the whole hierarchy when only the new edges are given.
 Hierarchy with_new_edges(const EmbeddingState& former, const Hierarchy& more,
                          const ExtendOptions& options) {
   if (!former.hierarchy && options.refine != "none") {
@@ -195,8 +195,8 @@ std::vector<std::int32_t> improve(grow::GrowingTable& rows,
   return moved;
 }
 
-// The table after the last pass that helped. Moves rely on an estimate of other nodes' losses,
-// which fails if most ranks are bad.
+// Refines the table, and returns it as of the last pass that improved its score. A pass can do harm
+// because moves rely on an estimate of other nodes' losses, which fails if most ranks are bad.
 EmbeddingTable refine_table(grow::GrowingTable& rows, const std::vector<std::int32_t>& nodes,
                             std::int64_t passes, const Precision& precision) {
   EmbeddingTable best = rows.table();
@@ -246,7 +246,7 @@ void reuse_index(const EmbeddingState& former, const Ids& before, EmbeddingState
   }
 }
 
-// The names with one more appended. They are shared with the grown hierarchy, if there is one.
+// Returns the names with one appended. They are shared with the grown hierarchy, if there is one.
 std::shared_ptr<const EmbeddedNodes> with_name(const EmbeddedNodes& nodes, const std::string& name,
                                                const Hierarchy* grown) {
   if (grown != nullptr) {
@@ -257,7 +257,8 @@ std::shared_ptr<const EmbeddedNodes> with_name(const EmbeddedNodes& nodes, const
   return std::make_shared<EmbeddedNodes>(nodes, all);
 }
 
-// The links without a hierarchy: only the last node has any, to these parents and children.
+// Builds the links when there is no hierarchy: only the last node is linked, to these parents and
+// children.
 NodeRows direct_links(std::int64_t nodes, const Ids& parents, const Ids& children) {
   NodeRows out{Ids(at(nodes) + 1, 0), {}};
   for (const std::int64_t c : children) out.offsets[at(c) + 1] = 1;
@@ -293,7 +294,7 @@ void check_no_cycle(std::string_view op, const Hierarchy& hierarchy, const Ids& 
 // A node that is being added, with its links.
 struct NewNode {
   Ids parents, children;
-  // including the new node; null if the embedding has none
+  // The hierarchy including the new node; null if the embedding has none.
   std::shared_ptr<const Hierarchy> hierarchy;
   NodeRows links;
 
@@ -339,7 +340,8 @@ struct NewNode {
   }
 };
 
-// Without a hierarchy, new nodes follow the former ones, and their numbers are unknown.
+// Returns the ancestor counts after growth. Without a hierarchy, new nodes come after the former
+// ones and have no count.
 AncestorCounts counts_after(const EmbeddingState& former, const EmbeddingState& next,
                             const EmbeddingOptions& options) {
   if (next.inexact_nodes == 0) return nullptr;
@@ -395,8 +397,8 @@ struct Extension {
                               Precision(whole, links, model, nodes));
   }
 
-  // A leaf that gets children needs a larger cap, and the descendants of a new node a place in its
-  // cap.
+  // Marks more nodes for placement: a leaf that gets children needs a larger cap, and the
+  // descendants of a new node must move into that node's cap.
   void release_neighbours(Ids& retained) const {
     const NodeRows below = transpose(links);
     const auto is_new = [&](std::int32_t node) { return retained[at(node)] < 0; };
@@ -458,7 +460,7 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
   former->inexact_nodes ? extension.place_in_caps(std::move(retained), next)
                         : extension.place_by_ranks(retained, next);
   if (*next.nodes == *former->nodes) next.nodes = former->nodes;
-  // The new edges alone would be a wrong hierarchy to store.
+  // Do not store the new edges alone, since they are not the whole hierarchy.
   if (!options.add || former->hierarchy) next.hierarchy = std::make_shared<const Hierarchy>(whole);
   next.counts = counts_after(*former, next, options_);
   check_finite(kOp, next);

@@ -18,12 +18,12 @@ namespace spiraltorch::grow {
 // A dynamic spatial index for the range queries of `FixedPoints`. It returns candidates, which the
 // caller checks exactly.
 
-/// k-d trees over the fixed points of the ball, which follow them as they come and move.
+/// k-d trees over the fixed points of the ball, updated as points are added and moved.
 ///
-/// The order of v from x is below t where |x−v|² < gap(x)·t·gap(v). So a box that knows the largest
-/// gap(v) and reach(v)·gap(v) of its points rules out both kinds that `FixedPoints::find_within`
-/// looks for. Points with gaps of one magnitude share a tree: one general node would spoil a box of
-/// leaves.
+/// With gap(x) = 1 − |x|², the order of v from x is below t if |x−v|² < gap(x)·t·gap(v). Each box
+/// stores the largest gap(v) and reach(v)·gap(v) of its points, so it can be pruned for both
+/// conditions of `FixedPoints::find_within`. Points with gaps of similar magnitude share a tree,
+/// because one node near the origin would loosen the bounds of a box of leaves.
 class RangeIndex {
  public:
   /// The owner's arrays, by node. Their values change, their addresses do not.
@@ -38,7 +38,8 @@ class RangeIndex {
   void put(std::int32_t node);
   /// Updates the bounds after a node's reach has changed. Bounds only grow.
   void widen(std::int32_t node);
-  /// Appends at least the nodes of `FixedPoints::find_within`, and perhaps some without a point.
+  /// Appends a superset of the result of `FixedPoints::find_within`. It may include nodes without a
+  /// point.
   void candidates(std::span<const double> x, double gap, double limit, double reaches,
                   std::vector<std::int32_t>& out) const;
 
@@ -46,7 +47,7 @@ class RangeIndex {
   struct Box {
     double gap = 0.0, range = 0.0;  // the largest gap, and reach times gap
     std::int32_t parent = -1;
-    std::int32_t low = -1;  // the first of two children; a leaf has none
+    std::int32_t low = -1;  // the first of two children; -1 for a leaf
     std::size_t axis = 0;
     double cut = 0.0;
     std::vector<std::int32_t> nodes{};  // the nodes of a leaf box
@@ -64,10 +65,10 @@ class RangeIndex {
   std::size_t dim_;
   std::vector<Box> boxes_;          // the roots come first
   std::vector<double> bounds_;      // by box: the least of each coordinate, then the greatest
-  std::vector<std::int32_t> leaf_;  // by node; -1: none
+  std::vector<std::int32_t> leaf_;  // each node's leaf box, or -1
 };
 
-/// A point of the unit ball, or of flat space, with its gap 1 − |x|², 1 in flat space.
+/// A point of the unit ball with its gap 1 − |x|², or a Euclidean point with the gap 1.
 struct Point {
   std::vector<double> x;
   double gap = 1.0;
@@ -75,7 +76,7 @@ struct Point {
 
 /// The points that stay fixed while another node is placed. The "order" of two points, q =
 /// |u−v|²/(gap(u)·gap(v)), is a monotone proxy for their distance, which in the ball is 2 asinh √q.
-class FixedPoints : NonCopyable {  // its index points to it
+class FixedPoints : NonCopyable {  // its index holds pointers into it
  public:
   /// Larger than the order of any two points.
   static constexpr double kInfiniteOrder = 1e150;
@@ -106,8 +107,8 @@ class FixedPoints : NonCopyable {  // its index points to it
 
   [[nodiscard]] Point point(std::int64_t node) const;
   [[nodiscard]] Point make_point(std::vector<double> x) const;
-  /// The nodes whose order from a point is below `limit`, or below `reaches` times their reach, in
-  /// ascending order. `orders` is by node, and is set for these.
+  /// Finds the nodes whose order from a point is below `limit`, or below `reaches` times their
+  /// reach, in ascending order. Sets their entries of `orders`, which is indexed by node.
   void find_within(const Point& from, double limit, double reaches,
                    std::vector<std::int32_t>& nodes, std::vector<double>& orders) const;
   /// Builds a spatial index, so that `find_within` no longer scans all nodes. Its results are
@@ -137,7 +138,7 @@ class FixedPoints : NonCopyable {  // its index points to it
   }
   /// The point at this distance from x along a unit vector, clipped to the largest norm.
   [[nodiscard]] Point exp_map(const Point& x, std::span<const double> along, double length) const;
-  /// Points lie no farther out than this norm.
+  /// Sets the largest norm that a point may have.
   void set_max_norm(double norm) noexcept { max_norm_ = norm; }
 
  private:
@@ -149,7 +150,7 @@ class FixedPoints : NonCopyable {  // its index points to it
   bool flat_;
   double max_norm_;
   std::vector<double> rows_;     // coordinates, row-major
-  std::vector<double> tiles_;    // the same, column-major in tiles of kTile nodes
+  std::vector<double> tiles_;    // coordinates, column-major in tiles of kTile nodes
   std::vector<double> inverse_;  // 1/gap by node; huge without a point
   std::vector<double> reaches_;
   std::vector<char> is_placed_;

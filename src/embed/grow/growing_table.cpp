@@ -91,7 +91,7 @@ void GrowingTable::put(std::int64_t node, std::vector<double> x) {
   fixed_.update_reaches(below_.row(id));
 }
 
-// Computes the median norm of nodes for each power of two of descendants.
+// Computes the median norm of nodes, grouped by their number of descendants in powers of two.
 void GrowingTable::measure_sizes() {
   std::array<std::vector<double>, 32> norms;
   for (std::int32_t node = 0; node < fixed_.size(); ++node) {
@@ -118,8 +118,8 @@ void GrowingTable::count_search() {
   if (++searches_ == kSearchesBeforeIndex) fixed_.build_index();
 }
 
-// A node whose descendants are not yet placed stays as near the origin as others with so many, to
-// leave them room.
+// If a node's descendants are not yet placed, its norm is limited to the median of nodes with as
+// many descendants, to leave room for them.
 void GrowingTable::place(std::int64_t node) {
   count_search();
   const auto below = below_.row(static_cast<std::int32_t>(node));

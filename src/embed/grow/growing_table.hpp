@@ -20,14 +20,14 @@ namespace spiraltorch::grow {
 /// and the others are placed here.
 class GrowingTable {
  public:
-  /// `before`: for each new row the former one whose point it keeps, or −1. `links`: each new
-  /// node's ancestors, or parents, sorted.
+  /// `before` gives, for each new row, the former row whose point it keeps, or −1. `links` gives
+  /// each new node's sorted ancestors, or parents.
   GrowingTable(const EmbeddingTable& former, const std::vector<std::int64_t>& before,
                const NodeRows& links, const EmbeddingOptions& options);
 
   /// Places a node that has no point.
   void place(std::int64_t node);
-  /// Adds the ranks of direct parents to the placement's cost. `parents` has each node's.
+  /// Adds the ranks of direct parents to the placement's cost. `parents` lists each node's parents.
   void set_parents(NodeRows parents);
   /// Moves a node to a better point if one is found, and returns whether it moved.
   bool improve(std::int64_t node);
@@ -44,30 +44,30 @@ class GrowingTable {
   std::int64_t dim_;
   double unit_;  // the scale from `fixed_` to the table's coordinates
   std::vector<float> narrow_;
-  std::vector<double> wide_;  // none for float32
+  std::vector<double> wide_;  // empty for float32
   FixedPoints fixed_;
   NodePlacer placer_;
   NodeRows below_;      // each node's descendants, or children
-  NodeRows parents_{};  // after `set_parents`
+  NodeRows parents_{};  // set by `set_parents`
   double max_norm_;
   std::int64_t searches_ = 0;
   std::array<double, 32> norm_by_size_{};
 };
 
-/// By node of the hierarchy its former row, or −1: by `match_nodes` if the `former` hierarchy is
-/// given, else by name. Names may be in any Unicode form.
+/// Returns the former row of each node of the hierarchy, or −1. Nodes are matched by `match_nodes`
+/// if the `former` hierarchy is given, and otherwise by name in any Unicode form.
 [[nodiscard]] std::vector<std::int64_t> former_rows(const EmbeddedNodes& nodes,
                                                     const Hierarchy& hierarchy,
                                                     const Hierarchy* former);
 
-/// A hierarchy with one more node, the last. Edges from its children to its parents are rerouted
-/// through it. The lists have no duplicates.
+/// Returns the hierarchy with one node appended. Edges from the new node's children to its parents
+/// are rerouted through it. The lists have no duplicates.
 [[nodiscard]] Hierarchy with_node(std::string_view op, const Hierarchy& hierarchy,
                                   std::string_view name, std::span<const std::int64_t> parents,
                                   std::span<const std::int64_t> children);
 
-/// An embedding's nodes, with the edges of its hierarchy if it has one, and behind them the nodes
-/// and edges of `more`.
+/// Builds a hierarchy from an embedding's nodes and its edges (if it has any), followed by the
+/// nodes and edges of `more`.
 [[nodiscard]] Hierarchy with_edges(std::string_view op, const EmbeddingState& state,
                                    const Hierarchy& more);
 

@@ -13,8 +13,8 @@
 namespace spiraltorch::construct {
 namespace {
 
-// Radii that are tried, as fractions of the free range: of a node without old descendants, whose
-// cap should be as large as fits, and of one above old nodes.
+// The radii to try, as fractions of the free range. `kOutwards` is for a node without old
+// descendants, whose cap should be as large as fits. `kBetween` is for an ancestor of old nodes.
 constexpr std::array kOutwards{0.0, 0.0, 0.1, 0.2, 0.35, 0.5, 0.7, 0.9};
 constexpr std::array kBetween{0.5, 0.25, 0.75, 0.1, 0.9, 0.03};
 constexpr int kScans = 4;                 // per radius
@@ -87,7 +87,7 @@ class GrowingCaps {
     return least == 0;
   }
 
-  // Marks the node, or the other nodes, if a cap contradicts the hierarchy.
+  // If a cap contradicts the hierarchy, marks the node or the other nodes involved as inexact.
   void mark_inexact(std::int32_t node, std::vector<bool>& inexact) {
     relate(node);
     const auto check = [&](std::int64_t row) {
@@ -160,7 +160,7 @@ class GrowingCaps {
     }
   }
 
-  // Projects `x_` among the relatives, then among all caps near it.
+  // Projects `x_` onto the constraints of the relatives, and then onto those of all nearby caps.
   float project(Constraints& constraints, double norm, bool awaits_descendants) {
     const float size = cap_size(norm),
                 margin = std::min(size, 0.7F) * (awaits_descendants ? 0.6F : 0.1F);

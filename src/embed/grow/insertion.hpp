@@ -1,6 +1,7 @@
-// New nodes in a constructed embedding, whose other points stay. A node gets a direction within
-// the caps of its ancestors, and a cap that holds its descendants alone. For a node above old
-// ones, or below several parents, there may be no such place. Each node costs a scan of all caps.
+// Inserts nodes into a constructed embedding without moving its other points. A node gets a
+// direction within the caps of its ancestors, and a cap that contains only its descendants. No such
+// position may exist for an ancestor of old nodes, or for a node with several parents. Each node
+// costs a scan of all caps.
 #pragma once
 
 #include <cstdint>
@@ -15,16 +16,17 @@ namespace spiraltorch::construct {
 
 struct Growth {
   const NodeRows& ancestors;  ///< by new row, sorted
-  /// Whether these lack what old nodes have among themselves. It is then decoded from the points.
+  /// Whether `ancestors` omits the relations among old nodes, which are then decoded from the
+  /// points.
   bool is_partial;
   std::span<const std::int32_t> nodes;  ///< the rows without a point, parents before children
 };
 
-/// New nodes get exact places where there are some; the others get the point with the best ranks,
-/// as in a trained embedding. The certificate is brought up to date: it stays a lower bound.
+/// Gives new nodes exact positions where possible. The others get the point with the best ranks, as
+/// in a trained embedding. The certificate is updated, so that it remains a lower bound.
 ///
-/// Sets the table and the count of inexact nodes of `next`. `before`: for each new row the former
-/// one whose point it keeps, or −1.
+/// Sets the table and the count of inexact nodes of `next`. `before` gives, for each new row, the
+/// former row whose point it keeps, or −1.
 void grow_constructed(const EmbeddingState& former, const std::vector<std::int64_t>& before,
                       const Growth& growth, const EmbeddingOptions& options, EmbeddingState& next);
 

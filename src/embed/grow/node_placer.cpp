@@ -18,9 +18,9 @@ constexpr int kRounds = 2;            // rounds per descent, each with new neigh
 constexpr int kMaxSteps = 40;
 constexpr int kRandomSteps = 60;  // random search steps at the end
 constexpr double kMinStep = 1e-3;
-// how much farther a start is from the parent than its ancestors
+// How much farther a starting point is from the parent than the parent's ancestors are.
 constexpr double kStartMargin = 4.0;
-// the random part of its direction, relative to the outward part
+// The random part of a starting point's direction, relative to the outward part.
 constexpr double kStartNoise = 4.0;
 constexpr double kDescendantFraction = 0.65;  // how far a start lies towards a descendant
 constexpr std::size_t kDescendantNegatives = 8;
@@ -33,7 +33,7 @@ enum Stream : std::uint64_t { kStartStream = 60, kRandomSearchStream = 61 };
 
 constexpr std::size_t kMaxNear = 100,
                       kMaxNearThorough = 300;  // nodes of each kind that a descent considers
-constexpr double kNear = 8.0;  // a factor of the order: e² times as far in the ball
+constexpr double kNear = 8.0;  // a factor on the order: e² times as far in the ball
 constexpr double kNearAnyway = 2000.0;
 constexpr double kAffectedWeight = 12.0;
 constexpr double kDescendantWeight = 2.0;
@@ -100,7 +100,7 @@ std::vector<double> NodePlacer::random_direction(std::uint64_t stream, int numbe
 
 // The search widens until it has enough nodes besides the descendant and its ancestors.
 NodePlacer::Descendant NodePlacer::describe_descendant(std::int64_t node) {
-  constexpr double kWider = 16.0, kWidest = 1e30;  // orders end at 4e24
+  constexpr double kWider = 16.0, kWidest = 1e30;  // orders are at most 4e24
   const Point x = fixed_.point(node);
   const auto above = fixed_.ancestors(node);
   double limit = std::max(1.0, fixed_.reach(node));
@@ -157,8 +157,8 @@ Point NodePlacer::anchor_point() const {
                       : fixed_.make_point(std::vector<double>(at(fixed_.dim()), 0.0));
 }
 
-// A start between the parent and a descendant, or beyond the parent and farther from it than its
-// ancestors.
+// Returns a starting point: either between the parent and a descendant, or beyond the parent and
+// farther from the parent than the parent's ancestors are.
 Point NodePlacer::make_start(int number) const {
   const Point from = anchor_point();
   if (!descendants_.empty() && number % 3 == 0) {
@@ -175,7 +175,7 @@ Point NodePlacer::make_start(int number) const {
   return fixed_.exp_map(from, along, reach + kStartMargin);
 }
 
-// The best starts, by the loss on the parent's neighbours.
+// Chooses the best starting points by their loss against the parent's neighbours.
 std::vector<Point> NodePlacer::choose_starts() {
   collect_neighbours(anchor_point());
   std::vector<Point> points;
@@ -283,7 +283,7 @@ NodePlacer::PairDistance NodePlacer::measure_pair(const Point& x, std::int64_t n
 
 // Adds the gradient of a node's distance times the force.
 void NodePlacer::add_gradient(const Point& x, const Force& force, LossGradient& out) const {
-  constexpr double kLeast = 1e-12;  // the distance has no gradient at another point
+  constexpr double kLeast = 1e-12;  // the distance has no gradient where points coincide
   const double order = force.order;
   const double steepness =
       fixed_.is_flat() ? 1.0 / (1.0 + order) : 1.0 / std::sqrt(order * (order + 1.0) + kLeast);
@@ -386,7 +386,7 @@ void NodePlacer::collect_neighbours(const Point& x) {
   });
 }
 
-// The exact cost of a point: the average precision that all nodes lose by it.
+// The exact cost of a point: the average precision that all nodes lose because of it.
 
 // The node's own loss of precision.
 double NodePlacer::own_cost(std::span<const std::int32_t> nodes) const {

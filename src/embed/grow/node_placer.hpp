@@ -19,19 +19,20 @@ namespace spiraltorch::grow {
 /// search from the best.
 class NodePlacer {
  public:
-  /// `seed`: of the random starts, which depend on the node's number, too.
+  /// The random starting points depend on `seed` and on the node's index.
   NodePlacer(const FixedPoints& fixed, std::uint64_t seed) : fixed_(fixed), seed_(seed) {}
 
-  /// Makes the ranks of direct parents a part of the cost. `parents`: each node's.
+  /// Adds the ranks of direct parents to the cost. `parents` lists each node's parents.
   void set_parents(const NodeRows& parents) noexcept { parents_ = &parents; }
-  /// `below`: the node's descendants. The node itself is not among the fixed points.
+  /// Finds a point for a node that is not among the fixed points. `below` lists its descendants.
   [[nodiscard]] std::vector<double> find(std::int64_t node, std::span<const std::int32_t> below);
-  /// A point with a lower cost than the node's former point `from`, or else `from`.
+  /// Returns a point with a lower cost than the node's former point `from`, or `from` if none is
+  /// found.
   [[nodiscard]] std::vector<double> improve(std::int64_t node, std::span<const std::int32_t> below,
                                             const std::vector<double>& from);
 
  private:
-  // A node whose ancestors lose rank if the new one comes nearer than `exp_distance`.
+  // A node whose ancestors lose rank if the new node comes nearer than `exp_distance`.
   struct AffectedNode {
     std::int64_t node;
     double exp_distance;
@@ -56,7 +57,7 @@ class NodePlacer {
     std::int64_t node;
     double order, size;
   };
-  // A node's order and e^distance; of a negative also its part of the softmax normaliser.
+  // A node's order and e^distance and, for a negative, its term of the softmax normaliser.
   struct PairDistance {
     double order, exp_distance, part = 0.0;
   };
@@ -75,7 +76,7 @@ class NodePlacer {
   // The loss and its gradient.
   [[nodiscard]] double measure_ancestors(const Point& x);
   void collect_neighbours(const Point& x);
-  // Without a gradient unless the loss is below `bound`.
+  // Returns the loss, and also its gradient if the loss is below `bound`.
   [[nodiscard]] LossGradient evaluate_loss(const Point& x, double bound);
   void add_ancestor_loss(const Point& x, LossGradient& out);
   [[nodiscard]] PairDistance measure_pair(const Point& x, std::int64_t node) const;
@@ -88,7 +89,7 @@ class NodePlacer {
   [[nodiscard]] double cost_to_others(std::span<const std::int32_t> nodes) const;
   [[nodiscard]] double cost_to_descendants() const;
 
-  // The same for direct parents, after `set_parents`.
+  // The cost in average precision of direct parents, used after `set_parents`.
   [[nodiscard]] bool is_child(std::int64_t node) const;
   [[nodiscard]] std::vector<double> find_competitors(std::int64_t child);
   [[nodiscard]] double parents_cost(std::span<const std::int32_t> nodes) const;
@@ -106,12 +107,12 @@ class NodePlacer {
   std::vector<Descendant> descendants_;
   double descendant_weight_ = 1.0;  // descendants that each sampled one represents
   std::span<const std::int32_t> below_;
-  std::vector<std::int32_t> found_;         // by the last `FixedPoints::find_within`
+  std::vector<std::int32_t> found_;         // the result of the last `FixedPoints::find_within`
   std::vector<std::int32_t> negatives_;     // the nearby non-ancestors
-  std::vector<std::int32_t> affected_ids_;  // of affected_
+  std::vector<std::int32_t> affected_ids_;  // the node ids of `affected_`
   std::vector<std::int32_t> nearby_;        // negatives and ancestors
   std::vector<AffectedNode> affected_;
-  std::vector<double> orders_;  // from the point that was evaluated last
+  std::vector<double> orders_;  // orders from the point that was evaluated last
   std::vector<PairDistance> pair_distances_;
   std::vector<Force> forces_;
   FixedPoints::Tiles negative_tiles_;

@@ -16,8 +16,8 @@
 namespace spiraltorch::grow {
 namespace {
 
-// The rows of the nodes of new edges, or −1. A root may be given by its label, as a parent in
-// `add`. A node without an id is the known child of its parent that has its label.
+// Returns the row of each node of the new edges, or −1. A root may be given by its label, like a
+// parent in `add`. A node without an id matches the known child of its parent with the same label.
 std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hierarchy& known,
                                             const Hierarchy& more) {
   std::vector<std::int64_t> rows = former_rows(nodes, more, nullptr);
@@ -58,7 +58,8 @@ std::vector<std::int64_t> former_rows(const EmbeddedNodes& nodes, const Hierarch
     out.push_back(former != nullptr ? matched[out.size()] : nodes.table->find(name));
     if (out.back() >= 0) is_taken[at(out.back())] = true;
   }
-  std::unordered_map<std::string, std::int64_t> decomposed;  // rows by their composed names
+  // rows by name in composed Unicode form
+  std::unordered_map<std::string, std::int64_t> decomposed;
   for (std::size_t row = 0; row < is_taken.size(); ++row) {
     if (is_taken[row] || !may_compose(nodes.names[row])) continue;
     decomposed.emplace(composed(nodes.names[row]), row);

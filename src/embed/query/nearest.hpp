@@ -1,7 +1,7 @@
 #pragma once
 
 // Nearest-neighbour and range queries on the host. They use the embedding's search index if it
-// exists or pays to build, and a linear scan otherwise; both give the same result.
+// exists or is worth building, and a linear scan otherwise; both give the same result.
 
 #include <cstdint>
 #include <utility>
@@ -12,18 +12,18 @@
 
 namespace spiraltorch {
 
-/// The result of `PointTable::scan`, by the index where that is faster.
+/// Returns the result of `PointTable::scan`, using the index if that is faster.
 [[nodiscard]] std::vector<search::Hit> find_rows(const EmbeddingState& state,
                                                  const PointTable& points, bool flat,
                                                  const search::Query& query);
 
-/// The result of `PointTable::nearest`, by the index where that is faster.
+/// Returns the result of `PointTable::nearest`, using the index if that is faster.
 [[nodiscard]] IndexTensor nearest_rows(const EmbeddingState& state, const PointTable& points,
                                        bool flat, const std::vector<std::int64_t>& queries,
                                        std::int64_t k, bool inner = false);
 
-/// The rows nearest to a point, which is given as `PointTable::distance_from` takes it, with
-/// their distances: by these, equal ones by row.
+/// Returns the rows nearest to a point with their distances, sorted by distance and then by row.
+/// The point is given as for `PointTable::distance_from`.
 [[nodiscard]] std::vector<std::pair<std::int64_t, double>> nearest_to(
     const EmbeddingState& state, const PointTable& points, bool flat, double radius,
     const std::vector<double>& point, std::int64_t k);

@@ -20,8 +20,9 @@
 namespace spiraltorch {
 namespace {
 
-// Trained Euclidean tables lie within 2⁻¹⁰ of the origin (kEuclideanUnit), and others within 1. The
-// scale brings them so near that 1 − |x|² is 1, while squares still fit float32.
+// Returns a scale that brings Euclidean points so near the origin that 1 − |x|² rounds to 1, while
+// squares still fit float32. Trained tables lie within 2⁻¹⁰ of the origin (kEuclideanUnit), and
+// others within 1.
 double choose_flat_scale(const Tensor& x) {
   const double most = std::max(ops::max(x).item(), -ops::min(x).item());
   return static_cast<double>(x.cols()) * most * most <= 0x1p-20 ? 0x1p-17 : 0x1p-27;

@@ -30,7 +30,7 @@ class PointTable {
   [[nodiscard]] const KernelOperand& table() const noexcept { return table_; }
   /// The coordinates in row-major order, times `scale`.
   [[nodiscard]] std::vector<double> coordinates(double scale) const;
-  /// Points of the hyperboloid, time first.
+  /// Returns the points on the hyperboloid, with the time coordinate first.
   [[nodiscard]] std::vector<double> lorentz() const;
 
   [[nodiscard]] double distance(std::int64_t a, std::int64_t b) const;
@@ -38,20 +38,21 @@ class PointTable {
   [[nodiscard]] double distance_from(std::vector<double> point, std::int64_t node) const;
   /// A node's Euclidean norm in the unit ball.
   [[nodiscard]] double norm(std::int64_t node) const;
-  /// Whether another node, `cap`, is no farther from this one than the origin is.
+  /// Whether `node` lies in the cap of the node `cap`: `cap` is no farther from it than the origin
+  /// is.
   [[nodiscard]] bool is_in_cap(std::int64_t node, std::int64_t cap) const;
   /// Distances of all nodes from the origin of the unit ball, where curvature is −1.
   [[nodiscard]] std::vector<double> radii() const;
   /// A node's coordinates in the unit ball.
   [[nodiscard]] std::vector<double> point(std::int64_t node) const;
-  /// What the search tree finds for a query, by a linear scan. It does not read `among` and
-  /// `first`, and a Euclidean table takes no `limit`.
+  /// Answers a query by a linear scan, with the same result as the search tree. It ignores `among`
+  /// and `first`, and a Euclidean table does not support `limit`.
   [[nodiscard]] std::vector<search::Hit> scan(const search::Query& query) const;
   /// Nodes v with |u−v|² ≤ (1−|u|²)·limits[v], in the unit ball.
   [[nodiscard]] std::vector<std::int64_t> within(std::int64_t u,
                                                  const std::vector<double>& limits) const;
-  /// (queries, k) nodes, nearest first, equally near ones by number; −1 where there are fewer.
-  /// `inner`: only nodes of smaller norm.
+  /// Returns the neighbours in the shape (queries, k), nearest first, with ties broken by index and
+  /// missing entries as −1. If `inner` is set, only nodes of smaller norm are returned.
   [[nodiscard]] IndexTensor nearest(const std::vector<std::int64_t>& queries, std::int64_t k,
                                     bool inner = false) const;
 
@@ -71,8 +72,8 @@ class PointTable {
 /// first, since rounding could put them outside the ball.
 [[nodiscard]] std::vector<float> rounded_points(std::span<const double> points, std::int64_t dim);
 
-/// What every query needs of a table that no longer changes, so that only the first one reads all
-/// of it.
+/// Caches what every query needs from an immutable table, so that only the first query reads the
+/// whole table.
 struct TableCache {
   Lazy<PointTable> places;             ///< the points on the host
   std::atomic<bool> is_finite{false};  ///< false: not checked yet

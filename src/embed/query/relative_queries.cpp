@@ -59,7 +59,7 @@ auto of_one(Relatives::Rows (Relatives::*query)(std::int64_t) const) {
 // Formats an `EmbeddingGuess` as text and as JSON, with the hierarchy's true answer beside the
 // prediction if there is one.
 
-// "  8.2134  "
+// Formats a distance as a table cell: "  8.2134  ".
 std::string distance_cell(double distance) {
   const std::string number = fixed(distance, 4);
   return std::string(8 - std::min<std::size_t>(8, number.size()), ' ') + number + "  ";

@@ -11,13 +11,13 @@
 #include "search/tree.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
-// Training on the closure attracts a node's ancestors and repels all others. So its ancestors are
-// the nearest of the nodes that are closer to the origin, and a gap in distance follows. Where the
-// state lacks their number, it is estimated from that gap, and from the path to a root by
-// `parent_score`. The parent is the ancestor farthest from the origin or, for the goal "parent",
-// the one that `parent_score` prefers. bench/bench_relatives.py measures these rules. An exact
-// construction needs none of this, since its caps determine the ancestors. An inexact one has their
-// numbers, and its caps only order them.
+// Training on the closure attracts a node's ancestors and repels all other nodes. The ancestors are
+// therefore the nearest of the nodes that are closer to the origin, followed by a gap in distance.
+// If the state does not store their number, it is estimated from that gap and from the path to a
+// root that `parent_score` predicts. The parent is the ancestor farthest from the origin or, for
+// the goal "parent", the one that `parent_score` prefers. bench/bench_relatives.py measures these
+// rules. An exact construction needs none of this, since its caps determine the ancestors. An
+// inexact one stores the ancestor counts, and its caps only order the ancestors.
 namespace spiraltorch {
 namespace {
 
@@ -26,11 +26,12 @@ namespace {
 constexpr double kFarInSmall = 1.4;
 constexpr double kFarInLarge = 1.25;
 constexpr double kFarInCaps = 1.001;
-// Many ancestors surround the origin, and are searched for as far as an inner node can be.
+// If a node has this many ancestors, they surround the origin, so the search extends to the largest
+// distance that an inner node can have.
 constexpr std::int64_t kManyAncestors = 20;
 constexpr double kFarthest = 2;
 constexpr double kGapWeight = 3.0;      // the weight of a gap, relative to agreement with the path
-constexpr double kMaxGap = 0.1;         // wider gaps count no more; a fraction of the radius
+constexpr double kMaxGap = 0.1;         // the cap on a gap's width, as a fraction of the radius
 constexpr double kRounding = 0x1p-30;   // tolerance for comparisons of squares
 constexpr std::int64_t kNodeGrain = 8;  // the fewest nodes per thread
 
@@ -240,8 +241,8 @@ Relatives::Rows Relatives::parents(std::int64_t node, std::int64_t k) const {
       one.distance = parent_score(one.distance, radius_of(one.row), radius, rule_.pull);
     }
     std::sort(near.begin(), near.end());
-    // What lies beyond `most` has a greater score than this difference. No inner node is farther
-    // than the way over the origin.
+    // Nodes beyond `most` score above `most` − pull·radius. No inner node is farther than 2·radius,
+    // the length of the path through the origin.
     const bool is_certain =
         std::ssize(near) >= more && near[at(more - 1)].distance < most - rule_.pull * radius;
     if (!is_certain && most < 2 * radius) continue;

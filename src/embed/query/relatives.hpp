@@ -29,23 +29,22 @@ inline constexpr double kParentPullOfTiles = 0.8;
   return in_tiles ? kParentPullOfTiles : kParentPull;
 }
 
-/// The smaller, the likelier that a candidate is a node's direct parent. Parents and grandparents
-/// lie on about one ray to the origin, and the parent lies farther out: so the distance counts
-/// less, the farther the candidate is from the origin. Radii are distances from the origin, all
-/// three in units of the curvature −1. A node that is no nearer the origin than its child is no
-/// parent.
+/// Scores a candidate parent; lower is likelier. Parents and grandparents lie on about one ray from
+/// the origin, with the parent farther out, so the score favours candidates far from the origin.
+/// Radii are distances from the origin, and all three lengths are at curvature −1. A candidate that
+/// is no nearer the origin than the child cannot be its parent.
 [[nodiscard]] inline double parent_score(double distance, double parent_radius, double child_radius,
                                          double pull = kParentPull) {
   if (!(parent_radius < child_radius)) return std::numeric_limits<double>::infinity();
   return distance - pull * parent_radius;
 }
 
-/// How a training places parents and ancestors.
+/// Describes where training placed parents and ancestors.
 struct RelativesRule {
   double pull;  ///< the weight of a candidate's radius in `parent_score`
   /// Whether training drew all ancestors near a node, and not only its parents.
   bool closed;
-  bool parent_first;  ///< whether it drew the parent nearest of all ancestors
+  bool parent_first;  ///< whether training made the parent the nearest ancestor
   bool by_caps;       ///< constructed: a node lies in the caps of its ancestors
 };
 [[nodiscard]] RelativesRule rule_for(const EmbeddingOptions& options, const EmbeddingState& state);
@@ -54,7 +53,7 @@ struct RelativesRule {
 class Relatives {
  public:
   struct Candidate {
-    double distance;  ///< where curvature is −1
+    double distance;  ///< at curvature −1
     std::int64_t row;
     friend bool operator<(const Candidate& a, const Candidate& b) {
       return a.distance < b.distance || (a.distance == b.distance && a.row < b.row);
@@ -85,13 +84,14 @@ class Relatives {
   [[nodiscard]] PredictionCache::Nodes make_nodes() const;
   // The number of a node's ancestors, if the state has it.
   [[nodiscard]] std::optional<std::int64_t> count_of(std::int64_t node) const;
-  // Whether caps decide its ancestors, which they do for constructed points without that number.
+  // Whether caps determine the node's ancestors, which is so for constructed points without an
+  // ancestor count.
   [[nodiscard]] bool is_by_caps(std::int64_t node) const {
     return rule_.by_caps && !count_of(node);
   }
-  // Whether a node that is nearer the origin is among its ancestors.
+  // Whether `inner`, which is nearer the origin, is a predicted ancestor of `node`.
   [[nodiscard]] bool reaches(std::int64_t node, std::int64_t inner) const;
-  // How far its ancestors are searched for, as a multiple of its radius.
+  // The search radius for the node's ancestors, as a multiple of the node's radius.
   [[nodiscard]] double far_of(std::int64_t node) const;
   // Inner nodes up to this distance, nearest first: at most k, or all for k = 0.
   [[nodiscard]] std::vector<Candidate> find_inner(std::int64_t node, double most,
@@ -103,11 +103,12 @@ class Relatives {
   [[nodiscard]] double reach(std::int64_t node) const;
   [[nodiscard]] double choose_reach(std::int64_t node, const std::vector<Candidate>& near) const;
   [[nodiscard]] std::int64_t parent(std::int64_t node) const;
-  // By caps: whether no other of a node's ancestors lies below this one.
+  // Whether, according to the caps, none of the other `ancestors` is a descendant of `ancestor`.
   [[nodiscard]] bool is_lowest(std::int64_t ancestor, const Rows& ancestors) const;
-  // A score of an ancestor at this distance, which is smaller the lower it is in the hierarchy.
+  // Scores an ancestor at this distance. A smaller score means lower in the hierarchy.
   [[nodiscard]] double height(const Candidate& ancestor) const;
-  // Those of the rows that lie farther out than the node and are as wanted, nearest first.
+  // Returns the rows that are farther from the origin than the node and satisfy the predicate,
+  // nearest first.
   template <class Wanted>
   [[nodiscard]] Rows filter_outer(std::int64_t node, Rows rows, const Wanted& wanted) const;
 

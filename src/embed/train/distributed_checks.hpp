@@ -16,7 +16,7 @@ namespace spiraltorch {
 [[nodiscard]] std::string facts_of(const Hierarchy& hierarchy);
 [[nodiscard]] std::string facts_of(const EmbeddingTable& table);
 
-/// Warns of a training that ranks cannot divide.
+/// Warns if the training cannot be divided among the ranks.
 void check_division(std::string_view op, const distributed::Group& group,
                     const EmbeddingOptions& options);
 

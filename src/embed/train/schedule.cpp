@@ -18,10 +18,10 @@ namespace spiraltorch {
 namespace {
 
 constexpr const char* kName = "HierarchyEmbedding";
-// below so many nodes, the small-hierarchy settings apply
+// Below this number of nodes, the settings for small hierarchies apply.
 constexpr std::int64_t kLargeHierarchy = 5000;
 constexpr std::int64_t kMostGpuDims = 1024;  // the limit of embed_pools on a GPU
-constexpr std::int64_t kPoolNodes = 20480;   // from here on the focused rate is constant
+constexpr std::int64_t kPoolNodes = 20480;   // from this size on, the focused rate is constant
 constexpr double kUsualRun = 150;            // the usual number of epochs in the mode "tiles"
 
 void check_choice(std::string_view what, const std::string& got,
@@ -93,8 +93,8 @@ bool changes_loss(const EmbeddingOptions& o) {
          o.local_negatives.value_or(0) > 0;
 }
 
-// Whether the shorter default schedule applies. Programs that tune its options rely on the former
-// epochs and units of the learning rate.
+// Whether the shorter default schedule applies. It does not if the caller tunes the schedule, since
+// such programs rely on the former epochs and units of the learning rate.
 bool has_short_schedule(const EmbeddingOptions& o) {
   const bool is_tuned = o.lr || o.burn_in_factor || o.local_negatives || o.local_from;
   return o.goal == "ancestors" && o.dim >= 3 && o.closure && o.init == "tree" && !is_tuned &&
@@ -183,8 +183,9 @@ double leaf_norm(const EmbeddingOptions& o, std::int64_t nodes) {
   return o.goal == "parent" && o.dim >= 8 && nodes < 2 * kPoolNodes ? 0.5 : 0.2;
 }
 
-// Adapts the schedule of pools to what tiles need for the same scores, as measured by
-// bench/bench_trees.py and bench/bench_goals.py. Returns a factor of the learning rate.
+// Adapts the schedule of the mode "pools" so that training in tiles reaches the same scores, as
+// measured by bench/bench_trees.py and bench/bench_goals.py. Returns a factor for the learning
+// rate.
 double adapt_to_tiles(const EmbeddingOptions& o, Schedule& s) {
   constexpr double kGentleRate = 0.2;
   if (o.manifold == "euclidean") {  // without a boundary to slow points down, the rate must fall
@@ -192,7 +193,7 @@ double adapt_to_tiles(const EmbeddingOptions& o, Schedule& s) {
     s.tail = 1;
     return kGentleRate / 2;
   }
-  if (o.init == "uniform") s.limits.first = 0.005;  // the order arises close to the origin
+  if (o.init == "uniform") s.limits.first = 0.005;  // the layout forms close to the origin
   if (s.parent > 0) {
     s.limits.rise = 1;
     if (o.dim > 2) s.limits.damping = 0;
@@ -200,18 +201,19 @@ double adapt_to_tiles(const EmbeddingOptions& o, Schedule& s) {
     return kGentleRate;
   }
   if (o.local_negatives.value_or(0) <= (s.negatives - 1) / 20) return 1;
-  // Many local negatives, as in link prediction, scatter subtrees by long steps.
+  // With many local negatives, as in link prediction, long steps scatter subtrees.
   s.limits = {.first = s.limits.first, .longest = 0.4, .peak = 0.3, .subtree = 4, .damping = 0};
   return kGentleRate;
 }
 
-// The default learning rate of pools. In a plane it is higher: points can hardly pass each other.
+// Returns the default learning rate of the mode "pools". It is higher in 2 dimensions, where points
+// can hardly pass each other.
 double pool_rate(const EmbeddingOptions& o, std::int64_t nodes, std::int64_t negatives) {
   const double rate = o.objective == "focused" ? focused_rate(nodes, negatives) : 0.05;
   return is_plane(o) ? std::min(0.2, 3 * rate) : rate;
 }
 
-// Sets the epochs and the burn-in to the options', or else to these defaults.
+// Sets the epochs and the burn-in from the options, or to these defaults if they are unset.
 void set_epochs(const EmbeddingOptions& o, std::int64_t epochs, std::int64_t burn_in, Schedule& s) {
   s.epochs = o.epochs.value_or(epochs);
   s.burn_in = o.burn_in.value_or(burn_in);
@@ -222,7 +224,7 @@ void set_epochs(const EmbeddingOptions& o, std::int64_t epochs, std::int64_t bur
             "epochs, so give the number that is to run)"));
 }
 
-// The mode "batch", on any device.
+// Sets the schedule of the mode "batch", on any device.
 void schedule_batches(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) {
   const bool large = nodes > kLargeHierarchy;
   set_epochs(o, large ? 400 : 300, large ? 50 : 20, s);
@@ -232,7 +234,7 @@ void schedule_batches(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s
   s.tail = large ? 1.0 : 0.0;
 }
 
-// The mode "pools" on CUDA and HIP.
+// Sets the schedule of the mode "pools" on CUDA and HIP.
 void schedule_pools(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) {
   set_epochs(o, 300, 50, s);
   s.batch = o.batch.value_or(1);
@@ -243,7 +245,8 @@ void schedule_pools(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) 
   s.tail = 0.7;
 }
 
-// The mode "tiles", and the mode "pools" on the CPU, which trains in tiles too.
+// Sets the schedule of the mode "tiles", and of the mode "pools" on the CPU, which also trains in
+// tiles.
 void schedule_tiles(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) {
   const bool as_pools = s.mode == TrainingMode::pools;
   set_epochs(o, as_pools || o.dim < 5 ? 300 : 100, 50, s);
@@ -306,8 +309,8 @@ double Schedule::rate(std::int64_t epoch) const {
   return left < tail ? lr * left / tail : lr;
 }
 
-// The limit on a step's length. It starts small, so that points find their directions near the
-// origin, then grows to shake them, and shrinks to let them settle.
+// Returns the limit on a step's length. It starts small, so that points find their directions near
+// the origin, then grows to perturb them, and shrinks to let them converge.
 double Schedule::reach(std::int64_t epoch) const {
   if (total() == 1) return limits.first;  // no later step could correct a long one
   const auto all = static_cast<double>(total());
@@ -353,7 +356,7 @@ EmbeddingOptions checked_with_fallback(EmbeddingOptions options) {
   } catch (const Error& e) {
     if (e.code() != Errc::unsupported || is_strict()) throw;
     if (!constructs(options) && options.method == EmbeddingMethod::automatic) {
-      options.method = EmbeddingMethod::train;  // naming a GPU had implied this method
+      options.method = EmbeddingMethod::train;  // requesting a GPU had implied this method
     }
     const std::string device = std::exchange(options.device, "cpu");
     check_embedding_options(options);

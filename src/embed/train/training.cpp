@@ -20,7 +20,7 @@
 namespace spiraltorch {
 namespace {
 
-// The epoch's order of items: Fisher-Yates on words of a stream of the epoch's own.
+// Shuffles the items for an epoch by Fisher-Yates, with a separate random stream for each epoch.
 std::vector<std::int32_t> shuffled(std::vector<std::int32_t> items, std::uint64_t seed,
                                    std::int64_t epoch) {
   for (std::size_t i = items.size(); i > 1; --i) {

@@ -14,13 +14,13 @@
 
 namespace spiraltorch {
 
-/// A table in training: float32 on a device, and in float64 beside it where that is the dtype.
+/// A table being trained: float32 on a device, and also float64 if that is the dtype.
 struct EmbeddingTable {
   Tensor narrow;
   WidePoints wide;
 };
 
-/// The table of `points`, which stand row by row.
+/// Creates a table on the device from row-major `points`.
 [[nodiscard]] EmbeddingTable table_on(DeviceId device, const std::vector<double>& points,
                                       const EmbeddingOptions& options);
 
@@ -28,22 +28,23 @@ struct EmbeddingTable {
 [[nodiscard]] TrainingLinks links_for(std::string_view op, const Hierarchy& hierarchy,
                                       const EmbeddingOptions& options);
 
-/// What `HierarchyEmbedding` runs, whatever the goal: starting points, then one call an epoch. Only
-/// the table and the number of an epoch go from one epoch to the next, so that a training stops,
-/// is saved and goes on anywhere. Equal tables and numbers give equal bits.
+/// The trainer interface that `HierarchyEmbedding` uses for every goal: initial points, then one
+/// call per epoch. Only the table and the epoch number carry over, so training can be stopped,
+/// saved and resumed at any epoch. The same table and epoch number give bit-identical results.
 class EpochTraining : NonCopyable {
  public:
   virtual ~EpochTraining() = default;
 
-  [[nodiscard]] virtual DeviceId device() const = 0;  ///< where the table lies
+  [[nodiscard]] virtual DeviceId device() const = 0;  ///< the device that holds the table
   [[nodiscard]] virtual std::int64_t epochs() const = 0;
-  [[nodiscard]] virtual std::int64_t pairs() const = 0;  ///< that an epoch trains, for its speed
+  [[nodiscard]] virtual std::int64_t pairs() const = 0;  ///< pairs per epoch, for the speed
   [[nodiscard]] virtual EmbeddingTable start(std::string_view op) const = 0;
-  /// The epoch of this number, counted from 0, in place; returns the mean loss of a pair.
+  /// Runs the given epoch (counted from 0) in place, and returns the mean loss per pair.
   [[nodiscard]] virtual double epoch(EmbeddingTable& table, std::int64_t epoch) const = 0;
 };
 
-/// Says how a training goes that begins now, behind `first` of its `epochs`.
+/// Reports the progress of a training run that starts now, with `first` of its `epochs` already
+/// done.
 class EpochClock {
  public:
   EpochClock(std::int64_t first, std::int64_t epochs, std::int64_t pairs)
@@ -55,15 +56,15 @@ class EpochClock {
   std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
 };
 
-/// Epochs on a table: what stays on the device between them.
+/// Runs epochs on a table, and holds the data that stays on the device between them.
 class EmbeddingTraining {
  public:
   EmbeddingTraining(const TrainingLinks& links, const EmbeddingOptions& options,
                     const Schedule& schedule);
 
-  /// The table that `points` (row by row) start from.
+  /// Creates the initial table from row-major `points`.
   [[nodiscard]] EmbeddingTable table_of(const std::vector<double>& points) const;
-  /// One epoch in place; returns the mean loss of a pair.
+  /// Runs one epoch in place, and returns the mean loss per pair.
   [[nodiscard]] double epoch(EmbeddingTable& table, std::int64_t epoch) const;
 
   [[nodiscard]] std::int64_t pairs() const { return std::ssize(links_.links.ids); }
@@ -77,14 +78,14 @@ class EmbeddingTraining {
   const TrainingLinks& links_;
   const EmbeddingOptions& options_;
   const Schedule& schedule_;
-  std::vector<std::int32_t> items_;  // of batches
+  std::vector<std::int32_t> items_;  // the items of the mode "batch"
   std::int64_t most_linked_ = 0;
   bool weighted_;
   DeviceId device_;
   std::shared_ptr<Buffer> offsets_, linked_, weights_, last_words_, preorder_, sizes_, direct_;
 };
 
-/// The training by links in pools or batches, which are kernels of a device.
+/// The trainer for links in the modes "pools" and "batch", which run as device kernels.
 class LinkTraining final : public EpochTraining {
  public:
   LinkTraining(std::string_view op, const Hierarchy& hierarchy, const EmbeddingOptions& options);
@@ -98,7 +99,7 @@ class LinkTraining final : public EpochTraining {
   }
 
  private:
-  EmbeddingOptions options_;  // with what the goal chooses
+  EmbeddingOptions options_;  // with the goal's defaults filled in
   TrainingLinks links_;
   Schedule schedule_;
   EmbeddingTraining training_;

@@ -1,8 +1,8 @@
-// Addresses: those of a table's cells, which anybody may have written, and the page's own, which holds
-// the selection.
+// URLs: the untrusted ones in a table's cells, and the page's own, which stores the selection.
 const GOES = ["http:", "https:", "mailto:"];
 
-// What a link may lead to: http, https, mailto, or a place beside the page. Else null.
+// Returns the URL if it uses http, https or mailto, or is relative to the page. Otherwise returns
+// null.
 function allowed(text, kinds = GOES) {
   if (!text) return null;
   try {
@@ -19,11 +19,13 @@ function allowed(text, kinds = GOES) {
 
 const hashOf = (graph, i) => {
   if (i < 0) return "";
-  const { names } = graph, row = nodeCalled(graph, names[i]) === i ? "" : `&row=${i}`;  // of several of a name
+  // The row tells apart nodes with the same name.
+  const { names } = graph, row = nodeCalled(graph, names[i]) === i ? "" : `&row=${i}`;
   return `#node=${encodeURIComponent(names[i].toWellFormed())}${row}`;
 };
 
-// As people type it, "#node=C++" and "#node=R&D", then as programs write it, where "+" is a blank.
+// Finds the node in a URL fragment. Tries the text as people type it ("#node=C++", "#node=R&D"),
+// and then as URL-encoded, where "+" is a space.
 const nodeOf = (graph, hash) => {
   const typed = hash.slice(1).replaceAll("+", "%2B").replace(/&(?!row=\d+$)/g, "%26");
   for (const text of [typed, hash.slice(1)]) {

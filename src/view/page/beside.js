@@ -1,4 +1,4 @@
-// Two embeddings beside each other: this page twice, in frames that hear of each other's selection.
+// Shows two embeddings side by side, as two frames of this page that share their selection.
 function showBeside({ beside: halves, title }) {
   const holder = byId("data");
   const frames = halves.map((half) => {

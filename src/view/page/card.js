@@ -1,4 +1,4 @@
-// What is known of the selected node, with ways to its relatives.
+// The details panel of the selected node, with links to its relatives.
 const ROWS = 20, NEAR = 6, CRUMBS = 8;
 
 const byId = (id) => document.getElementById(id);
@@ -32,7 +32,7 @@ class Card {
     box.scrollTop = 0;
   }
 
-  // What the table says: text, a picture, a link.
+  // Shows the node's attributes from the table: text, an image and a link.
   about(i) {
     const { cells: { text, image, link }, names } = this.graph, parts = [];
     const put = (tag, facts) => parts.push(element(tag, facts));

@@ -12,7 +12,7 @@ function decode(text, type) {
   return out;
 }
 
-// Parts of one in three bytes each.
+// Decodes base64 of signed 24-bit fixed-point numbers in [-1, 1].
 function decodeParts(text) {
   const raw = atob(text), out = new Float64Array(raw.length / 3);
   for (let i = 0; i < out.length; ++i) {
@@ -22,7 +22,8 @@ function decodeParts(text) {
   return out;
 }
 
-// Children and parents of all edges: of each node a parent, its own number at the top, then further pairs.
+// Returns the child and the parent of every edge. `up` has one parent per node (a root is its own
+// parent), and `edges` has any further edges as pairs.
 function edgesOf({ up, edges }) {
   const above = decode(up, Int32Array), pairs = decode(edges, Int32Array);
   const below = Int32Array.from(above.keys()).filter((i) => above[i] !== i);
@@ -43,8 +44,8 @@ function rows(count, from, to) {
   return { start, list, of: (i) => list.subarray(start[i], start[i + 1]) };
 }
 
-// A spanning forest: each node below that of its parents which has most parents itself, so that a
-// closure gives the tree it came from. A cycle is cut above its first node. Then nodes of each subtree.
+// Builds a spanning forest and its subtree sizes. Each node goes below the parent that itself has
+// the most parents, so that a closure gives back its tree. A cycle is cut above its first node.
 function forest(count, parents) {
   const up = new Int32Array(count).fill(-1), children = new Int32Array(count);
   const { start, list } = parents, fan = (i) => start[i + 1] - start[i];
@@ -78,8 +79,8 @@ function forest(count, parents) {
 
 const treeChildren = ({ tree, children }, i) => Array.from(children.of(i)).filter((c) => tree.up[c] === i);
 
-// Numbers 0 to count - 1, largest key first. Equal ones are strewn, so that each part of them is a
-// sample: multiplied by a prime that `count` has no part in.
+// Returns the indices 0 to count - 1, largest key first. Ties are shuffled, by multiplying by a
+// prime coprime to `count`, so that any slice of them is a fair sample.
 function descending(keys) {
   const count = keys.length, most = 1 << 16, bin = (i) => most - 1 - Math.min(most - 1, keys[i]);
   const start = new Int32Array(most + 1), out = new Int32Array(count);
@@ -94,8 +95,8 @@ function descending(keys) {
   return out;
 }
 
-// How much distances from a point are shrunk: so that nine nodes in ten lie within 4.5 of it, or 3 in a
-// small graph, whose names need room at the rim.
+// Returns the factor that shrinks the distances from a point so that 90% of the nodes lie within
+// 4.5, or within 3 in a small graph, whose labels need room at the boundary.
 function fitting(far, small) {
   const limit = small ? 3 : 4.5;
   far.sort();
@@ -103,8 +104,9 @@ function fitting(far, small) {
   return most > limit ? Math.max(0.1, Math.round(100 * limit / most) / 100) : 1;
 }
 
-// The branches that get a colour, largest first: the roots, or eight children of the only one. One that holds
-// nearly everything is opened, and in large graphs the largest until five hold a part worth seeing.
+// Returns the branches that get a colour, largest first: the roots, or eight children of a single
+// root. A branch with over two thirds of the nodes is replaced by its children. In large graphs the
+// largest branch is replaced until five branches have a visible size.
 function branches(count, tree, children) {
   const below = (i) => treeChildren({ tree, children }, i);
   const bySize = (a, b) => tree.size[b] - tree.size[a] || a - b;
@@ -135,7 +137,7 @@ function byBranch(count, tree, tops) {
   return { kinds, legend: tops.map((node) => ({ node, size: tree.size[node] })) };
 }
 
-// The point of a tangent vector at the origin, with its gap.
+// Maps a tangent vector at the origin to a point z of the disk. Returns [x, y, 1 − |z|²].
 function pointAt(u, v) {
   const r = Math.hypot(u, v), scale = r > 0 ? Math.tanh(r / 2) / r : 0;
   return [u * scale, v * scale, 1 / Math.cosh(r / 2) ** 2];
@@ -157,8 +159,8 @@ function load(given) {
   }
   const { kinds: branch, ...colouring } = data.cells.colour ? kindsOf(data.cells.colour)
     : byBranch(count, tree, branches(count, tree, children));
-  const weight = new Int32Array(count);  // what matters most has the largest
-  const base = new Float32Array(count);  // radius at the disk's centre, the disk's radius being 1
+  const weight = new Int32Array(count);  // larger for more important nodes
+  const base = new Float32Array(count);  // radius when at the centre of the unit disk
   const { size } = data.cells, most = size ? size.reduce((a, b) => Math.max(a, b), 0) : 0;
   for (let i = 0; i < count; ++i) {
     weight[i] = parents.start[i + 1] - parents.start[i] + children.start[i + 1] - children.start[i];
@@ -170,7 +172,7 @@ function load(given) {
   }
   const home = pointAt(...data.home);
   const fromHome = Float64Array.from(x, (_, i) => disk.distance(home, [x[i], y[i], gap[i]]));
-  // What matters most comes first: where a frame's budget ends, the least is missing.
+  // Important edges come first, so that a frame that exhausts its budget omits the least important.
   const order = descending(child.map((i) => tree.size[i]));
   return {
     ...data, ...colouring, home, count, small, farthest, shrink: fitting(fromHome, small), x, y, gap, parents,

@@ -1,17 +1,20 @@
-// One frame: nodes are moved, then edges, dots, circles and labels are drawn from typed arrays. Sizes on
-// the screen depend on the gap alone, that is on the hyperbolic distance from the view's centre: near
-// the rim nodes become dots, written as pixels, and edges shorter than a pixel or two are left out.
-// Circles and edges have a budget, spent on large subtrees first; it is smaller while the view moves.
+// Draws one frame: nodes are moved, and then edges, dots, circles and labels are drawn from typed
+// arrays. Sizes on the screen depend only on 1 − |z|², and so on the hyperbolic distance from the
+// view's centre. Near the boundary, nodes become dots that are written as pixels, and edges shorter
+// than a pixel or two are omitted. Circles and edges have a budget, which is spent on large
+// subtrees first and is smaller while the view moves.
 //
-// Then large graphs move in part: the nodes that the last frame showed, and in turns a slice of the
-// others, so that what comes into sight appears soon. How many depends on how long frames take. A frame at
-// rest has them all.
+// While the view moves, only part of a large graph is updated: the nodes that the last frame
+// showed, and a rotating slice of the others, so that nodes entering the view appear soon. Their
+// number adapts to the frame time. A frame at rest has all nodes.
 const BUDGET = { moving: { edges: 1500, circles: 700, pixels: 5, looks: 20000 },
   still: { edges: 9000, circles: 4000, pixels: 1.5, looks: Infinity } };
-const WHOLE = 30000, SLICES = 24, MOST = 50000, LEAST = 8000, TOO_LONG = 9;  // milliseconds
-const MARKED = 7;  // pixels of a marked node's radius, at least
+// TOO_LONG is in milliseconds.
+const WHOLE = 30000, SLICES = 24, MOST = 50000, LEAST = 8000, TOO_LONG = 9;
+const MARKED = 7;  // the smallest radius of a marked node, in pixels
 
-// x^part for x from 0 to 1, to a thousandth: a table over the leading bits of float32.
+// Approximates x^part for x in [0, 1] to a thousandth, with a lookup table indexed by the leading
+// bits of float32.
 const WORD = new Float32Array(1), BITS = new Int32Array(WORD.buffer), POWERS = new Float32Array(0x7f02);
 function readyPowers(part) {
   if (POWERS.part === part) return;
@@ -22,9 +25,9 @@ function readyPowers(part) {
   }
 }
 
-// A trained embedding puts most nodes many units from the centre, where the disk has no room: all
-// would be at the rim. `view.shrink` < 1 shows each point in its own direction at that part of its
-// distance from the view's centre; at 1 the picture is the Poincaré disk itself.
+// A trained embedding puts most nodes so far from the centre that all would appear on the boundary.
+// With `view.shrink` < 1, each point keeps its direction, and its distance from the view's centre
+// is multiplied by that factor. At 1 the view is the Poincaré disk itself.
 const shrunk = (part, x, y) => {
   const norm = Math.hypot(x, y);
   if (norm < 1e-9) return [x * part, y * part];
@@ -39,13 +42,13 @@ class Painter {
     this.context = canvas.getContext("2d", { alpha: false });
     this.px = new Float32Array(graph.count);
     this.py = new Float32Array(graph.count);
-    this.size = new Float32Array(graph.count);  // radius on the screen, 0 where it is off it
+    this.size = new Float32Array(graph.count);  // radius on the screen; 0 if off screen
     this.round = new Int32Array(graph.count);  // stamp of the frame that last drew it as a circle
     this.all = Int32Array.from({ length: graph.count }, (_, i) => i);
     this.shown = new Int32Array(graph.count);  // nodes that the last frame showed
     this.showing = 0;
     this.next = 0;  // where the next slice begins
-    this.most = MOST;  // nodes of a frame in motion
+    this.most = MOST;  // the most nodes in a frame while moving
     this.stamp = 0;
     this.lines = new Edges(graph);
     this.room = null;
@@ -78,7 +81,7 @@ class Painter {
     this.coarse = this.ratio > 1 ? new Ground(null, this.width, this.height, 1) : this.full;
   }
 
-  // Screen units of the disk's radius, and where its centre is.
+  // Returns the disk's radius and centre in screen units.
   frameOf(view) {
     const [radius, x, y] = this.room ?? (this.room = roomFor(this.width, this.height));
     return [radius * view.zoom, x + view.pan[0], y + view.pan[1]];
@@ -115,7 +118,7 @@ class Painter {
     }
   }
 
-  place(view, i) {  // one node, whatever the frame moved
+  place(view, i) {  // positions one node, even if the frame skipped it
     if (this.size[i] === 0) this.move(view, this.all, i, i + 1);
   }
 
@@ -145,7 +148,8 @@ class Painter {
     return { milliseconds, edges, circles: circles.length };
   }
 
-  // Newcomers first: where the list is too long, what was shown longest is missing.
+  // Lists the nodes to update while moving. New nodes come first, so that a list that is too long
+  // drops the nodes that have been shown longest.
   partOf() {
     const { count, rank } = this.graph, top = Math.min(count, 4000);
     const slice = Math.min(Math.ceil(count / SLICES), this.most >> 2), end = Math.min(count, this.next + slice);
@@ -168,10 +172,10 @@ class Painter {
     g.stroke();
   }
 
-  // What is large enough for a circle, as far as the budget goes; smallest first.
+  // Returns the nodes that are large enough for a circle, within the budget, smallest first.
   choose(budget) {
     const { count, base, rank, least } = this.graph, { size, round } = this, circles = [];
-    const mark = ++this.stamp, largest = this.room[0];  // of size / base
+    const mark = ++this.stamp, largest = this.room[0];  // an upper bound on size / base
     for (let k = 0; k < count && circles.length < budget.circles; ++k) {
       const i = rank[k];
       if (Math.max(least, base[i] * largest) < 1.6) break;

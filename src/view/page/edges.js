@@ -6,7 +6,7 @@ class Edges {
     this.stamp = 0;
   }
 
-  // Those longer than a few pixels, large subtrees first, until the budget is spent.
+  // Draws the edges longer than a few pixels, large subtrees first, until the budget is spent.
   draw(painter, view, budget) {
     const { child, parent, branch } = this.graph, { context: g, px, py, size } = painter;
     const mark = ++this.stamp, least2 = budget.pixels ** 2, cell = 1 / (2 * budget.pixels);
@@ -18,7 +18,7 @@ class Edges {
       if (size[i] === 0 || (size[j] === 0 && painter.part)) continue;
       const dx = px[i] - px[j], dy = py[i] - py[j];
       if (dx * dx + dy * dy < least2) continue;
-      // One edge for all that run between the same two small cells of the screen.
+      // Draw only one of the edges that join the same two small cells of the screen.
       const key = (Math.imul(px[i] * cell | 0, 73856093) ^ Math.imul(py[i] * cell | 0, 19349663) ^
         Math.imul(px[j] * cell | 0, 83492791) ^ Math.imul(py[j] * cell | 0, 48611)) & 0xffff;
       if (cells[key] === mark) continue;
@@ -51,17 +51,18 @@ class Edges {
     }
   }
 
-  // As geodesics do it leans to the disk's centre, by at most a sixth of its length.
+  // Draws a curve that bends towards the disk's centre like a geodesic, by at most a sixth of its
+  // length.
   bend(g, x1, y1, x2, y2, cx, cy) {
     const dx = x2 - x1, dy = y2 - y1, chord = Math.hypot(dx, dy) || 1;
     const mx = (x1 + x2) / 2, my = (y1 + y2) / 2;
-    const off = ((cy - my) * dx - (cx - mx) * dy) / chord;  // of the centre from the line
+    const off = ((cy - my) * dx - (cx - mx) * dy) / chord;  // the centre's offset from the line
     const lean = Math.max(-chord / 3, Math.min(chord / 3, off * 0.6)) / chord;
     g.quadraticCurveTo(mx - dy * lean, my + dx * lean, x2, y2);
   }
 
-  // An arc of the circle that meets the rim at right angles, whose centre k solves 2 k·z = 1 + |z|²
-  // for both ends; nothing where a line is as good.
+  // Draws an arc of the circle that meets the boundary at right angles, whose centre k solves 2 k·z
+  // = 1 + |z|² for both ends. Draws no arc if a straight line is close enough.
   arc(g, x1, y1, x2, y2, scale, cx, cy) {
     const det = 2 * (x1 * y2 - x2 * y1);
     const s1 = 1 + x1 * x1 + y1 * y1, s2 = 1 + x2 * x2 + y2 * y2;
@@ -76,7 +77,7 @@ class Edges {
       cy + scale * y2, scale * Math.sqrt(r2));
   }
 
-  // The selected node, ringed, and its way up the tree.
+  // Draws a ring around the selected node, and its path to the root.
   path(painter, view) {
     if (view.selected < 0) return;
     const { tree } = this.graph, { context: g, px, py, size } = painter;

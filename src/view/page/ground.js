@@ -1,5 +1,6 @@
-// The pixels under edges and circles: page, disk and dots. In motion one pixel a unit of the page does.
-const wordOf = (colour) => {  // "#rrggbb" as a word of an image: bytes red, green, blue, alpha
+// The pixel layer under edges and circles: background, disk and dots. While the view moves, it uses
+// one pixel per CSS pixel.
+const wordOf = (colour) => {  // packs "#rrggbb" as an RGBA pixel
   const rgb = parseInt(colour.slice(1), 16);
   return (0xff << 24 | (rgb & 255) << 16 | (rgb >> 8 & 255) << 8 | rgb >> 16) >>> 0;
 };
@@ -29,8 +30,8 @@ class Ground {
     }
   }
 
-  // A square for each of the first `count` nodes of `list` that no circle shows. Writes those that
-  // changed a pixel to `kept`, and returns their number.
+  // Draws a square for each of the first `count` nodes of `list` that has no circle. Writes the
+  // nodes that changed a pixel to `kept`, and returns their number.
   dots({ px, py, size, round, stamp, colours, graph }, list, count, most, kept) {
     const { pixels, columns, lines, ratio } = this, { branch } = graph;
     const words = Uint32Array.from(colours.branches, wordOf);

@@ -1,5 +1,5 @@
-// The keyboard: from a selected node to its parent, children and siblings; without one, and with Shift,
-// arrows move the disk.
+// Keyboard navigation. The arrow keys go from the selected node to its parent, children and
+// siblings. Without a selection, or with Shift, they move the disk.
 class Keys {
   constructor(view, controls, graph, reveal) {
     Object.assign(this, { view, controls, graph, reveal, last: new Map() });
@@ -40,7 +40,7 @@ class Keys {
       to = row[(row.indexOf(from) + (key === "ArrowRight" ? 1 : row.length - 1)) % row.length];
     }
     if (to < 0 || to === from) return;
-    if (tree.up[to] >= 0) this.last.set(tree.up[to], to);  // the way back down
+    if (tree.up[to] >= 0) this.last.set(tree.up[to], to);  // to return to this child
     if (key === "ArrowUp") this.last.set(to, from);
     this.reveal(to);
   }

@@ -1,16 +1,17 @@
-// Colours by a column's cells instead of branches: kinds, steps of numbers, or colours as such.
+// Colours nodes by a column instead of by branch. The column holds categories, numbers (which are
+// binned) or literal colours.
 const STEPS = 7, COLOUR = /^#([0-9a-f]{3}|[0-9a-f]{6})$/i;
-// Names of colours, few enough that other kinds seldom have them.
+// The recognised colour names. The list is short, so that ordinary categories seldom match it.
 const NAMED = new RegExp("^(black|white|gr[ae]y|silver|red|maroon|orange|yellow|gold|olive|lime|green|teal|cyan|" +
   "turquoise|blue|navy|purple|violet|magenta|pink|beige|brown)$", "i");
 
-const mixed = (one, other, part) => {  // of "#rrggbb"
+const mixed = (one, other, part) => {  // blends two "#rrggbb" colours
   const byte = (colour, k) => parseInt(colour.slice(2 * k + 1, 2 * k + 3), 16);
   return "#" + [0, 1, 2].map((k) => Math.round(byte(one, k) * (1 - part) + byte(other, k) * part)
     .toString(16).padStart(2, "0")).join("");
 };
 
-// Of each node its kind, counted from 1 (0: none), and what the legend says of the kinds.
+// Returns each node's category, counted from 1 (0 for none), and the legend's entries.
 function kindsOf(cells) {
   const filled = cells.filter((cell) => cell !== ""), many = new Map();
   for (const cell of filled) many.set(cell, (many.get(cell) ?? 0) + 1);

@@ -1,8 +1,9 @@
-// Names of the largest circles, as many as fit without touching each other; in a small graph all that
-// have room.
+// Labels the largest circles, as many as fit without overlapping. A small graph gets every label
+// that has room.
 const LABELS = 48;
 
-// Written from right to left where its first letter is; a canvas alone begins at the left.
+// Makes a text run right to left if its first letter does. By default a canvas assumes left to
+// right.
 const directed = (text) => (/[\u0590-\u08ff\ufb1d-\ufefc]/.test(text) ? `\u2068${text}\u2069` : text);
 const cut = (name) => (name.length > 40 ? name.slice(0, 39).replace(/[\ud800-\udbff]$/, "") + "…" : name);
 
@@ -22,7 +23,7 @@ function drawLabels(painter, view, circles) {
     const key = `${g.font} ${i}`;
     if (!widths.has(key)) widths.set(key, g.measureText(name).width);
     const wide = widths.get(key), r = size[i] + (strong ? 9 : 4), x = px[i], y = py[i];
-    // Beside the dot, in a small graph away from the middle; else below or above.
+    // Try beside the dot (away from the centre in a small graph), and then below or above it.
     const out = small && x < cx - 20 ? x - r - wide : x + r, back = out > x ? x - r - wide : x + r;
     const low = y + size[i] + 2 + pixels / 2, high = y - size[i] - 3 - pixels / 2, mid = x - wide / 2;
     const places = [[out, y], [back, y], [mid, low], [mid, high]].map(([left, line]) =>

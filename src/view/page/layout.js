@@ -1,13 +1,14 @@
-// Places for a tree that has none in the plane: every branch gets a sector as wide as its leaves are
-// many, so branches never interleave. Distances are hyperbolic. A node is as far out as its sector
-// needs to be SPREAD wide there, and at least a step beyond its parent: a long one in small trees, unless
-// the node has most of the tree, whose edges then begin near the middle.
+// Lays out a tree that has no 2-D coordinates. Each branch gets a sector in proportion to its
+// number of leaves, so branches never interleave. Distances are hyperbolic. A node lies at the
+// radius where its sector is SPREAD wide, and at least one step beyond its parent. The step is long
+// in small trees, unless the node holds most of the tree, whose edges then begin near the centre.
 const SPREAD = 2.5;
-// A double tells places apart up to some 20 from the middle. Where a tree is deeper, what lies beyond
-// INNER comes closer, the more so the farther out.
+// A double resolves positions up to a distance of about 20 from the centre. In a deeper tree,
+// distances beyond INNER are compressed, increasingly so farther out.
 const INNER = 12, OUTER = 8;
 
-// Directions and distances from the middle, as tangent vectors; `far` has distances to keep instead.
+// Returns directions and distances from the centre, as tangent vectors. If `far` is given, its
+// distances are used instead.
 function treeLayout(count, tree, children, far) {
   const { up, order } = tree, leaves = new Float64Array(count), placed = new Uint8Array(count);
   for (const i of order) {

@@ -1,4 +1,5 @@
-// Puts the parts together: one frame when something has changed, and one more, in full, at rest.
+// The page's entry point. It draws a frame whenever something changes, and a full frame once the
+// view is at rest.
 (() => {
   const given = JSON.parse(byId("data").textContent);
   if (given.beside) {
@@ -27,7 +28,8 @@
       last = painter.draw(view, moving);
     });
   };
-  // The disk glides to its room when panels open or close; whether it is still on its way.
+  // `settle` moves the disk towards the free area when panels open or close, and returns whether it
+  // is still moving.
   const still = window.matchMedia("(prefers-reduced-motion: reduce)");
   const settle = () => {
     const to = roomFor(painter.width, painter.height), at = painter.room;
@@ -42,7 +44,7 @@
     view.select(i);
     controls.flyToNode(i);
   };
-  // Flies there only if the node is hard to see.
+  // Moves the view to a node only if the node is hard to see.
   const reveal = (i) => {
     const { screen: [u, v] } = placeOf(i), [scale, cx, cy] = painter.frameOf(view);
     const seen = view.zoom === 1 && Math.hypot(u - cx, v - cy) < scale * (graph.small ? 1 : 0.8);
@@ -50,12 +52,12 @@
     else fly(i);
   };
   const go = graph.small ? reveal : fly;
-  const goOn = (i) => {  // arrows go on from there
+  const goOn = (i) => {  // the arrow keys continue from this node
     go(i);
     painter.canvas.focus({ focusVisible: false });
   };
   const card = new Card(graph, goOn), outline = new Outline(painter.canvas, graph, go);
-  let heard = false;  // the other half's selection, which needs no answer
+  let heard = false;  // set if the other frame sent the selection, so it is not echoed
   const tell = (hash) => {
     if (location.protocol !== "about:") keepAddress(hash);
     else if (graph.linked !== undefined && !heard) window.parent.postMessage({ hash }, "*");
@@ -137,7 +139,7 @@
     last = painter.draw(view, false);  // resizing has cleared the canvas, and the next frame is too late
   }).observe(painter.canvas);
 
-  // What a test or a page around this one may read and do.
+  // The API for tests and for a page that embeds this one.
   const indexOf = (name) => {
     const i = nodeCalled(graph, name);
     if (i < 0) throw new RangeError(`name: got '${name}', expected a node`);
@@ -181,7 +183,8 @@
         flying: controls.flight !== 0, drawing: waiting || moving, ...last,
       };
     },
-    // Milliseconds of each of some redraws, the view turned a little before each.
+    // Times `frames` redraws, moving the view a little before each. Returns milliseconds per
+    // redraw.
     measure(frames, inMotion = true) {
       const kept = view.isometry, times = [];
       for (let k = 0; k < frames; ++k) {

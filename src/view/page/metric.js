@@ -1,6 +1,7 @@
-// Distances that the embedding learnt, in all its dimensions: of each node the direction from one point and
-// the distance, which keep what coordinates near the rim would lose. Where points lie too far out for rounded
-// directions, the page has the embedding's own coordinates in the unit ball.
+// The embedding's distances, in all its dimensions. Each node is stored as a direction and a
+// distance from one point, which keeps the precision that coordinates near the boundary would lose.
+// If points lie too far out for rounded directions, the page has the embedding's own coordinates in
+// the unit ball.
 class Metric {
   constructor({ unit, points, space, far, float32, float64 }, count) {
     this.unit = unit;

@@ -1,5 +1,5 @@
-// The hierarchy as a nested list inside the canvas: what a screen reader reads in place of the picture.
-// A large one shows its top, and what lies around the selected node.
+// The hierarchy as a nested list inside the canvas, for screen readers. A large hierarchy lists
+// only its top and the neighbourhood of the selected node.
 const ITEMS = 1500, SIBLINGS = 100;
 
 class Outline {

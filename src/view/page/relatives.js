@@ -1,4 +1,5 @@
-// What the hierarchy says about a node: its short label, its path, and the nodes most similar to it.
+// Queries about a node in the hierarchy: its short label, its path, and the nodes most similar to
+// it.
 const AFTER_PARENT = /^\s*(>(?![=>])|›|»|::|\||\\|\/(?! ))\s*(?=\S)/, CLIMB = 64, COMPARED = 8;
 
 // "Audio" for "Electronics > Audio", if its siblings are named in this way too: "Audio/Video" beside "Radio" stays whole.
@@ -23,7 +24,8 @@ function nodeCalled(graph, text) {
   return graph.names.findIndex((name, j) => name.endsWith(parts[0]) && follows(j));
 }
 
-// Up to `most` nodes that the links lead to from i, nearest first, with their numbers of edges.
+// Returns up to `most` nodes that are reachable from i along the links, nearest first, with their
+// distances in edges.
 function reached(links, i, most) {
   const steps = new Map([[i, 0]]);
   for (const [j, far] of steps) {
@@ -32,7 +34,7 @@ function reached(links, i, most) {
   return steps;
 }
 
-// Nodes on the longest path from a root to each node.
+// Returns the number of nodes on the longest path from a root to each node.
 function levelsOf({ count, parents, children }) {
   const level = new Int32Array(count).fill(1), waiting = level.map((_, i) => parents.of(i).length);
   const ready = [...level.keys()].filter((i) => waiting[i] === 0);
@@ -45,7 +47,8 @@ function levelsOf({ count, parents, children }) {
   return level;
 }
 
-// By Wu and Palmer, as `Hierarchy.most_similar`. The best are among the nearest below some ancestor.
+// Returns the most similar nodes by Wu-Palmer similarity, as `Hierarchy.most_similar` does. They
+// are among the nearest descendants of some ancestor.
 function mostSimilar(graph, i, most) {
   const level = (graph.level ??= levelsOf(graph)), best = new Map();
   for (const [top, up] of reached(graph.parents, i, CLIMB)) {

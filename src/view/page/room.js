@@ -1,6 +1,6 @@
-// Where the disk lies: [radius, x, y] of what the panels over the canvas leave free. On a phone it stands
-// between the controls and the legend, or the card. Elsewhere it gives way to the card at its right, and to
-// the other panels as long as it stays large.
+// Positions the disk, as [radius, x, y], in the area that the panels leave free. On a phone it lies
+// between the controls and the legend or details panel. On wider screens it avoids the details
+// panel on its right, and also the other panels if it can stay large.
 const NARROW = 760;
 
 function roomFor(width, height) {
@@ -16,7 +16,7 @@ function roomFor(width, height) {
   const panels = [box("finder"), buttons, legend].filter((panel) => panel.width > 0);
   const free = ([radius, x, y]) => panels.every((panel) => Math.hypot(
     Math.max(panel.left - x, x - panel.right, 0), Math.max(panel.top - y, y - panel.bottom, 0)) > radius + 4);
-  // A part of the way from the middle to the right, and half way up or at the bottom.
+  // Places the disk at the fraction `part` of the way to the right, at mid-height or at the bottom.
   const place = (radius, part, low) => {
     const middle = Math.min(width / 2, Math.max(radius + 14, right - 14 - radius));
     const x = middle + part * Math.max(0, right - 14 - radius - middle);

@@ -1,5 +1,5 @@
-// The picture as a file. As SVG the painter draws on this class, which has the methods of a canvas that
-// it uses, and those of its ground.
+// Saves the view as a file. For SVG, the painter draws on this class, which implements the methods
+// of a canvas and of `Ground` that the painter uses.
 class Drawing {
   constructor({ context, width, height }) {
     Object.assign(this, { ruler: context, width, height, parts: [], d: "", globalAlpha: 1 });
@@ -7,7 +7,7 @@ class Drawing {
 
   static number = (v) => String(Math.round(v * 100) / 100);
   static text = (plain) => plain.replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`)
-    .replace(/[\0-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/g, "\ufffd");  // what XML has no place for
+    .replace(/[\0-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/g, "\ufffd");  // characters that XML forbids
 
   path(command, ...numbers) {
     this.d += command + numbers.map(Drawing.number).join(" ");
@@ -36,7 +36,7 @@ class Drawing {
     this.ruler.font = this.font;
     return this.ruler.measureText(text);
   }
-  strokeText() {}  // fillText has both
+  strokeText() {}  // fillText also draws the stroke
   fillText(text, x, y) {
     const [, bold, size] = /^(600 )?([\d.]+)/.exec(this.font), at = [x, y + size * 0.35].map(Drawing.number);
     this.parts.push(`<text x="${at[0]}" y="${at[1]}" font-size="${size}"${bold ? ' font-weight="600"' : ""} ` +
@@ -71,7 +71,8 @@ class Drawing {
   }
 }
 
-// Title and legend, which on the screen are no part of the canvas, where they stand there.
+// Draws the title and the legend, which are not part of the on-screen canvas, at their screen
+// positions.
 function caption({ context: g, colours, graph }) {
   const write = (element, font, colour, left = 0) => {
     const box = element.getBoundingClientRect();

@@ -20,8 +20,8 @@ constexpr std::uint64_t kDirectionBlocks = std::uint64_t{5}
 constexpr double kWork = 3e7;
 constexpr std::size_t kRounds = 100;
 
-// Helmert's matrix has these corners as columns: corner i has 1/√(k(k+1)) on the axes k > i, and
-// −k/√(k(k+1)) on its own.
+// Writes the corners of a regular simplex, as the columns of Helmert's matrix: corner i has
+// 1/√(k(k+1)) on the axes k > i, and −k/√(k(k+1)) on its own axis.
 void simplex(std::size_t count, std::size_t dim, std::vector<double>& out) {
   for (std::size_t i = 0; i < count; ++i) {
     const std::span corner(out.data() + i * dim, dim);

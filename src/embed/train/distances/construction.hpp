@@ -15,18 +15,19 @@ namespace spiraltorch {
 /// Writes a random unit vector that is determined by the seed and `number`.
 void random_direction(std::uint64_t seed, std::uint64_t number, std::span<double> out);
 
-/// `count` unit vectors of `dim` dimensions, row-major, spread as far apart as possible. Up to dim
-/// + 1 are the corners of a regular simplex, which is optimal. More start at random and repel each
-/// other, for more iterations the fewer they are.
+/// Returns `count` unit vectors of `dim` dimensions, row-major, spread as far apart as possible. Up
+/// to dim + 1 vectors form a regular simplex, which is optimal. Larger sets start at random and
+/// repel each other, with more iterations for fewer vectors.
 [[nodiscard]] std::vector<double> spread_directions(std::size_t count, std::size_t dim,
                                                     std::uint64_t seed);
 
-/// Points of the unit ball, one a vertex, `dim` coordinates each: Sarkar's construction (2011) in
-/// any dimension along the tree of shortest paths, from its middle at the origin to `radius`.
-/// Neighbours of a vertex lie in well separated directions (van Spengler & Mettes, 2025).
+/// Computes one point of the unit ball per vertex, with `dim` coordinates. It applies Sarkar's
+/// construction (2011), in any dimension, to the shortest-path tree, from the tree's centre at the
+/// origin out to `radius`. The neighbours of a vertex lie in well separated directions (van
+/// Spengler & Mettes, 2025).
 class TreeConstruction {
  public:
-  /// Finds the directions, which take most of the time and serve every radius.
+  /// Computes the directions, which take most of the time and are reused for every radius.
   TreeConstruction(const PathLengths& paths, std::int64_t dim, std::uint64_t seed);
   [[nodiscard]] std::vector<double> points(double radius) const;
 

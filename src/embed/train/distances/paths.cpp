@@ -13,7 +13,7 @@ namespace spiraltorch {
 namespace {
 
 constexpr double kFar = std::numeric_limits<double>::infinity();
-constexpr double kMinWeight = 1e-300;  // smaller weights stand for branches without length
+constexpr double kMinWeight = 1e-300;  // smaller weights mean branches of length 0
 constexpr double kMinLength = 1e-30;   // relative to the mean edge length, which is about 1
 
 // Union-find, for the connected components of a hierarchy.
@@ -110,8 +110,8 @@ void PathLengths::join(const Hierarchy& hierarchy) {
       std::ranges::adjacent_find(edges_, std::not_equal_to<>(), &Neighbour::length) == edges_.end();
 }
 
-// Sorts the edges, and retains the shortest of parallel ones. `ends` has the end of each vertex's
-// list.
+// Sorts the edges, and keeps only the shortest of parallel edges. `ends` has the end of each
+// vertex's list.
 void PathLengths::sort_edges(const std::vector<std::int64_t>& ends) {
   auto retained = edges_.begin();
   for (std::size_t i = 0; i + 1 < begins_.size(); ++i) {
@@ -245,8 +245,7 @@ std::vector<PathLengths::Neighbour> PathLengths::find_nearest(std::int32_t verte
     const auto [last, length] = out[at(from)];
     const auto edges = edges_of(last);
     if (edge >= edges.size()) return;
-    // Each vertex starts at another of the equally long edges, or all siblings would get the same
-    // neighbours.
+    // Rotate equally long edges by vertex, or all siblings would get the same neighbours.
     const auto [first, end] = std::equal_range(
         edges.begin(), edges.end(), edges[edge],
         [](const Neighbour& a, const Neighbour& b) { return a.length < b.length; });

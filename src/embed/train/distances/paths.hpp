@@ -12,24 +12,24 @@
 
 namespace spiraltorch {
 
-/// The lengths of shortest paths between a hierarchy's nodes, along edges in either direction,
-/// whose weights are lengths. Where a hierarchy has several parts, a vertex that is no node joins
-/// their tops, by edges of the mean length.
+/// The lengths of shortest paths between a hierarchy's nodes. Edges are undirected, and their
+/// weights are lengths. If the hierarchy has several components, a virtual vertex joins their top
+/// nodes by edges of the mean length.
 ///
 /// Lengths are multiples of `unit`, so that float32 holds them and their squares whatever the
 /// weights are. Edges far shorter than the mean have the length 0: their ends are one vertex.
 class PathLengths {
  public:
-  /// A vertex and how far it is.
+  /// A vertex and its distance.
   struct Neighbour {
     std::int32_t vertex;
     double length;
   };
-  /// Shortest paths from the middle of the hierarchy.
+  /// The shortest-path tree from the hierarchy's central vertex.
   struct Tree {
-    std::vector<std::int32_t> order;   ///< parents before children, from the middle on
+    std::vector<std::int32_t> order;   ///< parents before children, from the central vertex
     std::vector<std::int32_t> parent;  ///< −1 for the central vertex
-    std::vector<double> length;        ///< of the edge to the parent
+    std::vector<double> length;        ///< the length of the edge to the parent
     double radius = 0.0;               ///< the distance of the farthest vertex
   };
 
@@ -50,7 +50,7 @@ class PathLengths {
   [[nodiscard]] const std::vector<Neighbour>& edges() const noexcept { return edges_; }
   /// The shortest-path lengths from one vertex to all.
   void lengths_from(std::int32_t vertex, std::span<double> lengths) const;
-  /// Up to `count` nodes nearest to one, by length.
+  /// Returns up to `count` nodes nearest to a vertex, sorted by path length.
   [[nodiscard]] std::vector<Neighbour> find_nearest(std::int32_t vertex, std::size_t count) const;
 
  private:
@@ -67,7 +67,7 @@ class PathLengths {
   int exponent_ = 0;  // log₂ of `unit`
   double mean_edge_ = 1.0;
   std::vector<std::int64_t> begins_;  // CSR offsets into `edges_`
-  std::vector<Neighbour> edges_;      // the shortest first
+  std::vector<Neighbour> edges_;      // each vertex's edges, shortest first
   Tree tree_;
   bool is_tree_ = false;
   bool has_equal_lengths_ = false;

@@ -72,7 +72,7 @@ std::vector<double> spectral_points(std::span<const std::int32_t> landmarks,
     return out;
   };
 
-  // Find the axis of time, and as many axes of space as have a negative eigenvalue.
+  // Find the time axis, and one spatial axis for each negative eigenvalue.
   std::vector<Column> matrix;
   matrix.reserve(count);
   for (const std::int32_t node : landmarks) matrix.push_back(products_of(at(node)));
@@ -95,8 +95,8 @@ std::vector<double> spectral_points(std::span<const std::int32_t> landmarks,
     }
   });
 
-  // The projections miss the hyperboloid, so space gives only the direction, and time the radius.
-  // No time may be less than 1.
+  // The projections lie off the hyperboloid, so the spatial coordinates give only the direction,
+  // and the time coordinate gives the radius. The time coordinate must be at least 1.
   const double unit_time = std::min(std::sqrt(axes[0].value), *std::ranges::min_element(times));
   std::vector<double> jitter(dim);
   for (std::size_t i = 0; i < nodes; ++i) {

@@ -10,9 +10,9 @@
 
 namespace spiraltorch {
 
-/// Points of the unit ball, one for each node, with `dim` coordinates each. `lengths` has a row for
-/// each of the `landmarks`, with its path lengths to all nodes. They are scaled so that the longest
-/// is twice the `radius`.
+/// Returns one point of the unit ball per node, with `dim` coordinates. `lengths` has a row for
+/// each of the `landmarks`, with its path lengths to all nodes. The lengths are scaled so that the
+/// longest is twice the `radius`.
 ///
 /// On the hyperboloid, cosh of a distance is the Lorentz product of two points. The matrix of these
 /// products therefore has one positive eigenvalue, whose vector holds the times, and `dim` negative

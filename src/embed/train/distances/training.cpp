@@ -38,7 +38,7 @@ constexpr std::int64_t kGrain = 64;                        // the fewest steps p
 constexpr std::int64_t kBlock = 256;
 // Levenberg damping, relative to the sum of the pairs' weights
 constexpr double kDamping = 0.03;
-constexpr double kSmall = 1e-3;       // from here on log is as good as log1p, and faster
+constexpr double kSmall = 1e-3;       // above this, log is as accurate as log1p, and faster
 constexpr double kLongestStep = 1.0;  // in hyperbolic distance
 
 // Some 512 nodes are enough to find the scale.
@@ -80,8 +80,7 @@ class GaussNewtonStep {
     }
     if (!(apart > 0)) return 0.0;  // coinciding points give no direction
     const double gaps = gap_ * (1.0 - square);
-    // With t = apart / gaps, 2·asinh(√t) is log(1 + 2t + 2√(t(1+t))), whose root gives `by` as
-    // well.
+    // With t = apart / gaps, 2·asinh(√t) = log(1 + 2t + 2√(t(1+t))). The root also gives `by`.
     const double root = std::sqrt(apart * (apart + gaps));
     const double over = 2.0 * (apart + root) / gaps;
     const double distance = over > kSmall ? std::log(1.0 + over) : std::log1p(over);
@@ -136,11 +135,11 @@ class GaussNewtonStep {
 
 /// Moves points of the unit ball until their distances are the paths' lengths times one scale.
 ///
-/// An epoch draws vertices and finds the paths from them to all others. Each point then takes a
-/// damped Gauss-Newton step of the relative stress Σ ((d − scale·length) / length)² over its own
-/// pairs with these vertices, which stand for all, and with its nearest neighbours (the sparse
-/// stress of Ortmann, Klimenta & Brandes, 2016). All steps start from the same table, so threads
-/// change nothing.
+/// An epoch samples pivot vertices and finds the paths from them to all others. Each point then
+/// takes a damped Gauss-Newton step on the relative stress Σ ((d − scale·length) / length)², summed
+/// over its pairs with the pivots, which represent all vertices, and with its nearest neighbours
+/// (the sparse stress of Ortmann, Klimenta & Brandes, 2016). All steps start from the same table,
+/// so the result does not depend on the number of threads.
 class DistanceRefinement {
  public:
   /// `radius` is the largest allowed distance from the origin.
@@ -228,7 +227,7 @@ class DistanceRefinement {
              to_buffer(gpu, begins_), to_buffer(gpu, near_)};
   }
 
-  /// Runs one epoch on that GPU.
+  /// Runs one epoch on the GPU that was passed to `send_to`.
   [[nodiscard]] double epoch_on_gpu(EmbeddingTable& table, std::int64_t epoch, double step) const {
     check_interrupt();
     const DeviceId gpu = table.narrow.device();
@@ -259,7 +258,7 @@ class DistanceRefinement {
     return distortion;
   }
 
-  /// Pairs that an epoch looks at.
+  /// Returns the number of pairs that an epoch processes.
   [[nodiscard]] std::int64_t pairs() const noexcept {
     return std::ssize(near_) + paths_.nodes() * std::min(kPivots, paths_.nodes());
   }
@@ -339,7 +338,8 @@ constexpr double kWideRadius = 29.0;
 constexpr double kMinRadius = 0.4;    // the smallest initial radius, where space is flat within 1%
 constexpr std::int64_t kTrials = 20;  // trial epochs for each start
 
-// The start from eigenvectors. With a larger radius, the farthest pair dominates them.
+// The radii to try for the spectral start. With a larger radius, the farthest pair dominates the
+// eigenvectors.
 constexpr std::array kSpectralRadii{8.0, 4.0, 2.0, 1.0, 0.5};
 constexpr std::int64_t kSpectralTrials = 4;  // trial epochs for each of these radii
 constexpr double kClearLead = 0.8;           // the ratio of the losses after the trial epochs
@@ -392,9 +392,9 @@ class DistanceTraining final : public EpochTraining {
       keep_better(best, constructed(radius), 0, kTrials);
     }
 
-    // In up to three dimensions branches cannot pass each other, so the order of one spanning tree
-    // may stay wrong. Eigenvectors take all paths into account. In more dimensions the tree's start
-    // catches up with a small lead of theirs.
+    // In up to three dimensions, branches cannot pass each other, so a wrong arrangement from one
+    // spanning tree may persist, whereas eigenvectors reflect all paths. In more dimensions the
+    // tree start makes up a small deficit, so the spectral start must win clearly.
     if (dim_ > 3) best.loss *= kClearLead;
     keep_better(best, spectral_start().values(), kSpectralTrials, kTrials);
     return table_of(best.points.values(), is_wide_);

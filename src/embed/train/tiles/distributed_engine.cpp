@@ -50,7 +50,7 @@ void for_each_run(std::span<Run> runs, Work work) {
 
 }  // namespace
 
-// Of kParts·ranks consecutive runs, each rank owns kParts.
+// Each rank owns kParts of every kParts·ranks consecutive runs.
 template <class T>
 DistributedEngine<T>::DistributedEngine(distributed::Group& group, Plan plan, const Forest& forest,
                                         std::span<const std::int32_t> rows, std::int64_t dim)
@@ -116,7 +116,7 @@ void DistributedEngine<T>::move(T* table, const Epoch& epoch) const {
   });
 }
 
-// An address holds the local position until `send_requests` knows the index.
+// Until `send_requests` computes the packet index, an address holds the local position.
 template <class T>
 void DistributedEngine<T>::draw(Run& run, const Epoch& epoch) const {
   const std::int64_t end = std::min(run.first + kRun, plan_.tiles());
@@ -183,7 +183,7 @@ void DistributedEngine<T>::send_points() {
   group_.exchange(outgoing_, incoming_);
 }
 
-// The tile's own points and then its candidates', in the thread's memory.
+// Copies the tile's own points, and then its candidates' points, into thread-local memory.
 template <class T>
 Rows<T> DistributedEngine<T>::gather_points(Candidates& tile, const Address* addresses) const {
   const Rows<T> own = points_.all();

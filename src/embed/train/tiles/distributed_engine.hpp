@@ -17,12 +17,13 @@ namespace spiraltorch::tiles {
   return {static_cast<std::uint32_t>(group.rank()), static_cast<std::uint32_t>(group.ranks())};
 }
 
-/// Epochs in tiles on several ranks. A rank computes the tiles of its own positions, and sends each
-/// force to the owner of its point. Owners add in the order of `Engine`, so the bits are the same.
+/// Runs epochs in tiles on several ranks. A rank computes the tiles of its own positions, and sends
+/// each force to the owner of its point. Owners sum in the same order as `Engine`, so the results
+/// are bit-identical.
 template <class T>
 class DistributedEngine {
  public:
-  /// `plan` has this rank's tiles, and `rows` says where the table has this rank's positions.
+  /// `plan` has this rank's tiles, and `rows` maps this rank's positions to rows of the table.
   DistributedEngine(distributed::Group& group, Plan plan, const Forest& forest,
                     std::span<const std::int32_t> rows, std::int64_t dim);
 
@@ -45,7 +46,7 @@ class DistributedEngine {
     std::vector<Candidates> tiles;
     std::vector<std::int32_t> positions, layers;
     std::vector<float> weights;
-    std::vector<Address> addresses;     // of the tiles' candidates, without gaps
+    std::vector<Address> addresses;     // the addresses of the tiles' candidates, contiguous
     std::vector<std::uint32_t> counts;  // candidates by owner, then the next free index
     double loss = 0;
   };

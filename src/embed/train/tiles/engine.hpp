@@ -28,13 +28,13 @@ class Engine : NonCopyable {
   [[nodiscard]] double run(T* table, const Epoch& epoch);
 
  private:
-  // Where a tile's forces wait to be summed.
+  // The buffer slot that holds a tile's forces until they are summed.
   struct Slot {
     std::int64_t tile = 0, first = 0;
     std::int64_t relative_count = 0, count = 0;
     double loss = 0;
   };
-  // Tiles that threads compute side by side, while they sum the forces of the wave before.
+  // A batch of tiles that threads compute in parallel, while they sum the previous wave's forces.
   struct Wave {
     std::vector<Slot> slots;
     std::vector<std::int32_t> positions;

@@ -8,7 +8,7 @@
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "embed/train/tiles/kernels.cpp"
 #include "hwy/foreach_target.h"
-// Highway's headers follow foreach_target, which sets their target.
+// Highway's headers must be included after foreach_target, which sets their target.
 #include "embed/train/tiles/loss-inl.hpp"
 #include "embed/train/tiles/pairs-inl.hpp"
 #include "hwy/highway.h"

@@ -15,8 +15,8 @@ inline constexpr std::int64_t kUnroll = 4;  ///< candidates that share a load of
 /// the forest. Bit i of a mask refers to the tile's node i.
 struct Relative {
   std::int32_t position;  ///< in the forest's preorder
-  std::int32_t size;      ///< of its subtree, itself included
-  std::int32_t above;     ///< the nearest relative above it, counted from 1; 0: none
+  std::int32_t size;      ///< the size of its subtree, including itself
+  std::int32_t above;     ///< the 1-based index of its nearest ancestor among the relatives, or 0
   std::uint16_t linked;   ///< the tile's nodes for which it is a positive
   std::uint16_t direct;   ///< the tile's nodes whose direct parent it is
 };
@@ -25,12 +25,12 @@ struct Relative {
 /// a multiple of kUnroll, with any position, no layer and a weight of 0.
 struct Candidates {
   std::int32_t first = 0;               ///< position of the tile's first node
-  std::span<const Relative> relatives;  ///< by position
+  std::span<const Relative> relatives;  ///< sorted by position
   std::int64_t count = 0;
   const std::int32_t* positions = nullptr;
   const std::int32_t* layers =
       nullptr;                     ///< the nearest relative at or above each, as `Relative::above`
-  const float* weights = nullptr;  ///< the inverse of its chance of being drawn
+  const float* weights = nullptr;  ///< the inverse of each candidate's sampling probability
   /// The rows that hold the tile's first node and the candidates; by default their positions.
   std::int32_t first_row = first;
   const std::int32_t* rows = positions;
@@ -41,13 +41,14 @@ struct Objective {
   double negatives = 1, local = 0;
   double scale = 1;  ///< 1/√κ
   double power = 1;
-  double parent = 0;       ///< weight of the second part, for direct parents
+  double parent = 0;       ///< the weight of the loss term for direct parents
   bool euclidean = false;  ///< d = |x − u|²
-  /// By position, a node's weight as a negative, 1 on average. Empty: all are equal.
+  /// Each node's weight as a negative, by position, with mean 1. If empty, all weights are equal.
   std::span<const float> emphasis{};
 };
 
-/// Points by position, `stride` numbers apart: `dim` coordinates, 1 − |x|² (Euclidean: 1), zeros.
+/// Points by position, `stride` numbers apart. A row holds `dim` coordinates, then 1 − |x|² (1 in
+/// Euclidean space), then zeros.
 template <class T>
 struct Rows {
   T* first = nullptr;

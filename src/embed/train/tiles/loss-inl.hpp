@@ -1,5 +1,5 @@
-// The softmax ranking loss of a tile and its derivatives by the distances of pairs, with one node
-// of the tile in each SIMD lane. Per-target include guard, as Highway's headers.
+// The softmax ranking loss of a tile and its derivatives with respect to the pair distances, with
+// one node of the tile in each SIMD lane. The include guard is per target, as in Highway's headers.
 #if defined(SPIRALTORCH_TILES_LOSS_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_TILES_LOSS_INL
 #undef SPIRALTORCH_TILES_LOSS_INL
@@ -19,7 +19,7 @@
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::tiles::HWY_NAMESPACE {
 
-// From the distances of pairs to the derivatives of the loss, for one vector of a tile's nodes.
+// Computes the loss's derivatives from the pair distances, for one SIMD vector of a tile's nodes.
 template <class T>
 class Loss {
   using D = hn::CappedTag<T, kTile>;
@@ -39,7 +39,7 @@ class Loss {
     weigh_layers();
     if (objective_.scale != 1 || objective_.euclidean) rescale();
     const V negatives = sum_negatives();
-    // A node's force adds up over its ancestors: it is taken with the root of their number.
+    // A node's force is a sum over its ancestors, so divide it by the square root of their number.
     const V part = hn::Sqrt(hn::Div(all(kUsualLinks), hn::Max(links_, all(1))));
     V losses = all(0), down = all(0);
     for (std::int64_t k = 0; k < relative_count_; ++k) {
@@ -125,7 +125,7 @@ class Loss {
     }
   }
 
-  // How many negatives a candidate stands for.
+  // Returns the number of negatives that a candidate represents.
   [[nodiscard]] HWY_INLINE V weight(std::int64_t c) const {
     const float* emphasis = objective_.emphasis.data();
     const float drawn = p_.tile.weights[c];
@@ -157,8 +157,8 @@ class Loss {
     return hn::Exp(D(), hn::Mul(all(objective_.power - 1), hn::Log(D(), loss)));
   }
 
-  // The derivative by the distance of a relative, for the nodes whose positive it is. `down` gets
-  // minus that by the competitors' sum. Returns ℓ.
+  // Computes the derivative with respect to a relative's distance, for the nodes that have it as a
+  // positive. Subtracts the derivative with respect to the competitors' sum from `down`. Returns ℓ.
   HWY_INLINE V derive_positive(std::int64_t k, unsigned bits, V competitors, V part,
                                V& down) const {
     const auto counts = hn::And(lanes_of(bits), hn::Gt(competitors, all(0)));
@@ -173,8 +173,8 @@ class Loss {
     return hn::IfThenElseZero(counts, loss);
   }
 
-  // The loss's second part: parents alone are positives, and other ancestors among their
-  // competitors.
+  // Handles the loss term for direct parents: only parents are positives, and the other ancestors
+  // compete with them.
   [[nodiscard]] HWY_INLINE V weigh_parents(V competitors) const {
     for (std::int64_t k = 0; k < relative_count_; ++k)
       competitors = hn::Add(competitors, competitor_weight(k));
@@ -192,7 +192,7 @@ class Loss {
                               hn::Mul(all(kParentRival), get(p_.decays, k)));
   }
 
-  // Derivatives by distances become `pulls` and `totals`.
+  // Converts the derivatives with respect to distances into `pulls` and `totals`.
   HWY_INLINE void accumulate_pulls(V down) const {
     V pulls = all(0), turns = all(0);
     for (std::int64_t c = 0; c < p_.padded; ++c) {

@@ -1,5 +1,5 @@
 // Distances between a tile's nodes and its candidates, and the gradients (forces) on both sides, as
-// small matrix products. Per-target include guard, as Highway's headers.
+// small matrix products. The include guard is per target, as in Highway's headers.
 #if defined(SPIRALTORCH_TILES_PAIRS_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_TILES_PAIRS_INL
 #undef SPIRALTORCH_TILES_PAIRS_INL
@@ -27,17 +27,17 @@ namespace spiraltorch::tiles::HWY_NAMESPACE {
 
 namespace hn = hwy::HWY_NAMESPACE;
 
-// Tables with kTile numbers a row, one for each node of the tile, in the thread's own memory.
+// Thread-local tables whose rows have kTile numbers, one for each node of the tile.
 template <class T>
 struct Pairs {
   Rows<T> points;
   Candidates tile;
   std::int64_t padded;  // the number of candidates, padded to kUnroll
-  // These have one row for each candidate.
+  // The following tables have one row for each candidate.
   T* squares;   // n
   T* inverses;  // 1/r; 0 where the points coincide
   T* decays;    // e^{−d}; Euclidean: −d, until the loss rescales it
-  T* pulls;     // the loss's derivative by d, divided by r
+  T* pulls;     // the loss's derivative with respect to d, divided by r
   T* slopes;    // for relatives, the derivative as a positive
   T* counts;    // one row for each layer: a negative's weight
   T* own;       // the tile's points, transposed
@@ -63,7 +63,8 @@ template <class T>
 using Tag = hn::CappedTag<T, kTile>;
 template <class T>
 constexpr auto kLanes = static_cast<std::int64_t>(hn::MaxLanes(Tag<T>()));
-// Vectors of a tile side by side: with kUnroll they fill half of 16 registers.
+// The number of a tile's vectors that are processed together. Times kUnroll, they fill half of 16
+// registers.
 template <class T>
 constexpr std::int64_t kVectorsPerStep = std::min<std::int64_t>(2, kTile / kLanes<T>);
 
@@ -151,7 +152,7 @@ HWY_NOINLINE void measure(const Pairs<T> p) {
   }
 }
 
-// kWide vectors of the forces on kUnroll candidates.
+// Computes kWide vectors of the forces on each of kUnroll candidates.
 template <std::int64_t kWide, class T>
 HWY_INLINE void push_some(const Pairs<T>& p, std::int64_t first, std::int64_t column,
                           const T* totals, T* forces) {
@@ -197,7 +198,7 @@ HWY_NOINLINE void push_candidates(const Pairs<T> p, T* forces) {
   }
 }
 
-// The tile's nodes are among its relatives: their own forces are added there.
+// Adds the forces on the tile's own nodes to their rows among the relatives.
 template <class T>
 HWY_NOINLINE void push_own(const Pairs<T> p, T* forces) {
   const Tag<T> d;

@@ -13,8 +13,8 @@ namespace spiraltorch::tiles {
 inline constexpr std::int64_t kRun = 16;    ///< consecutive tiles that stay together in every order
 inline constexpr std::int64_t kParts = 32;  ///< parts of the preorder whose runs are interleaved
 
-/// Which positions of the preorder a rank owns: runs go to the ranks in turn. Stored shards depend
-/// on it.
+/// Assigns runs of the preorder to the ranks in round-robin order. Stored shards depend on this
+/// assignment.
 struct Partition {
   static constexpr std::uint32_t kPositions = kRun * kTile;
   std::uint32_t rank = 0, ranks = 1;
@@ -22,7 +22,7 @@ struct Partition {
   [[nodiscard]] std::uint32_t owner(std::int64_t position) const {
     return static_cast<std::uint32_t>(position) / kPositions % ranks;
   }
-  /// A position's number among those of its owner.
+  /// Returns a position's index among the positions of the rank that owns it.
   [[nodiscard]] std::int32_t local(std::int64_t position) const {
     const auto p = static_cast<std::uint32_t>(position);
     return static_cast<std::int32_t>(p / kPositions / ranks * kPositions + p % kPositions);

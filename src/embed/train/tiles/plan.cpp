@@ -13,8 +13,8 @@ namespace {
 
 constexpr int kMaxLayers = 64;  // the most ancestors of a tile that get their own layer
 
-// A node's sampling weight. It grows with its subtree, whose root is nearer the origin and so to
-// every negative.
+// Returns a node's sampling weight. It grows with the subtree's size, since the root of a large
+// subtree is nearer the origin, and so nearer to every negative.
 std::int64_t tickets_of(std::int32_t size) {
   return std::lround(std::min(std::pow(size, 0.3), 64.0));
 }
@@ -162,8 +162,7 @@ void Plan::allocate_draws(Tile& tile, std::int64_t nodes, std::int64_t draws) {
 }
 
 // Tickets are drawn at equal steps from a random offset (systematic sampling; Madow 1949). A node
-// counts by the inverse of its chance, which keeps the expectation of a sum (Horvitz & Thompson
-// 1952).
+// is weighted by its inverse probability, which keeps sums unbiased (Horvitz & Thompson 1952).
 Candidates Plan::draw(std::int64_t tile, std::uint32_t word, std::int32_t* positions,
                       std::int32_t* layers, float* weights) const {
   const Tile& own = find(tile);

@@ -35,18 +35,19 @@ class Plan {
   [[nodiscard]] std::vector<std::int64_t> runs() const;
   /// The most candidates of a tile, as a multiple of kUnroll.
   [[nodiscard]] std::int64_t capacity(std::int64_t tile) const { return find(tile).capacity; }
-  /// Fills arrays of `capacity` entries. Drawn positions ascend, and are no relatives. `word` is
-  /// random.
+  /// Draws a tile's candidates into arrays of `capacity` entries. The drawn positions ascend and
+  /// exclude relatives. `word` is a random number.
   [[nodiscard]] Candidates draw(std::int64_t tile, std::uint32_t word, std::int32_t* positions,
                                 std::int32_t* layers, float* weights) const;
 
  private:
-  // A lottery ticket: a node's chance of being drawn is proportional to its number of tickets.
+  // A unit of sampling weight: a node's probability of being drawn is proportional to its number of
+  // tickets.
   struct Ticket {
     std::int32_t position;
     float part;  // this ticket's fraction of its node's tickets
   };
-  // Tickets between relatives, all of one layer.
+  // A range of tickets between relatives, all in the same layer.
   struct TicketRange {
     std::int64_t begin, end;
     std::int32_t layer;

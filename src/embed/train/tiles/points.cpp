@@ -15,10 +15,10 @@ namespace {
 constexpr std::int64_t kPrefetchDistance = 16;  // in rows
 constexpr double kMaxRate = 1e30;               // its product with any force is finite
 constexpr double kLongestStep = 2;              // up to here the rational form of tanh holds
-// the bound on Euclidean points, within which the table's ball is flat
+// The bound on Euclidean points, within which the table's ball is flat.
 constexpr double kEuclideanRadius = 1024;
-// Tuned on the hierarchies of docs/benchmarks/embeddings.md:
-// a root's step limit grows with this power of its subtree's size
+// The step limit of a subtree's root grows with this power of the subtree's size. It was tuned on
+// the hierarchies of docs/benchmarks/embeddings.md.
 constexpr double kReachPower = 0.05;
 
 constexpr std::size_t kLevels = 64;     // levels that settle one after the other
@@ -43,8 +43,9 @@ struct StepRule {
   double rate, reach, gap, damping;  // as in `Epoch`
 };
 
-// A Möbius translation along the force. Its length is the harmonic sum of rate·strength and the
-// reach. The radial part is damped, since a point far out can hardly change its direction.
+// Takes a step as a Möbius translation along the force. The length is the harmonic sum of
+// rate·strength and the reach. The radial part is damped, since a point far from the origin can
+// hardly change its direction.
 template <class T>
 void step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   const auto [rate, reach, gap, damping] = rule;
@@ -65,7 +66,7 @@ void step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   for (std::int64_t j = 0; j < dim; ++j) out[j] = static_cast<T>(on_x * x[j] + on_force * force[j]);
 }
 
-// A straight step of the same length. `out` is in the unit of a Euclidean table.
+// Takes a straight step of the same length as `step`. `out` is in the unit of a Euclidean table.
 template <class T>
 void euclidean_step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   double square = 0, norm = 0;

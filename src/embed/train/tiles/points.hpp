@@ -19,10 +19,10 @@ inline constexpr std::int64_t kRowsOfThread = 128;  ///< the least number of row
 /// The parameters of one epoch.
 struct Epoch {
   Objective objective;
-  double rate = 0;       ///< the learning rate: a weak force's step is this times its size
+  double rate = 0;       ///< the learning rate: the step per unit of force, for weak forces
   double reach = 0;      ///< the longest step of a leaf, for strong forces
-  double gap = 0;        ///< the least 1 − |x|², if that is more than the type needs
-  double remaining = 1;  ///< falls to 0 at the end of a run, and the reach with it
+  double gap = 0;        ///< the least 1 − |x|², if larger than the dtype's own minimum
+  double remaining = 1;  ///< a factor on the reach, which falls to 0 at the end of a run
   double subtree = 1, damping = 0.5;  ///< as in `StepLimits`
   std::uint64_t seed = 0;
   std::int64_t number = 0;
@@ -35,8 +35,8 @@ struct Epoch {
 template <class T>
 class Points : NonCopyable {
  public:
-  /// `rows` says where the table has each position of `partition`. Points that are to move
-  /// need `sizes`, those of all positions' subtrees.
+  /// `rows` maps each position of `partition` to its row in the table. `sizes`, the subtree sizes
+  /// of all positions, is needed only if the points are to move.
   Points(std::span<const std::int32_t> rows, std::int64_t dim,
          std::span<const std::int32_t> sizes = {}, Partition partition = {});
 

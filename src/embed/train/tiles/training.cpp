@@ -14,8 +14,8 @@
 namespace spiraltorch::tiles {
 namespace {
 
-// The smallest 1 − |x|². If the hierarchy fits, points stay inside the rim of a default
-// PoincareBall, whose functions then give the embedding's own distances.
+// Returns the smallest allowed 1 − |x|². If the hierarchy fits, points stay inside the boundary of
+// a default PoincareBall, whose functions then give the embedding's own distances.
 double gap_of(const EmbeddingOptions& o, std::int64_t nodes, std::int64_t pairs) {
   constexpr std::int64_t kCrowded = 20'000, kDeep = 16;
   const bool has_room = o.dim >= 3 && nodes < kCrowded && pairs <= kDeep * nodes;
@@ -143,7 +143,7 @@ class TileTraining final : public EpochTraining {
   Schedule schedule_;
   std::vector<float> emphasis_;
   distributed::Group* group_;
-  // One of them is made after `start` has checked the memory.
+  // One of these two is created after `start` has checked the memory.
   mutable std::optional<Engine<T>> engine_;
   mutable std::optional<Replica<T>> replica_;
 };

@@ -12,8 +12,8 @@
 
 namespace spiraltorch::tiles {
 
-/// The training by links in tiles, on the CPU. The ranks of a group divide it, and each holds the
-/// whole table.
+/// Creates the CPU trainer that trains on links in tiles. The ranks of a group divide the work, and
+/// each holds the whole table.
 [[nodiscard]] std::unique_ptr<const EpochTraining> training(std::string_view op,
                                                             const Hierarchy& hierarchy,
                                                             const EmbeddingOptions& options,
