@@ -96,7 +96,8 @@ std::optional<SingleParents> single_parents(const Hierarchy& h) {
   return out;
 }
 
-// In a forest, a node's row is its parent's row plus the parent, so the sizes are known in advance.
+// Computes a forest's ancestor lists. A node's list is its parent's list plus the parent, so the
+// sizes are known in advance.
 AncestorLists forest_ancestors(std::string_view op, const SingleParents& forest,
                                std::int64_t most) {
   const std::size_t nodes = forest.order.size();
@@ -130,7 +131,8 @@ Ids ranks_in(const Ids& order) {
   return out;
 }
 
-// An upper bound on the closure's pairs: an ancestor is counted once for each parent that has it.
+// Returns an upper bound on the number of pairs in the transitive closure: an ancestor is counted
+// once for each parent that has it.
 std::int64_t most_pairs(const NodeRows& parents, const Ids& order) {
   Ids counts(order.size(), 0);
   std::int64_t sum = 0;
@@ -144,8 +146,8 @@ std::int64_t most_pairs(const NodeRows& parents, const Ids& order) {
   return sum;
 }
 
-// Counts the ancestors of nodes in topological order without storing them. A search goes up the
-// transitive reduction, which it finds on the way.
+// Counts the ancestors of nodes in topological order without storing them. Each search follows the
+// transitive reduction upwards, which is computed along the way.
 class AncestorCounter {
  public:
   AncestorCounter(NodeRows parents, const Ids& order)
@@ -188,7 +190,7 @@ class AncestorCounter {
   }
 
   NodeRows parents_;                   // once a node is counted, its `needed_` parents come first
-  Ids rank_;                           // the place in the topological order
+  Ids rank_;                           // each node's position in the topological order
   Ids needed_ = Ids(rank_.size(), 0);  // the number of parents in the transitive reduction
   Ids counts_ = Ids(rank_.size(), 0);
   Ids mark_ = Ids(rank_.size(), -1);  // the last node whose search reached this one
@@ -349,7 +351,7 @@ Ids count_ancestors(const NodeRows& parents, const Ids& order) {
     check_interrupt();
     if (parents.size(node) == 1) counts[at(node)] = counts[at(parents.row(node)[0])] + 1;
     if (parents.size(node) < 2) continue;
-    reached_from.resize(order.size(), -1);  // a forest needs none
+    reached_from.resize(order.size(), -1);  // a forest needs no search
     found.clear();
     append_ancestors(parents, node, reached_from, found);
     counts[at(node)] = static_cast<std::int32_t>(found.size());

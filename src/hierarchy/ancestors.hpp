@@ -11,10 +11,10 @@
 
 namespace spiraltorch {
 
-/// Lists of nodes, one a node, in compressed rows: node i's are ids[offsets[i]] up to
-/// ids[offsets[i + 1]].
+/// One list of nodes for each node, in compressed sparse row (CSR) format: the list of node i runs
+/// from ids[offsets[i]] up to ids[offsets[i + 1]].
 struct NodeRows {
-  std::vector<std::int64_t> offsets;  ///< one more than nodes
+  std::vector<std::int64_t> offsets;  ///< one entry more than there are nodes
   std::vector<std::int32_t> ids;
 
   [[nodiscard]] std::int64_t begin(std::int32_t node) const noexcept {
@@ -28,7 +28,7 @@ struct NodeRows {
   }
 };
 
-/// A stable counting sort of edges by one end.
+/// Groups edges by one of their endpoints, with a stable counting sort.
 template <class E>
 [[nodiscard]] NodeRows rows_by(std::int64_t nodes, const std::vector<E>& edges,
                                std::int32_t E::*key, std::int32_t E::*value) {
@@ -45,10 +45,10 @@ template <class E>
   return out;
 }
 
-/// For each node the rows that list it, sorted.
+/// Returns, for each node, the sorted indices of the rows that list it.
 [[nodiscard]] NodeRows transpose(const NodeRows& links);
 
-/// An end of a numbered edge: `rows_by` makes incidence lists of these.
+/// An endpoint of a numbered edge, from which `rows_by` builds incidence lists.
 struct EdgeEnd {
   std::int32_t node;
   std::int32_t edge;
@@ -58,19 +58,21 @@ struct EdgeEnd {
 [[nodiscard]] NodeRows rows_of_parents(const Hierarchy& hierarchy);
 [[nodiscard]] NodeRows rows_of_children(const Hierarchy& hierarchy);
 
-/// Nodes, parents before children (Kahn 1962), without those in a cycle or below one.
+/// Sorts the nodes topologically, parents first (Kahn 1962). Omits nodes in or below a cycle.
 [[nodiscard]] std::vector<std::int32_t> placed_order(const Hierarchy& hierarchy,
                                                      const NodeRows& parents);
 [[nodiscard]] std::vector<std::int32_t> placed_order(const NodeRows& parents,
                                                      const NodeRows& children);
-/// "'a' -> 'b' -> 'a'", for a hierarchy that has a cycle.
+/// Describes a cycle, such as "'a' -> 'b' -> 'a'". The hierarchy must have one.
 [[nodiscard]] std::string describe_cycle(const Hierarchy& hierarchy);
-/// All nodes in this order; `invalid_value` naming a cycle.
+/// Sorts all nodes topologically, parents first. Throws `invalid_value`, which names a cycle, if
+/// there is one.
 [[nodiscard]] std::vector<std::int32_t> topological_order(std::string_view op,
                                                           const Hierarchy& hierarchy,
                                                           const NodeRows& parents);
 
-/// Longest path from a root down to each node, by their order; 0 for a node that is not in it.
+/// Returns the length of the longest path from a root to each node, given a topological `order`.
+/// Nodes that are not in `order` get 0.
 [[nodiscard]] std::vector<std::int64_t> longest_paths(const std::vector<std::int32_t>& order,
                                                       const NodeRows& parents);
 
@@ -81,14 +83,16 @@ void append_ancestors(const NodeRows& parents, std::int32_t node,
 [[nodiscard]] std::vector<std::int32_t> count_ancestors(const NodeRows& parents,
                                                         const std::vector<std::int32_t>& order);
 
-/// Most pairs of a closure: as lists they take 2 GB, as edges of a Hierarchy 8 GB.
+/// The maximum number of pairs in a transitive closure. They take 2 GB as lists, and 8 GB as edges
+/// of a Hierarchy.
 inline constexpr std::int64_t kMostPairs = 500'000'000;
 
 /// Each node's ancestors, sorted by id.
 using AncestorLists = NodeRows;
 
-/// The closure as lists, at four bytes a pair and eight a node. Errors: `invalid_value` naming a
-/// cycle; `out_of_memory` for more than `most` pairs, before the memory is taken.
+/// Returns the transitive closure as lists, at four bytes per pair and eight per node. Throws
+/// `invalid_value` for a cycle, which it names, and `out_of_memory` for more than `most` pairs,
+/// before allocating them.
 [[nodiscard]] AncestorLists ancestors_of(std::string_view op, const Hierarchy& hierarchy,
                                          std::int64_t most = kMostPairs);
 

@@ -27,17 +27,17 @@ class TextChooser {
   TextChooser(const Statements& statements, std::string_view language)
       : statements_(statements), language_(language) {}
 
-  /// The label in the best language; one without a value if the node has none.
+  /// Returns the label in the best language, or a fact without a value if the node has no label.
   [[nodiscard]] Fact label(StatementRows rows) {
     return best(rows, TextRole::preferred, TextRole::title, [this](const Fact& fact) {
-      // Among other languages the file's first wins, so that all nodes use the same one.
+      // Among the other languages, the file's first one wins, so that all nodes use the same one.
       const int rank = language_rank(fact.language(), language_);
       const std::int32_t order = rank < 4 ? 0 : first_use(fact.tag);
       return std::tuple(fact.role, rank, order, fact.property != vocabulary::kProperties[0].iri);
     });
   }
 
-  /// Unless a language is wanted, the definition is in that of the label.
+  /// Returns the definition in the requested language, or by default in the label's language.
   [[nodiscard]] Fact definition(StatementRows rows, std::string_view label_language) const {
     const std::string_view wanted = language_.empty() ? label_language : language_;
     return best(rows, TextRole::definition, TextRole::definition,
@@ -92,7 +92,7 @@ void choose_texts(NodeNames& names, std::string_view language, bool keeps_texts)
   }
 }
 
-// SKOS allows one preferred label for each language: the node's label, or else the first.
+// SKOS allows one preferred label per language. Keeps the node's label, or else the first one.
 void keep_one_preferred_label(std::vector<Fact>& facts, std::string_view label) {
   std::vector<Fact*> labels;
   for (Fact& fact : facts) {
@@ -221,7 +221,7 @@ std::vector<Fact> facts_of(const Hierarchy& hierarchy, std::int32_t node) {
                                [=](const Fact& f) { return f.role >= first && f.role <= last; });
   };
 
-  // The texts that no statement gives.
+  // Add the texts that no statement contains.
   if (!has_role(TextRole::preferred, TextRole::title) &&
       (label != names[node] || is_named_in_words(names, node))) {
     out.insert(out.begin(), {TextRole::preferred, {}, label});

@@ -18,7 +18,7 @@ namespace {
 
 using Ids = std::vector<std::int32_t>;
 
-// "5 nodes in cycles merged into 2: 'a', 'b', 'c' and others".
+// Returns a text such as "5 nodes in cycles merged into 2: 'a', 'b', 'c' and others".
 std::string describe_merges(const std::vector<std::string>& names, const Ids& representatives) {
   constexpr std::int64_t kShown = 3;
   Ids sizes(representatives.size(), 0);
@@ -46,8 +46,8 @@ void add_merged_edges(const Hierarchy& h, const Ids& ids, HierarchyBuilder& to) 
   }
 }
 
-// The preferred labels of a merged concept become alternative ones, unless its representative has
-// the same. Its IRI is lost.
+// Turns the preferred labels of a merged concept into alternative labels, unless its representative
+// has the same ones. The merged concept's IRI is lost.
 HierarchyParts with_demoted_labels(HierarchyParts parts, const Ids& representatives) {
   if (!parts.statements || parts.statements->rows.empty()) return parts;
   const Statements& known = *parts.statements;
@@ -68,7 +68,7 @@ HierarchyParts with_demoted_labels(HierarchyParts parts, const Ids& representati
   return parts;
 }
 
-// `read` is the reader's report, which is preserved.
+// Merges each cycle into one node. `read` is the reader's report, which is preserved.
 Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
   const Ids representatives = strong_components(rows_of_parents(h));
   HierarchyBuilder builder("without_cycles");
@@ -130,7 +130,7 @@ std::vector<bool> find_back_edges(const Hierarchy& h, const NodeRows& parents) {
     if (parents.size(i) == 0) visit(i);
   }
   for (std::int32_t i = 0; i < h.size(); ++i) {
-    std::int32_t entry = -1;  // the last of the first parents before one repeats
+    std::int32_t entry = -1;  // found by following first parents until a node repeats
     for (std::int32_t up = i; state[at(up)] == kNew; up = parents.row(up)[0]) {
       state[at(up)] = kClimbed;
       entry = up;
@@ -142,7 +142,7 @@ std::vector<bool> find_back_edges(const Hierarchy& h, const NodeRows& parents) {
 
 }  // namespace
 
-// Tarjan 1972, without recursion.
+// Finds the strongly connected components by Tarjan's algorithm (1972), without recursion.
 std::vector<std::int32_t> strong_components(const NodeRows& parents) {
   const std::size_t nodes = parents.offsets.size() - 1;
   Ids index(nodes, -1), low(nodes), stack;
@@ -162,7 +162,8 @@ std::vector<std::int32_t> strong_components(const NodeRows& parents) {
       callers = std::min(callers, low[at(node)]);
       return;
     }
-    const auto first = std::find(stack.rbegin(), stack.rend(), node).base() - 1;  // near the top
+    // The node is near the top of the stack, so search from there.
+    const auto first = std::find(stack.rbegin(), stack.rend(), node).base() - 1;
     const std::int32_t lowest = *std::min_element(first, stack.end());
     for (const std::int32_t member : std::span(first, stack.end())) out[at(member)] = lowest;
     stack.erase(first, stack.end());

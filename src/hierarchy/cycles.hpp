@@ -11,13 +11,13 @@
 /// or drops back edges.
 namespace spiraltorch {
 
-/// For each node the lowest id of the nodes that share a cycle with it, or its own.
+/// Returns, for each node, the lowest id in its strongly connected component.
 [[nodiscard]] std::vector<std::int32_t> strong_components(const NodeRows& parents);
 
 /// Whether two of a hierarchy's nodes have the same row of an embedding.
 [[nodiscard]] bool shares_rows(const std::vector<std::int64_t>& rows);
 
-/// The hierarchy of the rows: nodes that share one are one, with the row's name.
+/// Merges the nodes that share an embedding row into one node, which gets the row's name.
 [[nodiscard]] Hierarchy joined_by(const Hierarchy& hierarchy, const std::vector<std::int64_t>& rows,
                                   const std::vector<std::string>& names);
 

@@ -40,7 +40,7 @@ std::vector<std::string> edits_of(const HierarchyDiff& diff, std::int32_t old, s
   return edited_properties(diff, old, node, has_moved(diff, old, node));
 }
 
-// The properties of a change, if its definitions and synonyms do not show them all.
+// Returns a change's edited properties, if its definitions and synonyms do not show them all.
 std::vector<std::string> further_edits(const HierarchyDiff& diff, const NodeChange& change) {
   if (change.kind != "edited") return {};
   std::vector<std::string> out = edits_of(diff, change.old_index, change.new_index);

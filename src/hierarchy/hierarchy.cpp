@@ -12,7 +12,7 @@ namespace spiraltorch {
 Hierarchy::Hierarchy() : cache_(std::make_shared<HierarchyCache>()) {}
 
 const std::vector<std::string>& Hierarchy::nodes() const& noexcept {
-  static const std::vector<std::string> kNone;  // what a moved-from hierarchy has
+  static const std::vector<std::string> kNone;  // returned for a moved-from hierarchy
   return names_ ? names_->names() : kNone;
 }
 
@@ -64,7 +64,7 @@ bool Hierarchy::has_labels() const noexcept { return names_ && names_->has_label
 
 namespace {
 
-// Names of the nodes that are `end` of no edge.
+// Returns the names of the nodes that are not the `end` (child or parent) of any edge.
 std::vector<std::string> names_without(const Hierarchy& h, std::int32_t Edge::*end) {
   std::vector<bool> has(h.nodes().size(), false);
   for (const Edge& e : h.edges()) has[static_cast<std::size_t>(e.*end)] = true;

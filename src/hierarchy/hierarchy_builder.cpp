@@ -67,7 +67,8 @@ void NodeNames::set_has_id(std::int32_t node, bool is_id) {
   has_id_[at(node)] = is_id;
 }
 
-// Readers derive "Men/Shoes", "Shoes'" and "Shoes (3)". Stored files rely on this exact rule.
+// A name is an id unless a reader derived it from the label, as in "Men/Shoes", "Shoes'" and "Shoes
+// (3)". Stored files rely on this exact rule.
 bool NodeNames::is_spelled_as_id(std::int32_t node) const {
   const std::string_view name = (*this)[node], own = label(node);
   const std::size_t position = name.rfind(own);

@@ -17,7 +17,8 @@ NodeGraph::NodeGraph(const Hierarchy& hierarchy)
       order(placed_order(parents, children)),
       places_(large_list<Place>(hierarchy.nodes().size())) {
   for (const std::int32_t node : order) hang(node);
-  for (std::size_t i = order.size(); i-- > 0;) {  // `first` is still relative to the parent's
+  // `first` is still relative to the parent's interval
+  for (std::size_t i = order.size(); i-- > 0;) {
     Place& place = places_[at(order[i])];
     if (place.up < 0) continue;
     place.first = places_[at(place.up)].size;
@@ -107,7 +108,7 @@ bool NodeGraph::is_ancestor(std::int32_t ancestor, std::int32_t node) const {
   return false;
 }
 
-// `out` is its own queue, sorted from the current step on.
+// `out` doubles as the priority queue: it is kept sorted from the current step on.
 void NodeGraph::climb(std::int32_t node, Steps& out) const {
   out.assign({{(*this)[node].depth, node, 0}});
   for (std::size_t i = 0; i < out.size(); ++i) {
@@ -127,9 +128,10 @@ void NodeGraph::climb(std::int32_t node, Steps& out) const {
   }
 }
 
-// Each node is counted at its ancestors, lowest first. Its frontier holds those to visit next, as
-// descending positions in `order`. Nodes with the same narrow frontier continue together, so the
-// time is linear if paths that part soon meet again, as in a history of versions.
+// Adds each node to the counts of its ancestors, lowest first. A node's frontier holds the
+// ancestors to visit next, as descending positions in `order`. Nodes with the same narrow frontier
+// continue together, so the time is linear if diverging paths soon meet again, as in a version
+// history.
 const NodeIds& NodeGraph::subtree_sizes() const {
   return subtree_sizes_.get([&] {
     constexpr std::size_t kNarrow = 8;  // bounds the memory of `waiting`

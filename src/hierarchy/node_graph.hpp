@@ -1,8 +1,8 @@
 #pragma once
 
-// The index behind the exact queries. A spanning forest answers for nodes that have one path to a
-// root: ancestry by preorder intervals, common ancestors by jump pointers (Myers 1983). For the
-// other nodes a search goes upwards.
+// The index for the exact queries. For nodes with one path to a root it uses a spanning forest:
+// preorder intervals for ancestry, and jump pointers (Myers 1983) for common ancestors. For the
+// other nodes it searches upwards.
 
 #include <algorithm>
 #include <cstdint>
@@ -22,11 +22,11 @@ using NodeIds = std::vector<std::int32_t>;
 
 class NodeGraph {
  public:
-  /// A node in the spanning forest, in which it hangs below its deepest parent.
+  /// A node in the spanning forest, which keeps only the edge to each node's deepest parent.
   struct alignas(32) Place {
     std::int32_t first = 0, size = 1;  ///< its subtree's interval in preorder
     std::int32_t up = -1, jump = -1;   ///< its parent, and a farther ancestor
-    std::int32_t depth = 0;            ///< edges of the longest path from a root
+    std::int32_t depth = 0;            ///< length of the longest path from a root
     std::int32_t merge = -1;           ///< the nearest node at or above it with several parents
   };
   /// An ancestor, or the node itself, and the fewest edges that lead to it.
@@ -52,16 +52,16 @@ class NodeGraph {
     const std::int32_t offset = (*this)[node].first - (*this)[top].first;
     return static_cast<std::uint32_t>(offset) < static_cast<std::uint32_t>((*this)[top].size);
   }
-  /// The node and all that `links` lead to, nearest first.
+  /// Returns the node and all nodes that are reachable through `links`, nearest first.
   [[nodiscard]] NodeIds reach(const NodeRows& links, std::int32_t node) const;
   /// The lowest common ancestors of the nodes, deepest first.
   [[nodiscard]] NodeIds lowest_common_ancestors(List<std::int32_t> nodes) const;
 
-  // This and the following methods need a graph without cycles.
+  // Tests ancestry. This and the following methods need a graph without cycles.
   [[nodiscard]] bool is_ancestor(std::int32_t ancestor, std::int32_t node) const;
-  /// The node and its ancestors, deepest first.
+  /// Fills `out` with the node and its ancestors, deepest first.
   void climb(std::int32_t node, Steps& out) const;
-  /// For each node its descendants plus one.
+  /// Returns each node's number of descendants plus one.
   [[nodiscard]] const NodeIds& subtree_sizes() const;
 
   /// Calls `visit(ancestor, edges from a to b through it)` for common ancestors, deepest first, and
@@ -100,13 +100,14 @@ class NodeGraph {
 
 /// The hierarchy's cached index.
 [[nodiscard]] const NodeGraph& graph_of(const Hierarchy& hierarchy);
-/// The same; `invalid_value` naming a cycle.
+/// Returns the cached index. Throws `invalid_value`, which names a cycle, if there is one.
 [[nodiscard]] const NodeGraph& acyclic_graph_of(std::string_view op, const Hierarchy& hierarchy);
 
-/// The number of pairs of two arrays, of which one may have a single element; `length_mismatch`.
+/// Returns the number of pairs from two arrays. Their lengths must match unless one has a single
+/// element; otherwise throws `length_mismatch`.
 [[nodiscard]] std::size_t count_pairs(std::string_view op, std::size_t a, std::size_t b);
 
-/// `query(graph, a, b)` for each pair; `out_of_range` for an index of no node.
+/// Returns `query(graph, a, b)` for each pair. Throws `out_of_range` for an invalid node index.
 template <class Result, class Query>
 std::vector<Result> query_pairs(std::string_view op, const Hierarchy& hierarchy,
                                 Hierarchy::Indices a, Hierarchy::Indices b, Query query) {

@@ -26,7 +26,7 @@ bool is_never_in_iris(char c) {
          kNotInIris.find(c) != std::string_view::npos;
 }
 
-// Whether RFC 3987 allows the character, beyond ASCII, at the beginning of a text.
+// Whether a text begins with a non-ASCII character that RFC 3987 allows in an IRI.
 bool begins_with_iri_character(std::string_view rest) {
   rest = rest.substr(0, at(std::countl_one(static_cast<unsigned char>(rest[0]))));
   const std::uint32_t c = find_invalid_utf8(rest) ? 0 : decode_utf8(rest)[0];
@@ -38,7 +38,8 @@ std::string_view without_brackets(std::string_view name) {
   return name.starts_with('<') && name.ends_with('>') ? name.substr(1, name.size() - 2) : name;
 }
 
-// A node's step in its path is its label without a language, which `with_language` does not change.
+// Returns a node's path segment: its label without a language tag, which `with_language` does not
+// change.
 std::string_view step_of(const Hierarchy& h, std::int32_t node) {
   const Statements& statements = statements_of(h);
   for (const Statements::Row& row : statements.rows_of(node)) {
@@ -56,7 +57,7 @@ std::string_view host_of(std::string_view iri) {
   return authority.substr(authority.find('@') + 1);
 }
 
-// Parsers would resolve the segments "." and ".." as in a file's path.
+// Encodes a name as a path segment. Parsers would resolve "." and ".." as in a file path.
 std::string path_segment(std::string_view name) {
   if (name == "." || name == "..") return name == "." ? "%2E" : "%2E%2E";
   return percent_encoded(name);
@@ -139,7 +140,7 @@ std::string valid_iri(std::string_view iri) {
       host.find_first_not_of("0123456789abcdefABCDEF:.", 1) == host.find(']');
   const std::size_t fragment = iri.find('#');
   std::string out;
-  bool stays = true;  // the later bytes of a character follow its first
+  bool stays = true;  // UTF-8 continuation bytes are treated like their lead byte
   for (std::size_t i = 0; i < iri.size(); ++i) {
     const char c = iri[i];
     const bool is_in_host = i >= host_begin && i < host_begin + host.size();

@@ -14,18 +14,18 @@ struct IriStyle {
   bool uses_paths = true;  ///< for nodes that a source identifies by their position
 };
 
-/// Each node's IRI. An IRI stays, and any other name follows `base` unless `style` says otherwise.
-/// With paths, it does not depend on the other nodes.
+/// Returns each node's IRI. A name that is an IRI is kept, and any other is appended to `base`,
+/// unless `style` overrides this. With paths, an IRI does not depend on the other nodes.
 [[nodiscard]] std::vector<std::string> node_iris(const Hierarchy& h, std::string_view base,
                                                  IriStyle style = {});
 
-/// The IRI of a name such as "v:saws" if the source declares its prefix; else empty.
+/// Expands a name such as "v:saws" to an IRI. Returns "" unless the source declares its prefix.
 [[nodiscard]] std::string declared_iri(const Statements& statements, std::string_view name);
 /// Whether a name is meant as an IRI: "https://example.org/a", "<urn:x:1>", but not "GO:1".
 [[nodiscard]] bool is_absolute_iri(std::string_view name);
 /// The IRI of an id such as "GO:0008150" or "NCIT:C3262"; empty for another name.
 [[nodiscard]] std::string obo_iri(std::string_view name);
-/// Percent-encodes what RFC 3987 does not allow in its place. A valid IRI is unchanged.
+/// Percent-encodes characters that RFC 3987 forbids at their position. A valid IRI is unchanged.
 [[nodiscard]] std::string valid_iri(std::string_view iri);
 /// Encodes all bytes but letters, digits, "_-." and those in `allowed`.
 [[nodiscard]] std::string percent_encoded(std::string_view text, std::string_view allowed = {});

@@ -18,7 +18,8 @@ namespace {
 
 constexpr std::size_t kListedLevels = 100;
 
-// With `exact`, an id replaces a label that a sibling has too.
+// Joins the last `most` labels of a node's path. With `exact`, a label that a sibling shares is
+// replaced by the node's id.
 std::string joined_path(const Hierarchy& h, std::int32_t node, std::size_t most, bool exact) {
   const NodeGraph& graph = graph_of(h);
   NodeIds path;
@@ -33,8 +34,8 @@ std::string joined_path(const Hierarchy& h, std::int32_t node, std::size_t most,
   return out;
 }
 
-// The node's path, or its id if the path would resolve to another node. An abbreviated path
-// resolves to none.
+// Returns the node's path, or its id if the path would resolve to another node. An abbreviated path
+// resolves to no node.
 std::string checked_path(const Hierarchy& h, std::int32_t node, std::size_t most) {
   std::string path = joined_path(h, node, most, true);
   std::atomic<bool>& is_checked = labels_of(h).is_path_checked[at(node)];
@@ -58,7 +59,7 @@ std::string search_form(std::string_view name) {
   return out;
 }
 
-// See `kSameText`; -1 for no match.
+// Returns the rank of a match (see `kSameText`), or -1 for no match.
 int match_rank(const std::string& wanted, const std::string& other) {
   constexpr std::size_t kSpare = 4;        // exceeds the letters that typos can add
   std::vector<std::string> starts{other};  // the suffixes that begin at a word

@@ -1,6 +1,6 @@
 #pragma once
 
-// Finds nodes by label and by path, and names them for people.
+// Finds nodes by label and by path, and formats their names for display.
 
 #include <atomic>
 #include <cstdint>
@@ -17,19 +17,19 @@ namespace spiraltorch {
 
 /// A node's label without its parent's path: "Audio" for "Electronics > Audio".
 [[nodiscard]] std::string_view short_label(const Hierarchy& hierarchy, std::int32_t node);
-/// "Laptops (7)", or the name alone if it is the label.
+/// Returns a text such as "Laptops (7)", or only the name if it equals the label.
 [[nodiscard]] std::string label_and_name(const std::string& label, const std::string& name);
 [[nodiscard]] std::string label_and_name(const Hierarchy& hierarchy, std::int32_t node);
 /// `path_text` for lists of many nodes: a path of more than 100 levels begins with "…".
 [[nodiscard]] std::string listed_path(const Hierarchy& hierarchy, std::int32_t node);
-/// "Electronics > Laptops (7)"
+/// Returns a node's path and name, such as "Electronics > Laptops (7)".
 [[nodiscard]] std::string path_and_name(const Hierarchy& hierarchy, std::int32_t node);
 /// The ids and paths of the first few nodes, for the error about an ambiguous name.
 [[nodiscard]] std::string listed_candidates(const Hierarchy& hierarchy, const NodeIds& nodes);
 [[nodiscard]] std::vector<std::string> names_at(const Hierarchy& hierarchy,
                                                 List<std::int32_t> nodes);
 
-/// The distinct short labels and synonyms, in Unicode's form C, and the nodes of each.
+/// The distinct short labels and synonyms, in Unicode NFC, and the nodes that have each.
 struct LabelIndex {
   explicit LabelIndex(const Hierarchy& hierarchy);
 
@@ -38,7 +38,7 @@ struct LabelIndex {
   NodeRows nodes, synonym_nodes;  ///< by label, and by synonym
   NodeRows synonyms_of;           ///< by node
   std::vector<bool> has_twin;     ///< by node: whether a sibling has the same label
-  std::size_t most_parts = 1;     ///< into which '>' splits a name, label or synonym
+  std::size_t most_parts = 1;     ///< the most parts into which '>' splits a name, label or synonym
   /// By node: whether its path is known to resolve to it.
   mutable std::vector<std::atomic<bool>> is_path_checked;
 };
@@ -46,14 +46,15 @@ struct LabelIndex {
 [[nodiscard]] const LabelIndex& labels_of(const Hierarchy& hierarchy);
 /// See `HierarchyParts::has_id`.
 [[nodiscard]] bool has_id(const Hierarchy& hierarchy, std::int32_t node);
-/// For callers that need one node: the one with this id, else all that `Hierarchy::resolve` finds,
-/// else those at a path with these separators. Several mean that the text is ambiguous.
+/// Resolves a text for callers that need one node. Returns the node with this id, else all that
+/// `Hierarchy::resolve` finds, else the nodes at a path with these separators. Several results mean
+/// that the text is ambiguous.
 [[nodiscard]] NodeIds nodes_meant(const Hierarchy& hierarchy, std::string_view text,
                                   List<std::string_view> separators = {});
-/// The same for a path that is given as its steps.
+/// Like `nodes_meant`, for a path that is already split into steps.
 [[nodiscard]] NodeIds nodes_at_path(const Hierarchy& hierarchy, List<std::string_view> steps);
-/// For each node of `newer` its index in `older`, or -1. `renames` also matches nodes without ids
-/// whose label changed, by their children.
+/// Returns the index in `older` of each node of `newer`, or -1. With `renames`, nodes without ids
+/// whose label changed are also matched, by their children.
 [[nodiscard]] NodeIds match_nodes(const Hierarchy& older, const Hierarchy& newer, bool renames);
 
 /// The synonyms and related synonyms, sorted by node.
@@ -62,7 +63,7 @@ struct OtherTexts {
   std::vector<Text> aliases, related;
 };
 
-/// What a hierarchy computes on first use.
+/// The data that a hierarchy computes on first use and caches.
 struct HierarchyCache {
   Lazy<NodeGraph> graph;
   Lazy<LabelIndex> labels;

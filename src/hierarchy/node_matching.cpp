@@ -1,4 +1,4 @@
-// Decides which node of an older version each node of a newer one is, for `diff` and `extend`.
+// Matches the nodes of a newer version to those of an older one, for `diff` and `extend`.
 #include <map>
 #include <set>
 #include <unordered_map>
@@ -10,7 +10,7 @@
 namespace spiraltorch {
 namespace {
 
-// The short label in Unicode's form C.
+// Returns the short label in Unicode NFC.
 std::string_view composed_label(const Hierarchy& h, std::int32_t node) {
   const std::string_view label = short_label(h, node);
   return may_compose(label) ? labels_of(h).labels.names()[at(labels_of(h).label_of[at(node)])]
@@ -63,15 +63,16 @@ class Matcher {
     to_descend_.push_back(node);
   }
 
-  // Two different ids are two nodes.
+  // Whether two nodes may still be matched. Nodes with different ids never are.
   [[nodiscard]] bool is_free(std::int32_t old, std::int32_t node) const {
     if (old < 0 || new_of_[at(old)] >= 0 || old_of_[at(node)] >= 0) return false;
     return !has_id(older_, old) || !has_id(newer_, node) ||
            composed(older_.nodes()[at(old)]) == composed(newer_.nodes()[at(node)]);
   }
 
-  // An id beside the levels of a table is an alias of a node without an id of its own. Row numbers
-  // look alike but shift between versions, so most of the pairs must have the same label.
+  // Matches nodes by the id column of a table of levels, whose values are aliases of nodes without
+  // an id. Row numbers look like ids but shift between versions, so most pairs must have equal
+  // labels.
   void match_record_ids() {
     const auto before = HierarchyBuilder::names_of(older_),
                after = HierarchyBuilder::names_of(newer_);
@@ -92,7 +93,7 @@ class Matcher {
     }
   }
 
-  // Siblings with the same label are paired in their order.
+  // Matches siblings by label. Siblings with the same label are paired in order.
   void match_siblings(List<std::int32_t> olds, List<std::int32_t> nodes) {
     std::multimap<std::string_view, std::int32_t> by_label;
     for (const std::int32_t old : olds) {
@@ -118,8 +119,9 @@ class Matcher {
     }
   }
 
-  // Pairs the labels that one unmatched node has in each version, from the top down, so that a
-  // moved node takes its subtree along. That may leave other labels unique: hence two passes.
+  // Matches nodes whose label is unique among the unmatched nodes of both versions. It works top
+  // down, so that a moved node's subtree is matched with it. This may make other labels unique, so
+  // there are two passes.
   void match_labels() {
     std::unordered_map<std::string_view, std::pair<NodeIds, NodeIds>> unmatched;
     for (int pass = 0; pass < 2; ++pass, unmatched.clear()) {
@@ -137,7 +139,8 @@ class Matcher {
     }
   }
 
-  // A renamed node has kept most of its children, and at least two or else its parent.
+  // Matches a renamed node. It must have kept most of its children, and either at least two of them
+  // or its parent.
   void match_by_children(std::int32_t node) {
     if (old_of_[at(node)] >= 0) return;
     const NodeGraph &before = graph_of(older_), &after = graph_of(newer_);
@@ -150,7 +153,8 @@ class Matcher {
     if (votes.empty()) return;
     const auto old = std::ranges::max_element(votes, {}, [](auto& v) { return v.second; })->first;
     const auto count = std::max(before.children.size(old), after.children.size(node));
-    if (2 * after.children.size(node) <= count) return;  // before any work on a wide old node
+    // Return early, since the old node may have many children.
+    if (2 * after.children.size(node) <= count) return;
     std::set<std::string_view> labels;
     for (const auto child : before.children.row(old)) labels.insert(composed_label(older_, child));
     const auto same = std::ranges::count_if(after.children.row(node), [&](std::int32_t child) {

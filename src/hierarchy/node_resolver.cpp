@@ -1,4 +1,5 @@
-// The one place that decides which nodes a text names: as an id, a label, a synonym or a path.
+// Resolves a text to the nodes that it names, as an id, a label, a synonym or a path. All name
+// resolution goes through this file.
 #include <set>
 
 #include "base/shown.hpp"
@@ -13,11 +14,11 @@
 namespace spiraltorch {
 namespace {
 
-// Pseudo-parents that say where a path may begin.
+// Pseudo-parents that specify where a path may begin.
 constexpr std::int32_t kAtRoot = -1, kAtAnyNode = -2;
 
-// What a path's steps may be. Paths that the library writes have only ids or only labels, so these
-// take precedence.
+// The kinds of steps that a path may have. Paths that the library writes have only ids or only
+// labels, so these two take precedence.
 enum class StepKinds : std::uint8_t { ids, labels, mixed };
 
 std::span<const std::int32_t> row_of_text(const NameTable& texts, const NodeRows& rows,
@@ -50,7 +51,7 @@ void add_named_children(const Hierarchy& h, std::int32_t parent, std::string_vie
   }
 }
 
-// A step of a written path has "›" for a label's '>'.
+// Restores the '>' of a label, which a written path replaces by "›".
 std::string with_plain_angles(std::string_view step) {
   constexpr std::string_view kAngle = "›";
   std::string out = composed(step);
@@ -59,7 +60,8 @@ std::string with_plain_angles(std::string_view step) {
   return out;
 }
 
-// Also understands the steps that `Hierarchy::table` writes: "Other (17)" and "Weight › 5 kg".
+// Adds the children that a step names. Also accepts the steps that `Hierarchy::table` writes:
+// "Other (17)" and "Weight › 5 kg".
 void add_step_ends(const Hierarchy& h, std::int32_t parent, std::string_view step, StepKinds kinds,
                    NodeIds& out) {
   const std::size_t before = out.size();
@@ -70,7 +72,7 @@ void add_step_ends(const Hierarchy& h, std::int32_t parent, std::string_view ste
 
   const std::string plain = with_plain_angles(step);
   NodeIds found;
-  int brackets = 32;  // that an id may have, since each costs a pass over the step
+  int brackets = 32;  // limits the brackets in an id, since each costs a pass over the step
   for (auto open = step.rfind(" ("); open != step.npos && step.ends_with(')') && brackets-- > 0;
        open = step.substr(0, open).rfind(" (")) {
     const std::string_view id = step.substr(open + 2, step.size() - open - 3);
@@ -190,7 +192,7 @@ std::vector<NodeMatch> Hierarchy::resolve(std::string_view text) const {
     if (node != id) out.push_back({node, MatchKind::synonym});
   }
   if (text.find('>') == std::string_view::npos) {
-    NodeIds roots;  // whose written paths have one step
+    NodeIds roots;  // the written path of a root has only one step
     if (out.empty()) add_step_ends(*this, kAtRoot, text, StepKinds::labels, roots);
     for (const std::int32_t root : roots) out.push_back({root, MatchKind::path});
     return out;
@@ -205,7 +207,7 @@ std::vector<NodeMatch> Hierarchy::resolve(std::string_view text) const {
 
 NodeIds nodes_meant(const Hierarchy& hierarchy, std::string_view text,
                     List<std::string_view> separators) {
-  constexpr std::size_t kMostParts = 256;  // of one name
+  constexpr std::size_t kMostParts = 256;  // the most parts in one name
   if (const auto id = HierarchyBuilder::names_of(hierarchy)->find_id(text); id >= 0) return {id};
   NodeIds out;
   const std::vector<NodeMatch> matches = hierarchy.resolve(text);
@@ -249,7 +251,7 @@ std::vector<std::int32_t> Hierarchy::indices(List<std::string_view> names,
 bool Hierarchy::contains(std::string_view name) const {
   if (!names_) return false;
   if (names_->find_id(name) >= 0) return true;
-  // A label of many nodes is refused without listing them.
+  // Reject a label that many nodes share, without listing them.
   const LabelIndex& known = labels_of(*this);
   if (names_->find_any(name) == NodeNames::kSeveral &&
       row_of_text(known.labels, known.nodes, name).size() != 1)

@@ -18,7 +18,7 @@ namespace {
 constexpr const char* kEdgesEntry = "hierarchy.edges";
 constexpr const char* kWeightsEntry = "hierarchy.weights";
 constexpr const char* kTextsEntry = "hierarchy.texts";
-// Older pickles have the bytes of `Edge`s, and all texts.
+// Older pickles store the raw bytes of the `Edge` array, and all texts.
 constexpr const char* kRawEdgesEntry = "hierarchy_edges";
 constexpr const char* kRawTextsEntry = "hierarchy_texts";
 static_assert(sizeof(Edge) == 2 * sizeof(std::int32_t) + sizeof(double), "stored as it is");

@@ -1,10 +1,10 @@
 // Storing a hierarchy inside a safetensors file.
 #pragma once
 
-// A hierarchy as entries of a safetensors file that already has the names of its nodes:
-// "hierarchy.edges" (I32, a row of child and parent an edge), "hierarchy.weights" (F64, absent if
-// all are 1) and "hierarchy.texts" (JSON as U8, absent if empty), which is no part of the header
-// because the size of that is limited.
+// Stores a hierarchy as entries of a safetensors file that already has the node names:
+// "hierarchy.edges" (I32, one row of child and parent per edge), "hierarchy.weights" (F64, absent
+// if all are 1) and "hierarchy.texts" (JSON as U8, absent if empty). The texts are not in the
+// header because its size is limited.
 
 #include <cstdint>
 #include <string>
@@ -21,7 +21,7 @@ class PackedHierarchy {
   /// stores how the hierarchy was read, its definitions, and the statements that name no node.
   PackedHierarchy(const Hierarchy& hierarchy, const std::vector<std::string>& labels,
                   bool with_report);
-  /// The entries point into this object.
+  /// Appends the entries, which point into this object.
   void put(std::vector<SafetensorsEntry>& entries) const;
 
  private:
@@ -32,8 +32,8 @@ class PackedHierarchy {
 
 [[nodiscard]] bool has_packed_hierarchy(const SafetensorsFile& file);
 
-/// The hierarchy of a file that has one, with the file's names and labels. `JsonError`, or an error
-/// of `from_parts`, if it is damaged.
+/// Loads the hierarchy of a file that has one, with the file's names and labels. Throws
+/// `JsonError`, or an error of `from_parts`, if it is damaged.
 [[nodiscard]] Hierarchy unpack_hierarchy(const SafetensorsFile& file,
                                          std::vector<std::string> names,
                                          std::vector<std::string> labels);

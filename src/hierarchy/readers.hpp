@@ -11,23 +11,24 @@
 /// The readers of hierarchies, from any source of bytes.
 namespace spiraltorch {
 
-/// Where child, parent and weight stand, as a caller says: taken as they are.
+/// The columns of child, parent and weight that a caller specifies. They are used without
+/// detection.
 struct GivenColumns {
   ArrowEdgeColumn child;
   ArrowEdgeColumn parent;
   std::optional<ArrowEdgeColumn> weight{};
   std::optional<bool> header{};
-  bool every_key = false;  ///< a record without one of these names is an error, not a root
+  bool every_key = false;  ///< a record without one of these keys is an error, not a root
 };
 
-/// What messages say of a table.
+/// How error messages describe a table's source.
 struct TableOrigin {
-  const char* op;  ///< a literal
+  const char* op;  ///< the operation's name, a string literal
   std::string path{};
-  Errc code = Errc::invalid_value;  ///< of FormatErrors
+  Errc code = Errc::invalid_value;  ///< the code of FormatErrors
 };
 
-/// Reads a table whose columns are looked for.
+/// Reads a table, and detects its columns.
 [[nodiscard]] Hierarchy read_table(const TableOrigin& origin, io::Table& table,
                                    const ReadOptions& options = {});
 [[nodiscard]] Hierarchy read_table(const TableOrigin& origin, io::Table& table,
@@ -40,7 +41,7 @@ struct TableOrigin {
 [[nodiscard]] std::vector<std::string> summary_parts(const Hierarchy& h,
                                                      std::string (*spell)(const ReadOptions&));
 
-/// WordNet's data.noun and index.noun.
+/// Reads WordNet's data.noun and index.noun.
 [[nodiscard]] Hierarchy read_wordnet(io::LineReader data, io::LineReader index);
 
 }  // namespace spiraltorch

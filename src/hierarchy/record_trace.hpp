@@ -7,16 +7,16 @@
 
 namespace spiraltorch {
 
-/// Traces the edges and roots of a hierarchy that is being read back to the records of its table.
-/// The reader counts all other records, so none can be lost without a count.
+/// Traces the edges and roots of a hierarchy to the table records that they were read from. The
+/// reader counts all other records, so none is lost silently.
 struct RecordTrace {
   enum class Source : std::uint8_t {
-    implied,     ///< no record of its own gives it, as with the upper levels of a path
+    implied,     ///< has no record of its own, like the upper levels of a path
     new_record,  ///< a record that has given no edge so far
     same_record  ///< the record that gave the previous edge
   };
 
-  Source source = Source::implied;     ///< of what is added next
+  Source source = Source::implied;     ///< the source of what is added next
   std::vector<Source> edge_sources{};  ///< by edge
   std::vector<std::int32_t> roots{};   ///< the nodes that a record gives without a parent
   std::int64_t removed = 0;            ///< records that were read, and then skipped after all

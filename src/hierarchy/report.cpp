@@ -80,7 +80,7 @@ struct ProblemList {
     found.push_back({kind, names_at(h, nodes), text(list, ' ', what)});
   }
 
-  // A problem for each group of several nodes with the same key.
+  // Adds a problem for each group of several nodes with the same key.
   void add_groups(const char* kind, List<std::int32_t> nodes, const NodeIds& keys,
                   std::string_view what) {
     std::map<std::int32_t, NodeIds> groups;

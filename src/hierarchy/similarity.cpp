@@ -33,7 +33,7 @@ class Measure {
 
   const NodeGraph& graph;
 
-  // Whether the similarity is the largest `through` of all common ancestors.
+  // Whether the similarity is the maximum of `through` over all common ancestors.
   [[nodiscard]] bool has_best_ancestor() const { return method_ != kJaccard || graph.is_forest; }
 
   // The similarity through the common ancestor `top`, with `edges` edges from a to b. It never
@@ -66,7 +66,8 @@ class Measure {
   Method method_;
 };
 
-// Best-first search downwards from every ancestor: a node is first reached with its similarity.
+// Searches best-first downwards from every ancestor. The score with which a node is first reached
+// is its similarity.
 Scored search_similar(const Measure& measure, std::int32_t node, std::size_t k, bool leaves) {
   const NodeGraph& graph = measure.graph;
   // Entries are the score, the negated node and edge count (so that smaller ones come first), and
@@ -94,7 +95,8 @@ Scored search_similar(const Measure& measure, std::int32_t node, std::size_t k, 
     const bool is_wanted = !leaves || graph.children.size(other) == 0;
     if (is_wanted && listed.insert(other).second) out.emplace_back(other, score);
     for (const std::int32_t child : graph.children.row(other)) {
-      const auto lower = edges_up.find(child);  // an equally near lower ancestor has its own search
+      // A lower ancestor that is equally near has its own search.
+      const auto lower = edges_up.find(child);
       if (lower == edges_up.end() || lower->second > 1 - minus_edges)
         add(top, child, 1 - minus_edges);
     }

@@ -17,11 +17,12 @@
 namespace spiraltorch {
 namespace {
 
-// The domain is shared with trainings, whose substreams are epochs: this one is none of theirs.
+// The random domain is shared with training, whose substreams are epoch numbers. No epoch has this
+// number.
 constexpr std::uint32_t kSubstream = 0xFFFFFFFFU;
 
-// All pairs in random order: Fisher-Yates, as far as it is needed. A pair's ends are five reads
-// from anywhere in memory, so each read is made for a whole batch, which waits only once.
+// Yields all pairs in random order, by a lazy Fisher-Yates shuffle. Finding a pair's nodes takes
+// five random memory reads, so each read is done for a whole batch, to overlap the latencies.
 class ShuffledPairs {
  public:
   struct Pair {
@@ -38,7 +39,7 @@ class ShuffledPairs {
     children_.push_back(nodes - 1);
   }
 
-  // None at the end.
+  // Returns the next batch, which is empty at the end.
   std::span<const Pair> next() {
     const auto batch = std::span(batch_).first(std::min(batch_.size(), moved_.size() - done_));
     std::size_t i = done_;
@@ -74,13 +75,13 @@ class ShuffledPairs {
 
   const AncestorLists& ancestors_;
   std::uint64_t seed_;
-  std::vector<std::int32_t> moved_;     // place i holds the pair i + moved_[i]
-  std::vector<std::int32_t> children_;  // of every kEvery-th pair, then the last node
+  std::vector<std::int32_t> moved_;     // position i holds the pair i + moved_[i]
+  std::vector<std::int32_t> children_;  // the child of every kEvery-th pair, then the last node
   std::array<Pair, 256> batch_{};
   std::size_t done_ = 0;
 };
 
-// Pairs that are edges of the hierarchy itself stay in training.
+// Marks the pairs that are direct edges of the hierarchy, which stay in the training set.
 std::vector<bool> own_edges(const Hierarchy& h, const AncestorLists& ancestors) {
   std::vector<bool> out(ancestors.ids.size(), false);
   for (const Edge& e : h.edges()) {
@@ -92,7 +93,7 @@ std::vector<bool> own_edges(const Hierarchy& h, const AncestorLists& ancestors) 
   return out;
 }
 
-// Pairs with a root or a leaf at an end do.
+// Marks the pairs that contain a root or a leaf, which stay in the training set.
 std::vector<bool> outer_pairs(const AncestorLists& ancestors) {
   const auto nodes = static_cast<std::int32_t>(ancestors.offsets.size() - 1);
   std::vector<bool> leaf(at(nodes), true);
@@ -108,8 +109,8 @@ std::vector<bool> outer_pairs(const AncestorLists& ancestors) {
   return out;
 }
 
-// Which pairs are held out: pairs in random order, each taken if both its ends keep another one and
-// it is not one of those that stay (if any are named).
+// Selects the held-out pairs, in random order. A pair is taken if both its nodes keep another pair,
+// and it is not marked to stay in the training set.
 std::vector<bool> held_out(const AncestorLists& ancestors, std::int64_t wanted, std::uint64_t seed,
                            const std::vector<bool>& stay) {
   const auto nodes = static_cast<std::int32_t>(ancestors.offsets.size() - 1);

@@ -19,7 +19,7 @@
 namespace spiraltorch {
 namespace {
 
-// A text as tables keep it, which have no tabs, and no line breaks in lists.
+// Normalizes a text as tables store it: without tabs, and without line breaks in lists.
 std::string comparable_text(std::string_view given) {
   std::string out;
   for (const char c : composed(strip(given))) {
@@ -29,7 +29,7 @@ std::string comparable_text(std::string_view given) {
   return out;
 }
 
-// Of a subject that is no node.
+// Returns the rows about a subject that is not a node.
 std::span<const Statements::Row> rows_about(const Statements& statements, std::string_view id) {
   const auto rows = statements.rows_of(Statements::kNoNode);
   const std::int32_t subject = statements.terms.find(id);
@@ -44,8 +44,8 @@ bool declares_scheme(const Fact& fact) {
          (fact.property == vocabulary::kType && fact.value == vocabulary::kScheme);
 }
 
-// A blank node has another id in each file, so it is compared by its own statements, and by those
-// of the blank nodes that it leads to, as in a list, with their distances.
+// Returns a comparable text for a blank node, whose id differs between files. The text has its own
+// statements, and those of the blank nodes that it leads to (as in a list), with their distances.
 std::string blank_node_text(const Statements& statements, std::string_view id) {
   std::set<std::string> parts;
   std::set<std::string_view> seen{id};
@@ -64,7 +64,8 @@ std::string blank_node_text(const Statements& statements, std::string_view id) {
   return join({parts.begin(), parts.end()}, "\n");
 }
 
-// False for a hierarchy of edges, and for that of a saved embedding, which has only names.
+// Whether a hierarchy has all its source's texts. One that is built from edges or comes from a
+// saved embedding has only names.
 bool has_all_texts(const Hierarchy& h) {
   return HierarchyBuilder::was_read(h) || statements_of(h).traits.is_verbatim ||
          !HierarchyBuilder::names_of(h)->definitions.empty();
@@ -77,7 +78,7 @@ std::string name_of_property(const Fact& fact) {
               fact.language().empty() ? "" : "@", fact.language());
 }
 
-// A scheme's title may be dct:title as well as skos:prefLabel, so it keeps its property.
+// Names a scheme's property. A title may be dct:title or skos:prefLabel, so its property is kept.
 std::string name_of_scheme_property(const Fact& fact) {
   return text(vocabulary::compact_iri(fact.property), fact.language().empty() ? "" : "@",
               fact.language());
@@ -96,10 +97,10 @@ class StatementComparison {
         has_texts_(has_all_texts(diff.older) && has_all_texts(diff.newer)),
         compares_tops_(is_rdf_ && !has_moved) {}
 
-  /// Whether both versions have tags, and tell their kinds of names apart.
+  /// Whether both versions have language tags, and distinguish the roles of their names.
   [[nodiscard]] bool has_roles() const { return has_roles_; }
 
-  /// The statements of a node of `older` or `newer`, by what identifies them in both.
+  /// Returns the statements of a node of `older` or `newer`, under keys that match across versions.
   [[nodiscard]] std::multimap<Key, Fact> keyed(const Hierarchy& h, std::int32_t node) const {
     std::multimap<Key, Fact> out;
     for (Fact fact : facts_of(h, node)) {
@@ -115,7 +116,7 @@ class StatementComparison {
     return out;
   }
 
-  /// The same for a scheme, without what follows from its concepts.
+  /// Returns the keyed statements of a scheme, except those that its concepts imply.
   [[nodiscard]] std::multimap<Key, Fact> keyed(const Hierarchy& h, std::string_view scheme) const {
     std::multimap<Key, Fact> out;
     for (const Statements::Row& row : rows_about(statements_of(h), scheme)) {
@@ -135,14 +136,14 @@ class StatementComparison {
   }
 
  private:
-  // A source without statements has no tags, and does not tell its kinds of names apart.
+  // A source without statements has no language tags, and does not distinguish the roles of names.
   [[nodiscard]] Key key_of(const Hierarchy& h, const Fact& fact) const {
     const bool is_any_name = !has_roles_ && fact.role <= TextRole::identifier;
     Key out{is_any_name ? "" : vocabulary::skos_property(fact),
             has_roles_ ? small_letters(fact.tag) : "", comparable_text(fact.value)};
     if (fact.kind != ValueKind::resource || is_any_name) return out;
 
-    // A link to a node follows that node into the new version.
+    // A link to a node is compared by the matching node of the new version.
     std::int32_t target = HierarchyBuilder::names_of(h)->find_any(fact.value);
     if (target >= 0 && &h == &diff_.older) target = diff_.new_indices[at(target)];
     if (target >= 0) std::get<2>(out) = diff_.newer.nodes()[at(target)];
@@ -158,8 +159,8 @@ class StatementComparison {
   bool is_rdf_, has_roles_, has_texts_, compares_tops_;
 };
 
-// Whether a preferred label shares its text with another language, and the other version has no
-// label in its own. A renaming does not explain that.
+// Whether a preferred label has the same text as one in another language, and the other version has
+// no label in its language. A rename does not explain such a change.
 bool is_own_translation(const Fact& label, const std::multimap<StatementComparison::Key, Fact>& own,
                         const std::multimap<StatementComparison::Key, Fact>& other) {
   const auto has_text = [&](const auto& one) {
@@ -253,12 +254,13 @@ std::vector<std::string> edited_properties(const HierarchyDiff& diff, std::int32
   const bool has_new_label = before->label(old) != after->label(node);
   const bool is_translation = has_new_label && is_translated(diff, old, node);
 
-  // The node's own ids and labels are no edits, and neither is the id of a node that it replaces.
+  // The node's own ids and labels are not edits, and neither is the id of a node that it replaces.
   const auto is_told_otherwise = [&](const Fact& fact, bool is_new) {
     if (fact.role > TextRole::identifier) return false;
     const std::string_view name = strip(fact.value);
     const std::string& label = is_new ? after->label(node) : before->label(old);
-    const bool is_word = comparison.has_roles() && !fact.language().empty();  // and so no id
+    // A text with a language tag is not an id.
+    const bool is_word = comparison.has_roles() && !fact.language().empty();
     if (name == label && fact.role == TextRole::preferred) {
       return !is_translation && (has_new_label || fact.tag.empty()) &&
              !(is_word && is_own_translation(fact, is_new ? are : were, is_new ? were : are));

@@ -20,7 +20,7 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::size_t kRowNumbers = 8;  // the members of a row
+constexpr std::size_t kRowNumbers = 8;  // the number of members of a row
 
 constexpr auto kTraitKeys = std::to_array<std::pair<const char*, bool Statements::Traits::*>>({
     {"is_verbatim", &Statements::Traits::is_verbatim},
@@ -29,7 +29,7 @@ constexpr auto kTraitKeys = std::to_array<std::pair<const char*, bool Statements
     {"aliases_are_ids", &Statements::Traits::aliases_are_ids},
 });
 
-// By term: whether only nodes that are left out refer to it, as to their SKOS-XL labels.
+// Returns, for each term, whether only omitted nodes refer to it, as with their SKOS-XL labels.
 std::vector<bool> find_orphans(const Statements& from, const std::vector<std::int32_t>& ids) {
   std::vector<bool> out(at(from.terms.size()), false);
   for (const bool stays : {false, true}) {
@@ -165,12 +165,12 @@ void add_statements(NodeNames& to, const Statements& from,
   for (const auto& [kind, count] : from.left_out) out->left_out[kind] += count;
   out->prefixes.insert(from.prefixes.begin(), from.prefixes.end());
 
-  // The order of the languages decides which one a node without the wanted language shows.
+  // The order of the languages decides which one is shown if a node lacks the requested language.
   std::set<std::int32_t> tags;
   for (const Statements::Row& row : from.rows) tags.insert(row.tag);
   for (const std::int32_t tag : tags) (void)out->terms.intern(from.terms[tag]);
 
-  // Links follow the nodes that they refer to. Blank nodes of two sources are different ones.
+  // Links are remapped with their target nodes. Blank nodes of different sources stay distinct.
   std::vector<std::int32_t> old_nodes(at(from.terms.size()), -1);  // by term
   for (std::size_t i = 0; i < old_names.size() && !from.rows.empty(); ++i) {
     if (const auto term = from.terms.find(old_names[i]); term >= 0)

@@ -1,5 +1,5 @@
-// The concept model: what a source says about its nodes besides their edges, as statements in the
-// manner of RDF. A node's label, synonyms and definition are views of them in one language.
+// The concept model: a source's data about its nodes, other than edges, as RDF-like statements. A
+// node's label, synonyms and definition are views of these statements in one language.
 #pragma once
 
 #include <cstdint>
@@ -32,10 +32,10 @@ class Statements {
     ValueKind kind;
     bool is_implied;
   };
-  /// What holds for the whole hierarchy.
+  /// Properties of the whole hierarchy.
   struct Traits {
     bool is_verbatim = false;      ///< the rows are all triples of a SKOS file
-    bool names_are_iris = false;   ///< whatever they look like
+    bool names_are_iris = false;   ///< all names are IRIs, whatever they look like
     bool names_are_paths = false;  ///< a node without an id is identified by its path
     bool aliases_are_ids = false;  ///< other names without a row are notations, not synonyms
   };
@@ -45,7 +45,7 @@ class Statements {
   void add(std::int32_t node, const Fact& fact, std::string_view subject = {});
   /// Orders the rows by node and subject, and removes repeated ones.
   void sort();
-  /// The rows of a node, or of `kNoNode`. They must be sorted.
+  /// Returns the rows of a node, or of `kNoNode`. `sort` must have been called.
   [[nodiscard]] std::span<const Row> rows_of(std::int32_t node) const;
   [[nodiscard]] Fact fact(const Row& row) const;
   /// The nodes' rows with a role up to `last`. The others are counted in `left_out`.
@@ -54,16 +54,18 @@ class Statements {
   [[nodiscard]] std::vector<std::string> languages() const;
   /// The schemes that a node is in, or a top concept of.
   [[nodiscard]] std::set<std::string_view> schemes_of(std::int32_t node) const;
-  /// Whether one of a concept's parents is in this scheme, or in none: then it is no top concept.
+  /// Whether one of a concept's parents is in this scheme or in no scheme. The concept is then not
+  /// a top concept.
   [[nodiscard]] bool has_parent_in(std::string_view scheme,
                                    std::span<const std::int32_t> parents) const;
 
   NameTable terms;
   std::vector<Row> rows;
   Traits traits;
-  StatementCounts left_out;                     ///< what the source has and the rows lack
-  std::map<std::string, std::string> prefixes;  ///< the IRI for each that the source declares
-  std::string root_path;  ///< of a subtree whose nodes their paths identify, as a relative IRI
+  StatementCounts left_out;                     ///< the source's statements that the rows lack
+  std::map<std::string, std::string> prefixes;  ///< the IRI of each prefix that the source declares
+  /// the relative IRI of a subtree's root, if nodes are identified by their paths
+  std::string root_path;
 };
 
 /// The statements of a hierarchy; empty ones if it has none.
@@ -79,19 +81,20 @@ void add_statements(NodeNames& to, const Statements& from,
 
 // concept.cpp
 
-/// "de" for "de-AT".
+/// Returns a tag's primary language: "de" for "de-AT".
 [[nodiscard]] std::string primary_language(std::string_view tag);
-/// Ranks a language tag, best first. Varieties of the wanted language are negative, and begin with
-/// the longest prefix of it (RFC 4647). English, no tag and all others follow.
+/// Ranks a language tag; lower is better. Varieties of the requested language get negative ranks,
+/// with its longest prefix first (RFC 4647). Then come English, no tag, and all others.
 [[nodiscard]] int language_rank(std::string_view tag, std::string_view wanted);
 /// Derives labels, synonyms and definitions from the statements, after reading. With
 /// `keeps_texts`, a label or a definition that a node has already stays.
 void show_statements(NodeNames& names, std::string_view language, bool keeps_texts);
-/// Says which languages there are if none of them is `language` or a variety of it; else empty.
+/// Returns a message that lists the available languages if none is `language` or a variety of it,
+/// and otherwise "".
 [[nodiscard]] std::string find_language_fault(const Statements& statements,
                                               std::string_view language);
-/// All that a hierarchy knows of a node: its statements, and the texts that it has without one. At
-/// most one label for each language has the role `preferred`, and none has the role `title`.
+/// Returns all facts about a node: its statements, and the texts that have no statement. At most
+/// one label per language has the role `preferred`, and none has the role `title`.
 [[nodiscard]] std::vector<Fact> facts_of(const Hierarchy& hierarchy, std::int32_t node);
 
 // statement_diff.cpp
@@ -101,11 +104,12 @@ void show_statements(NodeNames& names, std::string_view language, bool keeps_tex
 [[nodiscard]] std::vector<std::string> edited_properties(const HierarchyDiff& diff,
                                                          std::int32_t old, std::int32_t node,
                                                          bool has_moved);
-/// Whether a node has another label. One that only gives way to a translation does not count.
+/// Whether a node's label has changed. A label that is only displaced by a translation does not
+/// count.
 [[nodiscard]] bool is_renamed(const HierarchyDiff& diff, std::int32_t old, std::int32_t node);
 /// Sets `edited_schemes`.
 void compare_schemes(HierarchyDiff& diff);
-/// Of an RDF file and a table, warns of the statements that the table cannot hold.
+/// If an RDF file is compared with a table, warns of the statements that the table cannot hold.
 void warn_of_uncompared(const HierarchyDiff& diff);
 
 }  // namespace spiraltorch

@@ -11,7 +11,8 @@
 namespace spiraltorch {
 namespace {
 
-// The root of a subtree keeps its IRI and becomes a top concept. Further parents are counted.
+// Completes a subtree's statements. Its root keeps its IRI and becomes a top concept. Parents
+// outside the subtree are counted.
 void complete_statements(const Hierarchy& whole, std::int32_t root,
                          const std::vector<std::int32_t>& ids, NodeNames& names) {
   const Statements& known = statements_of(whole);
@@ -28,7 +29,7 @@ void complete_statements(const Hierarchy& whole, std::int32_t root,
   out->left_out["edges to parents outside the subtree"] +=
       std::ranges::count_if(whole.edges(), leads_outside);
 
-  // A concept that names no scheme is in those of its nearest ancestor that does.
+  // A concept without a scheme gets the schemes of its nearest ancestor that has some.
   const NodeGraph& graph = graph_of(whole);
   std::set<std::string_view> schemes = known.schemes_of(root);
   for (const std::int32_t above : graph.reach(graph.parents, root)) {

@@ -1,4 +1,4 @@
-// The properties of SKOS and its neighbours that the concept model knows by name.
+// The properties of SKOS and related vocabularies that the concept model supports by name.
 #pragma once
 
 #include <algorithm>
@@ -36,13 +36,14 @@ inline constexpr auto kPrefixes = std::to_array<std::pair<std::string_view, std:
 
 /// A property that a column of a table can hold.
 struct Property {
-  std::string_view title;  ///< of the column
+  std::string_view title;  ///< the column's title
   std::string_view iri;
   TextRole role = TextRole::other;
   bool is_link = false;  ///< whether its values are resources
 };
 
-/// In the order of a written table's columns. The first property of a role stands for that role.
+/// The known properties, in the order of a written table's columns. The first property with a role
+/// represents that role.
 inline constexpr auto kProperties = std::to_array<Property>({
     {"prefLabel", "http://www.w3.org/2004/02/skos/core#prefLabel", TextRole::preferred},
     {"altLabel", "http://www.w3.org/2004/02/skos/core#altLabel", TextRole::alternative},
@@ -70,7 +71,8 @@ inline constexpr auto kProperties = std::to_array<Property>({
     {"topConceptOf", kTopOf, TextRole::other, true},
 });
 
-/// The column of the layout "concepts" for both of these. Top concepts follow from the edges.
+/// The column of the layout "concepts" for both skos:inScheme and skos:topConceptOf. Top concepts
+/// are derived from the edges.
 inline constexpr Property kSchemeColumn{"conceptScheme", kInScheme, TextRole::other, true};
 
 /// Whether a fact names a scheme of its concept.
@@ -90,7 +92,8 @@ inline constexpr Property kSchemeColumn{"conceptScheme", kInScheme, TextRole::ot
                                                          : property_of(fact.role).iri;
 }
 
-/// "skos:note" for an IRI with a known prefix and a plain local name; else the IRI.
+/// Abbreviates an IRI with a known prefix and a plain local name, as in "skos:note". Returns any
+/// other IRI unchanged.
 [[nodiscard]] inline std::string compact_iri(std::string_view iri) {
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
   for (const auto& [prefix, space] : kPrefixes) {
@@ -100,14 +103,14 @@ inline constexpr Property kSchemeColumn{"conceptScheme", kInScheme, TextRole::ot
   return std::string(iri);
 }
 
-/// Whether a fact only says what every node implies: that it is a concept, or an edge.
+/// Whether a fact only restates the structure: that a node is a concept, or one of its edges.
 [[nodiscard]] inline bool is_structural(const Fact& fact) {
   return fact.kind == ValueKind::resource &&
          (fact.property == kBroader || fact.property == kNarrower ||
           (fact.property == kType && fact.value == kConcept));
 }
 
-/// In RDF 1.1 a literal without a datatype is an xsd:string.
+/// Drops the datatype xsd:string, which RDF 1.1 implies for a literal without a datatype.
 [[nodiscard]] inline Fact without_string_type(Fact fact) {
   if (fact.kind == ValueKind::typed && fact.tag == "http://www.w3.org/2001/XMLSchema#string") {
     fact.kind = ValueKind::text;

@@ -11,7 +11,8 @@ namespace spiraltorch {
 namespace {
 
 constexpr std::size_t kMostTypos = 3;
-constexpr std::size_t kLongestPattern = 62;  // its prefixes are the bits of one word; more is cut
+// Each prefix of a pattern is one bit of a machine word, so longer patterns are truncated.
+constexpr std::size_t kLongestPattern = 62;
 constexpr std::size_t kLongestSuffix = kLongestPattern + kMostTypos + 1;
 
 bool is_separator(char c) { return (c & 0x80) == 0 && std::isalnum(c) == 0; }
@@ -34,8 +35,8 @@ class TypoAutomaton {
     for (std::size_t d = 0; d <= typos; ++d) states_[0].prefixes[d] = (std::uint64_t{2} << d) - 1;
   }
 
-  // The best rank of a prefix of a text, and how many bytes decide it. The text is `shared` bytes
-  // that the automaton has read of the last one, and then `tail`.
+  // Returns the best rank of any prefix of a text, and the number of bytes that decide it. The text
+  // consists of the first `shared` bytes of the previous text, followed by `tail`.
   [[nodiscard]] std::pair<int, std::size_t> rank(std::size_t shared, std::string_view tail) {
     depth_ = shared;
     for (const char c : tail) {
@@ -49,11 +50,11 @@ class TypoAutomaton {
   struct State {
     // Bit i of word d: the text so far is within d typos of the pattern's first i bytes.
     std::array<std::uint64_t, kMostTypos + 1> prefixes{};
-    std::uint64_t mask = 0;  // of the last byte
+    std::uint64_t mask = 0;  // the mask of the last byte read
     int rank = kInsideWord;
   };
 
-  // The rank so far if a word ends here. `more` is 1 unless the text ends too.
+  // Returns the best rank so far if a word ends here. `more` is 0 if the text ends too, else 1.
   [[nodiscard]] int accepted(int more) const {
     const State& now = states_[depth_];
     for (int d = 0; at(d) <= typos_; ++d) {
@@ -84,7 +85,7 @@ class TypoAutomaton {
   }
 
   std::size_t length_, typos_, depth_ = 0;
-  std::array<std::uint64_t, 256> masks_{};  // by byte: where the pattern has it
+  std::array<std::uint64_t, 256> masks_{};  // for each byte value, its positions in the pattern
   std::array<State, kLongestSuffix + 1> states_{};
 };
 

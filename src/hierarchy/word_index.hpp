@@ -12,8 +12,8 @@
 
 namespace spiraltorch {
 
-/// Ranks of matches, where lower is better: the same text, its first words, and the start of any
-/// word. Typos follow, and last the inside of a word.
+/// Ranks of matches, where lower is better: the whole text, its first words, and the start of any
+/// word. Matches with typos come next, and matches inside a word last.
 inline constexpr int kSameText = 0, kFirstWords = 1, kWordStart = 2, kInsideWord = 100;
 
 /// Selects the texts that may match a query, so that only those need to be ranked.
@@ -21,7 +21,7 @@ class WordIndex {
  public:
   /// A label or a synonym. The order of entries breaks ties between equal ranks.
   struct Entry {
-    std::size_t length;  ///< before it was normalised
+    std::size_t length;  ///< the length before normalisation
     std::int32_t node;
     std::string text;
   };

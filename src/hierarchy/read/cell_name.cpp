@@ -21,7 +21,7 @@ std::string_view whole_part(std::string_view text) noexcept {
   const std::size_t point = text.find_first_of(".,");
   if (point == std::string_view::npos || !is_whole(text.substr(0, point))) return {};
   const std::string_view zeros = text.substr(point + 1);
-  const bool comma = text[point] == ',' && zeros.size() > 1;  // "1,00" is a price, or a hundred
+  const bool comma = text[point] == ',' && zeros.size() > 1;  // "1,00" may be a price, or a hundred
   if (zeros.empty() || zeros.size() == 3 || comma) return {};
   return zeros.find_first_not_of('0') == std::string_view::npos ? text.substr(0, point)
                                                                 : std::string_view{};

@@ -12,24 +12,24 @@ namespace spiraltorch::read {
 
 using io::stripped;
 
-/// The whole part of a whole number that is written as a float: "2" of "2.0", nothing of "2", "2.5"
-/// and "2.000", which may be two thousand.
+/// Returns the integer part of an integer that is written as a float: "2" for "2.0". Returns "" for
+/// "2", "2.5" and "2.000", which may mean two thousand.
 [[nodiscard]] std::string_view whole_part(std::string_view text) noexcept;
 [[nodiscard]] constexpr bool is_digit(char c) noexcept { return c >= '0' && c <= '9'; }
 [[nodiscard]] inline bool has_digit(std::string_view text) noexcept {
   return std::ranges::any_of(text, is_digit);
 }
-/// Whether a text is a whole number: digits, perhaps behind a minus sign.
+/// Whether a text is an integer: digits, optionally after a minus sign.
 [[nodiscard]] bool is_whole(std::string_view text) noexcept;
-/// Whether a text is a decimal number, perhaps with an exponent as programs write it: "1e-04".
-/// Without a sign there it may be a code: "1E5".
+/// Whether a text is a decimal number, optionally with a signed exponent such as "1e-04". An
+/// exponent without a sign is not accepted, since "1E5" may be a code.
 [[nodiscard]] bool is_number(std::string_view text) noexcept;
 
 /// Converts a table's cells to node names. A name is valid as long as the cell's text, or until two
 /// more names have been requested.
 class CellNames {
  public:
-  /// Empty where the cell has no value. FormatError for what cannot be a name.
+  /// Returns a cell's name, or "" if it has no value. Throws FormatError if it cannot be a name.
   std::string_view operator()(const io::Table& record, std::size_t cell) {
     const io::Cell& c = record[cell];
     if (c.kind != io::Cell::Kind::text) return convert_typed(record, cell);

@@ -19,7 +19,8 @@ NodeRows parent_rows(const HierarchyBuilder& builder) {
 
 }  // namespace
 
-// Only edges that others imply are dropped, so a table of direct edges with these titles is whole.
+// Matches a closure table. Only edges that others imply are dropped, so a table of direct edges
+// with these titles loses none.
 Match match_closure(const Evidence& e) {
   const auto titled = [&e](const char* word) {
     return e.select_columns(
@@ -53,7 +54,7 @@ std::optional<std::size_t> find_distance_column(const Evidence& e, const Link& l
 
 void keep_direct_edges(HierarchyBuilder& builder) {
   const NodeRows parents = parent_rows(builder);
-  std::vector<Edge> stated;  // those of distance 1
+  std::vector<Edge> stated;  // the edges whose stated distance is 1
   for (const Edge& e : builder.edges()) {
     if (e.weight >= 1) stated.push_back({e.child, e.parent});
   }
@@ -67,7 +68,8 @@ void keep_direct_edges(HierarchyBuilder& builder) {
     const auto is_implied = [&](std::int32_t above) { return implied_for[at(above)] == node; };
     if (stated_parents.size(node) == parents.size(node)) continue;
 
-    // The column may hold levels rather than distances, so only paths of stated edges count.
+    // The column may hold levels rather than distances, so check that the edges of distance 1 reach
+    // all ancestors.
     implied.clear();
     append_ancestors(stated_parents, node, implied_for, implied);
     if (std::ranges::all_of(parents.row(node), is_implied)) continue;
@@ -90,7 +92,7 @@ void keep_direct_edges(HierarchyBuilder& builder) {
 }
 
 bool is_transitive_closure(const HierarchyBuilder& builder, std::int64_t fewest) {
-  constexpr std::int64_t kMostSteps = 1'000'000;  // enough evidence
+  constexpr std::int64_t kMostSteps = 1'000'000;  // this many steps are enough evidence
   std::vector<bool> has_parent(at(builder.names().size()), false);
   for (const Edge& e : builder.edges()) has_parent[at(e.child)] = true;
   if (std::ranges::count(has_parent, true) == std::ssize(builder.edges())) return false;

@@ -23,7 +23,7 @@ constexpr int kMostPrefixes = 64;  // looked up per code, so that the time is li
 bool is_code_separator(char c) { return kCodeSeparators.find(c) != string_view::npos; }
 bool is_code_capital(char c) { return c >= 'A' && c <= 'Z'; }
 
-// Four letters in a row are the rest of a word: "Chapter" is not below "C".
+// Whether a suffix begins with four letters, and so continues a word: "Chapter" is not below "C".
 bool begins_word(string_view rest) {
   constexpr std::size_t kLetters = 4;
   const auto is_other = [](char c) { return is_digit(c) || is_code_separator(c); };
@@ -35,7 +35,8 @@ string_view without_padding(string_view code) {
   return code.substr(0, std::max<std::size_t>(code.find_last_not_of("0.-_/: ") + 1, 1));
 }
 
-// The code before one whose last number ends in 0: "1.19" for "1.20". Empty for other codes.
+// Returns the predecessor of a code whose last number ends in 0: "1.19" for "1.20". Returns "" for
+// other codes.
 std::string predecessor(string_view code, bool keeps_width) {
   const std::size_t last = code.find_last_not_of('0');
   if (last == string_view::npos || last + 1 == code.size() || !is_digit(code[last])) return {};
@@ -106,7 +107,7 @@ class CodeTreeFinder {
           key[kCpvDigits] == '-') {
         key.remove_suffix(2);
       }
-      if (!has_digit(key) || key.find(' ') != string_view::npos) continue;  // a footnote
+      if (!has_digit(key) || key.find(' ') != string_view::npos) continue;  // Skip footnotes.
       if (width == 0) width = key.size();
       out_.is_padded = out_.is_padded && key.size() == width;
     }
@@ -188,8 +189,9 @@ class CodeTreeFinder {
     return false;
   }
 
-  // For each length, the longest level that is no longer. "3" is no level where most codes of two
-  // digits lack such a parent: then "30000000" is division 30, beside 14 and 31.
+  // Returns, for each length, the length of the longest level that does not exceed it. One digit is
+  // not a level if most two-digit codes lack a one-digit parent: "30000000" is then division 30, a
+  // sibling of 14 and 31.
   [[nodiscard]] std::vector<std::size_t> find_padded_levels() const {
     std::vector<std::size_t> levels(kLongestPadded + 1, 0);
     for (std::size_t length = 1; length < levels.size(); ++length) {
@@ -235,10 +237,10 @@ class CodeTreeFinder {
     if (!passed.empty()) link_passed(std::move(passed));
   }
 
-  // Each of these codes has passed a nearer one that ends inside a level, as 1410 does 1400. That
-  // is its parent, unless the level counts with all its digits: 1511 follows 1510 and 1509, and
-  // 1011 follows a first group 1010. In a table that mostly counts so, the other cases are
-  // doubtful.
+  // Relinks codes that skipped a nearer code which ends inside a level, as 1410 skips 1400. The
+  // nearer code becomes the parent, unless the level is numbered consecutively with all its digits:
+  // 1511 follows 1510 and 1509, and 1011 follows a first group 1010. If most such codes are
+  // consecutive, the others are marked as doubtful.
   void link_passed(std::vector<std::pair<std::size_t, std::int32_t>> passed) {
     const std::unordered_set<std::int32_t> parents(out_.parents.begin(), out_.parents.end());
     const std::size_t counted = std::erase_if(passed, [&](const auto& one) {
@@ -292,7 +294,7 @@ class CodeTreeFinder {
     }
   }
 
-  // NACE and ISIC list a letter before the numbers of its divisions: A, 01, 02, B, 05.
+  // Links divisions to section letters, which NACE and ISIC list before them: A, 01, 02, B, 05.
   void link_sections() {
     constexpr std::size_t kLongestSection = 5;  // "XVIII"
     std::int32_t section = CodeTree::kRoot;

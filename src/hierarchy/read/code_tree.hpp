@@ -11,17 +11,18 @@ namespace spiraltorch::read {
 
 struct CodeTree {
   static constexpr std::int32_t kRoot = -1;
-  std::vector<std::int32_t> parents{};  ///< of each code
+  std::vector<std::int32_t> parents{};  ///< each code's parent
   std::size_t direct = 0;               ///< codes whose parent is on the level just above
   /// Codes that skip a level, or have neither a parent nor children.
   std::vector<std::int32_t> doubtful{};
-  bool is_serial = false;                    ///< they count up as row numbers do: 9, 10, 11
-  bool is_padded = false;                    ///< they have one width, and end in zeros
+  bool is_serial = false;  ///< whether the codes count up like row numbers: 9, 10, 11
+  bool is_padded = false;  ///< whether the codes have one width, and end in zeros
   std::vector<std::size_t> level_lengths{};  ///< inferred for padded codes, without the padding
 };
 
-/// `codes` are distinct, and in the order of their file. With `are_codes`, that is known, so groups
-/// that count past 9 are not taken for serial numbers: "101", "101009", "101010".
+/// Infers the tree of distinct `codes`, given in file order. `are_codes` states that they are
+/// classification codes, so groups that count past 9 are not taken for serial numbers: "101",
+/// "101009", "101010".
 [[nodiscard]] CodeTree find_code_tree(const std::vector<std::string>& codes, bool are_codes);
 
 }  // namespace spiraltorch::read

@@ -68,8 +68,8 @@ Words split_words(string_view name) {
   return out;
 }
 
-// The depth of a word in a scheme: "subsection" is below "section", "main category" above
-// "category".
+// Returns a word's rank in a scheme of levels: "subsection" is below "section", and "main category"
+// is above "category".
 std::optional<int> level_rank(string_view word, char scheme) {
   if (scheme == 'w') {
     if (word == "region") return 15;
@@ -158,11 +158,11 @@ Role extract_role(Words& words) {
   return Role::none;
 }
 
-// "reports to", "belongs to unit", "upper unit": a phrase that names a parent, and perhaps what
-// that is. Whatever follows "reports to" is a superior: "reports to senior post".
+// Whether the words are a phrase for a parent, optionally with its kind: "reports to", "belongs to
+// unit", "upper unit". Whatever follows "reports to" is a superior: "reports to senior post".
 bool names_parent(const Words& words) {
   if (words.size() > 1 && is_listed(kAbove, words[0]) && is_entity(words.back())) return true;
-  // the shortest phrase that a noun may follow, which excludes "is a"
+  // The minimum length of a phrase that a noun may follow. It excludes "is a".
   constexpr std::size_t kPhrase = 4;
   std::string phrase;
   for (std::size_t i = 0; i < words.size(); ++i) {
@@ -208,8 +208,8 @@ void put_kind_last(Words& words) {
     std::rotate(kind, kind + 1, words.end());
 }
 
-// Columns that describe a concept are never its parent or its level. Returns false for other
-// titles.
+// Parses the title of a column that describes a concept, which is never a parent or a level.
+// Returns false for other titles.
 bool read_concept_title(string_view name, ColumnTitle& out) {
   const auto column = parse_concept_title(name);
   const bool is_tag = name == kLabelLanguage || name == kDefinitionLanguage;
@@ -222,7 +222,7 @@ bool read_concept_title(string_view name, ColumnTitle& out) {
   return true;
 }
 
-// Jira exports a title as "Custom field (Title)".
+// Strips the wrapper of a title that Jira exports as "Custom field (Title)".
 string_view without_custom_field(string_view name) {
   constexpr string_view kCustom = "Custom field (";
   if (!name.starts_with(kCustom) || !name.ends_with(')')) return name;
@@ -241,7 +241,7 @@ ColumnTitle parse_title(string_view name) {
   Words words = without_qualifier(name);
   if (words.empty()) return out;
 
-  // Traits that any word gives.
+  // Set the traits that any single word of the title implies.
   const auto any_in = [&words](string_view list) {
     return std::ranges::any_of(words,
                                [list](const std::string& word) { return is_listed(list, word); });
@@ -262,7 +262,7 @@ ColumnTitle parse_title(string_view name) {
   } else if (is_listed(kWeights, out.word)) {
     out.role = Role::weight;
   } else {
-    // Take off the word that says what kind of name the column holds, such as "id".
+    // Remove the word for the kind of name that the column holds, such as "id".
     out.is_kind_first = words.size() > 1 && is_listed(kLeadingKinds, words[0]);
     if (out.is_kind_first) std::rotate(words.begin(), words.begin() + 1, words.end());
     if (!out.is_kind_first) put_kind_last(words);
@@ -320,7 +320,7 @@ std::vector<std::vector<int>> level_ranks(const std::vector<ColumnTitle>& levels
 }
 
 Relation parse_relation(string_view value) {
-  // The local name of an IRI such as <http://www.w3.org/2004/02/skos/core#broader>.
+  // Take the local name of an IRI such as <http://www.w3.org/2004/02/skos/core#broader>.
   while (!value.empty() && (value.back() == '>' || value.back() == '/')) value.remove_suffix(1);
   const std::size_t cut = value.find_last_of("#/:");
   const std::string word =

@@ -88,7 +88,7 @@ double ColumnStats::found(std::size_t column, std::size_t among) const {
   std::size_t there = 0;
   for (std::size_t r = 0; r < rows(); ++r) {
     const std::string_view v = value(r, column);
-    // A root that is its own parent is no evidence.
+    // Skip a root that is its own parent, since it is no evidence of a reference.
     if (v.empty() || v == value(r, among) || !seen.insert(v).second) continue;
     // If a cell lists several parents, the first one is looked up.
     const bool is_there = sets_[among].contains(v) ||
@@ -122,7 +122,8 @@ bool ColumnStats::determines(std::size_t column, std::size_t of) const {
     ++other_ones;
     several.insert(v);
   }
-  constexpr std::size_t kFewest = 5;  // with so many values, one may be a catch-all such as "Other"
+  // from this many values on, one may be a catch-all such as "Other"
+  constexpr std::size_t kFewest = 5;
   const std::size_t catch_all = with.size() < kFewest ? 0 : 1;
   return 10 * other_ones <= rows() || several.size() <= with.size() / 10 + catch_all;
 }

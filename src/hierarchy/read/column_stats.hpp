@@ -15,12 +15,12 @@ namespace spiraltorch::read {
 /// Whether a value is a date such as 2020-01-31, 31/1/2020 or 31.1.2020, perhaps with a time.
 [[nodiscard]] bool is_date(std::string_view value);
 
-/// What detection sees of a table. By default that is each record once, so that a repeated row
-/// changes nothing.
+/// The part of a table that detection uses. By default it uses each distinct record once, so that a
+/// repeated row changes nothing.
 struct TableView {
-  std::vector<std::size_t> hidden{};  ///< columns that have no title and are not usable
-  std::optional<std::size_t> key{};   ///< only the first record of each value of this column
-  bool has_all_rows = false;          ///< also the repeated ones, where their order matters
+  std::vector<std::size_t> hidden{};  ///< columns to treat as untitled and unusable
+  std::optional<std::size_t> key{};   ///< use only the first record for each value of this column
+  bool has_all_rows = false;          ///< include repeated rows, for layouts in which order matters
 };
 
 class ColumnStats {
@@ -44,7 +44,7 @@ class ColumnStats {
   [[nodiscard]] std::string_view cell(std::size_t row, std::size_t column) const noexcept {
     return sample_.value(records_[row], column);
   }
-  /// A value; "2" for "2.0", so that columns can be compared.
+  /// Returns a cell's value, with "2.0" normalized to "2" so that columns can be compared.
   [[nodiscard]] std::string_view value(std::size_t row, std::size_t column) const noexcept;
   /// The value, if it is a whole number of at most nine digits without a sign.
   [[nodiscard]] std::optional<std::size_t> small_number(std::size_t row, std::size_t column) const;
@@ -74,7 +74,7 @@ class ColumnStats {
   [[nodiscard]] bool is_key(std::size_t column) const {
     return columns_[column].distinct == rows();
   }
-  /// Whether it is a key but for a few repeated records, such as those of a job share.
+  /// Whether a column is a key except for a few repeated records, as in a job share.
   [[nodiscard]] bool is_nearly_key(std::size_t column) const {
     return columns_[column].filled == rows() && 5 * columns_[column].distinct >= 4 * rows();
   }
@@ -86,28 +86,28 @@ class ColumnStats {
   /// Whether some record has no value, or one that means "no parent".
   [[nodiscard]] bool marks_roots(std::size_t column) const;
 
-  /// The fraction of the column's distinct values, without those that mark a root, that appear in
-  /// `among` as well.
+  /// Returns the fraction of the column's distinct values that also appear in `among`. Root marks
+  /// are not counted.
   [[nodiscard]] double found(std::size_t column, std::size_t among) const;
-  /// Whether all of the column's values appear in `among`, but for one word in a few records, which
-  /// may mark the roots: "XX", "Board".
+  /// Whether all of the column's values appear in `among`, except for one word in a few records,
+  /// which may mark the roots: "XX", "Board".
   [[nodiscard]] bool is_found_but_for_mark(std::size_t column, std::size_t among) const;
   [[nodiscard]] bool overlap(std::size_t one, std::size_t other) const {
     return found(one, other) > 0 || found(other, one) > 0;
   }
-  /// Whether a record has one name in both columns: the city of New York in the state.
+  /// Whether some record has the same name in both columns, such as the city and state of New York.
   [[nodiscard]] bool has_equal_cells(std::size_t one, std::size_t other) const;
-  /// A functional dependency: whether each value of a column goes with one value of `of`, for 90%
-  /// of the records or values. The tolerance allows equal names under different parents, such as
-  /// "Other".
+  /// Tests a functional dependency: whether each value of `column` occurs with one value of `of`,
+  /// for 90% of the records or values. The tolerance allows a name such as "Other" under several
+  /// parents.
   [[nodiscard]] bool determines(std::size_t column, std::size_t of) const;
   [[nodiscard]] bool is_one_to_one(std::size_t one, std::size_t other) const {
     return determines(one, other) && determines(other, one);
   }
-  /// Each value of a column with the value of `to` in its first record.
+  /// Maps each value of a column to the value of `to` in its first record.
   [[nodiscard]] std::unordered_map<std::string_view, std::string_view> map_values(
       std::size_t column, std::size_t to) const;
-  /// The first value of a column that goes with several values of `of`.
+  /// Returns the first value of a column that occurs with several values of `of`.
   [[nodiscard]] std::optional<std::string_view> find_conflict(std::size_t column,
                                                               std::size_t of) const;
 

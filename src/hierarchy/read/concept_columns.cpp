@@ -20,7 +20,7 @@ constexpr auto kOtherTitles = std::to_array<std::pair<std::string_view, TextRole
     {"relatedsynonyms", TextRole::related},
 });
 
-// "skos:altLabel" and "Alt label" become "altlabel".
+// Normalizes a property's title: "skos:altLabel" and "Alt label" become "altlabel".
 std::string property_word(std::string_view title) {
   std::string out =
       small_letters(title.starts_with("skos:") ? title.substr(title.find(':') + 1) : title);

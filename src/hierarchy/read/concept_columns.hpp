@@ -11,7 +11,7 @@
 
 namespace spiraltorch::read {
 
-/// The titles of the columns that tag "label" and "synonyms", and "definition".
+/// The titles of the columns with the language tags of "label" and "synonyms", and of "definition".
 inline constexpr std::string_view kLabelLanguage = "label_language";
 inline constexpr std::string_view kDefinitionLanguage = "definition_language";
 
@@ -22,17 +22,19 @@ struct ConceptColumn {
   char separator = '|';             ///< between the items of a cell; 0 if it has one item
   bool has_label_language = false;  ///< whether the column `kLabelLanguage` gives the tag
   bool is_common_word = false;      ///< "note": an ordinary table may have such a title
-  bool is_plain_label = false;      ///< "label_fi": its position decides whether it is shown
-  bool is_as_written = false;       ///< the file may be one that `write` made
+  /// "label_fi": the column's position decides whether it is displayed
+  bool is_plain_label = false;
+  bool is_as_written = false;  ///< the file may have been made by `write`
   std::size_t column = 0;
 };
 
-/// Understands a title such as "altLabel", "skos:prefLabel@fr" or "synonyms".
+/// Parses a title such as "altLabel", "skos:prefLabel@fr" or "synonyms".
 [[nodiscard]] std::optional<ConceptColumn> parse_concept_title(std::string_view title);
-/// Whether a key of a node in JSON or GraphML is such a title, or one of a tag.
+/// Whether a node's key in JSON or GraphML is the title of a concept column or of a language
+/// column.
 [[nodiscard]] bool is_concept_key(std::string_view key);
-/// The items of a cell. A backslash before the separator makes it a part of an item. Line breaks
-/// separate labels too.
+/// Splits a cell into its items. A backslash escapes the separator. Line breaks also separate
+/// labels.
 [[nodiscard]] std::vector<std::string> split_items(std::string_view cell,
                                                    const ConceptColumn& column);
 

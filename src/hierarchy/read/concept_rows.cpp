@@ -39,7 +39,7 @@ void add_tagged(Statements& out, std::int32_t node, TextRole role, std::string_v
     out.add(node, {role, vocabulary::property_of(role).iri, value, tag});
 }
 
-// `language` is that of the node's plain label.
+// Adds a cell's items as statements. `language` is the language of the node's plain label.
 void add_items(Statements& out, std::int32_t node, const ConceptColumn& column,
                const std::vector<std::string>& items, std::string_view language) {
   const vocabulary::Property& property = *column.property;
@@ -67,7 +67,8 @@ bool is_translation(const TableLayout& layout, const std::vector<ConceptColumn>&
          (layout.kind == TableLayout::Kind::paths || std::ranges::none_of(columns, is_default));
 }
 
-// Rows such as "PREFIX, v, https://example.org/" above the header, as SKOS Play has them.
+// Reads prefix declarations above the header, in the style of SKOS Play: "PREFIX, v,
+// https://example.org/".
 void add_prefixes(const io::TableHead& sample, const TableLayout& layout, NodeNames& names) {
   for (std::size_t r = 0; r + 1 < layout.skip; ++r) {
     if (!io::is_listed("PREFIX @prefix", sample.value(r, 0))) continue;
@@ -77,8 +78,8 @@ void add_prefixes(const io::TableHead& sample, const TableLayout& layout, NodeNa
   }
 }
 
-// The texts of the plain columns stay available when another language is chosen. `is_word` says
-// whether a node's name is such a text.
+// Adds the texts of the plain columns as statements, so that they stay available when another
+// language is chosen. `is_word` tests whether a node's name is such a text.
 template <class IsWord>
 void add_plain_texts(NodeNames& names, IsWord is_word) {
   const Statements& known = statements_of(names);

@@ -148,7 +148,8 @@ void reject_rival_links(const Evidence& e, const std::vector<Link>& links) {
   }
 }
 
-// Two records called Ann Lee are two nodes if they have ids, even if parents are given by name.
+// Identifies nodes by id if records with different ids share a name, even if parents are given by
+// name.
 void separate_namesakes(const Evidence& e, TableLayout& layout) {
   const std::size_t name = layout.child, parent = layout.parents[0];
   const Columns ids = e.select_columns([&](std::size_t c) {
@@ -191,7 +192,7 @@ bool names_children_by_label(const Evidence& e, const TableLayout& layout) {
   return title && title->property->role == TextRole::preferred;
 }
 
-// The concepts of a thesaurus keep their IRIs, even if their relatives are given by label.
+// Keeps the IRIs of a thesaurus's concepts, even if their relatives are given by label.
 void keep_iris(const Evidence& e, TableLayout& layout) {
   if (!names_children_by_label(e, layout)) return;
   const Columns iris = e.select_columns([&](std::size_t c) {
@@ -224,7 +225,7 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
                          "a column of children, or columns=(child, parent)");
   }
 
-  // Refuse links that only resemble one of child and parent.
+  // Reject links that only appear to join a child and a parent.
   const Link& best = links[0];
   reject_missing_ids(e, best);
   reject_folder_contents(e, best);
@@ -274,7 +275,7 @@ void mark_records(const Evidence& e, TableLayout& layout, bool has_ids) {
   };
   const auto further = std::ranges::count_if(e.titles, is_index) + (layout.weight ? 1 : 0);
   const bool wide = std::cmp_greater(e.sample.columns(), 2 + (edges ? further : 0));
-  // a table of nodes, not of edges
+  // Such a table has one record per node, not per edge.
   const bool records = child.is_id() && child.role != Role::child;
   const bool several = records && parent.is_id() &&
                        e.found(above, layout.child) >= 0.5;  // several records share an id
@@ -309,13 +310,14 @@ Match match_untitled_parents(const Evidence& e) {
   if (referring.empty()) return {};
   TableLayout out = parent_layout(e, referring);
   const ColumnTitle& parent = e.words[out.parents[0]];
-  const bool has_numbers =  // perhaps with a word above the roots
+  const bool has_numbers =  // possibly with one word that marks the roots
       e[out.parents[0]].numbers || (e[out.child].numbers && e.found(out.parents[0], out.child) < 1);
   out.by_values = has_numbers && parent.role == Role::none && parent.kind == NameKind::plain;
   return out;
 }
 
-// "Parent industry, category, subcategory, product" is a path: nothing refers to such a parent.
+// Matches tables with a titled parent column. "Parent industry, category, subcategory, product" is
+// a path instead, since nothing refers to such a parent.
 Match match_parent_columns(const Evidence& e) {
   const bool path = e.levels.size() > 2 && !e.parents_refer;
   if (e.parents.size() == 1 && e.words[e.parents[0]].is_leader && !e.parents_refer) {
@@ -324,7 +326,8 @@ Match match_parent_columns(const Evidence& e) {
   return e.parents.empty() || path ? Match() : parent_layout(e, e.parents);
 }
 
-// "id, name, children": each record lists its children. A count of children refers to no record.
+// Matches "id, name, children", where each record lists its children. A column that counts the
+// children does not match, since it refers to no record.
 Match match_children_column(const Evidence& e) {
   const Columns lists = e.select_columns([&](std::size_t c) { return lists_children(e.title(c)); });
   if (lists.size() != 1 || !e.parents.empty() || e.sample.columns() < 3 || e.options.reverse)
@@ -333,7 +336,7 @@ Match match_children_column(const Evidence& e) {
   const bool is_skos = e.words[list].word != "children";
   if (!is_skos && e[list].numbers && e[list].distinct < e[list].filled) return {};
 
-  // The records are named by the column that has the most of the children, or else by an id.
+  // The records are named by the column that contains most of the children, or else by an id.
   const auto fit = [&](std::size_t c) {
     const std::size_t known = e.count_rows([&](std::size_t r) {
       const std::string_view cell = e.value(r, list);
@@ -351,13 +354,14 @@ Match match_children_column(const Evidence& e) {
   return out;
 }
 
-// Components are parts of the only other column, or of the one that is titled for assemblies.
+// Matches a column of components. Their parents are in the only other column, or in the one whose
+// title means assemblies.
 Match match_assemblies(const Evidence& e) {
   const Columns children = e.with_role(Role::child);
   if (children.size() != 1) return {};
   Columns rest = e.select_columns([&](std::size_t c) {
     const ColumnTitle& word = e.words[c];
-    // such as a price
+    // Exclude amounts, such as a price.
     const bool amount = e[c].numbers && !word.known && e.found(c, children[0]) == 0;
     return word.role != Role::child && word.role != Role::relation && word.role != Role::weight &&
            !word.is_attribute && !amount && !e.holds_dates(c);

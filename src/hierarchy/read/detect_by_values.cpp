@@ -18,8 +18,8 @@ namespace {
 // The fewest records for which a pattern in all of them is evidence.
 constexpr std::size_t kFewestRecords = 3;
 
-// In a short list, a first line whose two names occur nowhere else and look like the others may be
-// an edge or a header.
+// Checks the first line of a short list. If its two names occur nowhere else and look like the
+// others, it may be either an edge or a header.
 void check_first_line(const Evidence& e, const Link& link) {
   if (e.rows() > kShortTable) return;
   NameTable nodes;
@@ -60,9 +60,10 @@ void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t secon
                           e.columns_option({second, first}), " for the second"));
 }
 
-// The vetoes against reading the first two columns as child and parent. Each takes them as a link.
+// The following tests veto reading the first two columns, given as a link, as child and parent.
 
-// "Id, ..." begins a table of records, and "child id, ..." one of edges.
+// Whether the first column is a record's own id ("id"), rather than one end of an edge ("child
+// id").
 bool begins_with_own_id(const Evidence& e, const Link& link) {
   return e.words[link.child].is_id() && e.words[link.child].role != Role::child;
 }
@@ -72,7 +73,7 @@ std::ptrdiff_t count_name_columns(const Evidence& e) {
       e.usable, [&](std::size_t c) { return !e[c].numbers && 2 * e[c].filled > e.rows(); });
 }
 
-// Ids with names beside them, or countries with their capitals.
+// Whether both columns are keys, such as ids and their names, or countries and their capitals.
 bool are_parallel_keys(const Evidence& e, const Link& link) {
   const auto [first, second] = link;
   const bool is_evident =
@@ -94,7 +95,7 @@ bool begins_with_depths(const Evidence& e, const Link& link) {
   return e[link.child].numbers && find_depth_column(e) == link.child;
 }
 
-// "flare.cluster, 3938"
+// Whether the columns hold names and sizes, as in "flare.cluster, 3938".
 bool are_names_and_sizes(const Evidence& e, const Link& link) {
   const auto [first, second] = link;
   return e.rows() > 1 && e[second].numbers && !e[first].numbers &&
@@ -110,7 +111,7 @@ bool has_numbers_alone(const Evidence& e, const Link&) {
   return e.usable.size() > 3 && count_name_columns(e) == 0;
 }
 
-// "Id, price" or "city, temperature".
+// Whether the second column is an attribute, as in "id, price" or "city, temperature".
 bool ends_with_attribute(const Evidence& e, const Link& link) {
   if (e.titles.empty()) return false;
   const ColumnTitle& title = e.words[link.parent];
@@ -264,7 +265,7 @@ Match match_adjacency_lists(const Evidence& e) {
   // name, parent", are linked by one column.
   std::unordered_set<std::size_t> columns;
   bool first = false;  // whether a child of the first record is a parent
-  bool falls = true;   // each appears as a child before it appears as a parent
+  bool falls = true;   // whether each node appears as a child before it appears as a parent
   for (std::size_t r = 1; r < e.rows(); ++r) {
     const auto child = children.find(e.value(r, e.usable[0]));
     if (child == children.end()) continue;

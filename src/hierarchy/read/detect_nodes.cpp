@@ -8,8 +8,8 @@
 #include "hierarchy/read/rows.hpp"
 #include "io/word_list.hpp"
 
-// Rules for tables with one node a record and no column of parents: the hierarchy is in the codes,
-// or in the order of the records, whose depth a number, an indent or a column shows.
+// Rules for tables with one node per record and no parent column. The hierarchy is in the codes, or
+// in the order of the records, whose depth is given by a number, an indent or a column position.
 namespace spiraltorch::read {
 namespace {
 
@@ -18,7 +18,7 @@ bool holds_titles(const Evidence& e, std::size_t c) {
   return !e[c].numbers && e.is_filled(c) && 2 * e[c].distinct > e[c].filled && !e.holds_dates(c);
 }
 
-// The column that is titled as the label, else the next one of text.
+// Returns the column whose title means a label, or else the next text column.
 std::optional<std::size_t> find_node_title(const Evidence& e, std::size_t id) {
   if (const auto titled = e.find_label(id)) return titled;
   const Columns titles = e.select_columns([&](std::size_t c) {
@@ -43,7 +43,8 @@ bool is_referred_to(const Evidence& e, std::size_t column) {
   });
 }
 
-// Whether a second column's codes always begin this one's, or the reverse: then both are edges.
+// Whether another column's codes are always prefixes of this one's, or the reverse. The two columns
+// are then a list of edges.
 bool has_parent_codes(const Evidence& e, std::size_t column) {
   const auto begins = [&e](std::size_t low, std::size_t high) {
     return e.found(high, low) > 0 && !e.any_row([&](std::size_t r) {
@@ -71,8 +72,8 @@ bool is_preorder(const std::vector<std::size_t>& depths) {
   return !by_depth && kRecordsPerSkip * skips <= depths.size();
 }
 
-// Titles and a header in any language are the first records, if these fit no other code. The header
-// is the first of them with a label and a code without digits.
+// Finds title rows and a header in any language: leading records that fit no other code. The header
+// is the first of these that has a label, and a code without digits.
 void find_code_header(const Evidence& e, TableLayout& layout) {
   const std::vector<std::int32_t> doubtful = code_tree_of(e, layout.child).doubtful;
   std::size_t code = 0;
@@ -120,7 +121,7 @@ std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
   for (const std::size_t c : e.compared()) {
     if (2 * e[c].distinct <= e.rows() || e.words[c].is_attribute || e.holds_dates(c)) continue;
     const CodeTree tree = code_tree_of(e, c);
-    // "404" need not be a kind of "400", nor 2021 one of 2020.
+    // "404" need not be a child of "400", nor 2021 a child of 2020.
     const bool is_weak =
         tree.is_padded && (e.value(e.rows() - 1, c).size() < kShortestPadded ||
                            std::set(tree.parents.begin(), tree.parents.end()).size() < 3);
@@ -129,13 +130,13 @@ std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
         tree.is_padded && tree.is_serial && std::ranges::count(e.value(0, c), '.') < 2;
     if (tree.direct <= most || 10 * tree.direct < e[c].distinct || is_counter) continue;
     const bool is_fraction = e.is_measurement(c) && e.any_row([&](std::size_t r) {
-      return e.cell(r, c).ends_with(".0");  // 4.5 is no kind of 4.0
+      return e.cell(r, c).ends_with(".0");  // 4.5 is not a child of 4.0
     });
     if (certain && (is_weak || is_fraction || tree.direct < 2 * tree.doubtful.size())) continue;
     best = c;
     most = tree.direct;
   }
-  // The first records may be leaves alone.
+  // The first records may all be leaves, so fall back on a column whose title ends in "code".
   const Columns ids =
       e.select_columns([&](std::size_t c) { return e.words[c].word.ends_with("code"); });
   return best || certain || ids.empty() ? best : ids[0];
@@ -147,10 +148,10 @@ Match match_codes(const Evidence& e) {
   if (!e.options.layout && e.usable.size() == 2 && has_parent_codes(e, *code)) return {};
   TableLayout out{.kind = TableLayout::Kind::codes, .child = *code};
   out.label = find_node_title(e, *code);
-  // Without titles, codes beside a column of groups are a list of edges.
+  // Codes without labels, next to a column of groups, are a list of edges.
   if (!out.label && !e.options.layout && (has_other_text(e, *code) || e.is_measurement(*code)))
     return {};
-  // A header was demanded, but the first record is a title: it has no name for the labels.
+  // With `header=True`, a first record that does not name the label column is a title row.
   const bool is_below_title = e.options.header == true && out.label && e.title(*out.label).empty();
   if (e.maybe_header || is_below_title) find_code_header(e, out);
   return out;
@@ -171,7 +172,7 @@ Match match_depth_column(const Evidence& e) {
   const bool groups = std::ranges::any_of(e.levels, [&](auto c) {
     return !holds_titles(e, c) && !e[c].numbers && !e.words[c].is_id();
   });
-  // "Name, level, department" may be sorted by the last two.
+  // In "name, level, department", sorting by the last two columns may imitate a preorder.
   if (groups && !e.options.layout && (e.rows() < kFewestBesideGroups || e.usable.size() == 3))
     return {};
   const auto is_id = [&](std::size_t c) {
@@ -198,8 +199,8 @@ Match match_indented_cells(const Evidence& e) {
       widths.insert(indents.back() + e.value(r, c).size());
     }
     if (!is_preorder(indents) || is_referred_to(e, c)) continue;
-    // A few stray blanks are no indentation. Beside a column that may hold the parents, neither
-    // are single blanks, nor those that align the names to the right.
+    // A few stray blanks do not count as indentation. Next to a possible parent column, neither do
+    // single blanks, nor blanks that right-align the names.
     const auto top = static_cast<std::size_t>(std::ranges::count(indents, indents[0]));
     const bool is_padding = has_other_text(e, c) && !e.options.layout &&
                             (widths.size() == 1 || std::ranges::max(indents) == 1);
@@ -218,7 +219,7 @@ Match match_indented_cells(const Evidence& e) {
 // all empty or all filled.
 Match match_stairs(const Evidence& e) {
   if (e.hides_rows()) return match_stairs(e.with_all_rows());
-  // The steps run from the first column with gaps to the first column of titles.
+  // The steps run from the first column with empty cells to the first column of labels.
   Columns columns = e.compared();
   std::erase_if(columns, [&](std::size_t c) {
     return e.holds_dates(c) || e.words[c].word.ends_with("date");
@@ -249,11 +250,11 @@ Match match_stairs(const Evidence& e) {
     cells += static_cast<std::size_t>(std::ranges::count_if(out.levels, filled));
   }
 
-  // The depths must be those of a tree in preorder. Names, unlike codes, fill one step a record.
+  // The depths must form a preorder. Names, unlike codes, fill only one step per record.
   const bool are_codes = 2 * codes > e.rows();
   if (10 * depths.size() < 9 * e.rows() || !is_preorder(depths)) return {};
   if (!are_codes && (cells > depths.size() || !e.levels.empty())) return {};
-  if (are_codes) out.label = *title;  // beside names it is a remark
+  if (are_codes) out.label = *title;  // next to names, this column is a remark
   out.fill_down = true;
   return out;
 }

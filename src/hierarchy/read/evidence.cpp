@@ -42,7 +42,7 @@ bool counts_children(const Evidence& e, std::size_t column) {
   return true;
 }
 
-// Whether the records are things rather than persons, by this column's title or by that of a key.
+// Whether the records are things rather than persons, according to this column's title or a key's.
 bool names_things(const Evidence& e, std::size_t column) {
   if (e.words[column].is_thing || !e.words[column].stem.empty()) return e.words[column].is_thing;
   bool led = false, other = false;
@@ -54,8 +54,8 @@ bool names_things(const Evidence& e, std::size_t column) {
   return led && !other;
 }
 
-// Whether the parents refer to a column of ids. A label such as "7" may equal an id by chance, and
-// codes such as "1.1" below "1" need no id.
+// Whether the parents refer to an id column other than the link's child column. A label such as "7"
+// may equal an id by chance, and codes such as "1.1" below "1" need no id.
 bool refers_to_ids(const Evidence& e, const Link& l) {
   const bool extends_parent = !e.any_row([&](std::size_t r) {
     const std::string_view parent = e.value(r, l.parent);
@@ -71,8 +71,8 @@ bool refers_to_ids(const Evidence& e, const Link& l) {
   });
 }
 
-// Columns of relations, weights or amounts ("folder, size") hold no children, and neither does the
-// parent's label.
+// Whether a column may hold the children. Relations, weights, amounts ("folder, size") and the
+// parents' labels cannot.
 bool may_hold_children(const Evidence& e, const Link& l) {
   const ColumnTitle& word = e.words[l.child];
   const bool amount = e[l.child].numbers && !e[l.parent].numbers && e[l.parent].filled > 0 &&
@@ -82,7 +82,8 @@ bool may_hold_children(const Evidence& e, const Link& l) {
          e.find_paired_label(l.parent) != l.child;
 }
 
-// "Store, manager": who leads a thing is not its parent, unless the column names other records.
+// Detects "store, manager": a thing's leader is not its parent, unless the column names other
+// records.
 std::optional<Link> find_leader_link(const Evidence& e, std::size_t p) {
   if (!e.words[p].is_leader) return {};
   const std::vector<Link> links = rank_links(e, {p});
@@ -102,15 +103,16 @@ std::optional<Link> find_leader_link(const Evidence& e, std::size_t p) {
 struct LinkScore {
   bool is_linked;        // most parents are among the children
   bool may_name_nodes;   // the children are neither attributes nor amounts
-  bool holds_all_names;  // they are unique names, and nearly all parents are among them
-  bool may_be_ids;  // unlike a row index or a measurement, among which small numbers are found too
+  bool holds_all_names;  // the children are unique names, and nearly all parents are among them
+  // false for a row index or a measurement, which may contain small numbers by chance
+  bool may_be_ids;
   bool has_child_title;
   bool has_same_stem;  // taxid, parent_taxid
   bool is_key;
   bool has_same_kind;  // both are ids, or both are labels
   bool suits_leader;   // "department, employee, manager": a manager leads persons
   bool has_id_title;
-  double share_of_parents;  // that are among the children
+  double share_of_parents;  // the fraction of the parents that are among the children
 
   auto operator<=>(const LinkScore&) const = default;  // NOLINT(modernize-use-nullptr)
 };
@@ -122,8 +124,9 @@ bool identifies_records(const Evidence& e, const Link& l) {
           !e.find_conflict(l.child, l.parent));
 }
 
-// Whether a key with the title of an id is a likelier target of the parents than these children,
-// which have no such title. It is not if it holds none of the parents, and they hold nearly all.
+// Whether the parents more likely refer to a key with an id's title than to the link's child
+// column, which has no such title. False if that key holds none of the parents, and the child
+// column holds nearly all.
 bool has_likelier_ids(const Evidence& e, const Link& l) {
   constexpr double kNearly = 0.9;
   const bool holds_all =
@@ -135,7 +138,7 @@ bool has_likelier_ids(const Evidence& e, const Link& l) {
   });
 }
 
-// `children` have the title of children.
+// Scores a link. `children` are the columns whose titles mean children.
 LinkScore score_link(const Evidence& e, const Link& l, const Columns& children) {
   constexpr double kNearly = 0.9;
   const ColumnTitle &child = e.words[l.child], &parent = e.words[l.parent];
@@ -144,8 +147,8 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children) 
   const bool same = child.stem == parent.stem && !child.stem.empty();
   const bool unnamed = child.kind == NameKind::plain && !child.known && !same;
 
-  // Small numbers appear in any column: "component id" says that its records are the children,
-  // and any id that a column without one holds amounts.
+  // Small numbers appear in any column. A title such as "component id" identifies the children, and
+  // any id column implies that a numeric column with an unknown title holds amounts.
   const bool named = children.size() == 1 && !e.words[children[0]].is_edge_end;
   const bool other =
       e[l.child].whole &&
@@ -175,7 +178,7 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children) 
           .share_of_parents = found};
 }
 
-// A column such as "Shortname", which labels a record better than a description in HTML does.
+// Finds a column such as "Shortname", which is a better label than a description in HTML.
 std::optional<std::size_t> find_own_name(const Evidence& e) {
   const Columns names = e.select_columns([&](std::size_t c) {
     return io::is_listed("shortname fullname longname displayname", e.words[c].word) &&
@@ -200,7 +203,8 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
     if (best) out.push_back(*best);
   }
   const auto order = [&](const Link& l) {
-    // Beside a column of the parents' ids, their labels need an exact key to come first.
+    // If another column holds the parents' ids, the parents' labels rank first only with an exact
+    // key.
     const bool is_second =
         std::ranges::any_of(parents, [&](std::size_t p) { return e.find_label(p) == l.parent; });
     const LinkScore own = score(l);

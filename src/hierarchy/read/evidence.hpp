@@ -28,7 +28,7 @@ inline constexpr std::size_t kShortTable = 8;
 struct Evidence : Header, ColumnStats {
   Evidence(io::TableHead& head, const ReadOptions& given, const TableView& seen = {});
 
-  io::TableHead& sample;  ///< only its position changes, when a suggestion is tried
+  io::TableHead& sample;  ///< only its read position changes, when a suggestion is tried
   const ReadOptions& options;
   TableView view;
   Columns usable;  ///< columns that can name nodes
@@ -50,7 +50,7 @@ struct Evidence : Header, ColumnStats {
     return std::any_of(usable.begin(), usable.end(), holds);
   }
   [[nodiscard]] bool hides_rows() const { return skip + rows() < sample.rows(); }
-  /// The same evidence with the repeated rows, for layouts in which a row's position matters.
+  /// Returns this evidence including repeated rows, for layouts in which a row's position matters.
   [[nodiscard]] Evidence with_all_rows() const {
     return {sample, options, {.hidden = view.hidden, .has_all_rows = true}};
   }
@@ -77,12 +77,13 @@ struct Evidence : Header, ColumnStats {
     return likely_header().columns_option(columns);
   }
 
-  /// FormatError for a table with several possible layouts; `remedy` names the options that choose.
+  /// Throws FormatError for a table with several possible layouts. `remedy` names the options that
+  /// select one.
   [[noreturn]] void refuse_ambiguous(const std::string& got, const std::string& remedy) const;
-  /// Throws that error for a first record that may be the header.
+  /// Throws the FormatError of `refuse_ambiguous` for a first record that may be the header.
   [[noreturn]] void refuse_first_line(const std::vector<std::string>& names,
                                       const char* alternatives) const;
-  /// "the 2 columns 'id', 'name'".
+  /// Returns a text such as "the 2 columns 'id', 'name'".
   [[nodiscard]] std::string describe_columns() const;
 };
 
@@ -93,9 +94,9 @@ struct Evidence : Header, ColumnStats {
   return e.found(link.parent, link.child) >= 0.5 && e.is_nearly_key(link.child);
 }
 
-/// Whether numbers under a title that says nothing are parents beyond doubt.
+/// Whether a numeric column with an uninformative title certainly holds parents.
 [[nodiscard]] bool is_certain_link(const Evidence& e, const Link& link);
-/// Whether the link leads from every record to the same root, and is no mere chain.
+/// Whether the link leads from every record to the same root, and is not just a chain.
 [[nodiscard]] bool forms_one_tree(const Evidence& e, const Link& link);
 
 /// Pairs each column of parents with its likeliest column of children; the best link comes first.

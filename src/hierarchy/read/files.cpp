@@ -40,7 +40,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
             "quotechar must be a visible ASCII character other than the delimiter");
   }
 
-  // Pass on what concerns the file format.
+  // Forward the options that concern the file format.
   io::TableOptions out;
   out.delimiter = options.delimiter;
   out.encoding = options.encoding;
@@ -57,7 +57,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   out.quote = options.quotechar;
   out.language = options.language.value_or("");
 
-  // The keys of nested JSON and YAML.
+  // Forward the keys for nested JSON and YAML.
   const auto key = [](const ReadOptions::Column& c) {
     return std::visit([](const auto& name) { return text(name); }, c);
   };

@@ -15,7 +15,8 @@ struct ForeignKey : Link {
   double found = 0;  ///< fraction of the parents that are children too
 };
 
-// Numbers refer to other records only if the title says so, or if some record has no value.
+// Whether a column may refer to other records. A numeric one may only if its title suggests it, or
+// if some record has no value.
 bool may_refer(const Evidence& e, std::size_t column) {
   if (e.words[column].role == Role::parent || !e[column].numbers) return true;
   return !e.words[column].is_attribute && (e.titles.empty() || e.marks_roots(column));
@@ -45,7 +46,7 @@ bool is_acyclic(const Evidence& e, const Link& link) {
     const std::string_view c = e.value(r, link.child), p = e.value(r, link.parent);
     if (c != p) above.emplace(c, p);
   }
-  std::unordered_set<std::string_view> ends;  // nodes already known to reach one
+  std::unordered_set<std::string_view> ends;  // nodes already known to reach a root
   for (const auto& start : above) {
     std::vector<std::string_view> way;
     auto at = above.find(start.first);
@@ -111,7 +112,8 @@ void reject_rival_keys(const Evidence& e, const std::vector<ForeignKey>& keys) {
   }
 }
 
-// "Level 1, level 2, level 3": a name that recurs at another level is no reference.
+// Whether both columns are levels of one path ("level 1, level 2"). A name that recurs at another
+// level is then not a reference.
 bool are_levels_of_a_path(const Evidence& e, const Link& link) {
   const ColumnTitle &child = e.words[link.child], &parent = e.words[link.parent];
   if (child.role != Role::level || parent.role != Role::level) return false;
@@ -121,7 +123,8 @@ bool are_levels_of_a_path(const Evidence& e, const Link& link) {
 
 }  // namespace
 
-// A column that is titled like a level counts only if no other refers: "company, country, group".
+// Finds the columns that refer to a key. One with a level's title counts only if no other column
+// refers to a key: "company, country, group".
 Columns find_referring_columns(const Evidence& e) {
   constexpr double kNearly = 0.9;
   Columns keys = e.compared(), out, levels;
@@ -160,7 +163,7 @@ bool is_certain_link(const Evidence& e, const Link& link) {
   if (has_word && !e.is_found_but_for_mark(link.parent, link.child)) return false;
   if (!is_acyclic(e, link)) return false;
   std::size_t largest = 0;
-  bool rises = true, nested = true;  // 11 and 12 below 1
+  bool rises = true, nested = true;  // `nested`: as with 11 and 12 below 1
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const std::size_t child = e.small_number(r, link.child).value_or(0);
     const std::size_t parent = e.small_number(r, link.parent).value_or(0);
@@ -169,7 +172,8 @@ bool is_certain_link(const Evidence& e, const Link& link) {
     rises = rises && parent <= child;
   }
   if (!e[link.child].whole || largest > kSparse * e.rows()) return true;
-  if (has_word && !forms_one_tree(e, link)) return false;  // amounts have words too: "TBD"
+  // A column of amounts may also contain a word, such as "TBD".
+  if (has_word && !forms_one_tree(e, link)) return false;
   return nested || (rises && e[link.parent].distinct > kFewestParents);
 }
 
@@ -240,7 +244,7 @@ Match find_foreign_key(const Evidence& e) {
   if (e[best.parent].numbers && role != Role::parent) {
     if (const auto other = find_doubtful_link(e, best.parent)) refuse_links(e, best, *other);
   }
-  // Provinces are named like their capitals.
+  // Provinces that are named after their capitals look like references, but are levels.
   if (Match levels = refers_to_itself(e, best) ? find_levels_above(e, best) : Match())
     return levels;
   TableLayout out = pair_layout(best);

@@ -9,7 +9,8 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// The layout that the options `layout` and `columns` state, and the roles that other options name.
+// Builds the layout that the options `layout` and `columns` specify, and applies the column roles
+// that other options give.
 namespace spiraltorch::read {
 namespace {
 
@@ -133,8 +134,8 @@ Columns find_given_columns(const Evidence& e, const char* option,
   return out;
 }
 
-// Without a layout the columns are child, parent and perhaps a weight; or, where the third holds no
-// numbers or there are more, levels.
+// Chooses a layout for columns given without one: child, parent and optionally a weight. They are
+// levels if the third column is not numeric, or if there are more than three.
 std::string_view default_layout(const Evidence& e, const ReadOptions& options, const Columns& c) {
   if (!options.parents.empty()) return "edges";
   const bool is_third_text = c.size() == 3 && e[c[2]].filled > 0 && !e[c[2]].numbers;
@@ -183,8 +184,8 @@ void check_columns(const Evidence& e, const NamedLayout& named, Columns columns,
   }
 }
 
-// Root marks count as in a detected table. Numbered nodes with only a weight or a relation beside
-// them are a list of edges, in which 0 is a node.
+// Enables root marks as in a detected table. The exception is numbered nodes with only a weight or
+// a relation beside them: that is a list of edges, in which 0 is a node.
 void mark_given_records(const Evidence& e, TableLayout& layout) {
   const bool is_list = e.sample.columns() == 3 && layout.parents.size() == 1 &&
                        (layout.weight || layout.relation || (e.titles.empty() && e[2].numbers));
@@ -215,8 +216,8 @@ void add_level_labels(const Evidence& e, const ReadOptions& options, TableLayout
   }
 }
 
-// Makes a column the names of the records. Beside edges, parents may still be given by the former
-// column of children.
+// Uses column `id` for the names of the records. In a table of edges, parents may still be given by
+// the values of the former child column.
 void apply_id(const Evidence& e, std::size_t id, bool no_label, TableLayout& layout) {
   if (layout.kind != LayoutKind::pairs) {
     layout.id = id;
@@ -232,8 +233,8 @@ void apply_id(const Evidence& e, std::size_t id, bool no_label, TableLayout& lay
   mark_records(e, layout, true);
 }
 
-// The columns that may hold the child of a record that has none in the layout's column: those with
-// a child's title, and unused ones that are filled only in such records and hold no remarks.
+// Finds the columns that may hold a record's child if the layout's child column is empty: columns
+// with a child's title, and unused ones that are filled only in such records and are not remarks.
 Columns find_other_children(const Evidence& e, const TableLayout& layout) {
   if (layout.kind != LayoutKind::pairs || layout.has_children || e.titles.empty()) return {};
   return e.select_columns([&](std::size_t c) {
@@ -303,7 +304,7 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
 }
 
 void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& layout) {
-  if (layout.skip == 0) {  // else the rule has found a header
+  if (layout.skip == 0) {  // otherwise the rule has already found a header
     layout.skip = e.skip;
     layout.titles = e.titles;
   }

@@ -43,7 +43,7 @@ class GraphRows {
     if (key.empty()) return;
     const std::int32_t child = node(key);
 
-    // Records that remove a node, or give it a definition or a related synonym.
+    // Handle records that remove a node, or give it a definition or a related synonym.
     if (kind == GraphTable::Record::removed) {
       nodes_[at(child)].removed = true;
       return;
@@ -103,7 +103,7 @@ class GraphRows {
     std::erase_if(links_, [&](const GraphEdge& link) {
       return nodes_[at(link.child)].removed || nodes_[at(link.parent)].removed;
     });
-    // A given relation selects the nodes that it joins.
+    // If relations are given, keep only the nodes that they join.
     for (Node& node : nodes_) {
       check_interrupt();
       node.exists = node.exists && options.relations.empty();
@@ -127,7 +127,7 @@ class GraphRows {
   struct Node {
     std::int32_t label = -1;         // an index into texts_
     std::int32_t second_label = -1;  // a further label, if the first one is the node's name
-    bool exists = false;             // there is such a node
+    bool exists = false;             // whether the node belongs to the hierarchy
     bool removed = false;
   };
   struct GraphEdge {
@@ -144,7 +144,7 @@ class GraphRows {
   }
 
   std::string describe_relations() const {
-    constexpr std::int32_t kMost = 8;  // relations to show
+    constexpr std::int32_t kMost = 8;  // the most relations to show
     std::string out;
     const auto count = static_cast<std::int32_t>(relations_.size());
     for (std::int32_t r = 0; r < std::min(count, kMost); ++r) {
@@ -214,7 +214,7 @@ class GraphRows {
   // Edges of a drawn graph may point up or down. A relation such as "is a" decides; otherwise the
   // side with more distinct nodes is the children.
   void orient_edges(const GraphTable& table, bool reverse) {
-    // Some formats say which end is the parent. They are turned once the nodes have their names.
+    // Some formats define which end is the parent. Their edges are reversed later, after naming.
     if (table.ends() == GraphTable::Ends::known) return;
 
     // Count the nodes at each end of the edges whose direction is open.
@@ -237,7 +237,7 @@ class GraphRows {
     const bool down =
         reverse || first < second || (first == second && table.ends() != GraphTable::Ends::drawn);
 
-    // Undirected edges must form a forest, which is hung from its roots.
+    // Undirected edges must form a forest, and are oriented towards its roots.
     if (undirected) {
       std::vector<std::int32_t>& parents = down ? in : out;
       const bool tree = std::ranges::all_of(parents, [](std::int32_t n) { return n < 2; });
@@ -249,7 +249,7 @@ class GraphRows {
       return;
     }
 
-    // Directed edges are all turned, or none.
+    // Reverse either all directed edges or none.
     for (GraphEdge& link : links_) {
       check_interrupt();
       if (down && open(link)) std::swap(link.child, link.parent);
@@ -366,7 +366,7 @@ class GraphRows {
       weights[at(link.child)] = link.weight;
     }
 
-    // Place each node in the tree, after those of its ancestors that have no place yet.
+    // Insert each node into the tree, after any of its ancestors that are still missing.
     TreeNames tree;
     std::vector<std::int32_t> above;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
@@ -412,7 +412,7 @@ class GraphRows {
   NameTable texts_;
   std::vector<GraphEdge> links_;
   NameTable relations_;
-  std::vector<std::int64_t> uses_;  // edges of each relation
+  std::vector<std::int64_t> uses_;  // the number of edges of each relation
   std::vector<std::pair<std::int32_t, std::int32_t>> synonyms_;
   std::vector<std::pair<std::int32_t, std::string>> definitions_, related_;
   std::map<std::int32_t, NodeCells> cells_;

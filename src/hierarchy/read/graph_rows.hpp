@@ -10,7 +10,7 @@
 /// or DOT. It selects the relations, orients the edges from child to parent, and names the nodes.
 namespace spiraltorch::read {
 
-/// Reads all records. The report says how: "an ontology, relation is_a".
+/// Reads all records. The report describes the reading, e.g. "an ontology, relation is_a".
 [[nodiscard]] HierarchyBuilder read_graph_rows(std::string_view op, io::GraphTable& table,
                                                const ReadOptions& options);
 

@@ -20,7 +20,7 @@ bool is_standard_title(const ColumnTitle& word) {
           word.word != "tail" && word.word != "subject" && word.word != "object");
 }
 
-// R writes a column of row names, 1, 2, 3 …, without a title; pandas prints 0, 1, 2 ….
+// Whether the first column holds untitled row names: R writes 1, 2, 3 …, and pandas 0, 1, 2 ….
 bool has_row_names(const io::TableHead& sample, std::size_t first, std::size_t width) {
   std::size_t next = first < sample.rows() && sample.value(first, 0) == "0" ? 0 : 1;
   for (std::size_t r = first; r < sample.rows(); ++r) {
@@ -54,14 +54,14 @@ bool has_unique_values(const io::TableHead& sample, std::size_t row,
 
 // Whether a record has a known title, and its cells are not names in the records below.
 bool has_header_words(const io::TableHead& sample, std::size_t row) {
-  // The lines of a parent and its children begin with a child of an earlier line.
+  // In an adjacency list, a line begins with a child of an earlier line, and is not a header.
   for (std::size_t r = 0; r < row && !sample.value(row, 0).empty(); ++r) {
     const std::vector<std::string> above = sample.values(r);
     if (above.size() > 1 && std::count(above.begin() + 1, above.end(), sample.value(row, 0)) > 0)
       return false;
   }
 
-  // Two standard titles make a header, and mostly numbers make none.
+  // A record with two standard titles is a header, and one of mostly numbers is not.
   std::vector<ColumnTitle> words;
   std::size_t numbers = 0;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
@@ -71,7 +71,7 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
   if (words.size() > 1 && is_standard_title(words[0]) && is_standard_title(words[1])) return true;
   if (2 * numbers > words.size()) return false;
 
-  // So does a title of parents beside one of children, ids or labels.
+  // A parent title next to a title of children, ids or labels also makes a header.
   const auto any = [&](auto&& holds) { return std::any_of(words.begin(), words.end(), holds); };
   const bool parent =
       any([](const ColumnTitle& w) { return w.role == Role::parent && !w.is_edge_end; });
@@ -81,13 +81,13 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
   });
   if (parent && other) return true;
 
-  // So many level titles make a header, even if a column "rank" repeats them.
+  // This many level titles make a header, even if a column "rank" repeats them.
   constexpr std::ptrdiff_t kLevels = 3;
   if (std::ranges::count(words, Role::level, &ColumnTitle::role) >= kLevels) return true;
 
   // Weaker titles count only if the records below do not repeat them.
   if (row + 1 >= sample.rows()) return false;
-  // "Store, department, sales" above a department of sales.
+  // A title may recur as a value: "store, department, sales" above a department called sales.
   std::vector<bool> known(words.size());
   std::transform(words.begin(), words.end(), known.begin(), std::mem_fn(&ColumnTitle::known));
   const auto general = std::ranges::count_if(
@@ -137,7 +137,7 @@ bool differs_in_type(const io::TableHead& sample) {
   return differs || differs_in_shape(sample);
 }
 
-// numpy writes "# parent,child": a comment that names the columns.
+// Finds titles in a comment line, such as the "# parent,child" that NumPy writes.
 std::vector<std::string> find_comment_titles(const io::TableHead& sample) {
   auto titles = split_comment_titles(sample.skipped().heading, sample.delimiter());
   const bool known = std::ranges::any_of(titles, [](const std::string& title) {
@@ -162,7 +162,7 @@ auto cells_of(const io::TableHead& sample) {
   };
 }
 
-// The header has more values than any record above it.
+// Finds the header row, which must have more values than any record above it.
 std::optional<std::size_t> find_header_row(const io::TableHead& sample,
                                            const std::function<bool(std::size_t)>& is_header) {
   std::ptrdiff_t most = 0;
@@ -184,7 +184,7 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   if (!sample.names().empty()) return {.titles = sample.names()};
   if (options.header == false) return {};
 
-  // The titles of written levels and paths are a header even if nodes have these names.
+  // The level and path titles that `write` makes are a header, even if nodes have these names.
   const io::Titles first = sample.rows() > 0 ? sample.values(0) : io::Titles();
   if (first.size() > 1 && first[0] == "id" && (first.back() == "path" || first.back() == "is_leaf"))
     return make_header(sample, 0);
@@ -205,7 +205,7 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   const auto skos = io::find_header(cells_of(sample), has_skos_titles);
   if (skos && io::has_titles(sample.values(*skos), wanted)) return make_header(sample, *skos);
   auto row = find_header_row(sample, [&](std::size_t r) {
-    // A title row may be the one name among `columns`, but has no cells for the others.
+    // A title row may contain the only name in `columns`, but lacks cells for the other columns.
     const io::Titles cells = sample.values(r);
     const auto filled = std::ssize(cells) - std::ranges::count(cells, "");
     return !wanted.empty() && filled >= std::ssize(options.columns) &&
@@ -215,7 +215,7 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
     row = find_header_row(sample, [&](std::size_t r) { return has_header_words(sample, r); });
   if (row || options.header || !wanted.empty()) return make_header(sample, row.value_or(0));
 
-  // Without one, a comment may hold the titles, or the first record may differ in type.
+  // Without a header row, a comment may hold the titles, or the first record may differ in type.
   if (auto titles = find_comment_titles(sample); !titles.empty())
     return {.titles = std::move(titles)};
   if (differs_in_type(sample)) return make_header(sample, 0);
@@ -262,7 +262,7 @@ void resolve_roles(std::vector<ColumnTitle>& words) {
     return !ranks.empty() && ranks[0][1] < kStreet;
   };
 
-  // Drop the roles that these contradict.
+  // Drop the roles that the table's other roles contradict.
   for (ColumnTitle& word : words) {
     if (word.is_container && named) {
       word.role = Role::none;

@@ -14,19 +14,19 @@
 namespace spiraltorch::read {
 
 struct Header {
-  std::size_t skip = 0;               ///< records before the data
+  std::size_t skip = 0;               ///< the number of records before the data
   std::vector<std::string> titles{};  ///< empty where the table has no header
   std::vector<ColumnTitle> words{};   ///< the meaning of each column's title
-  bool maybe_header = false;          ///< the first record may be one: the whole file decides
+  bool maybe_header = false;          ///< the first record may be a header; the whole file decides
 
   [[nodiscard]] std::string_view title(std::size_t column) const {
     return column < titles.size() ? std::string_view(titles[column]) : std::string_view{};
   }
-  /// "'id'" or "column 0".
+  /// Names a column for messages: "'id'" or "column 0".
   [[nodiscard]] std::string describe(std::size_t column) const;
-  /// A column as an option names it: by its title, unless that is ambiguous on a command line.
+  /// Returns a column as an option value: its title, unless that is ambiguous on a command line.
   [[nodiscard]] ReadOptions::Column column(std::size_t number) const;
-  /// "columns=('id', 'parent')".
+  /// Formats the option `columns`, such as "columns=('id', 'parent')".
   [[nodiscard]] std::string columns_option(const std::vector<std::size_t>& columns) const;
 };
 

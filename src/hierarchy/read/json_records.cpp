@@ -83,7 +83,7 @@ std::optional<Json> add_index_column(const Json& records, const Names& rows) {
   return out;
 }
 
-// {"child": {"0": "dog"}, "parent": {"0": "mammal"}}, or with lists in place of the objects.
+// Unpacks {"child": {"0": "dog"}, "parent": {"0": "mammal"}}. The columns may also be lists.
 std::optional<Json> unpack_columns(const Names& names, const std::vector<Json>& columns) {
   const std::size_t rows = columns[0].size();
   const bool lists = columns[0].is_array();
@@ -109,7 +109,7 @@ std::optional<Json> unpack_columns(const Names& names, const std::vector<Json>& 
                : add_index_column(out, row_names);
 }
 
-// {"columns": ["child", "parent"], "index": [0], "data": [["dog", "mammal"]]}.
+// Unpacks {"columns": ["child", "parent"], "index": [0], "data": [["dog", "mammal"]]}.
 std::optional<Json> unpack_split(const Json& columns, const Json* index, const Json& rows) {
   Names names;
   for (const Json& name : columns) {
@@ -129,7 +129,7 @@ std::optional<Json> unpack_split(const Json& columns, const Json* index, const J
   return row_names.size() == out.size() ? add_index_column(out, row_names) : std::optional(out);
 }
 
-// Converts an object's members to records. `whole` says that it has no other members.
+// Converts an object's members to records. `whole` is true if it has no other members.
 std::optional<Json> unpack_members(const Names& names, const std::vector<Json>& values,
                                    bool whole) {
   const auto value = [&](std::string_view name) -> const Json* {
@@ -144,20 +144,20 @@ std::optional<Json> unpack_members(const Names& names, const std::vector<Json>& 
   if (names_a_parent(names)) {
     if (auto records = unpack_columns(names, values)) return records;
   }
-  // {"0": {"child": "dog", "parent": "mammal"}}.
+  // Unpack one object per row: {"0": {"child": "dog", "parent": "mammal"}}.
   const auto has_code = [](const Json& row) { return row.contains("code"); };
   const bool rows =
       std::ranges::all_of(values, has_parent_key) || std::ranges::all_of(values, has_code);
   return rows && whole ? add_index_column(Json(values), names) : std::nullopt;
 }
 
-// {"dog": "mammal", "mammal": "animal"}.
+// Unpacks a map from child to parent: {"dog": "mammal", "mammal": "animal"}.
 std::optional<Json> unpack_parent_map(const io::TableHead& sample) {
   const Names& names = sample.names();
   if (names.size() < 2 || names_a_parent(names)) return {};
   Json out = Json::array();
   std::unordered_set<std::string_view> seen(names.begin(), names.end());
-  bool linked = false;  // a parent is a child too, or has several
+  bool linked = false;  // whether some parent is also a child, or has several children
   for (std::size_t c = 0; c < names.size(); ++c) {
     const std::string_view parent = sample.value(0, c);
     if (sample.nested(0, c)) return {};
@@ -183,8 +183,8 @@ std::optional<std::string> find_records(const io::TableHead& sample) {
                     : unpack_members(names, values, names.size() == sample.names().size());
   if (records) return records->dump();
 
-  // {"data": [...]}: the only list that names parents, or else the only one of several objects. Its
-  // own text keeps the spelling of numbers.
+  // In {"data": [...]}, take the only list that names parents, or else the only list of several
+  // objects. Its original text is used, to keep the spelling of numbers.
   for (const auto is_table : {has_parent_records, has_only_objects}) {
     if (std::ranges::count_if(values, is_table) != 1) continue;
     return std::move(texts[at(std::ranges::find_if(values, is_table) - values.begin())]);
@@ -204,7 +204,7 @@ std::unique_ptr<io::Table> open_json_records(const TableOrigin& origin,
                                            io::TableOptions{.code = origin.code});
   };
 
-  // Its only record may hold a table again.
+  // The inner table's only record may itself hold a table.
   const auto outer = open();
   auto inner =
       open_json_records(origin, io::TableHead(origin.op, origin.path, origin.code, *outer));

@@ -9,7 +9,7 @@
 /// under a key such as "data". The JSON reader gives such an object as a single record.
 namespace spiraltorch::read {
 
-/// The table inside that record. Null where there is none.
+/// Opens the table inside a single JSON record. Returns null if there is none.
 [[nodiscard]] std::unique_ptr<io::Table> open_json_records(const TableOrigin& origin,
                                                            const io::TableHead& sample);
 

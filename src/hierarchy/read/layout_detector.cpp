@@ -12,7 +12,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// Marks the layout of a rule that no title supports, if other columns were possible.
+// Wraps a rule that uses no titles, and sets `by_values` if there are more than two usable columns.
 template <Rule* kRule>
 Match by_values(const Evidence& e) {
   Match out = kRule(e);
@@ -27,7 +27,7 @@ constexpr auto kLayoutRules = std::to_array<Rule*>({
     match_parent_paths,  // Spades, Garden/Tools
     match_paths,         // Garden > Tools > Spades, 12
     reject_non_tabular,  // nested JSON, Newick, "animal: mammal bird"
-    // By the titles.
+    // Rules that use the titles.
     match_closure,           // ancestor, descendant, depth
     match_children_column,   // id, name, children
     match_untitled_parents,  // unit, manager, higher unit
@@ -39,7 +39,7 @@ constexpr auto kLayoutRules = std::to_array<Rule*>({
     match_codes,             // 1, Farming / 11, Crops
     match_assemblies,        // component, assembly, quantity
     match_one_level,         // name, category
-    // By the values.
+    // Rules that use the values.
     match_indented_cells,                // Assets, 100 / ··Cash, 40
     reject_one_column,                   // dog
     match_indented_levels,               // animal,, / ,mammal, / ,,dog
@@ -55,7 +55,7 @@ constexpr auto kLayoutRules = std::to_array<Rule*>({
     by_values<match_first_two_columns>,  // dog, mammal
 });
 
-// `reverse` says that parents come first.
+// Applies `reverse` in the sense that the parent columns come first.
 void put_parents_first(TableLayout& layout) {
   if (layout.kind == TableLayout::Kind::pairs && layout.child < layout.parents[0]) {
     std::swap(layout.child, layout.parents[0]);
@@ -76,7 +76,7 @@ TableLayout match_rules(const Evidence& e) try {
   apply_roles(e, e.options, out);
   return out;
 } catch (const FormatError&) {
-  // Few distinct records may leave open what their repetitions decide.
+  // The distinct records alone may be ambiguous, so retry with the repeated rows.
   if (!e.hides_rows()) throw;
   return match_rules(e.with_all_rows());
 }

@@ -1,4 +1,4 @@
-// The options that spell a layout out, for reports and messages. `given_layout` is their inverse.
+// Converts a layout to explicit options, for reports and messages. `given_layout` is the inverse.
 #include <span>
 #include <utility>
 
@@ -57,10 +57,10 @@ ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
     return has_titles ? header.column(c) : ReadOptions::Column(static_cast<std::int64_t>(c));
   };
 
-  // The layout and its columns. The option `parents` takes the place of the parent.
+  // Set the layout and its columns. The option `parents` replaces the parent column.
   ReadOptions out = e.options;
   const auto [name, columns] = name_layout(layout);
-  // Given levels continue into further columns only under their layout's name.
+  // Given levels continue into further columns only if `layout="levels"` is given too.
   if (!layout.is_closed || has_titles || name != std::string_view("levels")) out.layout = name;
   out.reverse = layout.is_turned;
   out.columns.clear();
@@ -77,7 +77,7 @@ ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
     }
   }
 
-  // The header, and the columns with other roles.
+  // Set the header, and the columns with other roles.
   for (const TableLayout::Level& level : layout.levels) {
     out.level_labels.push_back(level.label ? std::optional(column(*level.label)) : std::nullopt);
   }
@@ -98,7 +98,7 @@ ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
 }
 
 ReadOptions repeating_options(const Evidence& e, const TableLayout& layout, bool has_marks) {
-  // The plain form comes first. The one with `parents` also reads records with gaps.
+  // Try the plain options first, and then those with `parents`, which also accept missing cells.
   const bool is_pairs = layout.kind == TableLayout::Kind::pairs && !layout.is_closure;
   const bool may_have_gaps = is_pairs && (layout.weight || e[layout.child].filled < e.rows());
   for (TableLayout form = layout;; form.is_lenient = true) {

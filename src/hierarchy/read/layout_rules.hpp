@@ -19,18 +19,18 @@ using Match = std::optional<TableLayout>;
 using Rule = Match(const Evidence&);
 
 // layout_detector.cpp
-/// Finds the layout that names and data agree on. FormatError where there is none, or where two
-/// are as good: the message shows them and names the option that chooses.
+/// Finds the layout that the titles and the data agree on. Throws FormatError if there is none, or
+/// if two are equally good; the message then shows both and names the option that selects one.
 [[nodiscard]] TableLayout detect_layout(const Evidence& e);
 /// Applies `reverse` to the result of a rule, and completes its levels.
 void complete_layout(const Evidence& e, TableLayout& layout);
 
 // reverse.cpp
-/// `detect_layout` for the option `reverse`, whose result may have `is_turned` set.
+/// Like `detect_layout`, for the option `reverse`. The result may have `is_turned` set.
 [[nodiscard]] TableLayout detect_reversed_layout(const Evidence& e);
-/// Whether a detected layout has the parents before their children, as `reverse` says.
+/// Whether a detected layout already has the parent columns before the child columns.
 [[nodiscard]] bool has_parents_first(const TableLayout& layout);
-/// The options that turn the edges of such a layout round.
+/// Returns the options that reverse the edges of a layout whose parents come first.
 [[nodiscard]] std::string options_to_turn(const TableLayout& layout);
 
 // given_layout.cpp
@@ -48,32 +48,32 @@ Rule match_closure;
 [[nodiscard]] std::optional<std::size_t> find_distance_column(const Evidence& e, const Link& link);
 
 // table_warnings.cpp
-/// Warns of all that is doubtful in a detected reading, or that it leaves out.
+/// Warns of anything that is doubtful in a detected reading, or that the reading omits.
 void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result);
 
 // veto.cpp
 [[nodiscard]] bool holds_booleans(const Evidence& e, std::size_t column);
-// Each of these says why a layout is no hierarchy, or returns an empty text
+// Each of these returns why a layout is not a hierarchy, or "" if it finds no fault.
 [[nodiscard]] std::string find_type_fault(const Evidence& e, const TableLayout& layout);
 [[nodiscard]] std::string find_shape_fault(const Evidence& e, const TableLayout& layout,
                                            const Hierarchy& result);
 
 // reading_search.cpp
-/// The options that work for a table whose layout was not detected, with semicolons between them.
+/// Suggests options, separated by semicolons, that work for a table whose layout was not detected.
 [[nodiscard]] std::string suggest_options(const Evidence& e);
-/// FormatError with those options. `reason` continues the sentence, or is empty.
+/// Throws FormatError with the suggested options. `reason` continues the message, or is empty.
 [[noreturn]] void refuse_table(const Evidence& e, const std::string& reason);
-/// FormatError that names a cycle in the edges of a layout, and the options that read them.
+/// Throws a FormatError that names a cycle in a layout's edges, and the options that read them.
 [[noreturn]] void refuse_cycle(const Evidence& e, const TableLayout& layout,
                                const Hierarchy& edges);
-/// "columns=['id'], parents=['mum', 'dad']".
+/// Returns a text such as "columns=['id'], parents=['mum', 'dad']".
 [[nodiscard]] std::string parents_option(const Evidence& e, std::size_t child,
                                          const Columns& parents);
-/// Continues the advice to read a link, if that leaves out the edges of other columns; else empty.
+/// Returns further advice if reading only this link would omit the edges of other columns, or "".
 [[nodiscard]] std::string advise_further_parents(const Evidence& e, const Link& link);
-/// FormatError for two links that give different trees.
+/// Throws FormatError for two links that give different trees.
 [[noreturn]] void refuse_links(const Evidence& e, const Link& one, const Link& other);
-/// FormatError for a column that may hold parents or something else.
+/// Throws FormatError for a column that may hold parents or something else.
 [[noreturn]] void refuse_link(const Evidence& e, const Link& link,
                               const char* other = "numbers of its own");
 
@@ -82,16 +82,16 @@ void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilde
 [[nodiscard]] std::pair<const char*, Columns> name_layout(const TableLayout& layout);
 /// The given options with all roles of a layout spelled out.
 [[nodiscard]] ReadOptions spell_out(const Evidence& e, const TableLayout& layout);
-/// The most explicit options under which the table has this layout. Without `has_marks`, no node
-/// resembles a root mark, so it does not matter whether the options remove these.
+/// Returns the most explicit options that reproduce this layout. If `has_marks` is false, no node
+/// resembles a root mark, so it does not matter whether the options remove root marks.
 [[nodiscard]] ReadOptions repeating_options(const Evidence& e, const TableLayout& layout,
                                             bool has_marks = true);
 
 // path_column.cpp
 Rule match_parent_paths, match_paths;
-/// The layouts "levels" and "paths" of `Hierarchy::table`, by their exact titles.
+/// Matches the layouts "levels" and "paths" of `Hierarchy::table`, by their exact titles.
 Rule match_node_table;
-/// The layout of a column of paths: that of `given`, or the first with separators.
+/// Returns the layout for a column of paths: the one in `given`, or the first with separators.
 [[nodiscard]] TableLayout given_paths(const Evidence& e, const Columns& given);
 [[nodiscard]] TableLayout given_prefixed_paths(const Evidence& e, const Columns& given);
 [[nodiscard]] TableLayout given_parent_paths(const Evidence& e, const Columns& given);
@@ -111,10 +111,11 @@ void complete_levels(const Evidence& e, TableLayout& layout);
 void add_record_ids(const Evidence& e, TableLayout& layout);
 /// The marker, such as NA, that stands for the levels that a path lacks; empty if there is none.
 [[nodiscard]] std::string find_missing_level(const Evidence& e, const TableLayout& layout);
-/// The longest series of columns in which each subdivides the one before, down to the records. With
-/// `titled`, titles must mention a kind of group ("GICS Sector"), or the values be codes.
+/// Returns the longest sequence of columns in which each subdivides the one before, down to the
+/// records. With `titled`, the titles must name a kind of group ("GICS Sector"), or the values must
+/// be codes.
 [[nodiscard]] Columns find_level_chain(const Evidence& e, bool titled);
-/// Three levels, if another column groups the parents of a link: region, province, town.
+/// Returns three levels if another column groups the parents of a link: region, province, town.
 [[nodiscard]] Match find_levels_above(const Evidence& e, const Link& link);
 
 // non_tabular.cpp
@@ -126,7 +127,8 @@ Rule match_untitled_parents, match_parent_columns, match_children_column, match_
 /// Makes a thesaurus's IRIs under a title such as "ID" other names of its concepts. They do not
 /// name the nodes, because stored embeddings know the labels.
 void add_iris_as_aliases(const Evidence& e, TableLayout& layout);
-/// Sets whether the children are records, to which the parents refer. `has_ids` states that.
+/// Sets whether the children are records to which the parents refer. `has_ids` marks the child
+/// column as a column of ids.
 void mark_records(const Evidence& e, TableLayout& layout, bool has_ids);
 /// Selects the best kind of relation that the column has: "is a" before "part of".
 void choose_relations(const Evidence& e, TableLayout& layout);
@@ -140,9 +142,9 @@ Rule match_generations, match_level_columns;
 
 // levels_by_values.cpp
 Rule match_indented_levels, match_padded_levels, match_nested_levels;
-/// The columns as levels, if each value lies below one value of the column before.
+/// Returns the columns as levels, if each value occurs below only one value of the column before.
 [[nodiscard]] Match find_nested_levels(const Evidence& e, Columns columns);
-/// The same for all columns of text, from left to right or from right to left.
+/// Tries all text columns as nested levels, from left to right or from right to left.
 [[nodiscard]] Match find_nested_levels(const Evidence& e);
 /// "Animalia, Chordata, Chordata": whether short paths repeat their last name to fill all levels.
 [[nodiscard]] bool is_padded(const Evidence& e, const std::vector<TableLayout::Level>& levels);
@@ -150,7 +152,7 @@ Rule match_indented_levels, match_padded_levels, match_nested_levels;
 // detect_by_values.cpp
 Rule reject_one_column, match_triples, match_line_numbers, match_adjacency_lists, reject_one_record,
     reject_leader, match_first_two_columns;
-/// FormatError where every record suggests that child and parent are the other way round.
+/// Throws FormatError if every record suggests that child and parent are swapped.
 void check_direction(const Evidence& e, const Link& link);
 
 // foreign_keys.cpp
@@ -159,7 +161,7 @@ Rule match_foreign_key;
 [[nodiscard]] Match find_foreign_key(const Evidence& e);
 /// Columns whose values are other records' keys, though their titles do not mean parents.
 [[nodiscard]] Columns find_referring_columns(const Evidence& e);
-/// The best link of one column to another, if only a cycle keeps it from being a foreign key.
+/// Returns the best link between two columns that would be a foreign key except for a cycle.
 [[nodiscard]] std::optional<Link> find_cyclic_key(const Evidence& e);
 /// The columns whose values name other records of `child`, each with parents of its own.
 [[nodiscard]] Columns find_parent_columns(const Evidence& e, std::size_t child);
@@ -173,30 +175,30 @@ inline void use_first_record_as_header(const Evidence& e, TableLayout& layout) {
   layout.titles = e.sample.values(0);
   layout.skip = 1;
 }
-/// A child and one parent a record, without labels.
+/// Returns a layout with one child and one parent per record, without labels.
 [[nodiscard]] inline TableLayout pair_layout(const Link& link) {
   return {.child = link.child, .parents = {link.parent}};
 }
-/// The same with the labels that the titles name.
+/// Like `pair_layout`, with the label columns that the titles indicate.
 [[nodiscard]] inline TableLayout labelled_pair_layout(const Evidence& e, const Link& link) {
   TableLayout out = pair_layout(link);
   out.label = e.find_label(link.child);
   if (e.find_label(link.parent) != out.label) out.parent_label = e.find_label(link.parent);
   return out;
 }
-/// A record for each node, with a list of its children.
+/// Returns a layout with one record per node, which lists the node's children.
 [[nodiscard]] inline TableLayout children_layout(const Evidence& e, std::size_t node,
                                                  std::size_t list) {
   return {.child = node, .parents = {list}, .label = e.find_label(node), .has_children = true};
 }
-/// One column a level, from the root down.
+/// Returns a layout with one column per level, from the root down.
 [[nodiscard]] inline TableLayout level_layout(const Columns& columns) {
   TableLayout out{.kind = TableLayout::Kind::levels};
   for (const std::size_t c : columns) out.levels.push_back({c, {}});
   return out;
 }
 
-/// FormatError for a table without a layout, or with several.
+/// Detects a sample's layout. Throws FormatError if it has none, or several.
 [[nodiscard]] TableLayout detect_layout(io::TableHead& sample, const ReadOptions& options);
 
 /// A layout with only the column titles and the first data record filled in.

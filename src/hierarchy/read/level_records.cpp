@@ -77,7 +77,7 @@ void add_records(const Evidence& e, TableLayout& layout) {
   }
   const bool are_named = name && (id || e.is_key(*name)) && !layout.fill_down &&
                          (e.words[*name].is_name() || e.words[*name].has("title"));
-  // "Account code, account name" name something else than the levels do, even with one in each.
+  // "Account code, account name" are not the last level, even with one record per level value.
   const auto is_level_name = [&](std::size_t r) {
     return e.value(r, *name) == e.value(r, last.id);
   };
@@ -91,7 +91,7 @@ void add_records(const Evidence& e, TableLayout& layout) {
   }
 }
 
-// "Region, sub-region, intermediate region", the last often empty.
+// Adds partly empty levels, such as the last of "region, sub-region, intermediate region".
 void add_optional_levels(const Evidence& e, TableLayout& layout) {
   for (const std::size_t c : e.compared()) {
     if (layout.uses(c) || e[c].numbers || e[c].filled == 0 || e.words[c].is_id()) continue;
@@ -121,7 +121,7 @@ Columns find_level_candidates(const Evidence& e) {
   return columns;
 }
 
-// Whether a column names groups of records. With `titled`, its title must say so too.
+// Whether a column names groups of records. With `titled`, its title must also suggest groups.
 bool is_group(const Evidence& e, std::size_t c, bool titled) {
   const bool is_named = !e[c].numbers && (!titled || e.words[c].is_id());
   return !names_records(e, c) && !e.is_key(c) && (is_named || e.words[c].is_thing);
@@ -149,7 +149,7 @@ Columns find_longest_chain(const Evidence& e, const Columns& candidates, bool ti
   return chains.empty() ? Columns() : *std::ranges::max_element(chains, {}, std::ranges::size);
 }
 
-// What a column names the records by, from the worst to the best.
+// The kinds of values by which a column can name the records, from worst to best.
 enum class RecordNaming : std::uint8_t { none, words, phrases, ids };
 
 RecordNaming record_naming(const Evidence& e, std::size_t c) {
@@ -171,7 +171,7 @@ void add_record_ids(const Evidence& e, TableLayout& layout) {
   layout.alias = find_record_id(e, layout);
 }
 
-// NA may be Namibia, but then it is neither below itself nor below several parents.
+// NA may be Namibia, so it is a marker only if it occurs below itself or below several parents.
 std::string find_missing_level(const Evidence& e, const TableLayout& layout) {
   if (layout.kind != TableLayout::Kind::levels) return {};
   const std::size_t last = layout.levels.back().id, above = layout.levels.end()[-2].id;

@@ -21,7 +21,8 @@ std::vector<std::vector<int>> rank_levels(const TitleWords& words, const Levels&
   return level_ranks(some);
 }
 
-// "Sector, industry, company, country": drops the level that belongs to another scheme.
+// Drops a level that belongs to another scheme, such as the last of "sector, industry, company,
+// country".
 void drop_odd_level(const Evidence& e, const TitleWords& words, Levels& levels) {
   if (levels.size() < 3 || !rank_levels(words, levels).empty()) return;
   const auto is_unique = [&](const TableLayout::Level& level) {
@@ -72,8 +73,8 @@ Levels sort_by_values(const Evidence& e, Levels levels) {
   return is_chain(e, levels) ? levels : Levels();
 }
 
-// Whether two consecutive values are equal, empty cells left out: such a column is filled in for
-// every record that has a value there.
+// Whether two consecutive non-empty values are equal. Such a column repeats its value in every
+// record, rather than once per group.
 bool repeats_above(const Evidence& e, std::size_t column) {
   std::string_view above;
   return e.any_value(column, [&](std::string_view value) {
@@ -81,7 +82,7 @@ bool repeats_above(const Evidence& e, std::size_t column) {
   });
 }
 
-// Columns with the same stem are the id and the label of one level.
+// Arranges columns into levels. Columns with the same stem are the id and the label of one level.
 Match arrange_levels(const Evidence& e, const TitleWords& words, const Columns& columns) {
   Levels levels;
   for (const std::size_t c : columns) {
@@ -132,10 +133,10 @@ Match find_further_levels(const Evidence& e, const Levels& known) {
   }
   if (names.size() <= above.size()) return {};
 
-  // These may be levels in one of four orders.
+  // Try these columns as levels in four orders.
   const Columns reversed(names.rbegin(), names.rend());
   below.insert(below.begin(), above.begin(), above.end());  // "name, department, team"
-  // A flag, such as "developed / developing", has fewer values than the levels on its left.
+  // Drop flags such as "developed / developing", with fewer values than the levels to their left.
   Columns unflagged = names;
   std::erase_if(unflagged, [&](std::size_t c) {
     return c > std::ranges::max(above) && e[c].distinct < e[above.back()].distinct;
@@ -167,7 +168,8 @@ bool fills_down(const Evidence& e, std::size_t top) {
   return e[top].filled < e.rows() && !repeats_above(e, top);
 }
 
-// Titles such as "grandparent, parent, child" are levels if no parent is another record's child.
+// Matches titles such as "grandparent, parent, child" as levels, if no parent is another record's
+// child.
 Match match_generations(const Evidence& e) {
   if (e.parents_refer || e.parents.empty()) return {};
   TitleWords words = e.words;

@@ -1,4 +1,4 @@
-// Rules for tables with one column per level whose titles say nothing. Levels are recognised by
+// Rules for tables with one column per level and uninformative titles. Levels are recognised by
 // their empty cells, or because each value has one value in the column before.
 #include <algorithm>
 #include <unordered_set>
@@ -15,7 +15,8 @@ Columns select_text_columns(const Evidence& e) {
   return e.select_columns([&](std::size_t c) { return !e[c].numbers; });
 }
 
-// Tables of levels usually have a header: the first record is one if no other shares its top level.
+// Tables of levels usually have a header. The first record is taken for one if no other record
+// shares its top level.
 void check_level_header(const Evidence& e, TableLayout& layout) {
   const std::size_t top = layout.levels[0].id;
   std::unordered_set<std::string_view> tops;
@@ -111,8 +112,8 @@ Match find_nested_levels(const Evidence& e) {
 }
 
 Match find_nested_levels(const Evidence& e, Columns columns) {
-  // Drop the columns that are no levels: dates, attributes, labels and further keys. Several
-  // columns without repetitions are names of the same things.
+  // Drop the columns that are not levels: dates, attributes, labels and further keys. Several
+  // columns of unique values name the same things.
   const Columns keys =
       e.select_columns([&](std::size_t c) { return !e[c].numbers && e.is_key(c); });
   std::erase_if(columns, [&](std::size_t c) {
@@ -125,11 +126,11 @@ Match find_nested_levels(const Evidence& e, Columns columns) {
   const auto is_nearly_key = [&](std::size_t c) { return 100 * e[c].distinct > 97 * e.rows(); };
   if (columns.size() > 3 && !e.is_key(columns.back()) &&
       std::all_of(columns.end() - 2, columns.end(), is_nearly_key)) {
-    columns.pop_back();  // a further name of the records, like a further key
+    columns.pop_back();  // like a further key, it is another name of the records
   }
   if (e.rows() < 2 || columns.size() < 3) return {};
 
-  // Each column must determine the one before and share few values with it, and one must group.
+  // Each column must determine the one before and share few values with it; one must be finer.
   bool repeats = false;
   for (std::size_t i = 1; i < columns.size(); ++i) {
     if (!e.determines(columns[i], columns[i - 1]) || e.found(columns[i], columns[i - 1]) > 0.2) {

@@ -54,8 +54,9 @@ class JoinedTrees {
  public:
   explicit JoinedTrees(const char* op) : op_(op), builder_(op) {}
 
-  /// `file` is for messages. FormatError where nodes that are called by numbers have other parents
-  /// or labels than in the files before: each file seems to number things of its own.
+  /// Adds a file's hierarchy; `file` is for messages. Throws FormatError if numbered nodes have
+  /// other parents or labels than in earlier files, which suggests that each file has its own
+  /// numbering.
   void add(const Hierarchy& tree, const std::string& file) {
     const HierarchyParts parts = tree.parts();
     if (!files_.empty()) check_numbering(parts, file);
@@ -193,7 +194,7 @@ void add_labels(const TableFile& file, const LabelColumns& columns, io::Table& t
   to.report().read_as += text(", ", columns.text, " of ", shown(file.name));
 }
 
-// A node's first name is its label.
+// Adds the labels of all label tables. The first name that a node gets is its label.
 template <class ToSample>
 void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& sample,
                     const io::TableOptions& options, HierarchyBuilder& to) {
@@ -276,7 +277,7 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
                   text("at most ", kMostTables, " that belong together"));
   }
 
-  // Tell the tables of edges from those of labels.
+  // Separate the tables of edges from the tables of labels.
   const io::TableOptions table = options_for_tables(options);
   const auto sample = [&](const TableFile& file) {
     return io::TableHead(kReadOp, file.path, Errc::invalid_value, *file.open(table));

@@ -24,8 +24,9 @@ struct TableFile {
 
 [[nodiscard]] TableFile file_at(const std::string& path);
 
-/// NCBI's taxonomy, which is known by the names of its files: cells between "\t|\t", without
-/// titles. Without names.dmp taxa are called by their numbers. Nothing where the files are others.
+/// Reads NCBI's taxonomy, which is recognised by its file names. Its cells are separated by
+/// "\t|\t", and it has no header. Without names.dmp, taxa are named by their numbers. Returns
+/// nothing for other files.
 [[nodiscard]] std::optional<Hierarchy> read_taxonomy(const std::vector<TableFile>& files);
 
 /// Reads several tables. Those with parents are joined, and those with only ids and names supply
@@ -33,14 +34,14 @@ struct TableFile {
 /// is neither.
 [[nodiscard]] Hierarchy read_several(const std::vector<TableFile>& files,
                                      const ReadOptions& options);
-/// Reads several files in this way. A single one is read as by `Hierarchy::read`.
+/// Reads several files with `read_several`. A single file is read as by `Hierarchy::read`.
 [[nodiscard]] Hierarchy read_files(std::span<const std::string> paths, const ReadOptions& options);
-/// Reads the tables of a folder in this way, without its subfolders.
+/// Reads the tables of a folder with `read_several`, ignoring subfolders.
 [[nodiscard]] Hierarchy read_folder(const std::string& path, const ReadOptions& options);
 [[nodiscard]] Hierarchy read_archived(const io::ArchivedTables& tables, const ReadOptions& options);
 
-/// FormatError where a part is requested by name, and no file has any: sheets, or archived files.
-/// Streams cannot be looked at beforehand.
+/// Throws FormatError if the option `part` is given, but no file has parts (sheets or archived
+/// files). Streams cannot be checked in advance.
 void check_part(std::span<const std::string> paths, const ReadOptions& options);
 
 /// The options with which a reader opens a file.

@@ -17,7 +17,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// The node with this id. "1.0" matches 1, as tables with missing values write it.
+// Returns the node with this id. "1.0" matches 1, since tables with missing values write ids so.
 std::int32_t find_node(const NodeNames& nodes, std::string_view id) {
   const std::int32_t node = nodes.find(id);
   const std::string_view whole = node < 0 ? whole_part(id) : std::string_view{};
@@ -70,7 +70,7 @@ void reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
 }  // namespace
 
 bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
-  // A title of parents makes it a table of edges.
+  // A table with a parent title holds edges.
   std::vector<ColumnTitle> words;
   for (const std::string& title : detect_header(sample, {.header = options.header}).titles)
     words.push_back(parse_title(title));
@@ -92,7 +92,7 @@ bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
   TableLayout layout;
   try {
     ReadOptions open = options;
-    if (named) open = {.header = options.header};  // its columns are those of the other table
+    if (named) open = {.header = options.header};  // The given columns refer to the other table.
     layout = detect_layout(sample, open);
   } catch (const FormatError&) {
     return true;
@@ -131,7 +131,7 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
                        "tables of one hierarchy: give the one that holds it alone");
   }
 
-  // The labels are in the column of texts whose title suggests names most.
+  // The labels are in the text column whose title most suggests names.
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     if (c == out.id || data[c].filled == 0 || data[c].numbers || data[c].signs) continue;
     const ColumnTitle word = parse_title(titled.title(c));

@@ -23,13 +23,14 @@ enum class LabelKind : std::uint8_t {
 struct LabelColumns {
   std::size_t id = 0;
   std::size_t label = 0;
-  std::optional<std::size_t> kind{};  ///< where it says "scientific name", the name is the label
+  /// a name is the label where this column has "scientific name"
+  std::optional<std::size_t> kind{};
   LabelKind naming = LabelKind::name;
   std::size_t skip = 0;  ///< records before the first name
-  std::string text{};    ///< "label 'name' by 'id'"
+  std::string text{};    ///< a description, such as "label 'name' by 'id'"
 };
 
-/// Whether a table describes nodes alone, without their parents.
+/// Whether a table only describes nodes, without giving their parents.
 [[nodiscard]] bool holds_only_labels(io::TableHead& sample, const ReadOptions& options);
 /// Finds the columns of ids and labels by matching the known nodes; nullopt if the table holds
 /// other attributes. FormatError if no column matches, or if its numbers seem to identify other

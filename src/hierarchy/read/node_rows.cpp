@@ -103,7 +103,8 @@ void DepthRows::take(const io::Table& record) {
   describe(open_.back().second, record);
 }
 
-// A part that recurs with the same id and label is one node with several parents.
+// Returns a record's node. A part that recurs with the same id and label is one node with several
+// parents.
 std::int32_t DepthRows::node(std::int32_t parent, std::string_view id, std::string_view title) {
   if (title.empty()) return nodes_.path(parent, id);
   const std::size_t part = at(parts_.intern(text(id, '\n', title)));
@@ -166,7 +167,7 @@ std::int32_t LevelRows::follow_path(const io::Table& record) {
   return last;
 }
 
-// A name such as "AC/DC" stays whole in the paths of later records.
+// Follows a record's parent path. A name such as "AC/DC" is not split in later records' paths.
 std::int32_t LevelRows::follow_parent_path(std::string_view name) {
   if (name.empty()) return TreeNames::kNoParent;
 
@@ -185,7 +186,7 @@ std::int32_t LevelRows::follow_parent_path(std::string_view name) {
   const std::int32_t node = nodes_.path(parent, name);
   if (name.find(layout_.dialect.separator) == std::string_view::npos) return node;
 
-  // Earlier records may have split this name, or may mean two nodes by it.
+  // Earlier records may have split this name, or may use it for two nodes.
   io::split_path(name, layout_.dialect, name_parts_);
   if (name_parts_.size() < 2) return node;
   std::string parts;
@@ -205,7 +206,8 @@ std::int32_t LevelRows::follow_parent_path(std::string_view name) {
   return node;
 }
 
-// Lineages of unequal length have no header: further columns continue the path.
+// Counts a record's levels. Lineages of unequal length have no header, so further columns continue
+// the path.
 std::size_t LevelRows::count_levels(const io::Table& record) const {
   const auto& levels = layout_.levels;
   if (!layout_.has_further_levels()) return levels.size();
@@ -218,8 +220,8 @@ std::string_view LevelRows::level_name(const io::Table& record, std::size_t leve
   return names_(record, layout_.levels[known].id + level - known);
 }
 
-// Whether `name`, the cell of `level`, marks a missing level. Above a name, NA is North America if
-// it is at the top, or if another marker is in use.
+// Whether `name`, the cell of `level`, marks a missing level. An NA that is followed by a name is
+// North America if it is the top level, or if the table uses another marker.
 bool LevelRows::is_marker(const io::Table& record, std::size_t level, std::string_view name) {
   if (layout_.missing_level.empty() || !is_missing_level(name)) return false;
   return level + 1 == count_levels(record) || (level > 0 && name == layout_.missing_level) ||

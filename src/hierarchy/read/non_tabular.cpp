@@ -5,7 +5,7 @@
 #include "hierarchy/read/layout_rules.hpp"
 
 // The rule for files that parse as a table but hold a hierarchy in another format. Its errors name
-// that format and say what to give instead.
+// that format and suggest what to pass instead.
 namespace spiraltorch::read {
 namespace {
 
@@ -54,7 +54,7 @@ bool may_list_words(const io::TableHead& sample) {
   return words && !linked;
 }
 
-// "dog: mammal, pet", where the comma was taken for the delimiter.
+// Whether lines look like "dog: mammal, pet", with the comma mistaken for the delimiter.
 bool may_list_names(const io::TableHead& sample) {
   const char sign = sample.delimiter();
   if (sign != ',' && sign != ';') return false;

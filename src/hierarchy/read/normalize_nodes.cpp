@@ -21,7 +21,7 @@ std::string_view behind_sign(std::string_view name) {
   return sign == std::string_view::npos ? std::string_view{} : name.substr(sign + 1);
 }
 
-// The separator of a list of names, or 0: "Acme, Inc.; Bolt" has two.
+// Returns the separator of a list of names, or 0. "Acme, Inc.; Bolt" is a list of two names.
 char list_sign(std::string_view name) {
   for (const char sign : {'|', ';', ','}) {
     if (name.find(sign) != std::string_view::npos) return sign;
@@ -90,7 +90,7 @@ class NodeNormalizer {
     builder_.trace().removed += records;
   }
 
-  // The first record of a table without known words is a header if it alone is linked to nothing.
+  // Handles a header without known words: a first record that alone is not linked to any other.
   void find_header() {
     check_interrupt();
     const std::vector<Edge>& edges = builder_.edges();
@@ -120,7 +120,7 @@ class NodeNormalizer {
         "', is read as names of the columns: header=False (--no-header) if it is none");
   }
 
-  // The first record is a title if it has one cell, and it alone is linked to nothing.
+  // Whether the first record is a title: it has one cell, and only it is linked to no other record.
   [[nodiscard]] bool is_title() const {
     if (builder_.roots().empty() || builder_.roots()[0] != 0 || builder_.edges().size() < 3) {
       return false;
@@ -130,7 +130,7 @@ class NodeNormalizer {
     return !linked[0] && std::find(linked.begin() + 1, linked.end(), false) == linked.end();
   }
 
-  // Root marks are the only parents that are removed.
+  // Restores the removed parents, which are all root marks, and lists them in `marks`.
   void keep_root_marks(std::vector<std::string>& marks) {
     for (std::int32_t i = 0; i < count(); ++i) {
       if (!is_gone(i) || sides_[at(i)] != kParent) continue;
@@ -148,7 +148,7 @@ class NodeNormalizer {
     if (stands_for_none("-1")) move(builder_.names().find("-1"), kGone);
     if (!layout_.own_records) return;
     if (stands_for_none("0")) skip_root_mark(builder_.names().find("0"));
-    // "NA" is R's missing value, or Namibia.
+    // "NA" may be R's missing value, or Namibia.
     if (stands_for_none("NA")) move(builder_.names().find("NA"), kGone);
     const std::int32_t word = word_among_numbers();
     if (word >= 0 && is_no_parent_word(name(word))) skip_root_mark(word);
@@ -243,7 +243,7 @@ class NodeNormalizer {
     for (std::int32_t i = 0; i < count() && levels; ++i) {
       const std::string& label = names.label(i);
       const bool is_subtotal = (sides_[at(i)] & kParent) == 0 && adds_up(label);
-      // A single "Total", which is not a shared label, may be a company's name.
+      // A single "Total" that is not a shared label may be a company's name.
       if (is_subtotal || (names.has_labels() && label != name(i) && means_total(label)))
         totals.push_back(i);
     }
@@ -330,13 +330,13 @@ class NodeNormalizer {
   // side suffices. Names contain commas too, so for these all parts must be known.
   void split_lists(unsigned char side) {
     std::unordered_map<std::int32_t, std::vector<std::string>> found;
-    bool known_bars = side == kChild || layout_.has_children;  // its title is a plural
+    bool known_bars = side == kChild || layout_.has_children;  // the column's title is a plural
     for (std::int32_t i = 0; i < count(); ++i) {
       if (sides_[at(i)] != side) continue;
       const char sign = list_sign(name(i));
       if (sign == 0 || (!by_label_.empty() && find_labelled(name(i)) >= 0)) continue;
 
-      // Split the cell, and count the parts that the other side knows.
+      // Split the cell, and count the parts that occur on the other side.
       std::vector<std::string> parts;
       std::size_t known = 0;
       for (std::string_view rest = name(i); !rest.empty();) {
@@ -359,7 +359,7 @@ class NodeNormalizer {
       found.emplace(i, std::move(parts));
     }
 
-    // One known part makes lists of all cells with '|' or ';'.
+    // If any part is known, treat all cells with '|' or ';' as lists.
     for (auto& [node, parts] : found) {
       if (known_bars || list_sign(name(node)) == ',') lists_.emplace(node, std::move(parts));
     }
@@ -381,7 +381,7 @@ class NodeNormalizer {
     const NodeNames& names = builder_.names();
     Ids ids(at(count()), kGone);
     for (std::int32_t i = 0; i < count(); ++i) {
-      std::int32_t target = i;  // at the end of its chain of merges
+      std::int32_t target = i;  // the end of this node's chain of merges
       while (target != kGone && into_[at(target)] != target) target = into_[at(target)];
       if (target == kGone) continue;
       if (ids[at(target)] == kGone) {
@@ -396,7 +396,7 @@ class NodeNormalizer {
     return ids;
   }
 
-  // Definitions and synonyms follow their nodes.
+  // Copies the definitions and synonyms to the nodes of `out`.
   void copy_texts(const Ids& ids, HierarchyBuilder& out) {
     const NodeNames& names = builder_.names();
     for (const auto& [node, definition] : names.definitions) {
@@ -450,7 +450,7 @@ class NodeNormalizer {
 
   // Returns the hierarchy with all merges, removals and lists applied.
   HierarchyBuilder rebuilt() {
-    // A list is no node: its parts take its place.
+    // A list is not a node: it is replaced by its parts.
     if (into_.empty()) move(0, 0);
     for (const auto& [list, parts] : lists_) move(list, kGone);
 
@@ -476,7 +476,7 @@ class NodeNormalizer {
   std::vector<std::int32_t> into_;    // the node that each is merged into; empty if none is
   // the parts of each name that is a list
   std::unordered_map<std::int32_t, std::vector<std::string>> lists_;
-  std::unordered_map<std::string_view, std::int32_t> by_label_;  // of preferred labels
+  std::unordered_map<std::string_view, std::int32_t> by_label_;  // the node of each preferred label
   std::int64_t unsplit_ = 0;  // cells with commas that may be lists
   bool whole_ = false;        // whether ".0" is removed from names
 };

@@ -7,10 +7,10 @@
 
 namespace spiraltorch::read {
 
-/// Decides what the whole file had to be seen for, in linear time: whether the first record was a
-/// header, which names mark roots (NULL, 0), that 1.0 is 1 in a column of whole numbers, and that é
-/// is one name in either of its Unicode forms. With `root_marks`, such names are listed there
-/// instead of removed.
+/// Makes the decisions that need the whole file, in linear time: whether the first record was a
+/// header, which names mark roots (NULL, 0), whether 1.0 is 1 in a column of integers, and which
+/// names differ only in Unicode form. If `root_marks` is given, root marks are listed there instead
+/// of being removed.
 [[nodiscard]] HierarchyBuilder normalize_nodes(HierarchyBuilder builder, const TableLayout& layout,
                                                std::vector<std::string>* root_marks = nullptr);
 
@@ -23,7 +23,8 @@ namespace spiraltorch::read {
 /// deletion of a row.
 void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout);
 
-/// Whether the first edge shares a node with another; else whether it is the only such one.
+/// Whether the first edge shares a node with another edge, and if not, whether it is the only
+/// isolated edge.
 enum class FirstEdge : std::uint8_t { linked, alone, one_of_several };
 [[nodiscard]] FirstEdge classify_first_edge(const std::vector<Edge>& edges,
                                             const std::vector<std::int32_t>& roots,
@@ -51,7 +52,8 @@ void warn_of_unrelated_columns(HierarchyBuilder& builder);
 void warn_of_stray_root(HierarchyBuilder& builder);
 /// For a mapping of lists: warns if it has two levels but for a few keys that are items too.
 void warn_of_keys_among_items(HierarchyBuilder& builder);
-/// For staircases, whose first column may hold both sections and divisions.
+/// For staircases: warns of roots without children, since the first column may hold both sections
+/// and divisions.
 void warn_of_childless_roots(HierarchyBuilder& builder);
 
 /// For paths: warns if each has a root of its own and they share their ends, as "dog > mammal" and
@@ -65,8 +67,9 @@ void keep_direct_edges(HierarchyBuilder& builder);
 /// Whether every parent's parent is a parent too, in at least `fewest` cases.
 [[nodiscard]] bool is_transitive_closure(const HierarchyBuilder& builder, std::int64_t fewest);
 
-/// Adds the warnings of a report: names that differ only in case, spacing or Unicode form, a
-/// hierarchy that looks upside down or torn apart. `remedy` is the advice for the former.
+/// Adds the general warnings to the report: names that differ only in case, spacing or Unicode
+/// form, and a hierarchy that looks reversed or fragmented. `remedy` is the advice for a reversed
+/// one.
 void add_warnings(HierarchyBuilder& builder,
                   std::string_view remedy = "reverse=True takes the first name for the parent");
 

@@ -1,4 +1,4 @@
-// The candidates for a reading that leaves columns or rows out. Levels are found by their values
+// Offers other readings if the present one omits columns or rows. Levels are found by their values
 // and by the order of the columns, never by titles.
 #include <algorithm>
 #include <map>
@@ -14,15 +14,17 @@
 namespace spiraltorch::read {
 namespace {
 
-using Keys = std::vector<std::int32_t>;  // for each record a number for its value; -1 without one
+// each record's value as an integer code, or -1 if it has none
+using Keys = std::vector<std::int32_t>;
 
 // How far the values of one column determine those of another.
 struct Dependency {
-  std::size_t values = 0;     // of the first column, in the records that have both
-  std::size_t conflicts = 0;  // values that go with several of the other
+  std::size_t values = 0;  // distinct values of the first column, in records that have both columns
+  std::size_t conflicts = 0;  // values that occur with several values of the other column
   std::size_t repeats = 0;    // records that repeat a value without a conflict
 
-  // `tolerance` is the percentage of values that may be namesakes, such as "Other".
+  // Whether the dependency holds. `tolerance` is the percentage of values that may be namesakes,
+  // such as "Other".
   [[nodiscard]] bool holds(std::size_t tolerance) const {
     return values > 0 && 100 * conflicts <= tolerance * values;
   }
@@ -107,7 +109,7 @@ class LevelSearch {
  private:
   [[nodiscard]] bool has_paths() const { return layout_.kind == TableLayout::Kind::paths; }
 
-  // Neither measurements, dates and flags, nor the steps of the paths that were read.
+  // Whether a column may hold names: not measurements, dates, flags, or steps of the paths read.
   [[nodiscard]] bool may_hold_names(std::size_t c) const {
     const auto is_short_date = [](std::string_view v) {
       return !has_letter(v) && std::ranges::count(v, '/') == 2;
@@ -136,7 +138,7 @@ class LevelSearch {
     return out;
   }
 
-  // A record without the first level has its root in the second.
+  // Returns the key of each record's root. If the first level is empty, the root is in the second.
   [[nodiscard]] Keys root_keys() const {
     Keys out = keys(levels_[0]);
     if (levels_.size() < 2) return out;
@@ -147,8 +149,7 @@ class LevelSearch {
     return out;
   }
 
-  // The first and the last column of a level. An id that stands apart from its label does not
-  // count.
+  // Returns a level's first and last column. An id that is not next to its label does not count.
   [[nodiscard]] std::pair<std::size_t, std::size_t> extent(std::size_t level) const {
     const std::size_t label = label_of_level(layout_, level).value_or(level);
     const bool is_beside = label + 1 == level || level + 1 == label;
@@ -188,7 +189,7 @@ class LevelSearch {
            2 * sideways.conflicts >= sideways.values;
   }
 
-  // Rows for inner nodes have this column, but not the level below.
+  // Whether several rows have this column but not the level below, as rows for inner nodes do.
   [[nodiscard]] bool lacks_lower_level(const Keys& own, std::size_t position) const {
     const Keys below = keys(levels_[position]);
     std::size_t alone = 0;
@@ -205,7 +206,7 @@ class LevelSearch {
              3 * down.conflicts >= down.values;
     }
 
-    // A twin of a level is its label, but paths have none.
+    // A column that is one-to-one with a level is its label, except that paths have no labels.
     if (down.conflicts == 0 && !has_paths()) return false;
     return groups.holds(20) && (groups.repeats >= 2 || (groups.holds(0) && down.conflicts > 1));
   }
@@ -233,7 +234,8 @@ class LevelSearch {
     return inner > 1 && 5 * inner >= 4 * std::ssize(records);
   }
 
-  // Numbers are more often attributes: they count only between two levels of numbers.
+  // Whether a column may be a level at this position. Numbers are usually attributes, so they
+  // qualify only between two numeric levels.
   [[nodiscard]] bool may_stand_at(std::size_t c, std::size_t position, bool in_place) const {
     const bool is_inner = position > 0 && position < levels_.size();
     if (e_[c].numbers) return in_place && is_inner && e_[levels_[position - 1]].numbers;
@@ -264,7 +266,8 @@ class LevelSearch {
   Columns levels_;
 };
 
-// The columns that a reading takes as levels, from the root down; none if it has any depth.
+// Returns the columns that a reading uses as levels, from the root down. The result is empty for a
+// layout of unlimited depth.
 Columns levels_read(const TableLayout& layout, const HierarchyBuilder& result) {
   Columns out;
   if (layout.kind == TableLayout::Kind::levels) {
@@ -274,7 +277,8 @@ Columns levels_read(const TableLayout& layout, const HierarchyBuilder& result) {
   } else if (layout.kind == TableLayout::Kind::pairs && !layout.relation) {
     const Shape shape = shape_of(result);
     const std::int64_t tops = layout.is_turned ? shape.leaves : shape.roots;
-    if (10 * shape.inner() <= tops) out = {layout.parents[0], layout.child};  // but for namesakes
+    // The hierarchy has only two levels, apart from namesakes.
+    if (10 * shape.inner() <= tops) out = {layout.parents[0], layout.child};
   }
   return out;
 }
@@ -310,7 +314,7 @@ bool offer_levels(ReadingSearch& search, const Columns& read) {
                                     ". To include ", them, ", pass "));
 }
 
-// The records would be the leaves, if no value of this column had several of them.
+// Offers a column as the leaves, if it was omitted only because some of its values repeat.
 bool offer_leaves(ReadingSearch& search, std::size_t c) try {
   const Evidence& e = search.e;
   if (!e.is_nearly_key(c) || e.is_key(c) || e[c].numbers || e.holds_dates(c)) return false;
@@ -323,8 +327,8 @@ bool offer_leaves(ReadingSearch& search, std::size_t c) try {
   return false;
 }
 
-// The column links the records. Small numbers and "10,400" may be amounts, so the rules do not
-// choose such a column without a title that means parents.
+// Offers a column that links the records as the parents. Small numbers and "10,400" may be amounts,
+// so the rules do not choose such a column unless its title means parents.
 bool offer_parents(ReadingSearch& search, std::size_t parent) {
   const Evidence& e = search.e;
   return std::ranges::any_of(e.compared(), [&](std::size_t child) {
@@ -335,7 +339,8 @@ bool offer_parents(ReadingSearch& search, std::size_t parent) {
   });
 }
 
-// No title or option names the relations, and most values look like none, as "p30" beside "p31".
+// Offers to read all relations, if no title or option names them and most values do not look like
+// relations, such as "p30" next to "p31".
 void offer_all_relations(ReadingSearch& search) {
   const Evidence& e = search.e;
   const TableLayout& layout = *search.layout;

@@ -18,7 +18,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// Empty for a list, an object or a missing value.
+// Returns a cell's text, or "" for a list, an object or a missing value.
 std::string_view cell_text(const io::Table& record, std::size_t column) {
   return record[column].kind < io::Cell::Kind::nested ? stripped(record.text(column)) : "";
 }
@@ -139,8 +139,8 @@ void PairRows::refuse_nameless(const io::Table& record) const {
   record.refuse(Errc::invalid_value, kGot, expected, layout_.child);
 }
 
-// If parents come first, a parent without children may be alone in its record. If it has an edge,
-// such a record gives nothing.
+// Handles a record without a child. If parents come first, a childless parent may be alone in its
+// record. If that parent also has an edge, the record adds nothing.
 void PairRows::without_child(const io::Table& record) {
   builder_.trace().source = RecordTrace::Source::implied;
   for (const std::size_t parent : layout_.parents) {
@@ -183,7 +183,7 @@ void PairRows::edges(const io::Table& record, std::int32_t child) {
   };
   for (const std::size_t column : layout_.parents) {
     if (record[column].kind == io::Cell::Kind::truth && record.text(column) == "false") {
-      continue;  // as Odoo writes "none"
+      continue;  // Odoo writes false for "no parent"
     }
     if (record[column].kind == io::Cell::Kind::nested && !record.text(column).empty()) {
       for (const std::string& name : listed(record, column)) add(name, column);
@@ -194,7 +194,7 @@ void PairRows::edges(const io::Table& record, std::int32_t child) {
   if (root) builder_.root(child);
 }
 
-// "parents": ["a", "b"], or "parent": {"id": "a"}.
+// Returns the names in a JSON cell: "parents": ["a", "b"], or "parent": {"id": "a"}.
 std::vector<std::string> PairRows::listed(const io::Table& record, std::size_t column) {
   std::vector<std::string> out;
   const auto add = [&](const Json& value) {
@@ -300,8 +300,8 @@ void PairRows::describe(std::int32_t node, const io::Table& record) {
   if (layout_.has_statements() || (layout_.label && has_ids)) check_texts(node, record);
 }
 
-// The records of one node may complement each other, with a synonym or a language in each. But it
-// has one label, and a record for another parent repeats all texts, which an edit must keep alike.
+// Checks that the records of one node agree. Each may add a synonym or a language. But a node has
+// one label, and a record for another parent repeats all texts, so an edit must change every copy.
 void PairRows::check_texts(std::int32_t node, const io::Table& record) {
   const std::string& name = builder_.names()[node];
   if (layout_.label_language && !label(record).empty() &&

@@ -83,8 +83,8 @@ std::optional<std::size_t> find_id_column(const ColumnStats& stats, std::size_t 
   return {};
 }
 
-// Whether the first cell is a title, such as "Shop value" above "All > Food": a single name that
-// begins no path.
+// Whether the first cell is a title, such as "Shop value" above "All > Food": a single name with
+// which no path begins.
 bool begins_with_title(const io::TableHead& sample, std::size_t column,
                        const io::PathDialect& dialect) {
   io::TextLines names;
@@ -96,7 +96,7 @@ bool begins_with_title(const io::TableHead& sample, std::size_t column,
   return true;
 }
 
-// Whether at least 90% of the paths of several names are the path and the name of another record.
+// Whether at least 90% of the multi-step paths consist of another record's path and name.
 bool leads_to_parents(const Evidence& e, const TableLayout& layout) {
   std::unordered_set<std::string> records;
   std::vector<std::string> paths;
@@ -137,7 +137,7 @@ Match find_paths(const Evidence& e, const Columns& given, bool stated) {
 
 TableLayout given_paths(const Evidence& e, const Columns& given) {
   if (Match found = find_paths(e, given, true)) return *found;
-  if (!given.empty()) {  // most of its paths may be roots
+  if (!given.empty()) {  // Most paths in the given column may be roots, without a separator.
     const auto dialect = io::declared_path_dialect(column_as_lines(e, given[0]));
     if (dialect) {
       return {.kind = TableLayout::Kind::paths,

@@ -84,7 +84,7 @@ bool TripleRows::take(const io::GraphTable& record) {
   return true;
 }
 
-// A SKOS-XL label and a definition with rdf:value are resources that hold the text.
+// Resolves SKOS-XL labels and definitions with rdf:value, which are resources that hold the text.
 void TripleRows::spell_out_resources() {
   const auto role_of_link = [this](const Statements::Row& row) {
     const bool is_link = row.kind == ValueKind::resource && !row.is_implied;
@@ -124,7 +124,7 @@ void TripleRows::finish(const io::GraphTable& table, std::string_view language, 
   statements_.traits.names_are_iris = table.is_rdf();
   statements_.traits.is_verbatim = table.is_thesaurus();
   if (!table.is_thesaurus()) {
-    // An ontology's edges are written as skos:broader.
+    // Drop the subClassOf statements of an ontology, since its edges are written as skos:broader.
     std::erase_if(statements_.rows, [&](const Statements::Row& row) {
       const Fact fact = statements_.fact(row);
       return row.node >= 0 && fact.kind == ValueKind::resource &&

@@ -12,10 +12,10 @@ namespace spiraltorch::read {
 
 class TripleRows {
  public:
-  /// Takes a record that is a statement. Returns false for another one.
+  /// Consumes a record if it is a statement, and otherwise returns false.
   bool take(const io::GraphTable& record);
-  /// Gives the nodes their statements, and by these their labels, synonyms and definitions. A
-  /// thesaurus keeps all its triples, and an ontology those texts alone.
+  /// Attaches the statements to the nodes, and derives their labels, synonyms and definitions. A
+  /// thesaurus keeps all its triples, and an ontology keeps only these texts.
   void finish(const io::GraphTable& table, std::string_view language, NodeNames& names);
 
  private:

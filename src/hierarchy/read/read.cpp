@@ -58,7 +58,7 @@ void report_left_out(HierarchyBuilder& builder, const read::LeftOut& left_out) {
       " cells of the column of weights hold no positive number; their edges have weight 1");
 }
 
-// The records that gave nothing new, and are not counted as skipped.
+// Counts the records that added nothing new and are not counted as skipped.
 std::int64_t count_unused(std::int64_t records, const read::LeftOut& left_out,
                           const HierarchyBuilder& builder) {
   const RecordTrace& trace = builder.trace();
@@ -92,7 +92,7 @@ void refuse_unknown_parents(const io::TableHead& sample, const TableLayout& layo
                           " to read them as they are"));
 }
 
-// Only the order of two columns said which has the children, and the other direction gives nearly a
+// Rejects a direction that rests only on the column order, if the opposite direction gives nearly a
 // tree of several levels. Items with many parents each, such as tags, only cause a warning.
 void refuse_inverted(const io::TableHead& sample, const TableLayout& layout,
                      const HierarchyBuilder& builder) {
@@ -111,7 +111,7 @@ void reverse_edges(HierarchyBuilder& builder) {
   builder.replace_edges(std::move(edges));
 }
 
-// The usual warnings, with the advice about direction that suits this layout.
+// Adds the general warnings, with the advice about direction that suits this layout.
 void add_layout_warnings(HierarchyBuilder& builder, const TableLayout& layout) {
   if (!layout.reverse_warning.empty()) builder.add_warning(layout.reverse_warning);
   if (layout.is_turned) {
@@ -212,7 +212,7 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
   return builder;
 }
 
-// Reads a column of paths, with no other role than their ids, as a file of paths is read.
+// Reads a column of paths like a file of paths. The only other column that it uses holds their ids.
 HierarchyBuilder read_paths(const TableOrigin& origin, io::TableHead& sample, io::Table& rest,
                             const TableLayout& layout, const ReadOptions& options) {
   const auto next = [&]() -> std::optional<io::PathRecord> {
@@ -222,7 +222,7 @@ HierarchyBuilder read_paths(const TableOrigin& origin, io::TableHead& sample, io
                           io::stripped(record->text(layout.child)), record->place().line};
   };
   sample.rewind(layout.skip);
-  TableLayout unturned = layout;  // `read_graph` turns the edges, and says so
+  TableLayout unturned = layout;  // `read_graph` reverses the edges, and reports that
   unturned.is_turned = false;
   const std::string title = unturned.text();
   const auto paths =
@@ -247,7 +247,7 @@ bool has_marks(const HierarchyBuilder& builder, const TableLayout& layout) {
   return false;
 }
 
-// Adds the options that repeat the reading, now that the whole file has decided on the header.
+// Adds the options that reproduce the reading, once the whole file has settled the header.
 void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilder& builder) {
   HierarchyReport& report = builder.report();
   const auto has_skipped = [&report](std::string_view what) {
@@ -256,7 +256,8 @@ void report_options(const read::Evidence& e, TableLayout layout, HierarchyBuilde
   if (has_skipped("header (")) read::use_first_record_as_header(e, layout);
   ReadOptions titled = e.options;
   titled.header = true;
-  layout.is_lenient |= builder.trace().has_gaps;  // they may lie beyond the first records
+  // Missing cells may occur after the sampled records.
+  layout.is_lenient |= builder.trace().has_gaps;
   const bool marks = has_marks(builder, layout);
   if (has_skipped("title (")) {
     report.options = e.options;

@@ -15,7 +15,8 @@
 namespace spiraltorch::read {
 namespace {
 
-// Edges are compared by labels, since one reading may name by ids what the other names by labels.
+// Whether a trial reading has edges that the result lacks. Edges are compared by labels, since one
+// reading may use ids where the other uses labels.
 bool has_other_edges(const HierarchyBuilder& trial, const HierarchyBuilder& result,
                      bool is_turned) {
   std::unordered_map<std::string_view, std::vector<std::string_view>> parents;

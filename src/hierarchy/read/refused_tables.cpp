@@ -27,8 +27,8 @@ void offer_children(ReadingSearch& search) try {
   return;  // a line of JSON need not be a whole record
 }
 
-// Two columns that share names and both repeat them, as assemblies and their parts do. Such lists
-// are grouped by parent, so the column that changes less often comes second.
+// Offers two columns that share names and both repeat them, like assemblies and their parts. Such
+// lists are grouped by parent, so the column that changes less often comes second.
 bool offer_shared_parts(ReadingSearch& search) {
   const Evidence& e = search.e;
   Columns columns = e.compared();
@@ -54,11 +54,11 @@ bool offer_shared_parts(ReadingSearch& search) {
   return false;
 }
 
-// A pedigree, whose records name other records in several columns.
+// Offers to read a pedigree, whose records name other records in several columns.
 bool offer_several_parents(ReadingSearch& search) {
   const Evidence& e = search.e;
   Columns children = e.compared();
-  children.push_back(0);  // ids from 1 to n resemble a row index
+  children.push_back(0);  // column 0 may be ids from 1 to n that resemble a row index
   return std::ranges::any_of(children, [&](std::size_t child) {
     ReadOptions options{.columns = {e.column(child)}};
     for (const auto c : find_parent_columns(e, child)) options.parents.push_back(e.column(c));
@@ -71,7 +71,7 @@ bool is_no_id_path(std::string_view value) {
   return !value.starts_with('/') || value.find_first_not_of("/0123456789") != value.npos;
 }
 
-// Whether a value extends another by a colon, as "Assets:Cash" does "Assets".
+// Whether one value extends another after a colon, as "Assets:Cash" extends "Assets".
 bool has_colon_paths(const Evidence& e, std::size_t column) {
   return e.any_value(column, [&](std::string_view v) {
     const std::size_t colon = v.rfind(':');
@@ -102,13 +102,13 @@ void offer_layouts(ReadingSearch& search) {
   });
   const auto name = names.empty() ? std::nullopt : std::optional(names[0]);
 
-  // Paths, as in "/1/4/" and "Assets:Cash".
+  // Try paths, as in "/1/4/" and "Assets:Cash".
   for (const std::size_t c : e.compared()) {
     if (!e.any_value(c, is_no_id_path)) add("paths", {c}, "these are paths of ids", name);
     if (is_text(c) && has_colon_paths(e, c)) add("paths", {c}, "these are paths");
   }
 
-  // Codes, or depths.
+  // Try codes, or depths.
   if (const auto code = find_code_column(e, false)) {
     const auto other = std::ranges::find_if(names, [&](std::size_t c) { return c != code; });
     const auto label = e.find_label(*code);
@@ -119,7 +119,7 @@ void offer_layouts(ReadingSearch& search) {
     add("depth", {*depth, *name}, "each record follows its parent");
   }
 
-  // Edges between ids, or between assemblies and shared parts.
+  // Try edges between ids, or between assemblies and shared parts.
   const std::size_t before = search.advice.size();
   if (offer_several_parents(search)) return;
   Columns ids = e.compared();
@@ -133,7 +133,7 @@ void offer_layouts(ReadingSearch& search) {
   }
   if (search.advice.size() == before && offer_shared_parts(search)) return;
 
-  // Levels. If nothing else fits, any column of groups above the names, or the ids of namesakes.
+  // Try levels. If nothing else fits, try any column of groups above the names, or namesakes' ids.
   add("levels", find_level_chain(e, false), "these are levels");
   const Columns groups = e.select_columns([&](std::size_t c) {
     return is_text(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();

@@ -1,5 +1,6 @@
-// The option `reverse`, which turns a table's edges round. Where the parents already stand before
-// their children, it keeps its first meaning, "the parent comes first", and changes nothing.
+// Implements the option `reverse`, which reverses a table's edges. If the parent column already
+// precedes the child column, it keeps its original meaning, "the parent comes first", and changes
+// nothing.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -14,7 +15,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// Whether a column has cells that only the reader of parents understands: lists and root marks.
+// Whether a column has cells that are only supported in a parent column: lists and root marks.
 bool has_lists_or_marks(const Evidence& e, std::size_t column) {
   return e.any_row([&](std::size_t r) {
     const std::string_view value = e.value(r, column);
@@ -24,7 +25,7 @@ bool has_lists_or_marks(const Evidence& e, std::size_t column) {
   });
 }
 
-// Whether the order of the columns can say which end is the parent.
+// Whether the order of the columns can determine which end is the parent.
 bool has_column_order(const ReadOptions& options) {
   return options.parents.empty() &&
          (!options.layout || io::is_listed("edges levels triples", *options.layout));
@@ -35,8 +36,8 @@ bool branch_downwards(const Evidence& e, const std::vector<TableLayout::Level>& 
   return levels.size() > 1 && !e.determines(levels[0].id, levels[1].id) && is_chain(e, levels);
 }
 
-// Whether the table must be read as it is and turned afterwards. Otherwise its columns are swapped,
-// which numbers the nodes as `columns=` does.
+// Whether the table must be read as it is, and its edges reversed afterwards. Otherwise its columns
+// are swapped, which numbers the nodes as `columns=` does.
 bool needs_turning(const Evidence& e, const TableLayout& layout) {
   if (!has_column_order(e.options)) return true;
   if (layout.kind == TableLayout::Kind::levels && layout.fill_down && match_stairs(e)) return true;
@@ -47,7 +48,8 @@ bool needs_turning(const Evidence& e, const TableLayout& layout) {
     if (layout.has_children || layout.is_closure || means_children(e.title(layout.child)))
       return true;
     if (e.options.id) return layout.child != layout.parents[0];
-    if (has_lists_or_marks(e, layout.child)) return false;  // it is meant to hold the parents
+    // The child column is meant to hold the parents.
+    if (has_lists_or_marks(e, layout.child)) return false;
     return has_lists_or_marks(e, layout.parents[0]) || e.is_key(layout.child) ||
            layout.own_records || layout.parents.size() > 1 || layout.by_label ||
            layout.among_records;
@@ -68,14 +70,14 @@ bool are_reordered(const TableLayout& one, const TableLayout& other) {
                      other.levels.rend());
 }
 
-// The warning for a `reverse` that does not turn the edges of `plain` round; otherwise empty.
+// Returns the warning for a `reverse` that does not reverse the edges of `plain`, or else "".
 std::string describe_reversal(const Evidence& e, const TableLayout& plain,
                               const TableLayout& reversed) {
   const bool keeps_direction = has_parents_first(plain) && has_parents_first(reversed) &&
                                std::ranges::any_of(e.words, &ColumnTitle::known);
   if (plain.given || (!keeps_direction && !are_reordered(plain, reversed))) return {};
 
-  // No option turns levels that do not nest.
+  // No option reverses levels that do not nest.
   TableLayout turned = plain;
   turned.is_turned = true;
   const ReadOptions options = repeating_options(e, turned);
@@ -119,7 +121,8 @@ TableLayout detect_reversed_layout(const Evidence& e) {
     return layout;
   }
   TableLayout out = layout.has_children || layout.is_closure ? layout : detect_layout(e);
-  out.is_turned = out.kind == TableLayout::Kind::paths;  // no order of columns turns them
+  // Paths cannot be reversed by reordering columns.
+  out.is_turned = out.kind == TableLayout::Kind::paths;
   out.reverse_warning = describe_reversal(e, layout, out);
   return out;
 }

@@ -1,5 +1,5 @@
-// The candidate for a reading whose parents only a title or only values support: the hierarchy that
-// the titles of the other columns give.
+// Offers a rival reading if only a title or only values support the parent column. The rival is the
+// hierarchy that the titles of the other columns give.
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -35,7 +35,7 @@ bool parents_have_records(const Evidence& e, const TableLayout& layout,
   return with_record >= without_record;
 }
 
-// "Manager email", which names a manager's record as an id would.
+// Whether a title is like "manager email", which identifies a manager's record as an id would.
 bool is_address_of_parent(const ColumnTitle& title) {
   constexpr std::string_view kAddress = "email";
   const std::string_view word = title.word;
@@ -43,8 +43,8 @@ bool is_address_of_parent(const ColumnTitle& title) {
          parse_title(word.substr(0, word.size() - kAddress.size())).role == Role::parent;
 }
 
-// Whether titles support a layout. Yes and No are no parents, whatever their title, and codes under
-// a title such as "source" are one end of an edge.
+// Whether titles support a layout. Yes and No are never parents, whatever their title, and codes
+// under a title such as "source" are one end of an edge.
 bool is_titled(const Evidence& e, const TableLayout& layout) {
   if (layout.kind == TableLayout::Kind::codes) return e.words[layout.child].role != Role::child;
   if (layout.kind != TableLayout::Kind::pairs) {
@@ -68,7 +68,8 @@ Match detect_without_parents(const Evidence& e, TableLayout layout) try {
     }
     layout = detect_layout(Evidence(e.sample, e.options, {.hidden = hidden}));
   } while (layout.kind == TableLayout::Kind::pairs && !is_titled(e, layout));
-  (void)read_rows(e.sample, e.sample, layout);  // refuses more than given options would
+  // Reading the detected layout rejects more tables than explicit options would.
+  (void)read_rows(e.sample, e.sample, layout);
   return is_titled(e, layout) ? Match(layout) : Match();
 } catch (const Error&) {
   return {};
@@ -110,7 +111,8 @@ bool offer_rival(ReadingSearch& search) {
   const bool has_title = role == Role::parent || is_address_of_parent(e.words[parent]);
   const bool has_records = has_codes || parents_have_records(e, layout, *search.result);
   if (has_title && (has_records || e.states(layout.child, Role::child))) return false;
-  if (role == Role::level && !has_records) return false;  // it was read as the level that it is
+  // The column was correctly read as a level.
+  if (role == Role::level && !has_records) return false;
 
   ReadOptions options = e.options;
   options.reverse = false;

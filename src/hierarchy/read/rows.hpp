@@ -22,7 +22,7 @@ namespace spiraltorch::read {
 struct LeftOut {
   std::int64_t headers = 0;    ///< repeated headers within the data
   std::int64_t titles = 0;     ///< a title above a column of paths
-  std::int64_t relations = 0;  ///< of another kind than the one that is read
+  std::int64_t relations = 0;  ///< records with a relation that is not read
   std::int64_t weights = 0;    ///< invalid weights; their edges are still read
   std::int64_t levels = 0;     ///< cells such as NA, which mark a missing level
 };
@@ -56,14 +56,14 @@ class Rows {
   void begin_record() noexcept { builder_.trace().source = RecordTrace::Source::new_record; }
   /// Reads the record's concept columns.
   void take_statements(std::int32_t node, const io::Table& record);
-  /// Hands the statements to the builder, in which node i is `ids[i]`, or i if `ids` is empty.
+  /// Passes the statements to the builder, in which node i is `ids[i]`, or i if `ids` is empty.
   void finish_statements(const std::vector<std::int32_t>& ids = {});
 
   const TableLayout& layout_;
   std::optional<std::size_t> definition_;
   CellNames names_;
   bool text_;
-  std::size_t width_ = 0;  // of the first record
+  std::size_t width_ = 0;  // the number of cells in the first record
   HierarchyBuilder builder_;
   LeftOut left_out_;
   Statements statements_;
@@ -74,7 +74,7 @@ class Rows {
   std::string joined_label_;
 };
 
-/// The base of the readers of nodes that their position in a tree identifies.
+/// The base of the row readers whose nodes are identified by their position in a tree.
 class TreeRows : public Rows {
  public:
   using Rows::Rows;
@@ -86,7 +86,7 @@ class TreeRows : public Rows {
   void describe(std::int32_t node, const io::Table& record);
 
   TreeNames nodes_;
-  std::vector<Edge> further_edges_;  // to second parents
+  std::vector<Edge> further_edges_;  // edges to additional parents
 
  private:
   std::vector<std::pair<std::int32_t, std::string>> aliases_, definitions_;
@@ -106,7 +106,7 @@ class PairRows : public Rows {
   [[nodiscard]] HierarchyBuilder finish();
 
  private:
-  // Of a node's latest cells that were not empty, or 0.
+  // The hashes of a node's latest non-empty cells, or 0.
   struct RecordHashes {
     std::size_t label = 0, parent = 0, texts = 0;
   };
@@ -128,13 +128,14 @@ class PairRows : public Rows {
 
   std::string title_;            // the child column's title, if a record holds it
   std::string relation_ = "\n";  // the previous record's relation
-  bool is_selected_ = true;      // whether such edges are read
+  bool is_selected_ = true;      // whether edges of `relation_` are read
   bool inverse_ = false;
-  std::vector<std::int32_t> lines_;                  // node of each record
-  std::vector<RecordHashes> hashes_;                 // by node
-  std::vector<std::string> disagreeing_, untagged_;  // the names of records
-  std::int64_t displaced_ = 0;                       // records whose child is in another column
-  std::set<std::size_t> displaced_to_;               // these columns
+  std::vector<std::int32_t> lines_;   // node of each record
+  std::vector<RecordHashes> hashes_;  // by node
+  // Names of records whose texts conflict, and of records whose label lacks a language.
+  std::vector<std::string> disagreeing_, untagged_;
+  std::int64_t displaced_ = 0;          // records whose child is in another column
+  std::set<std::size_t> displaced_to_;  // the columns that hold those children
 };
 
 /// Reads a path from each record: from a column of paths, and from one column for each level. Equal
@@ -152,11 +153,11 @@ class LevelRows : public TreeRows {
   [[nodiscard]] std::string_view level_name(const io::Table& record, std::size_t level);
   [[nodiscard]] bool is_marker(const io::Table& record, std::size_t level, std::string_view name);
 
-  std::vector<std::string> above_;  // cells of the record before, to fill down
+  std::vector<std::string> above_;  // the previous record's cells, to fill down
   io::TextLines path_, name_parts_;
   // The nodes whose names contain the separator, by their parent and the parts of their name.
   std::map<std::pair<std::int32_t, std::string>, std::int32_t> split_names_;
-  std::size_t most_parts_ = 0;  // of such a name
+  std::size_t most_parts_ = 0;  // the most parts of a name in `split_names_`
   bool has_split_name_ = false;
   bool is_title_ = layout_.dialect.titled;
 };
@@ -188,17 +189,17 @@ class DepthRows : public TreeRows {
 [[nodiscard]] HierarchyBuilder read_rows(io::TableHead& sample, io::Table& rest,
                                          const TableLayout& layout);
 
-/// Makes the top concepts of a table's schemes follow from its edges, and warns of concepts that
-/// are in no scheme.
+/// Derives the top concepts of a table's schemes from its edges, and warns of concepts that are in
+/// no scheme.
 void complete_schemes(const TableLayout& layout, HierarchyBuilder& builder);
 /// The cells of a node in JSON or GraphML, by their keys.
 using NodeCells = std::map<std::string, std::string, std::less<>>;
-/// Reads them as the columns of a table with these titles are read.
+/// Reads the nodes' cells as if their keys were the column titles of a table.
 void add_node_cells(const std::map<std::int32_t, NodeCells>& cells, NodeNames& names);
 /// Gives the nodes of a table that was read the labels, synonyms and definitions of its statements.
 void show_table_texts(const io::TableHead& sample, const TableLayout& layout, NodeNames& names);
 
-/// Code and title of a line such as "111 Crop production".
+/// Splits a line such as "111 Crop production" into its code and title.
 [[nodiscard]] std::pair<std::string_view, std::string_view> split_code(std::string_view cell);
 /// The depth in a cell: 2 for "2", "..2" and "Tier 2".
 [[nodiscard]] std::optional<std::size_t> depth_of(std::string_view cell);

@@ -1,4 +1,5 @@
-// Completes the schemes that a table names. Its owner edits parents, and top concepts follow.
+// Completes the concept schemes that a table names. Users edit the parents, so the top concepts are
+// derived from the edges.
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -20,7 +21,7 @@ void complete_schemes(const TableLayout& layout, HierarchyBuilder& builder) {
   const NodeRows parents = rows_by(names.size(), builder.edges(), &Edge::child, &Edge::parent);
   const auto out = std::make_shared<Statements>(known);
 
-  // A stated top concept that has got a parent only stays in its scheme.
+  // A declared top concept that now has a parent becomes an ordinary member of its scheme.
   std::vector<std::string> demoted, outside;
   for (Statements::Row& row : out->rows) {
     if (known.terms[row.property] != vocabulary::kTopOf ||
@@ -30,7 +31,7 @@ void complete_schemes(const TableLayout& layout, HierarchyBuilder& builder) {
     demoted.push_back(names[row.node]);
   }
 
-  // Of the titles for schemes, only this one implies more than its cells say.
+  // Only the column "conceptScheme" implies statements beyond those in its cells.
   const bool is_implied = std::ranges::count(layout.concept_columns, &vocabulary::kSchemeColumn,
                                              &ConceptColumn::property) > 0;
   const bool lists_members = known.terms.find(vocabulary::kInScheme) >= 0;

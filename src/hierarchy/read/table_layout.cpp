@@ -73,7 +73,7 @@ std::string TableLayout::text() const {
   if (kind == Kind::children) return "a parent and its children a line";
   if (kind == Kind::lines) return "names with the line of their parent";
 
-  // The columns that give the structure.
+  // Describe the columns that give the structure.
   std::string out;
   if (kind == Kind::levels) {
     out = "one column per level: ";
@@ -99,7 +99,7 @@ std::string TableLayout::text() const {
   if (is_closure) out += ", a closure" + (depth ? " with distance " + name(*depth) : "");
   if (is_turned) out += ", turned round";
 
-  // The columns with other roles.
+  // Describe the columns with other roles.
   if (label) out += ", label " + name(*label);
   for (const std::size_t column : more_labels) out += " and " + name(column);
   if (id) out += ", id " + name(*id);
@@ -107,7 +107,7 @@ std::string TableLayout::text() const {
   if (relation) out += ", relation " + name(*relation);
   if (weight) out += ", weight " + name(*weight);
 
-  // The columns that are not read.
+  // List the columns that are not read.
   const std::vector<std::string> rest = unused(titles.size());
   const bool lists_rest = kind != Kind::pairs && kind != Kind::paths && !rest.empty();
   return lists_rest ? out + "; " + describe_unused(rest) : out;

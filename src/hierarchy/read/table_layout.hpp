@@ -41,13 +41,14 @@ struct TableLayout {
   std::vector<std::size_t> parents{};
   std::optional<std::size_t> weight{};
   std::optional<std::size_t> relation{};
-  std::optional<std::size_t> label{};  ///< of the child, or of the last node of a path
+  std::optional<std::size_t> label{};  ///< the label of the child, or of a path's last node
   std::optional<std::size_t> parent_label{};
   std::optional<std::size_t> alias{};  ///< an alias of that node, by which some parents are given
   std::optional<std::size_t> depth{};  ///< without it, the indent of `child` is the depth
   std::vector<Level> levels{};         ///< from the root down
-  std::vector<std::size_t> more_labels{};  ///< joined to `label`
-  std::optional<std::size_t> id{};  ///< the given name of a node that its position identifies
+  std::vector<std::size_t> more_labels{};  ///< further columns that are joined to `label`
+  /// the explicit name of a node that is otherwise identified by its position
+  std::optional<std::size_t> id{};
   std::optional<std::size_t> given_definition{};
   io::PathDialect dialect{};
   std::vector<std::size_t> prefix{};          ///< the levels above the paths, from the root down
@@ -55,21 +56,21 @@ struct TableLayout {
 
   std::vector<ConceptColumn> concept_columns{};
   std::optional<std::size_t> label_language{}, definition_language{};  ///< columns of tags
-  std::string language{};                                              ///< the wanted one, or empty
+  std::string language{};             ///< the requested language, or empty
   bool has_record_languages = false;  ///< a column gives the language of each record
   bool chooses_label = false;  ///< `label` is one of the preferred labels: the language decides
   bool is_closure = false;     ///< the parents are all ancestors, and `depth` is their distance
 
   bool has_children = false;      ///< `parents` holds the children of each record instead
-  bool is_turned = false;         ///< the edges are turned round after they have been read
-  bool direction_stated = false;  ///< titles say which name is the parent, whatever relations say
+  bool is_turned = false;         ///< the edges are reversed after reading
+  bool direction_stated = false;  ///< the titles fix which end is the parent, overriding relations
   int relations = 0;              ///< rank of the relations that are read; 0: all
   std::vector<std::string> given_relations{};  ///< relations to read instead, by name
-  bool given = false;           ///< the caller named the columns: a bad weight is an error
-  bool is_lenient = false;      ///< given by `parents`: gaps are read as in a detected layout
-  bool is_closed = false;       ///< no column after the last level continues a path
-  bool every_key = false;       ///< an object without one of the keys is an error, not a root
-  bool maybe_header = false;    ///< the first record may be one: the whole file decides
+  bool given = false;       ///< the caller named the columns: a bad weight is an error
+  bool is_lenient = false;  ///< given by `parents`: missing cells are read as in a detected layout
+  bool is_closed = false;   ///< no column after the last level continues a path
+  bool every_key = false;   ///< an object without one of the keys is an error, not a root
+  bool maybe_header = false;    ///< the first record may be a header; the whole file decides
   bool doubted_header = false;  ///< the assumed header looks like the other records
   bool own_records = false;     ///< every node has a record of its own, so "0" marks roots
   bool among_records = false;   ///< the parents are expected to have records of their own
@@ -77,13 +78,14 @@ struct TableLayout {
   bool fill_down = false;       ///< an empty cell on the left repeats the one above
   bool padded = false;          ///< a record's last name is repeated up to the last level
 
-  bool by_position = false;     ///< only the columns' order says which has the children
+  bool by_position = false;     ///< only the column order identifies the children
   bool by_values = false;       ///< no title supports the layout
   bool is_verbatim = false;     ///< no name is a marker or another spelling: see `match_node_table`
   std::string missing_level{};  ///< a marker such as NA, if it stands for levels that a path lacks
-  std::string reverse_warning{};  ///< what `reverse` did, if it did not turn the edges round
+  std::string reverse_warning{};  ///< what `reverse` did, if it did not reverse the edges
 
-  /// The given column, or else "definition" or "description" beside pairs if it has no other role.
+  /// Returns the column of definitions: the given one, or in a layout of pairs a column
+  /// "definition" or "description" that has no other role.
   [[nodiscard]] std::optional<std::size_t> definition() const;
   [[nodiscard]] bool has_statements() const {
     return !concept_columns.empty() || label_language || definition_language;
@@ -96,18 +98,18 @@ struct TableLayout {
   [[nodiscard]] bool uses(std::size_t column) const;
   /// The columns that are not read: "'price'", or "column 2" in a table without titles.
   [[nodiscard]] std::vector<std::string> unused(std::size_t columns) const;
-  /// "child 'id', parent 'parent_id', label 'name'".
+  /// Describes the layout, such as "child 'id', parent 'parent_id', label 'name'".
   [[nodiscard]] std::string text() const;
 };
 
 /// Whether two layouts read the same columns in the same way.
 [[nodiscard]] bool have_same_roles(const TableLayout& one, const TableLayout& other);
 
-/// Ends an error about a text that may be no table at all.
+/// The end of the error message for a text that may not be a table at all.
 inline constexpr std::string_view kOtherFormat =
     ". If this is no table, pass format= (--format), such as format='outline'";
 
-/// "columns not used: 'price', 'stock'".
+/// Returns a text such as "columns not used: 'price', 'stock'".
 [[nodiscard]] std::string describe_unused(std::vector<std::string> columns);
 
 }  // namespace spiraltorch::read

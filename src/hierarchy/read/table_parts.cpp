@@ -42,7 +42,7 @@ std::unique_ptr<io::Table> open_part(const std::string& path, const ReadOptions&
   if (facts && facts->size == 0) return nullptr;
   io::TableOptions how = table_options(kReadParts, options);
   how.graphs = false;
-  // an explicit space delimiter does not match runs
+  // Runs of spaces count as one delimiter, unless the delimiter was given explicitly.
   const bool runs = delimiter == ' ' && !options.delimiter;
   if (delimiter != 0) how.continues = io::Layout{delimiter, runs, width};
   if (delimiter != 0 && !runs) how.delimiter = delimiter;
@@ -55,7 +55,8 @@ std::unique_ptr<io::TableHead> sample_part(const std::string& path, const ReadOp
   return std::make_unique<io::TableHead>(kReadParts, path, Errc::invalid_value, *table);
 }
 
-// A single record may be a header or a root. A file of roots may lack the column of parents.
+// Whether a sample suffices to detect the layout. A single record may be a header or a root, and a
+// file of roots may lack the parent column.
 bool shows_layout(const io::TableHead& sample, const ReadOptions& options) {
   const auto is_lacking = [&](const auto& column) {
     const auto* key = std::get_if<std::string>(&column);
@@ -82,7 +83,7 @@ std::unique_ptr<io::TableHead> prepend_header(const std::string& first, const io
   return detect_layout(*out, options).titles.empty() ? nullptr : std::move(out);
 }
 
-// A sample without titles gets those of the first comment that has some.
+// Gives a sample without titles the titles of the first comment that has some.
 bool prepend_comment(const std::vector<std::string>& comments, io::TableHead& sample,
                      const ReadOptions& options) {
   const auto has_titles = [&] { return !detect_titles(sample, options.header).titles.empty(); };
@@ -94,8 +95,8 @@ bool prepend_comment(const std::vector<std::string>& comments, io::TableHead& sa
   return false;
 }
 
-// A sample of the first file that shows the layout, or else of the longest, with the header of the
-// files before it.
+// Returns a sample of the first file that shows the layout, or else of the longest file, with the
+// header of the files before it.
 std::unique_ptr<io::TableHead> find_layout_sample(const std::vector<std::string>& files,
                                                   const ReadOptions& options) {
   std::unique_ptr<io::TableHead> sample;
@@ -149,7 +150,7 @@ bool has_edge_columns(const TableLayout& r) {
   return std::max({r.child, r.parents[0], r.relation.value_or(0)}) != kAbsentColumn;
 }
 
-// If the current record repeats the header, `own` takes its order of columns.
+// If the current record repeats the header, updates `own` to that record's column order.
 bool adopt_header(const io::Table& table, const PartLayout& layout, TableLayout& own) {
   HeaderCells cells = stripped_cells(table);
   if (layout.has_row_names && !cells.empty() && !cells[0].empty()) cells.emplace(cells.begin());
@@ -186,7 +187,8 @@ bool adopt_first_header(const std::string& path, const ReadOptions& options, Par
   return true;
 }
 
-// Numbered words such as "cat_1" and "L20" name nodes far more often than columns.
+// Records whether the first edge resembles a header. Numbered words such as "cat_1" and "L20" do
+// not count, since they name nodes far more often than columns.
 void note_if_header_like(const io::Table& table, const PartLayout& layout, const TableLayout& own,
                          TablePart& out) {
   if (is_number(stripped(table.text(own.child))) && is_number(stripped(table.text(own.parents[0]))))
@@ -260,8 +262,8 @@ TablePart read_part(const std::string& path, const PartLayout& layout, const Rea
     if (layout.has_keys == table->names().empty())
       table->refuse(table->format(), "the format of the first file");
 
-    // Find this file's columns by its keys, header or comment, and skip repeated headings. Keys
-    // appear as records bring them, and a root may lack the parent's key.
+    // Find this file's columns by its keys, header or comment, and skip repeated headings. Keys are
+    // discovered record by record, and a root may lack the parent's key.
     if (layout.has_keys) {
       if (std::exchange(keys, table->names().size()) != table->names().size())
         own = under_header(layout.table, table->names());
@@ -274,7 +276,7 @@ TablePart read_part(const std::string& path, const PartLayout& layout, const Rea
         continue;
     }
 
-    // Read the record. The first edge may be a header in other words.
+    // Read the record. The first edge may be a header with different words.
     if (!rows) rows.emplace(*table, own, kReadParts);
     rows->take(*table);
     if (may_be_header && !rows->builder().edges().empty()) {

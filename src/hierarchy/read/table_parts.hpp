@@ -14,12 +14,13 @@ namespace spiraltorch::read {
 
 /// The layout that all files of a table share.
 struct PartLayout {
-  TableLayout table{};                 ///< of a file without a header of its own
+  TableLayout table{};                 ///< the layout of a file without its own header
   std::vector<std::string> heading{};  ///< the records before the first edge
-  std::size_t width = 0;               ///< of a table without a header
+  std::size_t width = 0;               ///< the number of columns of a table without a header
   char delimiter = 0;
   bool has_keys = false;
-  bool has_row_names = false;  ///< in a first column that the header lacks, as R writes them
+  /// row names are in a first column without a title, as R writes them
+  bool has_row_names = false;
 
   /// Calls `f` with all fields that `read_part` uses, to send them to another process.
   template <class F>
@@ -33,8 +34,8 @@ struct PartLayout {
 
 /// The hierarchy of one file, with its own node indices.
 struct TablePart {
-  /// A name that marks roots here, such as NULL or 0, remains a parent. It is a node after all
-  /// if it has a record in another file.
+  /// Node flags. A name that marks roots in this file, such as NULL or 0, remains a parent, because
+  /// it is a real node if it has a record in another file.
   static constexpr std::uint8_t kRootMark = 1, kHasRecord = 2;
   /// A name such as -1, which marks roots if all other names have a record in some file.
   static constexpr std::uint8_t kMayMarkRoots = 4;
@@ -42,10 +43,10 @@ struct TablePart {
   std::optional<Hierarchy> tree{};    ///< none for a file without names
   std::vector<std::uint8_t> flags{};  ///< by node
   std::string header_like{};          ///< the cells of the first edge, if they resemble a header's
-  bool is_respelt = false;            ///< whether they are the first header in another spelling
+  bool is_respelt = false;  ///< whether those cells are the first header in another spelling
 };
 
-/// FormatError if the table is not one of children and parents.
+/// Detects the files' common layout. Throws FormatError unless it is one of children and parents.
 [[nodiscard]] PartLayout find_part_layout(const std::vector<std::string>& files,
                                           const ReadOptions& options);
 [[nodiscard]] TablePart read_part(const std::string& path, const PartLayout& layout,

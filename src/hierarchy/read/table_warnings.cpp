@@ -8,7 +8,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// Records whose only names are in columns that were not read.
+// Warns of records whose only names are in columns that were not read.
 void warn_of_skipped_rows(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
   std::size_t skipped = 0;
   std::optional<std::size_t> example;
@@ -29,7 +29,7 @@ void warn_of_skipped_rows(const Evidence& e, const TableLayout& layout, Hierarch
   }
 }
 
-// A row that continues the one above, or a new concept that has no id yet, names no node.
+// Warns of rows that name no node, such as a continuation row, or a new concept without an id.
 void warn_of_rows_without_id(const Evidence& e, const TableLayout& layout,
                              HierarchyBuilder& result) {
   if (layout.kind != TableLayout::Kind::pairs || layout.concept_columns.empty()) return;
@@ -44,7 +44,7 @@ void warn_of_rows_without_id(const Evidence& e, const TableLayout& layout,
                      " rows have texts but were skipped: fill in ", e.describe(layout.child));
 }
 
-// A list with another separator than the expected one would silently become one synonym.
+// Warns of lists with an unexpected separator, which would silently become one synonym.
 void warn_of_unsplit_lists(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
   for (const ConceptColumn& column : layout.concept_columns) {
     if (column.property->role != TextRole::alternative || column.separator != '|') continue;
@@ -63,7 +63,7 @@ void warn_of_unsplit_lists(const Evidence& e, const TableLayout& layout, Hierarc
 }  // namespace
 
 void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
-  // Other readings that explain more of the table.
+  // Search for other readings that explain more of the table.
   ReadingSearch search{e, &layout, &result};
   if (!offer_rival(search) && layout.by_values) {
     const ReadOptions& own = result.report().options;
@@ -77,7 +77,7 @@ void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilde
   offer_omitted_columns(search);
   for (const std::string& advice : search.advice) result.add_warning(advice);
 
-  // What no option remedies.
+  // Warn of problems that no option remedies.
   if (search.advice.empty()) warn_of_skipped_rows(e, layout, result);
   warn_of_rows_without_id(e, layout, result);
   warn_of_unsplit_lists(e, layout, result);

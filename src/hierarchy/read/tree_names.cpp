@@ -62,8 +62,8 @@ void TreeNames::merge_padding() {
   }
 }
 
-// Joins the last `names` names of a node's path. Long names shorten it to two or one, since full
-// paths would take quadratic space in a deep tree.
+// Joins the last `names` names of a node's path. If the names are long, only two or one are used,
+// since full paths would take quadratic space in a deep tree.
 std::string TreeNames::join_path(std::int32_t node, std::size_t names) const {
   constexpr std::size_t kLong = 1000;  // bytes
   std::vector<std::int32_t> texts;
@@ -139,7 +139,7 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
     builder.names().set_has_id(ids[i], n.label >= 0 && name == texts_[n.text]);
   }
 
-  // Add the roots and edges. A node without a text stands for its parent.
+  // Add the roots and edges. A node without a text was merged into its parent.
   std::set<std::pair<std::int32_t, std::int32_t>> joined;  // the edges of ids with several paths
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     const Node& n = nodes_[i];

@@ -50,7 +50,7 @@ class TreeNames {
     std::int32_t label;  // in texts_, or -1
     bool has_id;         // whether `text` is an id
     bool has_record;
-    double weight;  // of the edge to its parent
+    double weight;  // the weight of the edge to the parent
   };
   [[nodiscard]] std::string join_path(std::int32_t node, std::size_t names) const;
   [[nodiscard]] std::string make_unique_name(const std::string& name, const NameTable& taken);
@@ -59,12 +59,12 @@ class TreeNames {
   NameTable paths_;                       // keys made of a node's parent and text
   std::vector<std::int32_t> path_nodes_;  // node of each of the paths
   std::vector<Node> nodes_;
-  std::vector<std::int32_t> id_labels_;                    // of each text that is an id, or -1
+  std::vector<std::int32_t> id_labels_;  // the label of each text that is an id, or -1
   std::unordered_map<std::string, std::int64_t> repeats_;  // number of collisions of each name
 };
 
-/// Records that names which a file gives beside labels are ids, unless all are such as `TreeNames`
-/// derives: then the file is a copy of a hierarchy without ids.
+/// Marks the names that a file gives beside labels as ids. If all of them look like names that
+/// `TreeNames` derives, they are not marked, since the file is a copy of a hierarchy without ids.
 void record_ids(HierarchyBuilder& builder);
 
 }  // namespace spiraltorch::read

@@ -1,5 +1,5 @@
-// The checks of a detected layout: its nodes must be names rather than values, and its edges must
-// not form a cycle or a chain unless a title says that they lead to parents.
+// Checks a detected layout: its nodes must be names rather than values, and its edges must not form
+// a cycle or a chain unless a title identifies the parents.
 #include <algorithm>
 #include <unordered_set>
 
@@ -25,7 +25,8 @@ bool mostly(const Evidence& e, std::size_t column, const Predicate& holds) {
   return 5 * fitting > 4 * filled;
 }
 
-// "4.2", "-3", "$1,200", "51%" and "1991-2014", but no code such as "01.1" or "1.2.3".
+// Whether a value is a quantity such as "4.2", "-3", "$1,200", "51%" or "1991-2014", rather than a
+// code such as "01.1" or "1.2.3".
 bool is_quantity(std::string_view value) {
   constexpr std::size_t kYears = 9;
   if (value.size() == kYears && value[4] == '-') {

@@ -94,8 +94,8 @@ void warn_of_look_alikes(const NodeNames& names, HierarchyReport& report) {
                                  " from another only in white space or Unicode form: ", first));
 }
 
-// Warns of names such as "ANN" and "Ann". To avoid false alarms, one must be a root or both be
-// siblings.
+// Warns of names such as "ANN" and "Ann". To avoid false alarms, one must be a root, or the two
+// must be siblings.
 void warn_of_spellings(HierarchyBuilder& builder) {
   constexpr std::int64_t kMostSiblings = 1'000'000;  // nodes; with more, only roots are compared
   const NodeNames& names = builder.names();
@@ -184,8 +184,8 @@ std::string parent_without_record(const HierarchyBuilder& builder) {
   const auto known = [&](const Edge& e) { return recorded[at(e.parent)]; };
   if (std::any_of(edges.begin(), edges.end(), known)) return {};
   if (!builder.roots().empty()) return names[at(edges[0].parent)];
-  // A parent without a record may be a group, or a record's id in another spelling, where one of
-  // the two is a bare number.
+  // A parent without a record may be a group. It may also be a record's id in another spelling, if
+  // either the parent or the id is a bare number.
   std::unordered_set<std::string_view> whole, numbered;
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (recorded[i]) (is_whole(names[i]) ? whole : numbered).insert(trailing_number(names[i]));

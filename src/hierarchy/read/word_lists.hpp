@@ -71,7 +71,7 @@ inline constexpr string_view kAside =
     "synonym synonyms accepted seealso";
 // Words for parents that are persons.
 inline constexpr string_view kLeaders = "manager mgr boss supervisor leader head chief chef owner";
-// Things that such a person may lead or own, in addition to the names of levels.
+// Words for things that a leader may lead or own, in addition to the names of levels.
 inline constexpr string_view kLed =
     "unit org orgunit project account asset site pet vehicle car device building task ticket file "
     "location "
@@ -87,7 +87,7 @@ inline constexpr string_view kChildNames =
 // read as the child.
 inline constexpr string_view kFirstEnds = "source src from id1 node1 head subject start";
 inline constexpr string_view kSecondEnds = "target destination dst to id2 node2 tail object end";
-// These mean an edge's end only together with "id": "start" and "end" alone are usually dates.
+// Words that mean an edge's end only together with "id": "start" and "end" alone are usually dates.
 inline constexpr string_view kEndsOfIds = "start end destination";
 inline constexpr string_view kRelations =
     "relation relationship predicate property edgetype linktype rel beziehung";

@@ -40,7 +40,7 @@ std::string escape_dot_label(std::string_view text) {
   return out;
 }
 
-// DOT's numerals have no exponent: such a number is a quoted string.
+// Formats a number. DOT's numerals have no exponent, so a number with one is quoted.
 std::string format_dot_number(double number) {
   const std::string digits = to_text(number);
   return digits.find('e') == std::string::npos ? digits : text('"', digits, '"');
@@ -48,7 +48,7 @@ std::string format_dot_number(double number) {
 
 }  // namespace
 
-// Graphviz draws an edge's first node above its second: parents come first.
+// Graphviz draws an edge's first node above its second, so parents are written first.
 std::string dot_text(const Hierarchy& h) {
   std::string out = "digraph hierarchy {\nedge [relation=\"parent of\"];\n";
   for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {

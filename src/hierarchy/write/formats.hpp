@@ -11,28 +11,28 @@
 #include "hierarchy/node_iris.hpp"
 #include "io/csv.hpp"
 
-/// The formats that hierarchies are written in: one function each, which returns the whole text.
-/// Names and labels come without surrounding white space and NULs; anything else that a format
-/// cannot hold is `invalid_value`.
+/// The writers of hierarchies: one function per format, which returns the whole text. Names and
+/// labels have no surrounding white space or NULs. Anything else that a format cannot represent
+/// throws `invalid_value`.
 namespace spiraltorch::write {
 
 inline constexpr const char* kWrite = "write";  // the operation that errors name
 
-/// `Hierarchy::check_form` for all options.
+/// Like `Hierarchy::check_form`, but checks all options.
 void check_options(const std::string& path, const std::optional<std::string>& format,
                    const WriteOptions& options);
-/// Makes all checks, and returns a function that passes the file's content on in pieces.
+/// Runs all checks, and returns a function that emits the file's content in chunks.
 [[nodiscard]] std::function<void(const io::PutText&)> prepare_content(
     const Hierarchy& h, const std::string& path, const std::optional<std::string>& format,
     const WriteOptions& options);
 
 /// Throws `invalid_value` for a layout that `Hierarchy::table` does not know.
 void check_layout(std::string_view layout);
-/// Counts in `left_out` what SKOS cannot hold, by kind.
+/// Returns SKOS in Turtle. Counts in `left_out`, by kind, what SKOS cannot represent.
 [[nodiscard]] std::string skos_text(const Hierarchy& h, const WriteOptions& options,
                                     std::map<std::string, std::int64_t>& left_out);
 using spiraltorch::percent_encoded;
-/// Nested objects if they can represent the hierarchy, else lists of nodes and edges.
+/// Returns nested JSON objects if they can represent the hierarchy, else lists of nodes and edges.
 [[nodiscard]] std::string json_text(const Hierarchy& h);
 [[nodiscard]] std::string json_tree_text(const Hierarchy& h);
 [[nodiscard]] std::string json_graph_text(const Hierarchy& h);

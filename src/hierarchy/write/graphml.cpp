@@ -41,7 +41,7 @@ std::string graphml_text(const Hierarchy& h) {
   NodeNotes notes = notes_of(h);
   if (h.has_labels()) notes.insert(notes.begin(), {"label"});
   for (std::int32_t i = 0; h.has_labels() && i < h.size(); ++i) notes[0].cells[i] = h.label(i);
-  const auto key_id = [](const std::string& title) {  // which must be a name token
+  const auto key_id = [](const std::string& title) {  // a key's id must be an XML name token
     std::string id = percent_encoded(title);
     std::ranges::replace(id, '%', '.');
     return id;

@@ -36,7 +36,7 @@ void put_notes(std::string& out, const NodeNotes& notes, std::int32_t node) {
   }
 }
 
-// Programs look for an "id" or for a "name", so each node has both.
+// Writes nested objects. Some programs expect "id" and others "name", so each node has both.
 std::string format_nested_objects(const Hierarchy& h) {
   const NodeRows children = rows_of_children(h);
   const NodeNotes notes = notes_of(h);

@@ -43,8 +43,8 @@ bool is_numbers(std::string text) {
   }
 }
 
-// Readers take a number after ')' for a support value, unless all names are numbers. Rejects
-// hierarchies that would be misread so.
+// Rejects hierarchies that would be misread because Newick readers take a number after ')' for a
+// support value, unless all names are numbers.
 void check_numbers(const Hierarchy& h, const NodeRows& children) {
   const auto counts = [](const std::string& name) {
     return name.find_first_not_of("0123456789") == std::string::npos;
@@ -85,7 +85,8 @@ std::string newick_text(const Hierarchy& h) {
   }
   const NodeRows children = rows_of_children(h);
   check_numbers(h, children);
-  std::vector<double> weights(h.nodes().size(), 1.0);  // of the edge to each node's parent
+  // the weight of the edge to each node's parent
+  std::vector<double> weights(h.nodes().size(), 1.0);
   std::vector<bool> is_root(h.nodes().size(), true);
   for (const Edge& e : h.edges()) {
     check_interrupt();

@@ -31,7 +31,7 @@ std::string list_item(std::string_view value, bool keeps_lines) {
   return out;
 }
 
-// Sorts the facts of one node after the other into columns.
+// Distributes the facts of each node in turn over the columns.
 class NoteCollector {
  public:
   explicit NoteCollector(const Hierarchy& h) : h_(h), names_(HierarchyBuilder::names_of(h)) {}
@@ -43,10 +43,10 @@ class NoteCollector {
   void add(std::int32_t node) {
     std::vector<Fact> facts = begin(node);
 
-    // The label and the definition have plain columns, and their tags columns of their own.
+    // The label and the definition have plain columns, and their language tags separate ones.
     const std::string& label = h_.label(node);
     const bool has_label = label != h_.nodes()[at(node)];
-    // Beside translations, readers take a name for an id. So it stays among the preferred labels.
+    // Next to translations, readers take a name for an id, so it stays among the preferred labels.
     const bool is_translated_name = !has_label && std::ranges::any_of(facts, [](const Fact& fact) {
       return fact.role == TextRole::preferred && !fact.language().empty();
     });
@@ -84,8 +84,8 @@ class NoteCollector {
     return facts;
   }
 
-  // Removes the fact that a plain column holds, and returns its language. A text that several
-  // languages share is in the one that the hierarchy shows.
+  // Removes the fact that a plain column holds, and returns its language. For a text that several
+  // languages share, that is the language which the hierarchy displays.
   std::string_view take_view(std::vector<Fact>& facts, TextRole role, std::string_view value,
                              bool has_column, std::string_view title) {
     const auto is_it = [&](const Fact& fact) {
@@ -104,7 +104,8 @@ class NoteCollector {
     return fact.language();
   }
 
-  // Without `label_language`, no synonym has a plain column, and all schemes share one.
+  // Adds a fact to its column. Without `label_language`, synonyms have no plain column, and all
+  // schemes share one column.
   void add_fact(const Fact& fact, std::optional<std::string_view> label_language) {
     const vocabulary::Property* property = column_property(fact);
     if (property == nullptr) return;
@@ -133,12 +134,12 @@ class NoteCollector {
   std::shared_ptr<const NodeNames> names_;
   std::map<std::pair<std::ptrdiff_t, std::string>, std::map<std::int32_t, std::string>> columns_;
   std::string shown_language_ = HierarchyBuilder::report_of(h_).options.language.value_or("");
-  std::deque<std::string> iris_;  // storage
+  std::deque<std::string> iris_;  // owns the IRIs that facts point to
   std::int32_t node_ = 0;
   std::set<std::pair<std::string, std::string_view>> known_;  // the node's titles and values
 };
 
-// What to call a fact that is left out.
+// Returns the kind under which an omitted fact is counted.
 std::string kind_of_fact(const Fact& fact) {
   if (!fact.property.empty()) return vocabulary::compact_iri(fact.property);
   if (fact.role == TextRole::definition) return "definitions";
@@ -185,7 +186,7 @@ NodeNotes concept_columns_of(const Hierarchy& h) {
   }
   NodeNotes out = collector.finish();
 
-  // A node without the wanted language shows the first other one, so their order is kept.
+  // Keep the order of the languages: a node without the requested one shows the first other one.
   constexpr std::string_view kLabel = "prefLabel@";
   const auto is_label = [&](const auto& column) { return column.title.starts_with(kLabel); };
   const auto first = std::ranges::find_if(out, is_label);

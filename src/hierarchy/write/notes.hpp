@@ -18,7 +18,7 @@ struct NoteColumn {
 };
 using NodeNotes = std::vector<NoteColumn>;
 
-/// The kind of the statements that are about no node.
+/// The kind under which statements that are not about a node are counted.
 inline constexpr const char* kOtherResources = "statements about schemes and other resources";
 
 [[nodiscard]] bool has_more_than_labels(const Hierarchy& h);
@@ -33,10 +33,10 @@ inline constexpr const char* kOtherResources = "statements about schemes and oth
 [[nodiscard]] NodeNotes concept_columns_of(const Hierarchy& h);
 /// The columns that the hierarchy needs besides ids, labels and parents.
 [[nodiscard]] NodeNotes notes_of(const Hierarchy& h);
-/// Counts by kind what these columns cannot hold or, without `has_notes`, all that a format of
-/// names, labels and edges cannot.
+/// Counts by kind the statements that the note columns cannot hold. Without `has_notes`, counts all
+/// that a format of only names, labels and edges cannot hold.
 void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_out);
-/// Such as "dct:created (12)", the most frequent kinds first.
+/// Formats counts such as "dct:created (12)", the most frequent kinds first.
 [[nodiscard]] std::vector<std::string> describe_counts(const StatementCounts& left_out);
 /// Counts the top concepts that do not follow from the edges.
 [[nodiscard]] std::int64_t count_inner_top_concepts(const Hierarchy& h);

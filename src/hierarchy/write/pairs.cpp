@@ -12,8 +12,8 @@
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// `Hierarchy::write_tsv`: one child and its parent a line. The header is written only where the
-// file has weights or would not read back equal without it.
+// `Hierarchy::write_tsv`: one child and its parent per line. The header is written only if the file
+// has weights, or would be read back differently without it.
 namespace spiraltorch {
 namespace write {
 namespace {
@@ -30,7 +30,7 @@ void check_pair_name(const std::string& name) {
             "that does not begin with '#'"));
 }
 
-// Quotes a name that begins with a quote, or that could be taken for a table's ruling.
+// Quotes a name that begins with a quote, or that could be taken for a ruler line of a table.
 void put_pair_name(std::string& out, const std::string& name) {
   if (name[0] != '"' && name[0] != '(' && read::has_letter_or_digit(name)) {
     out += name;

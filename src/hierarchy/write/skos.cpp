@@ -36,7 +36,8 @@ void check_skos_options(const WriteOptions& options) {
           text("language: got '", shown(tag), "', expected a tag such as 'de' or 'pt-BR'"));
 }
 
-// BCP 47 allows subtags of up to eight characters. One of a single character begins an extension.
+// Whether a language tag is well formed. BCP 47 allows subtags of up to eight characters, and a
+// single-character subtag begins an extension.
 bool is_well_formed(const std::string& tag) {
   for (std::size_t i = 0, end = 0; i < tag.size(); i = end + 1) {
     end = std::min(tag.find('-', i), tag.size());
@@ -77,7 +78,7 @@ bool is_compact_iri(std::string_view id) {
          percent_encoded(id, ":/#") == id;
 }
 
-// The first few. IRIs differ at their ends, so they are not shortened.
+// Lists the first few names. They are not truncated, since IRIs differ at their ends.
 std::string whole_names(const std::set<std::string>& names) {
   constexpr std::size_t kMostNames = 5, kLongest = 200;
   std::string out;
@@ -149,7 +150,7 @@ class SkosWriter {
   }
 
  private:
-  // A record's own IRI is better than a placeholder.
+  // Replaces a placeholder IRI by an alias of the node that is an absolute IRI.
   void use_iris_among_ids() {
     for (const auto& [alias, node] : names_.synonyms()) {
       const std::string& id = names_.others()[alias];
@@ -171,7 +172,8 @@ class SkosWriter {
     return compact;
   }
 
-  // A table refers to a node by any of its names. Empty if the value is neither a node nor an IRI.
+  // Returns a link's target, or "" if it is neither a node nor an IRI. A table may refer to a node
+  // by any of its names.
   std::string resource(std::string_view value) {
     if (is_verbatim_ && value.starts_with(io::kRdfBlank))
       return text("_:b", blanks_.try_emplace(value, blanks_.size()).first->second);
@@ -234,7 +236,8 @@ class SkosWriter {
     }
   }
 
-  // An edge that the source states in other words, such as skos:member, is not skos:broader.
+  // Finds the edges that the source states with another property, such as skos:member. These are
+  // not written as skos:broader.
   void find_stated_edges() {
     std::unordered_map<std::int32_t, io::RdfSays> words;  // by property
     for (const Statements::Row& row : statements_.rows) {
@@ -278,7 +281,7 @@ class SkosWriter {
         ++left_out_["edges that the hierarchy lacks"];
     }
 
-    // A table's id is its notation. A name that a reader derived from the label is none.
+    // A table's id becomes the notation, but a name that a reader derived from the label does not.
     const std::string& name = names_[node];
     const bool has_words = std::ranges::any_of(
         facts, [&](const Fact& f) { return f.role == TextRole::preferred && f.value == name; });
@@ -299,7 +302,7 @@ class SkosWriter {
     }
   }
 
-  // The scheme, collections, SKOS-XL labels, deprecated concepts and whatever else the source has.
+  // Writes the scheme, collections, SKOS-XL labels, deprecated concepts and all other subjects.
   void put_other_subjects() {
     std::int32_t subject = -1;
     for (const Statements::Row& row : statements_.rows_of(Statements::kNoNode)) {
@@ -310,7 +313,7 @@ class SkosWriter {
     }
   }
 
-  // The schemes that the columns of a table name.
+  // Writes the schemes that the columns of a table name.
   void put_named_schemes() {
     for (const auto& [scheme, tops] : named_schemes_) {
       begin(scheme);
@@ -319,7 +322,7 @@ class SkosWriter {
     }
   }
 
-  // A table may say what SKOS forbids (S9 and S27). Only its owner can tell which part is wrong.
+  // Warns of data that SKOS forbids (S9 and S27). Only the table's owner can decide what to fix.
   void warn_of_violations() const {
     std::set<std::string> violators;
     for (const Statements::Row& row : statements_.rows) {
@@ -341,7 +344,8 @@ class SkosWriter {
              shown_names({violators.begin(), violators.end()})));
   }
 
-  // A deleted row leaves the links to it in other rows. Other vocabularies have relatedMatch.
+  // Warns of links to a missing concept, as after a row is deleted. Links to other vocabularies use
+  // relatedMatch.
   void warn_of_dangling_links() {
     if (statements_.rows.empty()) {
       return;  // a plain hierarchy needs no set of its IRIs
@@ -355,7 +359,8 @@ class SkosWriter {
           fact.kind != ValueKind::resource) {
         continue;
       }
-      const std::string target = resource(fact.value);  // without an IRI it counts as left out
+      // A value without an IRI is counted as omitted.
+      const std::string target = resource(fact.value);
       if (target.starts_with('<') && !concepts.contains(target.substr(1, target.size() - 2))) {
         rows.insert(names_[row.node]);
         targets.emplace(fact.value);
@@ -368,7 +373,8 @@ class SkosWriter {
     }
   }
 
-  // A hierarchy without any IRI is expected to get the default base. One with IRIs is not.
+  // Warns if a hierarchy with IRIs also gets placeholders. One without any IRI is expected to get
+  // the default base.
   void warn_of_placeholders() const {
     std::set<std::string> invented;
     bool has_iris = false;
@@ -400,7 +406,7 @@ class SkosWriter {
   bool has_default_base_;
   bool has_own_scheme_ = false, has_notations_ = false;
   std::map<std::pair<std::int32_t, std::int32_t>, bool>
-      is_broader_;                                                 // of the linked pairs of nodes
+      is_broader_;                                                 // for each linked pair of nodes
   std::map<std::string, std::vector<std::string>> named_schemes_;  // with their top concepts
   std::unordered_map<std::string_view, std::size_t> blanks_;
   std::unordered_set<std::string> used_prefixes_;

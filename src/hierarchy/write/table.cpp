@@ -26,7 +26,7 @@ constexpr auto kInteger = ResultTable::Type::integer, kBoolean = ResultTable::Ty
 std::vector<std::string> cells_of(const NodeNotes& notes, std::int32_t node) {
   std::vector<std::string> out;
   for (const auto& [key, texts] : notes) out.push_back(texts.contains(node) ? texts.at(node) : "");
-  for (std::string& cell : out) std::ranges::replace(cell, '\t', ' ');  // it would end a cell
+  for (std::string& cell : out) std::ranges::replace(cell, '\t', ' ');  // A tab would end a cell.
   return out;
 }
 
@@ -95,7 +95,7 @@ struct RootPaths {
     const NodeIds order = topological_order("table", h, parents);
     for (const std::int64_t depth : longest_paths(order, parents))
       levels = std::max(levels, at(depth) + 1);
-    std::vector<double> counts(order.size());  // of each node's paths
+    std::vector<double> counts(order.size());  // the number of paths to each node
     double rows = 0;
     for (const std::int32_t node : order) {
       if (parents.size(node) == 0) roots.push_back(node);
@@ -129,7 +129,7 @@ struct RootPaths {
     has_other_steps = has_other_steps || step.data() != h.label(node).data();
   }
 
-  // Siblings with the same label get their ids added, so that a path identifies one node.
+  // Appends their ids to siblings with the same label, so that a path identifies one node.
   void distinguish(std::span<const std::int32_t> siblings, const std::vector<std::size_t>& hashes) {
     if (siblings.size() < 2) return;
     std::vector<std::pair<std::size_t, std::int32_t>> sorted;
@@ -153,7 +153,7 @@ struct RootPaths {
                                            : unique.push_back(sorted[i].second);
     }
 
-    // A label may equal one of the new steps, and then its own new step a longer label.
+    // A label may equal a new step, and its own new step a longer label, so go from short to long.
     std::ranges::sort(unique, {}, [this](std::int32_t node) { return steps[at(node)].size(); });
     for (const std::int32_t node : unique) {
       if (new_steps.contains(steps[at(node)])) add_id(node);
@@ -165,19 +165,20 @@ struct RootPaths {
   NodeRows children;
   NodeIds roots;
   std::size_t levels = 0;
-  std::vector<std::string_view> steps;  ///< by node: how paths show it
-  std::deque<std::string> other_steps;  ///< storage
+  std::vector<std::string_view> steps;  ///< each node's text in a path
+  std::deque<std::string> other_steps;  ///< owns the steps that differ from labels
   bool has_other_steps = false;         ///< whether a step differs from its node's label
 };
 
-// Rows are in depth-first order.
+// Visits the paths in depth-first order.
 void visit_paths(const RootPaths& paths, const Visitor& visit) {
   const std::vector<std::string>& names = paths.h.nodes();
   Row steps, row;
   std::string joined;
   const auto enter = [&](std::int32_t node, bool) {
     check_interrupt();
-    for (const std::int32_t child : paths.children.row(node)) {  // they lie anywhere in memory
+    // Prefetch the children, which are scattered in memory.
+    for (const std::int32_t child : paths.children.row(node)) {
       __builtin_prefetch(&names[at(child)]);
       __builtin_prefetch(&paths.children.offsets[at(child)]);
       __builtin_prefetch(paths.steps[at(child)].data());
@@ -236,7 +237,7 @@ void for_each_ancestor(const NodeRows& parents, Visit visit) {
 
 ResultTable closure_table(const Hierarchy& h) {
   const NodeRows parents = rows_of_parents(h);
-  // The longest paths give a lower bound of the rows, which is exact for trees.
+  // The longest paths give a lower bound on the number of rows, which is exact for trees.
   const auto depths = longest_paths(topological_order("table", h, parents), parents);
   check_table_size(std::accumulate(depths.begin(), depths.end(), static_cast<double>(h.size())),
                    "rows");

@@ -98,7 +98,8 @@ const OutputFormat& choose_format(const std::string& path,
             ", or a format"));
 }
 
-// In a table, readers turn a quoted carriage return into a line feed, and a tab ends a cell.
+// Rejects names that the format cannot hold. In a table, readers turn a quoted carriage return into
+// a line feed, and a tab ends a cell.
 void check_names(const Hierarchy& h, const OutputFormat& form) {
   for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {
     check_interrupt();
@@ -117,7 +118,7 @@ bool holds_texts(const WriteOptions& options) {
   return options.layout == "edges" || options.layout == "concepts";
 }
 
-// One warning counts all that the file lacks.
+// Issues one warning that counts everything that the file omits.
 void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options,
                     StatementCounts left_out) {
   const bool has_edges = options.layout == "edges";
