@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::array kConfidenceThresholds{0.5, 0.8, 0.9, 0.95, 0.99};
 constexpr std::size_t kMostConfusions = 10;
-// a label is suspect if the prediction is so many times as likely
+// A label is suspect if the prediction is more than this many times as likely.
 constexpr float kSuspectOdds = 3.0F;
 constexpr int kBisectionSteps = 9;
 // With a temperature alone, high confidences are mostly too high and low ones too low. Chosen on
@@ -172,8 +172,8 @@ double log_loss(const Model& model, const Corpus& corpus) {
   return out;
 }
 
-// Whether so many held-out texts of the corpus may replace the model's calibration. An update needs
-// half as many as the last calibration, and half of the classes.
+// Whether `texts` held-out texts are enough to replace the model's calibration. An update needs
+// half as many texts as the last calibration had, and half of the classes.
 bool may_calibrate(const Corpus& corpus, std::size_t texts, const Model& model) {
   const std::size_t classes = corpus.classes().size() - corpus.classes().count(kTop);
   return texts >= std::max(kLeastToCalibrate, model.calibrated_by / 2) &&
@@ -195,8 +195,8 @@ constexpr int kOddsRounds = 300;
 
 using Ranking = std::vector<NodeScore> (Scorer::*)(std::size_t, std::size_t);
 
-// Calls f(true labels, most likely classes) for each held-out text, whose records follow each
-// other.
+// Calls f(true labels, most likely classes) for each held-out text. The records of one text are
+// consecutive.
 template <class F>
 void each_held_text(const Model& model, const Corpus& corpus, Ranking ranking, F&& f) {
   const LongCall call("evaluate", static_cast<std::int64_t>(corpus.held()));
@@ -273,7 +273,7 @@ PathReport evaluate_model(const Model& model, const LabelTree& tree, const Corpu
                           std::size_t suspects) {
   const LongCall call("evaluate",
                       static_cast<std::int64_t>(suspects > 0 ? corpus.size() : corpus.held()));
-  std::multimap<float, PathReport::Suspect> worst;  // by the label's margin, which is negative
+  std::multimap<float, PathReport::Suspect> worst;  // keyed by the label's margin (negative)
   const auto examine = [&](const Record& record, const ScoredText& v) {
     const float lead = v.label_confidence - v.guess.confidence;
     const bool is_suspect =

@@ -14,30 +14,31 @@ namespace spiraltorch::classify {
 /// The least number of held-out texts for fitting the temperature.
 inline constexpr std::size_t kLeastToCalibrate = 20;
 
-/// Sets temperature (Guo et al. 2017) and damping by the held-out texts, if it may.
+/// Fits the temperature (Guo et al. 2017) and the damping on the held-out texts, if there are
+/// enough.
 void calibrate(const Corpus& corpus, Model& model);
 
-/// Scores the held-out texts, and finds suspected label errors among all. `tree` is the model's or
-/// an extension of it.
+/// Scores the held-out texts, and finds suspected label errors among all texts. `tree` is the
+/// model's label tree or an extension of it.
 [[nodiscard]] PathReport evaluate_model(const Model& model, const LabelTree& tree,
                                         const Corpus& corpus, std::size_t suspects);
 
-// Several labels for a text. Training takes each pair of text and label as an example of its own
-// ("pick all labels", Menon et al. 2019), so the softmax shares are proportional to the labels'
-// probabilities. A logistic model turns the shares into these. Texts without labels are examples of
-// the hidden class kTop.
+// Multi-label classification. Training treats each pair of text and label as a separate example
+// ("pick all labels", Menon et al. 2019), so the softmax outputs are proportional to the labels'
+// probabilities. A logistic model converts the outputs to probabilities. Texts without labels are
+// examples of the hidden class kTop.
 
 /// Fits the model's `odds` (Platt 1999), and the threshold with the best micro-averaged F1, on the
 /// held-out texts. Returns whether they sufficed.
 [[nodiscard]] bool calibrate_labels(const Corpus& corpus, Model& model);
 
-/// The `Scorer::evidence` that nearly all labelled texts clearly exceed.
+/// Returns a threshold of `Scorer::evidence` that nearly all labelled texts clearly exceed.
 [[nodiscard]] float least_evidence(const Model& model, const Corpus& corpus);
 
 /// Warns of a class such as "Sport, Money" whose parts all occur in other classes.
 void warn_of_comma_lists(const char* op, const LabelTree& tree);
 
-/// Precision and recall of the held-out texts.
+/// Computes precision and recall on the held-out texts.
 [[nodiscard]] PathReport evaluate_labels(const Model& model, const Corpus& corpus);
 
 }  // namespace spiraltorch::classify

@@ -67,7 +67,7 @@ bool Checkpoint::is_due() const {
 }
 
 void Checkpoint::remove() const {
-  std::error_code stays;  // a file that remains is harmless: the same training resumes from it
+  std::error_code stays;  // a leftover file is harmless: the same training resumes from it
   if (options_.checkpoint) std::filesystem::remove(system::path_of(*options_.checkpoint), stays);
 }
 

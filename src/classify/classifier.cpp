@@ -290,7 +290,7 @@ Tensor PathClassifier::predict_proba(const TextRows& texts,
   const std::span<float> all = out.writable_span();
   const auto fill_row = [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
     for (const classify::NodeScore& prediction : scorer.top(position, width)) {
-      // Among several labels, each implies its ancestors.
+      // In a multi-label model, each label implies its ancestors.
       all[row * width + columns[prediction.node]] =
           m.multilabel ? prediction.levels.back() : prediction.confidence;
     }

@@ -46,7 +46,7 @@ void Record::unpack(Item& item) const {
   for (float& feature : item.features) feature = unpacked<float>(at);
 }
 
-// As a byte source, it yields the records in memory, and then the remaining ones.
+// Packs items into records. As a ByteSource, it yields the records in memory, then the rest.
 class Corpus::Packer final : public io::ByteSource {
  public:
   Packer(Corpus& corpus, const Next& source) : corpus_(corpus), source_(source) {}
@@ -89,7 +89,7 @@ class Corpus::Packer final : public io::ByteSource {
       record_ += cell.substr(0, kLongestText);
     }
     for (const float feature : item_.features) pack(record_, feature);
-    // With an encoder a class's names are never held out. Only then do they have features.
+    // Class names have features only with an encoder, and are then never held out.
     facts.lot = facts.row < 0 && !item_.features.empty() ? std::numeric_limits<Lot>::max() : lot();
     facts.bytes = record_.size() - sizeof facts;
     std::memcpy(record_.data(), &facts, sizeof facts);
@@ -135,7 +135,7 @@ void Corpus::hold_out_all() {
 
 std::vector<Lot> Corpus::learnt_lots(double share) const {
   std::vector<Lot> out = spared_lots_;
-  if (share > share_) {  // so few texts that none is held out
+  if (share > share_) {  // the corpus was too small to hold out any text
     each(Part::learnt, [&](std::span<const Record> records) {
       for (const Record& record : records) out.push_back(record.facts.lot);
     });

@@ -24,7 +24,7 @@ struct Facts {
   double weight = 1.0;
   Lot lot = 0;
   Node label = kTop;
-  std::uint64_t bytes = 0;  ///< of the packed item
+  std::uint64_t bytes = 0;  ///< the size of the packed item
 };
 
 /// An item in the corpus's packed form.
@@ -42,20 +42,20 @@ struct ClassTexts {
 
 class Corpus {
  public:
-  /// Gives the next item with row, weight and label; false at the end.
+  /// Produces the next item with its row, weight and label. Returns false at the end.
   using Next = std::function<bool(Item&, Facts&)>;
-  /// The records are valid during the call.
+  /// A callback for a range of records, which are valid only during the call.
   using Visit = std::function<void(std::span<const Record>)>;
   enum class Part : std::uint8_t { learnt, held };
 
-  /// Beyond `in_memory` bytes all goes to a temporary file.
+  /// Reads all items. If they exceed `in_memory` bytes, the whole corpus goes to a temporary file.
   Corpus(const char* op, const Next& next, std::size_t in_memory = std::size_t{1} << 26);
 
   /// Holds out about this fraction of the texts, but none whose hash is in `spared`, and never a
   /// whole class.
   void hold_out(double share, std::vector<Lot> spared);
   void hold_out_all();
-  /// The hashes within the held-out fraction whose texts are trained on all the same.
+  /// Returns the hashes that fall within the held-out fraction, but whose texts are trained on.
   [[nodiscard]] std::vector<Lot> learnt_lots(double share) const;
   /// Iterates over a part, some megabytes at a time. With a seed it shuffles short runs from the
   /// whole corpus, so a table may be sorted by its labels.

@@ -10,7 +10,7 @@ namespace {
 
 std::int64_t wide(std::size_t count) { return static_cast<std::int64_t>(count); }
 
-// All rows of `a` times one panel.
+// Multiplies all rows of `a` by one panel.
 void times_panel(const cpu::GemmTable& table, const Strided& a, const float* panel,
                  std::size_t panel_stride, float* out, std::size_t out_stride) {
   for (std::size_t i = 0; i < a.rows; i += static_cast<std::size_t>(table.tile_rows)) {

@@ -20,10 +20,10 @@ constexpr float kLargestMeanSquare = 16.0F;
 constexpr float kBiasInput = 0.5F;
 constexpr double kMostDeviations = 8.0;
 
-// Unknown words that are left out count as so many unknown n-grams, about those of one word.
-// Chosen on examples/products.csv and Banking77.
+// Omitted unknown words weigh as much as this many unknown n-grams, about one word's worth. Chosen
+// on examples/products.csv and Banking77.
 constexpr float kLeftOutNgrams = 16;
-constexpr int kDrowningWords = 6;  // fewer unknown words do not hide a known name
+constexpr int kDrowningWords = 6;  // the fewest unknown words that can mask a known name
 
 constexpr std::size_t kLeastCounted = 4000000;
 constexpr std::size_t kMostWordBytes = 2000000;  // limit on a column's words with precomputed sums
@@ -31,7 +31,7 @@ constexpr std::size_t kLongestSummedWord = 100;
 // N-grams that occur in one text only are retained if the total is at most this.
 constexpr std::size_t kFewNgrams = 100000;
 
-// Document frequencies in bounded memory. When it is full, the rarer half is dropped.
+// Counts document frequencies in bounded memory. A full table drops its rarer half.
 class KeyCounts {
  public:
   explicit KeyCounts(std::size_t room) : room_(room) {}
@@ -61,7 +61,7 @@ class KeyCounts {
     return has(key) ? counts_[index_.find(key)].texts : 0;
   }
 
-  // Counts and keys, the most frequent first.
+  // Returns (count, key) pairs, the most frequent first.
   [[nodiscard]] std::vector<std::pair<std::uint32_t, Key>> frequent(std::uint32_t least) const {
     std::vector<std::pair<std::uint32_t, Key>> out;
     for (std::size_t i = 0; i < size(); ++i) {
@@ -95,7 +95,7 @@ void each_learnt(const Corpus& corpus, F&& f) {
   });
 }
 
-// Counts n-grams, and also appends recurring words to those that get precomputed sums.
+// Counts n-grams, and appends recurring words to the list of words with precomputed sums.
 KeyCounts count_ngrams(const Corpus& corpus, std::size_t room, Vocabulary& vocabulary,
                        KeyIndex& of_names) {
   KeyCounts counts(room);
@@ -147,7 +147,7 @@ class Candidates {
     rarity = is_preferred ? 0.0F : std::min(rarity, weight);
   }
 
-  // The rarest n-gram comes last, and unknown ones get its weight.
+  // Moves at most `most` n-grams into `v`. The rarest comes last; unknown n-grams get its weight.
   void move_into(Vocabulary& v, std::size_t most) {
     if (size() > most) {
       std::ranges::stable_sort(all_, {}, &Ngram::rarity);
@@ -317,7 +317,7 @@ float Encoder::encode_known_words(const Item& item, std::vector<Term>& terms) {
     }
     if (known.empty()) continue;
 
-    // The words that are left out weigh little beside a name, but much beside "the" and "of".
+    // The omitted words weigh little compared with a name, but much compared with "the" and "of".
     const std::size_t first = terms.size();
     const float rarest = v.weights[v.ngrams - 1];
     words_.read(known, column);

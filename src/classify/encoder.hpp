@@ -22,8 +22,8 @@ class Encoder {
   /// Lists an item's terms. Each column's weights are scaled to an L2 norm proportional to the
   /// column's weight, however long its text is.
   void encode(const Item& item, std::vector<Term>& terms, Dropout dropout = {});
-  /// Lists the terms of an item's known words alone, without its features. Returns the sum of the
-  /// weights of the columns that have such words; 0 if only a few words are unknown.
+  /// Lists the terms of an item's known words only, without its features. Returns the total weight
+  /// of the columns that have known words, or 0 if only a few words are unknown.
   float encode_known_words(const Item& item, std::vector<Term>& terms);
   /// Appends the terms of the known n-grams among the keys. Returns the sum of squared weights of
   /// the unknown ones, which each weigh as much as the rarest.
@@ -36,7 +36,7 @@ class Encoder {
   const Vocabulary& vocabulary_;
   Words words_;
   Keys keys_;
-  std::vector<std::uint16_t> repeats_;  // in the present text, by a part of the key
+  std::vector<std::uint16_t> repeats_;  // counts in the current text, indexed by part of the key
 };
 
 /// Scales the weights to this norm, and returns their former norm. Unknown n-grams count as rows of
@@ -47,11 +47,12 @@ float rescale(std::span<Term> terms, float unknown, float length);
 /// gives each output a bias. The norm is bounded, for repetitive texts.
 void finish_vector(std::span<float> sum);
 
-/// Means and deviations of the features.
+/// Computes the means and standard deviations of the features.
 void measure_features(const Corpus& corpus, std::size_t features, Vocabulary& vocabulary);
 
-/// Drops the sums of words, and adds the corpus's n-grams. Of more than `most`, old and new, the
-/// most frequent stay, and up to half as many of those of leaves' names. A null `op` never warns.
+/// Drops the precomputed word sums, and adds the corpus's n-grams. If old and new n-grams exceed
+/// `most`, it keeps the most frequent ones, and up to `most` / 2 from the names of leaves. A null
+/// `op` suppresses warnings.
 void add_ngrams(const char* op, const Corpus& corpus, std::size_t most, Model& model);
 
 /// Stores the trained rows in the model in half precision, and precomputes for each known word the

@@ -33,7 +33,7 @@ std::optional<bool> indicator_of(std::string_view cell) {
   return {};
 }
 
-/// Counts what tells columns of indicators from columns of labels.
+/// Statistics that distinguish 0/1 indicator columns from columns of labels.
 struct LabelCells {
   void add(std::span<const std::string_view> row) {
     std::set<std::string_view> own;
@@ -49,8 +49,8 @@ struct LabelCells {
     repeating_rows += own.size() < filled ? 1U : 0U;
   }
 
-  /// Nine cells in ten are indicators. Or rows repeat values, which lists of labels do not, and
-  /// these are mostly indicators, as in counts, or only two, such as Y and N.
+  /// True if 90% of the cells are indicators. Also true if rows repeat values, unlike label lists,
+  /// and the values are mostly indicators (as in counts) or only two (such as Y and N).
   [[nodiscard]] bool resemble_indicators() const {
     if (values == 0) return false;
     if (10 * indicators >= 9 * values) return true;
@@ -61,8 +61,8 @@ struct LabelCells {
   std::set<std::string> distinct{};  // at most three
 };
 
-/// A task's examples. If its first rows are an indicator matrix (a column of 0 and 1 for each
-/// label), each gets the labels of its ones.
+/// Reads a task's examples. If the first rows form an indicator matrix (a 0/1 column for each
+/// label), each example gets the labels of the columns in which it has a 1.
 class IndicatorReader {
  public:
   explicit IndicatorReader(const Task& task) : task_(task) {
@@ -77,7 +77,7 @@ class IndicatorReader {
     }
   }
 
-  /// False at the end. The example's texts are valid until the next call.
+  /// Returns false at the end. The example's texts are valid until the next call.
   bool next(Example& out) {
     if (!buffered_.empty()) {
       current_ = std::move(buffered_.front());
@@ -105,7 +105,7 @@ class IndicatorReader {
     return true;
   }
 
-  /// For each column of the matrix a cell that holds its label. Empty if there is no matrix.
+  /// Returns the label of each column of the indicator matrix, or nothing if there is no matrix.
   [[nodiscard]] const std::vector<std::string>& labels() const { return labels_; }
 
  private:
@@ -114,8 +114,8 @@ class IndicatorReader {
     std::vector<float> features;
     double weight;
   };
-  // Whether the first rows are an indicator matrix; `next` refuses wrong cells in later rows. What
-  // only resembles one may be a broken matrix, or ids that are mostly 0 and 1.
+  // Returns whether the first rows are an indicator matrix; `next` rejects invalid cells in later
+  // rows. Rows that only resemble one may be a broken matrix, or ids that are mostly 0 and 1.
   [[nodiscard]] bool buffer_indicators() {
     LabelCells cells;
     for (Example row; buffered_.size() < kInspectedRows;) {
@@ -138,7 +138,7 @@ class IndicatorReader {
     return false;
   }
 
-  // Columns without names have those of the training, or else their numbers.
+  // Unnamed columns take their names from the earlier training, or else their numbers.
   void name_columns(std::size_t count) {
     std::vector<std::string> names = task_.label_columns;
     const Model* before = task_.before;
@@ -151,7 +151,7 @@ class IndicatorReader {
         known += nodes.count(names.emplace_back(std::to_string(names.size())));
       if (before != nullptr && known < before->tree.classes()) names.clear();
     }
-    // 0 and 1 may be ids: in the columns of the training, or if no row has one of them twice.
+    // 0 and 1 may be class ids if the columns are those of the training, or no row repeats 0 or 1.
     const auto has_repeats = [](const Row& row) {
       return std::ranges::count(row.label, "0") > 1 || std::ranges::count(row.label, "1") > 1;
     };
@@ -260,7 +260,7 @@ class ExampleReader {
           .row = row,
           .weight = example_.weight,
           .label = task_.options.multilabel ? next_label() : labels_.node_of(example_.label, row)};
-      // With several labels, a text that has none is a negative example.
+      // In a multi-label task, a text without labels is a negative example.
       const bool is_negative = task_.options.multilabel && (item.has_text() || features > 0);
       if (facts.label == kTop && !is_negative) {
         if (unlabelled_++ == 0) first_unlabelled_ = row;
@@ -280,7 +280,7 @@ class ExampleReader {
     return label;
   }
 
-  // With an encoder, all new classes are described, with or without texts.
+  // With an encoder, every new class gets descriptive texts, whether or not it has examples.
   void end_rows() {
     has_rows_ = false;
     std::erase_if(leaves_, [this](const auto& leaf) { return tree_.is_class[leaf.first] != 0; });
@@ -296,7 +296,7 @@ class ExampleReader {
     leaves_ = class_texts(tree_, added, task_.fit.hierarchy);
   }
 
-  // A sole root is left out, because every text is below it.
+  // Adds the inner nodes as classes, except a sole root, because every text is below it.
   void add_inner_nodes() {
     const bool has_one_root = std::ranges::count(tree_.depths, 1U) == 1;
     const std::set<Node> inner(tree_.parents.begin(), tree_.parents.end());
@@ -306,7 +306,7 @@ class ExampleReader {
     }
   }
 
-  // Many texts get few epochs, so n-gram models see the names repeatedly, up to 5% of the texts.
+  // Large corpora get few epochs, so n-gram models repeat the leaf names, up to 5% of the texts.
   bool next_leaf(Item& item, Facts& facts) {
     const std::size_t count = leaves_.size(), all = task_.options.encoder ? 0 : at(texts());
     if (count == 0) return false;

@@ -11,16 +11,17 @@ namespace spiraltorch::classify {
 
 struct Intake {
   Corpus corpus;
-  std::size_t columns, features;  ///< of each row
-  std::int64_t texts, skipped;    ///< rows that count, and the others
+  std::size_t columns, features;  ///< the number in each row
+  std::int64_t texts, skipped;    ///< the numbers of used rows and of skipped rows
   bool is_weighted;               ///< whether the weights differ
 };
 
-/// Adds the labels to `tree`. After the rows, the corpus has the names of leaves without texts.
+/// Reads the examples and adds their labels to `tree`. The names of leaves without texts follow the
+/// rows in the corpus.
 [[nodiscard]] Intake take_in(const Task& task, const Model& model, LabelTree& tree,
                              bool is_training);
 
-/// Refuses an item of other sizes, or with features that are not finite.
+/// Rejects an item with the wrong number of columns or features, or with non-finite features.
 void check_item(const char* op, const Item& item, std::int64_t row, std::size_t columns,
                 std::size_t features);
 

@@ -7,7 +7,7 @@
 // The classifier's SIMD kernels on rows of `dim` numbers, one version per instruction set.
 namespace spiraltorch::classify {
 
-/// `dim` and the score buffers are multiples of this: two of the widest vectors.
+/// `dim` and the score buffers are multiples of this length, twice the widest SIMD vector.
 inline constexpr std::size_t kStride = 32;
 [[nodiscard]] constexpr std::size_t padded(std::size_t count) {
   return (count + kStride - 1) / kStride * kStride;
@@ -21,7 +21,7 @@ struct Term {
   float weight;
 };
 
-/// Rows under Adagrad (Duchi, Hazan, Singer 2011), with one sum of squared gradients a row.
+/// Rows trained by Adagrad (Duchi, Hazan, Singer 2011), with one sum of squared gradients per row.
 struct Descent {
   float* rows;
   float* squares;
@@ -40,13 +40,13 @@ struct RowKernels {
 struct Kernels {
   RowKernels<float> floats;
   RowKernels<Half> halves;
-  /// One step for each term in turn, whose gradient is its weight times `direction`.
+  /// Takes one step for each term in turn. A term's gradient is its weight times `direction`.
   void (*descend)(const Descent& descent, std::span<const Term> terms, const float* direction);
   /// Softmax of `factor` times the scores, in place; they need room for `padded(count)`. Returns
   /// the index of the first maximum.
   std::size_t (*softmax)(float* scores, std::size_t count, float factor);
-  /// Divides by √(1 + damping·lead), where lead is the largest score less their mean. Needs the
-  /// same room.
+  /// Divides the scores by √(1 + damping·lead), where lead is their maximum minus their mean. The
+  /// buffer needs room for `padded(count)` scores.
   void (*damp)(float* scores, std::size_t count, float damping);
   /// Converts to half precision, saturating on overflow.
   void (*narrow)(std::span<const float> from, Half* to);

@@ -25,7 +25,7 @@ namespace {
 constexpr const char* kLabelFile = "label_file";
 constexpr std::size_t kChunkRows = 16384, kChunkBytes = std::size_t{1} << 24;
 
-// "parquet" or "feather", by a file's name; empty for any other.
+// Returns "parquet" or "feather" according to the file name, or "" for any other format.
 std::string_view columnar_format(const std::string& path) {
   const std::string suffix = io::suffix_of(path);
   if (suffix == ".parquet") return "parquet";

@@ -24,7 +24,7 @@ namespace spiraltorch::classify {
 
 namespace {
 
-// "C>T" and "c.76A>T" name substitutions.
+// Whether the '>' is part of a substitution's name, as in "C>T" and "c.76A>T".
 bool joins_letters(std::string_view label, std::size_t sign) {
   const auto is_letter = [label](std::size_t i) {
     return i < label.size() &&
@@ -51,7 +51,7 @@ bool is_list(std::string_view cell) { return cell.starts_with('[') && cell.ends_
 
 using LabelList = std::vector<std::vector<std::string>>;  // each label with its levels
 
-// A column with missing values holds the number 3 as 3.0.
+// Drops a trailing ".0", because a column with missing values stores the number 3 as 3.0.
 std::string level_name(const Json& level) {
   if (level.is_null()) return {};
   if (!level.is_number() && !level.is_boolean()) return level.string();
@@ -60,8 +60,8 @@ std::string level_name(const Json& level) {
   return out;
 }
 
-// Parses a JSON list, or a list, tuple or set of strings as Python and NumPy print it. Nothing for
-// another cell.
+// Parses a JSON list, or a list, tuple or set of strings as Python and NumPy print it. Returns
+// nullopt for any other cell.
 std::optional<LabelList> parsed_list(std::string_view cell) {
   if (cell == "set()") return LabelList();
   if ((cell.starts_with('(') && cell.ends_with(')')) ||
@@ -111,14 +111,14 @@ LabelList listed_labels(std::string_view cell, std::string_view between,
   return out;
 }
 
-// Other separators than '>' count only where the hierarchy has that path.
+// Separators other than '>' apply only if the hierarchy has the resulting path.
 NodeIds nodes_of_label(const Hierarchy& hierarchy, std::string_view label,
                        std::string_view separator) {
   return nodes_meant(hierarchy, label, {separator == " > " ? ">" : separator, ">", "/"});
 }
 
-// Warns of top-level names that share their beginning up to a separator, unless they are fewer than
-// the `deeper` nodes of labels that were split.
+// Warns of top-level names that share a prefix up to a separator, and so look like unsplit paths.
+// Stays silent unless they outnumber the `deeper` nodes that came from split labels.
 void warn_of_unsplit_paths(const char* op, const std::vector<std::string>& names,
                            std::size_t deeper) {
   std::string_view separator, example;
@@ -143,8 +143,8 @@ void warn_of_unsplit_paths(const char* op, const std::vector<std::string>& names
                  may_list ? ", and if they are lists, multilabel=True (--multilabel)" : ""));
 }
 
-// For a file of an earlier release, which has the tree alone. It lacks the labels of derived names
-// such as "Hats/Women".
+// Rebuilds the hierarchy for a file of an earlier release, which stores only the tree. The result
+// lacks the labels of derived names such as "Hats/Women".
 Hierarchy hierarchy_of_tree(const LabelTree& tree) {
   HierarchyParts parts{{tree.names.begin() + 1, tree.names.end()}};
   parts.labels = labelled_path(tree.labels, parts.nodes);
@@ -269,8 +269,8 @@ Node LabelReader::tree_node(std::int32_t node) {
   return out;
 }
 
-// A name that is derived from a path changes when a namesake comes or goes: "Cables" becomes
-// "Tools/Cables". A node that keeps its path is the same node, and takes its new name.
+// A name derived from a path changes when another node with that name is added or removed: "Cables"
+// becomes "Tools/Cables". A node with an unchanged path is the same node, and is renamed.
 void LabelReader::follow_derived_names(const Hierarchy& given) {
   const Hierarchy& former = *tree_.hierarchy;
   const NodeIds old_of = match_nodes(former, given, false);
@@ -283,7 +283,7 @@ void LabelReader::follow_derived_names(const Hierarchy& given) {
     tree_.labels.erase(std::exchange(tree_.names[known->second], given.nodes()[at(i)]));
   }
 
-  // A new name must not be that of a class which is kept elsewhere.
+  // A new name must not collide with a class that remains elsewhere in the tree.
   index_nodes();
   for (Node node = 1; node < tree_.size(); ++node) {
     if (nodes_.at(key_of(kTop, tree_.names[node])) != node) refuse_move(op_, tree_.names[node]);
@@ -326,7 +326,7 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
   NodeIds order(depths.size());
   std::iota(order.begin(), order.end(), 0);
   std::ranges::stable_sort(order, {}, [&](std::int32_t node) { return depths[at(node)]; });
-  // In a DAG, all children of a node may be below other parents. It is then added only by examples.
+  // In a DAG, a node's children may all be placed under other parents. Only examples then add it.
   std::vector<bool> has_leaf(depths.size());
   for (std::size_t i = order.size(); i-- > 0;) {
     const std::int32_t node = order[i], up = graph[node].up;
@@ -360,7 +360,7 @@ Node LabelReader::resolved(std::string_view cell, std::int64_t row) {
   NodeIds nodes;
   if (!find_invalid_utf8(label)) {
     nodes = cell.empty() ? nodes_at_path(h, levels_) : nodes_of_label(h, cell, separator_);
-    // As hierarchies are read: without empty levels, outer blanks and repeats that fill columns.
+    // Clean up as the hierarchy reader does: drop empty levels, outer spaces and padding repeats.
     std::vector<std::string> steps;
     for (const std::string_view level : levels_) steps.emplace_back(io::stripped(level));
     while (nodes.empty()) {
@@ -403,7 +403,7 @@ Node LabelReader::named(std::string_view cell, std::int64_t row) {
   return known->second;
 }
 
-// The default separator may have any spacing, unless the classifier has a class of that name.
+// Splits at '>' with any spacing around it, unless the classifier has a class of the unsplit name.
 Node LabelReader::descend(Node parent, std::string_view level) {
   for (std::size_t sign = find_level_sign(level);
        sign != std::string_view::npos && !nodes_.contains(key_of(parent, level));

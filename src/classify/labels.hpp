@@ -21,13 +21,13 @@ using Node = std::uint32_t;
 inline constexpr Node kTop = 0;
 inline constexpr std::uint32_t kDeepest = 255;
 
-/// By a node's name, its label, where it has one.
+/// Maps a node's name to its label, for the nodes that have one.
 using NodeLabels = std::map<std::string, std::string>;
 
-/// A path with labels in place of the names that have one.
+/// Returns the path with each name replaced by its label, where there is one.
 [[nodiscard]] std::vector<std::string> labelled_path(const NodeLabels& labels,
                                                      std::vector<std::string> path);
-/// "Saws (2)", or the name alone.
+/// Formats a node for messages: label and name, as in "Saws (2)", or the name alone.
 [[nodiscard]] std::string shown_node(const NodeLabels& labels, const std::string& name);
 
 /// The tree of classes. Nodes keep their indices while it grows, and parents come first.
@@ -36,18 +36,18 @@ struct LabelTree {
   std::vector<Node> parents{kTop};
   std::vector<std::uint32_t> depths{0};
   std::vector<std::uint8_t> is_class{0};  ///< kTop is the hidden class of texts without labels
-  bool by_name = false;                   ///< it came from a Hierarchy, so a name identifies a node
-  NodeLabels labels{};                    ///< of that hierarchy
-  /// That hierarchy, in which labels are resolved. Files of earlier releases lack it.
+  bool by_name = false;                   ///< built from a Hierarchy, so a name identifies a node
+  NodeLabels labels{};                    ///< the labels of the source hierarchy
+  /// The source hierarchy, in which labels are resolved. Files of earlier releases lack it.
   std::optional<Hierarchy> hierarchy{};
 
   [[nodiscard]] std::size_t size() const { return parents.size(); }
   [[nodiscard]] std::size_t classes() const;
   [[nodiscard]] bool has_class(Node node) const { return node < size() && is_class[node] != 0; }
   [[nodiscard]] std::vector<std::string> path(Node node) const;
-  /// The path of names or of labels for a cell, such that it is read back as this node.
+  /// Formats a node's path of names or labels as a cell that is read back as the same node.
   [[nodiscard]] std::string path_text(Node node, std::string_view separator, bool labelled) const;
-  /// The deepest node on both paths.
+  /// Returns the lowest common ancestor.
   [[nodiscard]] Node common(Node a, Node b) const;
 };
 
@@ -55,12 +55,12 @@ struct LabelTree {
 class LabelReader {
  public:
   LabelReader(const char* op, LabelTree& tree, std::string separator);
-  /// Returns the leaves, each with what it is called.
+  /// Adds the hierarchy's nodes, and returns the leaves with their display names.
   std::vector<std::pair<Node, std::string>> add(const Hierarchy& hierarchy);
-  /// Empty levels are left out: kTop for a label without any.
+  /// Returns the node of a label, skipping empty levels. A label without levels gives kTop.
   [[nodiscard]] Node node_of(std::span<const std::string_view> cells, std::int64_t row);
-  /// The nodes of cells that each hold a label or a list of labels, without those that are
-  /// ancestors of another. `between` separates the labels of a cell; empty: ';' or '|'.
+  /// Returns the nodes of cells that each hold a label or a list of labels, omitting ancestors of
+  /// other returned nodes. `between` separates a cell's labels; if empty, ';' or '|' does.
   [[nodiscard]] std::vector<Node> nodes_of(std::span<const std::string_view> cells,
                                            std::string_view between, std::int64_t row);
   /// Warns of labels that are spelled in two ways, of paths that were not split, of ids that may
@@ -85,10 +85,11 @@ class LabelReader {
   std::string separator_, key_;
   std::vector<std::string_view> levels_;
   std::unordered_map<std::string, Node> nodes_;
-  std::unordered_map<std::string, Node> resolved_;  // by the label as it is written
-  std::string id_and_label_, label_alone_;  // examples of labels that were read in these ways
+  std::unordered_map<std::string, Node> resolved_;  // keyed by the label as written
+  // Examples for a warning: a cell that is both an id and a label, and one that is only a label.
+  std::string id_and_label_, label_alone_;
   std::vector<std::string> retired_;     // classes that an update's hierarchy lacks, for messages
-  std::vector<std::string> relabelled_;  // likewise, those to which it gives another label
+  std::vector<std::string> relabelled_;  // classes that an update's hierarchy relabels
 };
 
 /// Maps the rows of the output layer to classes. The flat head has a row for each class, ordered so
@@ -112,12 +113,13 @@ struct Head {
 
   bool flat = true;
   std::vector<Choice> choices;
-  std::vector<Range> below;                        ///< by node; the tree head has none for a leaf
-  std::vector<std::uint32_t> stay_rows, way_rows;  ///< by node
-  std::size_t widest = 0;                          ///< the largest range in `below`
+  std::vector<Range> below;  ///< by node; the tree head has none for a leaf
+  /// By node: the row of the node's own class, and the row of the branch that leads to the node.
+  std::vector<std::uint32_t> stay_rows, way_rows;
+  std::size_t widest = 0;  ///< the largest range in `below`
 };
 
-/// Calls `f(range, row)` for each softmax of the tree head on the way to a class, last first.
+/// Calls `f(range, row)` for each softmax of the tree head on the path to a class, deepest first.
 template <class F>
 void each_fork(const LabelTree& tree, const Head& head, Node node, F&& f) {
   if (head.below[node].size > 1) f(head.below[node], head.stay_rows[node]);

@@ -91,7 +91,7 @@ struct Model {
   ClassPanels panels{};  ///< the flat head's outputs, packed
   float temperature = 1.0F;
   float damping = 0.0F;            ///< of the flat head's scores, see Kernels::damp
-  std::size_t calibrated_by = 0;   ///< the number of held-out texts in the calibration
+  std::size_t calibrated_by = 0;   ///< the number of held-out texts used for calibration
   double held_share = 0.0;         ///< the held-out fraction; an update holds out no more
   std::vector<Lot> learnt_lots{};  ///< hashes of trained texts, which an update must not hold out
   std::int64_t texts = 0;          ///< the number of training texts so far
@@ -105,7 +105,7 @@ struct Model {
   float least_evidence = 0.0F;  ///< below it, a text is off-topic; see Scorer::evidence
   bool reject_off_topic = true;
 
-  /// Sets what follows from the options alone.
+  /// Sets the members that depend only on the options.
   void configure(const PathClassifierOptions& options) {
     multilabel = options.multilabel;
     reject_off_topic = options.reject_off_topic;
@@ -113,7 +113,7 @@ struct Model {
     sentence_dim = options.encoder ? options.encoder->dim().value_or(0) : 0;
     dim = padded(static_cast<std::size_t>(encoder ? sentence_dim + 1 : options.dim));
   }
-  /// How many columns of text an item must have; an encoder joins any number.
+  /// Returns how many text columns an item must have. An encoder accepts any number and joins them.
   [[nodiscard]] std::size_t columns_for(const Item& item) const {
     return encoder ? item.cells.size() : vocabulary.columns();
   }
@@ -126,7 +126,7 @@ struct Model {
   }
 };
 
-/// Options as a model's file has them.
+/// Serialises the options as they are stored in a model file.
 [[nodiscard]] std::string options_text(const PathClassifierOptions& options);
 
 }  // namespace spiraltorch::classify

@@ -16,7 +16,7 @@ constexpr const char* kModelFormat = "spiraltorch.filing/1";
 constexpr const char* kSecondFormat = "spiraltorch.filing/2";
 // For models with an output row for texts without labels.
 constexpr const char* kThirdFormat = "spiraltorch.filing/3";
-// For models of long documents, which count repeated words less.
+// For models of long documents, which weight repeated words sublinearly.
 constexpr const char* kFourthFormat = "spiraltorch.filing/4";
 constexpr const char* kAModel = "what PathClassifier.save or `spiraltorch train` wrote";
 
@@ -140,7 +140,7 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
     m.least_evidence = facts.value("least_evidence", m.least_evidence);
     if (const Json* nodes = facts.find("hierarchy_nodes")) {
       m.tree.hierarchy = unpack_hierarchy(stored.file, nodes->get<std::vector<std::string>>(), {});
-      (void)m.tree.hierarchy->depths();  // refuses a cycle
+      (void)m.tree.hierarchy->depths();  // throws on a cycle
     }
   } catch (const InvalidArgument&) {
     stored.refuse("a damaged hierarchy");

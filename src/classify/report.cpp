@@ -24,7 +24,7 @@ std::string decimals(std::optional<double> value, int digits = 3) {
   return value ? fixed(*value, digits) : "-";
 }
 
-// A path's last name, with its parent's if the other path ends in the same name.
+// Returns a path's last name, with its parent's name if the other path ends in the same name.
 std::string short_name(const NodeLabels& labels, const std::vector<std::string>& path,
                        const std::vector<std::string>& other) {
   if (path.empty()) return {};
@@ -42,7 +42,7 @@ std::string counted(std::int64_t count, const char* one, const char* several) {
   return text(count, ' ', count == 1 ? one : several);
 }
 
-// What the metrics do not cover.
+// Describes what the metrics do not cover.
 std::string scope_of(const PathReport& r) {
   std::string out;
   if (r.untested_classes > 0) {

@@ -12,7 +12,8 @@ namespace spiraltorch::classify {
 namespace {
 
 constexpr std::size_t kMostTriedWords = 256;
-constexpr float kWeakEvidence = 2;  // times the least; below it, the known words are tried alone
+// A multiple of `least_evidence`. Below it, an item is also scored by its known words alone.
+constexpr float kWeakEvidence = 2;
 
 }  // namespace
 
@@ -74,8 +75,8 @@ void Scorer::take(std::span<const Item> items) {
   }
 }
 
-// Unknown n-grams shorten a text's vector. Sentence vectors have one length, so the largest logit
-// counts instead (Hendrycks et al. 2022). Numeric features always count as evidence.
+// Unknown n-grams shorten a text's vector. Sentence vectors all have the same length, so the
+// largest logit is used instead (Hendrycks et al. 2022). Numeric features always count as evidence.
 float Scorer::evidence_of(const Item& item, std::span<float> vector) {
   if (model_.vocabulary.features() > 0) return 1.0F;
   if (!model_.encoder) return ngram_evidence(item, vector);
@@ -84,9 +85,9 @@ float Scorer::evidence_of(const Item& item, std::span<float> vector) {
   return item.has_text() ? std::max(std::ranges::max(logits), 1e-3F) : 0.0F;
 }
 
-// Scales the vector as if all columns had such text. The evidence is its former length times only
-// the fourth root of that factor, or else an empty column would vouch for any text. If unknown
-// words have drowned the known ones, the vector is replaced by that of the known words alone.
+// Scales the vector as if all columns were filled. Returns its original length times only the
+// fourth root of that factor; otherwise an empty column would give any text enough evidence. If
+// unknown words mask the known ones, the vector of the known words alone replaces it.
 float Scorer::ngram_evidence(const Item& item, std::span<float> vector) {
   const std::vector<float>& weights = model_.vocabulary.column_weights;
   const float all = std::accumulate(weights.begin(), weights.end(), 0.0F);

@@ -25,8 +25,8 @@ struct NodeScore {
 
 inline constexpr std::size_t kMostLabels = 32;
 
-/// Of a multi-label model's `top` classes, those whose probability reaches the threshold and that
-/// are no ancestor of another such one.
+/// Returns those of a multi-label model's `top` classes that reach the threshold, except ancestors
+/// of other such classes.
 [[nodiscard]] std::vector<NodeScore> chosen_labels(const Model& model,
                                                    std::vector<NodeScore> likely, double threshold);
 
@@ -39,11 +39,11 @@ class Scorer {
   void take(std::span<const Item> items);
   [[nodiscard]] NodeScore best(std::size_t item);
   [[nodiscard]] std::vector<NodeScore> top(std::size_t item, std::size_t k);
-  /// The same with the softmax's shares, which in a multi-label model are no probabilities yet, and
-  /// may include that of kTop.
+  /// Like `top`, but returns raw softmax outputs. In a multi-label model these are not yet
+  /// probabilities, and may include kTop.
   [[nodiscard]] std::vector<NodeScore> shares(std::size_t item, std::size_t k);
-  /// How much a multi-label model recognises in an item: 0 for the empty text. A softmax cannot
-  /// show this, since its shares sum to 1 for any text.
+  /// Measures how much of an item a multi-label model recognises; 0 for an empty text. The softmax
+  /// cannot show this, because its outputs sum to 1 for any text.
   [[nodiscard]] float evidence(std::size_t item) const { return evidence_[item]; }
   /// The confidence of a class; 0 for a node that is not a class of the model.
   [[nodiscard]] float confidence(std::size_t item, Node node);

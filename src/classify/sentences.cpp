@@ -33,7 +33,7 @@ std::string sentence_of(const Item& item) {
   return out;
 }
 
-// Unit rows. Those of inner nodes without examples are shorter.
+// Returns the prototypes as rows of unit length, or shorter for inner nodes without examples.
 Tensor prototypes_of(const Model& model, const Corpus& corpus, const Tensor& sums) {
   Tensor out = sums.clone();
   semantic::normalize_rows(out);
@@ -86,7 +86,7 @@ Tensor settled(const Model& model, const Corpus& corpus, const Tensor& sums,
       pull = pull.add(ops::matmul(shares, texts, true));
     }
     const semantic::Rows rows(pull);
-    for (std::int64_t i = 0; i < pull.rows(); ++i) {  // a total weight below one text pulls less
+    for (std::int64_t i = 0; i < pull.rows(); ++i) {  // a total weight below 1 has less effect
       if (semantic::dot(rows[i], rows[i]) > 1) semantic::normalize(rows[i]);
     }
     prototypes = prototypes_of(model, corpus, sums.add(pull.scale(kUnlabelledWeight)));

@@ -12,15 +12,15 @@
 
 namespace spiraltorch::classify {
 
-/// The temperature of a classifier without examples, which nothing can calibrate.
+/// The temperature of a zero-shot classifier, which has no examples to calibrate on.
 inline constexpr float kZeroShotTemperature = 0.5F;
 
-/// The sentence vectors of the items, whose cells are joined.
+/// Returns the sentence vectors of the items. Each item's cells are joined into one text.
 [[nodiscard]] Tensor encode_items(const Model& model, std::span<const Item> items);
 /// Writes what the output layer reads: a constant for the bias, then the scaled sentence vector.
 void put_sentence(std::span<const float> sentence, std::span<float> vector);
 
-/// The same items with their sentence vectors, which are computed in batches.
+/// Wraps `next` so that each item carries its sentence vector. Encodes in batches.
 [[nodiscard]] Corpus::Next with_sentences(const Model& model, Corpus::Next next);
 
 /// Texts that describe the classes: the name, the name with its parent's, and the definition.

@@ -13,10 +13,10 @@ namespace {
 
 // Chosen on the sets of bench/bench_classify.py.
 constexpr float kOutputRate = 0.25F;    // relative to the input layer's rate
-constexpr float kSentenceRate = 0.75F;  // likewise, with an encoder
+constexpr float kSentenceRate = 0.75F;  // the relative rate with an encoder
 constexpr float kSoftFall = 3.0F;       // the soft target's decay from one level to the next
 constexpr std::uint32_t kMostRelatives = 400;
-// the tree head skips smaller gradients, relative to a uniform share
+// The tree head skips gradients below this fraction of the uniform probability.
 constexpr float kLeastGradient = 0.05F;
 constexpr float kLeastError = 1e-6F;  // smaller errors are rounding
 
@@ -79,8 +79,8 @@ void Stepper::step(std::span<const Record> batch, double left, double known, std
                   });
 }
 
-// New classes must learn what they are not. So a text of a known class counts at least with the
-// fraction of its error that is due to them.
+// New classes need negative examples. So the gradient of a known class's text is scaled by at least
+// the fraction of its error that the new classes cause.
 float Stepper::share_of(std::size_t text, Head::Range range, const float* scores,
                         std::uint32_t right) const {
   if (before_ == nullptr || !before_->tree.has_class(batch_[text].facts.label)) return 1.0F;

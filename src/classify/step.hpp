@@ -13,11 +13,11 @@
 
 namespace spiraltorch::classify {
 
-/// Whether `soft` gives any class a part of another's target.
+/// Whether `soft` spreads any class's target over other classes.
 [[nodiscard]] bool has_soft_targets(const Head& head);
 
-/// Trains on batches. First the threads divide the texts and only read the layers. Then they divide
-/// the rows, and each row takes its steps in the batch's order, so the result is deterministic for
+/// Trains on batches in two phases. First the threads split the texts, and only read the layers.
+/// Then they split the rows, and update each row in batch order, so the result is deterministic for
 /// any number of threads.
 class Stepper {
  public:
@@ -44,7 +44,7 @@ class Stepper {
     return static_cast<float>(batch_[text].facts.weight / mean_weight_);
   }
 
-  // The factor of a text's gradient, given the weighted probabilities of a range of rows.
+  // Returns the scale of a text's gradient, given the weighted probabilities of a range of rows.
   [[nodiscard]] float share_of(std::size_t text, Head::Range range, const float* scores,
                                std::uint32_t right) const;
   void look(std::size_t begin, std::size_t end, std::uint64_t seed);

@@ -46,8 +46,8 @@ ColumnList expanded(const ColumnList& patterns, const ColumnList& header,
   return out;
 }
 
-// Puts each trained column of `given` at its trained position; the others fill the rest in their
-// order. An empty list becomes the trained one.
+// Moves the columns of `given` that are in `trained` to their positions in `trained`. The other
+// columns fill the remaining positions in order. An empty `given` becomes `trained`.
 void match_inputs(const ColumnList& trained, ColumnList& given) {
   if (given.empty()) given = trained;
   if (given.size() != trained.size()) return;
@@ -65,8 +65,8 @@ void match_inputs(const ColumnList& trained, ColumnList& given) {
   for (std::size_t i = 0; i < open.size(); ++i) given[open[i]] = rest[i];
 }
 
-// Sorts the trained columns of `given` into their trained order. Labels may have more or fewer
-// levels than before.
+// Sorts the columns of `given` that are in `trained` into the order of `trained`. Labels may have
+// more or fewer levels than before.
 void match_levels(const ColumnList& trained, ColumnList& given) {
   ColumnList known = given;
   std::erase_if(known, [&](const std::string& name) { return !has_column(trained, name); });
@@ -77,8 +77,8 @@ void match_levels(const ColumnList& trained, ColumnList& given) {
   }
 }
 
-// The features with patterns such as "e*" expanded over `header`. A pattern skips the columns of
-// text, label and weight; if it covers the features of `model`, it selects exactly those.
+// Returns the feature columns, with patterns such as "e*" expanded over `header`. A pattern skips
+// the text, label and weight columns. If it covers the features of `model`, it selects only those.
 ColumnList expanded_features(const PathColumns& columns, const ColumnList& header,
                              const Model* model) {
   ColumnList excluded = columns.text;
@@ -94,7 +94,7 @@ ColumnList expanded_features(const PathColumns& columns, const ColumnList& heade
   return out;
 }
 
-// Empty rows above the header are no rows of the table.
+// Skips the empty rows above the header, which are not part of the table.
 bool next_with_value(io::Table& table) {
   while (table.next()) {
     if (table.has_value()) return true;
@@ -102,7 +102,7 @@ bool next_with_value(io::Table& table) {
   return false;
 }
 
-// How a file's text begins, also if it is compressed or in another encoding.
+// Returns the start of a file's text, decompressed and decoded if necessary.
 std::string first_text(const char* op, io::Lookahead& file, const PathColumns& columns) {
   auto beginning = std::make_unique<io::TextBytes>(file.ahead(4 * io::kPiece));
   try {
@@ -114,7 +114,7 @@ std::string first_text(const char* op, io::Lookahead& file, const PathColumns& c
   }
 }
 
-// Whether it is an archive or a workbook, compressed or not.
+// Whether the file is an archive or a workbook, compressed or not.
 bool has_parts(const char* op, io::Lookahead& file) {
   auto beginning = std::make_unique<io::TextBytes>(file.ahead(4 * io::kPiece));
   try {
@@ -125,8 +125,7 @@ bool has_parts(const char* op, io::Lookahead& file) {
   }
 }
 
-// Whether a file is a single column of texts under its title, even if spaces or commas split it
-// evenly.
+// Whether a file is one column of texts with a header, even if spaces or commas split it evenly.
 bool is_one_column(std::string_view head, const std::vector<std::string>& texts) {
   if (head.starts_with(io::kByteOrderMark)) head.remove_prefix(io::kByteOrderMark.size());
   const std::string_view title = io::trimmed(head.substr(0, head.find_first_of("\r\n")));
@@ -274,7 +273,7 @@ std::vector<std::size_t> TableReader::places_of(const char* what,
   std::vector<std::size_t> out;
   out.reserve(wanted.size());
   for (const std::string& name : wanted) {
-    // a JSON key may still appear
+    // A JSON key may still appear in a later record.
     const bool to_come = !must_exist && !io::has_titles(names(), {&name, 1});
     out.push_back(to_come ? names().size() : lookup.find(what, name));
   }

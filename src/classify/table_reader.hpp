@@ -16,8 +16,8 @@ namespace spiraltorch::classify {
 /// Reads the records of a table with a header as examples.
 class TableReader {
  public:
-  /// How many labels a row has. The columns that `model` was trained on are the default, in its
-  /// order.
+  /// How many labels a row has. The columns default to those that `model` was trained on, in the
+  /// same order.
   enum class Labels : std::uint8_t { none, one, several };
   TableReader(const char* op, const std::string& path, PathColumns columns, const Model* model,
               Labels labels);
@@ -54,7 +54,7 @@ class TableReader {
   std::vector<std::string> header_, patterns_;
   std::vector<std::size_t> texts_, labels_, features_, weights_;
   std::size_t known_names_ = 0;
-  std::int64_t records_ = 0, last_line_ = 0, blank_lines_ = 0;  // so far, with the header
+  std::int64_t records_ = 0, last_line_ = 0, blank_lines_ = 0;  // so far, including the header
   std::int64_t dropped_rows_ = 0, rulings_ = 0;
   bool is_ahead_ = false;  // the current record has not been returned yet
   bool is_empty_row_ = false;

@@ -11,7 +11,7 @@
 
 namespace spiraltorch::classify {
 
-/// A row as a user gives it.
+/// One input row, as the user supplied it.
 struct Example {
   Item item{};
   std::vector<std::string_view> label{};
@@ -22,9 +22,9 @@ struct Task {
   const char* op;
   const PathClassifierOptions& options;
   const PathFitOptions& fit;
-  const Model* before;                       ///< what is updated or evaluated
+  const Model* before;                       ///< the model that is updated or evaluated
   std::function<bool(Example&)> next;        ///< false at the end
-  std::vector<std::string> label_columns{};  ///< their names, if they have any
+  std::vector<std::string> label_columns{};  ///< the column names, if there are any
 };
 
 /// The upper bound of options that count something.

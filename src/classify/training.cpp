@@ -28,18 +28,20 @@ namespace spiraltorch::classify {
 namespace {
 
 constexpr std::size_t kMostFlatClasses = 5000;
-constexpr std::size_t kFewTexts = 20000;      // below it, more than 5 % are held out
-constexpr std::size_t kCarefulTexts = 20000;  // with which an update of the tree head begins
-// Texts with more words are documents, of which a pass reads about half this many. Tuned on
-// Ohsumed.
+constexpr std::size_t kFewTexts = 20000;  // smaller corpora hold out more than 5%
+// An update of the tree head uses the smallest batches for this many texts.
+constexpr std::size_t kCarefulTexts = 20000;
+// Texts with more words than kDocumentWords are documents. Dropout leaves about half that many
+// words of a document in each pass. Tuned on Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
-// Of the known classes in an update. Tuned on the sets of bench/bench_update.py.
+// The minimum epochs and weight of known classes in an update. Tuned on the data sets of
+// bench/bench_update.py.
 constexpr double kLeastKnownEpochs = 3, kLeastKnownWeight = 0.1;
 // The weight of the largest softmax value in uncalibrated label odds. With 0, the best labels of
 // all texts would be equally confident.
 constexpr float kUncalibratedSlope = 0.25F;
 
-// An update holds out no text that was learnt before.
+// An update never holds out a text that the model was already trained on.
 void hold_out(const Task& task, Corpus& corpus, Model& model) {
   const auto all = static_cast<double>(corpus.size());
   const double wanted =
@@ -109,8 +111,8 @@ Layers first_layers(const Task& task, const Model& model) {
   return out;
 }
 
-// Small sets get more epochs, for some hundred steps in all. So does the tree head, whose lowest
-// nodes see few texts. A multi-label text counts once per label.
+// Small data sets get more epochs, to reach a few hundred steps in total. So does the tree head,
+// whose lowest nodes get few texts. A multi-label text counts once per label.
 std::size_t epochs_for(const Task& task, const Head& head, std::size_t texts) {
   if (task.options.epochs) return static_cast<std::size_t>(*task.options.epochs);
   const std::size_t least = !head.flat                                         ? 15
@@ -143,8 +145,8 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   const PathClassifierOptions options = adapted_options(task, model, corpus);
   const std::size_t texts = corpus.size() - corpus.held();
 
-  // An update lacks the former texts, which a few new ones must not displace. So texts of known
-  // classes get the fraction of the epochs and of the weight that the update has among all texts.
+  // An update lacks the earlier texts, and a few new ones must not override them. So for known
+  // classes, epochs and weight are scaled by the update's fraction of all texts.
   const auto epochs = static_cast<double>(options.epochs.value_or(1));
   const double share = static_cast<double>(texts) / static_cast<double>(model.texts);
   const double known_epochs = std::min(epochs, std::max(kLeastKnownEpochs, share * epochs));
@@ -155,9 +157,9 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   LongCall call(task.op, static_cast<std::int64_t>(resumed), static_cast<std::int64_t>(all));
   Stepper stepper(model, task.before, options, corpus, layers);
 
-  // The tree head takes a step for each text of a batch, all by gradients from before the batch.
-  // The many equal errors on a new class would push a trained class aside, so an update begins
-  // with the smallest batches.
+  // The tree head takes one step per text, with gradients computed before the batch. Many equal
+  // errors on a new class would displace a trained class, so an update starts with the smallest
+  // batches.
   const std::size_t careful = task.before != nullptr && !model.head.flat ? kCarefulTexts : 0;
   std::size_t looks = resumed / texts * texts;
   bool is_whole = true;
@@ -258,7 +260,7 @@ void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) 
 
 // Trains again with the held-out texts, from the vocabulary as it was before the first training.
 void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model& model) {
-  // N-grams get as many epochs as before, which the calibration has seen.
+  // N-gram models train for as many epochs as before, so that the calibration stays valid.
   const auto options = model.encoder ? task.options : adapted_options(task, model, corpus);
   model.texts += static_cast<std::int64_t>(corpus.held());
   corpus.hold_out(0.0, model.learnt_lots);

@@ -18,7 +18,7 @@ inline constexpr std::size_t kLongestText = 65536;
 using Key = std::uint32_t;
 using Keys = std::vector<Key>;
 
-/// A hash of two numbers; with a counter as the second, random numbers.
+/// Hashes two numbers. With a counter as `b`, it serves as a random number generator.
 [[nodiscard]] constexpr std::uint64_t hashed(std::uint64_t a, std::uint64_t b) {
   return zspace::mixed(zspace::mixed(a + zspace::kBasis) + b);
 }
@@ -47,7 +47,7 @@ class Words {
     std::size_t begin, end;
     std::uint64_t hash;
   };
-  std::vector<std::uint32_t> letters_;  // with a blank before and behind each word
+  std::vector<std::uint32_t> letters_;  // with a space before and after each word
   std::vector<Word> words_;
   std::uint64_t basis_ = 0;
 };

@@ -18,7 +18,7 @@
 #include "system/file.hpp"
 #include "system/process.hpp"
 
-// `spiraltorch learn` and `spiraltorch predict`: texts find their place in a taxonomy.
+// `spiraltorch train` and `spiraltorch predict`: hierarchical text classification.
 namespace spiraltorch::command {
 namespace {
 
@@ -112,7 +112,7 @@ int learn_table(LearnArguments& a) {
     return classifier.fit({}, {}, a.fit);
   }();
   {
-    const NoInterrupt whole;  // the checkpoint is gone
+    const NoInterrupt whole;  // the checkpoint is already deleted
     classifier.save(a.out);
   }
   for (const std::string& path : a.reports) report.save(path);
@@ -124,7 +124,7 @@ int learn_table(LearnArguments& a) {
   return kDone;
 }
 
-// An argument that names no file and does not look like a file's name.
+// Whether an argument is a text: it is not an existing file and does not look like a file name.
 bool is_text(const std::string& argument) {
   const bool is_path =
       argument.find_first_of("/\\") != argument.npos && argument.find(' ') == argument.npos;
@@ -134,7 +134,7 @@ bool is_text(const std::string& argument) {
 
 PathClassifier load_classifier(const std::string& path, const EncoderChoice& encoder) {
   if (encoder.model) return PathClassifier::load(path, false, encoder.open());
-  // The encoder that the file names opens on the default device.
+  // An encoder that is recorded in the file is opened on the default device.
   const DeviceScope scope(resolve_device("--device", encoder.device.value_or("cpu")));
   PathClassifier out = PathClassifier::load(path);
   if (encoder.device && !out.options().encoder) {

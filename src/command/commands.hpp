@@ -26,7 +26,7 @@ void add_serve(Parser& parser);       // serve
 void add_system(Parser& parser);      // wordnet, devices, tune
 void add_completion(Parser& parser);  // completion
 
-/// Whether a file is a saved text classifier; and the command `eval` for one.
+/// Tests whether a file is a saved text classifier, and runs `eval` on such a file.
 [[nodiscard]] bool is_classifier(const std::string& path);
 int eval_classifier(const std::string& model, const std::string& table, const PathColumns& columns,
                     const EncoderChoice& encoder, bool json);
@@ -40,7 +40,7 @@ inline void add_commands(Parser& parser) {
   }
 }
 
-/// Lets the warnings that were printed be printed again.
+/// Clears the record of printed warnings, so that they can be printed again.
 void forget_warnings();
 
 /// A completion of the word that is being typed, with its description.
@@ -54,7 +54,7 @@ struct Candidate {
 [[nodiscard]] std::vector<Candidate> complete(const CLI::App& program,
                                               const std::vector<std::string>& words);
 
-/// Prints them as lines "text<tab>description", for the scripts in completion/.
+/// Prints the completions as lines "text<tab>description", for the scripts in completion/.
 void print_candidates(const CLI::App& program, const std::vector<std::string>& words);
 
 }  // namespace spiraltorch::command

@@ -10,7 +10,7 @@
 #include "command/output.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Tab completion: what may follow is told by the same data as the help.
+// Tab completion, driven by the same option definitions as the help.
 namespace spiraltorch::command {
 namespace {
 
@@ -43,7 +43,7 @@ std::vector<Candidate> option_names(const CLI::App& command, const std::string& 
   return out;
 }
 
-// Names that begin so, and labels.
+// Returns the node names and labels that start with `word`.
 std::vector<Candidate> nodes(std::string embedding, const std::string& word) {
   std::vector<Candidate> out;
   const char* home = std::getenv("HOME");  // shells complete words as they were typed
@@ -61,8 +61,7 @@ std::vector<Candidate> nodes(std::string embedding, const std::string& word) {
   return out;
 }
 
-// Words before the one that is typed: the positional arguments, and the option that waits for a
-// value.
+// The state before the current word: the positional arguments, and any option that needs a value.
 struct Before {
   std::vector<std::string> positionals{};
   const CLI::Option* open = nullptr;

@@ -11,7 +11,7 @@
 #include "hierarchy/write/formats.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// `spiraltorch convert`: a hierarchy in another form.
+// `spiraltorch convert`: writes a hierarchy in another format.
 namespace spiraltorch::command {
 namespace {
 
@@ -32,7 +32,7 @@ int convert(const ConvertArguments& a) {
     throw Usage("--json cannot be used when the hierarchy is written to standard output");
   if (piped && !a.to)
     throw Usage(text("--to is required for standard output: choose one of ", kForms));
-  write::check_options(a.out, a.to, a.options);  // before the work, not after it
+  write::check_options(a.out, a.to, a.options);  // fail before the work starts
   const Hierarchy hierarchy = read_hierarchy(a.in, a.reading);
   if (piped) {
     write::prepare_content(hierarchy, a.out, a.to, a.options)(print);

@@ -18,7 +18,7 @@ namespace spiraltorch::command {
 namespace {
 
 using Coordinates = std::vector<double>;
-constexpr std::int64_t kSide = 170;  // a product of this size goes to the vendor's BLAS
+constexpr std::int64_t kSide = 170;  // large enough for a product to use the vendor's BLAS
 
 double inner_product(const Coordinates& a, const Coordinates& b) {
   return std::inner_product(a.begin(), a.end(), b.begin(), 0.0);
@@ -75,7 +75,7 @@ const Formula kFormulas[] = {
 
 // The largest error of an element, relative to the largest element; NaN if one is NaN.
 double error_of(const Formula& formula, DeviceId device) {
-  const Tensor x = Tensor::randn(kSide, kSide, 1).scale(0.04);  // rows of a length near 0.5
+  const Tensor x = Tensor::randn(kSide, kSide, 1).scale(0.04);  // rows with a norm near 0.5
   std::vector<Coordinates> rows;
   for (const auto& row : x.tolist()) rows.emplace_back(row.begin(), row.end());
   const auto found = formula.run(x.to(device)).tolist();

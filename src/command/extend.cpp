@@ -11,7 +11,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 
-// `spiraltorch extend`: an embedding follows its hierarchy.
+// `spiraltorch extend`: updates an embedding after its hierarchy has changed.
 namespace spiraltorch::command {
 namespace {
 
@@ -26,7 +26,7 @@ struct ExtendArguments {
   Reading reading{};
 };
 
-// Tells the embedding which ancestors its nodes had, in place of its own hierarchy.
+// Replaces the embedding's record of its nodes' ancestors with the hierarchy of --before.
 void remind(HierarchyEmbedding& embedding, const ExtendArguments& a) {
   const Hierarchy before = read_hierarchy(a.before, a.reading);
   embedding = embedding.without_hierarchy();
@@ -36,7 +36,7 @@ void remind(HierarchyEmbedding& embedding, const ExtendArguments& a) {
                      other.removed.size(), " missing ones, expected that of the embedding"));
 }
 
-// The wrong file, or one with the new rows alone, would replace what was trained.
+// Guards against a wrong file, or one with only the new rows, which would discard trained nodes.
 void check_removal(const ExtendArguments& a, std::int64_t removed, std::int64_t before) {
   if (a.allow_removal || 2 * removed <= before) return;
   const bool in_place = a.out.empty() || is_same_file(a.out, a.embedding);

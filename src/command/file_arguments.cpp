@@ -18,15 +18,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Other programs go by these. A name without one of them promises no format.
+// Extensions from which other programs infer a format. Any other extension implies none.
 constexpr std::string_view kKnownExtensions =
     ".csv .tsv .tab .txt .json .jsonl .ndjson .xml .yaml .yml .md .html .htm .svg .png .jpg .jpeg "
     ".pdf .npy .npz .safetensors .parquet .arrow .feather .xls .xlsx .ods .dot .gv .graphml .gexf "
     ".nwk .newick .obo .owl .ttl .noun .gz .zst .xz .bz2 .zip .tar";
 
-// Where a file is or would be made: a link may lead to one that is not there yet.
+// Returns where a file is or would be created. A link may point to a file that does not exist yet.
 fs::path destination_of(fs::path path) {
-  constexpr int kMostLinks = 40;  // Linux follows as many
+  constexpr int kMostLinks = 40;  // the limit on Linux
   std::error_code unknown;
   for (int i = 0; i < kMostLinks && fs::is_symlink(path, unknown); ++i) {
     path = path.parent_path() / fs::read_symlink(path, unknown);
@@ -41,12 +41,12 @@ bool is_same_output(const std::string& one, const std::string& other) {
          (is_same_file(one, other) || destination_of(a) == destination_of(b));
 }
 
-// Pages and embeddings may lie in a folder of tables: they are not read with it.
+// HTML pages and embeddings in a folder of tables are not read as part of that folder.
 bool may_be_table(const std::string& path) {
   return !extension_of(path).empty() && !has_extension(path, ".html .htm") && !is_embedding(path);
 }
 
-// Whether reading `input` reads that file. Of a folder the `part` is read, else its tables.
+// Whether reading `input` reads `file`. For a folder, `part` is read if given, else all its tables.
 bool reads_file(const std::string& input, const CLI::Option* part, const std::string& file) {
   const fs::path path = system::path_of(input == "-" ? "/dev/stdin" : input);
   const auto is_it = [&](const fs::path& p) { return is_same_file(file, system::text_of(p)); };

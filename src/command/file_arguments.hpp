@@ -12,26 +12,26 @@ namespace spiraltorch::command {
 
 inline constexpr std::string_view kSafetensors = ".safetensors";
 
-/// Which arguments name files, and what their command does with them. The parser checks them before
-/// any command runs, so that none replaces a file that it reads.
+/// Records which arguments name files, and how their command uses them. The parser checks them
+/// before a command runs, so that no command overwrites a file that it reads.
 class FileArguments {
  public:
   /// A file or a folder that is read; "-" is standard input.
   CLI::Option* input(CLI::Option* option) { return add(option, {Use::input}); }
   /// Several inputs, separated by commas.
   CLI::Option* inputs(CLI::Option* option) { return add(option, {Use::input, true}); }
-  /// An input that the command is there to update: its `output` may be the same file.
+  /// An input that the command updates, so its `output` may be the same file.
   CLI::Option* updated(CLI::Option* option) { return add(option, {Use::updated}); }
-  /// The command's result. `extensions` (".html .htm") are those of its format, and one of another
-  /// format is refused. Without any the command selects the format itself.
+  /// The command's result. `extensions` (".html .htm") lists the extensions of its format; those of
+  /// other formats are rejected. If it is empty, the command selects the format itself.
   CLI::Option* output(CLI::Option* option, std::string_view extensions = {}) {
     return add(option, {Use::output, false, extensions});
   }
-  /// The same for a command that writes to standard output for "-".
+  /// The result of a command that writes to standard output for "-".
   CLI::Option* piped_output(CLI::Option* option) {
     return add(option, {Use::output, false, {}, true});
   }
-  /// A further file that is written, or several with commas between them.
+  /// An additional output file, or several separated by commas.
   CLI::Option* side_output(CLI::Option* option, std::string_view extensions, bool several = false) {
     return add(option, {Use::side_output, several, extensions});
   }
@@ -63,11 +63,11 @@ class FileArguments {
   std::map<const CLI::Option*, Role> roles_;
 };
 
-/// The last extension of a path in small letters, ".csv"; empty if it has none.
+/// Returns the last extension of a path in lower case, such as ".csv", or "" if it has none.
 [[nodiscard]] std::string extension_of(const std::string& path);
 /// Whether the path has one of the space-separated extensions, such as ".html .htm".
 [[nodiscard]] bool has_extension(const std::string& path, std::string_view extensions);
-/// A Failure if the path has the extension of a known format that is none of these.
+/// Throws Failure if the path has a known format's extension that is not among `extensions`.
 void check_extension(std::string_view argument, const std::string& path,
                      std::string_view extensions);
 

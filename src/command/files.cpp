@@ -14,7 +14,7 @@
 namespace spiraltorch::command {
 namespace {
 
-// What cannot be looked at is neither: reading or writing says why.
+// An inaccessible path is neither a file nor a folder. The later read or write reports the error.
 bool is_file(const std::string& path) {
   std::error_code unknown;
   return std::filesystem::is_regular_file(system::path_of(path), unknown);

@@ -18,17 +18,17 @@ using io::first_bytes;
 /// Whether the file's first bytes are those of safetensors.
 [[nodiscard]] bool is_embedding(const std::string& path);
 [[nodiscard]] HierarchyEmbedding load(const std::string& path);
-/// The same without the warning that it is unfinished.
+/// Loads an embedding without warning that its training is unfinished.
 [[nodiscard]] HierarchyEmbedding load_silently(const std::string& path);
-/// The save options for updating the file that `loaded` came from: the search index and the
-/// hierarchy are stored if the file has them. `hierarchy` overrides the latter.
+/// Returns the save options for updating the file that `loaded` came from. The search index and the
+/// hierarchy are stored if the file has them; `hierarchy` overrides this for the hierarchy.
 [[nodiscard]] EmbeddingSaveOptions updated_parts(const std::string& path,
                                                  const HierarchyEmbedding& loaded,
                                                  std::optional<bool> hierarchy);
 
 /// Refuses a path that cannot be written, so that a command fails before its work.
 void check_out(const std::string& path);
-/// Whether two paths lead to one regular file, by links and other spellings too.
+/// Whether two paths refer to the same regular file, even through links or different spellings.
 [[nodiscard]] bool is_same_file(const std::string& a, const std::string& b);
 /// The absolute path, without resolving links.
 [[nodiscard]] std::string absolute(const std::string& path);

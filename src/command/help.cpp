@@ -9,16 +9,16 @@
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 
-// The text of --help, in the form of Python's argparse, which programs read: "positional
-// arguments:" and groups of options, two blanks before a name, what is required named in the usage
-// line.
+// The text of --help. It follows the layout of Python's argparse, which other programs parse:
+// "positional arguments:" and option groups, names indented by two spaces, and the required
+// arguments in the usage line.
 namespace spiraltorch::command {
 namespace {
 
 constexpr std::size_t kColumn = 26;  // where explanations begin
 
-// Words in lines of at most `width`; all but the first begin after `indent` blanks, `at` is where
-// the first begins.
+// Wraps words into lines of at most `width`. The first line starts at column `at`, and the others
+// are indented by `indent` spaces.
 std::string wrapped(std::string_view words, std::size_t width, std::size_t indent, std::size_t at) {
   std::string out;
   bool begins = true;

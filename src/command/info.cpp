@@ -18,7 +18,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/command/run.hpp"
 
-// `spiraltorch info` and `file_info`: what a file is.
+// `spiraltorch info` and `file_info`: identify and describe a file.
 namespace spiraltorch::command {
 namespace {
 
@@ -93,10 +93,10 @@ Json table_facts(const std::string& path, const ReadOptions& reading) {
           {"header", layout.titles}};
 }
 
-// Our other outputs, which the reader of hierarchies might take for one.
+// Recognises the library's other output files, which the hierarchy reader might misread.
 std::string_view kind_of_output(std::string_view start) {
   constexpr std::string_view kMarks[][3]{
-      // the first bytes, a text soon after them, and the kind
+      // Each entry has the first bytes, a string that follows soon after, and the file's kind.
       {"<!DOCTYPE html", "content=\"SpiralTorch\"", "interactive view"},
       {"<!DOCTYPE html", "", "HTML page"},
       {"<svg xmlns", "", "SVG image"},

@@ -14,20 +14,20 @@ namespace spiraltorch::command {
 namespace {
 
 std::atomic<int> graceful_scopes{0};
-std::atomic<int> noted{0};         // how often Ctrl-C came within such a scope
-thread_local int answered = 0;     // of these, before the command of this thread began
-std::atomic<bool> ignored{false};  // as a job in the background has it
+std::atomic<int> noted{0};         // the number of Ctrl-C presses within graceful scopes
+thread_local int answered = 0;     // the value of `noted` when this thread's command began
+std::atomic<bool> ignored{false};  // SIGINT is ignored, as in a background job
 std::atomic<bool> unsaved{false};
-thread_local const std::function<bool()>* is_ready = nullptr;  // of an InterruptedWhen
-thread_local bool ended_unsaved = false;  // the command of this thread, as its stack unwound
+thread_local const std::function<bool()>* is_ready = nullptr;  // set by InterruptedWhen
+thread_local bool ended_unsaved = false;  // this thread's command unwound without saving
 static_assert(std::atomic<int>::is_always_lock_free && std::atomic<bool>::is_always_lock_free);
 
-// Commands that run at the same time.
+// Guards `running`, the number of concurrent commands.
 std::mutex mutex;
 int running = 0;
 
-// What the process did on signals before the first of them. Never destroyed, and made at the first
-// use: static objects may run commands.
+// The signal handlers from before the first running command. They are created on first use and
+// never destroyed, because static objects may run commands.
 struct Taken {
   system::Signal ctrl_c{system::Signal::Kind::interrupt};
   system::Signal broken_pipe{system::Signal::Kind::broken_pipe};

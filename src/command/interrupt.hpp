@@ -51,7 +51,7 @@ class Unsaved : NonCopyable {
 [[nodiscard]] bool is_interrupted() noexcept;
 /// Throws Interrupted if `is_interrupted`.
 void check_interrupt();
-/// The last message of a command that Ctrl-C has ended.
+/// Returns the final message of a command that Ctrl-C has ended.
 [[nodiscard]] std::string_view interruption() noexcept;
 
 }  // namespace spiraltorch::command

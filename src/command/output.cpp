@@ -17,12 +17,12 @@
 namespace spiraltorch::command {
 namespace {
 
-// Writes all of it; 0, or the error.
+// Writes the whole text. Returns 0, or the error number.
 int write_all(int descriptor, std::string_view text) {
   while (!text.empty()) {
     const std::int64_t written = system::write(descriptor, text.data(), text.size());
     if (written < 0 && errno == EINTR) continue;
-    if (written < 0 && errno == EAGAIN) {  // others made it non-blocking
+    if (written < 0 && errno == EAGAIN) {  // another process made it non-blocking
       while (!system::is_ready(descriptor, system::Ready::to_write)) {
       }
       continue;
@@ -35,7 +35,8 @@ int write_all(int descriptor, std::string_view text) {
 
 thread_local bool quiet_here = false;
 thread_local bool output_taken_here = false;
-std::mutex silences;  // two at once would each take the other's nowhere for what was before
+// Serialises `Silence`: a second one would save the null device as the stream to restore.
+std::mutex silences;
 
 }  // namespace
 
@@ -46,7 +47,7 @@ void print(std::string_view text) {
   }
   const int error = write_all(system::kOutput, text);
   if (error == EPIPE) throw ReaderGone();
-  if (error != 0 && error != EBADF) {  // closed, as by >&-: nobody wants it
+  if (error != 0 && error != EBADF) {  // EBADF: closed on purpose, as by >&-
     throw Failure(spiraltorch::text("standard output: got '", std::strerror(error),
                                     "', expected that it can be written"));
   }
@@ -114,7 +115,7 @@ Silence::~Silence() {
 
 void print_json(const Json& value) {
   std::string line = value.dump({.spaced = true, .repair = true});
-  // JSON escapes control characters up to U+001F; terminals obey U+0080 to U+009F as well.
+  // JSON escapes control characters up to U+001F, but terminals also interpret U+0080 to U+009F.
   constexpr char kLead = '\xC2';
   for (std::size_t at = line.find(kLead); at != std::string::npos; at = line.find(kLead, at + 1)) {
     const auto code = static_cast<unsigned char>(line[at + 1]);

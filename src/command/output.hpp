@@ -14,22 +14,22 @@
 
 namespace spiraltorch::command {
 
-/// Writes to standard output; ReaderGone, or a Failure where it cannot be written.
+/// Writes to standard output. Throws ReaderGone if the pipe is closed, and Failure on other errors.
 void print(std::string_view text);
 /// Writes to standard error; false if its pipe is closed.
 bool alert(std::string_view text);
-/// The same for progress and status lines, which --quiet leaves out.
+/// Like `alert`, for progress and status lines, which --quiet suppresses.
 bool note(std::string_view text);
 
-/// While it lives, this thread's notes are left out if `is_quiet`. If `is_output_taken`, a file
-/// is written to standard output, and `print` writes to standard error instead.
+/// While it exists, this thread's notes are suppressed if `is_quiet`. `is_output_taken` means that
+/// a file is written to standard output, so `print` writes to standard error instead.
 class Quiet : NonCopyable {
  public:
   explicit Quiet(bool is_quiet, bool is_output_taken = false);
   ~Quiet();
 };
 
-/// One line "spiraltorch: …" on standard error, whatever the message holds.
+/// Prints "spiraltorch: …" on standard error, as one line whatever the message contains.
 void complain(std::string_view message);
 
 /// Formats a number with this many significant digits: "0.0031415".
@@ -38,10 +38,10 @@ void complain(std::string_view message);
 [[nodiscard]] std::string right(std::string_view text, std::size_t width);
 [[nodiscard]] std::string left(std::string_view text, std::size_t width);
 
-/// The line width: COLUMNS, else that of the terminal on this file descriptor; 0 without one.
+/// Returns the line width: COLUMNS if set, else the width of the descriptor's terminal, else 0.
 [[nodiscard]] std::size_t line_width(int descriptor);
 
-/// While it lives, what libraries write to standard error is dropped.
+/// While it exists, output that libraries write to standard error is discarded.
 class Silence : NonCopyable {
  public:
   Silence();

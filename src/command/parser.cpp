@@ -18,15 +18,16 @@
 namespace spiraltorch::command {
 namespace {
 
-// "-x" and "--word"; no negative number, no lone dash, no sentence that happens to begin with one.
+// True for "-x" and "--word". False for a negative number, a lone dash, or a sentence that starts
+// with a dash.
 bool is_option(const std::string& word) {
   if (word.size() < 2 || word[0] != '-') return false;
   if (is_digit(word[1]) || (word[1] == '.' && word.size() > 2 && is_digit(word[2]))) return false;
   return word.substr(0, word.find('=')).find(' ') == std::string::npos;
 }
 
-// Whether the argument after --encoder is its value: a folder, "multilingual", or "owner/name"
-// that is no file.
+// Whether the argument after --encoder is its value: a folder, "multilingual", or an "owner/name"
+// that is not a file.
 bool names_a_model(const std::string& word) {
   if (word == "multilingual") return true;
   std::error_code error;
@@ -51,12 +52,13 @@ std::string_view former_name_of(std::string_view name) {
   return {};
 }
 
-// Options came in four rounds: what a shortened form meant before a round, it means after it.
+// Returns in which of four rounds an option was added. An abbreviation resolves to the earliest
+// round, so that newer options never change its meaning.
 std::size_t round_of(const CLI::Option& option, std::string_view name) {
   constexpr std::string_view kThird = "--distances --goal --lengths --only-parents";
   constexpr std::string_view kFourth =
       "--infer --pairs --compare --hierarchy --method --no-hierarchy --quiet --threshold";
-  const bool is_released = name == "--hierarchy" && !is_flag(option);  // the classifier's
+  const bool is_released = name == "--hierarchy" && !is_flag(option);  // the classifier's option
   constexpr std::string_view kClassifiers = "--label-separator --lines --multilabel";
   const bool is_new = io::is_listed(kClassifiers, name) || option.get_group() == kEncoding ||
                       option.get_group() == kClassifying;
@@ -66,7 +68,7 @@ std::size_t round_of(const CLI::Option& option, std::string_view name) {
   return group == kReading || group == kShown || name == "--report" ? 1 : 0;
 }
 
-// The option of this name, or the only one of the earliest round that begins so.
+// Finds an option by its full name, or by a prefix that is unique in the earliest matching round.
 Found find_option(const CLI::App& command, const std::string& name) {
   std::array<std::vector<Found>, 4> rounds;
   std::vector<std::string> known;
@@ -120,7 +122,7 @@ void spell_option(const CLI::App& command, const std::vector<std::string>& argum
   }
 }
 
-// The last value of an option counts. Other programs collect the values of a repeated list.
+// Warns of a repeated list option: only its last value is used, whereas other programs collect all.
 void warn_of_repeated_lists(const CLI::App& command) {
   for (const CLI::Option* option : command.get_options()) {
     const std::string name = option->get_name(), value = option->get_type_name();
@@ -155,7 +157,7 @@ std::vector<std::string> listed_values(const CLI::Option& option) {
   if (all) value = value.substr(1, value.size() - 2);
   if (!all && value.find(between) == std::string::npos) return {};
   std::vector<std::string> out = split_at(value, between);
-  std::erase(out, "N");  // any number
+  std::erase(out, "N");  // "N" is a placeholder for any number
   return out;
 }
 

@@ -27,7 +27,7 @@ class Parser {
  public:
   Parser();
 
-  /// A new command; `run` gives its exit code. `examples` are lines of arguments.
+  /// Adds a command. `run` returns its exit code, and `examples` holds lines of arguments.
   CLI::App& add(const std::string& name, const std::string& summary,
                 const std::vector<std::string>& examples, std::function<int()> run);
 
@@ -36,10 +36,10 @@ class Parser {
   /// Parses the arguments and runs the command. Throws Usage if they are invalid.
   int run(const std::vector<std::string>& arguments);
 
-  /// Every argument that names a file is entered here.
+  /// The registry of all arguments that name files.
   [[nodiscard]] FileArguments& files() { return files_; }
   [[nodiscard]] const CLI::App& program() const { return program_; }
-  /// The command that was named, for a pointer to its help.
+  /// The name of the selected command, so that errors can refer to its help.
   [[nodiscard]] const std::string& command() const { return command_; }
   /// The positional arguments as typed. CLI11 splits "[a,b]" where it expects several values.
   [[nodiscard]] const std::vector<std::string>& positionals() const { return positionals_; }
@@ -52,8 +52,8 @@ class Parser {
   std::vector<std::string> positionals_;
 };
 
-/// Adds an option or a positional argument whose text `read` turns into a value. `value` is its
-/// name in the help: "N", or what it can be: "{tree,uniform}" are all, "cpu|wgpu" some.
+/// Adds an option or a positional argument, whose text is parsed by `read`. `value` is its
+/// placeholder in the help: "N", a complete list "{tree,uniform}", or a partial list "cpu|wgpu".
 template <class T, class Read = decltype(&word)>
 CLI::Option* option(CLI::App& command, const std::string& name, const std::string& value,
                     const std::string& help, T& into, Read read = word) {
@@ -74,9 +74,10 @@ CLI::Option* option(CLI::App& command, const std::string& name, const std::strin
 [[nodiscard]] std::vector<std::string> listed_values(const CLI::Option& option);
 /// Names with their dashes: "-k", "--closure", "--no-closure".
 [[nodiscard]] std::vector<std::string> names_of(const CLI::Option& option);
-/// Warns if the option is given, though it has no effect; `reason` is "without --checkpoint".
+/// Warns that an option has no effect, if it was given. `reason` is a phrase such as "without
+/// --checkpoint".
 void warn_if_given(const CLI::App& command, const std::string& name, std::string_view reason);
-/// Whether it takes no value.
+/// Whether the option takes no value.
 [[nodiscard]] bool is_flag(const CLI::Option& option);
 /// The command of this name, or null.
 [[nodiscard]] const CLI::App* find_command(const CLI::App& program, const std::string& name);

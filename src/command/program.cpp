@@ -3,7 +3,7 @@
 #if defined(_WIN32)
 #include <filesystem>
 
-// Windows hands words over as they were typed in UTF-16 alone.
+// On Windows, only the UTF-16 arguments preserve exactly what was typed.
 int wmain(int count, wchar_t** words) {
   std::vector<std::string> arguments;
   for (int i = 1; i < count; ++i) {

@@ -21,7 +21,7 @@ class Display : NonCopyable {
  public:
   ~Display() { note(line_.close()); }
 
-  // False where nobody reads it.
+  // Returns false if standard error is closed.
   bool show(const EmbeddingProgress& p) {
     const std::string line =
         text("epoch ", p.epoch, '/', p.epochs, "  loss ", fixed(p.loss, 4), "  ",
@@ -70,7 +70,7 @@ Training train(HierarchyEmbedding& embedding, const Hierarchy& hierarchy, bool r
   };
   const auto began = std::chrono::steady_clock::now();
   try {
-    // A training is saved from its start on. Of a construction there is nothing to save.
+    // Ctrl-C waits until a training has points to save. A construction has nothing to save.
     const bool may_construct = constructs(embedding.options());
     const InterruptedWhen has_points([&] { return may_construct || embedding.is_fitted(); });
     std::optional<ProgressScope> construction;
@@ -82,7 +82,7 @@ Training train(HierarchyEmbedding& embedding, const Hierarchy& hierarchy, bool r
     out.finished = resume ? embedding.resume(hierarchy, each) : embedding.fit(hierarchy, each);
   } catch (const Interrupted&) {
     if (!embedding.is_fitted()) throw;
-    out.interrupted = true;  // amid an epoch: those before it stay
+    out.interrupted = true;  // mid-epoch; the completed epochs are kept
   }
   out.seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
   return out;

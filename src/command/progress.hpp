@@ -16,7 +16,7 @@ struct Training {
   bool interrupted = false;  ///< by Ctrl-C; otherwise a closed pipe stopped it
   double seconds = 0.0;
   std::int64_t epochs = 0;   ///< trained in this run; 0 if none was left
-  EmbeddingProgress last{};  ///< of its last epoch
+  EmbeddingProgress last{};  ///< the progress after the last epoch
 };
 
 /// Trains with progress on standard error: a bar on a terminal, else about ten lines. `after` runs
@@ -24,7 +24,8 @@ struct Training {
 [[nodiscard]] Training train(HierarchyEmbedding& embedding, const Hierarchy& hierarchy, bool resume,
                              const std::function<void(std::int64_t)>& after = {});
 
-/// The same display as a callback. It returns false after Ctrl-C, or if standard error is closed.
+/// Returns the display of `train` as a callback, which returns false after Ctrl-C or if standard
+/// error is closed.
 [[nodiscard]] ProgressCallback shown_progress();
 
 /// For a ProgressScope: a bar on a terminal, else a line every ten seconds.

@@ -31,10 +31,10 @@ struct Query {
   Reading reading{};
 
   std::optional<HierarchyEmbedding> embedding{};
-  std::shared_ptr<const Hierarchy> hierarchy{};  // with `infer`: to compare with, or null
+  std::shared_ptr<const Hierarchy> hierarchy{};  // the reference for `infer`, or null
 };
 
-// The keys are those of a prediction.
+// Prints an exact result, with the same JSON keys as a prediction.
 void print_nodes(const Query& q, const char* question, const Names& of, const Names& names) {
   const Hierarchy& h = *q.hierarchy;
   const NodeIds requested = h.indices(of);

@@ -40,7 +40,7 @@ std::vector<std::optional<Column>> level_labels(const std::string& given) {
   return out;
 }
 
-// A value, or a list with commas. Of a pair in a list it takes the given half.
+// Formats a value for a flag, joining a list with commas. `half` selects one element of each pair.
 std::string flag_value(const Json& value, std::size_t half = 0) {
   if (!value.is_array()) return value.is_string() ? value.string() : value.dump();
   std::vector<std::string> items;

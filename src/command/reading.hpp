@@ -10,10 +10,10 @@
 /// The hierarchies that commands read.
 namespace spiraltorch::command {
 
-/// How a hierarchy is read, as the options of a command say.
+/// The command-line options that control how a hierarchy is read.
 struct Reading {
   ReadOptions options{};
-  bool lengths = false;  ///< --lengths; a command that needs them sets those of `options`
+  bool lengths = false;  ///< --lengths; a command that needs lengths enables them in `options`
   CyclePolicy cycles = CyclePolicy::raise;
   std::vector<std::string> more{};  ///< further files of the same hierarchy
 };
@@ -24,8 +24,7 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into);
 [[nodiscard]] std::string reading_flags(const ReadOptions& options);
 /// Adds --hierarchy and --no-hierarchy to a command that saves an embedding.
 void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optional<bool>& into);
-/// The options of `Reading` that were given, as they are typed: " --columns id,parent_id
-/// --reverse".
+/// Returns the given `Reading` options as flags, such as " --columns id,parent_id --reverse".
 [[nodiscard]] std::string typed_reading(const CLI::App& command, bool with_language = true);
 
 /// Reads the hierarchy of a file, or of standard input for "-". It prints a summary and any
@@ -35,12 +34,12 @@ void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optiona
 [[nodiscard]] Hierarchy read_silently(const std::string& path, const Reading& reading);
 void say_what_was_read(const std::string& path, const Hierarchy& hierarchy);
 /// Throws Usage if reading options were given although no file is read. `missing` is the argument
-/// that would name one. A command that applies --language to a stored hierarchy `takes_language`.
+/// that would name one. `takes_language` exempts --language, for use on a stored hierarchy.
 void refuse_reading(const CLI::App& command, std::string_view missing, bool takes_language = false);
 /// The hierarchy in the language of --language, if that was given.
 [[nodiscard]] Hierarchy in_language(Hierarchy hierarchy, const Reading& reading);
-/// The hierarchy that the embedding of the file `path` contains. Failure if there is none; `remedy`
-/// says how to pass it.
+/// Returns the hierarchy stored in the embedding of the file `path`. Throws Failure if there is
+/// none, with `remedy` as the advice on how to pass one.
 [[nodiscard]] Hierarchy stored_hierarchy(const HierarchyEmbedding& embedding,
                                          const std::string& path, std::string_view remedy);
 /// The summary of what was read, as JSON.

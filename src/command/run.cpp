@@ -41,7 +41,7 @@ int run_parsed(Parser& parser, const std::vector<std::string>& arguments) {
   }
 }
 
-// What Ctrl-C cut short may have failed of it.
+// Reports a failure. After Ctrl-C, which may have caused it, reports the interruption instead.
 int failed(std::string_view message) {
   complain(is_interrupted() ? interruption() : message);
   return is_interrupted() ? kInterrupted : kFailed;

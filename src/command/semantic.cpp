@@ -12,7 +12,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"
 
-// `search`, `suggest`, `audit` and `match`: what the names of a hierarchy mean.
+// `search`, `suggest`, `audit` and `match`: commands that use the meaning of the nodes' names.
 namespace spiraltorch::command {
 namespace {
 
@@ -37,7 +37,7 @@ SemanticIndex open_index(const SemanticArguments& a, const std::string& path,
                        encoder);
 }
 
-// Also saves it, if that is asked for.
+// Returns the index of the first file, and saves it if requested.
 SemanticIndex first_index(const SemanticArguments& a) {
   if (a.k < 1) throw Usage("-k must be at least 1");
   if (is_embedding(a.file) && (a.other.empty() || is_embedding(a.other))) {
@@ -227,7 +227,7 @@ struct SemanticCommand {
   int (*run)(const SemanticArguments&);
 };
 
-// Adds a command with the options that all four have.
+// Adds a command with the options that all four commands share.
 std::pair<CLI::App&, SemanticArguments&> add_command(Parser& parser, const SemanticCommand& what) {
   const auto a = std::make_shared<SemanticArguments>();
   CLI::App& c = parser.add(what.name, what.summary, what.examples, [a, &parser, run = what.run] {

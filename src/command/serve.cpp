@@ -32,7 +32,7 @@ struct ServeArguments {
 
 std::atomic<int> terminations{0};
 
-// A second signal, while the requests in flight finish, ends the process as it would any command.
+// A second signal during the graceful shutdown ends the process at once, as in any other command.
 void run_until_signal(Server& server) {
   const int before = terminations;
   system::Signal sigterm(system::Signal::Kind::terminate);
@@ -51,7 +51,7 @@ Server open_server(const ServeArguments& a) {
   try {
     return Server(a.files, a.options);
   } catch (const InvalidArgument& error) {
-    const std::string_view own = "[Server] ", message = error.what();  // others are about files
+    const std::string_view own = "[Server] ", message = error.what();  // other errors concern files
     if (!message.starts_with(own)) throw;
     throw Usage(std::string(message.substr(own.size())));
   }

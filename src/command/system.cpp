@@ -1,4 +1,4 @@
-// Commands about data and machine: `wordnet`, `devices` and `tune`.
+// Commands for data sets and hardware: `wordnet`, `devices` and `tune`.
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,7 +32,7 @@ struct WordnetArguments {
   bool json = false;
 };
 
-// It is read with data.noun, though no argument names it.
+// Returns the path of index.noun, which is read with data.noun although no argument names it.
 std::string index_beside(const std::string& data) {
   return system::text_of(system::path_of(data).parent_path() / "index.noun");
 }
@@ -59,7 +59,7 @@ int wordnet(const WordnetArguments& a) {
   return kDone;
 }
 
-// Drivers write to standard error when they are first asked.
+// Lists the devices. Drivers write to standard error when they are first queried.
 std::vector<DeviceCaps> devices_here() {
   const Silence graphics;
   std::vector<DeviceCaps> out;
@@ -119,7 +119,7 @@ int devices(bool json) {
   return kDone;
 }
 
-// Text is printed device by device, so that a driver's crash leaves the report up to there.
+// Prints device by device, so that the report so far survives a driver crash.
 int check_devices(bool json) {
   const auto say = [json](const auto&... parts) {
     if (!json) print(text(parts...));
@@ -145,7 +145,7 @@ int check_devices(bool json) {
     all.push_back(facts);
   }
 
-  // Say why the other back ends are not available.
+  // Explain why the other back ends are not available.
   say('\n');
   for (const BackendInfo& backend : backends()) {
     const DeviceStatus status = device_status({backend.type, 0});
@@ -154,7 +154,7 @@ int check_devices(bool json) {
     unavailable.set(std::string(backend.name), status.reason);
   }
 
-  // Sum up.
+  // Print the summary.
   say(passed ? "All checks passed.\n" : "Some checks FAILED.\n");
   if (json) {
     print_json({{"version", built_in::kVersion},

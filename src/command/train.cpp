@@ -29,7 +29,7 @@ namespace {
 struct EmbedArguments {
   std::string edges, out, resume;
   Interval every{};
-  std::optional<std::int64_t> dim = EmbeddingOptions().dim;  // none: chosen by a comparison
+  std::optional<std::int64_t> dim = EmbeddingOptions().dim;  // nullopt: chosen by comparison
   std::optional<bool> hierarchy{};
   EmbeddingSaveOptions saved{};
   bool evaluate = false;
@@ -91,7 +91,7 @@ CLI::Option* add_model_option(CLI::App& c, const detail::EmbeddingOptionField<T>
   }
 }
 
-// The library cannot tell an option that is given from its default.
+// Whether a training option was given. The library cannot tell an explicit value from a default.
 bool requests_training(const CLI::App& command) {
   bool out = command.count("--checkpoint-every") > 0;
   detail::for_each_embedding_option([&](const auto& field) {
@@ -111,7 +111,7 @@ HierarchyEmbedding new_embedding(EmbedArguments& a) {
   if (a.options.method == EmbeddingMethod::construct) {
     warn_if_given(*a.command, "--checkpoint-every", "with --method construct");
   }
-  // The library cannot tell this objective from its default.
+  // Warn here, because the library cannot tell an explicit "papers" objective from the default.
   const std::string& goal = a.options.goal;
   if (a.options.objective == "papers" &&
       (goal == "parent" || goal == "links" || goal == "distances")) {
@@ -193,7 +193,7 @@ std::int64_t chosen_dim(EmbeddingOptions options, const Hierarchy& hierarchy) {
       return *dim;
     }
   }
-  constexpr std::int64_t kWhole = 5000;  // nodes that are trained in a few seconds
+  constexpr std::int64_t kWhole = 5000;  // this many nodes train in a few seconds
   SettingsToCompare settings{.objectives = {options.objective}, .sample = kWhole};
   if (hierarchy.len() > kWhole) settings.dims = {EmbeddingOptions().dim, 20};
   options.dim = settings.dims.front();
@@ -241,8 +241,8 @@ std::pair<Hierarchy, Training> read_and_train(EmbedArguments& a, HierarchyEmbedd
   return {std::move(hierarchy), training};
 }
 
-// Where the embedding is weak, and what other settings would give, but for distances. The first
-// part is printed before the second is measured.
+// Reports where the embedding is weak, and then how other settings would score (except for
+// distances). The first part is printed before the second is measured.
 void report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy, Json* into) {
   EmbeddingReport found = embedding_report(embedding, hierarchy, {.compare = false});
   check_interrupt();

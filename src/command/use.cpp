@@ -27,7 +27,7 @@ struct EvalArguments {
   const CLI::App* command = nullptr;
 };
 
-// Prints figures of either kind.
+// Prints the metrics of either kind of evaluation.
 template <class Evaluation>
 void tell(const Evaluation& result, const Hierarchy& hierarchy, bool json) {
   check_interrupt();

@@ -16,7 +16,7 @@ namespace {
   throw Usage(text("got '", got, "', expected ", expected));
 }
 
-// A number's text as from_chars takes it: without a plus, and without _ between digits.
+// Prepares a number for from_chars by removing a plus sign and underscores between digits.
 std::string plain(std::string_view number) {
   if (number.size() > 1 && number[0] == '+' && number[1] != '-') number.remove_prefix(1);
   std::string out;
@@ -35,7 +35,7 @@ std::errc parse(const std::string& given, T& value) {
   return error == std::errc() && stop != end ? std::errc::invalid_argument : error;
 }
 
-// What stands between commas, without blanks around it; none is empty.
+// Splits at commas and trims the parts. Empty parts are not allowed.
 std::vector<std::string> parts(const std::string& text, std::string_view expected) {
   std::vector<std::string> out;
   for (const std::string& part : split_at(text, ',')) {

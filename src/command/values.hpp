@@ -17,7 +17,7 @@ namespace spiraltorch::command {
 
 /// Parses an integer, such as "1000", "-5" or "1_000".
 [[nodiscard]] std::int64_t whole(const std::string& text);
-/// The same, or nothing for "auto".
+/// Parses an integer, or returns nullopt for "auto".
 [[nodiscard]] std::optional<std::int64_t> whole_or_auto(const std::string& text);
 /// Parses a seed from 0 to 2^64 - 1.
 [[nodiscard]] std::uint64_t seed(const std::string& text);
@@ -39,7 +39,7 @@ struct Interval {
 using Column = std::variant<std::int64_t, std::string>;
 [[nodiscard]] std::vector<Column> columns(const std::string& text);
 
-/// One ASCII character; "tab" and "\t" are the tab, "space" the blank.
+/// Parses one ASCII character. "tab" and "\t" mean a tab, and "space" means a space.
 [[nodiscard]] char delimiter(const std::string& text);
 
 }  // namespace spiraltorch::command

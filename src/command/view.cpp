@@ -12,7 +12,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "view/data.hpp"
 
-// `spiraltorch view`: a picture of an embedding, or of a hierarchy that has none yet.
+// `spiraltorch view`: visualises an embedding, or a hierarchy that is not embedded yet.
 namespace spiraltorch::command {
 namespace {
 
@@ -25,7 +25,7 @@ struct ViewArguments {
   const CLI::App* command = nullptr;
 };
 
-// Columns are those of the hierarchy's own table, unless another is named.
+// The displayed columns come from the hierarchy's own table, unless --table names another.
 void find_table(ViewArguments& a, bool drawn) {
   const ViewColumns& c = a.shown.columns;
   const bool any = c.link || c.image || c.text || c.colour || c.size;

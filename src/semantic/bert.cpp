@@ -48,7 +48,7 @@ BertConfig::BertConfig(const ModelFolder& folder) {
 }
 
 void BertConfig::read_modules(const ModelFolder& folder) {
-  if (!folder.has("modules.json")) return;  // a plain checkpoint: the mean, as it is
+  if (!folder.has("modules.json")) return;  // plain checkpoint: unnormalised mean pooling
   for (const Json& module : folder.json("modules.json")) {
     const std::string& type = module.at("type").string();
     const std::string& path = module.at("path").string();
@@ -74,7 +74,7 @@ void BertConfig::read_modules(const ModelFolder& folder) {
 
 namespace {
 
-// The parts of a block, by BERT's name and DistilBERT's.
+// The name of a block's part in BERT and in DistilBERT.
 using PartName = std::array<const char*, 2>;
 constexpr PartName kQuery{"attention.self.query", "attention.q_lin"};
 constexpr PartName kKey{"attention.self.key", "attention.k_lin"};
@@ -88,7 +88,7 @@ constexpr PartName kOutputNorm{"output.LayerNorm", "output_layer_norm"};
 // A larger table of token vectors stays in the mapped file, from which each batch takes its rows.
 constexpr std::int64_t kMostCopiedTokens = 100000;
 
-// Rows of an entry whose type and shape are checked, as float32 on the host.
+// Returns rows of an entry as float32 on the host. Its type and shape must already be checked.
 Tensor rows_of(const SafetensorsEntry& entry, std::span<const std::int64_t> rows) {
   const NumberType half = entry.dtype == "F16" ? NumberType::float16 : NumberType::bfloat16;
   const std::int64_t cols = entry.shape.back(), bytes = cols * (entry.dtype == "F32" ? 4 : 2);
@@ -107,14 +107,14 @@ Tensor rows_of(const SafetensorsEntry& entry, std::span<const std::int64_t> rows
 struct Checkpoint {
   const ModelFolder& folder;
   SafetensorsFile file;
-  std::uint64_t checksum = 0;  // of what was read
+  std::uint64_t checksum = 0;  // covers the tensors read so far
 
   [[noreturn]] void refuse(const std::string& name, std::string_view problem) const {
     throw FormatError(kEncoderOp,
                       text("the weight '", name, "' of '", folder.name(), "' ", problem));
   }
 
-  // `rows` is 0 where any number will do.
+  // Finds a tensor and checks its shape. `rows` = 0 accepts any number of rows.
   const SafetensorsEntry& find(const std::string& name, std::int64_t rows, std::int64_t cols) {
     std::string older = name;  // as in the checkpoints that were converted from TensorFlow
     if (const std::size_t norm = name.find("LayerNorm."); norm != std::string::npos) {

@@ -11,7 +11,7 @@
 namespace spiraltorch::semantic {
 
 struct BertConfig {
-  /// `unsupported` for another architecture.
+  /// Throws `unsupported` for any other architecture.
   explicit BertConfig(const ModelFolder& folder);
   void read_modules(const ModelFolder& folder);
 
@@ -39,7 +39,7 @@ class Bert {
   BertConfig config_;
   Tensor words_, positions_, norm_weight_, norm_bias_;
   SafetensorsEntry mapped_words_;  // replaces `words_` for a large vocabulary
-  SafetensorsFile file_;           // which owns its bytes
+  SafetensorsFile file_;           // owns the bytes of `mapped_words_`
   std::vector<Block> blocks_;
   std::uint64_t checksum_ = 0;
 };

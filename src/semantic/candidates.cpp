@@ -10,8 +10,8 @@
 namespace spiraltorch::semantic {
 namespace {
 
-// Chosen on the Gene Ontology, like the numbers of candidates.
-constexpr std::size_t kVisitedNodes = 1500, kMostLists = 32;  // by one query
+// Search limits per query. Chosen on the Gene Ontology, like the numbers of candidates.
+constexpr std::size_t kVisitedNodes = 1500, kMostLists = 32;
 constexpr std::int32_t kSamplesPerList = 16, kMeansRounds = 3;
 constexpr std::size_t kRowsAtOnce = 512;
 
@@ -25,7 +25,7 @@ class BestNodes {
     found_.emplace_back(-score, v);
     if (found_.size() == 2 * k_) select();
   }
-  // Sorted by position.
+  // Returns the nodes, sorted by position.
   [[nodiscard]] std::vector<std::int32_t> take() {
     if (found_.size() > k_) select();
     std::vector<std::int32_t> out;
@@ -53,7 +53,7 @@ Tensor gathered(const std::vector<Tensor>& parts, std::span<const std::int32_t> 
   return out;
 }
 
-// Calls take(some of the rows, their products with `others`) until all rows are done.
+// Calls take(block of rows, their products with `others`) for each block of the rows.
 template <class Take>
 void each_product(const std::vector<Tensor>& parts, std::span<const std::int32_t> rows,
                   const Tensor& others, Take take) {
@@ -81,7 +81,7 @@ NgramQuery::NgramQuery(SparseVector ngrams) : ngrams_(std::move(ngrams)) {
   }
 }
 
-// Unlike a merge of the two lists, it has few unpredictable branches.
+// Has fewer unpredictable branches than a merge of the two lists.
 float NgramQuery::dot(const SparseVector& other) const {
   float sum = 0;
   for (const auto& [hash, weight] : other) {
@@ -147,7 +147,7 @@ CandidateIndex::Lists CandidateIndex::visitors(const std::vector<Tensor>& parts,
   return out;
 }
 
-// It goes list by list, so that one matrix product serves all the queries that visit a list.
+// Searches list by list, so that one matrix product serves all the queries that visit a list.
 std::vector<std::vector<std::int32_t>> CandidateIndex::search(
     const std::vector<Tensor>& parts, const std::vector<SparseVector>& ngrams, Counts counts,
     std::span<const std::int32_t> hidden) const {

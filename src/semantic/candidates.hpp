@@ -12,7 +12,7 @@
 
 namespace spiraltorch::semantic {
 
-/// A tree of up to this size is compared with every query, which is then about as fast.
+/// Trees of up to this many nodes are searched exhaustively, which is about as fast at that size.
 inline constexpr std::int32_t kMostExactNodes = 12000;
 
 /// One text's n-grams, for products with many others.
@@ -23,11 +23,12 @@ class NgramQuery {
 
  private:
   static constexpr int kShift = 21;
-  SparseVector ngrams_;                                      // end with the largest hash
-  std::array<std::uint32_t, 1U << (32 - kShift)> starts_{};  // in them, by the leading bits
+  SparseVector ngrams_;  // ends with the largest hash
+  // Offsets into `ngrams_`, indexed by a hash's leading bits.
+  std::array<std::uint32_t, 1U << (32 - kShift)> starts_{};
 };
 
-/// Starts to load a node's vector.
+/// Prefetches a node's vector.
 template <class T>
 void prefetch(std::span<T> row) {
   for (std::size_t i = 0; i < row.size(); i += 64 / sizeof(T)) __builtin_prefetch(&row[i]);
@@ -38,7 +39,7 @@ void prefetch(std::span<T> row) {
 /// query's rarest n-grams.
 class CandidateIndex {
  public:
-  /// A node's vector is its rows of `parts`, side by side. `space` must outlive the index.
+  /// A node's vector is the concatenation of its rows in `parts`. `space` must outlive the index.
   CandidateIndex(const TreeSpace& space, std::vector<Tensor> parts);
 
   struct Counts {
@@ -52,7 +53,8 @@ class CandidateIndex {
 
  private:
   using Lists = std::vector<std::vector<std::int32_t>>;
-  /// For each list, the rows that are nearest to it: a row joins lists until they have `nodes`.
+  /// Returns the rows that visit each list. A row visits its nearest lists until they total
+  /// `nodes`.
   [[nodiscard]] Lists visitors(const std::vector<Tensor>& parts, std::span<const std::int32_t> rows,
                                std::size_t nodes) const;
   void set_lists(const Lists& lists, std::size_t longest);

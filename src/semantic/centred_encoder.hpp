@@ -1,6 +1,6 @@
 #pragma once
 
-// A sentence encoder as indexes and classifiers use it, and its record in their files.
+// The sentence encoder wrapper that indexes and classifiers use, and how their files record it.
 
 #include <optional>
 #include <string>
@@ -11,11 +11,11 @@
 
 namespace spiraltorch::semantic {
 
-/// Gives unit vectors on one scale. Some models give unrelated texts a cosine of 0.7 or more;
-/// subtracting a part of their common direction brings that to 0.2.
+/// Produces unit vectors with comparable cosines. Some models give unrelated texts a cosine of 0.7
+/// or more; subtracting a part of their common direction lowers that to 0.2.
 class CentredEncoder {
  public:
-  /// It applies the model's prompt for queries, or else that for documents.
+  /// Applies the model's query prompt if `for_queries`, and else its document prompt.
   CentredEncoder(SentenceEncoder encoder, bool for_queries);
   [[nodiscard]] Tensor encode(List<std::string> texts) const;
 
@@ -26,8 +26,8 @@ class CentredEncoder {
 };
 
 void record_encoder(const SentenceEncoder& encoder, SafetensorsMetadata& metadata);
-/// The encoder that a file records, if any. It is `given` if that matches, and is loaded if none is
-/// given. Throws `invalid_value` for a mismatch.
+/// Returns the encoder that a file records, if any: `given` if it matches, or a newly loaded one if
+/// none is given. Throws `invalid_value` for a mismatch.
 [[nodiscard]] std::optional<SentenceEncoder> recorded_encoder(const std::string& path,
                                                               SafetensorsMetadata metadata,
                                                               std::optional<SentenceEncoder> given);

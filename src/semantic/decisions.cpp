@@ -30,7 +30,7 @@ constexpr std::array<TierPredicates, 6> kTiers{
   fail(code, "match", text(origin, origin.empty() ? "" : ": ", problem));
 }
 
-// A decision with its nodes' own names, and their positions; 0 stands for no node.
+// A decision with its nodes' canonical names and their positions. Position 0 means no node.
 struct PlacedDecision {
   MatchDecision decision;
   std::int32_t v = 0, y = 0;
@@ -57,8 +57,8 @@ PlacedDecision placed(MatchDecision d, const HierarchyMapping& mapping, const Tr
   return {std::move(d), v, y};
 }
 
-// The tiers that are denied to a pair, or to a node with 0 as its partner. A pair can be close and
-// not exact, so only a denial without a predicate concerns all tiers.
+// The tiers ruled out for a pair, or for a single node (with partner 0). A pair can be close but
+// not exact, so only a denial without a predicate rules out all tiers.
 using Denials = std::set<std::tuple<std::int32_t, std::int32_t, Tier>>;
 
 void check_not_denied(const PlacedDecision& one, const Denials& denials) {

@@ -15,10 +15,10 @@ inline constexpr const char* kExactMatch = "skos:exactMatch";
 inline constexpr const char* kCloseMatch = "skos:closeMatch";
 inline constexpr const char* kBroadMatch = "skos:broadMatch";
 
-/// From the closest to the loosest.
+/// Mapping tiers, from the closest to the loosest.
 enum class Tier : std::uint8_t { exact, close, broad, narrow, related, rejected, unknown };
 
-/// That of a predicate. The empty one is exact.
+/// Returns the tier of a predicate. The empty predicate means exact.
 [[nodiscard]] Tier tier_of(std::string_view predicate);
 [[nodiscard]] const char* tier_name(Tier tier);
 /// The usual predicate of the tier with this name, or "" if there is no such tier.
@@ -31,7 +31,7 @@ enum class Tier : std::uint8_t { exact, close, broad, narrow, related, rejected,
 [[nodiscard]] std::int32_t decided_node(const Hierarchy& hierarchy, const std::string& name,
                                         const char* side, const std::string& origin);
 
-/// Records the options' pairs and decisions in `mapping`, which has only its hierarchies yet.
+/// Records the options' pairs and decisions in `mapping`, which so far holds only its hierarchies.
 /// Throws `invalid_value` for decisions that contradict each other.
 [[nodiscard]] MatchConstraints apply_decisions(const MatchOptions& options, const Tree& source,
                                                const Tree& target, HierarchyMapping& mapping);

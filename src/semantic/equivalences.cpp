@@ -18,24 +18,25 @@ namespace {
 
 // Chosen on Conference and Materials of bench/bench_published.py. Each kind of evidence closes this
 // fraction of a score's gap to 1.
-constexpr float kEqualNames = 0.95F;  // the score of equal names, so that context decides namesakes
+constexpr float kEqualNames = 0.95F;  // below 1, so that context decides between equal names
 constexpr float kSameWords = 0.9F, kAbbreviated = 0.8F, kWithoutCommonWords = 0.4F;
-constexpr float kByModelAlone = 0.5F;  // before any pair is chosen
+constexpr float kByModelAlone = 0.5F;  // used before any pair is chosen
 constexpr float kByModel = 0.3F, kByParent = 0.1F, kByChildren = 0.4F;
-constexpr float kBySiblings = 0.2F, kByBoth = 0.4F;  // the second, if the model agrees
+constexpr float kBySiblings = 0.2F, kByBoth = 0.4F;  // kByBoth is added if the tree model agrees
 constexpr float kMostEvidence = 0.95F;
 constexpr float kOtherSubject = 0.25F, kContradicted = 0.3F, kOtherBranch = 0.15F;  // penalties
 constexpr float kLeastSupport = 0.5F;  // weaker pairs do not support others
-// A word is common if more names have it than this many, and than one in so many.
+// A word is common if it occurs in more than kLeastCommon names, and in over 1 in kCommonOneIn.
 constexpr std::size_t kLeastCommon = 3, kCommonOneIn = 12;
 
 // Chosen on generated versions of a product taxonomy and of WordNet; see `remove_unfounded`.
 constexpr float kNameFloor = 0.7F, kRivalMargin = 0.5F;
 
-// Bounds of the work.
-constexpr std::size_t kProposals = 16;    // for a node, by the tree model and by each spelling
-constexpr std::size_t kLeadingNames = 6;  // of a node, which are compared with all of another's
-constexpr std::size_t kLongestRespelled = 12;  // words
+// Limits that bound the running time.
+constexpr std::size_t kProposals = 16;  // per node, from the tree model and from each spelling
+// Only this many of a node's first names are compared with all names of the other node.
+constexpr std::size_t kLeadingNames = 6;
+constexpr std::size_t kLongestRespelled = 12;  // in words
 
 bool has_acronym(std::string_view name) {
   const auto are_capitals = [](char a, char b) {
@@ -68,12 +69,12 @@ struct NameList {
   [[nodiscard]] std::int32_t node_of(std::int32_t row) const {
     return side.space.tree.position[at(side.texts.nodes[at(row)])];
   }
-  // As an instance "density" below its class "Density" does.
+  // Whether a node has its parent's name, like an instance "density" below its class "Density".
   [[nodiscard]] bool repeats_parent(std::int32_t v) const {
     const Tree& tree = side.space.tree;
     return tree[v].parent > 0 && stems[at(tree[v].id)] == stems[at(tree[tree[v].parent].id)];
   }
-  // Whether it names the domain rather than a node, as "conference" does in "conference chair".
+  // Whether a stem names the domain rather than a node, like "conference" in "conference chair".
   [[nodiscard]] bool is_common(const std::u32string& stem) const {
     const auto found = counts.find(stem);
     return found != counts.end() &&
@@ -87,7 +88,7 @@ struct NameList {
   std::unordered_map<std::u32string, std::vector<std::int32_t>> by_spelling;
 };
 
-// Calls found(position in `to`, evidence) for the names that spell this one in another way.
+// Calls found(position in `to`, evidence) for each name that is a variant spelling of `name`.
 template <class Found>
 void each_respelling(const Stems& name, const NameList& from, const NameList& to, Found found) {
   const auto look_up = [&](const Stems& variant, bool is_sorted, float evidence, bool is_acronym) {
@@ -114,8 +115,8 @@ void each_respelling(const Stems& name, const NameList& from, const NameList& to
   }
 }
 
-// For each position of `from`, the one node of `to` with which it shares a label, or any name. It
-// is 0 if there is none, and -1 if there are several.
+// Returns for each position of `from` the only node of `to` that shares its label (`by_label`) or
+// any of its names. The entry is 0 if there is no such node, and -1 if there are several.
 std::vector<std::int32_t> sole_namesakes(const NameList& from, const NameList& to, bool by_label) {
   const auto merge = [](std::int32_t& sole, std::int32_t node) {
     sole = sole == 0 || sole == node ? node : -1;
@@ -136,7 +137,7 @@ std::vector<std::int32_t> sole_namesakes(const NameList& from, const NameList& t
   return out;
 }
 
-// Whether two names have one key only by English rules, although one is in another language.
+// Whether two names share a key only through English stemming, although one is not English.
 bool are_other_words(const MatchSide& ours, std::int32_t a, const MatchSide& theirs,
                      std::int32_t b) {
   const auto is_foreign = [](const NameLanguages& x) {
@@ -180,7 +181,7 @@ class Aligner {
       for (std::int64_t i = begin; i < end; ++i) compare_names(ours, theirs, pairs_[at(i)]);
     });
 
-    // A pair that a reviewer has ruled out is still a rival, or the next best would take its place.
+    // Pairs that a reviewer excluded still count as rivals, or the next best would replace them.
     for (const Pair& pair : pairs_) {
       best_names_[0][at(pair.v)] = std::max(best_names_[0][at(pair.v)], pair.similarity);
       best_names_[1][at(pair.y)] = std::max(best_names_[1][at(pair.y)], pair.similarity);
@@ -208,13 +209,13 @@ class Aligner {
   struct Pair {
     std::int32_t v = 0, y = 0;  // positions in the source and the target
     float spelling = 0;         // the evidence of a respelling
-    float belief = 0;           // of the tree model
-    float similarity = 0;       // of the most similar names
-    float names = 0;            // the score by names alone
+    float belief = 0;           // the tree model's probability
+    float similarity = 0;       // the similarity of the two closest names
+    float names = 0;            // the score from the names alone
     float score = 0;
     Shared shared = Shared::nothing;
     Precedence precedence = Precedence::none;
-    bool is_contradicted = false;  // by the names, which their surroundings cannot outweigh
+    bool is_contradicted = false;  // the names conflict, which context cannot outweigh
   };
   using Proposals = std::map<std::pair<std::int32_t, std::int32_t>, Pair>;
 
@@ -233,7 +234,7 @@ class Aligner {
     }
   }
 
-  // Pairs that share a name with each other alone.
+  // Proposes pairs of nodes that share a name which no other node has.
   void propose_unique_names(const NameList& ours, const NameList& theirs,
                             Proposals& proposed) const {
     for (const bool by_label : {false, true}) {
@@ -290,7 +291,7 @@ class Aligner {
     set_score(pair, kByModelAlone * pair.belief);
   }
 
-  // Keeps two names as the pair's best if they remain so after what speaks against them.
+  // Records two names as the pair's best if their similarity, after penalties, is the highest yet.
   static void offer(Pair& pair, float similarity, const Stems& a, const Stems& b, bool is_same) {
     pair.similarity = std::max(pair.similarity, similarity);
     const bool is_contradicted = !is_same && contradict(a, b);
@@ -304,7 +305,7 @@ class Aligner {
     pair.is_contradicted = is_contradicted;
   }
 
-  // Greedy assignment. A pair loses the margin by which a better one has taken one of its nodes.
+  // Assigns greedily. If a better pair claimed one of a pair's nodes, its score drops by the gap.
   void select(float least) {
     std::ranges::stable_sort(pairs_, std::greater{},
                              [](const Pair& pair) { return strength(pair); });
@@ -352,9 +353,9 @@ class Aligner {
     }
   }
 
-  // Context chooses among similar names, but must not create a match: a replaced leaf has all the
-  // surroundings of its successor. So different names must be similar, and about as similar as any
-  // rival's. The more pairs are renamed, as between languages, the less is asked of a name.
+  // Context may choose among similar names, but must not create a match: a replaced leaf has the
+  // same context as its successor. So different names must be similar, and about as similar as any
+  // rival's. The more pairs are renamed, as between languages, the lower this requirement.
   void remove_unfounded() {
     float pairs = 0, renamed = 0;
     for (const Pair& pair : chosen_) {
@@ -389,7 +390,7 @@ class Aligner {
     return {pair.precedence, pair.score};
   }
 
-  // A name that several nodes have is exact only if the context does not speak against the pair.
+  // Grades a pair. A name that several nodes share is exact only if the context is not against it.
   [[nodiscard]] Equivalence graded(const Pair& pair) const {
     const auto result = [&](bool is_exact, const char* reason) {
       return Equivalence{target_[pair.y].id, pair.score, is_exact, reason};
@@ -404,8 +405,9 @@ class Aligner {
 
   const Tree &source_, &target_;
   std::array<std::vector<float>, 2> best_names_;  // the best similarity of each node on both sides
-  std::vector<Pair> pairs_, chosen_;    // all proposals; and one for each source position, or y = 0
-  std::vector<std::int32_t> partners_;  // of each target position, or 0
+  // All proposed pairs, and the chosen pair of each source position (y = 0 if there is none).
+  std::vector<Pair> pairs_, chosen_;
+  std::vector<std::int32_t> partners_;  // the source of each target position, or 0
 };
 
 }  // namespace

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kMostQueries = 1000;
 constexpr std::size_t kRanked = 10;
 
-// Counts one query, whose result is right where `is_right` says so.
+// Adds one query to the scores. `is_right` decides whether a result is correct.
 template <class Ranking, class IsRight>
 void count_query(RankingScores& sums, const Ranking& ranking, IsRight is_right) {
   ++sums.queries;
@@ -37,7 +37,8 @@ RankingScores means_of(const RankingScores& sums) {
 std::vector<std::int32_t> move_leaves(const semantic::Tree& tree, std::vector<std::int32_t> leaves,
                                       std::size_t count, bool near, WordStream& random,
                                       std::vector<std::int32_t>& parents) {
-  std::vector<std::vector<std::int32_t>> inner(at(tree.size()));  // by their parent, or all at 0
+  // Inner nodes, grouped by parent if `near`, and else all at index 0.
+  std::vector<std::vector<std::int32_t>> inner(at(tree.size()));
   for (std::int32_t v = 1; v < tree.size(); ++v) {
     if (tree[v].children > 0) inner[at(near ? tree[v].parent : 0)].push_back(v);
   }

@@ -22,11 +22,12 @@ using semantic::RankedIds;
 using semantic::Rows;
 using semantic::TextVectors;
 
-constexpr std::size_t kMostExamples = 4000;  // leaves that refine the ranker
+constexpr std::size_t kMostExamples = 4000;  // the most leaves used to fine-tune the ranker
 constexpr float kSearchNgrams = 0.2F;        // share of n-grams in the similarity of two texts
-constexpr float kSearchPath = 0.2F;          // share of the path, which tells namesakes apart
-constexpr float kFamilyWeight = 5;           // in the suspicion, beside a log-probability
-// The weight of definitions in queries and nodes, and in encoded queries if the nodes have none.
+constexpr float kSearchPath = 0.2F;          // weight of the path, which disambiguates equal names
+constexpr float kFamilyWeight = 5;  // its weight in the audit score, against a log-probability
+// Weights of synonyms and definitions. kDefined applies to queries and nodes. kDefinedAlone applies
+// to encoded queries when the nodes have no definitions.
 constexpr semantic::FurtherWeights kDefined{1.2F, 0.8F}, kDefinedAlone{1, 0};
 
 }  // namespace
@@ -34,7 +35,7 @@ constexpr semantic::FurtherWeights kDefined{1.2F, 0.8F}, kDefinedAlone{1, 0};
 SemanticIndex::State::State(Hierarchy given, std::optional<SentenceEncoder> model,
                             semantic::NodeTexts all, const Tensor& stored)
     : hierarchy(std::move(given)), encoder(std::move(model)), texts(std::move(all)) {
-  (void)hierarchy.depth();  // refuses a cycle
+  (void)hierarchy.depth();  // throws on a cycle
   if (encoder) centred.emplace(*encoder, false);
   if (encoder) centred_queries.emplace(*encoder, true);
   for (const std::string& one : texts.texts) weights.count(one);
@@ -157,7 +158,7 @@ std::vector<RankedIds> SemanticIndex::State::suggest(
   TextVectors all = semantic::combined(queries("suggest_parents", std::move(given), 1), owners,
                                        std::ssize(owners) - std::ssize(definitions),
                                        defined || !encoder ? kDefined : kDefinedAlone);
-  for (semantic::Words& words : all.words) {  // to the ranker, a long name is a sign of a deep node
+  for (semantic::Words& words : all.words) {  // the ranker takes a long name for a deep node
     if (words.count > most_words + 1) words.count = usual_words;
   }
   return rank_parents(ranker(defined), all, {}, defined);

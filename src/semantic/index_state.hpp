@@ -22,7 +22,7 @@ namespace semantic {
 struct Audited {
   std::int32_t node, better_parent;
   float suspicion;
-  bool fits;  ///< it is a root, or one of its parents is ranked first
+  bool fits;  ///< the node is a root, or one of its parents ranks first
   std::int32_t twin;
   float twin_similarity;
 };
@@ -33,7 +33,7 @@ struct SemanticIndex::State {
   /// `stored` holds the encoded texts from a file. If it is undefined, they are encoded now.
   State(Hierarchy given, std::optional<SentenceEncoder> model, semantic::NodeTexts all,
         const Tensor& stored);
-  /// Checks a user's texts and k. They are encoded for search, or else like the nodes' texts.
+  /// Validates a user's texts and k, and encodes the texts as search queries or like node texts.
   [[nodiscard]] semantic::TextVectors queries(const char* op, std::vector<std::string> given,
                                               std::int64_t k, bool for_search = false) const;
   /// Searches the first `rows` rows of `vectors`.
@@ -41,7 +41,7 @@ struct SemanticIndex::State {
                                                         std::int64_t rows, std::size_t k) const;
   /// The shuffled positions of the leaves that can be held out.
   [[nodiscard]] std::vector<std::int32_t> leaves(std::uint64_t seed) const;
-  /// With `defined`, here and below, the queries include definitions.
+  /// Returns the leaves as queries. Here and below, `defined` makes queries include definitions.
   [[nodiscard]] semantic::TextVectors leaf_queries(std::span<const std::int32_t> leaves,
                                                    bool defined) const;
   [[nodiscard]] semantic::Ranker refined_on(std::span<const std::int32_t> leaves,
@@ -50,7 +50,7 @@ struct SemanticIndex::State {
                                                               const semantic::TextVectors& queries,
                                                               std::span<const std::int32_t> hidden,
                                                               bool defined) const;
-  /// `definitions` has one for each name, or none.
+  /// `definitions` has one entry for each name, or is empty.
   [[nodiscard]] std::vector<semantic::RankedIds> suggest(
       std::vector<std::string> given, const std::vector<std::string>& definitions) const;
   [[nodiscard]] const semantic::Ranker& ranker(bool defined) const;
@@ -63,14 +63,14 @@ struct SemanticIndex::State {
   std::optional<SentenceEncoder> encoder;
   semantic::NodeTexts texts;
   std::optional<semantic::CentredEncoder> centred, centred_queries;
-  std::int64_t names = 0;  ///< how many of the texts are no definitions
+  std::int64_t names = 0;  ///< the number of texts that are not definitions
   std::int32_t usual_words = 0,
-               most_words = 0;  ///< of the nodes' names: the median and the 99th percentile
+               most_words = 0;  ///< median and 99th percentile of the words in a node's name
   semantic::NgramWeights weights;
-  semantic::TextVectors vectors;  ///< of `texts`
+  semantic::TextVectors vectors;  ///< one row for each of `texts`
   mutable Lazy<semantic::SparseIndex> text_index;
   mutable Lazy<semantic::CandidateFinder> candidate_finder, defined_finder;
-  /// Refined on this hierarchy, without and with definitions.
+  /// The rankers fine-tuned on this hierarchy, without and with definitions.
   mutable std::array<Lazy<semantic::Ranker>, 2> rankers;
 };
 

@@ -100,7 +100,7 @@ void check_lengths(const HierarchyMapping& mapping) {
 
 constexpr const char* kReviewed = "reviewed";
 
-// Whether a node shares its first parent's counterpart, and has another name than that.
+// Whether a node shares its first parent's counterpart, and is named differently from that target.
 bool is_broader(const HierarchyMapping& mapping, std::int32_t node,
                 const std::string& counterpart) {
   const auto parents = graph_of(mapping.source).parents.row(node);
@@ -111,7 +111,7 @@ bool is_broader(const HierarchyMapping& mapping, std::int32_t node,
              small_letters(short_label(mapping.target, mapping.target.index(counterpart)));
 }
 
-// The grade of a node's counterpart number `i`, with the defaults for what `grades` leaves open.
+// Returns the grade of a node's i-th counterpart, with defaults for whatever `grades` lacks.
 MatchGrade grade_of(const HierarchyMapping& mapping, std::int32_t node, std::size_t i) {
   MatchGrade out = i > 0 || mapping.grades.empty() ? MatchGrade() : mapping.grades[at(node)];
   const bool is_confirmed = i == 0 && mapping.confirmed[at(node)];
@@ -167,7 +167,7 @@ void visit_pairs(const HierarchyMapping& mapping, const ResultTable::Visitor& vi
   }
 
   // The matches of each source, and then the targets without a match.
-  std::set<std::pair<std::string_view, std::string_view>> confirmed;  // also with a side empty
+  std::set<std::pair<std::string_view, std::string_view>> confirmed;  // one side may be empty
   for (std::int32_t i = 0; i < source.size(); ++i) {
     const std::string& node = source.nodes()[at(i)];
     const RankedNodes& found = mapping.matches[at(i)];
@@ -186,7 +186,7 @@ void visit_pairs(const HierarchyMapping& mapping, const ResultTable::Visitor& vi
     if (mapping.equivalent && !listed_targets.contains(node)) put("", node, none, none, "", "");
   }
 
-  // A table cannot deny one predicate and confirm another, so a confirmed pair stands alone.
+  // A table cannot deny one predicate and confirm another, so confirmed pairs get no exclusions.
   for (const MatchDecision& d : mapping.exclusions) {
     if (!confirmed.contains({d.source, d.target}))
       put(d.source, d.target, none, none, excluded_tier(d), kReviewed);

@@ -28,9 +28,9 @@ namespace spiraltorch {
 namespace semantic {
 namespace {
 
-using Prefixes = std::map<std::string, std::string>;  // with their bases
+using Prefixes = std::map<std::string, std::string>;  // maps a prefix to its base IRI
 
-// What `HierarchyMapping::write` writes itself.
+// The columns that `HierarchyMapping::write` produces.
 constexpr std::string_view kOwnColumns =
     "source source_label target target_label rank score tier subject_id subject_label predicate_id "
     "predicate_modifier object_id object_label mapping_justification similarity_score other";
@@ -42,7 +42,7 @@ constexpr auto kReasons = std::to_array<std::string_view>(
 // only their line breaks are kept.
 std::string embedded_metadata(std::string_view content) {
   std::string yaml;
-  std::size_t indent = yaml.npos;  // of the key, while its block lasts
+  std::size_t indent = yaml.npos;  // the key's indentation, while inside its block
   if (content.starts_with("\xEF\xBB\xBF")) content.remove_prefix(3);
   while (content.starts_with('#')) {
     const std::string_view line = content.substr(0, content.find('\n'));
@@ -96,7 +96,7 @@ std::string expanded(const Prefixes& prefixes, const std::string& curie) {
   return found == prefixes.end() ? curie : found->second + curie.substr(colon + 1);
 }
 
-// One spelling of an IRI, however it is percent-encoded.
+// Normalises an IRI's percent-encoding, so that IRIs can be compared.
 std::string comparable(std::string_view iri) {
   std::string out = write::percent_encoded(iri, kUriSigns);
   for (std::size_t i = out.find('%'); i != out.npos; i = out.find('%', i + 1))
@@ -104,7 +104,7 @@ std::string comparable(std::string_view iri) {
   return out;
 }
 
-/// Finds the nodes of one side by what a mapping file calls them.
+/// Resolves the identifiers in a mapping file to the nodes of one hierarchy.
 class NodeFinder {
  public:
   /// `prefixes` is null for a plain table, which has no compact URIs.
@@ -124,13 +124,13 @@ class NodeFinder {
     for (const std::string& name : hierarchy.nodes()) add(curie_of(name, side), name);
   }
 
-  /// A name that the hierarchy knows, or else the cell as it is.
+  /// Returns the node name that a cell refers to, or the cell unchanged if there is none.
   [[nodiscard]] std::string name_of(const std::string& cell) const {
     if (cell.empty()) return cell;
     if (const auto own = by_curie_.find(cell); own != by_curie_.end()) return own->second;
     std::string iri = prefixes_ == nullptr ? cell : expanded(*prefixes_, cell);
     if (const auto own = by_iri_.find(comparable(iri)); own != by_iri_.end()) return own->second;
-    if (hierarchy_.contains(iri)) return iri;  // also that of a replaced term
+    if (hierarchy_.contains(iri)) return iri;  // includes the IRI of a replaced term
 
     // A node without an id is named by its path, which changes when an ancestor does.
     const std::string base = own_base(side_);
@@ -142,7 +142,7 @@ class NodeFinder {
       return moved->second;
     }
 
-    // pandas writes 3 as 3.0 in a column with gaps, and `guard_formulas` puts ' before a name.
+    // pandas writes 3 as 3.0 in a column with missing values; `guard_formulas` prefixes a '.
     const std::size_t first = cell.starts_with('\'') ? 1 : 0;
     const std::size_t zero = cell.ends_with(".0") && io::number_of(cell) ? 2 : 0;
     const std::string plain = cell.substr(first, cell.size() - first - zero);
@@ -151,8 +151,8 @@ class NodeFinder {
   [[nodiscard]] bool knows(const std::string& cell) const {
     return cell.empty() || hierarchy_.contains(name_of(cell));
   }
-  /// Whether a row's label is not that of its id. Other programs spell labels in their own way, so
-  /// in SSSOM it must also name another node.
+  /// Whether a row's label differs from the label of its id. Other programs spell labels in their
+  /// own way, so in SSSOM this counts only if the label names another node.
   [[nodiscard]] bool disagree(const std::string& id, const std::string& label) const {
     if (label.empty() || !knows(id)) return false;
     const std::vector<NodeMatch> named = hierarchy_.resolve(label);
@@ -171,11 +171,11 @@ class NodeFinder {
   std::unordered_map<std::string, std::string> by_curie_, by_iri_;
 };
 
-/// How clearly a row is a reviewer's choice. `write` ranks all its pairs, and calls none exact but
-/// the first of a source.
+/// How clearly a row is a reviewer's choice. `write` ranks all its pairs, and marks at most the
+/// first pair of each source as exact.
 enum class RowMark : std::uint8_t { exact_or_unranked, graded, none };
 
-/// Of the rows that give one source a counterpart, those with the least preference count.
+/// Orders the rows that give one source a counterpart. The rows that compare lowest are used.
 struct RowPreference {
   RowMark mark = RowMark::graded;
   double rank = 0;
@@ -186,13 +186,13 @@ struct RowPreference {
   auto operator<=>(const RowPreference&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
-// Another text, such as "NA" or the rank "species", ties with the best rank or score.
+// Parses a rank or score. Text such as "NA" or the rank "species" ties with the best value, 1.
 double cell_number(std::string_view cell, double if_empty = 1) {
   const std::optional<double> value = cell.empty() ? if_empty : io::number_of(cell);
   return value && std::isfinite(*value) ? *value : 1.0;
 }
 
-/// Takes the rows of a plain table or of SSSOM, and gives the decisions that count.
+/// Reads the rows of a plain table or an SSSOM file, and returns the effective decisions.
 class DecisionReader {
  public:
   using Cells = std::vector<std::string>;
@@ -234,7 +234,7 @@ class DecisionReader {
 
   [[nodiscard]] std::vector<MatchDecision> decisions(const Hierarchy& source,
                                                      const Hierarchy& target) const {
-    // A column without any tier's name is a user's own.
+    // A column that contains no tier name at all is the user's own, and is ignored.
     if (!unknown_tier_.empty() && has_tier_names_) throw FormatError("match", unknown_tier_);
     if (!unknown_tier_.empty())
       warn_data(text("match: ", unknown_tier_, "; the column is ignored"));
@@ -340,8 +340,8 @@ class DecisionReader {
 
     if (!d.rejected) d.predicate = predicate_of_tier(tier);
 
-    // An unmatched node's row says nothing. One whose suggestion was erased still has its rank, and
-    // keeps the next suggestion from counting as confirmed.
+    // Ignore the row of an unmatched node. A row whose suggestion was erased still has its rank,
+    // and keeps the next suggestion from counting as confirmed.
     if (is_pair && !confirms(d, equivalent_)) {
       exclusions_.push_back(std::move(d));
     } else if (is_pair || !rank.empty()) {
@@ -404,7 +404,7 @@ class DecisionReader {
   }
 
   bool equivalent_, has_tier_names_ = false;
-  std::string unknown_tier_;  // the message about the first one
+  std::string unknown_tier_;  // the error message for the first unknown tier
   std::map<std::string, std::size_t, std::less<>> columns_;
   Prefixes prefixes_{kBuiltIn.begin(), kBuiltIn.end()};
   std::vector<std::pair<MatchDecision, RowPreference>> candidates_;
@@ -412,7 +412,7 @@ class DecisionReader {
   std::vector<LabelledRow> labelled_;  // the targets of all rows
   std::vector<LabelledRow> labelled_sources_;
   std::set<std::string> additions_;                   // the reviewer's own metadata and columns
-  std::map<std::string, std::int64_t> unconfirming_;  // rows by predicate
+  std::map<std::string, std::int64_t> unconfirming_;  // the number of rows for each predicate
 };
 
 }  // namespace

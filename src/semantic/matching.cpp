@@ -12,52 +12,56 @@
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
-// The closest counterparts, by a hidden Markov model on the source whose states are the target's
-// nodes. From its parent's counterpart a node stays, steps to a child, moves within the subtree of
-// that counterpart's parent, or jumps anywhere. Each node has a short list of states, so memory is
-// linear. Inference is sum-product (Pearl 1988), and EM sets the shares of the four moves.
+// Finds the closest counterparts with a hidden Markov model on the source tree, whose states are
+// the target's nodes. Relative to its parent's counterpart, a node stays, steps to a child, moves
+// within the subtree of that counterpart's parent, or jumps anywhere. Each node has a short list of
+// states, so memory is linear. Inference is sum-product (Pearl 1988), and EM estimates the
+// probabilities of the four moves.
 namespace spiraltorch::semantic {
 namespace {
 
-// The constants were chosen on the IAB and Shopify pairs of bench/bench_semantic.py, and those of
-// translations on German and Japanese in bench/bench_published.py.
+// The constants were chosen on the IAB and Shopify pairs of bench/bench_semantic.py. The
+// translation constants were chosen on German and Japanese in bench/bench_published.py.
 
 // Similarities.
 constexpr float kNameNgrams = 0.2F;      // share of n-grams in the similarity of names
 constexpr float kAnchorContext = 0.25F;  // share of the surroundings in the search for anchors
 constexpr float kAnchorName = 0.85F;     // the least similarity of an anchor's names
 constexpr float kAnchorBonus = 0.4F;
-constexpr float kTie = 0.01F;  // closer scores give no anchor, and an equal name gains this much
+// Scores within this margin count as a tie and give no anchor. An equal name also gains this much.
+constexpr float kTie = 0.01F;
 
 // The lengths of a node's lists of states.
 constexpr std::size_t kMostSimilar = 24, kInherited = 24, kExpanded = 4, kChildren = 12, kVoted = 8;
-constexpr CandidateIndex::Counts kCompared{32, 12};  // with a node, where both trees are large
+constexpr CandidateIndex::Counts kCompared{32, 12};  // candidates per node if both trees are large
 constexpr std::int32_t kWidest = 256;  // the children of wider nodes are found by similarity alone
 
 // The evidence for a state is exp(slope · (similarity − kNeutral)).
 constexpr float kNeutral = 0.3F, kStaySlope = 12, kMoveSlope = 22;
-constexpr float kTakenPenalty = 1.3F;  // times the lead of the target's most similar source
-constexpr float kConfirmedOdds = 30;   // of a confirmed counterpart against the best other
-constexpr double kLeastShare = 0.01;   // of each move, so that EM rules none out
+// The penalty on a target, per unit of similarity by which its best source node leads.
+constexpr float kTakenPenalty = 1.3F;
+constexpr float kConfirmedOdds = 30;  // the odds of a confirmed counterpart over the runner-up
+constexpr double kLeastShare = 0.01;  // minimum probability of a move, so that EM keeps all
 constexpr int kRounds = 3;
 
 // These bounds only prevent underflow.
 constexpr float kLeastLogMove = -25;
 constexpr double kLeastLogBelow = -30, kLeastMessage = 1e-30, kLeastBelief = 1e-12;
 
-// A pair is a likely translation by its belief, and by that times its similarity.
+// A likely translation needs this belief, and this product of belief and similarity.
 constexpr double kTranslationBelief = 0.5, kTranslationScore = 0.3;
-constexpr float kAlikeSpelling = 0.3F;  // the similarity of n-grams from which names look alike
-constexpr double kMostAlike = 0.6;      // the share of such pairs in two languages
+constexpr float kAlikeSpelling = 0.3F;  // names above this n-gram similarity look alike
+// The sides differ in language if fewer than this fraction of the pairs look alike.
+constexpr double kMostAlike = 0.6;
 constexpr std::size_t kLeastTranslations = 100;
 constexpr float kTranslationLift = 0.6F;  // translations are less similar than equal names
 
-using RankedPositions = RankedIds;  // the same, by positions in a tree
+using RankedPositions = RankedIds;  // holds tree positions instead of ids
 
-// The unit sum of a node's route and its subtree.
+// Returns each node's context: the normalised sum of its path vector and its subtree's vector.
 Tensor surroundings(const TreeSpace& space) {
   Tensor out = space.routes();
-  std::vector<std::vector<float>> sums;  // by depth: of the subtrees whose parent is yet to come
+  std::vector<std::vector<float>> sums;  // by depth: sums of subtrees whose parent is pending
   for (std::int32_t v = space.tree.size() - 1; v > 0; --v) {
     const std::size_t depth = at(space.tree[v].depth);
     sums.resize(std::max(sums.size(), depth + 1), std::vector<float>(at(out.cols())));
@@ -116,13 +120,13 @@ class PairSimilarity {
     const NameKey own = keys_[0][at(source_.tree[v].id)];
     for (std::size_t i = 0; i < out.size(); ++i) {
       out[i] += targets[i] == anchors_[at(v)] ? kAnchorBonus : 0;
-      // Vectors may be blind to signs and to the order of words.
+      // Reward equal names, because vectors may ignore signs and word order.
       out[i] += own != 0 && own == keys_[1][at(target_.tree[targets[i]].id)] ? kTie : 0;
     }
     return out;
   }
 
-  std::vector<std::vector<std::int32_t>> most_similar;  // of each source node, best first
+  std::vector<std::vector<std::int32_t>> most_similar;  // targets for each source node, best first
   std::vector<float> best_of_target;
 
  private:
@@ -170,7 +174,7 @@ class PairSimilarity {
     });
   }
 
-  // The same for the candidates in `most_similar` alone.
+  // Compares source nodes only with their candidates in `most_similar`.
   void compare_candidates(const Slice& rows) {
     const auto first = static_cast<std::int32_t>(*rows.start);
     std::vector<Scores> all(at(*rows.stop - first));
@@ -188,7 +192,7 @@ class PairSimilarity {
     }
   }
 
-  // The score that finds anchors, and the similarity.
+  // Returns the score used to find anchors, and the similarity.
   [[nodiscard]] static std::pair<float, float> blended(float names, float around) {
     return {(1 - kAnchorContext) * names + kAnchorContext * around, (names + around) / 2};
   }
@@ -205,7 +209,7 @@ class PairSimilarity {
   const TreeSpace &source_, &target_;
   std::array<std::span<const NameKey>, 2> keys_;
   std::array<Tensor, 2> around_;
-  std::vector<std::int32_t> anchors_;                     // of each source node, or 0
+  std::vector<std::int32_t> anchors_;                     // the anchor of each source node, or 0
   std::vector<std::pair<float, std::int32_t>> partners_;  // the best source of each target node
 };
 
@@ -250,12 +254,12 @@ class MatchModel {
   using Moves = std::array<double, 4>;
   struct State {
     std::int32_t node = 0, parent = 0;
-    float stay = 0, move = 0;  // the evidence for it after staying and after any other move
+    float stay = 0, move = 0;  // the state's evidence after staying, and after any other move
     double below = 1;          // the evidence from the source's subtree
     double belief = 0;
   };
 
-  // A target that is much more similar to another source node is taken.
+  // Builds the state for target y, penalised if y is much more similar to another source node.
   [[nodiscard]] State state(std::int32_t y, float plain) const {
     const float s = plain + lift_ * (1 - plain);
     const float taken = (1 - lift_) * std::max(similarity_.best_of_target[at(y)] - plain, 0.0F);
@@ -263,8 +267,8 @@ class MatchModel {
             std::exp(std::max(kMoveSlope * (s - kNeutral - kTakenPenalty * taken), kLeastLogMove))};
   }
 
-  // A confirmed counterpart is evidence and no constraint, because a node's children often belong
-  // elsewhere than the node itself.
+  // A confirmed counterpart is strong evidence rather than a constraint, because a node's children
+  // often belong elsewhere than the node itself.
   void favour_confirmed(std::int32_t v) {
     std::vector<State>& states = states_[at(v)];
     State& given = *std::ranges::find(states, confirmed_[at(v)], &State::node);
@@ -272,8 +276,8 @@ class MatchModel {
     given.move = kConfirmedOdds * std::ranges::max(states, {}, &State::move).move;
   }
 
-  // The most similar targets; the parent's likely counterparts and their children; and what the
-  // children suggest.
+  // Returns a node's candidate states: the most similar targets, the parent's likely counterparts
+  // and their children, and the targets that the node's children suggest.
   [[nodiscard]] std::vector<std::int32_t> candidates(std::int32_t v) const {
     std::vector<std::int32_t> out = similarity_.most_similar[at(v)];
     out.push_back(confirmed_[at(v)]);
@@ -299,7 +303,7 @@ class MatchModel {
     return distinct(std::move(out));
   }
 
-  // Without the nameless root.
+  // Sorts the nodes, and removes duplicates and the nameless root.
   [[nodiscard]] static std::vector<std::int32_t> distinct(std::vector<std::int32_t> nodes) {
     std::erase(nodes, 0);
     std::ranges::sort(nodes);
@@ -307,7 +311,7 @@ class MatchModel {
     return nodes;
   }
 
-  // A function that gives the weight of each move from x to a state, with the evidence below that.
+  // Returns a function that weights each move from x to a state, including its subtree's evidence.
   [[nodiscard]] auto moves_from(std::int32_t x) const {
     const std::int32_t above = target_[x].parent, size = target_[above].size;
     const Moves each{shares_[0], shares_[1] / std::max(target_[x].children, 1), shares_[2] / size,

@@ -18,18 +18,18 @@ using RankedIds = std::vector<std::pair<std::int32_t, double>>;
 /// One of the two hierarchies.
 struct MatchSide {
   const NodeTexts& texts;
-  std::int64_t proper_names;  ///< how many of the texts are labels and synonyms that name a node
-  std::int64_t names;         ///< the same with the related synonyms, which follow them
-  std::vector<NameKey> keys;  ///< of these names
-  TextVectors vectors;        ///< of the texts, with the n-gram weights of both sides
+  std::int64_t proper_names;  ///< the number of texts that are labels or proper synonyms
+  std::int64_t names;         ///< `proper_names` plus the related synonyms, which follow them
+  std::vector<NameKey> keys;  ///< one for each of the first `names` texts
+  TextVectors vectors;        ///< one for each text, with n-gram weights from both sides
   TreeSpace space;
-  std::vector<NameLanguages> languages;  ///< of the names
+  std::vector<NameLanguages> languages;  ///< one for each name
 };
 
 /// A reviewer's decisions, by positions in the two trees.
 struct MatchConstraints {
   std::vector<std::int32_t> confirmed;  ///< the counterpart of each source node, or 0
-  std::set<std::pair<std::int32_t, std::int32_t>> excluded{};  ///< 0 stands for any node
+  std::set<std::pair<std::int32_t, std::int32_t>> excluded{};  ///< 0 means any node
 
   [[nodiscard]] bool allows(std::int32_t v, std::int32_t y) const {
     if (confirmed[at(v)] > 0) return confirmed[at(v)] == y;
@@ -37,13 +37,13 @@ struct MatchConstraints {
   }
 };
 
-/// Of row i of `a` and row j of `b`; at most 1.
+/// Returns the similarity of row i of `a` and row j of `b`, which is at most 1.
 [[nodiscard]] float name_similarity(const TextVectors& a, std::int32_t i, const TextVectors& b,
                                     std::int32_t j);
 
-/// For each source id, the target ids sorted by posterior probability. A confirmed one has 1, and
-/// excluded ones are listed too. If the sides are encoded and turn out to be in different
-/// languages, the source's vectors are moved to the target's language.
+/// Returns for each source id the target ids, sorted by posterior probability. A confirmed target
+/// has probability 1, and excluded targets are listed too. If the sides are encoded and turn out to
+/// be in different languages, the source's vectors are mapped to the target's language.
 [[nodiscard]] std::vector<RankedIds> match_trees(MatchSide& source, const MatchSide& target,
                                                  const MatchConstraints& given, bool is_encoded);
 
@@ -57,8 +57,8 @@ struct Equivalence {
   const char* reason = "";
 };
 
-/// For each source id its equivalent, from the result of `match_trees`. The caller applies the
-/// threshold, on which no score depends.
+/// Returns the equivalent of each source id, given the result of `match_trees`. The caller applies
+/// the threshold, on which no score depends.
 [[nodiscard]] std::vector<Equivalence> equivalences(const MatchSide& source,
                                                     const MatchSide& target,
                                                     const std::vector<RankedIds>& ranked,

@@ -44,7 +44,7 @@ std::string hub_cache() {
   return cache;
 }
 
-// "owner/model", as opposed to a path.
+// Whether `name` has the form "owner/model", as opposed to a path.
 bool is_model_name(std::string_view name) {
   const auto is_allowed = [](char c) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || c == '.' ||
@@ -95,11 +95,11 @@ ModelFolder::ModelFolder(const std::string& name_or_folder,
       io::is_regular(ref) ? std::string(io::stripped(whole_file(ref))) : revision_;
   path_ = repository + "/snapshots/" + commit;
   const ModelDownloader download = model_downloader;
-  // Other programs cache only the files they need. The pooling is in modules.json.
+  // Other programs cache only the files they need, so check for modules.json (the pooling) too.
   const bool is_cached = has(kWeightsFile) && has("config.json");
   if (download != nullptr && !(is_cached && has("modules.json"))) {
     std::vector<std::string> patterns{"*.json", "vocab.txt"};
-    if (names_e5(name_)) patterns.emplace_back(kModelCard);  // by which a copy is recognised
+    if (names_e5(name_)) patterns.emplace_back(kModelCard);  // it identifies a copy as E5
     path_ = download(name_, revision_, patterns);
   } else if (!is_cached) {
     throw FileNotFound(Errc::io,
@@ -129,7 +129,7 @@ bool ModelFolder::is_e5() const {
   if (!revision_.empty() && names_e5(name_)) return true;
   if (names_e5(setting_or<std::string>(json("config.json"), "_name_or_path", ""))) return true;
 
-  // The model card's front matter names it as "model-index:", then "- name: e5-small-v2".
+  // The model card's front matter has the name: "model-index:", then "- name: e5-small-v2".
   const std::string card = has(kModelCard) ? read(kModelCard) : "";
   const std::size_t name = card.find("- name:", card.find("model-index:"));
   return name != card.npos && names_e5(card.substr(name, card.find('\n', name) - name));

@@ -16,7 +16,7 @@ namespace spiraltorch::semantic {
 
 inline constexpr const char* kEncoderOp = "SentenceEncoder";
 
-/// A member of `settings`. Null means unset.
+/// Returns a member of `settings`, or `otherwise` if it is absent or null.
 template <class T>
 [[nodiscard]] T setting_or(const Json& settings, std::string_view key, T otherwise) {
   const Json* found = settings.find(key);
@@ -35,18 +35,17 @@ class ModelFolder {
   [[nodiscard]] const std::string& revision() const noexcept { return revision_; }
   [[nodiscard]] bool has(const std::string& file) const;
   [[nodiscard]] std::string read(const std::string& file) const;
-  /// An empty object if the file is absent.
+  /// Parses a JSON file of the model. Returns an empty object if the file is absent.
   [[nodiscard]] Json json(const std::string& file) const;
-  /// Whether the hub's name, config.json or the model card says so; the folder's path does not
-  /// count.
+  /// Whether the hub name, config.json or the model card marks an E5 model. The path is not used.
   [[nodiscard]] bool is_e5() const;
   /// The weights are downloaded only now, so that an unsupported model is rejected first.
   [[nodiscard]] SafetensorsFile weights() const;
 
-  /// Throws `unsupported` for a setting that has another value than the supported ones.
+  /// Throws `unsupported`, naming the setting and its value, unless `is_supported`.
   void require_supported(bool is_supported, std::string_view setting, std::string_view value,
                          std::string_view supported) const;
-  /// The same for a member of `settings`, which may also be absent or null.
+  /// Throws `unsupported` unless a member of `settings` is absent, null or the supported value.
   void expect(const Json& settings, const char* key, const Json& supported) const;
 
  private:

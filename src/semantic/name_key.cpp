@@ -26,7 +26,8 @@ bool is_name_letter(char32_t c) {
 }
 bool is_in_word(char32_t c) { return is_figure(c) || is_name_letter(c); }
 
-// In lower case, with ASCII for full-width forms, hyphens and apostrophes, and a blank at each end.
+// Lowercases a name, maps full-width forms, hyphens and apostrophes to ASCII, and adds a space at
+// each end.
 std::u32string folded_name(std::string_view name) {
   constexpr char32_t kFirstWide = U'！', kLastWide = U'～';
   std::u32string out = U" ";
@@ -74,7 +75,7 @@ std::u32string arabic(const std::u32string& word) {
   return {digits.begin(), digits.end()};
 }
 
-// The stems, still with "of".
+// Returns the stems of a name, including "of".
 Stems name_tokens(std::string_view name, bool is_english = true) {
   const std::u32string s = folded_name(name);
   Stems out;
@@ -96,7 +97,7 @@ bool is_sign(const std::u32string& stem) { return !is_in_word(stem.back()); }
 
 using StemTest = bool (*)(const std::u32string&);
 
-// Whether both names have stems of a kind, and not the same ones.
+// Whether both names have stems of the given kind, and these stems differ.
 bool both_have_other(const Stems& a, const Stems& b, StemTest is_of_kind) {
   std::array<Stems, 2> found;
   std::ranges::copy_if(a, std::back_inserter(found[0]), is_of_kind);

@@ -1,6 +1,6 @@
 #pragma once
 
-// When two names are the same: their normal form, and what contradicts their equivalence.
+// Name equality: the normal form of a name, and the differences that rule out equivalence.
 
 #include <cstdint>
 #include <string>
@@ -20,17 +20,17 @@ using Stems = std::vector<std::u32string>;
 /// The stems as one text. Letters are joined, as in "note book", but numerals and signs are not.
 [[nodiscard]] std::u32string joined(const Stems& stems);
 
-/// A hash that equal names share: that of the joined stems, with "X of Y" read as "Y X". It is 0
-/// for a name without stems, which equals no other.
+/// A hash that equal names share. It hashes the joined stems, with "X of Y" read as "Y X". A name
+/// without stems has the key 0, and equals no other name.
 using NameKey = std::uint64_t;
 [[nodiscard]] NameKey name_key(std::string_view name);
-/// Whether two names of one key differ if no English plural is removed: "Mais" is not "Mai".
+/// Whether two names with the same key differ without English plural stemming: "Mais" is not "Mai".
 [[nodiscard]] bool differ_in_ending(std::string_view a, std::string_view b);
 
 /// Whether numerals, signs or a negation differ: "type 1" is not "type 2", "< 5" not "> 5", "C" not
 /// "C++", and "non-stick" not "stick".
 [[nodiscard]] bool contradict(const Stems& a, const Stems& b);
-/// Whether one name is a part of the other with another head: a "hotel room" is no "hotel".
+/// Whether one name contains the other but has another head noun: a "hotel room" is not a "hotel".
 [[nodiscard]] bool changes_subject(const Stems& a, const Stems& b);
 
 }  // namespace spiraltorch::semantic

@@ -31,7 +31,7 @@ bool is_identifier(std::string_view text) {
   return !has_letter(text) || (has_prefix && (read::is_digit(text.back()) || is_iri(text)));
 }
 
-// "wine:" if most labels are compact URIs with this prefix, which then says nothing about a node.
+// Returns a prefix such as "wine:" if most labels are compact URIs with it. It carries no meaning.
 std::string_view common_prefix(const Hierarchy& hierarchy) {
   std::unordered_map<std::string_view, std::int64_t> counts;
   for (std::int32_t node = 0; node < hierarchy.size(); ++node) {
@@ -105,7 +105,7 @@ std::string readable_name(std::string_view name) {
   const std::size_t size = name.size();
   if (size > 5 && name[size - 5] == '.' && is_lower(name[size - 4]) && name[size - 3] == '.' &&
       read::is_digit(name[size - 2]) && read::is_digit(name[size - 1])) {
-    name.remove_suffix(5);  // WordNet's sense
+    name.remove_suffix(5);  // WordNet's sense suffix
   }
   std::string out;
   for (std::size_t i = 0; i < name.size(); ++i) {

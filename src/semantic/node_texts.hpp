@@ -28,12 +28,12 @@ struct NodeTexts {
 /// The languages of a name, without regions.
 struct NameLanguages {
   std::set<std::string> tags{};  ///< empty for a name without a tag
-  bool is_shown = true;          ///< whether its node's label has one of them
+  bool is_shown = true;          ///< whether the node's label has one of these tags
 
   /// A name without a tag is taken to be in the language that the other hierarchy shows.
   [[nodiscard]] bool agree(const NameLanguages& other) const;
 };
-/// Those of the first `count` texts.
+/// Returns the languages of the first `count` texts.
 [[nodiscard]] std::vector<NameLanguages> name_languages(const Hierarchy& hierarchy,
                                                         const NodeTexts& texts, std::int64_t count);
 

@@ -23,9 +23,10 @@ namespace spiraltorch::semantic {
 namespace {
 
 constexpr float kExcluded = -9;
-constexpr float kNgramShare = 0.3F;  // in the rough score, beside the dense similarity
+// The weight of the n-gram similarity in the rough score, where it is added to the dense one.
+constexpr float kNgramShare = 0.3F;
 
-// What a query sees of a large tree: similar nodes, and children of each candidate.
+// How much of a large tree a query examines: similar nodes, and children of each candidate.
 constexpr CandidateIndex::Counts kSeeds{40, 24};
 constexpr std::int32_t kSeenChildren = 8;
 
@@ -40,11 +41,11 @@ Tensor tensor_of(const Json& json, std::int64_t rows) {
 
 }  // namespace
 
-// One similarity of a query to all nodes, summed up for children and for subtrees.
+// One kind of similarity between a query and all nodes, aggregated over children and subtrees.
 struct Channel {
   std::span<float> at_node;
   std::vector<float> best_child, child_sum;
-  std::vector<double> before, votes_before;  // prefix sums of it and of exp(20 similarity)
+  std::vector<double> before, votes_before;  // prefix sums of similarity and of exp(20 similarity)
 
   void summarize(const Tree& tree) {
     const std::size_t n = at_node.size();
@@ -66,8 +67,8 @@ struct Channel {
   }
 };
 
-// One query at a time, with memory that is reused. In a large tree it sees only a part: similar
-// nodes, their ancestors, and the candidates' children. Then v is a position in that part.
+// Processes one query at a time, reusing its memory. In a large tree it examines only a part:
+// similar nodes, their ancestors, and the candidates' children. Then v is a position in that part.
 class CandidateFinder::Query {
  public:
   explicit Query(const CandidateFinder& finder)
@@ -81,7 +82,8 @@ class CandidateFinder::Query {
     hidden_ = hidden;
   }
 
-  // From the products of the query with all nodes, and of its predicted route with all routes.
+  // Builds the shortlist from the query's products with all nodes, and its predicted route's
+  // products with all routes.
   [[nodiscard]] Shortlists::Query shortlist_of_all(std::span<float> dense,
                                                    std::span<const float> fit) {
     fit_ = fit;
@@ -143,10 +145,11 @@ class CandidateFinder::Query {
   }
 
  private:
-  static constexpr std::int32_t kMostWords = 8;  // of a difference in length
+  static constexpr std::int32_t kMostWords = 8;  // clamps a difference in word count
 
-  // A node's products with the query. `children` is the sum of the dense ones over all children,
-  // and `path` that of the predicted route with the nodes on the path, which saves loading a route.
+  // A node's dot products with the query. `children` sums the dense products over all children.
+  // `path` sums the predicted route's products with the nodes on the path, to avoid loading a
+  // route.
   struct Seen {
     float dense, ngrams, children, path;
   };
@@ -202,7 +205,7 @@ class CandidateFinder::Query {
     }
     out.twin_similarity /= 1 + kNgramShare;
     if (!finder_.index_) std::fill_n(rough_.begin() + hidden_, hidden_size(), kExcluded);
-    if (tree_[0].children == 1) rough_[0] = kExcluded;  // the only root stays the only one
+    if (tree_[0].children == 1) rough_[0] = kExcluded;  // never propose a second root
     out.candidates = best_positions(rough_, kCandidates);
     std::erase_if(out.candidates, [&](std::int32_t v) { return rough_[at(v)] == kExcluded; });
     for (std::int32_t& v : out.candidates) v = position(v);
@@ -213,7 +216,7 @@ class CandidateFinder::Query {
     return out;
   }
 
-  // From the tree that the query sees to the whole one, and back.
+  // These two convert positions from the query's partial tree to the whole tree, and back.
   [[nodiscard]] std::int32_t position(std::int32_t v) const {
     return finder_.index_ ? part_[v].id : v;
   }
@@ -230,7 +233,7 @@ class CandidateFinder::Query {
   [[nodiscard]] std::int32_t children(std::int32_t v) const {
     return tree_[v].children - (is_hidden_below(position(v)) ? 1 : 0);
   }
-  // Estimates the mean dense similarity of the descendants from all children of the seen ones.
+  // Estimates the descendants' mean dense similarity from all children of the examined nodes.
   [[nodiscard]] double seen_subtree_mean(std::int32_t v) const {
     double sum = 0, count = 0;
     for (std::int32_t u = v; u < v + tree_[v].size; ++u) {
@@ -254,7 +257,7 @@ class CandidateFinder::Query {
     return channels_[0].child_sum[at(v)] / std::sqrt(std::max(squares, 1e-3F));
   }
 
-  // How the query resembles the children that would be its siblings.
+  // Returns features of the query's similarity to v's children, which would be its siblings.
   [[nodiscard]] std::array<float, 5> sibling_features(std::int32_t v) const {
     float n = 0, same_last = 0, same_first = 0, lengths = 0, best = -1, second = -1, worst = 1;
     tree_.each_child(v, [&](std::int32_t child) {
@@ -277,7 +280,7 @@ class CandidateFinder::Query {
 
   const CandidateFinder& finder_;
   Tree part_;
-  const Tree &whole_, &tree_;  // the second is what the query sees
+  const Tree &whole_, &tree_;  // `tree_` is the part that the query examines
   std::vector<Seen> seen_;
   std::vector<float> similarities_, ngrams_, fits_, rough_;
   std::array<Channel, 2> channels_{};
@@ -380,7 +383,7 @@ void CandidateFinder::each_block(const TextVectors& queries, std::span<const std
   }
 }
 
-// A parent that had to be added to the list would teach that outliers win.
+// Skips examples whose parent had to be added to the list: they would teach that outliers win.
 void RankerExamples::add(const CandidateFinder& finder, const TextVectors& queries,
                          std::span<const std::int32_t> leaves) {
   finder.each_block(queries, leaves, [&](const Shortlists& block) {
@@ -469,7 +472,7 @@ Tensor Ranker::log_probabilities(const Shortlists& shortlists) const {
 
 // AdamW, with a learning rate that falls linearly to 0.
 void Ranker::train(const RankerExamples& examples, std::int64_t steps, double rate, double decay) {
-  const Recording gradients;  // whatever the caller has set
+  const Recording gradients;  // even if the caller has disabled gradients
   std::vector<nn::Parameter> parameters;
   for (Tensor& weight : weights_) weight = parameters.emplace_back(weight);
   optim::AdamW optimizer(parameters, {.lr = rate, .weight_decay = decay});

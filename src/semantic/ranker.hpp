@@ -53,9 +53,10 @@ class CandidateFinder : NonCopyable {
                                       std::span<const std::vector<std::int32_t>> similar) const;
   TreeSpace space_;
   Tensor routes_;
-  std::optional<CandidateIndex> index_;  // of a large tree, with a sample of each node's children
+  // Only for a large tree: the index, and a sample of each node's children.
+  std::optional<CandidateIndex> index_;
   std::vector<std::vector<std::int32_t>> some_children_;
-  std::vector<float> route_lengths_;  // before they were normalised
+  std::vector<float> route_lengths_;  // the routes' norms before normalisation
   Tensor inverse_, to_route_;         // ridge regression from a node's vector to its parent's route
   Tensor families_;                   // the sum of each node's children
   float mean_depth_ = 0;
@@ -67,8 +68,8 @@ struct RankerExamples {
   void add(const CandidateFinder& finder, const TextVectors& queries,
            std::span<const std::int32_t> leaves);
 
-  std::vector<float> features;               ///< kCandidates · kFeatures each
-  std::vector<std::int32_t> sizes, parents;  ///< how many candidates, and which is the parent
+  std::vector<float> features;               ///< kCandidates · kFeatures for each example
+  std::vector<std::int32_t> sizes, parents;  ///< the number of candidates, and the parent's index
 };
 
 class Ranker {
@@ -82,7 +83,8 @@ class Ranker {
   /// (queries, kCandidates) log-probabilities.
   [[nodiscard]] Tensor log_probabilities(const Shortlists& shortlists) const;
   [[nodiscard]] std::string json() const;
-  /// The weights that `refined` changes, and a copy that has as many others in their place.
+  /// Returns the weights that `refined` changes. `with_parameters` returns a copy with other
+  /// values.
   [[nodiscard]] std::vector<float> parameters() const;
   [[nodiscard]] Ranker with_parameters(std::span<const float> values) const;
 

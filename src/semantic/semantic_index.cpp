@@ -22,8 +22,8 @@ using semantic::RankedIds;
 
 constexpr float kDuplicateNames = 0.8F;  // the least similarity of the names of duplicates
 
-// Code lists repeat a label down to the level at which records are coded. So a leaf's score for the
-// top of such a chain goes to the leaf at its end. Equivalences stay one to one.
+// Code lists repeat a label down to the level at which records are coded. So a source leaf's score
+// for the top of such a chain moves to the leaf at its end. Equivalences stay one-to-one.
 void follow_namesakes(const semantic::MatchSide& source, const semantic::MatchSide& target,
                       const semantic::MatchConstraints& given, bool one_to_one,
                       std::vector<RankedIds>& rankings) {
@@ -54,8 +54,8 @@ void follow_namesakes(const semantic::MatchSide& source, const semantic::MatchSi
   }
 }
 
-// Where several nodes have one label, the two that also have the same id are paired as if they were
-// confirmed. Ids count only if most of the common ones have the same label, unlike row numbers.
+// Among nodes with the same label, pairs those that also have the same id, as if confirmed. Ids are
+// used only if most shared ids have equal labels, which rules out row numbers.
 void pair_namesakes(const Hierarchy& source, const semantic::Tree& ours, const Hierarchy& target,
                     const semantic::Tree& theirs, semantic::MatchConstraints& given) {
   const auto has_namesakes = [](const Hierarchy& h, std::int32_t node) {
@@ -82,7 +82,7 @@ void pair_namesakes(const Hierarchy& source, const semantic::Tree& ours, const H
   }
 }
 
-// The first k of each ranking. The id -1, the top level, gets the empty name.
+// Returns the first k of each ranking by name. The id -1 (the top level) gets the empty name.
 std::vector<RankedNodes> named(const Hierarchy& hierarchy,
                                const std::vector<semantic::RankedIds>& rankings, std::int64_t k) {
   std::vector<RankedNodes> out;
@@ -109,7 +109,7 @@ std::vector<RankedIds> graded_equivalences(const std::vector<semantic::Equivalen
   return out;
 }
 
-// "name: definition" and the like as their two parts. The second is empty for another text.
+// Splits a text such as "name: definition" in two. The definition is empty for any other text.
 std::pair<std::string, std::string> name_and_definition(const std::string& text) {
   std::pair<std::string, std::string> out{text, ""};
   for (const std::string_view mark : {": ", "\t", " - ", " \u2013 ", " \u2014 ", " (", " is "}) {
@@ -194,7 +194,7 @@ HierarchyAudit SemanticIndex::audit(std::int64_t k) const {
       with_namesake.insert({v, twin});
     }
     if (similarity < kDuplicateNames || !listed.emplace(first, second).second) return;
-    // Namesakes in distant branches are often intended.
+    // Equal names in distant branches are often intended.
     const std::int32_t one = tree[first].parent, other = tree[second].parent;
     const float location = one == other ? 1 : semantic::dot(routes[one], routes[other]);
     out.duplicates.push_back(
@@ -280,7 +280,7 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
   require(model(*this) == model(other), Errc::invalid_value, "match",
           "the two indexes have different encoders: build both with the same one");
 
-  semantic::NgramWeights weights;  // of both hierarchies
+  semantic::NgramWeights weights;  // fitted on both hierarchies
   for (const State* s : {state_.get(), other.state_.get()}) {
     for (const std::string& one : s->texts.texts) weights.count(one);
   }

@@ -90,10 +90,10 @@ std::optional<SentenceEncoder> recorded_encoder(const std::string& path,
 
 namespace {
 
-// Tokens of a batch: on the CPU the activations fit the cache, and a GPU needs more to be busy.
+// Tokens per batch. On the CPU the activations fit the cache; a GPU needs more to stay busy.
 constexpr std::size_t kHostBatch = 576;
 constexpr std::size_t kGpuBatch = 32768;
-constexpr std::size_t kTextsAtOnce = 8192;  // are tokenized together
+constexpr std::size_t kTextsAtOnce = 8192;  // the number of texts tokenized together
 constexpr const char *kE5Query = "query: ", *kE5Passage = "passage: ";
 
 std::string default_prompt(const semantic::ModelFolder& folder) {
@@ -102,9 +102,10 @@ std::string default_prompt(const semantic::ModelFolder& folder) {
   return name == nullptr || name->is_null() ? "" : config.at("prompts").at(name->string()).string();
 }
 
-using Prompts = std::map<std::string, std::string>;  // by their names
+using Prompts = std::map<std::string, std::string>;  // keyed by the prompt's name
 
-// Those of the configuration. E5's lacks its prompts, "query: " and "passage: " (Wang et al. 2022).
+// Returns the configured prompts. E5's configuration lacks its prompts, "query: " and "passage: "
+// (Wang et al. 2022), so they are supplied here.
 Prompts prompts_of(const semantic::ModelFolder& folder) {
   Prompts out =
       semantic::setting_or(folder.json("config_sentence_transformers.json"), "prompts", Prompts());
@@ -118,7 +119,7 @@ Prompts prompts_of(const semantic::ModelFolder& folder) {
   return out;
 }
 
-// The first prompt of these names, even if it is empty, as in sentence-transformers.
+// Returns the first prompt with one of these names, even an empty one, as in sentence-transformers.
 std::string named_prompt(const Prompts& prompts, List<const char*> names, std::string otherwise) {
   for (const char* name : names) {
     if (const auto found = prompts.find(name); found != prompts.end()) return found->second;
@@ -172,7 +173,7 @@ std::int64_t output_dim(const semantic::ModelFolder& folder, std::int64_t dim) {
   return std::min(given, dim);
 }
 
-// Settings that would change the vectors, and that are not implemented.
+// Reads the configuration, rejecting unimplemented settings that would change the vectors.
 semantic::BertConfig checked_config(const semantic::ModelFolder& folder) {
   const semantic::BertConfig config(folder);
   folder.require_supported(config.pools_prompt || default_prompt(folder).empty(), "include_prompt",
@@ -209,7 +210,7 @@ struct SentenceEncoder::Model {
     }
     fingerprint = hex_digits(checksum_of(settings, bert.checksum() + tokenizer->checksum()));
     is_english =
-        tokenizer->tokenize("the", 3) == std::vector<std::int64_t>{101, 1996, 102};  // BERT's
+        tokenizer->tokenize("the", 3) == std::vector<std::int64_t>{101, 1996, 102};  // BERT's ids
   }
 
   Tensor encode(List<std::string> texts, const std::string& prefix) const;
@@ -227,10 +228,10 @@ struct SentenceEncoder::Model {
 
   std::string name, revision, prompt;
   Prompts prompts;
-  std::string fingerprint{};  // without the prompts for queries and documents
+  std::string fingerprint{};  // excludes the query and document prompts
   semantic::BertConfig config;
   std::int64_t dim, max_length;
-  bool keeps_end;  // of a text that is too long
+  bool keeps_end;  // truncation keeps the end of a long text
   std::unique_ptr<const semantic::Tokenizer> tokenizer;
   semantic::Bert bert;
   bool is_english = false;
@@ -270,7 +271,7 @@ Tensor SentenceEncoder::Model::encode(List<std::string> texts, const std::string
   const std::size_t batch = is_on_cpu ? kHostBatch : kGpuBatch;
   Tensor out = Tensor::empty(std::ssize(texts), config.dim);
   std::atomic<bool> is_cut{false};
-  std::size_t all_tokens = 0;  // of the texts alone
+  std::size_t all_tokens = 0;  // counts only the texts' own tokens
   const std::size_t added = tokenize(prefix, is_cut).size();
   float* all = out.writable_span().data();
   for (std::size_t first = 0; first < texts.size(); first += kTextsAtOnce) {
@@ -278,7 +279,7 @@ Tensor SentenceEncoder::Model::encode(List<std::string> texts, const std::string
     zspace::each_text("encode", ids.size(),
                       [&](std::size_t i) { ids[i] = tokenize(prefix + texts[first + i], is_cut); });
     for (const auto& one : ids) all_tokens += one.size() - std::min(added, one.size());
-    std::vector<std::size_t> starts{0};  // of the batches
+    std::vector<std::size_t> starts{0};  // where each batch starts
     for (std::size_t i = 0, tokens = 0; i < ids.size(); tokens += ids[i++].size()) {
       if (tokens == 0 || tokens + ids[i].size() <= batch) continue;
       starts.push_back(i);
@@ -293,7 +294,7 @@ Tensor SentenceEncoder::Model::encode(List<std::string> texts, const std::string
         call.advance(rows.rows());
       }
     };
-    // A thread for each batch never waits for another. The last batches share all threads.
+    // Run one batch per thread, so that no thread waits. The last batches each use all threads.
     const std::int64_t count = std::ssize(starts) - 1;
     const std::int64_t apart = is_on_cpu ? (count - 1) / thread_count() * thread_count() : 0;
     parallel_blocks(apart, 1, [&](std::int64_t b, std::int64_t, std::int64_t) { run(b, b + 1); });

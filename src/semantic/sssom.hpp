@@ -23,7 +23,7 @@ inline constexpr std::array<BuiltIn, 4> kBuiltIn{
      {"rdfs", "http://www.w3.org/2000/01/rdf-schema#"},
      {"skos", "http://www.w3.org/2004/02/skos/core#"}}};
 
-// SSSOM names nodes by compact URIs: `prefix:local` stands for `base` followed by `local`.
+// SSSOM names nodes by compact URIs: `prefix:local` expands to `base` followed by `local`.
 struct Curie {
   std::string prefix, base, local;
   [[nodiscard]] std::string id() const { return prefix + ':' + local; }
@@ -32,7 +32,7 @@ struct Curie {
 // OBO ids and IRIs keep their meaning, and a base has the same prefix on both sides. Other names
 // get their side as the prefix.
 [[nodiscard]] Curie curie_of(const std::string& name, const char* side);
-// The compact URI of each node, which stands for the IRI that the node has in SKOS.
+// Returns the compact URI of each node, which expands to the node's IRI in SKOS.
 [[nodiscard]] std::vector<Curie> curies_of(const Hierarchy& hierarchy, const char* side);
 
 /// The base of the IRIs of one side's nodes that have no IRI of their own.

@@ -24,8 +24,8 @@ struct CodeSet {
 /// Written by tools/make_bert_characters.py.
 struct Characters {
   CodeSet controls, ideographs, marks, punctuation;
-  CodeSet extenders, prefixes, breaks;  ///< Extend, Prepend and Control of grapheme clusters
-  std::unordered_map<char32_t, std::u32string> decompositions;  ///< without their marks
+  CodeSet extenders, prefixes, breaks;  ///< grapheme cluster classes Extend, Prepend, Control
+  std::unordered_map<char32_t, std::u32string> decompositions;  ///< without combining marks
 };
 
 [[nodiscard]] const Characters& characters();

@@ -17,7 +17,7 @@ namespace spiraltorch::semantic {
 /// Nodes in depth-first order below a nameless root at position 0, so that a subtree is a range.
 struct Tree {
   struct Node {
-    std::int32_t id = -1;     ///< in the hierarchy
+    std::int32_t id = -1;     ///< the node's id in the hierarchy
     std::int32_t parent = 0;  ///< the root is its own parent
     std::int32_t size = 1;    ///< number of nodes in its subtree
     std::int32_t children = 0;
@@ -25,8 +25,8 @@ struct Tree {
   };
   explicit Tree(const std::vector<std::int32_t>& parents);
   Tree() = default;
-  /// These nodes and their ancestors as a tree, without `position`. A node's `id` is its position
-  /// in this tree, and `children` also counts those that are left out.
+  /// Returns these nodes and their ancestors as a tree, whose `position` is empty. There, a node's
+  /// `id` is its position in the original tree, and `children` also counts the omitted children.
   [[nodiscard]] Tree part(std::vector<std::int32_t> positions) const;
 
   [[nodiscard]] const Node& operator[](std::int64_t v) const { return nodes[at(v)]; }
@@ -40,7 +40,7 @@ struct Tree {
   }
 
   std::vector<Node> nodes;
-  std::vector<std::int32_t> position;  ///< of each id
+  std::vector<std::int32_t> position;  ///< indexed by id
 };
 
 /// The weights of a node's synonyms and definitions together, relative to its name. Tuned on
@@ -48,15 +48,14 @@ struct Tree {
 struct FurtherWeights {
   float dense = 0.6F, sparse = 0.6F;
 };
-/// The first `count` rows of `vectors`, each combined with the later rows that have it as their
-/// node.
+/// Returns the first `count` rows of `vectors`, each combined with the later rows of the same node.
 [[nodiscard]] TextVectors combined(const TextVectors& vectors,
                                    const std::vector<std::int32_t>& nodes, std::int64_t count,
                                    FurtherWeights weights);
 
 /// Rows follow the tree's positions; those of the root are zero.
 struct TreeSpace {
-  /// `vectors` are those of `texts`.
+  /// `vectors` has one row for each of `texts`.
   TreeSpace(Tree tree, const NodeTexts& texts, const TextVectors& vectors,
             FurtherWeights weights = {});
   /// The normalised sum of the vectors on the path to each node.
@@ -64,7 +63,7 @@ struct TreeSpace {
 
   Tree tree;
   TextVectors nodes;  ///< each node's name, combined with its synonyms and definitions
-  SparseIndex index;  ///< of `nodes`
+  SparseIndex index;  ///< indexes `nodes`
 };
 
 }  // namespace spiraltorch::semantic

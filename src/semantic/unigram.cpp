@@ -12,7 +12,7 @@
 namespace spiraltorch::semantic {
 namespace {
 
-// Without Unicode's White_Space, to which the separators U+001C to U+001F do not belong.
+// Strips trailing Unicode White_Space, which does not include the separators U+001C to U+001F.
 std::string_view without_final_spaces(std::string_view text) {
   while (!text.empty()) {
     std::size_t last = text.size() - 1;
@@ -25,11 +25,11 @@ std::string_view without_final_spaces(std::string_view text) {
 }
 
 constexpr std::uint32_t kWordMark = 0x2581;  // "▁", with which each word begins
-constexpr double kUnknownPenalty = 10;       // an unknown character's score below the rarest piece
-constexpr std::size_t kLongestPiece = 512;   // bytes; it bounds the time for each character
+// An unknown character scores this far below the rarest piece.
+constexpr double kUnknownPenalty = 10;
+constexpr std::size_t kLongestPiece = 512;  // bytes; it bounds the time for each character
 
-// The bytes of the first grapheme cluster (Unicode's UAX #29), by the rules that apply to short
-// ones.
+// Returns the byte length of the first grapheme cluster, by the UAX #29 rules for short clusters.
 std::size_t cluster_length(std::string_view text) {
   if (text.starts_with("\r\n")) return 2;
   const Characters& tables = characters();
@@ -71,8 +71,8 @@ class CharacterMap {
     }
   }
 
-  // As in Hugging Face's tokenizers, a cluster of under 6 bytes is replaced as a whole if a key
-  // begins it. The others are replaced character by character.
+  // As in Hugging Face's tokenizers, a cluster of under 6 bytes is replaced as a whole if it starts
+  // with a key. Other clusters are replaced character by character.
   [[nodiscard]] std::string normalized(std::string_view text) const {
     if (units_.empty()) return std::string(text);
     std::string out;
@@ -98,7 +98,7 @@ class CharacterMap {
     return units_[children(node)] & ~kIsValue;
   }
 
-  // Of the shortest key that begins the text, if there is one.
+  // Appends the replacement of the shortest key that the text starts with. False if there is none.
   bool append_replacement(std::string_view text, std::string& out) const {
     std::size_t node = 0;
     for (const char c : text) {
@@ -160,7 +160,7 @@ class Unigram final : public Tokenizer {
   struct Special {
     std::string content;
     std::int64_t id;
-    bool strips;  // the white space before it
+    bool strips;  // whether the token absorbs the white space before it
   };
 
   void read_steps(const ModelFolder& folder, const Json& tokenizer) {
@@ -248,10 +248,10 @@ class Unigram final : public Tokenizer {
   void add_pieces(std::string_view word, Ids& ids) const {
     struct Split {
       double score = 0;
-      std::size_t begin = 0;  // of its last piece
+      std::size_t begin = 0;  // where the last piece starts
       std::int32_t id = -1;
     };
-    std::vector<Split> best(word.size() + 1);  // by their ends
+    std::vector<Split> best(word.size() + 1);  // indexed by end offset
     for (std::size_t begin = 0; begin < word.size(); begin += utf8_length(word[begin])) {
       for (std::size_t end = begin; end < word.size() && end - begin <= longest_;) {
         const bool is_character = end == begin;

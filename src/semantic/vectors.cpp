@@ -19,7 +19,7 @@ namespace spiraltorch::semantic {
 namespace {
 
 constexpr std::int64_t kHashedDim = 384;
-constexpr std::size_t kMostPostings = 2000;  // that `rare_products` reads
+constexpr std::size_t kMostPostings = 2000;  // the most that `rare_products` reads
 constexpr std::size_t kLanes = 16;           // loops of a fixed length are vectorised
 
 std::uint64_t hash_letters(std::u32string_view letters) {
@@ -55,7 +55,7 @@ float dot(std::span<const float> a, std::span<const float> b) {
   std::array<float, kLanes> sums{};
   std::size_t i = 0;
   for (; i + kLanes <= a.size(); i += kLanes) {
-#pragma GCC unroll 16  // or the sums stay in memory
+#pragma GCC unroll 16  // keeps the sums in registers
     for (std::size_t lane = 0; lane < kLanes; ++lane) sums[lane] += a[i + lane] * b[i + lane];
   }
   for (; i < a.size(); ++i) sums[0] += a[i] * b[i];
@@ -76,7 +76,7 @@ void normalize_rows(Tensor& x) {
   for (std::int64_t i = 0; i < x.rows(); ++i) normalize(rows[i]);
 }
 
-// Gauss-Jordan elimination, which needs no pivoting for such a matrix.
+// Uses Gauss-Jordan elimination. The matrix is positive definite, so it needs no pivoting.
 Tensor ridge_inverse(const Tensor& gram) {
   const std::size_t n = at(gram.rows());
   std::vector<double> a(gram.span().begin(), gram.span().end());

@@ -39,7 +39,7 @@ void normalize_rows(Tensor& x);
 /// The positions of the k largest scores, best first. Ties go to the lower position.
 [[nodiscard]] std::vector<std::int32_t> best_positions(std::span<const float> scores,
                                                        std::size_t k);
-/// `invalid_value` unless text number `index` is UTF-8.
+/// Throws `invalid_value` unless the text is valid UTF-8. `index` identifies it in the message.
 void check_text(std::string_view op, std::string_view text, std::size_t index);
 
 /// Lower-case words, without ASCII punctuation.
@@ -72,9 +72,9 @@ class SparseIndex {
   explicit SparseIndex(const std::vector<SparseVector>& vectors);
   /// Adds factor · (query · vector i) to out[i].
   void add_products(const SparseVector& query, float factor, std::span<float> out) const;
-  /// Numbers of vectors, each with a weight.
+  /// Indices of vectors, each with a weight.
   using Postings = std::vector<std::pair<std::int32_t, float>>;
-  /// The products over the query's rarest n-grams alone, in a time that is bounded.
+  /// Returns the dot products over only the query's rarest n-grams, in bounded time.
   [[nodiscard]] Postings rare_products(const SparseVector& query) const;
 
  private:
@@ -91,13 +91,13 @@ struct Words {
 
 /// One row for each text.
 struct TextVectors {
-  /// `encoded` is undefined without an encoder, and so is `dense` until `fill_dense`.
+  /// Without an encoder, `encoded` is undefined, and `dense` stays undefined until `fill_dense`.
   TextVectors(std::span<const std::string> texts, const Tensor& encoded,
               const NgramWeights& weights);
   TextVectors() = default;
   /// Without an encoder, sets `dense` to the hashed n-grams.
   void fill_dense();
-  /// The result always has `dense`.
+  /// Returns the given rows. The result always has `dense`.
   [[nodiscard]] TextVectors select(std::span<const std::int32_t> rows) const;
   [[nodiscard]] std::int64_t size() const noexcept { return std::ssize(sparse); }
 

@@ -11,7 +11,7 @@
 namespace spiraltorch::semantic {
 namespace {
 
-constexpr std::size_t kLongestWord = 100;  // longer ones are unknown
+constexpr std::size_t kLongestWord = 100;  // longer words become the unknown token
 
 std::u32string code_points(std::string_view text) {
   const std::vector<std::uint32_t> codes = decode_utf8("encode", text);

@@ -18,14 +18,14 @@ bool is_loopback(std::string_view host) {
          (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
 }
 
-// "example.org" of "example.org:8000".
+// Strips the port: "example.org:8000" gives "example.org".
 std::string_view without_port(std::string_view authority) {
   const std::size_t colon = authority.find_last_not_of("0123456789");
   return colon != authority.npos && authority[colon] == ':' ? authority.substr(0, colon)
                                                             : authority;
 }
 
-// "example.org:8000" of "https://example.org:8000"; empty for anything but such an origin.
+// Returns "example.org:8000" for "https://example.org:8000", and "" for anything but an origin.
 std::string_view authority_of(std::string_view origin) {
   if (!origin.starts_with("http://") && !origin.starts_with("https://")) return {};
   origin.remove_prefix(origin.find('/') + 2);
@@ -77,8 +77,8 @@ void check_access_options(const ServerOptions& o) {
 
 void check_source(const ServerOptions& options, const Request& request, Response& response,
                   bool allow_loopback_origins) {
-  // Against DNS rebinding, by which a web page points its own name at this machine. Health probes
-  // use a replica's address, and learn nothing.
+  // Guard against DNS rebinding, in which a web page points its own name at this machine. Health
+  // probes are exempt: they use a replica's address, and the response reveals nothing.
   const std::string authority = small_letters(request.header("Host"));
   const std::string_view host = without_port(authority);
   if ((is_loopback(options.host) || !options.allow_hosts.empty()) && !is_loopback(host) &&
@@ -102,7 +102,7 @@ void check_source(const ServerOptions& options, const Request& request, Response
 
 void check_token(const std::string& token, const Request& request, Response& response) {
   const std::string given = credentials_of(request.header("Authorization"));
-  std::size_t difference = given.size() ^ token.size();  // in a time that reveals no prefix
+  std::size_t difference = given.size() ^ token.size();  // constant-time comparison
   for (std::size_t i = 0; i < given.size(); ++i) {
     difference |= static_cast<unsigned char>(given[i] ^ token[i % token.size()]);
   }

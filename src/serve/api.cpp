@@ -29,7 +29,7 @@ Json nodes_schema(const Json& fields) {
   return object_of({{"nodes", array_of(object_of(fields))}});
 }
 
-// The empty name is the top level. A node that only the embedding has is its own path.
+// The empty name means the top level. A node that is only in the embedding has a one-node path.
 Json node_json(const Hierarchy& h, const std::string& name) {
   if (name.empty() || !h.contains(name)) return {{"name", name}, {"label", name}, {"path", name}};
   const std::int32_t node = h.index(name);
@@ -66,7 +66,7 @@ Json most_similar(const Call& c) {
 }
 
 Json nearest(const Call& c) {
-  const Hierarchy& h = c.hierarchy;  // which may know labels and paths that the embedding does not
+  const Hierarchy& h = c.hierarchy;  // may have labels and paths that the embedding lacks
   const std::string& name = h.contains(c["node"]) ? h.nodes()[at(h.index(c["node"]))] : c["node"];
   const auto nodes = c.model.taxonomy->embedding->nearest(name, c.integer("k"));
   return ranking_json(h, nodes, "distance");
@@ -77,7 +77,7 @@ Json find(const Call& c) {
   return nodes_json(c.hierarchy, c.hierarchy.find(c["text"], c.integer("k")));
 }
 
-// A list of nodes, page by page.
+// Builds a route that returns a paginated list of nodes.
 Route list_route(const char* path, const char* summary, std::vector<Parameter> parameters,
                  const std::function<Names(const Call&)>& list) {
   parameters.push_back({"limit", "The most nodes to return",
@@ -101,7 +101,7 @@ Route relatives(const char* path, const char* summary,
                     [query](const Call& c) { return (c.hierarchy.*query)(c["node"]); });
 }
 
-// One value of two nodes.
+// Builds a route that returns one value for a pair of nodes.
 Route pair_route(const char* path, const char* summary, const char* key, const Json& schema,
                  const std::function<Json(const Call&)>& value) {
   return {path,
@@ -238,7 +238,7 @@ std::vector<Json> rank_texts(const Call& c, const Names& texts) {
 
 std::vector<Route> api_routes(const ServerOptions& options) {
   std::vector<Route> routes = hierarchy_routes();
-  // Adds a route for one text, and its twin for a batch.
+  // Adds a route for one text, and the corresponding batch route.
   const auto add = [&](Route one, const char* batch_path, auto answer) {
     const auto many = [answer](const Call& c) {
       return Json{{"results", answer(c, c.arguments["texts"].get<Names>())}};

@@ -1,7 +1,7 @@
 #include "serve/http.hpp"
 
 #define CPPHTTPLIB_LISTEN_BACKLOG 1024
-#define CPPHTTPLIB_HEADER_MAX_LENGTH 131072  // the limits of `Connection` come first
+#define CPPHTTPLIB_HEADER_MAX_LENGTH 131072  // so that `Connection`'s limits apply first
 #define CPPHTTPLIB_HEADER_MAX_COUNT 128
 #define CPPHTTPLIB_MAX_LINE_LENGTH 131072
 #define httplib spiraltorch_httplib  // a program may link another version of its own
@@ -32,17 +32,17 @@ using Clock = std::chrono::steady_clock;
 using Seconds = std::chrono::duration<double>;
 
 constexpr int kKeepAliveSeconds = 75;  // above the 60 s for which load balancers reuse a connection
-constexpr double kIdlePoll = 0.1;      // an idle connection yields after at most so many seconds
+constexpr double kIdlePoll = 0.1;      // the most seconds until an idle connection yields
 constexpr std::int64_t kMaxHeaderBytes = 65536;
 constexpr int kMaxHeaders = 100;
 constexpr std::size_t kLargeBody = 1024;
-constexpr double kMinBytesPerSecond = 1e5;  // at which a client must read a long response
+constexpr double kMinBytesPerSecond = 1e5;  // the minimum read speed for a long response
 
 // A counting semaphore whose slots are held by the returned pointers.
 class Slots {
  public:
   explicit Slots(std::int64_t count) : free_(count) {}
-  // Null if none becomes free in time.
+  // Acquires a slot, or returns null if none becomes free in time.
   [[nodiscard]] std::shared_ptr<void> take(Seconds timeout) {
     std::unique_lock lock(mutex_);
     ++waiting_;
@@ -103,14 +103,14 @@ class ConnectionThreads {
   std::int64_t most_;
 };
 
-// A socket on which each request has a deadline and a number of bytes. Past either, it reads as
-// ended, and `violation` has the status.
+// A socket with a deadline and a byte limit for each request. Once either is exceeded, reads report
+// end of stream, and `violation` holds the HTTP status.
 class Connection final : public httplib::Stream {
  public:
   Connection(socket_t socket, double timeout) : socket_(socket), timeout_(timeout) {
     net::set_nonblocking(socket, true);
     httplib::set_socket_opt(socket, IPPROTO_TCP, TCP_NODELAY, 1);
-#ifdef TCP_NOTSENT_LOWAT  // megabytes of unsent data would earn a client that never reads much time
+#ifdef TCP_NOTSENT_LOWAT  // a large send buffer would extend the deadline of a stalled client
     httplib::set_socket_opt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 65536);
 #endif
   }
@@ -123,7 +123,7 @@ class Connection final : public httplib::Stream {
     net::close_socket(socket_);
   }
 
-  // The bytes that are buffered after at most so many seconds; -1 if the client has closed.
+  // Waits up to `seconds` for input. Returns the bytes buffered, or -1 if the client has closed.
   ssize_t receive(double seconds) {
     if (is_readable()) return end_ - begin_;
     if (!wait(net::select_read, seconds)) return 0;
@@ -152,7 +152,7 @@ class Connection final : public httplib::Stream {
   [[nodiscard]] double elapsed() const { return Seconds(Clock::now() - began_).count(); }
 
   ssize_t read(char* to, size_t size) override {
-    if (status != 0) return -1;  // a body that was not needed is not waited for
+    if (status != 0) return -1;  // do not wait for a body that is not needed
     if (has_headers && line_read_ == line_.size()) {
       if (!is_chunked_) return read_bytes(to, size);
       if (chunk_left_ > 0) return read_chunk(to, size);
@@ -164,8 +164,8 @@ class Connection final : public httplib::Stream {
     line_read_ += count;
     return static_cast<ssize_t>(count);
   }
-  // What a client has read is hidden by buffers. So it has until one of the least speed would have
-  // read all that was sent.
+  // Buffers hide how much a client has read. So the timeout starts when a client reading at
+  // kMinBytesPerSecond would have read everything sent so far.
   ssize_t write(const char* from, size_t size) override {
     all_read_ = std::max<decltype(all_read_)>(all_read_, Clock::now());
     for (size_t sent = 0; sent < size;) {
@@ -207,7 +207,7 @@ class Connection final : public httplib::Stream {
     allowance -= count;
     return count;
   }
-  // Leaves out Accept and Range, which no route uses, and of which the library refuses valid ones.
+  // Drops the Accept and Range headers: no route uses them, and the library rejects valid values.
   void read_line() {
     for (bool is_unused = true; is_unused;) {
       if (++lines_ > kMaxHeaders + 2) violation = 431;
@@ -261,7 +261,7 @@ class Connection final : public httplib::Stream {
   double timeout_;
   Clock::time_point began_{};
   std::chrono::time_point<Clock, Seconds> all_read_{};
-  std::string line_;  // of the request's head, or the size of a chunk
+  std::string line_;  // the current line of the head, or a chunk's size line
   std::vector<std::pair<std::string, std::string>> headers_;  // as they were sent
   bool is_chunked_ = false;
   std::uint64_t chunk_left_ = 0;
@@ -271,7 +271,7 @@ class Connection final : public httplib::Stream {
   ssize_t begin_ = 0, end_ = 0;
 };
 
-thread_local Connection* current = nullptr;  // the library's handlers do not get their stream
+thread_local Connection* current = nullptr;  // the library does not pass the stream to handlers
 
 // The library's default, SO_REUSEPORT, would let two servers share a port without an error.
 void claim_port(socket_t socket) {
@@ -345,7 +345,7 @@ class HttpListener final : public Listener, httplib::Server {
   [[nodiscard]] int port() const override { return port_; }
 
  private:
-  // No error ends it: most concern one connection, or a shortage that passes.
+  // Keeps running after errors, since most concern one connection or a temporary shortage.
   void accept_clients() {
     for (int logged = 0; !stopping_;) {
       if (net::select_read(svr_sock_, 0, static_cast<time_t>(kIdlePoll * 1e6)) == 0) continue;
@@ -373,7 +373,7 @@ class HttpListener final : public Listener, httplib::Server {
     connection.get_remote_ip_and_port(client, client_port);
     const std::function<void(httplib::Request&)> prepare = [&](httplib::Request& in) {
       connection.begin_body(in);
-      in.ranges.clear();  // neither parts of a response nor WebSockets are served
+      in.ranges.clear();  // range requests and WebSockets are not supported
       in.headers.erase("Upgrade");
       resolve_absolute_target(in);
       connection.has_unread_body =
@@ -444,12 +444,12 @@ class HttpListener final : public Listener, httplib::Server {
     for (const auto& [name, value] : response.headers) out.set_header(name, value);
   }
 
-  // For the errors that the library finds itself, which are all 400 to it.
+  // Sets the status and message of errors that the library detects, all of which it reports as 400.
   void explain(const httplib::Request& in, httplib::Response& out) const {
     if (!out.body.empty()) return;
     if (current->violation != 0) {
       out.status = current->violation;
-    } else if (in.version == "HTTP/1.1" && in.path.empty()) {  // it stopped at an unknown method
+    } else if (in.version == "HTTP/1.1" && in.path.empty()) {  // an unknown method
       out.status = 405;
       out.set_header("Allow", "GET, HEAD, POST, OPTIONS");
     }

@@ -1,6 +1,6 @@
 #pragma once
 
-// HTTP connections and their limits. http.cpp alone knows the HTTP library.
+// HTTP connections and their limits. Only http.cpp depends on the HTTP library.
 
 #include <functional>
 #include <memory>

@@ -11,13 +11,13 @@
 
 namespace spiraltorch::serve {
 
-/// What /metrics shows. Thread-safe.
+/// The counters that /metrics reports. Thread-safe.
 class Metrics {
  public:
-  /// `route` is a literal: a client's own text must never become a label.
+  /// `route` must be a string literal: text from a client must never become a metric label.
   void count(std::string_view route, int status, double seconds);
 
-  /// In Prometheus' text format 0.0.4.
+  /// Returns the metrics in Prometheus' text format 0.0.4.
   [[nodiscard]] std::string exposition(std::int64_t nodes) const;
 
   std::atomic<std::int64_t> reloads{0}, failed_reloads{0};

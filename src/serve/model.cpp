@@ -26,14 +26,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// So that reloads do not depend on the working directory. "-" and missing files stay as given.
+// Makes a path absolute, so that reloads do not depend on the working directory. "-" and missing
+// files are returned unchanged.
 std::string absolute_path(const std::string& path) {
   std::error_code unknown;
   const fs::path given = system::path_of(path);
   return path != "-" && fs::exists(given, unknown) ? system::text_of(fs::absolute(given)) : path;
 }
 
-// Identities, sizes and times of modification; of a folder, those of its files.
+// Returns the files' identities, sizes and modification times. A folder contributes its files.
 std::string stamp_of(const std::vector<std::string>& paths) {
   std::string out;
   std::error_code unknown;
@@ -83,7 +84,7 @@ bool is_embedded(const Hierarchy& hierarchy, const HierarchyEmbedding& embedding
   return lost == 0;
 }
 
-// The viewer, with the box that sends texts to this server.
+// Returns the viewer's page, with the input box that sends texts to this server.
 std::string page_of(const Taxonomy& taxonomy) {
   const ViewOptions options{.title = taxonomy.title, .hierarchy = &taxonomy.hierarchy};
   const std::optional<HierarchyEmbedding>& embedding = taxonomy.embedding;
@@ -92,12 +93,12 @@ std::string page_of(const Taxonomy& taxonomy) {
                          ? view_html(*embedding, options)
                          : view_html(taxonomy.hierarchy, options);
   page.insert(page.find("script-src"), "connect-src 'self'; ");
-  // Its style must apply before the viewer's script measures the room for the disk.
+  // The box's style must apply before the viewer's script measures the space for the disk.
   return page.insert(page.find("<script id=\"data\""), view_page::kService);
 }
 
-// Notes how the served hierarchy differs from the one that a file was made for. Edited texts, such
-// as definitions, do not change what a node is.
+// Records how the served hierarchy differs from the one that a file was made for. Edited texts,
+// such as definitions, do not change a node's identity.
 void compare_versions(const Hierarchy& stored, const std::string& path, Model& model) {
   const HierarchyDiff diff = stored.diff(model.taxonomy->hierarchy);
   const auto first = std::ranges::find_if(diff.changes, [](auto& c) { return c.kind != "edited"; });
@@ -140,7 +141,7 @@ NodeIds Taxonomy::nodes_named(std::string_view name) const {
 }
 
 const Hierarchy& Taxonomy::in_language(std::string_view language) const {
-  // Varieties that no label has share one copy, so that clients cannot fill the memory.
+  // Unknown regional variants share one cache entry, so that clients cannot exhaust the memory.
   std::string tag = small_letters(language);
   const auto& known = languages_.get([this] { return hierarchy.languages(); });
   const auto extends = [&tag](const std::string& one) {
@@ -164,7 +165,7 @@ const SemanticIndex* Taxonomy::index(IndexUse use) const {
     try {
       if (prepared_ == IndexUse::none && !index_) index_.emplace(hierarchy, encoder_);
     } catch (const InvalidArgument& error) {
-      // With an encoder this runs in a load. Without, it runs in a request, whose 404 says so.
+      // With an encoder this runs while loading, so warn. Otherwise a request's 404 reports it.
       if (encoder_)
         warn_data(text("search and suggested parents are not available: ", error.what()));
     }
@@ -190,7 +191,7 @@ std::int32_t Model::node_of(const PathAnswer& answer) const {
   NodeIds nodes;
   if (answer.path.back() == answer.labels.back())
     nodes = nodes_at_path(h, std::vector<std::string_view>(answer.path.begin(), answer.path.end()));
-  // An id follows a node that has moved or was replaced. A label does not: "Tools > Other" is not
+  // An id still finds a node that was moved or replaced. A label does not: "Tools > Other" is not
   // "Food > Other".
   if (nodes.empty() && answer.path != answer.labels) {
     for (const auto& [node, kind] : h.resolve(answer.path.back())) {
@@ -276,13 +277,13 @@ std::shared_ptr<const Model> ModelFiles::load(const ServerOptions& options,
   const bool is_current = former != nullptr && !taxonomy_files_.empty() &&
                           former->taxonomy->stamp == stamp_of(taxonomy_files_);
   model->taxonomy = is_current ? former->taxonomy : load_taxonomy(options, classes);
-  // No request waits for the names to be encoded, nor after a reload for what it had before.
+  // Prepare the index now, so that no request waits for encoding, or for a rebuild after a reload.
   if (options.encoder) model->taxonomy->index(IndexUse::search);
   if (former != nullptr) model->taxonomy->index(former->taxonomy->prepared());
   const auto lost = std::ranges::count_if(classes, [&](auto& c) { return model->node_of(c) < 0; });
   if (lost > 0) warn_data(text(lost, " classes of '", classifier_, "' are not in the hierarchy"));
 
-  // Compare the versions of the parts, unless the served hierarchy is a part's own.
+  // Compare each part's hierarchy with the served one, unless the served one came from that part.
   const std::optional<HierarchyEmbedding>& embedding = model->taxonomy->embedding;
   if (embedding && embedding->hierarchy() && taxonomy_files_.size() > 1) {
     compare_versions(*embedding->hierarchy(), embedding_, *model);

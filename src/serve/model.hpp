@@ -27,11 +27,12 @@ class Taxonomy {
            std::optional<SemanticIndex> saved)
       : hierarchy(std::move(nodes)), encoder_(std::move(encoder)), index_(std::move(saved)) {}
 
-  /// Null if the names have no letters. Preparing it takes seconds for a large hierarchy, so the
-  /// first request of each use does that while others wait. A saved index is prepared as it loads.
+  /// Returns the index, or null if the names have no letters. Preparing it takes seconds for a
+  /// large hierarchy; the first request for each use does so while others wait. A saved index is
+  /// prepared on loading.
   const SemanticIndex* index(IndexUse use) const;
   [[nodiscard]] IndexUse prepared() const { return prepared_; }
-  /// The nodes that have this id, label, synonym or path; else those with this label in any case.
+  /// Returns the nodes with this id, label, synonym or path, or else with this label ignoring case.
   [[nodiscard]] std::vector<std::int32_t> nodes_named(std::string_view name) const;
   /// The hierarchy with its labels in a language, which is cached. Throws `out_of_range` if no
   /// label has the language.
@@ -56,7 +57,7 @@ struct Model {
   std::shared_ptr<const Taxonomy> taxonomy;
   std::optional<PathClassifier> classifier;
   std::size_t columns = 1;  ///< number of text columns that the classifier takes
-  /// For the log: how the hierarchies of the embedding and the classifier differ from the served.
+  /// For the log: how the embedding's and the classifier's hierarchies differ from the served one.
   std::vector<std::string> differences;
 
   /// Splits a text at tabs into `columns` cells, padding with empty ones.
@@ -69,7 +70,7 @@ struct Model {
 class ModelFiles {
  public:
   explicit ModelFiles(const std::vector<std::string>& paths);
-  /// Changes when one of the files does.
+  /// Returns a string that changes whenever one of the files changes.
   [[nodiscard]] std::string stamp() const;
   /// Shares the taxonomy of `former` if its files have not changed.
   [[nodiscard]] std::shared_ptr<const Model> load(const ServerOptions& options,

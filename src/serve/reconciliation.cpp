@@ -12,11 +12,11 @@ namespace spiraltorch::serve {
 namespace {
 
 constexpr int kMostCandidates = 100, kSuggestions = 10;
-constexpr double kMatchConfidence = 0.95;  // of a calibrated classifier: at most 1 in 20 is wrong
+constexpr double kMatchConfidence = 0.95;  // with a calibrated classifier, at most 5% are wrong
 
 Json entity_types() { return Json::array({{{"id", "node"}, {"name", "Node"}}}); }
 
-// OpenRefine's cells show only the name, so namesakes get their parent: "Accessories (Phones)".
+// OpenRefine shows only the name, so ambiguous names get their parent: "Accessories (Phones)".
 std::string entity_name(const Hierarchy& h, std::int32_t node) {
   const LabelIndex& index = labels_of(h);
   const auto is_unique = [&](std::int32_t one) {
@@ -53,7 +53,7 @@ Json manifest(const Call& c) {
   return c.options.token ? with(out, "authentication", typed("basic")) : out;
 }
 
-// The nodes that have this very name come first, then the classifier's or else the most similar.
+// Lists exact name matches first, then the classifier's predictions or else the most similar nodes.
 Json candidates(const Call& c, const std::string& query, std::int64_t limit) {
   Json out = Json::array();
   NodeIds listed;

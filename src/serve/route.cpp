@@ -19,7 +19,7 @@ constexpr const char *kJsonType = "application/json",
   throw HttpError(400, text(shown(name), ": got ", shown(got), ", expected ", expected));
 }
 
-// In a query or a form, numbers come as texts too.
+// Converts a value of a query string or form, where numbers also arrive as strings.
 Json value_of(const std::string& given, const Parameter* parameter) {
   if (parameter == nullptr || parameter->schema["type"] == "string") return given;
   try {

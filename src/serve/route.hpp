@@ -1,6 +1,6 @@
 #pragma once
 
-// The table of routes. Both the checks of arguments and /openapi.json come from its JSON Schemas.
+// The route table. Argument validation and /openapi.json are both derived from its JSON Schemas.
 
 #include <cstdint>
 #include <functional>
@@ -19,10 +19,10 @@ struct Parameter {
   bool required = !schema.contains("default");
 };
 
-/// What a handler gets. The arguments are checked, and have their defaults.
+/// The input of a handler. The arguments are validated, with defaults filled in.
 struct Call {
   const Model& model;
-  const Hierarchy& hierarchy;  ///< in the language of the arguments
+  const Hierarchy& hierarchy;  ///< in the language that the request selects
   const ServerOptions& options;
   const Request& request;
   Json arguments;
@@ -39,7 +39,7 @@ enum Trait : unsigned {
   kGet = 1,
   kPost = 2,
   kReconciliation = 4,  ///< takes forms, ignores unknown parameters, and allows loopback origins
-  kClassifier = 8,      ///< what the model must contain
+  kClassifier = 8,      ///< requires a model with a classifier
   kEmbedding = 16
 };
 
@@ -61,13 +61,13 @@ struct Route {
 [[nodiscard]] Parameter language_parameter();
 [[nodiscard]] std::vector<Route> api_routes(const ServerOptions& options);
 [[nodiscard]] std::vector<Route> reconciliation_routes();
-/// OpenAPI 3.1 of the routes that the model supports.
+/// Returns the OpenAPI 3.1 description of the routes that the model supports.
 [[nodiscard]] Json openapi(const std::vector<Route>& routes, const Model& model, bool has_token);
 
 /// Validates a value against a schema built by the functions below: 400 if it is invalid, 413 for
 /// too many items.
 void check_value(std::string_view name, const Json& value, const Json& schema);
-/// Parses a JSON object; 400 for anything else.
+/// Parses a JSON object. Throws HttpError 400 for anything else.
 [[nodiscard]] Json parse_object(std::string_view name, std::string_view json);
 
 [[nodiscard]] inline Json typed(const char* type) { return {{"type", type}}; }

@@ -38,7 +38,7 @@ ServerOptions checked(ServerOptions o) {
   within("max_connections", o.max_connections, 1, 65536);
   within("timeout", o.timeout, 0.001, 86400);
   within("reload_interval", o.reload_interval, 0, 86400);
-  if (o.host == "localhost") o.host = "127.0.0.1";  // else ::1 would stand in for a port in use
+  if (o.host == "localhost") o.host = "127.0.0.1";  // or a busy port would fall back to ::1
   if (o.host.starts_with('[') && o.host.ends_with(']'))
     o.host = o.host.substr(1, o.host.size() - 2);
   check_access_options(o);
@@ -55,14 +55,15 @@ void release(std::shared_ptr<const Model> former) {
   free_unused_memory({});
 }
 
-// A client does not know the library's functions: "[index] unknown node" loses its beginning.
+// Strips the function prefix of a message such as "[index] unknown node", which clients don't need.
 std::string for_client(std::string_view message) {
   return std::string(message.starts_with('[') ? message.substr(message.find(' ') + 1) : message);
 }
 
 // Whether a request may ask for more than 1,000 results.
 bool is_large(const Json& arguments) {
-  constexpr double kFewResults = 1000, kUsualResults = 100;  // of a text, without `k`
+  // kUsualResults is the number of results assumed for each text if `k` is absent.
+  constexpr double kFewResults = 1000, kUsualResults = 100;
   double texts = 1;
   if (const Json* batch = arguments.find("texts")) texts = static_cast<double>(batch->size());
   if (const Json* queries = arguments.find("queries")) {
@@ -99,7 +100,7 @@ struct Server::State {
     for (const std::string& difference : loaded.differences) log("warning: " + difference);
   }
 
-  // `reuse`: of the parts whose files have not changed.
+  // Reloads the files. With `reuse`, parts whose files have not changed are kept.
   void reload(bool reuse) {
     const std::lock_guard one_at_a_time(loading);
     try {
@@ -150,19 +151,19 @@ struct Server::State {
     return found == routes.end() ? nullptr : &*found;
   }
 
-  // The path as a literal, or "other".
+  // Returns a path's metric label: the known path as a literal, or "other".
   std::string_view label_of(std::string_view path) const {
     if (const serve::Route* route = find_route(path)) return route->path;
     const auto* document = std::ranges::find(serve::kDocuments, path);
     return document == std::end(serve::kDocuments) ? "other" : *document;
   }
 
-  // False if the request is answered already, as a preflight is.
+  // Returns false if the request has already been answered, as for a CORS preflight.
   bool admit(const serve::Route* route, const serve::Request& in, serve::Response& out) const {
     using namespace serve;
     check_source(options, in, out, route != nullptr && route->has(kReconciliation));
     const bool is_get = in.method == "GET" || in.method == "HEAD";
-    // By its standard the manifest is public, but wrong credentials are refused there too.
+    // The standard makes the manifest public, but wrong credentials are still rejected.
     const bool is_manifest =
         in.path == "/reconcile" && in.query.empty() && in.header("Authorization").empty();
     const bool is_public =
@@ -228,7 +229,7 @@ struct Server::State {
              static_cast<std::int64_t>(e.seconds * 1e6), "us"));
   }
 
-  // A forked child has none of the threads, and shares the listening socket with its parent.
+  // A forked child has no server threads, and shares the listening socket with its parent.
   [[nodiscard]] bool runs_in_parent() const {
     return process != 0 && process != system::process_id();
   }
@@ -237,14 +238,14 @@ struct Server::State {
   const serve::ModelFiles files;
   std::vector<serve::Route> routes = serve::api_routes(options);
   serve::Metrics metrics;
-  std::mutex mutex;  // of `stamp` and `model`
+  std::mutex mutex;  // guards `stamp` and `model`
   std::string stamp = files.stamp();
   std::shared_ptr<const serve::Model> model = files.load(options, nullptr);
   std::mutex loading, starting;
   std::condition_variable stopped;
   std::atomic<bool> stopping{false};
   std::atomic<int> port{static_cast<int>(options.port)};
-  std::atomic<int> process{0};  // in which it runs
+  std::atomic<int> process{0};  // the id of the process that runs the server
   std::unique_ptr<serve::Listener> listener;
   std::thread watcher;
 };
