@@ -18,7 +18,7 @@ _ALSO = {"float": {"int", "bool"}, "int": {"bool"}, "Sequence": {"list", "tuple"
 _PLAIN = {"str", "bytes", "int", "float", "bool", "list", "tuple", "dict", "set", "NoneType"}
 _OPEN = re.compile(r"\btyping\.|\babc\.(?!Sequence)|\bobject\b|^$")
 
-# What to write for keywords that other libraries' functions of these names have.
+# Advice for keywords that functions of the same name accept in other libraries.
 _INSTEAD = {
     ("topk", "largest"): "For the smallest values, call bottomk",
 }
@@ -27,7 +27,7 @@ _OF_PYTORCH = ("torch.", "geoopt.", "spiraltorch.torch.")
 
 
 def mix_up(given: str) -> str:
-    """What to add to an error about a value of this type, if it is one of PyTorch's."""
+    """Returns a hint to append to an error if the type `given` is one of PyTorch's."""
     for package in _OF_PYTORCH:
         if given.startswith(package):
             return (
@@ -46,7 +46,8 @@ def _accepts(annotation: str, given: str) -> bool | None:
     """Whether the annotation accepts the value; None if its names do not decide that."""
     outer = re.sub(r"\[.*\]", "", annotation)
     names = set(re.findall(r"\w+", outer))
-    if given.startswith(_OF_PYTORCH):  # its classes have our names, and its tensors are arrays
+    # PyTorch's classes have the same names as ours, and its tensors count as arrays.
+    if given.startswith(_OF_PYTORCH):
         is_array = given.endswith(("Tensor", "Parameter"))
         return None if is_array and (_OPEN.search(outer) or names & {"int", "float"}) else False
     if _short(given) in names or any(given in _ALSO.get(name, ()) for name in names):
@@ -103,7 +104,8 @@ def _problem(spec: ast.arguments, positional: list[str], keywords: Parameters) -
 
 
 def _is_familiar(name: str) -> bool:
-    """Whether PyTorch or geoopt may have a function of this name, whose arguments are the habit."""
+    """Whether PyTorch or geoopt may have a function of this name, whose arguments users may pass
+    out of habit."""
     from . import Tensor, geometry, nn, optim
 
     words = {"Tensor", "topk", "where", *dir(Tensor), *dir(nn.Module)}

@@ -12,7 +12,7 @@ from typing import Any
 
 from ._core import FormatError
 
-_BATCH_ROWS = 2048  # 6 MB of vectors of 768 numbers
+_BATCH_ROWS = 2048  # 6 MB if each row is a vector of 768 numbers
 _BUFFER_BYTES = 1 << 20  # without a buffer, pyarrow reads a whole column of a row group at once
 
 
@@ -26,7 +26,8 @@ def _pyarrow(part: str = "") -> Any:
 
 
 def _reader(schema: Any, batches: Iterable[Any]) -> Any:
-    """A stream that checks each batch, whose memory would otherwise be read as the schema says."""
+    """Returns a stream that checks each batch against the schema, so that its memory is not
+    misread."""
 
     def checked(batch: Any) -> Any:
         if batch.schema.names != schema.names or batch.schema.types != schema.types:
@@ -106,7 +107,8 @@ def anchored(source: Any) -> Any:
 
 
 def is_pyarrow_reader(stream: Any) -> bool:
-    """Other libraries' readers have the same public methods, so only the class tells."""
+    """Whether the stream is pyarrow's. Tests the class, because other libraries' readers have the
+    same public methods."""
     pyarrow = sys.modules.get("pyarrow")
     return pyarrow is not None and isinstance(stream, pyarrow.RecordBatchReader)
 

@@ -20,12 +20,13 @@ if TYPE_CHECKING:
 
 
 class Operation(NamedTuple):
-    """How an operation scales with the unit of length: each operand and the result is multiplied by
-    this power of it. The derivative by the curvature follows from that."""
+    """Describes how an operation scales with the unit of length: each operand and the result is
+    multiplied by the given power of the unit. The derivative with respect to the curvature follows
+    from this scaling."""
 
     operands: tuple[int, ...]
     result: int = 1
-    is_number: bool = False  # one a row
+    is_number: bool = False  # one number for each row
 
 
 OPERATIONS = {
@@ -53,12 +54,12 @@ OPERATIONS = {
 
 
 def space_of(rim: float | None, curvature: float) -> Space:
-    """The ball with this rim, or without one the hyperboloid."""
+    """Returns the Poincaré ball with this `rim`, or the hyperboloid if `rim` is None."""
     return Lorentz(curvature) if rim is None else PoincareBall(curvature, rim)
 
 
 def space_in_pytorch(points: Any) -> tuple[bool, float, float] | None:
-    """Whether a ManifoldParameter lies on the hyperboloid, its present curvature, and its rim."""
+    """Returns (is on the hyperboloid, current curvature, rim) for a ManifoldParameter."""
     manifold, usual_rim = points.manifold, PoincareBall().rim()
     kinds = {kind.__name__ for kind in type(manifold).__mro__}
     if not hasattr(points, "detach") or kinds.isdisjoint(("PoincareBall", "Lorentz")):
@@ -66,7 +67,7 @@ def space_in_pytorch(points: Any) -> tuple[bool, float, float] | None:
     is_lorentz = "Lorentz" in kinds
     if hasattr(manifold, "_curvature"):
         curvature, rim = manifold._curvature(), manifold._rim
-    else:  # geoopt's own
+    else:  # a manifold of geoopt
         curvature, rim = -1 / manifold.k if is_lorentz else -manifold.c, None
     number = curvature.item() if hasattr(curvature, "item") else curvature
     return is_lorentz, number, rim if isinstance(rim, float) else usual_rim
@@ -80,7 +81,7 @@ def result_shape(name: str, operands: Sequence[Any]) -> tuple[int, int]:
         return 1, width
     if name == "mobius_scalar":
         return rows, operands[1].shape[1]
-    if name == "mobius_matvec":  # the hyperboloid's time is beside the matrix
+    if name == "mobius_matvec":  # the matrix does not act on the time coordinate
         matrix, x = operands
         return x.shape[0], width + x.shape[1] - matrix.shape[0]
     if name == "dist_matrix":
@@ -105,13 +106,13 @@ def gradients(
     gradient: Tensor,
     wanted: Sequence[bool],
 ) -> list[Tensor | None]:
-    """The gradients by the operands that are wanted."""
+    """Returns the gradients with respect to the wanted operands."""
     for operand, is_wanted in zip(operands, wanted, strict=True):
         if is_wanted:
             operand.requires_grad_()
     before = is_grad_enabled()
     try:
-        _set_grad_enabled(True)  # the other library decides: ours may be off
+        _set_grad_enabled(True)  # The other library's gradient mode applies, even if ours is off.
         run(space, name, operands).backward(gradient)
     finally:
         _set_grad_enabled(before)

@@ -12,12 +12,13 @@ Forward = Callable[..., object]
 
 
 class CacheParameter(NamedTuple):
-    """What a signature says about `cache`. It refers to no default value, which may be a model."""
+    """Describes a signature's `cache` parameter. It keeps no default value, which may be a
+    model."""
 
     is_accepted: bool = False  # as a keyword, also through **kwargs
-    position: int | None = None  # among the positional arguments
+    position: int | None = None  # index among the positional arguments
     is_keyword: bool = False  # a parameter of this name can be given by keyword
-    has_own_default: bool = False  # one other than None
+    has_own_default: bool = False  # the default is not None
 
     def call(
         self, forward: Forward, cache: object, args: tuple[Any, ...], kwargs: dict[str, Any]
@@ -34,7 +35,7 @@ class CacheParameter(NamedTuple):
 
 
 def _inspect(function: Forward, is_method: bool) -> CacheParameter:
-    """Reads the signature of a decorator that names `cache` itself, and else of what it wraps."""
+    """Finds `cache` in a decorator's own signature, or else in that of the wrapped function."""
     own = inspect.signature(function, follow_wrapped=False).parameters
     parameters = list((own if "cache" in own else inspect.signature(function).parameters).values())
     if is_method and parameters and parameters[0].kind is not inspect.Parameter.VAR_POSITIONAL:
@@ -51,7 +52,7 @@ def _inspect(function: Forward, is_method: bool) -> CacheParameter:
     return CacheParameter(is_accepted=any(p.kind is p.VAR_KEYWORD for p in parameters))
 
 
-# By a callable's identity, for as long as it lives: it need not be hashable, and may hold a model.
+# Cached by the callable's id while it lives, because it may be unhashable or hold a model.
 _known: dict[tuple[int, bool], tuple[weakref.ref[Forward], CacheParameter]] = {}
 
 
@@ -64,7 +65,7 @@ def _cache_parameter(forward: Forward) -> CacheParameter:
 
     found = _inspect(function, is_method=key[1])
     forget = _known.pop
-    with contextlib.suppress(TypeError):  # its class may allow no weak references
+    with contextlib.suppress(TypeError):  # the callable may not support weak references
         _known[key] = weakref.ref(function, lambda _: forget(key, None)), found
     return found
 
@@ -82,7 +83,7 @@ def call_with_cache(
 
 
 def cache_parameter_of_function(function: Forward) -> CacheParameter:
-    """For the function of a `Lambda`. A compiled function may have no signature."""
+    """Inspects the function of a `Lambda`. A compiled function may have no signature."""
     try:
         return _cache_parameter(function)
     except (TypeError, ValueError):

@@ -1,4 +1,4 @@
-"""Parquet and Feather for the library, through pyarrow or else Polars, and its data frames."""
+"""Reads and writes Parquet and Feather through pyarrow or Polars, and builds data frames."""
 
 from __future__ import annotations
 
@@ -57,7 +57,8 @@ def _polars_frame(pl: Any, path: bytes, data: bytes) -> Any:
 
 
 def read(path: bytes, data: bytes) -> tuple[Any, list[int]]:
-    """An Arrow stream of a file, or of `data`, and the nested columns, which it has as JSON."""
+    """Returns an Arrow stream of a file or of `data`, and the indices of the nested columns, which
+    the stream holds as JSON."""
     library = _library()
     if library.__name__ == "polars":
         frame = _polars_frame(library, path, data)
@@ -88,7 +89,8 @@ def encode(
     integers: list[int],
     booleans: list[int],
 ) -> bytes:
-    """A CSV table as a "parquet" or "feather" file. Its first columns are those of `source`."""
+    """Encodes a CSV table as a "parquet" or "feather" file. The first columns come from
+    `source`."""
     library, out = _library(), io.BytesIO()
     names = next(csv.reader(io.TextIOWrapper(io.BytesIO(text), "utf-8", newline="")))
     types = dict.fromkeys(names, "string")
@@ -104,7 +106,7 @@ def encode(
     reader = importlib.import_module("pyarrow.csv")
     table = reader.read_csv(
         library.BufferReader(text),
-        reader.ReadOptions(block_size=1 << 27),  # holds the longest record that is read
+        reader.ReadOptions(block_size=1 << 27),  # fits the longest supported record
         reader.ParseOptions(newlines_in_values=True),
         reader.ConvertOptions(column_types=types, null_values=[""], strings_can_be_null=True),
     )

@@ -46,7 +46,7 @@ class ColumnMatcher:
         self.names: list[str] = []
 
     def rows(self, given: Any) -> Any:
-        """A frame as an iterator of tuples; anything else as it is."""
+        """Converts a frame to an iterator of tuples, and returns anything else unchanged."""
         if not _is_frame(given):
             return given
         frame = self._frame(given)
@@ -57,7 +57,7 @@ class ColumnMatcher:
         return zip(*(column.to_pylist() for column in frame.itercolumns()), strict=True)
 
     def row(self, given: Any) -> Any:
-        """The values of a named row or of a frame of one row; anything else as it is."""
+        """Returns the values of a named row or a one-row frame, and anything else unchanged."""
         if _is_frame(given):
             if len(given) != 1:
                 raise InvalidArgument(
@@ -73,7 +73,8 @@ class ColumnMatcher:
         return [given[name] for name in self._order(names)]
 
     def numbers(self, given: Any) -> Any:
-        """A frame, a named row or a list of named rows as a matrix; anything else as it is."""
+        """Converts a frame, a named row or a list of named rows to a matrix, and returns anything
+        else unchanged."""
         if _is_frame(given):
             return self._frame(given)
         if type(given) in (list, tuple):
@@ -103,7 +104,7 @@ class ColumnMatcher:
         return self._orders[names]
 
     def _levels(self, names: tuple[str, ...]) -> list[str]:
-        """Labels may have more or fewer levels than in training."""
+        """Orders the label columns, of which there may be more or fewer than in training."""
         known = (name for name in self._trained if name in names)
         return [next(known) if name in self._trained else name for name in names]
 
@@ -136,7 +137,7 @@ def _plain(value: Any) -> Any:
 
 
 def _is_matrix(rows: list[Any], is_cell: Callable[[Any], bool]) -> bool:
-    """Whether rows of one length, at least 2, hold only such cells."""
+    """Whether all rows have the same length, at least 2, and all cells satisfy `is_cell`."""
     return bool(rows) and all(
         isinstance(_plain(row), list | tuple)
         and len(row) == len(rows[0]) > 1
@@ -162,7 +163,7 @@ def _refuse_numbers(op: str) -> NoReturn:
 
 
 def _with_text_names(op: str, frame: Any, trained: list[str]) -> Any:
-    """A frame of labels whose columns may be named by ids, with texts as names.
+    """Returns a frame of labels with its column names, which may be ids, as strings.
 
     pandas' default names 0, 1, … are positions, unless the trained columns are these ids.
     """
@@ -182,7 +183,7 @@ def _with_text_names(op: str, frame: Any, trained: list[str]) -> Any:
 
 
 def _json_cell(row: Any) -> Any:
-    """A collection of labels as a JSON list; anything else as it is."""
+    """Converts a collection of labels to a JSON list, and returns anything else unchanged."""
     import json
 
     def as_list(value: Any) -> Any:
@@ -201,7 +202,7 @@ def label_lists(op: str, labels: Any, trained: list[str]) -> Any:
         return labels
     if _is_frame(labels):
         frame = _with_text_names(op, labels, trained)
-        if op == "fit":  # only a training passes the names of the columns on
+        if op == "fit":  # only `fit` passes on the column names
             return frame
         matcher = ColumnMatcher(op, "labels", [])
         rows = list(matcher.rows(frame))
@@ -229,7 +230,7 @@ def label_lists(op: str, labels: Any, trained: list[str]) -> Any:
 def sparse_columns(
     op: str, matrix: Any, trained: list[str], classes: list[list[str]], has_hierarchy: bool
 ) -> list[str]:
-    """The labels of a sparse matrix's columns: those of the training, or else their numbers."""
+    """Returns the labels of a sparse matrix's columns: the trained ones, or else the indices."""
     if len(matrix.shape) != 2 or matrix.shape[1] < 2:
         _refuse_numbers(op)
     count = matrix.shape[1]
@@ -245,7 +246,7 @@ def sparse_columns(
 
 
 def sparse_lists(op: str, matrix: Any, names: list[str]) -> Iterable[str]:
-    """For each row of a sparse indicator matrix, the names of its ones as a JSON list."""
+    """Returns a JSON list of the nonzero columns' names for each row of an indicator matrix."""
     ones = matrix.tocsr(copy=True)
     ones.sum_duplicates()
     ones.eliminate_zeros()

@@ -18,27 +18,27 @@ from ._core import (  # type: ignore[attr-defined]
     _set_is_mode_default,
 )
 
-TYPE_CHECKING = False  # as typing has it, which takes a while to import
+TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
     from ast import expr
     from typing import Any, NoReturn
 
     from ._core import DataLoader, Module, Optimizer, Parameter, TableModel
 
-# What a constructor's arguments are called where the object gives them back.
+# For each class, the attributes that return its constructor's arguments.
 _ARGUMENTS = {
     "Euclidean": (),
     "LanguageWaveEncoder": ("curvature", "temperature"),
     "OpenTopos": ("curvature", "tolerance", "saturation", "max_depth", "max_volume"),
 }
 _PLAN = ("total_steps", "base_radius", "radial_growth", "base_height", "meso_gain", "micro_gain")
-# Layers that are made from other modules, and layers that make their own.
+# Layers that are built from given modules, and layers that create their own submodules.
 _CONTAINERS = (_core.Sequential, _core.ModuleList, _core.Residual, _core.Packed, _core.TiedLinear)
 _COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock, _core.GatedFeedForward)
 # Layers whose balls may be modules, which they share with others.
 _WITH_BALLS = (_core.HyperbolicGraphConv, _core.HyperbolicGraphAttention)
 
-# Why the others stay where they are, and what to do instead.
+# For each class that cannot be copied or pickled, the reason and what to do instead.
 _REASONS = {
     "Communicator": "it belongs to this process: each rank gets its own from dist.init()",
     "DataIterator": "an epoch that is under way can't leave its process: iterate the loader there",
@@ -52,8 +52,8 @@ _REASONS = {
 }
 
 
-# Handles of one parameter are many objects. A copy or a pickle sees one, and so keeps what is
-# shared: between layers, and between a model and its optimiser.
+# One parameter can have many Python handles. Copying and pickling use a single one, which preserves
+# sharing between layers, and between a model and its optimiser.
 _handles: WeakValueDictionary[int, Parameter] = WeakValueDictionary()
 
 
@@ -81,7 +81,7 @@ def _copy_parameter(self: Parameter, memo: Any) -> Any:
 
 
 class _Buffer:
-    """Stands for all handles of one buffer, so that modules that share it share its copy."""
+    """Represents all handles of one buffer, so that modules that share it also share its copy."""
 
     def __init__(self, tensor: _core.Tensor) -> None:
         self.tensor = tensor
@@ -92,7 +92,7 @@ class _Buffer:
         return _Buffer(copy.deepcopy(self.tensor, memo))
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        """Puts the buffer where unpickled parameters are. All its handles follow."""
+        """Moves the buffer, with all its handles, to the device of unpickled parameters."""
         holder: Any = _core.Sequential()
         holder.register_buffer("buffer", state["tensor"])
         holder._move_buffers(_core.Tensor(1, 1))
@@ -125,9 +125,10 @@ def _arguments(thing: Any) -> tuple[list[Any], dict[str, Any]]:
     return [_value(argument) for argument in call.args], options
 
 
-# Pickles hold the names of this module and of the functions below that make something: they stay.
+# Stored pickles refer to this module and to the factory functions below by name: do not rename.
 def _make(name: str, arguments: list[Any], options: dict[str, Any]) -> Any:
-    """Constructs an object of the core. A layer draws no weights, because its state has them."""
+    """Constructs an object of the core. Layers skip initialisation, as the state has the
+    weights."""
     with _core.skip_init():
         return getattr(_core, name)(*arguments, **options)
 
@@ -170,7 +171,8 @@ def _object_arguments(layer: Module) -> dict[str, Any]:
 
 
 def _reduce_layer(self: Module) -> tuple[Any, ...]:
-    """Uses the settings that a file stores. Those with a dot in their name describe an object."""
+    """Pickles a layer by its file settings. A setting with a dot in its name describes an
+    object."""
     import json
 
     settings = json.loads(_layer_settings(self))
@@ -183,13 +185,13 @@ def _module_state(self: Module) -> dict[str, Any]:
     native = type(self).__module__ == _core.__name__ and type(self) is not _core.Module
     holds = isinstance(self, _CONTAINERS + _COMPOSITES)
     own = self.named_parameters() if native and not holds else []
-    if isinstance(self, _WITH_BALLS):  # the balls' curvatures are their own state
+    if isinstance(self, _WITH_BALLS):  # each ball saves its own curvature
         own = [pair for pair in own if not pair[0].endswith("::log_curvature")]
     attributes = getattr(self, "__dict__", {})
     state: dict[str, Any] = {
         "training": self.training,
         "metadata": self.metadata(),
-        # An attribute is the very object that lists or other modules may refer to.
+        # Prefer the attribute, since lists or other modules may refer to that same object.
         "buffers": {name: _one_buffer(attributes.get(name, x)) for name, x in _own_buffers(self)},
         "parameters": {name: _one_handle(parameter) for name, parameter in own},
     }
@@ -218,7 +220,8 @@ def _set_module_state(self: Module, state: dict[str, Any]) -> None:
     for name, parameter in state["parameters"].items():
         _core.Module.share_parameter(self, name, parameter)
     for name, buffer in state["buffers"].items():
-        tensor = buffer.tensor if isinstance(buffer, _Buffer) else buffer  # as before 0.9.0
+        # Pickles from before 0.9.0 hold the tensor itself.
+        tensor = buffer.tensor if isinstance(buffer, _Buffer) else buffer
         _core.Module.register_buffer(self, name, tensor)
     for key, text in state["metadata"].items():
         _core.Module.set_metadata(self, key, text)
@@ -232,7 +235,7 @@ def _modes_of(model: Module) -> list[tuple[bool, bool]]:
 
 
 def _set_modes(model: Module, modes: list[tuple[bool, bool]]) -> None:
-    """Gives each module its own mode. Owners go first, because `train` sets those below too."""
+    """Restores each module's mode, parents first, because `train` also sets the submodules."""
     for module, (training, is_default) in zip(model.modules(), modes, strict=True):
         if module.training != training:
             module.train(training)
@@ -254,7 +257,8 @@ def _reduce_optimizer(self: Optimizer) -> tuple[Any, ...]:
     native = next(base for base in kind.__mro__ if base.__module__ == _core.__name__)
     groups = [
         {
-            **{key: value for key, value in group.items() if key != "lr"},  # in the state
+            # The learning rate is stored in the state.
+            **{key: value for key, value in group.items() if key != "lr"},
             "params": [_one_handle(parameter) for parameter in group["params"]],
         }
         for group in self.param_groups
@@ -299,7 +303,7 @@ def _reduce_semantic_index(self: _core.SemanticIndex) -> tuple[Any, ...]:
 
 
 def _copy_semantic_index(self: _core.SemanticIndex, memo: Any = None) -> _core.SemanticIndex:
-    """An index is immutable, and keeps its encoder's device in this way."""
+    """Returns the index itself, which is immutable. This preserves its encoder's device."""
     return self
 
 
@@ -391,7 +395,7 @@ def _says_itself(thing: type) -> bool:
 
 
 def install() -> None:
-    """Gives the core's classes their methods; those that have them in C++ keep them."""
+    """Adds the copy and pickle methods to the core's classes, except where C++ defines them."""
     core: Any = _core
     core.Module.__getstate__ = _module_state
     core.Module.__setstate__ = _set_module_state
@@ -404,7 +408,7 @@ def install() -> None:
     core.TableModel.__copy__ = _copy_table_model
     core.SemanticIndex.__reduce__ = _reduce_semantic_index
     core.SemanticIndex.__copy__ = core.SemanticIndex.__deepcopy__ = _copy_semantic_index
-    core.NgramEncoder.__reduce__ = _reduce_by_state  # its base class refuses
+    core.NgramEncoder.__reduce__ = _reduce_by_state  # its base class cannot be pickled
     core.SentenceEncoder.__reduce__ = _reduce_by_state
     core.SoT3DPlan.__reduce__ = _reduce_plan
     core.Canvas.__reduce__ = _reduce_canvas

@@ -12,7 +12,7 @@ from ._warnings import UsageWarning, warn
 if TYPE_CHECKING:
     from ._core import Tensor
 
-Slope = Callable[[float, float, float], float]  # of x, y and the result
+Slope = Callable[[float, float, float], float]  # a function of x, y and the result
 
 
 class TrackedNumber(float):
@@ -28,7 +28,8 @@ class TrackedNumber(float):
     """
 
     __slots__ = ("_parts",)
-    _parts: dict[Any, tuple[Tensor, float]]  # where it came from, and the derivative by each
+    # The source tensors, each with the derivative with respect to it.
+    _parts: dict[Any, tuple[Tensor, float]]
 
     def __new__(cls, value: float = 0.0, parts: Any = None) -> Any:
         if not parts:
@@ -39,12 +40,12 @@ class TrackedNumber(float):
 
     @property
     def tensor(self) -> Tensor:
-        """The same number as a (1, 1) tensor with its gradient."""
+        """Returns this number as a (1, 1) tensor that tracks its gradient."""
         tensors, slopes = zip(*self._parts.values(), strict=True)
         made: Tensor = _tracked_value(float(self), list(tensors), list(slopes))
         return made
 
-    if TYPE_CHECKING:  # as _operator makes them
+    if TYPE_CHECKING:  # declares the methods that _operator generates
 
         def __add__(self, other: float, /) -> TrackedNumber: ...
         def __radd__(self, other: float, /) -> TrackedNumber: ...
@@ -88,7 +89,8 @@ class TrackedNumber(float):
 
 
 def _carried(value: float, *terms: tuple[Any, float]) -> Any:
-    """`value` with the derivatives of its terms, given their slopes; freed ones are constants."""
+    """Attaches derivatives to `value` by the chain rule, from (operand, slope) pairs. Operands
+    whose graph was freed count as constants."""
     if not is_grad_enabled():
         return value
     parts: dict[Any, tuple[Tensor, float]] = {}
@@ -121,7 +123,7 @@ def _operator(name: str, by_x: Slope, by_y: Slope) -> None:
     plain, reflected = getattr(float, f"__{name}__"), getattr(float, f"__r{name}__")
 
     def forward(x: Any, y: Any) -> Any:
-        if hasattr(y, "dtype") and getattr(y, "shape", None) == ():  # a number of NumPy
+        if hasattr(y, "dtype") and getattr(y, "shape", None) == ():  # a NumPy scalar
             y = float(y)
         return combined(plain(x, y), x, y)
 

@@ -34,7 +34,7 @@ def _is_compiling() -> bool:
 
 
 def _is_truth_value(value: Any) -> bool:
-    """0, 1, and the Booleans of NumPy, PyTorch and JAX."""
+    """Whether the value is 0, 1, or a Boolean of NumPy, PyTorch or JAX."""
     if isinstance(value, numbers.Integral):
         return int(value) in (0, 1)
     return "bool" in str(getattr(value, "dtype", ""))

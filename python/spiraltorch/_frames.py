@@ -1,4 +1,4 @@
-"""What the index, the labels and the types of a data frame say beyond its cells."""
+"""Interprets the index, the labels and the column types of data frames."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 from ._core import InvalidArgument
 from ._warnings import DataWarning, warn
 
-_UNNAMED_INDEX = "__index_level_"  # begins the name that pandas gives it in Arrow
+_UNNAMED_INDEX = "__index_level_"  # pandas' prefix for an unnamed index in Arrow
 
 
 def _is_pandas_frame(given: Any) -> bool:
@@ -17,7 +17,7 @@ def _is_pandas_frame(given: Any) -> bool:
 
 
 def label_order(op: str, what: str, series: Any, may_ascend: bool) -> list[int]:
-    """The positions of a Series in the order of its labels, which number classes or nodes."""
+    """Returns the positions of a Series sorted by its labels, which are class or node indices."""
     index = series.index
     positions = {label: i for i, label in enumerate(index.tolist())}
     if all(number in positions for number in range(len(index))):
@@ -45,7 +45,8 @@ def label_order(op: str, what: str, series: Any, may_ascend: bool) -> list[int]:
 
 
 def _sorted(labels: list[Any]) -> list[Any] | None:
-    """None if the labels have no order, or two, as the texts "2" and "10" do."""
+    """Sorts the labels. Returns None if they cannot be compared, or if their text order and numeric
+    order differ, as for "2" and "10"."""
     try:
         ordered = sorted(labels)
     except TypeError:
@@ -57,7 +58,8 @@ def _sorted(labels: list[Any]) -> list[Any] | None:
 
 
 def other_column_named(table: Any, positions: list[int]) -> tuple[int, str] | None:
-    """The first position that is also the name of another column, and the name of its own."""
+    """Finds the first position that is also the name of another column. Returns it with the name of
+    the column at that position."""
     if isinstance(table, list | tuple) and table:
         table = table[0]
     if not isinstance(table, dict) and not _is_pandas_frame(table):
@@ -73,14 +75,14 @@ def other_column_named(table: Any, positions: list[int]) -> tuple[int, str] | No
 
 
 def position_from_start(table: Any, position: int) -> int:
-    """A negative position counts from the last column, though Arrow has the index behind it."""
+    """Makes a negative column position non-negative, since Arrow appends the index as columns."""
     if _is_pandas_frame(table) and -len(table.columns) <= position < 0:
         return position + len(table.columns)
     return position
 
 
 def with_intervals_as_texts(frame: Any) -> Any:
-    """Names the categories of `pandas.cut` as they are printed. Arrow has them as pairs."""
+    """Converts the intervals of `pandas.cut` to their printed form. Arrow would export pairs."""
     out = frame
     for name, dtype in frame.dtypes.items():
         if getattr(dtype, "categories", dtype).__class__.__name__.startswith("Interval"):
@@ -90,7 +92,8 @@ def with_intervals_as_texts(frame: Any) -> Any:
 
 
 def category_values(column: Any) -> list[Any]:
-    """The values of a categorical column. Beside a missing one, pandas turns bounds into floats."""
+    """Returns the values of a categorical column from its codes, because pandas turns interval
+    bounds into floats if a value is missing."""
     categories = column.dtype.categories.tolist()
     codes = getattr(column, "array", column).codes.tolist()
     return [categories[code] if code >= 0 else None for code in codes]
@@ -123,7 +126,7 @@ def categorical_columns(table: Any) -> list[str]:
 
 
 def with_python_times(values: Any) -> Any:
-    """NumPy's times in a unit that `tolist` turns into Python's times, and not into integers."""
+    """Converts NumPy's times to a unit for which `tolist` returns Python times, not integers."""
     unit = importlib.import_module("numpy").datetime_data(values.dtype)[0]
     if values.dtype.kind == "m":
         return values.astype("timedelta64[us]")
@@ -209,7 +212,7 @@ def without_row_numbers(frame: Any) -> Any:
 
 
 def without_unused_index(table: Any, unused: list[str]) -> Any:
-    """The result of `without_row_numbers`, without the levels of its index that are in `unused`."""
+    """Drops the index levels in `unused` from a result of `without_row_numbers`."""
     if not hasattr(table, "itercolumns"):
         return table
     names = [name for name in _index_columns(table) if repr(name) in unused]

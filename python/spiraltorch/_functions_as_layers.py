@@ -15,7 +15,7 @@ from ._core import (  # type: ignore[attr-defined]
     _members,
 )
 
-TYPE_CHECKING = False  # as typing has it, which takes a while to import
+TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any
@@ -23,19 +23,19 @@ if TYPE_CHECKING:
     from ._cache_argument import CacheParameter
     from .typing import TensorLike
 
-# While a model is saved with an example: the recording of each of its modules, by that one's id.
+# Maps each module's id to its recording, while a model is being saved with an example.
 recorded_modules: ContextVar[dict[int, Module] | None] = ContextVar("recorded", default=None)
 
 
 class _Stored:
-    """Holds a function so that it can be copied and pickled, which compiled ones cannot."""
+    """Wraps a function so that it can be copied and pickled, even if it is a compiled one."""
 
     def __init__(self, function: Callable[[Tensor], Tensor]) -> None:
         self.function = function
         self._cache_parameter: CacheParameter | None = None
 
     def call_with_cache(self, x: Tensor, cache: KVCache) -> Tensor:
-        """Gives the function `cache` if it names that parameter, which the first call finds out."""
+        """Passes `cache` to the function if it has that parameter. The first call inspects it."""
         if self._cache_parameter is None:
             from ._cache_argument import cache_parameter_of_function
 
@@ -52,7 +52,7 @@ class _Stored:
         return _find_function, (function.__module__, function.__qualname__)
 
     def __deepcopy__(self, memo: dict[int, Any]) -> _Stored:
-        """A closure such as `lambda x: self.layer(x)` refers to the copy of its module."""
+        """Rebinds a closure such as `lambda x: self.layer(x)` to the copy of its module."""
         import copy
 
         make, arguments = self.__reduce__()
@@ -70,7 +70,7 @@ class _Stored:
 
 
 def _find_function(owner: object, name: str) -> _Stored:
-    """`owner` is an object, or the name of a Python module."""
+    """Looks up a function in `owner`, which is an object or the name of a Python module."""
     import importlib
     import operator
 
@@ -145,7 +145,8 @@ def manifold_map(module: Module) -> ManifoldMap | None:
         layer = ManifoldMap(manifold, getattr(function, "__name__", ""))
     except (TypeError, InvalidArgument):
         return None
-    return layer if _members(layer) == _members(module) else None  # or it has been given more
+    # None if members were added to the Lambda.
+    return layer if _members(layer) == _members(module) else None
 
 
 def equivalent_layer(module: Module) -> Module | None:

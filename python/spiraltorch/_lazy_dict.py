@@ -8,7 +8,7 @@ from typing import Any
 
 
 class _Deferred(partial[Any]):
-    """Stands for a value that nobody has read yet."""
+    """A placeholder for a value that has not been read yet."""
 
 
 class LazyDict(dict[str, Any]):

@@ -13,7 +13,7 @@ spiraltorch-cpp again:
 
 
 def advice(folder: str) -> str | None:
-    """The remedy for a package folder; None if there is no such distribution."""
+    """Returns advice on the conflict in a package folder, or None if there is no conflict."""
     try:
         names = os.listdir(folder)
     except OSError:  # imported from an archive

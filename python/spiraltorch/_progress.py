@@ -1,4 +1,4 @@
-"""What `progress=True` shows: a bar in a notebook and on a terminal, else records of a logger."""
+"""Implements `progress=True`: a bar in a notebook or on a terminal, and otherwise log records."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def is_terminal() -> bool:
 
 
 def write(text: str, live: bool) -> None:
-    """To the terminal, or line by line to the logger "spiraltorch" at the level INFO."""
+    """Writes to the terminal, or line by line to the logger "spiraltorch" at level INFO."""
     if not live:
         for line in text.splitlines():
             logging.getLogger("spiraltorch").info("%s", line)
@@ -35,7 +35,8 @@ def write(text: str, live: bool) -> None:
 
 
 def _notebook() -> Any | None:
-    """The IPython shell if it runs in a notebook, which has then imported it."""
+    """Returns the IPython shell if the code runs in a notebook, where IPython is already
+    imported."""
     ipython = sys.modules.get("IPython")
     shell = ipython.get_ipython() if ipython is not None else None
     return ipython if hasattr(shell, "kernel") else None
@@ -62,7 +63,7 @@ class _Bar:
 
 
 class _Cell(_Bar):
-    """A bar below the cell that runs."""
+    """A progress bar below the running notebook cell."""
 
     def __init__(self, ipython: Any) -> None:
         super().__init__()

@@ -1,4 +1,4 @@
-"""What each function of the core means to a recording: an operation, a fact, or a refusal.
+"""Classifies the core's functions for recording: operations, metadata queries or unsupported.
 
 The operations themselves are in the core's table. A function that is named nowhere is refused too,
 if it gets a tensor that the recording follows.
@@ -18,7 +18,7 @@ _native: Any = _core
 # For each operation, its parameters with the types that they take.
 OPERATIONS: dict[str, dict[str, list[str]]] = json.loads(_native._operations())
 
-# How the names of each class's operations begin. Functions have the class "".
+# The prefix of each class's operation names. Free functions are listed under "".
 PREFIXES = {"": "", "Tensor": "", "IndexTensor": "indices.", "Mask": "mask."}
 PREFIXES |= {"SparseMatrix": "sparse.", "Euclidean": "manifold."}
 PREFIXES |= dict.fromkeys(
@@ -39,13 +39,13 @@ _SPELLINGS = {
     **{"Tensor.__rmatmul__": "matmul", "SparseMatrix.__rmatmul__": "rmatmul"},
 }
 
-# With these, the rows of an operand may decide the columns of the result, or the reverse.
+# Operations in which an operand's rows may determine the result's columns, or the reverse.
 MIXES_AXES = {"transpose", "sparse.transpose", "reshape", "manifold.dist_matrix"}
 
 SIZES = {"rows", "cols", "shape", "__len__"}
-# These return the same values. An opened model keeps all of them on one device.
+# Calls that do not change any value. A loaded model keeps all its tensors on one device.
 ALIASES = {"to", "__copy__"}
-# These neither read a tensor's numbers nor compute any. `x += y` leaves its work to `x + y`.
+# Calls that neither read nor compute tensor values. `x += y` delegates to `x + y`.
 FACTS = {"device", "dtype", "ndim", "requires_grad", "is_leaf", "manifold", "rim", "log_curvature"}
 FACTS |= {"__repr__", "__eq__", "__ne__", "__iadd__", "__isub__", "__imul__", "__itruediv__"}
 
@@ -96,12 +96,12 @@ _REFUSALS = {name: why for why, names in _REFUSED_NAMES.items() for name in name
 
 
 def refusal_of(owner: str, name: str) -> str | None:
-    """Why a function is refused by name."""
+    """Returns the reason why a function cannot be recorded, or None."""
     return _REFUSALS.get(f"{owner}.{name}", _REFUSALS.get(name))
 
 
 def operation_of(owner: str, name: str) -> str | None:
-    """The name of a function in the core's table."""
+    """Returns a function's name in the core's table of operations, or None."""
     if owner not in PREFIXES:
         return None
     found = PREFIXES[owner] + _SPELLINGS.get(f"{owner}.{name}", _SPELLINGS.get(name, name))
@@ -110,7 +110,7 @@ def operation_of(owner: str, name: str) -> str | None:
 
 @functools.cache
 def function_names() -> dict[int, tuple[str, str]]:
-    """The class and the name of each function of the core, by its id. A property's have no name."""
+    """Maps the id of each core function to its class and name. Property accessors are unnamed."""
     names = {}
     for name, thing in vars(_core).items():
         names[id(thing)] = "", name

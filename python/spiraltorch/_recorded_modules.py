@@ -12,7 +12,7 @@ from ._core import ManifoldMap, Module, Parameter, RecordedModule, Tensor
 
 _native: Any = _core
 
-OUTER_MEMBER = "^"  # holds what a recorded `forward` uses of enclosing modules
+OUTER_MEMBER = "^"  # The member that holds what a recorded `forward` uses from enclosing modules.
 
 
 def arranged(layout: str, outputs: list[Any]) -> Any:
@@ -31,7 +31,7 @@ def arranged(layout: str, outputs: list[Any]) -> Any:
 
 
 def make_recorded(name: str, members: dict[str, Any], program: str) -> RecordedModule:
-    """Buffers are given by their shapes, because the module's state has their values."""
+    """Rebuilds a pickled module. Buffers are given by shape, as the state has their values."""
     given = {key: Tensor(*x) if isinstance(x, tuple) else x for key, x in members.items()}
     module: RecordedModule = _native._recorded_module(name, given, program)
     return module

@@ -27,7 +27,7 @@ _FIXED_MANIFOLDS = _core.Euclidean, _core.PoincareBall, _core.Lorentz
 
 
 def type_of(x: object) -> str | None:
-    """The name that programs have for the class of a tensor, or None for other objects."""
+    """Returns a tensor's type name in recorded programs, or None for other objects."""
     return next((name for kind, name in _TYPES.items() if isinstance(x, kind)), None)
 
 
@@ -59,7 +59,7 @@ def _with_used_sizes(x: Any) -> Any:
 
 
 def _key_of(member: Any) -> tuple[bool, int]:
-    """Identifies a module, or all handles of a tensor."""
+    """Returns a key that identifies a module, or that all handles of one tensor share."""
     is_module = isinstance(member, Module)
     return is_module, id(member) if is_module else _native._handle_identity(member)
 
@@ -78,13 +78,14 @@ def _member_paths(root: Module) -> dict[tuple[bool, int], tuple[list[str], Any]]
     return found
 
 
-# What decides the number of a tensor's rows, and of its columns, but need not show in that number:
-# `x[-3:]` has three rows in all but short inputs. Traces that use the number must agree on it.
+# The inputs that determine a tensor's row count and column count, even if the counts do not vary:
+# `x[-3:]` has three rows in all but short inputs. Traces that use a count must agree on these.
 _Causes = tuple[frozenset[object], frozenset[object]]
 
 
 def _may_select_rows(layer: Module) -> bool:
-    """Whether it has a `forward` of the user's, whose operations the caller's trace lacks."""
+    """Whether the layer contains a user-defined `forward`, whose operations the caller's trace
+    lacks."""
     return any(
         isinstance(part, _core.RecordedModule)
         or not (is_built_in(part) or manifold_map(part) is not None)
@@ -95,22 +96,23 @@ def _may_select_rows(layer: Module) -> bool:
 class _Value(NamedTuple):
     trace: Trace
     number: int
-    kept: Any  # alive, so that its id stays its own
+    kept: Any  # keeps the object alive, so that its id is not reused
     depends_on_input: bool = True
-    has_selected_size: bool = False  # a mask decided it, or that of an operand
+    has_selected_size: bool = False  # a mask determined its size or an operand's
     size_causes: _Causes = frozenset(), frozenset()
 
 
 class Recorder:
-    """The core calls its methods `on_call`, `on_layer` and `on_export`."""
+    """Records traces. The core calls its methods `on_call`, `on_layer` and `on_export`."""
 
     def __init__(self, model: Module) -> None:
         self.model = model
-        self.traces: dict[int, list[Trace]] = {}  # by the id of their module
-        self.outer: dict[int, dict[tuple[bool, int], Any]] = {}  # what it uses of other modules
-        self.error: Unsupported | None = None  # the first one, in case `forward` catches it
+        self.traces: dict[int, list[Trace]] = {}  # keyed by module id
+        # For each module, the members of other modules that it uses.
+        self.outer: dict[int, dict[tuple[bool, int], Any]] = {}
+        self.error: Unsupported | None = None  # the first error, in case `forward` catches it
         self.reads_mode: str | None = None  # the first line that reads `training`
-        self._failure: Unsupported | None = None  # raised if `forward` survives a failed call
+        self._failure: Unsupported | None = None  # raised if `forward` catches a failed call
         self._paths = {id(model): _member_paths(model)}
         self._values: dict[object, _Value] = {}
         self._trace = Trace(None)
@@ -118,7 +120,7 @@ class Recorder:
     def record(self, arguments: tuple[Any, ...]) -> None:
         """Adds the traces of one call of the model."""
         try:
-            if is_built_in(self.model):  # only its layers of Python have traces
+            if is_built_in(self.model):  # only its Python submodules have traces
                 _native._observe(self, self.model, arguments)
             else:
                 self._record(self.model, self.model, arguments)
@@ -131,13 +133,13 @@ class Recorder:
             raise refused
 
     def on_layer(self, module: Module, x: Tensor) -> Any:
-        """Runs a module of Python that a built-in container calls, and gives it its own trace."""
+        """Runs a Python module that a built-in container calls, and gives it its own trace."""
         if manifold_map(module) is not None:
             return module.forward(x)
         return self._record(module, module.forward, (_native._new_input(x),))
 
     def on_export(self, exported: object) -> None:
-        """Notes an error, which the buffer protocol cannot raise."""
+        """Stores an error for later, because the buffer protocol cannot raise it."""
         if self._is_followed(exported):
             self.error = self.error or refusal(user_line(), calls.LEAVES_LIBRARY)
 
@@ -150,7 +152,8 @@ class Recorder:
         except Exception as error:
             operands = [*filter(self._is_followed_tensor, leaves([args, kwargs]))]
             is_fixed = not any(v and v.depends_on_input for v in map(self._value_of, operands))
-            ends_loop = is_fixed and isinstance(error, IndexError)  # over the rows of a weight
+            # This error ends a loop over the rows of a weight.
+            ends_loop = is_fixed and isinstance(error, IndexError)
             if operands and not ends_loop and not isinstance(error, AttributeError):
                 what = calls.CATCHES.format(type(error).__name__)
                 self._failure = self._failure or refusal(user_line(), what)
@@ -214,7 +217,7 @@ class Recorder:
         if isinstance(result, numbers.Number):
             self._refuse(calls.READS_VALUES)
 
-        # Give the arguments the order and the names of the table.
+        # Reorder and rename the arguments to match the table of operations.
         owner, name = called
         results = [result] if type_of(result) else result
         if name == "__init__":
@@ -230,7 +233,7 @@ class Recorder:
         named = {"axis" if k == "dim" else k: x for k, x in kwargs.items() if x is not None}
         named.pop("keepdim", None)  # always true
         if isinstance(result, _core.RankResult):
-            named.pop("axis", None)  # always the last
+            named.pop("axis", None)  # always the last axis
 
         self._add_step(operation, args, named, results)
         return result
@@ -326,7 +329,8 @@ class Recorder:
     # Values and steps.
 
     def _value_of(self, x: object) -> _Value | None:
-        """Each result is an object of its own. Only the parts of top-k's come as new handles."""
+        """Looks up a recorded value by id, or by handle for top-k's parts, which are new
+        objects."""
         if id(x) in self._values or not isinstance(x, Tensor | IndexTensor):
             return self._values.get(id(x))
         return self._values.get(_key_of(x))
@@ -374,7 +378,7 @@ class Recorder:
         for x in tensors:
             self._add_value(x, **facts)
 
-        # What `no_grad` computes has no gradient in the opened model either.
+        # Results computed under `no_grad` must have no gradient in the loaded model either.
         for x in tensors:
             if isinstance(x, Tensor) and not _core.is_grad_enabled():
                 source = self._followed(x)
@@ -385,7 +389,8 @@ class Recorder:
                 self._values[_key_of(x)] = self._values[id(x)]
 
     def _size_causes(self, operation: str, given: dict[str, Any], sources: list[_Value]) -> _Causes:
-        """A result inherits the causes of its operands, and some operations add their own."""
+        """Returns what determines a result's size: its operands' causes, and the operation's
+        own."""
         rows, cols = ({c for value in sources for c in value.size_causes[axis]} for axis in (0, 1))
         for size in (x for x in given.values() if isinstance(x, Size)):
             rows.update(*(causes for causes in size.sources if isinstance(causes, frozenset)))
@@ -408,7 +413,7 @@ class Recorder:
                 if isinstance(given.get(name), slice) and given[name] != slice(None):
                     causes.add((sliced.number, size))
 
-        # No two traces agree on a new object, which stands for a cause that cannot be compared.
+        # A new object() marks a cause that cannot be compared, so no two traces agree on it.
         if self._is_followed(given.get("groups")) or (
             operation == "call" and _may_select_rows(given["layer"])
         ):
@@ -475,7 +480,7 @@ class Recorder:
         first = next(leaves(x.tolist() if hasattr(x, "tolist") else x), None)
         if "mask" in types and isinstance(first, bool):
             flags = Tensor(x) > 0
-            is_flat = not hasattr(next(iter(x)), "__len__")  # one axis selects rows
+            is_flat = not hasattr(next(iter(x)), "__len__")  # a 1-D mask selects rows
             return self._constant(Tensor(x).T > 0 if is_flat else flags)
         if "indices" in types and isinstance(first, int):
             return self._constant(IndexTensor(x))

@@ -27,7 +27,7 @@ Arguments = tuple[Any, ...]
 
 
 def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
-    """Implements `Module.save`. The file is written last, so an error leaves it alone."""
+    """Implements `Module.save`. The file is written last, so an error leaves it unchanged."""
     first = _arguments_of("example", example)
     with _evaluated(model):
         if other_example is None:
@@ -37,7 +37,7 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
             _check_same_types(first, second)
 
         recorder = Recorder(model)
-        with set_grad_enabled(True):  # so that a `no_grad` of the model's own is seen
+        with set_grad_enabled(True):  # so that the model's own `no_grad` is detected
             recorder.record(first)
             recorder.record(second)
         with _described_by(_recordings(recorder)):
@@ -89,7 +89,7 @@ def _evaluated(model: Module) -> Iterator[None]:
         for module, mode in modes:
             if module.training != mode:
                 _call_train(module, mode)
-        # `train` also sets the parts, and a shared one has several owners.
+        # Repeat, because `train` also sets submodules, and a shared one has several parents.
         while changed := [pair for pair in modes if pair[0].training != pair[1]]:
             for module, mode in changed:
                 Module.train(module, mode)
@@ -137,7 +137,7 @@ def _check_same_types(first: Arguments, second: Arguments) -> None:
 
 
 def _other_values(x: Tensor) -> Tensor:
-    """Whole numbers may be ids, so they stay whole and within their range if they can."""
+    """Returns different values. Integers may be ids, so they stay integers in range if possible."""
     values = x.data()
     if not all(value.is_integer() for value in values):
         return x * 0.75
@@ -175,7 +175,7 @@ def _derived_arguments(model: Module, first: Arguments) -> Arguments:
                 failure = error
             else:
                 return second
-        Recorder(model).record(first)  # an error of the example itself comes first
+        Recorder(model).record(first)  # report an error in the example itself first
     raise InvalidArgument(
         "[save] the recording is checked on a second input, but the model fails for one with "
         f"twice the example's rows ({type(failure).__name__}: {failure}). Pass other_example, with "
@@ -183,7 +183,7 @@ def _derived_arguments(model: Module, first: Arguments) -> Arguments:
     ) from failure
 
 
-# The modules that stand for those of Python.
+# The recordings that replace Python modules.
 
 
 def _names_cache(module: Module) -> bool:
@@ -193,7 +193,8 @@ def _names_cache(module: Module) -> bool:
 
 
 def _recordings(recorder: Recorder) -> dict[int, Module]:
-    """One for each module of Python. One that only other Python code calls needs no program."""
+    """Builds a recording of each Python module. One that only Python code calls needs no
+    program."""
     recordings = {}
     for module in Module.modules(recorder.model):
         if is_built_in(module) or manifold_map(module) is not None:
@@ -219,7 +220,7 @@ def _parts(result: Any) -> list[Any]:
 
 
 def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...]) -> None:
-    """Compares the bits of all outputs."""
+    """Checks that all outputs of the loaded model are bit-identical to the original's."""
 
     def outputs(module: Module, arguments: Arguments) -> list[str]:
         return [_native._constant_json(x) for x in _parts(module(*arguments))]
@@ -264,7 +265,8 @@ def _are_close(found: list[float], expected: list[float]) -> bool:
 
 
 def _check_arrays(model: Module, example: Any, converted: Arguments) -> None:
-    """The recording takes an array as a Tensor, but the model's own `forward` gets it as it is."""
+    """Checks the model on array inputs, which its `forward` gets unconverted, unlike the
+    recording."""
     given = example if isinstance(example, tuple) else (example,)
     if not any(map(_is_array, leaves(given))):
         return
@@ -273,7 +275,7 @@ def _check_arrays(model: Module, example: Any, converted: Arguments) -> None:
         expected = [_numbers(x) for x in _parts(model(*converted))]
         try:
             found = [_numbers(x) for x in _parts(model(*copies))]
-        except Exception:  # it takes only tensors, so it has no other outputs
+        except Exception:  # the model accepts only tensors: nothing to compare
             return
     if len(found) != len(expected) or not all(map(_are_close, found, expected)):
         raise Unsupported(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-TYPE_CHECKING = False  # as typing has it, which takes a while to import
+TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
     from inspect import Signature
     from types import ModuleType
@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
 
 class ConstructorSignature:
-    """Reads what the bindings say of a class' constructor. A subclass may have one of its own."""
+    """Reads a constructor's signature from the bindings. A subclass may define its own."""
 
     def __get__(self, instance: Any, owner: type) -> Signature:
         import inspect
@@ -25,7 +25,7 @@ class ConstructorSignature:
             number = int(place[2])
             return defaults[number] if place[1] else f"defaults[{number}]"
 
-        # "def __init__(self, dim: int = \0) -> None", where \=0 is a default as it is written.
+        # Parses "def __init__(self, dim: int = \0) -> None", where \=0 is a default in source form.
         source = re.sub(r"\\(=?)(\d+)", default, text)
         scope = {"defaults": defaults}
         exec(f"from __future__ import annotations\n{source}: ...", scope)

@@ -18,11 +18,11 @@ from sklearn.utils.validation import check_is_fitted
 from ._core import Hierarchy, PathClassifier
 from ._sklearn_metrics import Path, labels_of, level_name, paths_of
 
-_ID = r"0|[1-9][0-9]{0,17}"  # of a node that is also a number
+_ID = r"0|[1-9][0-9]{0,17}"  # a node id that is also an integer
 
 
 def _key(path: Path) -> str:
-    """Equal for all spellings of a label that the classifier takes for one class."""
+    """Returns a key that is equal for all spellings of the same class label."""
     return re.sub(r"\s*>\s*", ">", unicodedata.normalize("NFC", ">".join(path)))
 
 
@@ -116,8 +116,9 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         return self
 
     def _set_classes(self, labels: dict[str, Any]) -> None:
-        """Each class as its label was given, or else written like the given ones."""
-        labels.pop("", None)  # missing ones
+        """Sets `classes_` to the labels as given. Other classes are formatted like the given
+        ones."""
+        labels.pop("", None)  # drop missing labels
         paths, first = self.classifier_.classes, next(iter(labels.values()), "")
         has_levels = hasattr(first, "__len__") and not isinstance(first, str)
         if self.hierarchy_ is not None:
@@ -139,7 +140,8 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         self._rows = {paths[column]: row for row, column in enumerate(self._order)}
 
     def _written_like(self, labels: dict[str, Any], first: Any, has_levels: bool) -> dict[str, Any]:
-        """The hierarchy's classes as `labels` has them: ids or labels; nodes, or paths."""
+        """Formats the hierarchy's classes like `labels`: as ids or labels, and as nodes or
+        paths."""
         tree: Any = self.hierarchy_
         paths = {_key(path): path for path in self.classifier_.classes}
         rows = paths_of(np.array(list(labels.values()), dtype=object), self.separator)
@@ -155,7 +157,7 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         out = {}
         for key, path in paths.items():
             cells: list[Any] = list(map(name, path[start:] or path))
-            if " > ".join(cells) in tree or cells[-1] in tree:  # else it has namesakes
+            if " > ".join(cells) in tree or cells[-1] in tree:  # otherwise the name is ambiguous
                 cells = [int(c) if is_number and re.fullmatch(_ID, c) else c for c in cells]
                 whole = cells[0] if len(cells) == 1 else self.separator.join(map(str, cells))
                 out[key] = [whole] if is_column else cells if has_levels else whole

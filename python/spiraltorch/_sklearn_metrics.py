@@ -17,14 +17,16 @@ cell_name: Callable[[Any], tuple[str | None, bool]] = _cell_name
 
 
 def level_name(value: Any) -> str:
-    """Empty for a missing value. A column with missing values holds the number 3 as 3.0."""
+    """Returns a level's name, or "" if it is missing. A column with missing values holds 3 as
+    3.0."""
     name = cell_name(value)[0]
     is_float = isinstance(value, float | np.floating)
     return "" if name is None else (name if is_float else str(value)).strip()
 
 
 def labels_of(y: Any) -> Any:
-    """A column or a data frame as an array or a list, with a label or a row of levels each."""
+    """Converts a column or a frame to an array or list, with one label or row of levels per
+    sample."""
     if hasattr(y, "itercolumns"):  # a table of pyarrow
         return list(zip(*(column.to_pylist() for column in y.itercolumns()), strict=True))
     if hasattr(y, "to_pylist"):
@@ -41,7 +43,7 @@ def labels_of(y: Any) -> Any:
 
 
 def paths_of(y: Any, separator: str, hierarchy: Hierarchy | None = None) -> list[Path]:
-    """Labels as paths: of strings with separators, of rows of levels, or of a hierarchy's nodes."""
+    """Converts labels to paths. A label is a string with separators, a row of levels or a node."""
     out, labels = [], labels_of(y)
     if getattr(y, "shape", ())[1:] == (1,):  # one column holds whole labels, not a top level
         labels = [row[0] for row in labels]
@@ -74,7 +76,7 @@ def _overlap(
     separator: str = " > ",
     hierarchy: Hierarchy | None = None,
 ) -> float:
-    """The shared nodes, divided by a weighted mean of the true and of the predicted ones."""
+    """Returns the number of shared nodes over a weighted mean of the true and predicted counts."""
     if average not in ("micro", "macro") or namesakes not in ("same", "different"):
         raise ValueError("average is 'micro' or 'macro', and namesakes 'same' or 'different'")
     counts = []

@@ -1,10 +1,10 @@
-"""Lets `TableModel.load(path)` read a model, while `model.load(path)` stays that of any module."""
+"""Makes `TableModel.load(path)` read a model, while `model.load(path)` remains `Module.load`."""
 
 from __future__ import annotations
 
 from ._core import Module, TableModel
 
-TYPE_CHECKING = False  # typing takes a while to import
+TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any, overload
@@ -32,7 +32,7 @@ def load(
 if TYPE_CHECKING:
 
     class Load:
-        """What `load` is to type checkers."""
+        """The type of `load`, for type checkers."""
 
         @overload
         def __get__(self, model: None, owner: type) -> Callable[[AnyPath], TableModel]: ...

@@ -1,4 +1,4 @@
-"""What one call of a `forward` did, and the program on which several such traces agree."""
+"""Traces of `forward` calls, and the program that several consistent traces define."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def refusal(line: str, what: str) -> Unsupported:
 
 
 class Event(NamedTuple):
-    """An operation with its arguments, or the note of a size.
+    """An operation with its arguments, or a record that a size was read.
 
     "use" has the sizes that an integer came from, and their causes. "len" has the number of its
     value, its size, and the causes of that size.
@@ -60,7 +60,7 @@ class Event(NamedTuple):
     name: str
     arguments: list[Any]
     line: str
-    shape: tuple[int, int] = (0, 0)  # of the result
+    shape: tuple[int, int] = (0, 0)  # the result's shape
     instruction: tuple[CodeType, int] | None = None
 
 
@@ -71,14 +71,17 @@ class Trace:
     module: Any
     inputs: list[tuple[str, int, int]] = dataclasses.field(default_factory=list)
     events: list[Event] = dataclasses.field(default_factory=list)
-    lengths: dict[int, int] = dataclasses.field(default_factory=dict)  # a value's, for `len`
-    detached: dict[int, int] = dataclasses.field(default_factory=dict)  # the source of each
+    # For each value passed to `len`, the value that holds its row count.
+    lengths: dict[int, int] = dataclasses.field(default_factory=dict)
+    # Maps each detached value to its source.
+    detached: dict[int, int] = dataclasses.field(default_factory=dict)
     value_count: int = 0
     output: Any = None
     reads_sizes: bool = False
 
     def add_size(self, formula: Any) -> Any:
-        """Adds the steps of a size's formula, and returns the argument that stands for it."""
+        """Adds the steps that compute a size, and returns the argument that refers to the
+        result."""
         if not isinstance(formula, tuple):
             return formula
         self.events.append(Event(formula[0], [*map(self.add_size, formula[1:])], user_line()))
@@ -87,7 +90,7 @@ class Trace:
 
 
 class Size:
-    """Stands for a number of rows or columns, or for an integer computed from such numbers.
+    """A symbolic row or column count, or an integer computed from such counts.
 
     `reshape` records its formula. Every other use is noted, so that `if x.rows > 100` is noticed
     even though no example has that many rows. It is no subclass of int, because `range` and its
@@ -169,13 +172,13 @@ _UNCLEAR_LEN = (
     "in x.reshape(len(x), -1). Write x.rows instead"
 )
 
-# How the names of the instructions begin that prepare a call's arguments. They neither store a
+# Name prefixes of the bytecode instructions that prepare a call's arguments. They neither store a
 # value, nor compare it, nor pass it to a function.
 _PREPARING = "LOAD_", "BINARY_", "UNARY_NEGATIVE", "KW_NAMES", "PRECALL", "EXTENDED_ARG", "NOP"
 
 
 def _is_argument(read: Event, reshape: Event) -> bool:
-    """Whether the integer that `len` returned can have gone nowhere but into the reshape."""
+    """Whether the result of `len` can only have been used as an argument of the reshape."""
     if not (read.instruction and reshape.instruction):
         return False
     (code, start), (other_code, end) = read.instruction, reshape.instruction
@@ -189,7 +192,8 @@ def _is_argument(read: Event, reshape: Event) -> bool:
 def _common_reshape(
     events: tuple[Event, ...], reads: tuple[Event, ...], has_one_input: bool
 ) -> list[Any]:
-    """`len` gives a plain integer, so a side that varies is recognised by its values.
+    """Merges the traces' reshapes. `len` returns a plain integer, so a size that varies is
+    recognised by its values.
 
     `reads` has each trace's call of `len` among the arguments, or is empty.
     """
@@ -202,7 +206,7 @@ def _common_reshape(
         other_sides = {event.shape[1 - axis] for event in events}
         if [read.arguments[1] for read in reads] == given:
             sides[axis] = {"value": reads[0].arguments[0]}
-        elif has_one_input and len(other_sides) == 1:  # it is inferred
+        elif has_one_input and len(other_sides) == 1:  # the size can be inferred
             return [first.arguments[0], *([-1, *other_sides] if axis == 0 else [*other_sides, -1])]
         else:
             raise refusal(first.line, _UNCLEAR_LEN if reads else _OTHER_CONSTANT)
@@ -237,7 +241,8 @@ def _common_steps(traces: list[Trace]) -> list[list[Any]]:
 
 
 def _common_inputs(traces: list[Trace]) -> list[dict[str, Any]]:
-    """If `forward` reads any size, the program holds only for the sizes that no trace varies."""
+    """Describes the inputs. If `forward` reads any size, the sizes that all traces share are
+    fixed."""
     reads_sizes = any(trace.reads_sizes for trace in traces)
     inputs = []
     for seen in zip(*(trace.inputs for trace in traces), strict=True):

@@ -27,7 +27,7 @@ def ancestor_matrix(hierarchy: Hierarchy) -> Any:
 
 
 def shrunk_means(above: Any, nodes: Any, y: Any, smooth: float) -> Any:
-    """For each category the mean of y, plus an effect of the node and of each of its ancestors.
+    """Encodes each category as the mean of y, plus effects of its node and of each ancestor.
 
     The effects are those of a ridge regression. In a flat hierarchy this is the usual target
     encoding, (sum + smooth * mean) / (count + smooth).

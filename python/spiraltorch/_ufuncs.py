@@ -38,7 +38,7 @@ _RECORDED: dict[str, Any] = {
     "square": lambda x: x * x,
     "reciprocal": lambda x: 1.0 / x,
 }
-# Constant between their steps: there is no gradient to lose.
+# Piecewise constant functions, which have no gradient to lose.
 STEPS = {"floor", "ceil", "rint", "trunc", "sign", "signbit", "floor_divide", "spacing"}
 STEPS |= {"isfinite", "isnan", "isinf", "equal", "not_equal", "less", "less_equal", "greater"}
 STEPS |= {"greater_equal", "logical_and", "logical_or", "logical_xor", "logical_not"}
@@ -69,7 +69,7 @@ def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, A
     if is_grad_enabled() and any(isinstance(x, Tensor) and x.requires_grad for x in inputs):
         if name in _RECORDED and method == "__call__" and not options:
             operands = [x if isinstance(x, Tensor) else Tensor.from_array(x) for x in inputs]
-            if name == "matmul" and np.ndim(inputs[1]) == 1:  # a vector there is a column
+            if name == "matmul" and np.ndim(inputs[1]) == 1:  # a 1-D right operand is a column
                 operands[1] = operands[1].T
             return _RECORDED[name](*operands)
         if name not in STEPS:

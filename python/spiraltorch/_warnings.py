@@ -14,7 +14,7 @@ class SpiralTorchWarning(RuntimeWarning):
 
 
 class UsageWarning(SpiralTorchWarning):
-    """An argument or operation has no effect, or another one than it seems to have."""
+    """An argument or operation has no effect, or not the effect that it seems to have."""
 
 
 class DataWarning(SpiralTorchWarning):

@@ -6,7 +6,7 @@ from . import _core
 from ._autograd import no_grad
 from ._core import InvalidArgument, Tensor, is_grad_enabled
 
-TYPE_CHECKING = False  # typing takes a while to import
+TYPE_CHECKING = False  # importing typing is slow
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
     from typing import Any

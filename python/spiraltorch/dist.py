@@ -1,4 +1,4 @@
-"""Several processes that work as one: by MPI, NCCL or RCCL.
+"""Distributed computation across processes, with MPI, NCCL or RCCL.
 
 Collectives here are those of the `current` communicator.
 """
@@ -74,7 +74,7 @@ def _abort_after_exception() -> None:
 
 
 def rank() -> int:
-    """This process' number, from 0."""
+    """Returns the rank of this process, counted from 0."""
     return current().rank
 
 
@@ -89,12 +89,12 @@ def all_reduce(tensor: TensorLike, op: str = "sum") -> None:
 
 
 def broadcast(tensor: TensorLike, root: int = 0) -> None:
-    """Overwrites `tensor` with that of the rank `root`, which has the same shape."""
+    """Overwrites `tensor` with the tensor of rank `root`, which must have the same shape."""
     current().broadcast(tensor, root)
 
 
 def all_gather(tensor: TensorLike) -> Tensor:
-    """Returns the `tensor` of every rank, below each other in the order of the ranks."""
+    """Returns the `tensor` of every rank, stacked vertically in rank order."""
     return current().all_gather(tensor)
 
 

@@ -10,7 +10,7 @@ __all__ = ["Concept", "Hierarchy", "HierarchyDiff", "NodeName", "file_info"]
 
 
 class Concept(NamedTuple):
-    """What a source says about a node, in the terms of SKOS: see `Hierarchy.concept_of`.
+    """The SKOS description of a node in its source. See `Hierarchy.concept_of`.
 
     `preferred_labels` maps language tags to labels. The other labels and the definitions are
     (text, tag) pairs, and `statements` are (property, value, tag). A missing tag is "".

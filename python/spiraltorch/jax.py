@@ -33,7 +33,7 @@ def _space(kind: str, curvature: Any) -> _bridge.Space:
 def _call(
     name: str, compute: Callable[..., list[Any]], shapes: list[Any], curvature: Any, *matrices: Any
 ) -> Any:
-    """Has JAX call `compute(curvature, tensors)`, whose results have these shapes.
+    """Calls `compute(curvature, tensors)` as a JAX callback whose results have the given shapes.
 
     Under `jax.vmap` the arguments arrive with a leading axis for each mapping, of length 1 where
     they are not mapped. With one curvature, a row-wise operation folds those axes into its rows.
@@ -76,8 +76,8 @@ def _backward(kind: str, name: str, saved: Any, arriving: Any) -> Any:
     curvature, operands, result = saved
     gradients = _gradients(kind, name, arriving, curvature, *operands)
 
-    # The curvature's gradient follows from the operation's scaling. JAX sums it, so that each
-    # mapped example has its own, and `jit` drops it where it is not wanted.
+    # The gradient with respect to the curvature follows from the operation's scaling. JAX computes
+    # the sum, so that `vmap` gives one for each example and `jit` drops an unused one.
     operation = _bridge.OPERATIONS[name]
     terms = [-operation.result * (arriving * result).sum(-1)]
     for power, operand, gradient in zip(operation.operands, operands, gradients, strict=True):
@@ -123,7 +123,7 @@ class Manifold:
                 "one number"
             )
         if not isinstance(curvature, jax.core.Tracer):
-            _space(self._kind, curvature)  # refuses what is no curvature
+            _space(self._kind, curvature)  # raises for an invalid curvature
         self.curvature = curvature
 
     def _run(self, name: str, *operands: Any) -> Any:
@@ -131,7 +131,7 @@ class Manifold:
         return _apply(self._kind, name, curvature, *operands)
 
     def _points(self, name: str, *given: Any, axes: int | None = None) -> list[Any]:
-        """Checks them before JAX calls the core, whose errors it wraps in its own."""
+        """Validates the points early, because JAX would wrap the core's errors in its own."""
         operands = [self._checked(name, x) for x in given]
         shapes = [x.shape for x in operands]
         fits = all(shape and shape[-1] == shapes[0][-1] for shape in shapes)
@@ -147,7 +147,7 @@ class Manifold:
         return self._broadcast(name, *self._points(name, *given))
 
     def _column(self, name: str, t: Any, x: Any) -> Any:
-        """A number for all points, or one for each, as an operand beside x."""
+        """Converts `t`, a scalar or one number per point, to an operand that matches x."""
         t = self._checked(name, np.float32(t) if isinstance(t, int | float) else t)
         column = t[..., None] if t.ndim in (0, x.ndim - 1) else t
         if column.shape[-1] != 1:
@@ -172,12 +172,13 @@ class Manifold:
         return array
 
     def dist(self, x: Any, y: Any, squared: bool = False) -> Any:
-        """The distance of each point of x to that of y, or with `squared` its square."""
+        """Returns the distances between corresponding points of x and y, or with `squared` their
+        squares."""
         check_flags(self.dist, squared=squared)
         return self._rows("squared_dist" if squared else "dist", x, y)[..., 0]
 
     def dist_matrix(self, x: Any, y: Any = None) -> Any:
-        """Distances of all rows of a matrix x to all of y, or to each other."""
+        """Returns the distances between all rows of x and all rows of y, which defaults to x."""
         operands = self._points("dist_matrix", x, x if y is None else y, axes=2)
         return self._run("dist_matrix", *operands)
 
@@ -198,7 +199,7 @@ class Manifold:
         return self._rows("logmap0", y)
 
     def project(self, x: Any) -> Any:
-        """Each point of x, or the nearest one of the manifold."""
+        """Projects each point of x to the nearest point of the manifold."""
         return self._rows("project", x)
 
     def parallel_transport(self, x: Any, y: Any, v: Any) -> Any:
@@ -206,15 +207,16 @@ class Manifold:
         return self._rows("parallel_transport", x, y, v)
 
     def egrad2rgrad(self, x: Any, g: Any) -> Any:
-        """The Riemannian gradient at x, from the gradient g by its coordinates."""
+        """Converts the Euclidean gradient g at x to the Riemannian gradient."""
         return self._rows("egrad2rgrad", x, g)
 
     def conformal_factor(self, x: Any) -> Any:
-        """The length of a vector at x, divided by that of its coordinates in the ball."""
+        """Returns the ratio of a vector's Riemannian norm at x to its Euclidean norm in the
+        ball."""
         return self._rows("conformal_factor", x)[..., 0]
 
     def mobius_add(self, x: Any, y: Any) -> Any:
-        """x ⊕ y."""
+        """Returns the Möbius sum x ⊕ y."""
         return self._rows("mobius_add", x, y)
 
     def geodesic(self, x: Any, y: Any, t: Any) -> Any:
@@ -223,12 +225,13 @@ class Manifold:
         return self._broadcast("geodesic", x, y, self._column("geodesic", t, x))
 
     def mobius_scalar(self, t: Any, x: Any) -> Any:
-        """t ⊗ x."""
+        """Returns the Möbius scalar product t ⊗ x."""
         (x,) = self._points("mobius_scalar", x)
         return self._broadcast("mobius_scalar", self._column("mobius_scalar", t, x), x)
 
     def mobius_matvec(self, m: Any, x: Any) -> Any:
-        """m ⊗ x for a matrix m (outputs, inputs), the transpose of the native one's."""
+        """Returns m ⊗ x for a matrix m of shape (outputs, inputs), the transpose of the native
+        layout."""
         m, (x,) = self._checked("mobius_matvec", m), self._points("mobius_matvec", x)
         inputs = x.shape[-1] - self._time_columns
         if m.shape[1:] != (inputs,):

@@ -35,7 +35,7 @@ class Audit(NamedTuple):
     duplicates: list[Duplicate]
 
     def to_columns(self) -> dict[str, list[Any]]:
-        """The table of `to_pandas` as a dict of lists, with None for missing values."""
+        """Returns the table of `to_pandas` as a dict of lists, with None for missing values."""
         rows: list[Any] = [
             ("suspect", *suspect[:3], None, suspect.score) for suspect in self.suspects
         ]
@@ -60,19 +60,19 @@ def _filled(cells: Iterable[object]) -> list[object]:
 
 
 def _mapping_titles(frame: Any) -> list[str]:
-    """The titles of a data frame's columns that are texts. The core calls this."""
+    """Returns the column names of a data frame that are strings. The core calls this."""
     titles = frame.column_names if hasattr(type(frame), "column_names") else frame.columns
     return [title for title in titles if isinstance(title, str)]
 
 
 def _download(name: str, revision: str, patterns: list[str]) -> tuple[str, str]:
-    """The folder of a model's files, or else why there is none. The core calls this."""
+    """Returns the folder of a model's files, or the reason for a failure. The core calls this."""
     try:
         hub = importlib.import_module("huggingface_hub")
     except ImportError:
         return "", "install huggingface_hub (the extra `text`), or pass the model's folder"
     try:
         return hub.snapshot_download(name, revision=revision, allow_patterns=patterns), ""
-    except Exception as error:  # its HTTP client's errors have no common base
+    except Exception as error:  # the HTTP client's errors have no common base class
         reason = str(error).strip().partition("\n")[0]
         return "", f"{reason} Check the name and the connection, or pass the model's folder"

@@ -107,7 +107,7 @@ def _flat_hierarchy(rows: Any) -> _core.Hierarchy:
 
 
 def _as_given(given: Any, validated: Any) -> Any:
-    """Each value with its own type. One dtype for all would round long ids beside a column of
+    """Preserves each value's own type. A common dtype would round long ids next to a column of
     floats, and make a category's name depend on the other rows."""
     if isinstance(given, list | tuple):
         return np.array(given, dtype=object)
@@ -173,7 +173,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         Their names, if all are text.
     """
 
-    # Of pickles that lack them.
+    # Defaults for older pickles that lack these attributes.
     method, sparse_output, target_type, cv = _METHOD, True, "auto", 5
     smooth: float | str = "auto"
 
@@ -225,7 +225,8 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         return self._encode(self._numbers(self._checked(X, reset=False)))
 
     def get_feature_names_out(self, input_features: Any = None) -> Any:
-        """The columns' names, each with a dimension, a node or a class: "animal_0" and so on.
+        """Returns the output names: a column's name with a dimension, node or class, as in
+        "animal_0".
 
         `input_features` names the columns if `fit` saw no names.
         """
@@ -263,7 +264,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
                 for child, parent in () if tree is None else tree.edges_by_name():
                     self._parents.setdefault(child, []).append(parent)
                 self._places = self._tangents()
-            numbers = self._numbers(rows)  # whatever has no place is found now
+            numbers = self._numbers(rows)  # detects unknown categories already in `fit`
             return (
                 self._fit_target(numbers, y) if self.method == "target" else self._encode(numbers)
             )
@@ -305,7 +306,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
     def _checked(self, given: Any, *, reset: bool) -> Any:
         rows = validate_data(self, given, dtype=None, ensure_all_finite=False, reset=reset)
         if self.handle_unknown == "error" and rows.dtype.kind == "f":
-            assert_all_finite(rows)  # what is missing among objects is found as a category
+            assert_all_finite(rows)  # missing objects are caught by the category lookup
         return _as_given(given, rows)
 
     def _warn_of_idle_parameters(self, given: _core.HierarchyEmbedding | None) -> None:
@@ -343,7 +344,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
             given = _core.HierarchyEmbedding.load(given)
         self._warn_of_idle_parameters(given)
         if given is not None and given.is_fitted:
-            return copy.copy(given)  # the caller's may be trained again or extended
+            return copy.copy(given)  # the caller may retrain or extend the original
         if given is None:
             seed = int(check_random_state(self.random_state).randint(_LARGEST_SEED))
             given = _core.HierarchyEmbedding(dim=self.dim, seed=seed, method=self.method)
@@ -376,7 +377,8 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
                 names += [parent for parent in parents if parent not in names]
         if self.handle_unknown == "error":
             try:
-                nodes.index(names[0])  # its error suggests a node, or lists the namesakes
+                # Its error suggests a similar node, or lists the nodes that share the name.
+                nodes.index(names[0])
             except IndexError as error:
                 raise ValueError(
                     f"[HierarchyEncoder] category: got {value!r}, expected one of the hierarchy's "
@@ -385,7 +387,8 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         return len(nodes)
 
     def _numbers(self, rows: Any) -> Any:
-        found: dict[tuple[type, Any], int] = {}  # True and 1 are equal, and two categories
+        # Keyed by type too, because True and 1 compare equal but are different categories.
+        found: dict[tuple[type, Any], int] = {}
         numbers = np.empty(rows.shape, dtype=np.int64)
         for column in range(rows.shape[1]):
             for row, value in enumerate(rows[:, column].tolist()):

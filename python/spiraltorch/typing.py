@@ -61,13 +61,13 @@ class SupportsColumns(Protocol):
 
 
 class Graph(Protocol):
-    """A graph of networkx, or one made like it."""
+    """A networkx graph, or an object with the same interface."""
 
     def is_directed(self) -> bool: ...
 
 
 class HasForward(Protocol[P, T_co]):
-    """A module, which is called as its forward is."""
+    """A module whose call has the signature of its `forward`."""
 
     def forward(self, *args: P.args, **kwargs: P.kwargs) -> T_co: ...
 

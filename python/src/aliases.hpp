@@ -1,13 +1,13 @@
 #pragma once
 
-// Keywords that have a familiar name beside the released one: `random_state` for `seed`.
+// Keyword aliases, such as the familiar `random_state` for the released `seed`.
 
 #include <optional>
 #include <spiraltorch/base/text.hpp>
 
 #include "bind.hpp"
 
-/// The value of `familiar` if it is given, else that of `released`. TypeError if the two disagree.
+/// Returns `familiar` if it is given, and otherwise `released`. Raises TypeError if they disagree.
 template <class T>
 [[nodiscard]] T either_keyword(const char* familiar_name, const std::optional<T>& familiar,
                                const char* released_name, T released) {

@@ -10,17 +10,17 @@
 
 namespace {
 
-PyTypeObject* tracked_type = nullptr;  // once there is one
+PyTypeObject* tracked_type = nullptr;  // set when the first TrackedNumber is created
 bool is_tracked_number(nb::handle object) {
   return tracked_type != nullptr && Py_TYPE(object.ptr()) == tracked_type;
 }
 
-// Of its class: a frame has its columns as attributes too.
+// Looks at the object's class, because a data frame also exposes its columns as attributes.
 bool has_method(nb::handle object, const char* name) {
   return nb::hasattr(object, name) && nb::hasattr(object.type(), name);
 }
 
-// NumPy's masked arrays hold anything where elements are missing: NaN, then. Null for others.
+// Fills the masked elements of a NumPy masked array with NaN. Returns null for other objects.
 nb::object with_missing_as_nan(nb::handle object) {
   if (!has_method(object, "filled") || !nb::hasattr(object, "mask")) return {};
   const nb::object missing = nb::module_::import_("numpy").attr("any")(object.attr("mask"));
@@ -29,7 +29,8 @@ nb::object with_missing_as_nan(nb::handle object) {
   return object.attr("astype")(is_complex ? "complex128" : "float64").attr("filled")(std::nan(""));
 }
 
-// PyTorch's conj() only sets a flag, and so does the imaginary part of that. DLPack loses both.
+// Applies PyTorch's lazy conjugate and negative flags, which DLPack would lose. conj() sets the
+// first, and the imaginary part of its result has the second.
 nb::object with_signs(nb::handle object) {
   if (!has_method(object, "resolve_neg")) return {};
   const auto has = [object](const char* flag) { return nb::cast<bool>(object.attr(flag)()); };
@@ -78,7 +79,7 @@ bool is_dual(nb::handle object) {
   const nb::object mode =
       nb::borrow(PyDict_GetItemString(PyImport_GetModuleDict(), "torch.autograd.forward_ad"));
   if (!mode.is_valid() || mode.is_none()) return false;
-  // The mode is off at level −1. What follows would cost half as much as taking the array.
+  // Level −1 means that forward mode is off. The full check would add half the cost of the import.
   if (nb::int_(-1).equal(nb::getattr(mode, "_current_level", nb::none()))) return false;
   if (!nb::isinstance(object, nb::module_::import_("torch").attr("Tensor"))) return false;
   const nb::object parts = mode.attr("unpack_dual")(object);
@@ -119,7 +120,7 @@ nb::object make_tracked_number(const st::Tensor& x, std::int64_t i, std::int64_t
   const st::Tensor element = x.slice({.start = i, .stop = i + 1}, {.start = j, .stop = j + 1});
   const nb::object type = nb::module_::import_("spiraltorch._element").attr("TrackedNumber");
   tracked_type = reinterpret_cast<PyTypeObject*>(type.ptr());
-  nb::dict parts;  // an element of a leaf is the same each time it is read
+  nb::dict parts;  // repeated reads of a leaf's element share one key
   const std::uintptr_t from = x.is_leaf() ? x.identity() : element.identity();
   parts[nb::make_tuple(from, i, j)] = nb::make_tuple(element, 1.0);
   return type(element.item(), parts);

@@ -2,8 +2,8 @@
 // dual tensors.
 #pragma once
 
-// What an array or tensor object is and holds. dlpack.cpp, arrays.cpp and operands.cpp build on it,
-// in this order.
+// Inspects array and tensor objects. dlpack.cpp, arrays.cpp and operands.cpp build on this file, in
+// that order.
 
 #include <nanobind/ndarray.h>
 
@@ -18,7 +18,7 @@
 template <class Owner>
 [[nodiscard]] std::shared_ptr<Owner> keep_alive(Owner owner) {
   return {new Owner(std::move(owner)), [](Owner* p) {
-            if (Py_IsInitialized() == 0) {  // the process is ending: leave it, which is no leak
+            if (Py_IsInitialized() == 0) {  // the process is exiting, so skip the release
               if (nb::is_alive()) nb::set_leak_warnings(false);
               return;
             }
@@ -27,14 +27,14 @@ template <class Owner>
           }};
 }
 
-/// What `copy` says: None shares where possible, True never, False shares or raises `no_copy`.
+/// The argument `copy`: None shares if possible, True copies, and False shares or raises `no_copy`.
 using st::CopyPolicy;
 [[nodiscard]] CopyPolicy copy_policy(nb::handle copy);
 
 /// The type, shape and strides of an array on any device; read-only.
 [[nodiscard]] st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array);
 
-/// The Tensor that an object is; null for others.
+/// Returns the Tensor that a Python object wraps, or null for other objects.
 [[nodiscard]] st::Tensor* tensor_in(nb::handle object);
 
 /// The (1, 1) tensor of an element that was read from a tracked tensor (_element.py).
@@ -45,7 +45,7 @@ using st::CopyPolicy;
 [[nodiscard]] bool is_dual(nb::handle object);
 /// Throws `graph` for a dual tensor, whose tangent would be lost.
 void refuse_dual(const char* op, nb::handle object);
-/// `graph` also for a tensor that another library's autograd tracks.
+/// Like `refuse_dual`, but also throws `graph` for a tensor that another library's autograd tracks.
 void check_untracked(const char* op, nb::handle object);
 
 /// Throws `dtype` for a sparse matrix of SciPy or of this library, where a dense array is expected.

@@ -13,12 +13,12 @@ using st::Tensor;
 
 namespace {
 
-// A collection of young objects follows a graph this far, or else a chain would take quadratic
-// time. Full collections, which become rarer as objects accumulate, follow all of it.
+// A young-generation garbage collection follows at most this many operations, or a chain would take
+// quadratic time. Full collections, which become rarer as objects accumulate, follow all.
 constexpr std::size_t kNearOperations = 64;
-constexpr int kFullCollection = 2;  // its generation
+constexpr int kFullCollection = 2;  // the generation of a full garbage collection
 
-// The interpreter's lock guards both.
+// The GIL guards both variables.
 bool has_functions = false;
 std::size_t operations_to_follow = kNearOperations;
 
@@ -40,7 +40,7 @@ std::vector<Tensor> record_function(const std::string& name, const std::vector<T
       },
       [held = keep_alive(backward)](std::vector<Tensor> gradients,
                                     const std::vector<Tensor>& kept) {
-        // A gradient may be another operation's too, so the user's function gets a copy.
+        // Other operations may share a gradient, so the user's function gets a copy.
         for (Tensor& gradient : gradients) gradient = gradient.clone();
         const Lock lock;
         return nb::cast<st::autograd::Gradients>((*held)(gradients, kept));
@@ -64,8 +64,8 @@ bool check_gradients(const nb::callable& function, const std::vector<Tensor>& in
 
 }  // namespace
 
-// A call that runs without the interpreter's lock may copy a handle between the collector's passes,
-// so cycles wait for a collection without one.
+// A call that runs without the GIL may copy a handle between the garbage collector's passes, so
+// cycles are collected only when no such call is running.
 int traverse_tensor(PyObject* self, visitproc visit, void* arg) {
   Py_VISIT(Py_TYPE(self));
   if (!has_functions || Unlock::calls > 0 || !nb::inst_ready(self)) return 0;

@@ -5,7 +5,7 @@
 
 #include "bind.hpp"
 
-/// `axis`, or PyTorch's `dim`, of which one may be given. Without either it is `Axis::all`.
+/// Reads `axis` or PyTorch's `dim`, of which at most one may be given. The default is `Axis::all`.
 [[nodiscard]] st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim);
 
 /// Throws unless `dim` is the last axis, for functions that work along rows alone.

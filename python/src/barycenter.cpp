@@ -179,7 +179,7 @@ st::ZSpaceBarycenter LazyBarycenter::with(Needs needs) {
     return known;  // another thread has finished first
   }
 
-  // What was known stays, so that a value is the same whenever it is read.
+  // Keep values that are already known, so that repeated reads agree.
   if (std::isnan(known.objective)) {
     known.kl_energy = found.kl_energy;
     known.objective = found.objective;
@@ -233,7 +233,7 @@ LazyBarycenter& barycenter_of(const char* op, nb::handle given) {
                      "z_space_barycenter returns");
   }
 
-  // The stages lead back to the result, which an edit of the dict does not change.
+  // The stages refer to the original result, which an edit of the dict does not change.
   auto& result = nb::cast<LazyBarycenter&>(stages[0].of);
   const nb::object density = given.attr("get")("density");
   const Tensor* stated = tensor_in(density);

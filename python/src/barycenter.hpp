@@ -9,20 +9,20 @@
 
 #include "arrays.hpp"
 
-/// The class `ZSpaceBarycenter`. It changes only under the interpreter's lock.
+/// The Python class `ZSpaceBarycenter`. It is modified only under the GIL.
 struct LazyBarycenter {
   st::ZSpaceBarycenter known;
-  // The arguments, until all stages and energies are known; then there are no densities.
+  // The arguments. `densities` is cleared once all stages and energies are known.
   std::vector<st::Tensor> densities;
   std::optional<std::vector<double>> weights;
   st::BarycenterOptions options;
   bool progress = false;
 
-  /// What is read of a result. Energies that are not known yet are NaN.
+  /// The parts of a result that a caller needs. Energies that are not computed yet are NaN.
   struct Needs {
     bool stages, energies;
   };
-  /// Returns `known`, after computing what it lacks of that.
+  /// Computes the missing parts that `needs` names, and returns `known`.
   [[nodiscard]] st::ZSpaceBarycenter with(Needs needs);
 };
 

@@ -7,7 +7,7 @@
 
 namespace {
 
-// The bits of a floating-point type's significand; 0 for other types.
+// Returns the number of significand bits of a floating-point type, or 0 for other types.
 int precision_of(std::string_view type) {
   if (type == "longdouble") return std::numeric_limits<long double>::digits;
   return type == "float" ? 53 : type == "float32" ? 24 : type == "float16" ? 11 : 0;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The one classification of Python values as table cells, node names and labels. Each caller
-// decides which kinds it accepts.
+// Classifies Python values for use as table cells, node names and labels. Each caller decides which
+// kinds it accepts.
 
 #include <cstdint>
 
@@ -15,7 +15,7 @@ class PyCell {
     text,
     boolean,
     integer,
-    whole_float,  ///< as integers are in a column with missing values
+    whole_float,  ///< such as an integer in a column with missing values
     other_float,
     other
   };

@@ -33,7 +33,7 @@ double threshold_of(const std::optional<double>& threshold, double sure) {
   return either_keyword("threshold", threshold, "sure", sure);
 }
 
-// Without the interpreter's lock a copy works, so that threads may ask while one trains.
+// Calls `f` on a copy without the GIL, so that threads can predict while another one trains.
 template <class F>
 auto asked(PathClassifier copy, F&& f) {
   const Unlock unlock;

@@ -16,14 +16,14 @@ namespace {
            st::text(what, ": got ", nb::inst_name(got).c_str(), ", expected ", wanted));
 }
 
-// What has items in an order, and is no text.
+// Whether the object is an ordered collection other than a string.
 bool is_listing(nb::handle object) {
   return !nb::isinstance<nb::str>(object) && !nb::isinstance<nb::bytes>(object) &&
          !nb::isinstance<nb::dict>(object) && PyAnySet_Check(object.ptr()) == 0 &&
          nb::hasattr(object, "__iter__");
 }
 
-// A missing value is the empty text, and True and False are "1" and "0".
+// Converts a cell to text. A missing value becomes "", and True and False become "1" and "0".
 std::string cell_of(const char* op, const char* what, nb::handle given) {
   using Kind = PyCell::Kind;
   const nb::object value = without_arrow(given);
@@ -44,7 +44,7 @@ std::string cell_of(const char* op, const char* what, nb::handle given) {
   return {bytes.c_str(), bytes.size()};
 }
 
-// The usual rows, which have no names.
+// Whether the row is of the usual kind, without column names.
 bool is_plain_row(nb::handle row) {
   PyObject* o = row.ptr();
   return PyUnicode_Check(o) != 0 || PyTuple_CheckExact(o) != 0 || PyList_CheckExact(o) != 0 ||

@@ -32,7 +32,7 @@ class InputReader {
   nb::object matcher_;  // created on first use
 };
 
-/// The readers of one call. `classifier` is untrained for a first training.
+/// The input readers of one call. Before the first training, `classifier` is untrained.
 class Inputs {
  public:
   Inputs(const char* op, const st::PathClassifier& classifier)
@@ -42,7 +42,7 @@ class Inputs {
         op_(op),
         classifier_(classifier) {}
 
-  /// Reads the labels. Those of a sparse matrix become lists, and its columns `classes`.
+  /// Reads the labels. The rows of a sparse matrix become lists, and its columns become `classes`.
   [[nodiscard]] st::TextRows label_rows(nb::handle given, bool has_hierarchy = false);
 
   InputReader texts, labels, features;
@@ -53,6 +53,6 @@ class Inputs {
   st::PathClassifier classifier_;
 };
 
-/// One name or several; none for None.
+/// Reads one column name or several. None gives an empty list.
 [[nodiscard]] std::vector<std::string> column_names(const char* op, const char* what,
                                                     nb::handle names);

@@ -6,7 +6,7 @@
 #include "arrow_stream.hpp"
 #include "tables.hpp"
 
-// The library's side of spiraltorch/_columnar.py: Parquet, Feather and data frames.
+// The C++ side of spiraltorch/_columnar.py: Parquet, Feather and data frames.
 namespace {
 
 template <class F>

@@ -29,7 +29,7 @@ class CalledObject {
 
  private:
   nb::object object_;
-  std::shared_ptr<Slot> slot_;  // changed under the interpreter lock only
+  std::shared_ptr<Slot> slot_;  // modified only under the GIL
 };
 
 /// A DataLoader with the Python objects that it calls. Copies of `loader` may run only while this

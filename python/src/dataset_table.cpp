@@ -96,7 +96,7 @@ std::map<std::string, ColumnKind> kinds_of(const std::map<std::string, std::stri
                    ", expected ", expected);
 }
 
-// An embedding, or a pair of names and a tensor.
+// Reads an embedding, or a pair of names and a tensor.
 NamedPoints points_of(nb::handle given) {
   if (nb::isinstance<st::HierarchyEmbedding>(given)) {
     return st::named_points(nb::cast<const st::HierarchyEmbedding&>(given));
@@ -146,8 +146,8 @@ st::dataset::Column target_of(nb::handle rows, nb::handle given) {
   return nb::cast<std::int64_t>(frames_function("position_from_start")(rows, *position));
 }
 
-// A `ColumnBatch` has no categorical type, so such columns get their kind by the choices, unless
-// these decide it already.
+// Declares a frame's categorical columns in `choices`, because a `ColumnBatch` has no such type.
+// Columns that `choices` already covers are left alone.
 void declare_categories(nb::handle rows, const std::vector<std::string>& names,
                         const st::dataset::Column& target, TableChoices& choices) {
   const auto is_target = [&](const std::string& name) {

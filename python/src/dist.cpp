@@ -15,13 +15,13 @@ struct RankScope {
   Communicator comm;
 };
 
-// Of this thread's blocks, innermost first.
+// Returns this thread's open `with` scopes, innermost first.
 std::list<st::distributed::Scope>& rank_scopes() {
   thread_local std::list<st::distributed::Scope> all;
   return all;
 }
 
-// `sys.exit(0)` is an orderly end.
+// Closes the communicator, and first aborts the group for any exception except SystemExit.
 void leave(const Communicator& self, const nb::args& raised) {
   if (raised.size() > 1 && !raised[0].is_none() && !raised[0].is(nb::handle(PyExc_SystemExit))) {
     self.abort(nb::repr(raised[1]).c_str());

@@ -16,7 +16,7 @@
 
 namespace {
 
-// The protocol's numbers of streams. Others are handles.
+// DLPack's special stream numbers. All other values are stream handles.
 constexpr std::intptr_t kNoOrdering = -1;
 std::intptr_t default_stream(st::DeviceId device) {
   return device.type == st::DeviceType::cuda ? 1 : 0;
@@ -26,7 +26,7 @@ void* as_pointer(std::intptr_t handle) {
   return reinterpret_cast<void*>(handle);  // NOLINT(performance-no-int-to-ptr)
 }
 
-// For one consumer, who renames it; whoever holds the last one else gives the tensor back.
+// Wraps an array in a single-use capsule, which releases it unless a consumer has renamed it.
 template <class Managed>
 nb::object capsule_of(Managed* array, const char* name) {
   nb::object out = nb::steal(PyCapsule_New(array, name, [](PyObject* capsule) {
@@ -117,14 +117,14 @@ AnyArray opened(nb::handle capsule) {
   return array;
 }
 
-// An operand of the other library's own graph, which guards it against changes.
+// Adopts an operand of another library's autograd graph, which already guards it against changes.
 st::Tensor guarded_operand(const AnyArray& array) {
   st::Tensor x = adopted(array, true, CopyPolicy::if_needed);
   x.impl()->storage->writers = 0;
   return x;
 }
 
-// Flat float32 tensors of PyTorch as the memory of a StreamScope.
+// Allocates the memory of a StreamScope as flat float32 PyTorch tensors.
 class TorchMemory {
  public:
   explicit TorchMemory(nb::handle empty) : empty_(empty) {}
@@ -137,8 +137,8 @@ class TorchMemory {
     return {keep_alive(tensor), address};
   }
 
-  /// The tensor in which a live result lies, with its shape. Unlike a view, it may be changed in
-  /// place after a custom function has returned it.
+  /// Returns the PyTorch tensor that holds a live result, resized to its shape. Unlike a view, it
+  /// may be modified in place after a custom function has returned it.
   template <class Matrix>
   [[nodiscard]] nb::object tensor_of(const Matrix& x) const {
     const void* address = st::address_of(*x.buffer());
@@ -203,8 +203,8 @@ std::optional<st::Tensor> try_gpu_array(nb::handle object, CopyPolicy copy, bool
   const auto device = gpu_of(object);
   if (!device) return {};
   const nb::object capsule = capsule_for_default_stream(object, *device);
-  // Before DLPack 1.0 a capsule cannot say that it is read-only. PyTorch's never are, and
-  // copy=False takes the responsibility.
+  // Before DLPack 1.0 a capsule has no read-only flag. PyTorch's are always writable, and with
+  // copy=False the caller takes the responsibility.
   bool writable = only_read;
   if (PyCapsule_IsValid(capsule.ptr(), "dltensor_versioned") == 0) {
     writable = only_read || copy == CopyPolicy::never || nb::hasattr(object, "data_ptr");

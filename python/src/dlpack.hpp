@@ -6,8 +6,8 @@
 
 #include "bind.hpp"
 
-/// An array of another library on a CUDA or HIP device, ordered after the work on its library's
-/// current stream; nothing for other objects. With `only_read` immutable arrays are shared too.
+/// Imports another library's CUDA or HIP array, ordered after the work on that library's current
+/// stream. Returns nullopt for other objects. With `only_read`, immutable arrays are shared too.
 [[nodiscard]] std::optional<st::Tensor> try_gpu_array(nb::handle object, st::CopyPolicy copy,
                                                       bool only_read = false);
 

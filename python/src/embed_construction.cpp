@@ -13,7 +13,7 @@ namespace {
 HierarchyEmbedding embed_in_one_call(const st::Hierarchy& hierarchy, std::int64_t dim,
                                      std::string method, GivenEmbeddingProgress progress,
                                      const nb::kwargs& others) {
-  // C++ cannot tell an option that is given from its default.
+  // Choose the method here, since the C++ API cannot distinguish a given option from its default.
   st::detail::for_each_embedding_option([&](const auto& field) {
     const bool is_given = others.contains(field.name) && !others[field.name].is_none();
     if (method == "auto" && field.is_for_training() && is_given) method = "train";

@@ -28,13 +28,14 @@ int get_buffer(const HierarchyEmbedding& embedding, PyObject* self, Py_buffer* v
   }
 }
 
-// NumPy takes an object whose buffer fails for a sequence, and finds nothing in it.
+// Implements `__array__`. Without it, NumPy would read an object whose buffer export fails as an
+// empty sequence.
 nb::object array_of(nb::handle self, const nb::args&, const nb::kwargs& options) {
   const nb::object view = owned(PyMemoryView_FromObject(self.ptr()));
   return nb::module_::import_("numpy").attr("array")(view, **options);
 }
 
-// What a subclass' object has beside the embedding.
+// Returns the Python attributes that an instance of a subclass adds to the embedding.
 nb::dict attributes_of(nb::handle self) {
   return nb::hasattr(self, "__dict__") ? nb::cast<nb::dict>(self.attr("__dict__")) : nb::dict();
 }
@@ -92,7 +93,7 @@ void bind_embed_exchange(nb::class_<HierarchyEmbedding>& c) {
     nb::inst_mark_ready(self);
     if (attributes.size() > 0) self.attr("__dict__").attr("update")(attributes);
   });
-  // Tables are replaced, never written: copies may share them.
+  // Copies can share the point tables, which are replaced and never modified in place.
   c.def("__copy__",
         [](nb::handle self) -> SelfResult { return twin_of(self, attributes_of(self)); });
   c.def(

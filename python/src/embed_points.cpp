@@ -9,10 +9,10 @@
 
 using st::HierarchyEmbedding;
 
-// Points from elsewhere, and points for vector databases.
+// Imports points that were trained elsewhere, and exports points for vector databases.
 namespace {
 
-// "numpy" is what callers get who name no engine.
+// Warns if the path has a text extension, because the default engine "numpy" writes binary data.
 void warn_of_text_extension(std::string path) {
   for (char& c : path) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   for (const char* extension : {".csv", ".tsv", ".txt", ".json", ".jsonl"}) {
@@ -24,7 +24,7 @@ void warn_of_text_extension(std::string path) {
   }
 }
 
-// gensim's: a PoincareModel, or its `kv`.
+// Converts a gensim PoincareModel, or its `kv`.
 HierarchyEmbedding from_gensim(Given<"typing.Any"> model) {
   constexpr const char* kOp = "from_gensim";
   const nb::object vectors = nb::getattr(model, "kv", nb::borrow(model));

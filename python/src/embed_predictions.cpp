@@ -22,7 +22,7 @@ std::string repr_of(const EmbeddingGuess& prediction) {
                   ", first=", names, ")");
 }
 
-// Queries take the node "7" as the number 7 too.
+// Implements `in`. As in queries, the integer 7 matches the node "7".
 bool has_name_or_pair(const EmbeddingGuess& prediction, Given<"object"> item) {
   const bool is_name = nb::isinstance<nb::str>(item) || PyIndex_Check(item.ptr()) != 0;
   const nb::object all = is_name ? nb::cast(prediction.names()) : nb::cast(prediction.nodes);
@@ -39,7 +39,8 @@ void bind_pickles(nb::class_<EmbeddingGuess>& prediction) {
                  std::vector<std::string>, std::optional<std::vector<bool>>,
                  std::optional<std::vector<std::string>>>;
   prediction.def(
-      "__setstate__", [](EmbeddingGuess& x, const Former& state) {  // without the last two
+      // older pickles lack the last two fields
+      "__setstate__", [](EmbeddingGuess& x, const Former& state) {
         std::apply([&x](const auto&... values) { new (&x) EmbeddingGuess{values...}; }, state);
       });
 }

@@ -8,7 +8,7 @@ using st::HierarchyEmbedding;
 
 namespace {
 
-// As Python writes a string.
+// Quotes a string as Python's repr does.
 std::string quoted(const std::string& text) {
   return nb::cast<std::string>(nb::repr(nb::cast(text)));
 }

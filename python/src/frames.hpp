@@ -1,4 +1,4 @@
-// What a data frame's labels and types say beyond its cells. `_frames.py` knows the libraries.
+// Interprets the labels and column types of data frames. Library-specific code is in `_frames.py`.
 #pragma once
 
 #include <cstdint>

@@ -20,19 +20,19 @@ namespace {
 
 constexpr const char* kName = "from_edges";
 
-// What an object is, for a message.
+// Describes an object for an error message.
 std::string shown(nb::handle object) {
   return st::text(nb::cast<std::string>(nb::repr(object)).substr(0, 80), " (", class_name(object),
                   ")");
 }
 
-// Text and bytes are sequences, and no pairs.
+// Whether the object is a str or bytes, which are sequences but must not be read as pairs.
 bool is_text(nb::handle object) {
   PyObject* o = object.ptr();
   return PyUnicode_Check(o) || PyBytes_Check(o) || PyByteArray_Check(o) || PyMemoryView_Check(o);
 }
 
-// A string or a whole number; nothing for None, NaN and pandas' NA.
+// Reads a name from a string or a whole number. Returns nullopt for None, NaN and pandas' NA.
 std::optional<std::string> name_of(const char* op, const std::string& where, nb::handle given) {
   using Kind = PyCell::Kind;
   const nb::object object = without_arrow(given);
@@ -47,7 +47,7 @@ std::optional<std::string> name_of(const char* op, const std::string& where, nb:
            st::text(where, ": got ", shown(object), ", expected a string or an integer", advice));
 }
 
-// What an edge says beside its ends: a number, networkx's data, or nothing.
+// Reads an edge's weight from a number or a networkx data dict. None gives 1.
 double weight_of(const std::string& where, nb::handle object) {
   if (object.is_none()) return 1.0;
   if (PyDict_Check(object.ptr())) return weight_of(where, object.attr("get")("weight"));
@@ -56,8 +56,8 @@ double weight_of(const std::string& where, nb::handle object) {
            st::text(where, ": weight: got ", shown(object), ", expected a number"));
 }
 
-// pandas' itertuples puts the frame's index first. It is the child where it has names, with a
-// parent and a weight behind it; else the columns after it are the edge.
+// Rejects a row of pandas' itertuples that starts with the frame's index, unless the row can be
+// read as (child name, parent name, weight).
 void check_index(const std::string& where, nb::handle item) {
   const nb::object fields = nb::getattr(item, "_fields", nb::none());
   if (!PyTuple_Check(fields.ptr()) || nb::len(fields) < 3) return;
@@ -75,7 +75,8 @@ class Edges {
   explicit Edges(bool reverse) : reverse_(reverse) {}
 
   void add(nb::handle item) {
-    constexpr std::size_t kBetweenSignals = 65536;  // a list's elements run no Python code
+    // Iterating over a list runs no Python code, so signals are polled at this interval.
+    constexpr std::size_t kBetweenSignals = 65536;
     if (edges_.size() % kBetweenSignals == 0 && PyErr_CheckSignals() != 0) {
       nb::raise_python_error();
     }
@@ -93,12 +94,12 @@ class Edges {
           st::Errc::length_mismatch, kName,
           st::text(where, ": got ", parts, " parts, expected child, parent and perhaps a weight"));
     }
-    const nb::object all = owned(PySequence_Tuple(o));  // a row of a frame has labels
+    const nb::object all = owned(PySequence_Tuple(o));  // a frame's row is indexed by label
     const auto part = [&](Py_ssize_t i) { return owned(PySequence_GetItem(all.ptr(), i)); };
     add(where, part(0), part(1), parts == 3 ? weight_of(where, part(2)) : 1.0);
   }
 
-  // An item of a dict: a node with its parent, a list or set of them, or None.
+  // Adds the edges of one dict item: a node with its parent, a list or set of parents, or None.
   void add_parents(nb::handle child, nb::handle parents) {
     PyObject* o = parents.ptr();
     const std::string where = "key " + shown(child);
@@ -143,7 +144,7 @@ bool is_mapping(nb::handle object) {
   return nb::isinstance(object, nb::module_::import_("collections.abc").attr("Mapping"));
 }
 
-// Whether a dict is a JSON document: it holds further dicts, or columns with one of parents.
+// Whether a dict is a JSON document: it has nested dicts, or columns that include a parent column.
 bool is_document(nb::handle mapping) {
   bool are_columns = true, has_parents = false;
   for (nb::handle item : mapping.attr("items")()) {
@@ -157,7 +158,7 @@ bool is_document(nb::handle mapping) {
   return are_columns && has_parents;
 }
 
-// Whether a dict of lists, read as one of parents, gave a forest that is upside down.
+// Whether a dict of lists seems to list children: read as parents, it gave an upside-down forest.
 bool lists_children(nb::handle mapping, const Hierarchy& h) {
   for (nb::handle value : mapping.attr("values")()) {
     if (is_text(value) || !(value.is_none() || nb::hasattr(value, "__iter__"))) return false;
@@ -166,8 +167,8 @@ bool lists_children(nb::handle mapping, const Hierarchy& h) {
   return h.edges().size() + leaves == h.nodes().size() && h.roots().size() > leaves;
 }
 
-// A data frame as its columns say; `source` may lack what its Arrow stream needs, as pandas does
-// without pyarrow, and a column of mixed objects has none.
+// Reads a hierarchy from a data frame's columns. pandas cannot export an Arrow stream without
+// pyarrow, or for a column of mixed objects, so there is a fallback.
 Hierarchy of_columns(nb::handle source, st::ReadOptions options) {
   std::optional<ArrowArrayStream> stream;
   try {
@@ -219,18 +220,18 @@ Hierarchy of_frame(nb::handle source, const st::ReadOptions& options) {
   return plain.is(table) ? out : of_columns(plain, options);
 }
 
-// A networkx graph, or one made like it.
+// Whether the object is a networkx graph, or has the same interface.
 bool is_graph(nb::handle object) {
   return nb::hasattr(object, "edges") && nb::hasattr(object, "nodes") &&
          nb::hasattr(object, "is_directed");
 }
 
-// Whether these are the edges of a networkx graph, which may no longer exist.
+// Whether the object is an edge view of a networkx graph. The graph may no longer exist.
 bool is_edge_view(nb::handle edges) {
   return nb::hasattr(edges, "_adjdict") && nb::hasattr(edges, "_nodes_nbrs");
 }
 
-// Of a graph or a view of its edges. The classes of directed views are named "Out…" and "In…".
+// Checks that a graph or an edge view is directed. Directed view classes start with "Out" or "In".
 void check_directed(nb::handle graph) {
   const std::string name = class_name(graph);
   if (is_graph(graph) && nb::bool_(graph.attr("is_directed")())) return;
@@ -242,7 +243,7 @@ void check_directed(nb::handle graph) {
                     "graph.to_directed()) with both directions of each edge"));
 }
 
-// A graph's edges as they are drawn, with their weights, and its isolated nodes.
+// Builds a hierarchy from a graph's directed edges, their weights, and its isolated nodes.
 Hierarchy of_graph(nb::handle graph, bool reverse) {
   check_directed(graph);
   Edges out(reverse);

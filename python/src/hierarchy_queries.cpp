@@ -54,7 +54,7 @@ Indices indices_in(const char* op, const Hierarchy& h, nb::handle nodes, bool by
   return out;
 }
 
-// Names as Python objects. Each is made once: the common ancestors of many pairs are few.
+// Caches names as Python objects, because many pairs share the same few common ancestors.
 struct NameCache {
   const Hierarchy& h;
   std::unordered_map<std::int32_t, nb::object> made{{-1, nb::none()}};
@@ -129,7 +129,7 @@ AnyResult common_ancestors(const Hierarchy& h, GivenNodeList a, GivenNodeList b,
   return pairs.is_one() ? nb::object(out[0]) : nb::object(out);
 }
 
-// The object that answers: a hierarchy itself, or that of an embedding.
+// Returns the hierarchy that serves exact queries: the argument itself, or an embedding's.
 const Hierarchy* exact_source(const Hierarchy& h) { return &h; }
 std::shared_ptr<const Hierarchy> exact_source(const st::HierarchyEmbedding& e) {
   auto stored = e.hierarchy();

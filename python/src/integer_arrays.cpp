@@ -11,7 +11,7 @@
 
 namespace {
 
-// Whether a NumPy or pandas type says that the elements are no plain integers.
+// Whether the object has a NumPy or pandas dtype that is not a plain integer type.
 bool has_other_type(nb::handle object) {
   const nb::object kind = nb::getattr(nb::getattr(object, "dtype", nb::none()), "kind", nb::none());
   return !kind.is_none() && !nb::str("i").equal(kind) && !nb::str("u").equal(kind);
@@ -51,7 +51,7 @@ std::optional<st::IndexTensor> try_integer_array(const char* op, nb::handle obje
   nb::ndarray<nb::ro> array;
   if (!nb::try_cast(object, array, false)) {
     PyErr_Clear();
-    // Columns of data frames offer an array on request.
+    // A data frame's column is converted through `__array__`.
     const bool is_column = nb::hasattr(object, "to_numpy") && nb::hasattr(object, "__array__") &&
                            !nb::hasattr(object, "columns");
     return is_column ? try_integer_array(op, nb::object(object.attr("__array__")())) : std::nullopt;

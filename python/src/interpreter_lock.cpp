@@ -17,11 +17,11 @@ extern "C" void _pthread_cleanup_push(_pthread_cleanup_buffer*, void (*)(void*),
 namespace {
 
 #if defined(__GLIBC__)
-// Whether this thread may be running Python code. A host that embeds Python may end the others.
+// Whether this thread may be running Python code. A host that embeds Python may end other threads.
 thread_local bool is_in_python = false;
 
-// A thread leaves Python by clearing its own state. Those that Python ends have theirs cleared by
-// the thread that finalises.
+// Notes that a thread has left Python by clearing its own state. If Python ends a thread, the
+// finalising thread clears that state instead.
 void leave_python(PyObject* capsule) {
   if (PyCapsule_GetPointer(capsule, nullptr) == &is_in_python) {
     is_in_python = false;
@@ -60,7 +60,7 @@ void guard_callbacks() {
 #endif
 }
 
-// Elsewhere, a thread ends without unwinding.
+// On other platforms, a thread ends without unwinding.
 template <class F>
 void sleep_on_thread_exit(const F& take_lock) {
 #if defined(__linux__)

@@ -1,8 +1,8 @@
 #pragma once
 
-// Python ends a thread that requests the interpreter's lock during finalisation by pthread_exit,
-// whose unwinding no destructor survives. With these functions, the thread sleeps until the process
-// ends instead, as in Python 3.14. So does a thread that has called them and is inside a callback.
+// During finalisation, Python calls pthread_exit in a thread that requests the GIL, and unwinding
+// through a destructor then crashes. With these functions, the thread sleeps until the process ends
+// instead, as in Python 3.14. This also covers its later callbacks into Python.
 #include <Python.h>
 
 /// `PyEval_RestoreThread`, which never returns during finalisation.

@@ -6,7 +6,7 @@
 #include "arrays.hpp"
 #include "scalars.hpp"
 
-// The bindings that PoincareBall, Lorentz and their learnable twins share.
+// The bindings that PoincareBall, Lorentz and their learnable versions share.
 
 inline constexpr const char* kExpmapDoc =
     "The exponential map: follows each tangent vector along a geodesic.\n\n"
@@ -89,7 +89,7 @@ struct ModelDocs {
   const char* frechet_mean;
 };
 
-/// The curvature, equality and text of a model of constant curvature.
+/// Binds the curvature, equality and repr of a model of constant curvature.
 template <class Space>
 void def_value(nb::class_<Space>& c) {
   c.def("curvature", &Space::curvature, "The curvature.");

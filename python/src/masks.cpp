@@ -96,7 +96,7 @@ void bind_mask(nb::module_& m) {
   c.def("__setstate__", set_mask_state);
   c.def("__copy__", [](const Mask& x) { return x; });
   c.def(
-      "__deepcopy__", [](const Mask& x, GivenMemo) { return x; }, "memo"_a);  // it never changes
+      "__deepcopy__", [](const Mask& x, GivenMemo) { return x; }, "memo"_a);  // a Mask is immutable
   c.def("__bool__", &Mask::operator bool);
   c.def("__int__", [](const Mask& x) { return x ? 1 : 0; });
   c.def("__float__", [](const Mask& x) { return x ? 1.0 : 0.0; });
@@ -110,14 +110,14 @@ void bind_mask(nb::module_& m) {
   def("__xor__", &Mask::operator^);
 }
 
-// Python's, or NumPy's.
+// Reads a Python or NumPy Boolean. Returns nullopt for other objects.
 std::optional<bool> truth_in(nb::handle item) {
   if (PyBool_Check(item.ptr()) != 0) return item.is(nb::handle(Py_True));
   if (PyLong_Check(item.ptr()) != 0 || !class_name(item).starts_with("bool")) return {};
   return nb::cast<bool>(nb::bool_(item));
 }
 
-// Truth values of an array; nothing for other objects and arrays of numbers.
+// Converts a Boolean array to a mask. Returns nullopt for numeric arrays and other objects.
 std::optional<Mask> mask_of_array(nb::handle object) {
   nb::ndarray<nb::ro> array;
   if (!nb::try_cast(object, array, false)) {
@@ -132,7 +132,7 @@ std::optional<Mask> mask_of_array(nb::handle object) {
   return Mask(rows, cols, values);
 }
 
-// Of a list of truth values, one for each row, or of a list of such rows.
+// Converts a list of Booleans, one for each row, or a list of rows of Booleans to a mask.
 std::optional<Mask> mask_of_list(nb::handle object) {
   const auto count = static_cast<std::int64_t>(nb::len(object));
   const nb::object first = count > 0 ? nb::object(object[0]) : nb::none();
@@ -158,7 +158,7 @@ std::optional<Mask> mask_of_list(nb::handle object) {
   return Mask(count, cols, std::move(values));
 }
 
-// An array of the type `object` holds Python's truth values, as pandas leaves them after a merge.
+// Also accepts an array of dtype `object` with Python Booleans, as a pandas merge produces.
 std::optional<Mask> mask_of_any_array(nb::handle object) {
   const nb::object kind = nb::getattr(nb::getattr(object, "dtype", nb::none()), "kind", nb::none());
   if (!nb::str("O").equal(kind) || !nb::hasattr(object, "tolist")) return mask_of_array(object);
@@ -166,7 +166,7 @@ std::optional<Mask> mask_of_any_array(nb::handle object) {
   return PyList_Check(items.ptr()) != 0 ? mask_of_list(items) : std::nullopt;
 }
 
-// Of an array or a column of a data frame, with Python's own truth values.
+// Returns the items of an array or a data frame's column, with Booleans as Python's bool.
 nb::list items_of(nb::handle key) {
   if (nb::hasattr(key, "tolist")) return nb::list(nb::object(key.attr("tolist")()));
   if (nb::hasattr(key, "__iter__") || PySequence_Check(key.ptr()) != 0) return nb::list(key);
@@ -193,7 +193,7 @@ std::optional<Mask> try_mask(nb::handle object) {
   if (nb::isinstance<Mask>(object)) return nb::cast<const Mask&>(object);
   if (PyList_Check(object.ptr()) != 0) return mask_of_list(object);
   if (auto mask = mask_of_any_array(object)) return mask;
-  // Frames and their columns. What has a buffer has shown its elements already.
+  // Convert frames and their columns. An object with a buffer has been checked already.
   if (PyObject_CheckBuffer(object.ptr()) != 0 || PyType_Check(object.ptr()) != 0 ||
       !nb::hasattr(object, "__array__")) {
     return {};

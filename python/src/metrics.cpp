@@ -19,7 +19,7 @@ using st::Tensor;
 
 namespace {
 
-// A Metric of Python's, and what keeps it alive, for C++ threads.
+// Wraps a Python Metric and keeps it alive, for use on C++ threads.
 class HeldMetric final : public Metric {
  public:
   explicit HeldMetric(nb::handle object)
@@ -80,7 +80,7 @@ class PyMetric final : public Metric {
   }
 };
 
-// What a class of Python's lacks; null for the library's own metrics.
+// Returns the metric as a PyMetric if it is defined in Python, and null for a built-in one.
 const PyMetric* written_in_python(const Metric& metric) {
   return dynamic_cast<const PyMetric*>(&metric);
 }
@@ -145,7 +145,7 @@ void bind_metric(nb::module_& m) {
           "value",
           [](const Metric& metric) {
             if (const auto* own = written_in_python(metric)) fail_undefined("value", *own);
-            // Of a copy: other threads may go on counting.
+            // Evaluate a copy, because other threads may keep updating the metric.
             const auto counted = metric.fresh();
             counted->merge(metric);
             const Unlock unlock;

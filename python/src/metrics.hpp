@@ -11,7 +11,7 @@
 /// A metric from a name, a Metric, or a callable of (prediction, target) over all rows; TypeError
 /// otherwise. The result is a prototype: accumulate in a copy from `fresh`.
 [[nodiscard]] std::shared_ptr<const st::Metric> metric_from(nb::handle object);
-/// The same for an iterable, or for a single metric.
+/// Like `metric_from`, for an iterable of metrics or a single one.
 [[nodiscard]] std::vector<std::shared_ptr<const st::Metric>> metrics_from(nb::handle objects);
-/// Values by name.
+/// Converts metric values to a dict by name.
 [[nodiscard]] NumberDict dict_of(const st::MetricValues& metrics);

@@ -14,10 +14,10 @@ using st::nn::Parameter;
 
 namespace {
 
-// What a collection begins with is what it holds.
+// Only this many leading items of a collection are inspected.
 constexpr int kLooked = 32;
-thread_local std::set<std::uintptr_t> trained;  // by the optimizer of a trainer in use
-thread_local int trainers = 0;                  // in use
+thread_local std::set<std::uintptr_t> trained;  // parameters of active trainers' optimizers
+thread_local int trainers = 0;                  // the number of active trainers
 
 class Search {
  public:
@@ -47,13 +47,13 @@ class Search {
                    class_name(value), " with ", found,
                    " that would be neither trained nor saved, expected nn.ModuleList "
                    "or an attribute for each");
-      // Who trains and saves such parts by hand may go on.
+      // Without a trainer this is only a warning, as the user may train and save them by hand.
       if (trainers > 0) st::fail(st::Errc::invalid_value, type, message);
       st::warn_model(st::text("[", type, "] ", message));
     }
   }
 
-  // What a collection holds that the module does not know, or null.
+  // Describes the first unregistered module or parameter in a collection, or returns null.
   const char* left_out(nb::handle collection, int& left) const {
     PyObject* object = collection.ptr();
     if (PyDict_Check(object)) return left_out(nb::borrow<nb::dict>(collection).values(), left);
@@ -76,7 +76,7 @@ class Search {
     return parameter.requires_grad() && !parameters_.contains(parameter.identity());
   }
 
-  // A module that holds this one, as a part's way back to its owner, is not a part of it.
+  // Whether a module is wrongly unregistered. A back-reference to an enclosing module is allowed.
   [[nodiscard]] bool is_lost(const Module& module) const {
     if (modules_.contains(&module)) return false;
     const auto below = module.descendants();
@@ -90,7 +90,8 @@ class Search {
                                 [this](const Parameter& p) { return is_lost(p); });
   }
 
-  // Whoever trains the layers of a list by an optimizer of their own knows of them.
+  // Whether it is an unregistered Dropout. This is allowed if a trainer's optimizer has parameters,
+  // since the user then manages the listed layers.
   [[nodiscard]] bool is_lost_dropout(const Module& module) const {
     return trained.empty() && !modules_.contains(&module) &&
            dynamic_cast<const st::nn::Dropout*>(&module) != nullptr;

@@ -119,7 +119,7 @@ std::shared_ptr<RecordedModule> recorded_module(std::string name, const nb::dict
   return Recordings::make(std::move(name), members, program);
 }
 
-// Handles of one tensor have the same number. Other objects have 0.
+// Returns an id that all handles of one tensor share, or 0 for other objects.
 std::uintptr_t handle_identity(nb::handle object) {
   if (const st::Tensor* tensor = tensor_in(object)) return tensor->identity();
   if (!nb::isinstance<st::IndexTensor>(object)) return 0;

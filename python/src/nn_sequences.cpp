@@ -88,7 +88,7 @@ Examples
 >>> cache.lengths
 [6, 4])";
 
-// One number is the most that any sequence keeps.
+// Truncates each sequence to its given length. A single number is a limit for all sequences.
 void truncate_cache(st::KVCache& cache, GivenLengths given) {
   std::vector<std::int64_t> lengths;
   if (nb::isinstance<nb::iterable>(given)) {

@@ -15,7 +15,7 @@ nb::list elements_of(nb::handle nodes) {
 }
 
 std::shared_ptr<const Hierarchy> hierarchy_in(nb::handle given) {
-  if (nb::isinstance<Hierarchy>(given)) {  // the call's argument outlives it
+  if (nb::isinstance<Hierarchy>(given)) {  // no ownership: the argument outlives the pointer
     return {std::shared_ptr<void>(), &nb::cast<const Hierarchy&>(given)};
   }
   const bool is_edge_list =

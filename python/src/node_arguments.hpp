@@ -14,15 +14,15 @@ using GivenNodeList = Given<"collections.abc.Iterable[str | int] | str | int">;
 using GivenHierarchy = Given<"Hierarchy | spiraltorch.typing.AnyPath | typing.Any">;
 using ScoredNames = Result<"list[tuple[str, float]]">;
 
-/// A Hierarchy as it is, a list of edges by `from_edges`, and anything else by `read`.
+/// Returns a Hierarchy unchanged, and loads a list of edges by `from_edges` and the rest by `read`.
 [[nodiscard]] std::shared_ptr<const st::Hierarchy> hierarchy_in(nb::handle given);
 
 [[nodiscard]] bool is_one_node(nb::handle nodes);
-/// The elements of an iterable, or a list of the one node.
+/// Returns the elements of an iterable, or a list that holds the single given node.
 [[nodiscard]] nb::list elements_of(nb::handle nodes);
-/// Several names, or one alone.
+/// Reads one node name or several.
 [[nodiscard]] std::vector<std::string> names_in(const char* op, nb::handle nodes);
-/// A name that prints with its label, if that is another text.
+/// Returns a name whose repr shows its label, if the label differs from the name.
 [[nodiscard]] nb::object labelled_name(const std::string& name, const std::string& label);
 /// A NumPy array if `a` or `b` is an array, else a list. `format` is that of the struct module.
 [[nodiscard]] nb::object array_like(nb::handle a, nb::handle b, const nb::bytes& values,

@@ -58,7 +58,7 @@ double number(const char* op, nb::handle object) {
   const double value = PyFloat_AsDouble(object.ptr());
   if (value == -1.0 && PyErr_Occurred() != nullptr) {
     if (PyErr_ExceptionMatches(PyExc_OverflowError) != 0) {
-      PyErr_Clear();  // an integer beyond double is beyond float32 as well
+      PyErr_Clear();  // an integer that overflows double overflows float32 too
       nb::object negative = nb::steal(PyObject_RichCompare(object.ptr(), nb::int_(0).ptr(), Py_LT));
       return negative.is(nb::handle(Py_True)) ? -HUGE_VAL : HUGE_VAL;
     }
@@ -111,8 +111,8 @@ std::vector<double> numbers(const char* op, nb::handle object, std::optional<std
 
 namespace {
 
-// Before Python 3.13 the functions below ask for __float__ alone, and lose the imaginary part of
-// NumPy's complex64.
+// Reads a complex number through __complex__. Before Python 3.13, PyComplex_RealAsDouble and
+// PyComplex_ImagAsDouble use only __float__, and lose the imaginary part of NumPy's complex64.
 std::complex<float> one_complex(const char* op, nb::handle given) {
   refuse_dual(op, given);
   const bool converts = !PyComplex_Check(given.ptr()) && !PyFloat_Check(given.ptr()) &&
@@ -137,7 +137,7 @@ std::vector<std::complex<float>> complex_numbers(const char* op, nb::handle obje
     fail_type(op, object, "a sequence or buffer of complex numbers");
   }
   refuse_dual(op, object);
-  // Buffers and arrays give their elements through a memory view's or their own list.
+  // Buffers and arrays are read through the `tolist` of the array or of its memory view.
   nb::object list = written_out(object);
   if (!list.is_valid()) list = unframed(object);
   if (nb::hasattr(list, "tolist")) list = list.attr("tolist")();

@@ -20,8 +20,8 @@
   }
 }
 
-/// The shape, `numpy()` and `__array__` of a matrix with a buffer. pandas looks for the last, and
-/// else takes rows for single values. `array` is the result's name in spiraltorch.typing.
+/// Binds the shape, `numpy()` and `__array__` of a matrix with a buffer. Without `__array__`,
+/// pandas would treat rows as scalars. `array` is the result's type in spiraltorch.typing.
 template <class Class>
 void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   const auto signature = [array](const char* call) {
@@ -141,7 +141,8 @@ void def_numpy_call(nb::class_<Class>& c, const char* name, bool keeps_gradient 
         try {
           return array.attr(name)(nb::arg("axis") = axis, nb::arg("out") = out, **options);
         } catch (const nb::python_error& error) {
-          if (!error.type().is(nb::handle(PyExc_ValueError))) throw;  // AxisError stays NumPy's
+          // NumPy's AxisError propagates unchanged.
+          if (!error.type().is(nb::handle(PyExc_ValueError))) throw;
           st::fail(
               st::Errc::invalid_value, name,
               st::text("the arguments do not fit the array: ", nb::str(error.value()).c_str()));

@@ -13,8 +13,8 @@
   return nb::str(object.type().attr("__name__")).c_str();
 }
 
-/// For a tensor or manifold of PyTorch, a full stop and a sentence that names the mix-up. For other
-/// objects it is empty.
+/// Returns a full stop and a sentence on the mix-up if the object is a PyTorch tensor or manifold,
+/// and otherwise an empty string.
 [[nodiscard]] inline std::string mix_up(nb::handle object) {
   const nb::module_ errors = nb::module_::import_("spiraltorch._argument_errors");
   return nb::cast<std::string>(errors.attr("mix_up")(nb::type_name(object.type())));

@@ -18,7 +18,7 @@ struct Observation {
   bool is_active = false;  // false inside an observed call, whose own calls are not reported
 };
 
-int observations = 0;  // of all threads; guarded by the interpreter's lock
+int observations = 0;  // counts all threads; guarded by the GIL
 thread_local Observation observation;
 
 class ObservationScope : NonCopyable {
@@ -36,7 +36,7 @@ class ObservationScope : NonCopyable {
   Observation before_;
 };
 
-// Leaves the call to the recorder, which makes it and returns its result.
+// Delegates a call to the recorder, which runs it and returns its result.
 [[gnu::noinline]] PyObject* report_call(PyObject* function, PyObject* const* arguments,
                                         std::size_t flagged_count, PyObject* names) noexcept try {
   const ObservationScope inside(observation.recorder, false);
@@ -80,7 +80,7 @@ Dispatcher& dispatcher_of(nb::handle function) {
 void add_hook(nb::handle function) {
   Dispatcher& own = dispatcher_of(function);
   for (std::size_t i = 0; i < kMostDispatchers; ++i) {
-    if (own == kObservedDispatchers.at(i)) return;  // it has two names
+    if (own == kObservedDispatchers.at(i)) return;  // already hooked under another name
     if (original_dispatchers.at(i) == nullptr) original_dispatchers.at(i) = own;
     if (original_dispatchers.at(i) != own) continue;
     own = kObservedDispatchers.at(i);
@@ -89,8 +89,7 @@ void add_hook(nb::handle function) {
   throw nb::import_error("nanobind has more dispatchers than the recorder expects");
 }
 
-// The protocol's member reads the dispatcher from wherever nanobind keeps it. Python need not show
-// it.
+// Checks the dispatcher's location against the vectorcall offset member, if Python exposes it.
 void check_layout(nb::handle function) {
   const auto own = reinterpret_cast<std::intptr_t>(dispatcher_of(function));
   if (nb::cast<std::intptr_t>(nb::getattr(function, "__vectorcalloffset__", nb::int_(own))) !=

@@ -3,11 +3,11 @@
 
 #include "bind.hpp"
 
-/// Gives every function of the module its hook. It comes after all other bindings.
+/// Installs the hook in every function of the module. Call it after all other bindings.
 void bind_observer(nb::module_& m);
 
-/// The recorder of this thread, also while it does not observe. It is null if there is none.
+/// Returns this thread's recorder, even while it is not observing, or null if there is none.
 [[nodiscard]] nb::handle thread_recorder() noexcept;
 
-/// Tells the recorder of this thread, if it observes, that an object exports its memory.
+/// Notifies this thread's recorder, if it is observing, that an object exports its memory.
 void observe_export(PyObject* object) noexcept;

@@ -25,7 +25,7 @@ std::optional<st::Tensor> try_operand(nb::handle object, const st::Tensor& besid
 
 bool is_array_like(nb::handle object) {
   PyObject* o = object.ptr();
-  if (PyList_Check(o) != 0 || PyTuple_Check(o) != 0) {  // of numbers or rows, not of names
+  if (PyList_Check(o) != 0 || PyTuple_Check(o) != 0) {  // accept numbers or rows, but not names
     return nb::len(object) == 0 || PyUnicode_Check(nb::object(object[0]).ptr()) == 0;
   }
   if (object.is_none() || PyFloat_Check(o) != 0 || PyLong_Check(o) != 0 || PyType_Check(o) != 0 ||
@@ -64,7 +64,7 @@ std::unique_ptr<ImportedTensor> import_argument(nb::handle object) noexcept {
     }
     return found;
   } catch (...) {
-    return nullptr;  // no memory for the little that it takes
+    return nullptr;  // out of memory
   }
 }
 

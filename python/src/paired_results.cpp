@@ -38,7 +38,7 @@ void warn_of_pair_index(const Tensor& tensor, nb::handle key) {
   std::int64_t index = -1;
   if (found == marked().end() || !nb::try_cast(key, index)) return;
 
-  // The first row of a single one is what PyTorch gives too.
+  // With a single row, `[0]` gives the same result as in PyTorch, so it needs no warning.
   if (index == 1 || (index == 0 && tensor.rows() > 1)) {
     st::warn_usage(st::text("[", index, "] selects a row, because ", found->second));
   }

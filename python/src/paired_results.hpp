@@ -1,18 +1,18 @@
-// Results that are one tensor here and a pair in PyTorch, where `[0]` selects the tensor.
+// Warnings for results that are one tensor here but a pair in PyTorch, where `[0]` is the tensor.
 #pragma once
 
 #include <spiraltorch/tensor/tensor.hpp>
 
 #include "bind.hpp"
 
-/// Records that this Python object is such a result, for as long as it lives. `advice` says what to
-/// write instead, and must be a literal.
+/// Marks a tensor, for its lifetime, as a result that is a pair in PyTorch. `advice` is the
+/// suggested fix, and must be a string literal.
 void mark_as_paired(nb::handle tensor, const char* advice);
 
-/// Warns if `key` takes such a result apart as if it were the pair.
+/// Warns if `key` indexes a marked tensor as if it were PyTorch's pair.
 void warn_of_pair_index(const st::Tensor& tensor, nb::handle key);
 
-/// Iterates over a tensor's rows. It warns if such a result is being unpacked.
+/// Iterates over a tensor's rows. It warns if a marked tensor is being unpacked.
 [[nodiscard]] nb::typed<nb::iterator, st::Tensor> iterate_rows(nb::handle tensor);
 
 /// Marks what `MultiheadAttention` returns for PyTorch's three arguments.

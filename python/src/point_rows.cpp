@@ -13,7 +13,7 @@ using st::search::PointRows;
 
 namespace {
 
-// Of an array's shape; nothing for what has none.
+// Returns the number of rows in an array's shape, or nullopt for an object without a shape.
 std::optional<std::int64_t> rows_of(nb::handle object) {
   nb::object shape = nb::getattr(object, "shape", nb::none());
   if (PyCallable_Check(shape.ptr()) != 0) shape = shape();

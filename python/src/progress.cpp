@@ -12,7 +12,7 @@ using st::CallProgress;
 
 namespace {
 
-// What a `with` block asks for. Threads that end keep no reference of it.
+// The callback and interval of a `with` block. A thread that ends keeps no reference to it.
 struct Report {
   std::shared_ptr<nb::object> function;
   st::TimeSpan every;
@@ -28,16 +28,16 @@ struct Scope {
 };
 
 struct Watched {
-  std::vector<std::shared_ptr<const Report>> reports;  // of this thread's blocks, innermost last
-  bool now = false;                                    // whether a call of this thread is watched
+  std::vector<std::shared_ptr<const Report>> reports;  // This thread's open blocks, innermost last.
+  bool now = false;                                    // whether this thread is in a monitored call
 };
 Watched& watched() {
   thread_local Watched here;
   return here;
 }
 
-// C++ wants its scopes to end in the order they began, which Python's blocks need not do. So each
-// watched call has one of its own.
+// A progress scope for one monitored call. C++ scopes must be strictly nested, but Python's blocks
+// need not be, so each call has its own.
 struct Watch : NonCopyable {
   explicit Watch(const std::shared_ptr<const Report>& report)
       : scope([report](const CallProgress& progress) { (*report)(progress); }, report->every) {

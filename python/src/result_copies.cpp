@@ -31,7 +31,7 @@ namespace spiraltorch {
 struct ResultFields;
 }
 
-/// `of` ties the fields of a result, and `blank` makes one whose fields are then set.
+/// `of` returns references to a result's fields, and `blank` creates an empty result to fill in.
 struct spiraltorch::ResultFields {
   SPIRALTORCH_FIELDS(LazyBarycenter, known, densities, weights, options, progress)
   SPIRALTORCH_FIELDS(LazyStage, result, index)

@@ -126,7 +126,7 @@ st::Tensor dist_to_rows(const st::Tensor& queries, const st::Tensor& table, Give
   return st::geometry::sampled_dist(queries, table, numbers, manifold, squared);
 }
 
-// The numbers of nested lists, or of a host array of 64 bits. None for other scores.
+// Reads scores in double precision from nested lists or a 64-bit host array. Others give no values.
 std::vector<double> wide_scores(nb::handle given) {
   std::vector<double> out;
   if (PyList_Check(given.ptr()) != 0 && is_sequence(given[0])) {
@@ -142,8 +142,8 @@ std::vector<double> wide_scores(nb::handle given) {
   return is_wide ? numbers(kFilteredRanks, given) : out;
 }
 
-// Rounding to float32 would make ties. So wide scores become -1, 0 or 1 as they compare with the
-// true row's, which gives the same ranks. What is invalid stays so, for the caller to refuse.
+// Replaces double-precision scores by -1, 0 or 1 as they compare with the true row's. This keeps
+// the ranks, whereas float32 would create ties. Invalid scores stay invalid for the caller.
 st::Tensor comparable_scores(nb::handle given, std::span<const std::int64_t> true_rows) {
   st::Tensor scores = import_placed(given, true);
   std::vector<double> wide = scores.size() > 0 ? wide_scores(given) : std::vector<double>();
@@ -168,7 +168,7 @@ st::Tensor ranks_of_rows(GivenScore score, GivenRows examples, GivenRows known,
   const st::IndexTensor tests = index_tensor_of(kFilteredRanks, "examples", examples);
   const auto filter =
       known.is_none() ? st::IndexTensor() : index_tensor_of(kFilteredRanks, "known", known);
-  std::int64_t done = 0;  // the batches come in order
+  std::int64_t done = 0;  // rows scored so far; the batches arrive in order
   const auto call = [&](const st::IndexTensor& queries) {
     const std::int64_t first = std::exchange(done, done + queries.rows());
     const auto true_rows =

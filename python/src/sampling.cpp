@@ -89,7 +89,7 @@ Tensor gathered(const Tensor& x, GivenInteger dim, GivenIndex index) {
   return st::ops::gather(x, along, positions);
 }
 
-// Defines methods of a class, or with the name of their first argument functions of a module.
+// Binds the operations as methods of a class or, if `input` names a first argument, as functions.
 template <class Scope, class... Input>
 void def_row_operations(Scope& scope, const Input&... input) {
   scope.def("cumsum", running_sums, input..., "dim"_a = nb::none(), nb::kw_only(),

@@ -18,7 +18,7 @@
 using st::search::Among;
 using st::search::Index;
 
-/// A point's row as its name: NumPy's whole numbers, too, but no array of one.
+/// An integer that names a point. NumPy integers are accepted, but one-element arrays are not.
 struct RowName {
   nb::object number{};
   // NOLINTNEXTLINE(google-explicit-constructor)
@@ -37,7 +37,7 @@ struct nanobind::detail::type_caster<RowName> {
   }
 };
 
-/// Rows by number, as `nearest` and faiss give them too, or by a mask.
+/// A selection of rows, by a mask or by indices such as `nearest` and faiss return.
 struct SomeRows {
   std::vector<std::int64_t> all{};
   std::optional<st::Mask> mask{};
@@ -164,7 +164,7 @@ void bind_files(nb::class_<Index>& c) {
     const std::span bytes(static_cast<const std::byte*>(state.data()), state.size());
     new (&self) Index(Index::from_bytes(bytes));
   });
-  // Points are added to a new state, never written: copies may share them.
+  // Copies can share the state, because adding points creates a new one.
   c.def("__copy__", [](const Index& index) { return index; });
   c.def(
       "__deepcopy__", [](const Index& index, GivenMemo) { return index; }, "memo"_a);

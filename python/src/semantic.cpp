@@ -58,7 +58,7 @@ ScoredNames scored(const Hierarchy& h, const st::RankedNodes& nodes) {
   return {out};
 }
 
-// One text gives one ranking, and several a list of them.
+// Returns one ranking for a single text, and a list of rankings for several.
 AnyResult rankings(const SemanticIndex& index, nb::handle texts,
                    const std::vector<st::RankedNodes>& found) {
   nb::list out;
@@ -118,7 +118,7 @@ std::vector<std::vector<std::string>> mapping_rows(nb::handle frame) {
   return rows;
 }
 
-// A dict or pairs. Of rejected ones, either node may be None.
+// Reads node pairs from a dict or an iterable. In a rejected pair, either node may be None.
 std::vector<st::MatchDecision> listed_pairs(nb::handle given, bool rejected) {
   std::vector<st::MatchDecision> out;
   if (given.is_none()) return out;

@@ -37,8 +37,9 @@ std::vector<std::size_t> label_order(const char* op, const char* what, nb::handl
 }
 
 // All of nanobind's casters of vectors, arrays, pairs and tuples get their items from `seq_get` or
-// `seq_get_with_size`. Its own versions iterate, but under the stable ABI they subscript, which
-// pandas takes for labels. CMakeLists.txt renames them, and these hand them only lists and tuples.
+// `seq_get_with_size`. Under the stable ABI, nanobind's versions subscript instead of iterating,
+// which pandas reads as labels. CMakeLists.txt renames them, and the wrappers below pass them only
+// lists and tuples.
 namespace nanobind::detail {
 
 PyObject** plain_seq_get(PyObject* seq, std::size_t* size, PyObject** temp) noexcept;

@@ -1,4 +1,4 @@
-// The one reading of sequences: by position, whatever holds them and whichever ABI is built.
+// Reads sequences by position, in the same way for every container and ABI.
 #pragma once
 
 #include <cstddef>
@@ -22,10 +22,10 @@
 /// Returns the first item that iteration yields, or None.
 [[nodiscard]] nb::object first_item(nb::handle sequence);
 
-/// What the labels of a Series must be.
+/// The labels that a Series is allowed to have.
 enum class Labels : std::uint8_t {
   numbers,              ///< 0, 1, 2 … in any order
-  numbers_or_ascending  ///< the same, or any labels in ascending order
+  numbers_or_ascending  ///< `numbers`, or any labels in ascending order
 };
 
 /// Returns the positions of a Series in the order of its labels. Throws `invalid_value` for other
@@ -33,7 +33,7 @@ enum class Labels : std::uint8_t {
 [[nodiscard]] std::vector<std::size_t> label_order(const char* op, const char* what,
                                                    nb::handle series, Labels allowed);
 
-/// An argument whose item i belongs to the class or node i. A Series names these by its labels.
+/// An argument whose item i belongs to class or node i. In a Series, the labels give i.
 template <class T>
 struct ByLabel {
   nb::object source{};

@@ -11,7 +11,7 @@ using Texts = std::vector<std::string>;
 struct PythonServer;
 std::set<PythonServer*> servers;  // guarded by the interpreter's lock
 
-// A reload that warns needs the interpreter's lock, so stopping must not hold it.
+// A server that is stopped without the GIL, because a reload needs the GIL to issue a warning.
 struct PythonServer : st::Server {
   using st::Server::Server;
   ~PythonServer() {
@@ -22,7 +22,7 @@ struct PythonServer : st::Server {
   }
 };
 
-// At exit, while their threads can still get the interpreter's lock.
+// Stops all servers at exit, while their threads can still acquire the GIL.
 void stop_all() {
   while (!servers.empty()) nb::find(*servers.extract(servers.begin()).value()).attr("stop")();
 }

@@ -1,4 +1,4 @@
-// Arguments whose defaults give way to the space that points carry.
+// Arguments whose defaults are overridden by the manifold and curvature attached to the points.
 #pragma once
 
 #include <optional>

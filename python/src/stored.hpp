@@ -16,7 +16,7 @@ auto on_file(Out (T::*method)(const std::string&, Arguments...) const) {
   };
 }
 
-/// The same for a static function.
+/// Wraps a static function whose first argument is a path, like the overload above.
 template <class Out, class... Arguments>
 auto on_file(Out (*function)(const std::string&, Arguments...)) {
   return [function](GivenPath path, Arguments... arguments) {

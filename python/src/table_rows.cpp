@@ -19,7 +19,7 @@ using Texts = std::vector<std::string>;
 
 namespace {
 
-constexpr std::size_t kBetweenSignals = 65536;  // cells
+constexpr std::size_t kBetweenSignals = 65536;  // cells between two checks for signals
 
 std::string utf8_of(const char* op, nb::handle value) {
   const nb::object text =
@@ -32,7 +32,7 @@ struct TypedCell {
   bool number = false;
 };
 
-// Also of a Decimal, a Fraction and NumPy's scalars. Whole ones keep all their digits.
+// Converts a float, Decimal, Fraction or NumPy scalar to a cell. Whole numbers keep all digits.
 TypedCell real_cell(const char* op, nb::handle value) {
   const double number = PyFloat_AsDouble(value.ptr());
   if (PyErr_Occurred() != nullptr) nb::raise_python_error();
@@ -54,7 +54,7 @@ nb::object python_values(nb::handle given) {
   return values.attr("tolist")();
 }
 
-// Whether it is a scalar of pyarrow, or a span of time of NumPy, neither of which prints its value.
+// Whether it is a pyarrow scalar or a NumPy timedelta, whose `str` is not the plain value.
 bool is_foreign_scalar(nb::handle value) {
   PyObject* o = value.ptr();
   if (PyUnicode_Check(o) || PyLong_Check(o) || PyFloat_Check(o) || value.is_none()) return false;
@@ -62,8 +62,8 @@ bool is_foreign_scalar(nb::handle value) {
   return type == "timedelta64" || (type.ends_with("Scalar") && nb::hasattr(value, "as_py"));
 }
 
-// A cell by its own type, whatever its neighbours are: the text "1.234" may be a thousand, the
-// number never is. Spans of time are seconds, as Arrow has them; dates print themselves.
+// Converts a cell by its own type, regardless of its column: the string "1.234" may mean 1234, but
+// the number cannot. Durations become seconds, as in Arrow, and dates use their `str`.
 TypedCell cell_of(const char* op, nb::handle given) {
   using Kind = PyCell::Kind;
   const nb::object value = is_foreign_scalar(given) ? python_values(given) : nb::borrow(given);
@@ -111,8 +111,8 @@ nb::list cells_of(nb::handle values) {
   return one;
 }
 
-// Columns whose rows have labels, as a Series and those of `frame.to_dict()` do, are joined by
-// label, in the order of the first of them.
+// Aligns columns that have row labels, such as a Series or those of `frame.to_dict()`. They are
+// joined by label, in the order of the first such column.
 class RowLabels {
  public:
   nb::list aligned(const char* op, const std::string& name, nb::handle column) {
@@ -151,7 +151,7 @@ ColumnBatch of_columns(const char* op, nb::handle names, nb::handle source) {
     } else if (nb::isinstance<st::IndexTensor>(values)) {
       out.add(std::move(name), nb::cast<st::IndexTensor>(values));
     } else {
-      const bool frame = !PyDict_Check(source.ptr());  // whose columns share their labels
+      const bool frame = !PyDict_Check(source.ptr());  // a frame's columns are already aligned
       const nb::list cells = frame ? cells_of(values) : labels.aligned(op, name, values);
       add_cells(op, out, std::move(name), cells);
     }
@@ -163,7 +163,7 @@ void fill(nb::list& column, std::size_t count) {
   while (column.size() < count) column.append(nb::none());
 }
 
-// A key that a row lacks is a gap.
+// Converts a list of dicts to columns. A key that a row lacks is a missing value.
 ColumnBatch of_records(const char* op, nb::handle rows) {
   Texts names;
   std::vector<nb::list> columns;
@@ -225,7 +225,7 @@ PyRows rows_of(const char* op, nb::handle object) {
       if (!nb::hasattr(object, "iloc")) return export_arrow_stream(op, object);
       return export_arrow_stream(op, frames_function("with_intervals_as_texts")(object));
     } catch (nb::python_error&) {
-      // pandas has no stream without pyarrow, nor has a column of mixed objects one.
+      // pandas cannot export a stream without pyarrow, or for a column of mixed objects.
       if (!nb::hasattr(object, "columns")) throw;
     }
   }

@@ -14,7 +14,7 @@ using PyRows = std::variant<std::string, ArrowArrayStream, st::dataset::ColumnBa
 /// The rows of a path, a data frame, a dict of columns, or a list of dicts; TypeError for others.
 [[nodiscard]] PyRows rows_of(const char* op, nb::handle object);
 
-/// Encodes such rows as a model's input. `text_encoding` and `decimal` say how a file is written.
+/// Encodes a table's rows as a model's input. `text_encoding` and `decimal` describe a text file.
 [[nodiscard]] st::Tensor encode_table_rows(const char* op,
                                            const st::dataset::TableEncoding& encoding,
                                            nb::handle rows,

@@ -13,7 +13,7 @@ inline constexpr const char* kColumnsDoc =
 [[nodiscard]] ColumnDict columns_of(const st::ResultTable& table);
 [[nodiscard]] AnyResult frame_of(const st::ResultTable& table, nb::handle index = nb::none());
 
-/// Both methods, for a class with `table()`.
+/// Binds `to_pandas` and `to_columns` for a class that has `table()`.
 template <class T>
 void def_table(nb::class_<T> c, const char* doc) {
   c.def(

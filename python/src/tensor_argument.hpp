@@ -101,7 +101,7 @@ struct nanobind::detail::type_caster<spiraltorch::Tensor> : type_caster_base_tag
   std::unique_ptr<ImportedTensor> imported_;
 };
 
-/// The same for an optional tensor. nanobind's own caster would hide why an array is unreadable.
+/// Accepts arrays for an optional tensor. nanobind's own caster would hide why one is unreadable.
 template <>
 struct nanobind::detail::type_caster<std::optional<spiraltorch::Tensor>> {
   using Type = spiraltorch::Tensor;

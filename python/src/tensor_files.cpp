@@ -59,7 +59,7 @@ Returns
 SafetensorsHeader
     `save_safetensors` takes its `shapes` and `metadata`.)";
 
-// Returns the first integer of an array that float32 does not hold, as text.
+// Returns, as text, the first integer of an array that float32 cannot represent exactly.
 template <class Integer>
 std::optional<std::string> rounded_integer(const st::ArrayView& array) {
   for (std::int64_t i = 0; i < array.rows; ++i) {
@@ -77,7 +77,7 @@ std::optional<std::string> rounded_integer(const st::ArrayView& array) {
   return {};
 }
 
-// The same of nested lists, or of an object that converts to them.
+// Like `rounded_integer`, for nested lists or an object that converts to them.
 std::optional<std::string> rounded_integer_of_list(nb::handle source) {
   std::vector<nb::object> pending{nb::hasattr(source, "tolist") ? source.attr("tolist")()
                                                                 : nb::borrow(source)};
@@ -99,7 +99,7 @@ std::optional<std::string> rounded_integer_of(nb::handle source, const st::Tenso
   using st::NumberType;
   if (nb::isinstance<st::Tensor>(source) || tensor.size() == 0) return {};
 
-  // An array says what it holds, and is searched in its own memory.
+  // An array has a known dtype, and is searched in place.
   nb::ndarray<nb::ro> array;
   if (nb::try_cast(source, array, false)) {
     const st::ArrayView view = layout_of("save_safetensors", array);
@@ -113,7 +113,7 @@ std::optional<std::string> rounded_integer_of(nb::handle source, const st::Tenso
     }
   }
 
-  // Of other objects, only one with an entry of at least 2^24 can have lost an integer.
+  // Any other object can have lost an integer only if an entry is at least 2^24.
   const nb::object type = nb::getattr(source, "dtype", nb::none());
   const bool has_floats = nb::getattr(type, "kind", nb::none()).equal(nb::str("f"));
   if (has_floats || !(tensor.abs().max().item() >= 0x1p24F)) return {};

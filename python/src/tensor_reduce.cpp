@@ -47,8 +47,8 @@ void def_reduction(nb::class_<Tensor>& c, const char* name, Result (*f)(const Te
       "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(), "keepdim"_a = true, doc);
 }
 
-// `max` and `min`, which in PyTorch also return the positions if they get a `dim`. By NumPy's word
-// `axis=` no caller expects those, so an axis without a keyword has an overload of its own.
+// Binds `max` or `min`. With `dim`, PyTorch also returns the indices, which no caller of NumPy's
+// `axis=` expects. So a positional axis has its own overload.
 void def_extremum(nb::class_<Tensor>& c, const char* name, Tensor (*f)(const Tensor&, st::Axis),
                   const char* advice, const char* doc) {
   const auto reduce = [ name, f, advice ](const Tensor& t, GivenInteger axis, GivenInteger dim,
@@ -89,7 +89,7 @@ void def_softmax(nb::class_<Tensor>& c, const char* name, Tensor (Tensor::*f)() 
 
 }  // namespace
 
-// `dim` is PyTorch's word.
+// `dim` is PyTorch's name for `axis`.
 st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim) {
   if (dim.is_none()) return axis_of(axis);
   if (axis.is_none()) return axis_of(dim);

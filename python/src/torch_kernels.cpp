@@ -17,10 +17,10 @@
 
 namespace {
 
-// DLPack's type and number of a GPU, its stream, and what makes a flat float32 tensor there.
+// A GPU's DLPack type and index, its stream, and a function that allocates flat float32 tensors.
 using TorchGpu = std::optional<std::tuple<int, int, std::intptr_t, nb::object>>;
 
-// While it lives, kernels run where PyTorch would run them.
+// A scope in which kernels run on PyTorch's device and stream.
 class TorchPlace {
  public:
   explicit TorchPlace(const TorchGpu& gpu) {
@@ -34,7 +34,8 @@ class TorchPlace {
     });
   }
 
-  // The last axis is the columns. Only an operand that is read may be copied for its alignment.
+  // Views a tensor as a matrix whose columns are its last axis. Only an input may be copied to
+  // align it.
   [[nodiscard]] st::KernelOperand matrix(nb::handle tensor, st::CopyPolicy copy) {
     std::int64_t rows = 1;
     std::int64_t cols = 1;
@@ -103,7 +104,7 @@ void torch_backward(const TorchGpu& gpu, std::string_view name, std::optional<do
   st::detail::geometry_backward({name, curvature, rim, in}, g, out);
 }
 
-// Without a count of steps the rule is SGD, and `beta1` its momentum.
+// Without a step count the update rule is SGD, and `beta1` is its momentum.
 // Flat arguments are the quickest to pass. NOLINTNEXTLINE(readability-function-size)
 void torch_step(const TorchGpu& gpu, double rim, double curvature, nb::handle gradient,
                 nb::handle changed, double lr, double decay, double beta1, bool nesterov,

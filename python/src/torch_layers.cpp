@@ -23,8 +23,8 @@ using st::detail::pooling_layer_kernels;
 using st::detail::row_layer_kernels;
 using st::detail::Rows;
 
-// The attributes of a tensor that are read. Looking one up by a new string would take longer than
-// reading it. They are never released.
+// Cached attribute names, because a lookup by a new string is slower than the read. They are never
+// released.
 struct Names {
   nb::handle data_ptr = PyUnicode_InternFromString("data_ptr");
   nb::handle shape = PyUnicode_InternFromString("shape");
@@ -64,7 +64,7 @@ class Reader {
     const std::size_t last = shape.size() - 1;
     const std::int64_t cols = integer(shape[last]);
 
-    // The other axes count as one if each steps over the whole of the next.
+    // The leading axes can be flattened if each stride spans the whole of the next axis.
     Rows<T> found{nullptr, 1, cols, cols};
     bool is_matrix = cols == 1 || integer(strides[last]) == 1;
     for (std::size_t axis = last; axis-- > 0;) {
@@ -81,7 +81,7 @@ class Reader {
     return found;
   }
 
-  // The last `cols` columns, which leaves out a time.
+  // Returns the last `cols` columns, which skips a time coordinate.
   template <class T = float>
   Rows<T> rows(nb::handle tensor, std::int64_t cols) {
     return rows<T>(tensor).last(cols);
@@ -103,7 +103,7 @@ class Reader {
 
 st::detail::OpenMpParallel openmp = nullptr;  // PyTorch's, if any; guarded by the interpreter lock
 
-// Without the interpreter lock, and on as many threads as PyTorch uses.
+// Runs a kernel without the GIL, on as many threads as PyTorch uses.
 template <class Kernel, class... Arguments>
 auto run(int threads, Kernel kernel, const Arguments&... arguments) {
   const st::detail::OpenMpScope team(openmp);
@@ -116,7 +116,7 @@ nb::tuple pair_of(const st::detail::ScalarGradients& found) {
   return nb::make_tuple(found.by_log_kappa, found.by_weight);
 }
 
-// Layers that treat each point by itself. `points` tells the number of spatial coordinates.
+// Pointwise layers. The number of spatial coordinates is taken from `points`.
 
 st::detail::LiftCall lift_call(Reader& in, const nb::tuple& call, FloatRows points) {
   return {in.rows(call[0], points.cols - 1),
@@ -282,7 +282,7 @@ void bind_hyperplanes(nb::module_& m) {
 
 // Layers that combine several points
 
-// A layer's constructor checks these sizes, but they are attributes that a user may assign.
+// Reads and rechecks a window's sizes, which a user may have assigned after construction.
 st::detail::WindowAxis window_axis(nb::handle axis) {
   const st::detail::WindowAxis found{integer(axis[0]), integer(axis[1]), integer(axis[2]),
                                      integer(axis[3]), integer(axis[4])};

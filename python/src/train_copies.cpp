@@ -17,7 +17,7 @@ using st::EvalStats;
 using st::History;
 using st::StopReason;
 
-// What trainings say of themselves is copied and pickled as its figures.
+// Copying and pickling of training histories and statistics, by their values.
 namespace {
 
 using Entry = std::pair<EpochStats, std::optional<EvalStats>>;

@@ -51,7 +51,7 @@ st::Scores scores_of(const std::string& name) {
                                    {"log_probabilities", st::Scores::log_probabilities}});
 }
 
-// (label, probability) pairs; without names the class' number is the label.
+// Returns (label, probability) pairs. Without class names, the label is the class index.
 Result<"list[list[tuple[str | int, float]]]"> choices_of(const Prediction& prediction,
                                                          std::int64_t count) {
   const auto all = unlocked([&] { return prediction.top(count); });
@@ -164,8 +164,8 @@ Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&&
   return std::visit(predict, source);
 }
 
-// With classes "1", "2" and "3" a 2 may be the second or the third. A Tensor, as a loader gives it,
-// has their places.
+// Rejects ambiguous numeric targets: with classes "1", "2" and "3", a 2 may be a name or an index.
+// A Tensor, as a loader yields it, always holds indices.
 void check_meaning(const Prediction& prediction, nb::handle targets) {
   const auto& names = prediction.names();
   if (names.empty() || nb::isinstance<Tensor>(targets)) return;

@@ -24,7 +24,7 @@ bool is_array(nb::handle object) {
   return false;
 }
 
-// Whether there is one axis: an array that says so, or a list of numbers.
+// Whether the object is one-dimensional: a 1-D array or a list of numbers.
 bool is_flat(nb::handle object) {
   if (nb::isinstance<Tensor>(object)) return false;
   if (nb::hasattr(object, "ndim")) return nb::int_(1).equal(object.attr("ndim"));
@@ -38,7 +38,7 @@ bool is_flat(nb::handle object) {
 const Tensor* input_in(nb::handle item) {
   const nb::object first =
       is_list(item) && nb::len(item) > 0 ? nb::object(item[0]) : nb::borrow(item);
-  return tensor_in(first);  // alive as long as the item
+  return tensor_in(first);  // valid as long as the item lives
 }
 
 st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
@@ -60,10 +60,10 @@ st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
 }  // namespace
 
 Tensor rows_or_column(nb::handle object) {
-  if (const Tensor* tensor = tensor_in(object)) return *tensor;  // with its mark
+  if (const Tensor* tensor = tensor_in(object)) return *tensor;  // keeps its manifold
   const bool flat = is_flat(object);
   Tensor out = import_array(object, CopyPolicy::if_needed);
-  // A column of vectors has one axis too, and already a row for each item.
+  // A column of vectors is also one-dimensional, but already has a row for each item.
   const bool is_row = flat && out.rows() == 1 && out.cols() > 1 && length_or_zero(object) != 1;
   return is_row ? out.reshape(out.cols(), 1) : out;
 }

@@ -65,7 +65,7 @@ constexpr const char* kFitTableDoc =
     "TableFit\n"
     "    With `model` and `report`.";
 
-// One size alone is a list of one; None and 0 are no layers.
+// Reads the hidden sizes. A single integer is one layer, and None or 0 means no layers.
 std::vector<std::int64_t> sizes_of(const char* op, nb::handle given) {
   if (given.is_none()) return {};
   if (PySequence_Check(given.ptr()) == 0) {
@@ -79,7 +79,7 @@ std::vector<std::int64_t> sizes_of(const char* op, nb::handle given) {
 
 using GivenSizes = Given<"int | spiraltorch.typing.ListLike[int]">;
 
-// Encoded rows as an array or a list of lists, and no table.
+// Whether the object holds encoded rows, as an array or a list of lists, and is not a table.
 bool is_plain_array(nb::handle object) {
   if (PyList_Check(object.ptr()) != 0) {
     return nb::len(object) > 0 && PyList_Check(nb::object(object[0]).ptr()) != 0;
@@ -185,7 +185,7 @@ void bind_report(nb::module_& m) {
       .def("__repr__", &TableFit::repr);
 }
 
-// A Table, or what from_table makes one of.
+// Returns `rows` if it is a Table, and otherwise converts it with `from_table`.
 const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& columns,
                       nb::object& retained) {
   if (nb::isinstance<Table>(rows)) {
@@ -249,7 +249,7 @@ bool has_columns(nb::handle rows) {
 }  // namespace
 
 std::optional<st::Tensor> encoded_rows(const st::nn::Module& module, nb::handle object) {
-  // A frame of numbers is an array too, which other modules take.
+  // A numeric frame is also an array, which is how modules without a table encoding read it.
   const bool frame = nb::hasattr(object, "columns") && st::detail::has_table_encoding(module);
   if (!frame && !has_columns(object)) return {};
   return encode_table_rows("predict", st::table_encoding_of(module), object, {}, {});
