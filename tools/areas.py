@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 class Area(NamedTuple):
     unit: str  # folders of tests/unit
-    modules: str = ""  # tests of the first release, which lie in tests/python itself
+    modules: str = ""  # tests of the first release, which are directly in tests/python
     others: str = ""  # further folders to build; those below tests/ have tests
     needs: str = ""  # packages beyond ALWAYS, from the lists of tools/dev_build.sh
 
@@ -24,7 +24,7 @@ ALWAYS = "doctest-dev pytest pytest-xdist numpy"
 VULKAN = "mesa-vulkan-drivers libvulkan1"  # a software adapter for WebGPU
 BROWSER = "chromium chromium-driver"
 MPI = "libopenmpi-dev openmpi-bin pkg-config"
-PANDAS = "pandas pyarrow"  # its frames are passed as Arrow streams
+PANDAS = "pandas pyarrow"  # pandas frames are passed as Arrow streams
 TABLES = f"{PANDAS} polars openpyxl pyyaml"
 ENCODER = "huggingface_hub tokenizers safetensors"
 

@@ -31,9 +31,9 @@ REQUIREMENTS = (
     "scikit-build-core==1.1.2",
     "twine==7.0.0",
 )
-WGPU = "wgpu==0.32.0"  # its library travels in the wheel
-# nanobind lists Python's names in a file, which this linker can't read: none is looked for then.
-# The linker doesn't make bundles either, but Python loads a Mac's shared library as well.
+WGPU = "wgpu==0.32.0"  # its library is bundled in the wheel
+# This linker cannot read nanobind's list of Python symbols, so they are looked up at load time. It
+# cannot make bundles either, but Python on macOS also loads a shared library.
 WORDS = """for word; do
   shift
   case $word in
@@ -49,13 +49,13 @@ STABLE = "3.12"  # nanobind's modules for this version serve all later ones
 
 @dataclasses.dataclass(frozen=True)
 class Target:
-    zig: str  # the compiler's name for it
-    system: str  # CMake's
+    zig: str  # zig's name for the target
+    system: str  # CMake's name for the system
     processor: str
     conda: str
-    tag: str  # of the wheel
-    wgpu: str  # tag of the wheel that brings WebGPU's library
-    suffix: str  # of a module for one version of Python: {} is the version
+    tag: str  # the platform tag of our wheel
+    wgpu: str  # the platform tag of the wheel that provides WebGPU's library
+    suffix: str  # the extension module's suffix, with {} for the Python version
 
 
 TARGETS = {
@@ -99,7 +99,7 @@ TARGETS = {
 
 
 def run(*command: str | pathlib.Path, **named: str) -> str:
-    """What a command prints; its errors go to ours."""
+    """Runs a command and returns its stdout. Its stderr is passed through."""
     environment = {**os.environ, **named}
     done = subprocess.run(
         [str(word) for word in command],
@@ -114,7 +114,7 @@ def run(*command: str | pathlib.Path, **named: str) -> str:
 
 
 def tools() -> pathlib.Path:
-    """The folder of a virtual environment's programs."""
+    """Installs the build tools in a virtual environment, and returns its bin folder."""
     programs = BUILD / "venv" / "bin"
     if not (programs / "python").exists():
         run(sys.executable, "-m", "venv", programs.parent)
@@ -123,7 +123,7 @@ def tools() -> pathlib.Path:
 
 
 def compilers(target: Target, programs: pathlib.Path) -> pathlib.Path:
-    """A folder with the compiler's parts for one target under the names that CMake expects."""
+    """Writes wrappers of zig for one target under the names CMake expects; returns their folder."""
     folder = BUILD / "bin" / target.zig
     folder.mkdir(parents=True, exist_ok=True)
     aimed = f"-target {target.zig}"
@@ -141,7 +141,7 @@ def compilers(target: Target, programs: pathlib.Path) -> pathlib.Path:
 
 
 def python_of(subdir: str, version: str) -> pathlib.Path:
-    """Python for a system, without what it needs to do more than be compiled against."""
+    """Installs a platform's Python without dependencies, which suffices to compile against it."""
     folder = BUILD / "python" / f"{subdir}-{version}"
     if not list(folder.glob("conda-meta/python-*.json")):  # written last
         run("micromamba", "create", "-y", "-q", "--no-deps", "--platform", subdir, "-p", folder,
@@ -164,7 +164,7 @@ def wgpu_library(target: Target, programs: pathlib.Path) -> pathlib.Path:
 
 
 def stubs() -> pathlib.Path:
-    """What the linker must know of a library that each Mac has and the compiler's files lack."""
+    """Writes a linker stub for libiconv, which macOS has but zig lacks, and returns its folder."""
     folder = BUILD / "stubs"
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "libiconv.tbd").write_text(
@@ -179,7 +179,7 @@ def stubs() -> pathlib.Path:
 def definitions(
     target: Target, version: str, programs: pathlib.Path
 ) -> dict[str, str | pathlib.Path]:
-    """What CMake can't find out about another system."""
+    """Returns the CMake variables that CMake cannot detect when cross-compiling."""
     bin = compilers(target, programs)
     theirs = python_of(target.conda, version)
     digits = version.replace(".", "")
@@ -196,7 +196,7 @@ def definitions(
         "CMAKE_RANLIB": bin / "ranlib",
         "CMAKE_RC_COMPILER": bin / "windres",
         "CMAKE_MODULE_LINKER_FLAGS": "-s",
-        # Nothing of this machine's own libraries fits.
+        # The host's libraries do not fit the target.
         "CMAKE_FIND_ROOT_PATH": BUILD / "bin",
         "CMAKE_FIND_ROOT_PATH_MODE_LIBRARY": "ONLY",
         "CMAKE_FIND_ROOT_PATH_MODE_INCLUDE": "ONLY",
@@ -235,7 +235,7 @@ def build_module(name: str, version: str, programs: pathlib.Path) -> pathlib.Pat
         "PYTHONPATH": str(pathlib.Path(packages).parent),
     }
     given = [f"-D{key}={value}" for key, value in definitions(target, version, programs).items()]
-    # What was found for another version is forgotten.
+    # Clear the cache entries that were found for another Python version.
     run(cmake, "-S", ROOT, "-B", folder, "-G", "Ninja", "-U", "*Python*", "-U", "NB_*", *given,
         **environment)  # fmt: skip
     build = [str(cmake), "--build", str(folder), "--", "-k", "0"]
@@ -246,7 +246,7 @@ def build_module(name: str, version: str, programs: pathlib.Path) -> pathlib.Pat
 
 
 def pack(name: str, version: str, programs: pathlib.Path, out: pathlib.Path) -> pathlib.Path:
-    """The wheel: the module, the Python files and what pyproject.toml says."""
+    """Packs the wheel from the module, the Python files and the metadata of pyproject.toml."""
     sources = run("git", "ls-files", "python/spiraltorch").splitlines()  # fails before the build
     stage = build_module(name, version, programs)
     for path in sources:

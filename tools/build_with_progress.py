@@ -1,4 +1,4 @@
-"""The build backend: scikit-build-core, and a word on the terminal about what it does.
+"""The build backend: scikit-build-core, with progress messages on the terminal.
 
 pip shows what a build prints only if it fails, so the lines go to the terminal itself. Without one
 nothing is printed.
@@ -48,7 +48,7 @@ def lacks_server(folder: pathlib.Path) -> bool:
 
 
 def steps(folder: pathlib.Path) -> tuple[int, int]:
-    """Compiled files and all files of the build that was configured last below `folder`."""
+    """Returns the numbers of compiled files and of all files in the latest build below `folder`."""
     plans = plans_in(folder)
     if not plans:
         return 0, 0

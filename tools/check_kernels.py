@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compiles the kernels' texts with NVRTC and hipRTC. No GPU is needed.
+"""Compiles the kernels' sources with NVRTC and hipRTC. No GPU is needed.
 
     check_kernels.py FOLDER [--nvrtc LIBRARY] [--hiprtc LIBRARY] [--every N] [--oldest SM]
 
@@ -18,14 +18,15 @@ from pathlib import Path
 
 @dataclass(frozen=True)
 class Compiler:
-    """A run-time compiler and what the library gives it (src/backend/rtc/compiler.cpp)."""
+    """A run-time compiler and the options that the library uses (src/backend/rtc/compiler.cpp)."""
 
     library: str
     prefix: str
     options: tuple[str, ...]
 
     def words(self, path: Path) -> tuple[str, float]:
-        """What the compiler says against a text, nothing where it takes it, and the seconds."""
+        """Compiles a source, and returns the error log (empty on success) and the time in
+        seconds."""
         library = ctypes.CDLL(self.library)
 
         def call(name: str, *arguments: object) -> int:
@@ -48,7 +49,7 @@ class Compiler:
 
 
 def architectures(nvrtc: str, oldest: int) -> list[int]:
-    """The oldest that an NVRTC knows from `oldest` on, and 90 or what comes next below."""
+    """Returns NVRTC's oldest architecture that is at least `oldest`, and its newest up to sm_90."""
     library = ctypes.CDLL(nvrtc)
     count = ctypes.c_int()
     library.nvrtcGetNumSupportedArchs(ctypes.byref(count))
@@ -58,7 +59,7 @@ def architectures(nvrtc: str, oldest: int) -> list[int]:
 
 
 def compilers(nvrtc: str | None, hiprtc: str | None, oldest: int = 0) -> list[Compiler]:
-    """One for each kind of GPU."""
+    """Returns a compiler for each GPU architecture to check."""
     found = []
     if nvrtc:
         for arch in architectures(nvrtc, oldest):
@@ -72,7 +73,7 @@ def compilers(nvrtc: str | None, hiprtc: str | None, oldest: int = 0) -> list[Co
 
 
 def main() -> int:
-    """The number of texts that a compiler refuses decides the status."""
+    """Returns 1 if any source fails to compile or there are none, and otherwise 0."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("folder", type=Path)
     parser.add_argument("--nvrtc", help="libnvrtc.so")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Holds files that are new since the first release to ruff, mypy and clang-tidy.
+"""Runs ruff, mypy and clang-tidy on the files that are new since the first release.
 
     build/venv/bin/python tools/check_new_files.py [--build build/dev] [--all]
 
@@ -26,9 +26,9 @@ from typing import Any
 
 RELEASED = "997f6e4"
 CPP = ("src/", "include/", "python/src/", "bench/")
-# Tests, and programs that are specified to the character.
+# Tests, and programs whose exact text is specified.
 UNTYPED = ("tests/", "examples/session/")
-# Halves for other systems, whose headers Linux lacks.
+# Implementations for other operating systems, whose headers Linux lacks.
 ELSEWHERE = ("src/system/macos/", "src/system/windows/", "src/backend/wgpu/windows")
 # Files of the first release that were moved and changed too much for git to see a rename.
 MOVED = {
@@ -55,7 +55,7 @@ DATABASE = "compile_commands.json"
 
 
 def git(*arguments: str) -> list[str]:
-    """The names that a command of git prints, each ended by NUL."""
+    """Runs git, and returns the NUL-terminated names that it prints."""
     done = subprocess.run(["git", *arguments], check=True, capture_output=True, text=True)
     return done.stdout.split("\0")[:-1]
 
@@ -70,7 +70,8 @@ def untracked_files() -> list[str]:
 
 
 def new_files(released: str = RELEASED) -> list[str]:
-    """Of the checkout in the current folder: added since that commit, or not tracked yet."""
+    """Returns the files of the current checkout that are untracked or were added since
+    `released`."""
     if not is_known(released):
         sys.exit(
             f"commit {released}: this clone lacks it, and new is what it lacks: fetch the whole "
@@ -81,7 +82,8 @@ def new_files(released: str = RELEASED) -> list[str]:
 
 
 def changed_files(names: list[str]) -> list[str]:
-    """All of them, if there is nothing to compare with or clang-tidy's checks have changed."""
+    """Returns the changed files among `names`. Returns all of them if there is no base commit or
+    `.clang-tidy` has changed."""
     bases = filter(is_known, (os.environ.get("SPIRALTORCH_BASE", ""), "origin/main", "main"))
     for base in (next(bases, "HEAD"), "HEAD~"):
         if not is_known(base):
@@ -106,15 +108,15 @@ def cpp_files(names: Iterable[str]) -> list[str]:
 
 
 def for_clang(command: Sequence[str], alone: Callable[[str], str]) -> list[str]:
-    """A command of GCC whose precompiled header is a plain one. clang would take GCC's for its
-    own; `alone` tells where the text that it was made from lies without it."""
+    """Rewrites a GCC command to use a plain header, because clang would try to load GCC's
+    precompiled one. `alone` returns the path of a copy with no precompiled file beside it."""
     words = [word for word in command if word != "-Winvalid-pch"]
     return [alone(word) if word.endswith("cmake_pch.hxx") else word for word in words]
 
 
 def with_sources(entry: dict[str, Any]) -> list[dict[str, Any]]:
-    """An entry of the compile commands and, if it is a unit, one for each source that the unit
-    includes: clang would guess the command of another file that has a similar name."""
+    """Returns a compile command entry and, for a unity file, an entry for each source that it
+    includes. Otherwise clang would guess a command from a file with a similar name."""
     unit = pathlib.Path(entry["file"])
     text = unit.read_text(encoding="utf-8") if unit.parent.name in ("units", "Unity") else ""
     return [entry] + [
@@ -124,14 +126,15 @@ def with_sources(entry: dict[str, Any]) -> list[dict[str, Any]]:
 
 
 def units_of(build: pathlib.Path) -> dict[str, str]:
-    """The unit of each source that is compiled within one."""
+    """Maps each source of a unity build to the unity file that includes it."""
     compiled = json.loads((build / DATABASE).read_text(encoding="utf-8"))
     return {one["file"]: entry["file"] for entry in compiled for one in with_sources(entry)[1:]}
 
 
 def write_header_units(names: Sequence[str], build: pathlib.Path) -> dict[str, str]:
-    """The unit of each header that has no source among `names`: one for a layer, because most of
-    a check's time goes to the standard library. Highway's headers for kernels stay alone."""
+    """Writes a unity file per layer for the headers with no source in `names`, and maps each header
+    to it. Most of a check's time goes to the standard library. Highway's kernel headers are left
+    out."""
     layers: dict[str, list[str]] = {}
     for name in names:
         if name.endswith(".hpp") and name[:-3] + "cpp" not in names and "-inl." not in name:
@@ -148,13 +151,13 @@ def write_header_units(names: Sequence[str], build: pathlib.Path) -> dict[str, s
 
 
 def entry_beside(header: str, unit: str, entries: Sequence[dict[str, Any]]) -> dict[str, Any]:
-    """For a header's unit, the command of the first of the sources that lie nearest to it."""
+    """Returns a compile command for a header's unity file, copied from the nearest source."""
     near = max(entries, key=lambda entry: len(os.path.commonpath([entry["file"], header])))
     return {**near, "file": unit, "command": near["command"].replace(near["file"], unit)}
 
 
 def write_database(build: pathlib.Path, header_units: dict[str, str]) -> pathlib.Path:
-    """The folder of compile commands that clang understands."""
+    """Writes compile commands that clang understands, and returns their folder."""
     folder = build.resolve() / "clang-tidy"
 
     @functools.cache
@@ -173,7 +176,7 @@ def write_database(build: pathlib.Path, header_units: dict[str, str]) -> pathlib
 
 
 def run(*command: str) -> tuple[bool, str]:
-    """Whether it was content, and what it said."""
+    """Runs a command, and returns whether it succeeded and its output."""
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     return done.returncode == 0, done.stdout + done.stderr
 
@@ -200,7 +203,7 @@ def clang_tidy(names: list[str], build: pathlib.Path) -> list[tuple[bool, str]]:
     header_units = write_header_units(names, build)
     database = write_database(build, header_units)
     units = units_of(build) | header_units
-    # Each file where it is compiled: a unit's sources are read at once.
+    # Group the files by translation unit, so that a unity file is parsed once.
     places: dict[str, list[str]] = {}
     for name in names:
         if name.endswith(".hpp") and name[:-3] + "cpp" in names:
@@ -208,10 +211,10 @@ def clang_tidy(names: list[str], build: pathlib.Path) -> list[tuple[bool, str]]:
         places.setdefault(units.get(str(pathlib.Path(name).resolve()), name), []).append(name)
 
     def check(place: str) -> tuple[bool, str]:
-        # With the headers of their names, and nothing else that they include.
+        # Report only on these files and their same-named headers, not on other includes.
         wanted = [{"name": name[:-3] + end} for name in places[place] for end in ("cpp", "hpp")]
         options = (f"-p={database}", "--header-filter=.*", f"--line-filter={json.dumps(wanted)}")
-        # The compiler's own warnings are GCC's matter, and pass the filter.
+        # Turn off these compiler warnings: GCC checks them, and they would pass the line filter.
         extra = ("--extra-arg=-Wno-shadow", "--extra-arg=-Wno-unknown-warning-option")
         return run("clang-tidy", "--quiet", *options, *extra, place)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Changes lines on purpose and sees that a test notices each.
+"""Mutation testing: changes lines on purpose, and checks that a test fails for each change.
 
     build/venv/bin/python tools/check_tests.py [PART…]
 
@@ -22,7 +22,7 @@ class Change(NamedTuple):
     file: str
     old: str
     new: str
-    test: str  # a name of CTest's, a program with a pattern of cases, or a file of tests/python
+    test: str  # a CTest name, a program with a pattern of cases, or a file of tests/python
     what: str
 
 
@@ -245,7 +245,7 @@ def notices(test: str) -> bool:
             "^long-",
         )
         return run(*ctest, "-R", f"^{test}(\\.|$)").returncode != 0
-    # The package as it lies here, with the module of the build.
+    # The package from the source tree, with the extension module of the build.
     package = BUILD / "mutated" / "spiraltorch"
     package.mkdir(parents=True, exist_ok=True)
     modules = [
@@ -263,7 +263,8 @@ def notices(test: str) -> bool:
 
 
 def changes_for(parts: list[str]) -> list[Change]:
-    """Ends the program unless every part selects a change, and every change fits its file."""
+    """Returns the selected changes. Exits if a part selects none or a change does not fit its
+    file."""
     for part in parts:
         if not any(part in change.file or part in change.what for change in CHANGES):
             sys.exit(f"got the part {part!r}, expected a piece of a change's file or description")
@@ -303,7 +304,7 @@ def main() -> int:
             print(f"{verdict}  {change.file}: {change.what}", flush=True)
     finally:
         for test in tests:
-            build(test)  # no program keeps a change
+            build(test)  # rebuild, so that no program keeps a mutation
     print(f"{len(chosen) - missed} of {len(chosen)} changes noticed")
     return int(missed > 0)
 

@@ -36,7 +36,7 @@ END_OF_NAME = r"\s+\d+\.\d|\s{2,}\d+\s|\| \d|[:±]"  # where a line's measured n
 
 
 class Kind(NamedTuple):
-    """A kind of figure. It is worse if it has changed by more than both tolerances."""
+    """A kind of measurement. It has regressed if it is worse by more than both tolerances."""
 
     name: str
     is_lower_better: bool
@@ -55,17 +55,17 @@ SCORE = Kind("score", False, 1.0, 0.02)
 PERCENT = Kind("score", False, 1.0, 2.0)
 LOSS = Kind("loss", True, 1.03)
 WHOLE_MICROSECONDS = Kind("time", True, LARGEST_RATIO, 2)
-PROCESS_TIME = Kind("time", True, LARGEST_RATIO, 0.05)  # seconds that a start varies by
+PROCESS_TIME = Kind("time", True, LARGEST_RATIO, 0.05)  # start-up time varies by 0.05 s
 
 
 @dataclasses.dataclass(frozen=True)
 class Program:
-    """A command, and patterns whose groups are figures in its output. `#` stands for a number."""
+    """A command, and patterns whose groups capture its measurements. `#` matches a number."""
 
     command: str
     figures: dict[str, Kind] = dataclasses.field(default_factory=dict)
     has_fixed_work: bool = True  # or else it repeats its calls for some time
-    hidden: Sequence[str] = ()  # peers that it would time too, if it could import them
+    hidden: Sequence[str] = ()  # other libraries that it would also time if it could import them
 
 
 def benchmark(command: str, figures: dict[str, Kind], hidden: Sequence[str] = ()) -> Program:
@@ -111,7 +111,7 @@ PROGRAMS = [
     ),
 ]
 
-# A figure is known by its line of output without the numbers that vary, and by its place there.
+# A measurement's key is its output line without the varying numbers, and its position in the line.
 Figures = dict[tuple[str, Kind], float]
 
 
@@ -139,7 +139,7 @@ def printed_figures(program: Program, output: str) -> Figures:
 
 
 def run(program: Program, package: pathlib.Path, folder: pathlib.Path) -> Figures:
-    """Raises a RuntimeError if the program fails, or prints none of its figures."""
+    """Returns the program's measurements. Raises RuntimeError if it fails or prints none."""
     threads = dict.fromkeys(("SPIRALTORCH", "OMP", "OPENBLAS", "MKL"), "1")
     environment = os.environ | {f"{name}_NUM_THREADS": one for name, one in threads.items()}
     with (
@@ -173,7 +173,7 @@ def run(program: Program, package: pathlib.Path, folder: pathlib.Path) -> Figure
 def compared(
     program: Program, packages: Sequence[pathlib.Path], folder: pathlib.Path
 ) -> list[Figures]:
-    """The best figures of the old and of the new package."""
+    """Returns the best measurements of the old and of the new package."""
     best: list[Figures] = [{}, {}]
     for done in range(ROUNDS + FURTHER_ROUNDS):
         if done >= ROUNDS and not worse(*best):
@@ -191,7 +191,7 @@ def worse(old: Figures, new: Figures) -> list[tuple[str, Kind]]:
 
 
 def typical_ratio(old: Figures, new: Figures, name: str) -> str:
-    """The median of new ÷ old, where a speed counts as its time."""
+    """Returns the median of new ÷ old. Speeds are inverted, so that they compare like times."""
     ratios = [
         (new[key] / old[key]) ** (1 if key[1].is_lower_better else -1)
         for key in old

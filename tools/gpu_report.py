@@ -27,7 +27,7 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-STAGES = {"devices": 35, "tests": 170, "sanitizer": 60, "benchmarks": 200}  # at most, in seconds
+STAGES = {"devices": 35, "tests": 170, "sanitizer": 60, "benchmarks": 200}  # time limits in seconds
 GRACE = 3  # seconds in which an interrupted part may print its results
 BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTorch on a GPU
     "topk": ("bench_torch_cuda.py topk", ()),
@@ -225,8 +225,8 @@ def run_stage(machine: Machine, stage: str, seconds: float) -> list[Part]:
 
 
 def details(part: Part) -> str:
-    """Tables stay Markdown, and other output is quoted. Of a failure that is also the beginning,
-    since one illegal address fails all later tests."""
+    """Formats a part's output: tables stay Markdown, and other output is quoted. A failure also
+    shows the start of its output, since one illegal address fails all later tests."""
     if part.output.startswith("|") and not part.has_failed:
         return part.output.strip()
     lines = (part.output + (part.errors if part.has_failed else "")).strip().splitlines()

@@ -71,7 +71,7 @@ FAILURES = {
         )
     },
     "test_training_row_gradients.py::test_the_default_step_does_not_*read?Embedding?": DEFAULT_STEP,
-    # Their checkpoints with tapes train on by the new step.
+    # These releases' checkpoints with tapes resume training with the new default step.
     "test_compat.py::test_released_api_still_works?0.[57].0-files?": DEFAULT_STEP,
     "test_torch_compat.py::test_released_bridges_still_work?0.5.0-files?": DEFAULT_STEP,
     "test_prediction.py::test_a_class_that_gives_probabilities_is_pointed_out*": (
@@ -112,6 +112,7 @@ def new_warnings_of_ranks(request: pytest.FixtureRequest, monkeypatch: pytest.Mo
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """This test counts Arrow's bytes, which the traceback of an expected failure may still hold."""
+    """Collects garbage before the test that counts Arrow's bytes, which the traceback of an
+    expected failure may still hold."""
     if item.name == "test_memory_is_given_back":
         gc.collect()

@@ -27,7 +27,8 @@ def boundaries(belongs: Callable[[str], bool]) -> list[int]:
 
 
 def clusters() -> dict[str, list[int]]:
-    """A map from "A" to "x" swallows what shares a grapheme cluster that begins with "A"."""
+    """Finds the characters that join a grapheme cluster, by probing a normaliser that maps "A" to
+    "x" and drops the rest of a cluster that begins with "A"."""
     units = [0] * 512
     units[0], units[256 ^ 65], units[256 ^ 65 ^ 1] = 256 << 10, 1 << 10 | 256 | 65, 1 << 31
     replace = Precompiled(struct.pack("<513I", 2048, *units) + b"x\0").normalize_str

@@ -41,7 +41,7 @@ def run(
     settings: Mapping[str, str] | None = None,
     timeout: float | None = None,
 ) -> subprocess.CompletedProcess[str]:
-    """Waits for all ranks. Their outputs and errors are the result's stdout."""
+    """Runs all ranks and waits for them. The result's stdout holds their stdout and stderr."""
     with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryFile("w+") as out:
         shared = SETTINGS | dict(os.environ) | {"TMPDIR": folder}
         command, own = list(program), [dict[str, str]()]

@@ -29,7 +29,7 @@ from typing import Any
 
 import yaml
 
-Fields = dict[str, Any]  # of a job, a step or a context
+Fields = dict[str, Any]  # the fields of a job, a step or a context
 
 ROOT = Path(__file__).resolve().parent.parent
 OUT = ROOT / "build" / "workflow"
@@ -54,7 +54,8 @@ PASSED, FAILED, STOPPED, GITHUB_ONLY = "pass", "FAIL", "stopped", "GitHub only"
 
 
 def evaluate(expression: str, context: Fields) -> Any:
-    """The subset of GitHub's expressions that the workflow uses. Any other is a KeyError."""
+    """Evaluates the subset of GitHub's expressions that the workflow uses. Others raise
+    KeyError."""
     expression = expression.strip()
     if "||" in expression:
         first, rest = expression.split("||", 1)
@@ -77,7 +78,7 @@ def expand(text: Any, context: Fields) -> Any:
 
 
 def tag_context() -> Fields:
-    """What GitHub knows after the push of a new tag, and the outputs of the jobs that have run."""
+    """Returns GitHub's context after the push of a new tag, with the outputs of finished jobs."""
     version = re.findall(r"spiraltorch VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[0]
     event = {"before": "0" * 40, "pull_request": {"base": {"sha": ""}}}
     outputs = {
@@ -96,12 +97,14 @@ def matrix_entries(job: Fields, context: Fields) -> list[Fields]:
 
 
 def changed_jobs(jobs: Fields, earlier: Fields) -> list[str]:
-    """Those that differ from the earlier ones, and those whose outputs or artifacts they need."""
+    """Returns the jobs that differ from `earlier`, and those whose outputs or artifacts they
+    need."""
     wanted = {name for name in jobs if jobs[name] != earlier.get(name)}
-    for name in reversed(jobs):  # a job stands below those that it needs
+    for name in reversed(jobs):  # a job is listed after the jobs that it needs
         if name in wanted:
             needs = jobs[name].get("needs", [])
-            wanted |= ({needs} if isinstance(needs, str) else set(needs)) - {"test"}  # it has none
+            # The job `test` has no outputs or artifacts.
+            wanted |= ({needs} if isinstance(needs, str) else set(needs)) - {"test"}
     return [name for name in jobs if name in wanted]
 
 
@@ -117,7 +120,8 @@ def system_of(job: Fields, context: Fields) -> str:
 
 
 def is_github_only(step: Fields) -> bool:
-    """An action without a stand-in, or a step that would publish or change the kernel."""
+    """Returns whether the step is an action with no local substitute, or would publish something or
+    change the kernel."""
     if "uses" in step:
         return step["uses"].split("@")[0] not in STAND_INS
     return "github.token" in str(step.get("env")) or "/proc/sys/" in step["run"]
@@ -128,13 +132,15 @@ def title_of(step: Fields) -> str:
 
 
 def in_root(folder: Path, debian: str, *command: str) -> list[str]:
-    """The command for `in_root` of tools/setup.sh, which shows the working folder in the root."""
+    """Returns a command for `in_root` of tools/setup.sh, which makes the working folder visible in
+    the root file system."""
     script = '. "$0" && in_root "$@"'
     return ["bash", "-c", script, str(ROOT / "tools" / "setup.sh"), str(folder), debian, *command]
 
 
 def image_of(system: str) -> Path:
-    """A root that is made once and only copied. Like the real images, it has no package lists."""
+    """Returns a root file system that is built once and then copied. Like the real images, it has
+    no package lists."""
     folder = OUT / "images" / system.replace(":", "-")
     debian = RELEASES[system]
     if (folder / "ready").exists():
@@ -193,7 +199,7 @@ class Job:
             result = self.run_step(step)
             yield result, title_of(step)
             if result == FAILED:
-                return  # the root stays, to look at
+                return  # keep the root for inspection
 
         outputs = self.fields.get("outputs", {})
         values = {name: expand(value, self.context) for name, value in outputs.items()}
@@ -215,7 +221,7 @@ class Job:
         return PASSED
 
     def command_of(self, step: Fields) -> list[str]:
-        """The step with GitHub's user, environment and shell."""
+        """Returns the command that runs the step with GitHub's user, environment and shell."""
         is_container = "container" in self.fields
         given = self.fields.get("env", {}) | step.get("env", {})
         environment = {
@@ -276,7 +282,7 @@ def give_to_runner(folder: Path) -> None:
 
 
 def check_out(job: Job, inputs: Fields) -> None:
-    """Like the action, it leaves no `safe.directory` behind."""
+    """Emulates the checkout action, which leaves no `safe.directory` setting behind."""
     depth = [] if inputs.get("fetch-depth") == "0" else ["--depth", "1"]
     commands = [
         ["init", "-q", "-b", "main"],
@@ -297,7 +303,7 @@ def set_up_micromamba(job: Job, inputs: Fields) -> None:
 
 
 def set_up_python(job: Job, inputs: Fields) -> None:
-    """conda-forge's Python, at the path that it will have within the root."""
+    """Installs conda-forge's Python for the path that it will have within the root."""
     prefix, version = job.folder / "python", inputs["python-version"]
     create = ["micromamba", "create", "-y", "-q", "--always-copy", "-p", str(prefix)]
     subprocess.run([*create, "-c", "conda-forge", f"python={version}", "pip"], check=True)

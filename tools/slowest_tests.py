@@ -16,7 +16,7 @@ BUILD = pathlib.Path(__file__).resolve().parents[1] / "build" / "dev"
 
 
 def sources_of(target: str) -> str:
-    """A unity build's object stands for the sources that its unit includes."""
+    """Names the sources of a target. For a unity build's object, these are the included sources."""
     unit = BUILD / target.removesuffix(".o")
     if not unit.exists():
         return re.sub(r"CMakeFiles/[^/]+/", "", target.removesuffix(".o"))
@@ -35,7 +35,7 @@ def compile_times() -> dict[str, float]:
 
 
 def run_times() -> dict[str, float]:
-    """The cases of a parametrised test count together."""
+    """Returns each test's run time, summed over the cases of a parametrised test."""
     seconds: dict[str, float] = collections.defaultdict(float)
     for report in ("ctest.xml", "pytest.xml"):
         for case in ElementTree.parse(BUILD / report).iter("testcase"):

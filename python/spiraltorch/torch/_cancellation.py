@@ -1,4 +1,4 @@
-"""Forms of chords and centroids that do not cancel, at curvature −1.
+"""Formulas for chords and centroids at curvature −1 that avoid cancellation.
 
 An exported graph may run in less precision than it was written in: converters make float32 into
 float16, and some runtimes compute float64 as float32.
@@ -21,12 +21,14 @@ _FLOAT64_GRIDS = (2.0**24,)
 _FLOAT32_GRIDS = (2.0**11, 2.0**19, 2.0**27)
 _LEAST_SQUARED_CHORD = 1e-21  # above the rounding errors that remain in float64
 
-# Of the largest weight. In float16, the sum of the weights then stays finite for 16 million points.
+# The largest weight is scaled to this value, so that in float16 the sum of the weights stays finite
+# for 16 million points.
 _WEIGHT_UNIT = 2.0**-8
 
 
 def _factors(x: Tensor, grids: tuple[float, ...]) -> list[tuple[Tensor, Tensor]]:
-    """Pairs (left, right), so that ⟨x, y⟩ is the sum of ⟨left of x, right of y⟩ over the pairs.
+    """Returns pairs (left, right) such that ⟨x, y⟩ is the sum over the pairs of ⟨left(x),
+    right(y)⟩.
 
     x is cut into slices on ever finer grids. Each pair but the last collects the products of slices
     that lie on one grid, and is exact. The last has the small rest (Ozaki et al. 2012).
@@ -41,7 +43,7 @@ def _factors(x: Tensor, grids: tuple[float, ...]) -> list[tuple[Tensor, Tensor]]
 
 
 def distances_in_ball(p: Tensor, of_p: Tensor, q: Tensor, of_q: Tensor) -> Tensor:
-    """The distances of all rows of p from all rows of q, which have the gaps 1 − ‖·‖².
+    """Returns the distances between all rows of p and q. `of_p` and `of_q` are 1 − ‖row‖².
 
     ONNX lacks `cdist`, and differences would take memory for each pair and coordinate. Two more
     columns add the squared norms inside the matrix products.
@@ -62,14 +64,15 @@ def distances_in_ball(p: Tensor, of_p: Tensor, q: Tensor, of_q: Tensor) -> Tenso
 
 
 def axis_of(space: Tensor) -> Tensor:
-    """The direction of spatial coordinates as a constant, or 0 near the origin."""
+    """Returns the detached unit vector of the spatial coordinates, or 0 near the origin."""
     space = space.detach()
     length = norm(space)
     return torch.where(length > 1, space / length.clamp_min(1), 0.0)
 
 
 def time_and_lag(along: Tensor, across: Tensor) -> tuple[Tensor, Tensor]:
-    """The times t of points with these parts along and across an axis, and t − `along`."""
+    """Returns the time coordinate t and t − `along`, given a point's components along and across an
+    axis."""
     least_time = norm(functional.pad(across, (0, 1), value=1.0))
     time = norm(torch.cat(torch.broadcast_tensors(along, least_time), -1))
     small_lag = least_time * (least_time / (time + along.abs()))
@@ -77,9 +80,9 @@ def time_and_lag(along: Tensor, across: Tensor) -> tuple[Tensor, Tensor]:
 
 
 def centroid(space: Tensor, weights: Tensor | None, axis: int = -1) -> Tensor:
-    """The spatial coordinates (…, n) of centroids, from those of sets (…, points, n), or with
-    `axis=1` of sets (batch, n, points). Weights (…, points) are not negative, and without any
-    weight the centroid is the origin.
+    """Returns the spatial coordinates (…, n) of the centroids of sets (…, points, n), or of sets
+    (batch, n, points) if `axis=1`. The weights (…, points) are non-negative. If all are 0, the
+    centroid is the origin.
 
     With the mean time T and the mean k of space/time, weighted by the times, the squared Minkowski
     norm of the mean point is T times the mean of (1 + ‖space − time·k‖²)/time. Means are matrix

@@ -32,8 +32,8 @@ _ARGUMENTS = "str name, float? rim, float curvature, Tensor[] operands"
 def geometry(
     name: str, rim: float | None, curvature: float, operands: list[torch.Tensor]
 ) -> torch.Tensor:
-    """An operation of the ball with this rim, or without one of the hyperboloid."""
-    if operands[0].ndim == 3:  # a batch of `dist_matrix`, whose size the graph leaves open
+    """Applies an operation of the ball with this rim, or of the hyperboloid if `rim` is None."""
+    if operands[0].ndim == 3:  # a batch for `dist_matrix`; the batch size is dynamic
         batch = zip(*operands, strict=True)
         return torch.stack([evaluate(*_call(name, rim, curvature, own)) for own in batch])
     return evaluate(*_call(name, rim, curvature, operands))
@@ -52,7 +52,7 @@ def _geometry_backward(
     wanted: list[bool],
     arriving: torch.Tensor,
 ) -> list[torch.Tensor]:
-    """The wanted gradients by the operands."""
+    """Returns the requested gradients with respect to the operands."""
 
     def of_matrices(own_arriving: torch.Tensor, *own: torch.Tensor) -> list[torch.Tensor]:
         operation, given = _call(name, rim, curvature, own)

@@ -1,7 +1,7 @@
-"""Buffers that stand for constants, which `DistributedDataParallel` need not broadcast.
+"""Excludes buffers that hold constants from the broadcasts of `DistributedDataParallel`.
 
-It would broadcast them in every forward pass. A model without other buffers would then hang when
-one process evaluates it alone.
+Otherwise they would be broadcast in every forward pass, and a model without other buffers would
+hang when one process evaluates it alone.
 """
 
 # mypy: disable-error-code="import-not-found, misc"
@@ -16,7 +16,7 @@ from ._manifolds import Manifold
 
 
 def _exclude_constants(parent: torch.nn.Module, name: str, child: torch.nn.Module | None) -> None:
-    """A manifold's fixed curvature is such a buffer."""
+    """Adds the fixed curvatures of manifolds to the buffers that the wrapper ignores."""
     if child is not None and isinstance(parent, torch.nn.parallel.DistributedDataParallel):
         ignored: set[str] = getattr(parent, "parameters_to_ignore", set())
         for path, module in child.named_modules(remove_duplicate=False):

@@ -20,11 +20,12 @@ FIXED_CURVATURE = "fixed_curvature"  # the name of a manifold's buffer, and its 
 
 
 class CurvatureParameter(torch.nn.Parameter):
-    """A parameter that is read from the GPU once for each change, unless it is trained."""
+    """A parameter whose value is cached until it changes, to avoid reads from the GPU. A trained
+    parameter is not cached."""
 
     @property
     def data(self) -> Any:
-        # Unlike `data`, `detach` shares the count of changes.
+        # Unlike `data`, `detach` shares the version counter.
         return self.detach() if self.is_cuda and not self.requires_grad else super().data
 
     @data.setter
@@ -34,7 +35,7 @@ class CurvatureParameter(torch.nn.Parameter):
 
 
 def filled(like: torch.Tensor, value: float) -> torch.Tensor:
-    """A tensor whose value `constant` knows."""
+    """Returns a tensor filled with `value`, which `constant` can read without waiting for a GPU."""
     out = torch.full_like(like, value)
     if out.is_cuda and not out.is_inference():
         out.__dict__["_cached"] = (out._version, out.data_ptr()), value
@@ -42,7 +43,8 @@ def filled(like: torch.Tensor, value: float) -> torch.Tensor:
 
 
 def constant(x: float | torch.Tensor) -> float | None:
-    """The value, unless PyTorch must follow the tensor or the host would wait for it."""
+    """Returns x as a number, or None if PyTorch must track it or reading it would wait for a
+    GPU."""
     if not isinstance(x, torch.Tensor):
         return x
     if not is_eager() or forward_ad._current_level >= 0 or x.is_meta:
@@ -50,7 +52,7 @@ def constant(x: float | torch.Tensor) -> float | None:
     if not x.is_cuda:
         return None if x.requires_grad and torch.is_grad_enabled() else float(x.item())
     if x.requires_grad or x.is_inference():
-        x.__dict__.pop("_cached", None)  # fused optimisers do not count their changes
+        x.__dict__.pop("_cached", None)  # fused optimisers do not increment the version counter
         return None
     stamp, (cached_at, value) = (x._version, x.data_ptr()), x.__dict__.get("_cached", (None, None))
     if cached_at != stamp and isinstance(x, CurvatureParameter):
@@ -59,7 +61,7 @@ def constant(x: float | torch.Tensor) -> float | None:
 
 
 def unrounded(stored: torch.Tensor, known: float) -> float:
-    """The value of a stored curvature, or `known` if it is only a rounding of that."""
+    """Returns the stored curvature, or `known` if the stored value is just `known` rounded."""
     value = float(stored)
     is_float = isinstance(stored, torch.Tensor) and stored.is_floating_point()
     dtype = stored.dtype if is_float else torch.float64
@@ -77,8 +79,8 @@ def _at_export(buffer: torch.Tensor, like: torch.Tensor) -> torch.Tensor:
 
 
 def unrounded_tensor(stored: torch.Tensor, known: float, own: torch.Tensor | None) -> torch.Tensor:
-    """The same for a tensor that cannot be read, such as a stack of them under `vmap`. An exported
-    copy of `own`, the manifold's buffer, also stands for `known`, whatever was written into it."""
+    """Like `unrounded`, for a tensor whose value cannot be read, such as a batch under `vmap`. In
+    an export, the value of `own` (the manifold's buffer) also maps to `known`, whatever it is."""
     is_known = stored == torch.full_like(stored, known)
     if own is not None and own.device == stored.device and is_exporting():
         is_known = is_known | (stored == _at_export(own, stored))
@@ -92,7 +94,8 @@ def rescaled(
     curvature: float | torch.Tensor,
     operands: Sequence[torch.Tensor],
 ) -> torch.Tensor:
-    """An operation at any curvature from the one at −1, by a change of the unit of length."""
+    """Computes an operation at any curvature by rescaling lengths and calling it at curvature
+    −1."""
     if isinstance(curvature, torch.Tensor):
         curvature = curvature.reshape(()).to(operands[0].dtype)
     elif curvature == -1.0:

@@ -1,4 +1,4 @@
-"""The gradient by the curvature, from the gradients by the operands.
+"""The gradient with respect to the curvature, derived from the operands' gradients.
 
 A change of the curvature is a change of the unit of length. So by Euler's theorem on homogeneous
 functions the gradient is a sum of inner products of each length with its own gradient.
@@ -26,7 +26,8 @@ def curvature_gradient(
     tensors: Sequence[torch.Tensor],
     gradients: Sequence[torch.Tensor | None],
 ) -> float:
-    """`tensors` are the operands and then the result, on the CPU. Each length has its gradient."""
+    """Returns the gradient with respect to the curvature. `tensors` holds the operands and then the
+    result, on the CPU. `gradients` must have an entry for each tensor that is a length."""
     operation = _bridge.OPERATIONS[name]
     terms = zip((*operation.operands, -operation.result), gradients, tensors, strict=True)
     total = sum(

@@ -1,8 +1,8 @@
 """Norms that have second derivatives at 0 and do not overflow, and hyperbolic functions.
 
-An export composes those of exp, log and tanh. ONNX Runtime has no others in float64, and in float32
-it takes many times as long for them. `torch.compile` gets the same sinh and cosh, because Inductor
-would compute PyTorch's again for each element that reads their result.
+An export builds the hyperbolic functions from exp, log and tanh, because ONNX Runtime lacks the
+others in float64 and is many times slower with them in float32. `torch.compile` gets the same sinh
+and cosh, because Inductor would recompute PyTorch's for each element that reads their result.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
@@ -19,8 +19,8 @@ from torch.compiler import is_compiling
 
 from ._modes import is_eager, is_exporting, is_transforming, without_autocast
 
-# An export squares coordinates in this unit. A squared time then is a normal number in float16 from
-# the origin to radius 9.7.
+# Exported graphs multiply coordinates by this factor before squaring them. A squared time
+# coordinate is then a normal float16 number from the origin to radius 9.7.
 SQUARE_UNIT = 2.0**-5
 
 
@@ -30,18 +30,18 @@ def dot(x: Tensor, y: Tensor) -> Tensor:
 
 
 def at_most(x: Tensor, bound: float) -> Tensor:
-    """`clamp_max` with the slope 1 at the bound, where that of a clamp depends on the version of
-    PyTorch. It is for bounds that ordinary inputs reach, such as the norm 1."""
+    """Like `clamp_max`, but with derivative 1 at the bound, where the derivative of `clamp_max`
+    depends on the PyTorch version. Use it for bounds that ordinary inputs reach, such as norm 1."""
     return x.masked_fill(x > bound, bound)
 
 
 def at_least(x: Tensor, bound: float) -> Tensor:
-    """The same for `clamp_min`."""
+    """Like `clamp_min`, but with derivative 1 at the bound."""
     return x.masked_fill(x < bound, bound)
 
 
 def norm_of_square(square: Tensor) -> Tensor:
-    """The root, whose derivatives at 0 are 0 and not NaN."""
+    """Returns the square root, with derivatives at 0 that are 0 instead of NaN."""
     is_zero = square == 0
     return square.masked_fill(is_zero, 1).sqrt().masked_fill(is_zero, 0)
 
@@ -97,14 +97,14 @@ def hypot(x: Tensor, y: float | Tensor) -> Tensor:
 
 
 def least_square(x: Tensor) -> float:
-    """In the type of x, sinh(n)/n and its like round to 1 where n² is less. That of float32 is also
-    the least positive float16, so a converted graph keeps it."""
+    """Returns the n² below which ratios such as sinh(n)/n round to 1 in the dtype of x. The value
+    for float32 is the smallest positive float16, so it survives conversion to float16."""
     return float(torch.finfo(x.dtype).eps / 2)
 
 
 def divisor(square: Tensor) -> Tensor:
-    """The norm n for sinh(n)/n and its like, from n². Near 0 it is a constant. The product of such
-    a ratio and the vector is then right to the second derivative, but the ratio alone is not."""
+    """Returns n from n², clamped away from 0, for ratios such as sinh(n)/n. Near 0, the product of
+    the ratio and the vector has correct second derivatives, but the ratio alone does not."""
     return square.clamp_min(least_square(square)).sqrt()
 
 
@@ -117,13 +117,14 @@ def sinh(x: Tensor) -> Tensor:
 
 
 def asinh_of(sine: Tensor, cosine: Tensor, unit: Tensor | None = None) -> Tensor:
-    """For an export: r ≥ 0 from its sinh and cosh, which may both be multiplied by `unit`."""
+    """Returns r ≥ 0 from sinh r and cosh r, for exports. Both may be scaled by `unit`."""
     growth = sine + cosine
     return _refined((growth if unit is None else growth / unit).log(), sine / cosine)
 
 
 def _refined(rough: Tensor, tanh: Tensor) -> Tensor:
-    """The logarithm of a number near 1 has lost digits, which the exact tanh restores."""
+    """Corrects `rough` with its exact tanh, because the logarithm of a number near 1 loses
+    digits."""
     return rough + (tanh - rough.tanh())
 
 
@@ -131,7 +132,7 @@ def asinh(x: Tensor) -> Tensor:
     if not is_exporting():
         return x.asinh()
     size = x.abs()
-    inverse = (size + 1).reciprocal()  # in this unit no square overflows
+    inverse = (size + 1).reciprocal()  # this scale keeps the squares from overflowing
     scaled = x * inverse
     cosine = (scaled * scaled + inverse * inverse).sqrt() / inverse
     return _refined((size + cosine).log() * x.sign(), x / cosine)

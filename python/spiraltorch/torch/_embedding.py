@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from .._core import HierarchyEmbedding
     from ._manifolds import Manifold
 
-_WIDEST_RIM = 0.999999  # where float32 ends: no point moves
+_WIDEST_RIM = 0.999999  # the limit of float32, so no point is clipped
 
 
 class HyperbolicEmbedding(torch.nn.Embedding):
@@ -45,7 +45,7 @@ class HyperbolicEmbedding(torch.nn.Embedding):
         return points
 
     def rows(self, names: Iterable[str]) -> torch.Tensor:
-        """The rows of some names, as this layer takes them."""
+        """Returns the row indices of `names`, for use as the input of this layer."""
         if isinstance(names, str):
             names = [names]
         return torch.tensor([self._row(name) for name in names], dtype=torch.int64)
@@ -77,7 +77,8 @@ class HyperbolicEmbedding(torch.nn.Embedding):
 
 
 def embedding_module(embedding: HierarchyEmbedding, *, freeze: bool = False) -> HyperbolicEmbedding:
-    """A layer with the points of an embedding, a copy; with `freeze` they are not trained."""
+    """Returns a layer with a copy of the points of `embedding`. With `freeze` they are not
+    trained."""
     check_flags(embedding_module, freeze=freeze)
     points = torch.from_dlpack(embedding.vectors).clone()
     out: HyperbolicEmbedding = HyperbolicEmbedding(*points.shape, _weight=points, _freeze=freeze)

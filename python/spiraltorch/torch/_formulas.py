@@ -34,25 +34,28 @@ from ._recomputation import with_second_derivative
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-_FARTHEST = math.sinh(40.0)  # the spatial norm at which the core's hyperboloid ends
-_LONGEST_STEP = 100.0  # beyond the hyperboloid's end from any point, yet finite
+_FARTHEST = math.sinh(40.0)  # the largest spatial norm on the core's hyperboloid
+_LONGEST_STEP = 100.0  # finite, but reaches that largest norm from any point
 _DEFAULT_RIM = PoincareBall().rim()
-LEAST_NORM = 1e-15  # of a vector with a direction; below it tanh(n)/n and its like are 1
-_SERIES_LIMIT = 1e-8  # of n²: here the series of sinh(n)/n and its ratio have equal accuracy
+LEAST_NORM = 1e-15  # below this norm a vector has no direction, and tanh(n)/n etc. are 1
+_SERIES_LIMIT = 1e-8  # the n² at which the series and the quotient sinh(n)/n are equally accurate
 
 
 def is_readable(x: Tensor) -> bool:
-    """Whether a branch may depend on the values, without waiting for a GPU or being recorded."""
+    """Returns whether code may branch on x: x is readable without a GPU wait or a recorded
+    graph."""
     return not (x.is_cuda or x.is_meta) and is_eager()
 
 
 def _is_away_from_0(square: Tensor) -> bool:
-    """Whether the shorter formulas, which are not smooth at 0, are known to serve all rows."""
+    """Returns whether all rows are known to suit the shorter formulas, which are not smooth at
+    0."""
     return is_readable(square) and bool((square > _SERIES_LIMIT).all())
 
 
 def _clipped(x: Tensor, most: float) -> Tensor:
-    """A norm that only rounding has put beyond `most` stays, and so does its radial gradient."""
+    """Clips the norms to `most`. A row that exceeds it only by rounding is left unchanged, and
+    keeps its radial gradient."""
     limit = most * (1 + 1e-13)
     if is_readable(x) and (torch.linalg.vector_norm(x.detach(), dim=-1) <= limit).all():
         return x
@@ -88,7 +91,7 @@ def _gyration(a: Tensor, b: Tensor, v: Tensor) -> Tensor:
 
 
 class _Space:
-    """What follows from coordinates in the ball and their gaps 1 − ‖x‖²."""
+    """Operations that need only the coordinates in the ball and 1 − ‖x‖²."""
 
     def _in_ball(self, x: Tensor) -> tuple[Tensor, Tensor]:
         raise NotImplementedError
@@ -100,7 +103,7 @@ class _Space:
         raise NotImplementedError
 
     def _squared_sine(self, x: Tensor, y: Tensor) -> Tensor:
-        """sinh² of half the distance, which is smooth also where that is 0."""
+        """Returns sinh²(d/2) for the distance d. Unlike d, it is smooth at d = 0."""
         (p, of_p), (q, of_q) = self._in_ball(x), self._in_ball(y)
         chord = p - q
         return dot(chord, chord) / (of_p * of_q)
@@ -186,7 +189,7 @@ class Ball(_Space):
                 "[gyromidpoint] weights must be finite, not negative and not all 0"
             )
         factor = self.conformal_factor(x)
-        if is_exporting():  # the gap at twice the distance would cancel in float32
+        if is_exporting():  # 1 − ‖twice‖² below would suffer cancellation in float32
             space = centroid(factor * self.project(x), weights.squeeze(-1))
             return self.project(space / (1 + hypot(space, 1.0)))[None]
         twice = (weights * factor * self.project(x)).sum(0) / (weights * (factor - 1)).sum(0)
@@ -209,7 +212,8 @@ def _tangent(x: Tensor, space: Tensor) -> Tensor:
 
 
 def _split(axis: Tensor, x: Tensor) -> tuple[Tensor, Tensor]:
-    """x₀ + ⟨x, axis⟩ of a point or tangent vector, and its part across the axis."""
+    """Returns x₀ + ⟨x, axis⟩ and the spatial component of x orthogonal to the axis. x is a point or
+    a tangent vector."""
     along = dot(x[..., 1:], axis)
     return x[..., :1] + along, x[..., 1:] - along * axis
 
@@ -283,7 +287,8 @@ class Hyperboloid(_Space):
         return _tangent(x, asinh(sine) / (sine * (1 + square).sqrt()) * toward)
 
     def parallel_transport(self, x: Tensor, y: Tensor, v: Tensor) -> Tensor:
-        """In the half-space: two reflections, of the vertical and along y − (x mirrored)."""
+        """Transports v in the half-space model by two reflections: one of the vertical axis, and
+        one along y − (mirror image of x)."""
         x, y = self.project(x), self.project(y)
         axis = axis_of(x[..., 1:])
         (s, p), (t, q) = _split(axis, x), _in_half_space(axis, y)
@@ -297,7 +302,7 @@ class Hyperboloid(_Space):
         return _tangent(y, across + along * axis)
 
     def geodesic(self, x: Tensor, y: Tensor, t: Tensor) -> Tensor:
-        """A combination of both ends: a tangent vector at x would cancel against x."""
+        """Combines x and y linearly, because a tangent vector at x would cancel against x."""
         square, shares = self.squared_dist(x, y), (1 - t, t)
         if _is_away_from_0(square):
             d = square.sqrt()
@@ -328,7 +333,7 @@ class Hyperboloid(_Space):
 def by_formula(
     name: str, rim: float | None, curvature: float | Tensor, operands: Sequence[Tensor]
 ) -> Tensor:
-    """In float64, an operation of the ball with this rim, or without one of the hyperboloid."""
+    """Computes an operation in float64: in the ball, or on the hyperboloid if `rim` is None."""
     if not isinstance(curvature, Tensor) and not curvature < 0:
         PoincareBall(curvature)  # raises the core's error
     formula = getattr(Hyperboloid() if rim is None else Ball(rim), name)

@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
 
 def _let_strict_calls_omit_fixed_curvatures(accessor_class: Any) -> None:
-    """`functional_call(strict=True)` wants exactly a module's parameters and buffers. Programs pass
-    them with a fixed curvature, or without one as before it was a buffer."""
+    """Lets `functional_call(strict=True)`, which requires exactly a module's parameters and
+    buffers, accept a missing fixed curvature. Programs written before that was a buffer omit it."""
     check_keys = accessor_class.check_keys
 
     @functools.wraps(check_keys)
@@ -62,7 +62,7 @@ def _let_calls_restore_shared_modules(accessor_class: Any) -> None:
 
 
 def _let_averages_follow_fixed_curvatures() -> None:
-    """`update_parameters` writes into the buffer of a fixed curvature, which does not set it."""
+    """Makes `update_parameters` set fixed curvatures, which writing to their buffers does not."""
     update = AveragedModel.update_parameters
 
     def manifolds(model: Any) -> list[Any]:

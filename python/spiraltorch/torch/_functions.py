@@ -42,7 +42,8 @@ def is_compiling() -> bool:
 
 
 def _refuse_tangents(name: str, what: str, *tensors: Any) -> None:
-    """Forward mode needs no `requires_grad`, and the core sees values alone."""
+    """Raises an error for forward-mode dual tensors, whose tangents the core would ignore. They
+    need not have `requires_grad` set."""
     for x in tensors:
         if isinstance(x, torch.Tensor) and forward_ad.unpack_dual(x).tangent is not None:
             raise Unsupported(
@@ -85,7 +86,8 @@ def gradients(
     arriving: torch.Tensor,
     result: torch.Tensor | None = None,
 ) -> list[torch.Tensor | None]:
-    """By the operands, not summed over broadcast axes; None where not wanted."""
+    """Returns the gradients with respect to the operands, or None for those not wanted. They are
+    not summed over broadcast axes."""
     name, rim, curvature, layout = operation
     if layout is None or (name == "dist_matrix" and rim is None and arriving.is_cuda):
         space = _bridge.space_of(rim, curvature)
@@ -111,7 +113,8 @@ def _with_curvature_gradient(
     arriving: torch.Tensor,
     result: torch.Tensor | None,
 ) -> list[Any]:
-    """The gradient by the curvature, then the wanted others. `result` saves a forward pass."""
+    """Returns the gradient with respect to the curvature, then those of the wanted operands.
+    Passing `result` saves a forward pass."""
     name, rim, curvature, layout = operation
     if name in _RADIAL and rim and layout and not wanted[0] and operands[0].shape[-1] > 1:
         norms, along = radial_parts(operands[0], arriving, name != "expmap0")
@@ -133,7 +136,8 @@ def _with_curvature_gradient(
 def _recomputed(
     operation: Call, dtype: torch.dtype, curvature: Any, *operands: torch.Tensor
 ) -> torch.Tensor:
-    """The formula at the curvature of the forward pass, which a step may have changed since."""
+    """Evaluates the formula at the forward pass's curvature, which an optimiser step may have
+    changed since."""
     name, rim, value, _ = operation
     if isinstance(curvature, torch.Tensor):
         curvature = curvature - curvature.detach() + value
@@ -143,12 +147,12 @@ def _recomputed(
 class _Apply(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, operation: Call, curvature: Any, *operands: torch.Tensor) -> torch.Tensor:
-        ctx.call = operation, curvature  # not saved: `operation` has its value, should it change
+        ctx.call = operation, curvature  # not a saved tensor: `operation` keeps the old value
         given = laid_out(operation, operands)
         is_copied = any(map(operator.is_not, given, operands))
         ctx.save_for_backward(*operands, *(given if is_copied else ()))
         result = evaluate(operation, given)
-        # Not saved either, so that the caller may change it in place; then it is computed again.
+        # Not a saved tensor, so the caller may change the result in place. It is then recomputed.
         is_kept = ctx.needs_input_grad[1] or _is_faster_with_result(operation[0], given[0])
         ctx.result = (result.detach(), result._version) if is_kept else None
         return result
@@ -176,7 +180,8 @@ class _Apply(torch.autograd.Function):
         return None, torch.full_like(curvature, slope), *found
 
 
-# Without the wrapper for `torch.func`, which never gets here. It costs as much as a small kernel.
+# Skips the `torch.func` wrapper of `apply`, which is never needed here and costs as much as a small
+# kernel.
 _record = super(torch.autograd.Function, _Apply).apply  # type: ignore[attr-defined,unused-ignore]
 
 

@@ -28,7 +28,7 @@ def real_device() -> torch.device:
 
 
 class Loadable(torch.nn.Module):
-    """A module that initialises the tensors which the file of `from_pretrained` lacks."""
+    """A module that initialises the tensors missing from a `from_pretrained` checkpoint."""
 
     _was_meta = False  # until transformers has finished with it
     _is_finished = False
@@ -45,7 +45,7 @@ class Loadable(torch.nn.Module):
             self._was_meta = False
 
     def _reset_unwritten(self) -> None:
-        """Calls `reset_parameters` on a copy that shares only the tensors which nobody wrote."""
+        """Initialises only the tensors not yet written, by `reset_parameters` on a shallow copy."""
 
         def is_unwritten(x: Tensor | None) -> bool:
             return x is not None and not (x.is_meta or is_stored(x) or version_of(x))
@@ -65,5 +65,5 @@ class Loadable(torch.nn.Module):
 
 
 def version_of(x: Tensor) -> int:
-    """How often x was changed in place, as far as PyTorch counts."""
+    """Returns the version counter of x, which counts in-place changes; 0 for inference tensors."""
     return 0 if x.is_inference() else x._version

@@ -45,14 +45,14 @@ class Manifold(StoredCurvature):
         self._keep_curvature(curvature, value, learnable)
 
     def _step_rim(self) -> Rim:
-        """Where an optimiser's step is clipped."""
+        """Returns the rim to which an optimiser's step is clipped."""
         return self._rim
 
     def _rows(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
         return operate(name, self._rim, self._curvature(), *operands)
 
     def _numbers(self, name: str, keepdim: bool, *operands: torch.Tensor) -> torch.Tensor:
-        """An operation that gives a number for each row."""
+        """Applies an operation that returns one number per row."""
         result = self._rows(name, *operands)
         return result if keepdim else result.squeeze(-1)
 
@@ -102,11 +102,11 @@ class Manifold(StoredCurvature):
         return self._rows("parallel_transport", x, y, v)
 
     def egrad2rgrad(self, x: torch.Tensor, g: torch.Tensor) -> torch.Tensor:
-        """The Riemannian gradient at x, from the gradient g by its coordinates."""
+        """Converts the Euclidean gradient g at x to the Riemannian gradient."""
         return self._rows("egrad2rgrad", x, g)
 
     def geodesic(self, x: torch.Tensor, y: torch.Tensor, t: float | torch.Tensor) -> torch.Tensor:
-        """The point at t of the geodesic from x (0) to y (1)."""
+        """The point on the geodesic from x (at t = 0) to y (at t = 1)."""
         try:
             return self._rows("geodesic", x, y, column("geodesic", t, x))
         except (TypeError, _core.InvalidArgument) as error:  # geoopt has t first
@@ -114,7 +114,7 @@ class Manifold(StoredCurvature):
             raise
 
     def conformal_factor(self, x: torch.Tensor, *, keepdim: bool = False) -> torch.Tensor:
-        """The length of a vector at x, divided by that of its coordinates in the ball.
+        """The ratio of a tangent vector's length at x to its Euclidean length in the ball.
 
         `keepdim` keeps the last axis.
         """
@@ -144,13 +144,13 @@ class Manifold(StoredCurvature):
             weights = x.new_ones(x.shape[0])
         return self._rows("gyromidpoint", x, checked("gyromidpoint", weights).reshape(-1, 1))[0]
 
-    # What optimisers ask, by geoopt's names.
+    # The methods that optimisers call, under geoopt's names
 
     def assert_check_point(self, x: torch.Tensor) -> None:
         """Accepts every finite x, because points outside are projected to the boundary."""
 
     def projx(self, x: torch.Tensor) -> torch.Tensor:
-        """The name of geoopt for `project(x)`."""
+        """geoopt's name for `project(x)`."""
         return self.project(x)
 
     def inner(
@@ -180,7 +180,7 @@ class Manifold(StoredCurvature):
         return length if keepdim else length.squeeze(-1)
 
     def transp(self, x: torch.Tensor, y: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
-        """The name of geoopt for `parallel_transport(x, y, v)`."""
+        """geoopt's name for `parallel_transport(x, y, v)`."""
         return self.parallel_transport(x, y, v)
 
     def retr(self, x: torch.Tensor, u: torch.Tensor) -> torch.Tensor:
@@ -190,14 +190,14 @@ class Manifold(StoredCurvature):
     def expmap_transp(
         self, x: torch.Tensor, u: torch.Tensor, v: torch.Tensor
     ) -> tuple[torch.Tensor, torch.Tensor]:
-        """The point that u leads to from x, and v carried there."""
+        """Returns `expmap(x, u)`, and v transported to that point."""
         y = self.retr(x, u)
         return y, self.parallel_transport(x, y, v)
 
     def retr_transp(
         self, x: torch.Tensor, u: torch.Tensor, v: torch.Tensor
     ) -> tuple[torch.Tensor, torch.Tensor]:
-        """The same as `expmap_transp(x, u, v)`."""
+        """An alias of `expmap_transp(x, u, v)`."""
         return self.expmap_transp(x, u, v)
 
     def extra_repr(self) -> str:
@@ -230,19 +230,19 @@ def _number_of(name: str, curvature: float | torch.Tensor) -> float:
 
 
 def products(u: torch.Tensor, v: torch.Tensor | None) -> torch.Tensor:
-    """u·v, or u², of each coordinate, in at least float32."""
+    """Returns the elementwise product u·v, or u² if v is None, in at least float32."""
     refuse_native("inner", u, v)
     return u.to(torch.promote_types(u.dtype, torch.float32)) * (u if v is None else v)
 
 
 def column(name: str, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
-    """A number for all rows, or one for each, as an operand beside x."""
+    """Converts t, a scalar or one number per row, to a column that broadcasts against x."""
     x = checked(name, x)
     if not isinstance(t, torch.Tensor):
-        if getattr(t, "shape", None) != (1, 1):  # a native tensor of one number counts as that
+        if getattr(t, "shape", None) != (1, 1):  # a 1×1 native tensor counts as a scalar
             refuse_native(name, t)
         return x.new_full((1,), float(t))
-    if t.ndim == 0 and t.is_cpu:  # PyTorch takes it beside tensors of any device
+    if t.ndim == 0 and t.is_cpu:  # PyTorch allows CPU scalars with tensors on any device
         t = t.to(x.device, non_blocking=True)
     return t.unsqueeze(-1) if t.ndim == x.ndim - 1 or t.ndim == 0 else t
 
@@ -300,8 +300,8 @@ class PoincareBall(Manifold):
 class Lorentz(Manifold):
     """The hyperboloid: (…, n + 1) tensors of points, time first.
 
-    Gradients arrive in the columns of space: time follows from them. The Möbius operations and
-    `gyromidpoint` go through the ball, and clip points at radius 12.2/√κ.
+    Only the spatial coordinates get gradients, because the time is computed from them. The Möbius
+    operations and `gyromidpoint` go through the ball, and clip points at radius 12.2/√κ.
     """
 
     name: ClassVar[str] = "Lorentz"
@@ -324,7 +324,7 @@ class Lorentz(Manifold):
     ) -> torch.Tensor:
         """The Minkowski product of u and v, which does not depend on x.
 
-        It cancels for tangent vectors beyond radius 7 in float32; `norm` and
+        In float32 it suffers from cancellation for tangent vectors beyond radius 7; `norm` and
         `component_inner` do not. `keepdim` keeps the last axis.
         """
         check_flags(Lorentz.inner, keepdim=keepdim)
@@ -335,7 +335,7 @@ class Lorentz(Manifold):
     ) -> torch.Tensor:
         """`inner(x, u, v)` of tangent vectors, with the last axis kept.
 
-        They are carried to the origin first, where space and time do not cancel.
+        The vectors are first transported to the origin, which avoids cancellation.
         """
         refuse_native("component_inner", x)
         origin = x.new_zeros(x.shape[-1])
@@ -350,7 +350,7 @@ class Lorentz(Manifold):
 def minkowski(
     u: torch.Tensor, v: torch.Tensor | None, keepdim: bool, dim: int = -1
 ) -> torch.Tensor:
-    """The Minkowski product along an axis that begins with time."""
+    """Returns the Minkowski product along an axis whose first entry is the time coordinate."""
     product = products(u, v)
     time, space = product.split((1, product.shape[dim] - 1), dim)
     result = space.sum(dim, keepdim=True) - time
@@ -360,7 +360,8 @@ def minkowski(
 def tangent_part(
     x: torch.Tensor, u: torch.Tensor, curvature: float | torch.Tensor, dim: int = -1
 ) -> torch.Tensor:
-    """Far from the origin, rounding gives a tangent vector a large ⟨x, u⟩, which counts as 0."""
+    """Returns the part of u that is tangent at x. Far from the origin, rounding alone can make ⟨x,
+    u⟩ large, and such a value is treated as 0."""
     refuse_native("proju", x, u)
     normal = minkowski(x, u, True, dim)
     rounding = products(x.detach(), u.detach()).abs().sum(dim, keepdim=True)

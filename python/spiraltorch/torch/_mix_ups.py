@@ -1,4 +1,4 @@
-"""Errors for a native tensor or manifold in the place of PyTorch's, whose classes share names."""
+"""Errors for passing a native tensor or manifold where PyTorch's same-named class is expected."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def not_a_tensor(name: str, argument: str, x: object) -> TypeError:
 
 
 def refuse_native(name: str, *operands: object) -> None:
-    """For operands that have no other check of their class."""
+    """Raises an error for native operands, where nothing else checks their class."""
     for x in operands:
         if isinstance(x, _core.Tensor):
             raise not_a_tensor(name, "operand", x)

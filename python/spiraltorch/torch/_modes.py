@@ -1,4 +1,5 @@
-"""Says what follows the current call, which decides the kind of operations that may run.
+"""Detects whether the current call is traced, exported, compiled or transformed, which decides the
+operations that may run.
 
 Eager calls use the core's kernels and backward passes that are written by hand. `torch.compile`
 gets custom operations and branches. Export, tracing and `torch.func` can use none of these, and
@@ -20,7 +21,7 @@ from torch.compiler import is_compiling
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-# In older versions, `torch.compile` also answers True to `torch.compiler.is_exporting()`.
+# In older versions, `torch.compiler.is_exporting()` is also True under `torch.compile`.
 _HAS_EXACT_IS_EXPORTING = torch.__version__ >= "2.13"
 _HAS_SUPPORTED_COMPILER = torch.__version__ >= "2.9"
 
@@ -74,7 +75,7 @@ def is_eager() -> bool:
 
 
 def specialized(number: float) -> float:
-    """The number as a constant of a compiled graph, which another value compiles again.
+    """Makes the number a constant of the compiled graph, so that another value recompiles it.
 
     `torch.compile` makes a float symbolic with `dynamic=True`, or once it has seen two values. A
     branch of `torch.cond` cannot capture such a number.

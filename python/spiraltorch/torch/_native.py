@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 def _capsule(x: torch.Tensor) -> Any:
     """A bare DLPack capsule, which avoids the protocol's device and stream queries."""
-    if x.is_neg() or x._is_zerotensor():  # flags in place of values, which a capsule loses
+    if x.is_neg() or x._is_zerotensor():  # lazy negation and zero flags, which a capsule would lose
         x = x.clone()
     return torch.to_dlpack(x.detach() if x.requires_grad else x)
 
@@ -33,8 +33,8 @@ def _allocator(device: torch.device) -> Callable[[int], torch.Tensor]:
 def call(
     function: Callable[[list[Tensor]], Iterable[Any]], matrices: Sequence[torch.Tensor]
 ) -> list[Any]:
-    """The results of `function` on the matrices, as PyTorch's tensors; None stays None. On a GPU
-    indices arrive as the bits of float32."""
+    """Calls `function` on the matrices and returns its results as PyTorch tensors or None. On a
+    GPU, indices are returned as bit patterns in float32 tensors."""
     capsules = [_capsule(x) for x in matrices]
     if not matrices[0].is_cuda:
         return [
@@ -53,7 +53,7 @@ def _dlpack_device(device: torch.device) -> tuple[int, int]:
 
 
 def gpu_of(x: torch.Tensor) -> tuple[int, int, int, Any] | None:
-    """Where the core's `_torch_*` functions run for x; None on the CPU."""
+    """Returns the device, stream and allocator for the core's `_torch_*` calls; None on the CPU."""
     if not x.is_cuda:
         return None
     device = x.device
@@ -62,5 +62,5 @@ def gpu_of(x: torch.Tensor) -> tuple[int, int, int, Any] | None:
 
 
 def dense(x: torch.Tensor) -> torch.Tensor:
-    """x as these functions read it: contiguous, with values in place of flags."""
+    """Returns x as the core reads it: contiguous, with lazy negation and zeros materialised."""
     return (x.clone() if x.is_neg() or x._is_zerotensor() else x).contiguous()

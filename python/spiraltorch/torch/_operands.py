@@ -24,7 +24,7 @@ _NUMBER_OPERAND = {"geodesic": 2, "gyromidpoint": 1, "mobius_scalar": 0}
 
 
 def checked(name: str, x: Any) -> torch.Tensor:
-    """x in float32 or float64; raises a clear error for what the core cannot take."""
+    """Returns x in float32 or float64, or raises an error if the core cannot use it."""
     if not isinstance(x, torch.Tensor):
         raise not_a_tensor(name, "operand", x)
     if x.layout is not torch.strided:
@@ -52,7 +52,7 @@ def can_wait_for(x: torch.Tensor) -> bool:
 
 
 def misfit(name: str, shapes: Sequence[Sequence[int]]) -> InvalidArgument:
-    """The error for operands of these shapes."""
+    """Returns the error for operands whose shapes do not match."""
     found = ", ".join(str(tuple(shape)) for shape in shapes)
     return InvalidArgument(f"[{name}] operands: got shapes {found}, which do not fit")
 
@@ -72,7 +72,7 @@ def check_widths(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> 
 
 
 def leading_axes(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> Sequence[int]:
-    """The broadcast axes of a row-wise operation, whose operands it checks."""
+    """Checks the operands of a row-wise operation, and returns their broadcast leading shape."""
     check_widths(name, has_time, shapes)
     axes = [shape[:-1] for shape in shapes if len(shape) > 1 and name not in OF_MATRICES] or [()]
     if all(other == axes[0] for other in axes):  # `broadcast_shapes` is slow, and imports SymPy
@@ -84,16 +84,16 @@ def leading_axes(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> 
 
 
 class Layout(NamedTuple):
-    """How one launch sees its operands."""
+    """The shapes for one kernel launch."""
 
     result: tuple[int, ...]
     gradients: tuple[tuple[int, ...], ...]  # PyTorch sums them over broadcast axes
-    is_expanded: tuple[bool, ...]  # of each operand; the kernels repeat a single row themselves
+    is_expanded: tuple[bool, ...]  # per operand; the kernels broadcast a single row themselves
 
 
 @functools.lru_cache(maxsize=4096)
 def layout_of(name: str, has_time: bool, *shapes: tuple[int, ...]) -> Layout | None:
-    """None if the operation is composed of several kernels, or has no rows."""
+    """Returns the layout, or None if the operation needs several kernels or has no rows."""
     leading = leading_axes(name, has_time, shapes)
     if any(0 in shape for shape in shapes):
         return None

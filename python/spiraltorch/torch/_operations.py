@@ -30,22 +30,23 @@ from ._pairs import distances_by_product
 if HAS_CUSTOM_OPS:
     from ._compiled import geometry
 
-# Where a ball's points are clipped, or that for float32 and for float64. The hyperboloid has none.
+# The norm to which a ball's points are clipped, or a pair of norms for float32 and float64. It is
+# None for the hyperboloid.
 Rim = float | tuple[float, float] | None
 
 _kernel_calls: dict[tuple[Any, ...], tuple[float | None, Layout]] = {}
 _MOST_KERNEL_CALLS = 4096
-_WIDEST_FOR_KERNEL = 128  # columns; a matrix product wins beyond
+_WIDEST_FOR_KERNEL = 128  # columns; above this, a matrix product is faster
 
 
 def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -> torch.Tensor:
-    """An operation of `_bridge.OPERATIONS`. Numbers for each row keep a last axis."""
-    if isinstance(curvature, torch.Tensor) and curvature.is_meta:  # the model awaits its weights
+    """Applies an operation of `_bridge.OPERATIONS`. Per-row scalar results keep a last axis."""
+    if isinstance(curvature, torch.Tensor) and curvature.is_meta:  # weights not loaded yet
         given = tuple(checked(name, x).to("meta") for x in given)
     if not is_eager():
         return _check_and_operate(name, rim, curvature, given)
 
-    # Operands like those of an earlier call that went straight to a kernel need no checks.
+    # Skip the checks if an earlier call with the same kinds of operands went straight to a kernel.
     try:
         key = name, rim, *[(x.shape, x.dtype, x.device, x.layout, type(x)) for x in given]
     except (AttributeError, RuntimeError):
@@ -63,7 +64,7 @@ def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -
 
 
 def _remember(key: tuple[Any, ...], given: tuple[Any, ...]) -> None:
-    """Notes the rim and the layout of a checked call, if it is one kernel in float32."""
+    """Caches the rim and the layout of a checked call, if it is a single float32 kernel."""
     name, rim = key[:2]
     is_float32 = all(x.dtype is torch.float32 and x.ndim for x in given)
     if name in OF_MATRICES or not is_float32 or given[0].is_meta:
@@ -75,8 +76,9 @@ def _remember(key: tuple[Any, ...], given: tuple[Any, ...]) -> None:
 
 
 def rim_for(rim: Rim, is_double: bool) -> float | None:
-    """Of a rim that depends on the type, that for float32 or for float64."""
-    return rim[int(is_double)] if isinstance(rim, tuple) else rim  # PyTorch 2.9 compiles no bool
+    """Returns the rim for float32 or float64, if it depends on the dtype."""
+    # PyTorch 2.9 cannot compile a bool as an index.
+    return rim[int(is_double)] if isinstance(rim, tuple) else rim
 
 
 def _check_and_operate(
@@ -151,14 +153,15 @@ def dist_matrices(
 
 
 def _prefers_product(rim: Rim, curvature: Any, operands: list[torch.Tensor]) -> bool:
-    """For distances on a GPU. Without gradients, the ball's kernel is one launch and no wait."""
+    """Returns whether a matrix product is better than the kernel for distances on a GPU. Without
+    gradients, the ball's kernel needs one launch and no synchronisation."""
     is_tracked = any(getattr(x, "requires_grad", False) for x in (curvature, *operands))
     is_wide = operands[0].shape[-1] > _WIDEST_FOR_KERNEL
     return rim is None or is_wide or (is_tracked and torch.is_grad_enabled())
 
 
 def _has_float64_kernel(name: str) -> bool:
-    """Of the ball, on the CPU. Forward mode needs the formulas."""
+    """Returns whether the ball has a float64 CPU kernel for this call. Forward mode has none."""
     return name not in ("dist_matrix", "to_lorentz") and forward_ad._current_level < 0
 
 

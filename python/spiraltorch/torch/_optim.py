@@ -38,14 +38,15 @@ def inherits_step(kind: type, *packages: str) -> bool:
 
 @functools.cache
 def steps_by_kernels(kind: type) -> bool:
-    """Whether it is our ball or hyperboloid, or a subclass that overrides nothing of a step."""
+    """Returns whether `kind` is our ball or hyperboloid, or a subclass with the same step
+    methods."""
     return hasattr(kind, "_step_rim") and inherits_step(kind, "spiraltorch")
 
 
 class _Riemannian(torch.optim.Optimizer):
     """Euclidean parameters take the step of the base optimiser."""
 
-    # `fused=True` sets this. Without it a `GradScaler` unscales, and skips steps, by itself.
+    # `fused=True` sets this. Keeping it False makes `GradScaler` unscale and skip steps itself.
     _step_supports_amp_scaling = property(lambda self: False, lambda self, value: None)
 
     def step(self, closure: Any = None) -> Any:
@@ -101,7 +102,8 @@ class _Riemannian(torch.optim.Optimizer):
             )
 
     def load_state_dict(self, state_dict: dict[str, Any]) -> None:
-        """Also takes a state of 0.2.0, where a fixed curvature was never a parameter."""
+        """Loads `state_dict`, also one from 0.2.0, where a fixed curvature was never a
+        parameter."""
         groups = [dict(saved) for saved in state_dict["param_groups"]]
         for saved, group in zip(groups, self.param_groups, strict=False):
             if "stabilize" in group:
@@ -119,7 +121,8 @@ class _Riemannian(torch.optim.Optimizer):
             super().load_state_dict(state_dict | {"param_groups": groups})
 
     def _unround(self, loaded: dict[str, Any]) -> None:
-        """Points in half precision have moments in float32, which PyTorch's loading rounds."""
+        """Restores the float32 moments of half-precision points, which PyTorch rounds on
+        loading."""
         for saved, group in zip(loaded["param_groups"], self.param_groups, strict=True):
             for number, x in zip(saved["params"], group["params"], strict=True):
                 if self._is_curved(x) and x.dtype in (torch.float16, torch.bfloat16):
@@ -146,7 +149,8 @@ class _Riemannian(torch.optim.Optimizer):
 
 
 def _is_on_learnable_ball(parameter: torch.Tensor) -> bool:
-    """The ball may be ours, that of geoopt's interface, or geoopt's own."""
+    """Returns whether the parameter lies on a ball with a learnable curvature. The ball may come
+    from `spiraltorch.torch`, its geoopt interface, or geoopt itself."""
     manifold: Any = getattr(parameter, "manifold", None)
     if not isinstance(manifold, PoincareBall) and getattr(manifold, "name", "") != "Poincare ball":
         return False
@@ -165,7 +169,7 @@ def _check_gradient(gradient: torch.Tensor) -> None:
 
 
 def _check_options(group: Group, manifold: Any, gradient: torch.Tensor) -> None:
-    """Refuses an option in the steps where it would make a difference."""
+    """Raises an error for an unsupported option, but only in steps that the option would affect."""
     is_adam = "capturable" in group
     if is_adam and torch.cuda.is_initialized() and torch.cuda.is_current_stream_capturing():
         raise Unsupported(
@@ -182,7 +186,8 @@ def _check_options(group: Group, manifold: Any, gradient: torch.Tensor) -> None:
 
 
 def _fit_a_kernel(x: Any, state: list[torch.Tensor]) -> bool:
-    """A loaded state may have any shape and device. What does not fit gets PyTorch's errors."""
+    """Returns whether x and its state suit a kernel. A loaded state may have any shape and device;
+    PyTorch's operations then report the mismatch."""
     shapes = x.shape, x.shape, *[(*x.shape[:-1], 1)] * 2
     for part, shape in zip((x, *state), shapes, strict=False):
         fits = part.dtype is torch.float32 and part.shape == shape and part.device == x.device
@@ -194,7 +199,7 @@ def _fit_a_kernel(x: Any, state: list[torch.Tensor]) -> bool:
 def _adam_on_hyperboloid(
     x: Any, gradient: torch.Tensor, moments: list[torch.Tensor], *rule: float | torch.Tensor
 ) -> bool:
-    """Takes the whole step with the CPU's kernel, unless that cannot serve x."""
+    """Takes the whole step with the CPU kernel, if the kernel supports x."""
     manifold = x.manifold
     if not steps_by_kernels(manifold.__class__) or manifold._step_rim() is not None:
         return False
@@ -212,7 +217,7 @@ def _adam_on_hyperboloid(
 def _step_in_one_launch(
     group: Group, x: Any, gradient: torch.Tensor, state: list[torch.Tensor], *rule: Any
 ) -> bool:
-    """Takes the whole step with the ball's kernel, unless that cannot serve x."""
+    """Takes the whole step with the ball's kernel, if the kernel supports x."""
     manifold, changed = x.manifold, [x, *state]
     rim = manifold._step_rim() if steps_by_kernels(manifold.__class__) else None
     if rim is None or not _fit_a_kernel(x, state):
@@ -238,7 +243,7 @@ def _rising(x: Any, gradient: torch.Tensor, decay: float) -> torch.Tensor:
 
 
 def _follow(x: Any, step: torch.Tensor, carried: torch.Tensor | None = None) -> Any:
-    """Moves x in place, and returns the vector that is carried along."""
+    """Moves x by `step` in place, and returns `carried` transported to the new point."""
     manifold = x.manifold
     if steps_by_kernels(manifold.__class__):
         point = operate("expmap", manifold._step_rim(), manifold._curvature(), x, step)

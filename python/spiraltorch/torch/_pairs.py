@@ -1,4 +1,4 @@
-"""The distances of all pairs by a matrix product in float64, where no kernel of the CPU serves."""
+"""Pairwise distances by a float64 matrix product, for cases that have no CPU kernel."""
 
 # mypy: disable-error-code="import-not-found, misc"
 
@@ -18,16 +18,16 @@ if TYPE_CHECKING:
 
 _LEAST_WORK = 2**22  # pairs times coordinates: below it, waiting for a GPU costs more than it saves
 _LEAST_WIDTH = 16
-_RESOLUTION = 1e-12  # of squared chords: coordinates in the ball are rounded to float64
+_RESOLUTION = 1e-12  # the smallest resolved squared chord, given float64 coordinates in the ball
 
 
 class _TooManyClosePairs(Exception):  # noqa: N818
-    """Their coordinates would take more memory than a few matrices of distances."""
+    """The coordinates of the close pairs would take more memory than a few distance matrices."""
 
 
 def _at_unit_curvature(space: Ball | Hyperboloid, loss: float, x: Tensor, y: Tensor) -> Tensor:
-    """Pairs whose squared chord in the ball is below the fraction `loss` of its terms are computed
-    again from their coordinates."""
+    """Returns the distances at curvature −1. Pairs whose squared chord in the ball is below `loss`
+    times the sum of their squared norms are recomputed from their coordinates."""
     (p, of_p), (q, of_q) = space._in_ball(x), space._in_ball(y)
     centre = (p.detach().nanmean(0) + q.detach().nanmean(0)) / 2
     p, q = p - centre, q - centre

@@ -18,8 +18,8 @@ from ._torchscript import script_provided
 if TYPE_CHECKING:
     from ._manifolds import Manifold
 
-# Where geoopt is installed its optimisers know these parameters by their class. It warns when it is
-# imported, and fails with versions of PyTorch that it does not know.
+# geoopt's optimisers recognise these parameters by their class. Importing geoopt emits warnings,
+# and fails with PyTorch versions that it does not support.
 GEOOPT_ERROR = ""  # why an installed geoopt cannot be imported
 with warnings.catch_warnings(), script_provided():
     warnings.simplefilter("ignore")
@@ -60,7 +60,7 @@ class ManifoldParameter(_Parameter):
 
 
 def on_manifold(kind: type[_T], data: torch.Tensor, manifold: Any, requires_grad: bool) -> _T:
-    """A tensor of this class in the memory of `data`. Pickles name this function."""
+    """Returns a tensor of class `kind` that shares `data`'s memory. Pickles name this function."""
     points: Any = torch.Tensor._make_subclass(kind, data.detach(), requires_grad)
     points.manifold = manifold
     if isinstance(points, ManifoldParameter):
@@ -85,7 +85,7 @@ def _keeping_points(method: Any) -> Any:
                 continue
             if new is old:  # `swap_tensors` has exchanged the class too
                 kept, new.__class__ = new, kind
-            else:  # it may be a parameter of the model whose state was assigned
+            else:  # `new` may belong to the model whose state was assigned
                 kept = torch.Tensor._make_subclass(kind, new.detach(), new.requires_grad)
                 kept.grad = new.grad
             kept.__dict__.update(attributes | new.__dict__)
@@ -97,8 +97,8 @@ def _keeping_points(method: Any) -> Any:
 
 
 def _let_modules_keep_points() -> None:
-    """Conversions and loads call no hook where they replace a parameter, and an optimiser would
-    then take Euclidean steps."""
+    """Wraps `Module`'s conversions and loads, which replace parameters without calling a hook. A
+    plain replacement would make optimisers take Euclidean steps."""
     for name in ("_apply", "_load_from_state_dict"):
         method = getattr(torch.nn.Module, name)
         if not hasattr(method, "keeps_points"):

@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 
 
 def needs_formula(arriving: Tensor) -> bool:
-    """Whether this backward pass is recorded, or has batched gradients as a vectorised Jacobian
-    does, which have no memory for a kernel and take no operations in place."""
+    """Returns whether this backward pass is recorded or has batched gradients, as in a vectorised
+    Jacobian. Batched gradients have no storage for a kernel and allow no in-place operations."""
     if torch.compiler.is_compiling():
         return False
     return bool(torch.is_grad_enabled() or not torch._C._has_storage(arriving))
@@ -47,7 +47,7 @@ def gradients_by_formula(
         views = [_alias(x) if wanted else x for x, wanted in zip(inputs, is_wanted, strict=True)]
         results = formula(*views)
 
-    # Of several results, some may be constants.
+    # If there are several results, some may be constants.
     if not isinstance(results, Tensor):
         pairs = [(y, g) for y, g in zip(results, arriving, strict=True) if y.requires_grad]
         results, arriving = zip(*pairs, strict=True)
@@ -75,8 +75,8 @@ class _SecondDerivative(torch.autograd.Function):
 def with_second_derivative(
     result: Tensor, formula: Callable[..., Tensor], *inputs: Tensor | None
 ) -> Tensor:
-    """For the result of an operation of PyTorch that has only a first derivative, and whose value
-    is `formula(*inputs)`."""
+    """Adds a second derivative to `result`, which comes from a PyTorch operation that has only a
+    first derivative. The value of `result` must be `formula(*inputs)`."""
     if not (result.requires_grad and is_eager()) or forward_ad._current_level >= 0:
         return result
     wrapped: Tensor = _SecondDerivative.apply(result, formula, *inputs)

@@ -19,14 +19,14 @@ from ._parameters import ManifoldParameter
 
 
 def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) -> Any:
-    """What PyTorch registers in place of a new parameter, or None for that parameter itself."""
+    """Returns the parameter to register instead of `new`, or None to register `new`."""
     old = module._parameters.get(name)
     is_loading = old is not None and old.is_meta
     if isinstance(module, Loadable):
         is_loading = is_loading or module._was_meta or torch.empty(0).is_meta
         module._was_meta = is_loading
         if is_loading and is_stored(old) and not (old.is_meta or is_stored(new)):
-            return old  # a manifold that stored layers share with new ones
+            return old  # the manifold is shared by loaded layers and new ones
 
     # Points stay on their manifold, and a fixed curvature stays fixed.
     is_special = isinstance(old, ManifoldParameter | CurvatureParameter)

@@ -19,7 +19,7 @@ from ._curvature import FIXED_CURVATURE
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
-# Matrices that PyTorch has the other way round: (outputs, inputs).
+# Layers whose matrix PyTorch stores transposed, as (outputs, inputs).
 _TURNED = {"Linear", "LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareLinear", "PoincareMLR"}
 # Layers whose counterparts in `spiraltorch.torch.nn` have their curvature in their state.
 _WITH_MANIFOLD = {"LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareMLR"}
@@ -32,7 +32,7 @@ class _Place(NamedTuple):
     value: _core.Tensor
     is_turned: bool = False
     is_vector: bool = False
-    curvature: float | None = None  # of its layer, if that has a fixed one
+    curvature: float | None = None  # the layer's fixed curvature, if it has one
     has_manifold: bool = False  # whether PyTorch's layer reads that curvature
 
     @property
@@ -100,12 +100,13 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
                 curvature = getattr(value.manifold, "curvature", lambda: None)()
                 yield _Place(prefix + name, value, curvature=curvature)
     for name, buffer in module.named_buffers():
-        if "." not in name:  # its own
+        if "." not in name:  # a parameter of the model itself
             yield _Place(prefix + name, buffer)
 
 
 def _warn_of_other_curvatures(places: Mapping[str, _Place], state: Mapping[str, Any]) -> None:
-    """A native layer keeps its curvature, so weights of another one compute something else."""
+    """Warns if the state has another curvature. A native layer keeps its own curvature, so the
+    loaded weights would compute a different function."""
     own = {
         place.manifold_name: place.curvature
         for place in places.values()

@@ -18,15 +18,15 @@ from ._loading import Loadable, is_stored, real_device
 from ._modes import ScriptModule, jit_export, jit_ignore
 from ._operands import can_wait_for
 
-# For each manifold: the list of missing keys of its latest load, which identifies that load, the
-# keys that the load lacked under each of the manifold's names, and the curvatures that it had.
+# For each manifold, its latest load: the list of missing keys (which identifies the load), the keys
+# missing under each of the manifold's names, and the curvatures seen so far.
 _loads: Any = weakref.WeakKeyDictionary()
 
 
 class StoredCurvature(Loadable):
     """A curvature that is a number with a buffer, a tensor of the user's, or a parameter."""
 
-    _own_buffer: torch.Tensor | None = None  # the one that stands for `_value`
+    _own_buffer: torch.Tensor | None = None  # the buffer that mirrors `_value`
 
     def _keep_curvature(self, given: float | torch.Tensor, value: float, learnable: bool) -> None:
         self._value = value
@@ -39,9 +39,9 @@ class StoredCurvature(Loadable):
         self._add_buffer()
 
     def _add_buffer(self) -> None:
-        """Loaders that place one tensor at a time need a buffer for each key. The curvature is read
-        from it only once it has been replaced, because `half()` rounds it and a GPU would have to
-        be waited for."""
+        """Adds the fixed curvature's buffer, which loaders that place one tensor at a time need. It
+        is read only after it was replaced, because `half()` rounds it and reading would wait for a
+        GPU."""
         if self._is_fixed() and FIXED_CURVATURE not in self._buffers:
             self._buffers[FIXED_CURVATURE] = torch.full((), self._value, device=real_device())
         if self._own_buffer is None:
@@ -50,7 +50,7 @@ class StoredCurvature(Loadable):
     def __setstate__(self, state: dict[str, Any]) -> None:
         wrap_functional_calls()
         super().__setstate__(state)
-        self._add_buffer()  # of pickles that have none
+        self._add_buffer()  # old pickles have no buffer
 
     def __setattr__(self, name: str, value: Any) -> None:
         if name != FIXED_CURVATURE or name not in self._buffers:
@@ -60,7 +60,7 @@ class StoredCurvature(Loadable):
 
     def _set_fixed(self, stored: torch.Tensor) -> None:
         value = unrounded(stored, self._value)
-        _bridge.space_of(None, value)  # checks it
+        _bridge.space_of(None, value)  # validates the curvature
         self._value = value
         if self.given_curvature is not None:
             self.given_curvature.detach().fill_(value)
@@ -84,15 +84,15 @@ class StoredCurvature(Loadable):
         return self
 
     def _replaced_curvature(self, buffer: torch.Tensor) -> float | torch.Tensor | None:
-        """That of a buffer which `functional_call`, an exporter or a loader has put in place; None
-        if it is the manifold's own."""
+        """Returns the curvature in a buffer that `functional_call`, an exporter or a loader has
+        substituted, or None if the manifold's own curvature applies."""
         if buffer.is_meta:
             return None
         if buffer.requires_grad or not can_wait_for(buffer):
             return unrounded_tensor(buffer, self._value, self._own_buffer)
         value = unrounded(buffer, self._value)
         if value != self._value:
-            _bridge.space_of(None, value)  # checks it
+            _bridge.space_of(None, value)  # validates the curvature
             return value
         if not buffer.is_cpu:  # wait for a GPU only once
             self._own_buffer = buffer
@@ -100,7 +100,7 @@ class StoredCurvature(Loadable):
 
     @property
     def curvature(self) -> float | torch.Tensor:
-        """A negative number; a tensor where it has a gradient."""
+        """The curvature: a negative number, or a tensor if it has a gradient."""
         if "log_curvature" in self._parameters or self._is_parametrized():
             return -self.log_curvature.exp()
         buffer = self._buffers.get(FIXED_CURVATURE)
@@ -112,7 +112,7 @@ class StoredCurvature(Loadable):
 
     @property
     def fixed_curvature(self) -> torch.Tensor | None:
-        """A curvature that is not trained, as the `state_dict` has it; else None."""
+        """The curvature as stored in the `state_dict`, or None if it is trained."""
         if not self._is_fixed():
             return None
         return torch.tensor(float(self.curvature), dtype=torch.float64, device="cpu")
@@ -141,9 +141,9 @@ class StoredCurvature(Loadable):
         for name in () if keep_vars else self._parameters:
             _unshare(destination, prefix, name)
 
-    # A traced copy of a module keeps the ignored methods if the module exports a method. Then
-    # TorchScript also compiles the properties, so only the classes of `_manifolds` export one:
-    # other subclasses may have any.
+    # A traced module keeps its ignored methods only if it exports a method. TorchScript then also
+    # compiles the properties, so only the classes of `_manifolds` export one: other subclasses may
+    # have arbitrary properties.
     __jit_unused_properties__ = ("curvature", "fixed_curvature", "_is_hf_initialized")
 
     @jit_export
@@ -198,7 +198,7 @@ class StoredCurvature(Loadable):
 
 
 def _warn_of_another_curvature(seen: dict[str, Any], name: str, key: str, stored: Any) -> None:
-    """Compares the entries that a state has for one tensor of a shared manifold."""
+    """Warns if a state has different values for one tensor of a shared manifold."""
     is_plain = type(stored) in (torch.Tensor, torch.nn.Parameter)
     if not (is_plain and stored.numel() == 1 and can_wait_for(stored)):
         return

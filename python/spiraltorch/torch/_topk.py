@@ -22,7 +22,7 @@ from ._native import _allocator, call
 _NUMBER_TYPES = {torch.float16: 0, torch.bfloat16: 1, torch.float32: 2}
 _HAS_NATIVE_KERNELS = torch.version.cuda is not None
 _MOST_AT_ONCE = 2**30  # elements: with int64 indices, the 8 GiB of a buffer on a GPU
-_MOST_FOR_PYTORCH = 32  # elements; a search for ties among more would slow the rows that have some
+_MOST_FOR_PYTORCH = 32  # elements; searching more for ties would slow down inputs that have ties
 
 Selection = tuple[torch.Tensor, torch.Tensor]
 
@@ -90,7 +90,8 @@ if HAS_CUSTOM_OPS:
 
 
 def _is_small_without_ties(x: Any) -> bool:
-    """Then `torch.topk` has the core's result, and takes much less time than a call of the core."""
+    """Returns whether x is small and has no ties. `torch.topk` then gives the core's result in much
+    less time."""
     if not (type(x) is torch.Tensor and x.is_cpu and x.layout is torch.strided and is_eager()):
         return False
     if not (0 < x.numel() <= _MOST_FOR_PYTORCH and x.dtype in _NUMBER_TYPES and x.ndim):
@@ -100,7 +101,8 @@ def _is_small_without_ties(x: Any) -> bool:
 
 
 def _is_left_to_pytorch(x: torch.Tensor) -> bool:
-    """An exported program keeps the custom operation for its order of ties, which ONNX has too."""
+    """Returns whether to call `torch.topk`. An exported program keeps the custom operation for its
+    order of ties, except in ONNX, which has the same order."""
     if is_eager():
         return forward_ad.unpack_dual(x).tangent is not None
     return is_exporting_to_onnx() if is_exporting() else is_portable()
@@ -155,7 +157,7 @@ def topk(
     x = input
     if out is not None:
         return _copied_to(out, topk(x, k, dim, largest, sorted))
-    if largest is not True or sorted is not True:  # a call would slow the smallest selections
+    if largest is not True or sorted is not True:  # skipping the call speeds up tiny inputs
         check_flags(topk, largest=largest, sorted=sorted)
     if sorted is True and _is_small_without_ties(x):
         try:

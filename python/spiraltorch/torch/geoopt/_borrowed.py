@@ -24,7 +24,7 @@ if GEOOPT_ERROR:
 
 
 def without_geoopt(remedy: str) -> str:
-    """The end of a message about something that only geoopt has, while geoopt is absent."""
+    """Returns the end of the error message for a feature that needs geoopt when it is missing."""
     if not GEOOPT_ERROR:
         return remedy
     return (
@@ -34,7 +34,7 @@ def without_geoopt(remedy: str) -> str:
 
 
 def borrowed(module: str, name: str) -> Any:
-    """What geoopt has under this name in its counterpart of one of our modules."""
+    """Returns the attribute `name` of the geoopt module that corresponds to our `module`."""
     path = module.removeprefix("spiraltorch.torch.")
     is_private = name.startswith("__") and name != "__version__"
     if not is_private and hasattr(THEIRS.get(path), name):

@@ -34,7 +34,7 @@ class _Geoopt(_optim._Riemannian):
             self._project(x)
 
     def _is_curved(self, parameter: torch.Tensor) -> bool:
-        """A subclass of `Euclidean` with steps of its own counts as curved."""
+        """Also treats a subclass of `Euclidean` that overrides the step's methods as curved."""
         kind: type = getattr(parameter, "manifold", None).__class__
         is_inherited = _optim.inherits_step(kind, "spiraltorch", "geoopt")
         return not is_inherited or super()._is_curved(parameter)
@@ -57,7 +57,7 @@ class _Geoopt(_optim._Riemannian):
             if type(self).stabilize_group is not _Geoopt.stabilize_group:
                 self.stabilize_group(group)
                 continue
-            for x in filter(self._is_curved, group["params"]):  # a kernel's step has projected it
+            for x in filter(self._is_curved, group["params"]):  # kernel steps already project
                 if x.grad is None or not _optim.steps_by_kernels(x.manifold.__class__):
                     self._project(x)
 
@@ -87,11 +87,12 @@ class RiemannianAdam(_Geoopt, _optim.RiemannianAdam):
         super().add_param_group(param_group)
         group = self.param_groups[-1]
         is_open = group["fused"] is None and group["foreach"] is None
-        if is_open and HAS_CUSTOM_OPS and not group["differentiable"]:  # on the CPU from 2.4 on
+        if is_open and HAS_CUSTOM_OPS and not group["differentiable"]:  # fused on the CPU since 2.4
             group["fused"] = all(map(_is_fusable, group["params"])) or None
 
     def _prepare(self, parameters: list[tuple[_optim.Group, Any]]) -> None:
-        """The fused step ignores strides, so a group leaves it when a tensor is not contiguous."""
+        """Turns off the fused step, which ignores strides, for groups with a non-contiguous
+        tensor."""
         for group, x in parameters:
             is_chosen_here = group["fused"] and self.defaults["fused"] is None
             if is_chosen_here and not (_is_fusable(x) and _is_fusable(x.grad)):

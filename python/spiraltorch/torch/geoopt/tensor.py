@@ -20,8 +20,8 @@ def _at_point(name: str) -> Any:
 
 
 class ManifoldTensor(Tensor):
-    """A tensor, or the arguments of `torch.Tensor`, with a manifold: that of the data, or else
-    Euclidean space. The data are not projected."""
+    """A tensor with a manifold, made from a tensor or from the arguments of `torch.Tensor`. The
+    manifold defaults to that of the data, or else Euclidean space. The data are not projected."""
 
     manifold: Any
     _default_manifold: ClassVar[type]  # `Euclidean`, whose module imports this one

@@ -63,7 +63,7 @@ if TYPE_CHECKING:
 
 # Bounds on `_amplification`, up to which gradients have an error of less than about 0.1%.
 _FLOAT32_LIMIT = 2e3
-_PROJECTED_LIMIT = 3e8  # in float64, of operands that a projection has rounded to float32
+_PROJECTED_LIMIT = 3e8  # for float64, if a projection has rounded the operands to float32
 _FLOAT64_LIMIT = 2e13
 
 _HAS_SAFE_SOFTMAX = torch.__version__ >= "2.5"
@@ -76,12 +76,13 @@ class _Options(NamedTuple):
     dropout: float
     is_causal: bool
     compute_dtype: torch.dtype | None
-    limit: float = _FLOAT64_LIMIT  # of the amplification, beyond which there is a warning
+    limit: float = _FLOAT64_LIMIT  # a larger amplification causes a warning
 
 
 def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Any:
-    """By how much the gradients can magnify rounding errors. Scores are differences of products of
-    two times; the gradient by a weight is a difference of products of three.
+    """Returns the factor by which the gradients can magnify rounding errors. Scores are differences
+    of products of two time coordinates; the gradient with respect to a weight has products of
+    three.
 
     The result is a number if the host may wait for it, and NaN if an operand has one.
     """
@@ -164,9 +165,9 @@ _ROWS = Fused(_rows_formula, _rows_forward, _rows_backward)
 
 
 def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
-    """Of points (batch, tokens, heads, coordinates)."""
+    """Returns the attention-weighted sums of the points v (batch, tokens, heads, coordinates)."""
     width = v.shape[-1]
-    if q.is_cuda:  # its fused kernels need rows of a multiple of 16 bytes
+    if q.is_cuda:  # CUDA's fused kernels need rows that are a multiple of 16 bytes
         q, k, v = (functional.pad(x, (0, -x.shape[-1] % 4)) for x in (q, k, v))
 
     # ONNX and older versions of PyTorch give NaN to a query that sees no key.
@@ -182,8 +183,8 @@ def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor
                 q, k, v, mask, dropout, is_causal=is_causal, scale=1.0
             )
 
-    # The fused kernels have no rules for vmap and jvp, and no second derivative. A recomputation
-    # would drop other weights.
+    # The fused kernels support neither vmap, jvp nor second derivatives. With dropout, a
+    # recomputation would draw a different mask.
     dropout, is_causal = options.dropout, options.is_causal
     q, k, v = (x.transpose(1, 2) for x in (q, k, v))
     mask = None if mask is None else cast(mask, q.dtype)
@@ -210,8 +211,8 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
         operands = cast(q, dtype), cast(k, dtype), cast(v, dtype), options.gain, None
         queries, keys, values = apply(_ROWS, options.curvature, *operands)
         sums = _weighted_sums(queries, keys, values, options._replace(mask=mask))
-        # PyTorch's kernel takes a row of NaN scores for a masked one. ONNX's softmax does not, and
-        # OpenVINO crashes on this sum directly after attention of fixed sizes.
+        # PyTorch's kernel treats a row of NaN scores as masked, so restore the NaN. ONNX's softmax
+        # keeps it, and OpenVINO crashes on this sum directly after attention of fixed sizes.
         if not is_finite and not (mask is None and is_exporting_to_onnx()):
             of_query, of_first_key = queries[..., :1], keys[:, :1, :, :1].sum(1, keepdim=True)
             sums = sums + 0 * (of_query + of_first_key).detach()
@@ -229,10 +230,10 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
         return compute(result_type)
     if isinstance(amplification, Tensor):
         if options.dropout > 0 or not can_branch():
-            return compute(widest_type(q))  # a branch's backward pass would draw other numbers
+            return compute(widest_type(q))  # a branch would redraw dropout in its backward pass
 
-        # That pass repeats the branch, so the usual case stays outside. It gets no far points.
-        # The branch's operands must not share memory.
+        # The backward pass reruns a branch, so the usual float32 case runs outside it, with far
+        # points zeroed. The branch's operands must not share memory.
         is_far = amplification > _FLOAT32_LIMIT
         near = compute(torch.float32, *(x.masked_fill(is_far, 0) for x in (q, k, v)))
         trained = [] if options.mask is None or not options.mask.requires_grad else [options.mask]
@@ -252,7 +253,8 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
 
 
 def _weights(q: Tensor, k: Tensor, options: _Options) -> Tensor:
-    """(batch, heads, queries, keys), before dropout. A query that sees no key has zeros."""
+    """Returns the attention weights (batch, heads, queries, keys) before dropout. A query whose
+    keys are all masked gets zeros."""
     wide = widest_type(q)
     queries, keys = _query_and_key_rows(options.curvature, q.to(wide), k.to(wide), options.gain)
     scores = torch.einsum("bqhc,bkhc->bhqk", queries, keys)
@@ -306,7 +308,7 @@ def _for_each_head(x: Tensor, heads: int) -> Tensor:
 
 
 def _gain(name: str, temperature: Any, scale: float | None, query: Tensor) -> Tensor:
-    """2/temperature, from either argument."""
+    """Returns 2/temperature, from `temperature` or `scale`."""
     if scale is not None and temperature is not None:
         raise InvalidArgument(f"[{name}] got scale and temperature, expected only one of them")
     if temperature is None:
@@ -397,7 +399,7 @@ def lorentz_attention(
         compute_dtype=checked_compute_dtype(name, compute_dtype),
     )
     q, k, v = (x[None, None, ..., 1:].flatten(0, -4).transpose(1, 2) for x in (query, key, value))
-    if torch.is_grad_enabled() and has_kernel(q, k, v):  # the caller may change its own in place
+    if torch.is_grad_enabled() and has_kernel(q, k, v):  # the caller may change its tensor in place
         q, k, v = (x.clone(memory_format=torch.contiguous_format) for x in (q, k, v))
     result = _attend(q, k, v, options)
     return result.transpose(1, 2).reshape(*query.shape[:-1], value.shape[-1])

@@ -31,34 +31,34 @@ if TYPE_CHECKING:
 
     from ._powers import Curvature
 
-_FARTHEST = 30.0  # of a normalised point from the bias, so that its squared norm stays finite
-_LEAST_EXCESS = 1e-30  # of cosh r − 1
+_FARTHEST = 30.0  # a normalised point's largest distance from the bias; keeps squares finite
+_LEAST_EXCESS = 1e-30  # the lower bound of cosh r − 1
 
 
 class Statistics(NamedTuple):
-    """What a batch norm does about them."""
+    """The running statistics of a batch norm, and the settings for using and updating them."""
 
     eps: float
     mean: Tensor  # copies of the running statistics, which a call in training updates
     variance: Tensor
     momentum: float | None  # None in evaluation
-    over_processes: Callable[[Tensor], Tensor] | None  # the sum, if they share the statistics
+    over_processes: Callable[[Tensor], Tensor] | None  # sums over processes, if synchronised
 
 
 class _Terms(NamedTuple):
-    """What the forward pass finds, at curvature −1."""
+    """The intermediate results of the forward pass, at curvature −1."""
 
-    # Of the batch
+    # Values for the whole batch
     vectors: Tensor  # m and b
     vector_times: Tensor  # m₀ and b₀
     leans: Tensor  # 1/(1 + m₀) and 1/(1 + b₀)
     overlap: Tensor  # m·b
-    inverse_total: Any  # what scales the sum of the points to the centroid
+    inverse_total: Any  # the factor that scales the sum of the points to the centroid
     count: Any
     variance: Tensor
     inverse_deviation: Tensor
     stretch: Tensor  # ρ/r
-    # Of each point
+    # Values for each point
     space: Tensor
     squares: Tensor
     time: Tensor
@@ -80,14 +80,16 @@ def _summed(x: Tensor, statistics: Statistics) -> Tensor:
 
 
 def _products(rows: Tensor, vectors: Tensor) -> Any:
-    """With each of two vectors. A compiler fuses sums, but no matrix product."""
+    """Returns the inner products of the rows with each of two vectors. Compiled calls use sums,
+    because the compiler fuses sums but not matrix products."""
     if is_eager() or is_portable():
         return functional.linear(vectors, rows).unbind()
     return (rows * vectors[0]).sum(-1), (rows * vectors[1]).sum(-1)
 
 
 def _inverse_length(time: Tensor, space: Tensor, least: float) -> Tensor:
-    """What scales a sum of points onto the hyperboloid. Only rounding takes it below `least`."""
+    """Returns the factor that scales a sum of points onto the hyperboloid. The squared Minkowski
+    norm is clamped to `least`, which it can fall below only by rounding."""
     if is_exporting():  # in float16 squares could overflow
         length = norm(space)[0]
         return (
@@ -99,7 +101,8 @@ def _inverse_length(time: Tensor, space: Tensor, least: float) -> Tensor:
 def _terms(
     space: Tensor, kappa: Any, weight: Tensor, target: Tensor, mean: Any, statistics: Statistics
 ) -> _Terms:
-    """Of the rows of spatial coordinates. `mean` is None in training."""
+    """Computes the forward pass's terms from rows of spatial coordinates. In training, `mean` is
+    None."""
     is_recorded = torch.is_grad_enabled() or not is_eager()
     squares = (space * space).sum(-1) if is_recorded else norm(space)[:, 0].square_()
     time = (squares + 1).sqrt()
@@ -116,7 +119,7 @@ def _terms(
     leans = (vector_times + 1).reciprocal()
     (mean_lean, target_lean), overlap = leans.unbind(), mean @ target
 
-    # Distances from it. From t − 1 and m₀ − 1, small ones keep their digits.
+    # Distances from the centroid. Using t − 1 and m₀ − 1 keeps small distances accurate.
     with_mean, with_target = _products(space, vectors)
     mean_excess = torch.addcmul(with_mean, vector_squares[0], mean_lean, value=-1)
     excess = squares / (time + 1) * vector_times[0] - mean_excess
@@ -130,8 +133,8 @@ def _terms(
     else:
         variance = cast(statistics.variance, space.dtype).reshape(())
 
-    # Scale them, and translate the points. At the centroid the factor is a constant, so the cosh
-    # takes its second derivative from the excess.
+    # Scale the distances, and translate the points. At the centroid the factor is a constant, so
+    # the cosh takes its second derivative from the excess.
     inverse_deviation = (variance + statistics.eps).rsqrt()
     stretch = weight * inverse_deviation
     scaled = (radius * stretch).clamp(-_FARTHEST, _FARTHEST)
@@ -169,7 +172,7 @@ def _normalized(points: Tensor, root: Any, *others: Any) -> tuple[Tensor, Tensor
 
 
 class _Normalized(torch.autograd.Function):
-    """`_normalized` in few passes over the batch, and in half as many calls."""
+    """Computes `_normalized` in few passes over the batch, and with half as many PyTorch calls."""
 
     @staticmethod
     def forward(ctx: Any, points: Tensor, root: Any, *others: Any) -> tuple[Tensor, ...]:
@@ -205,7 +208,7 @@ class _Normalized(torch.autograd.Function):
 
 
 def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> tuple[Any, ...]:
-    """By the inputs of `_Normalized`. Until the end they are √κ times too large."""
+    """Returns the input gradients of `_Normalized`. Intermediate ones are √κ times too large."""
     points, root, _, _, given_mean, statistics = inputs
     (mean, target), (mean_time, target_time) = n.vectors.unbind(), n.vector_times.unbind()
     mean_lean, target_lean = n.leans.unbind()
@@ -224,7 +227,7 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
     by_weight = by_scaled @ n.radius * n.inverse_deviation
     by_radius, by_log_variance = by_scaled * n.stretch, None
     if given_mean is None:
-        by_variance = by_weight * n.stretch * n.inverse_deviation  # times −½
+        by_variance = by_weight * n.stretch * n.inverse_deviation  # omits a factor of −½
         by_log_variance = by_variance * n.variance
         by_radius.addcmul_(n.radius, _summed(by_variance, statistics) / (-n.count * root * root))
 
@@ -252,7 +255,7 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
         by_total, by_time = torch.addcmul(by_mean, mean, along), by_time - along * mean_time
     rate = by_time / n.time
 
-    # Lengths are multiplied by √κ, so the gradient by log √κ sums their products with theirs.
+    # Lengths scale with √κ, so the gradient with respect to log √κ sums length × its gradient.
     by_root = None
     if wanted[1]:
         with_points = rate @ n.squares + by_with_mean @ n.with_mean + by_with_target @ n.with_target
@@ -262,7 +265,7 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
             by_root = by_root + by_total @ n.space.sum(0) + by_log_variance
         by_root = by_root / (root * root)
 
-    # These terms are as large as the coordinates, and round as these do.
+    # These terms are as large as the coordinates, so the points' dtype is precise enough.
     by_points = None
     if wanted[0]:
         of_rows = torch.stack((by_with_mean, by_with_target, times(rate, root), n.factor))

@@ -29,18 +29,18 @@ if TYPE_CHECKING:
 def _factors(time: Tensor, length: Tensor) -> tuple[Tensor, Tensor, Tensor]:
     """The two factors of a sum's squared Minkowski norm, and whether the sum is empty."""
     limits = torch.finfo(time.dtype)
-    is_empty = time <= limits.tiny**0.4  # its square loses digits; ONNX rounds the bound to 0
+    is_empty = time <= limits.tiny**0.4  # time² would lose digits; ONNX rounds this bound to 0
     return (time - length).clamp_min(time * (limits.eps / 2)), time + length, is_empty
 
 
 def _normalized(total: Tensor) -> Tensor:
-    """At curvature −1."""
+    """Scales sums of points onto the hyperboloid of curvature −1."""
     time, space = time_and_space(total)
     if is_exporting():  # in float16 squares could overflow, and so could the product of the factors
         behind, ahead, is_empty = _factors(time, norm(space))
         first, second = (x.masked_fill(is_empty, 1).sqrt() for x in (behind, ahead))
         inverse = (first * second).reciprocal()
-    else:  # the length's kink at 0 is left out of the derivatives
+    else:  # keep the norm, which is not differentiable at 0, out of the derivatives
         behind, ahead, is_empty = _factors(time.detach(), norm(space.detach()))
         square = time * time - dot(space, space)
         inverse = (behind * ahead + (square - square.detach())).masked_fill(is_empty, 1).rsqrt()

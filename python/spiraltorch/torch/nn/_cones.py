@@ -30,7 +30,7 @@ class Cones(NamedTuple):
 
 
 def _atan(x: Tensor) -> Tensor:
-    """ONNX Runtime has it only in float32, which suffices for the loss of float32 points."""
+    """Returns atan. ONNX Runtime has it only in float32, which suffices for float32 points."""
     return x.float().atan().to(x.dtype) if is_exporting() else x.atan()
 
 
@@ -69,7 +69,7 @@ def _formula(curvature: Curvature, parent: Tensor, child: Tensor, cones: Cones) 
         outward = x_time * rise - length * later
     angle = _angle(across, outward.masked_fill((across == 0) & (outward == 0), 1))
 
-    sine = 2 * cones.aperture  # times 1/length
+    sine = 2 * cones.aperture  # the half-aperture's sine, multiplied by `length`
     cosine = (length * length - sine**2).clamp_min(LEAST_NORM**2).sqrt()
     energy = (angle - _atan(sine / cosine)).relu()
     energy = energy.masked_fill(length <= LEAST_NORM, 0).squeeze(-1)  # the origin entails all
@@ -98,7 +98,7 @@ _ENERGIES = Fused(_formula, _forward, _backward, lambda x, y, _: x.shape == y.sh
 
 def energies(parent: Tensor, child: Tensor, curvature: Curvature, cones: Cones) -> Tensor:
     """The angles by which checked children lie outside their parents' cones."""
-    if has_kernel(parent, child):  # the formula saves neither, and broadcasts by itself
+    if has_kernel(parent, child):  # like the formula, allow in-place changes and broadcasting
         parent, child = private(parent), private(child)
         if parent.shape != child.shape:
             parent, child = torch.broadcast_tensors(parent, child)

@@ -42,9 +42,9 @@ Sizes = int | tuple[int, ...]
 
 
 class _Windows(Layer):
-    """A layer of the windows of a grid of points."""
+    """A layer that operates on sliding windows over a grid of points."""
 
-    _axes: int  # of the grid
+    _axes: int  # the number of grid axes
 
     def __init__(self, manifold: Any, size: Any, stride: Any, padding: Any, dilation: Any) -> None:
         super().__init__(manifold, Lorentz)
@@ -85,7 +85,7 @@ class _Windows(Layer):
 
 
 def _window_sums(grids: Tensor, windows: Windows) -> Tensor:
-    """Of one number for each point. A convolution would take much longer."""
+    """Sums one number per point over each window. A convolution would take much longer."""
     sums = grids
     if any(windows.padding):
         sums = functional.pad(grids, (0, 0, *(p for p in reversed(windows.padding) for _ in "lr")))
@@ -112,7 +112,7 @@ class _Split(torch.autograd.Function):
     def backward(ctx: Any, by_space: Tensor, by_squares: Tensor) -> Tensor:
         (points,) = ctx.saved_tensors
         space = points[..., 1:]
-        if needs_formula(by_space) or needs_formula(by_squares):  # then there is no `out`
+        if needs_formula(by_space) or needs_formula(by_squares):  # `out=` is not allowed then
             return functional.pad(torch.addcmul(by_space, space, by_squares, value=2), (1, 0))
         found = by_space.new_empty(points.shape)
         by_time, rest = time_and_space(found)
@@ -122,7 +122,7 @@ class _Split(torch.autograd.Function):
 
 
 class _AddOuter(torch.autograd.Function):
-    """`addcmul`, whose backward pass would write two tensors of the size of x."""
+    """Replaces `addcmul`, whose backward pass would write two tensors of the size of x."""
 
     @staticmethod
     def forward(ctx: Any, x: Tensor, column: Tensor, row: Tensor) -> Tensor:
@@ -132,7 +132,7 @@ class _AddOuter(torch.autograd.Function):
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
         column, row = (cast(x, arriving.dtype) for x in ctx.saved_tensors)
-        if torch.compiler.is_compiling():  # it fuses these
+        if torch.compiler.is_compiling():  # the compiler fuses these operations
             return arriving, dot(arriving, row), (arriving * column).sum_to_size(row.shape)
         with without_autocast(arriving):
             by_row = column.reshape(-1) @ arriving.reshape(-1, len(row))
@@ -140,14 +140,15 @@ class _AddOuter(torch.autograd.Function):
 
 
 def _convolved(space: Tensor, weight: Tensor, bias: Tensor | None, windows: Windows) -> Tensor:
-    """With channels first."""
+    """Convolves spatial coordinates that have their channels first."""
     convolve = functional.conv1d if len(windows.size) == 1 else functional.conv2d
     result: Tensor = convolve(for_weight(space, weight), weight, bias, *windows[1:])
     return result
 
 
 def _formula(curvature: Curvature, points: Tensor, weight: Tensor, *others: Any) -> Tensor:
-    """The time of a window's concatenation needs only the norms in the window."""
+    """Computes the convolution. The time coordinate of a window's concatenated points depends only
+    on their norms."""
     bias, time_weight, windows = others
     if is_exporting():
         space = _exported.space_of(points, 1)[0]
@@ -171,7 +172,7 @@ def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
     shape, counts = points.shape, windows.counts(points)
     grids, time = (points, kappa, *windows.axes(points)), points.new_empty((shape[0], *counts))
 
-    # A rectifier before this layer has saved the copy of the spatial coordinates that it needs.
+    # A preceding ReLU layer may already have saved the spatial coordinates needed here.
     space, size = saved_space(points, RECTIFY), (*shape[:-1], shape[-1] - 1)
     if space is None or space.shape != size or not run("is_split", grids, space, time):
         space = points.new_empty(size)
@@ -186,7 +187,8 @@ def _forward(kappa: float, points: Tensor, weight: Tensor, *others: Any) -> Any:
 def _convolution_gradients(
     arriving: Tensor, space: Tensor, weight: Tensor, windows: Windows, wanted: Wanted
 ) -> tuple[Tensor | None, Tensor | None]:
-    """By the spatial coordinates, with channels last as in `arriving`, and by the weight."""
+    """Returns the gradients with respect to the spatial coordinates (channels last, as in
+    `arriving`) and the weight."""
     # With a learnable curvature, the points of an image need a gradient. For so few channels
     # PyTorch's kernel takes up to five times as long as a matrix product.
     is_space_wanted, is_weight_wanted = wanted[:2]

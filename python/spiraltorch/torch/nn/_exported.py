@@ -44,14 +44,14 @@ if TYPE_CHECKING:
     from ._powers import Curvature
     from ._windows import Windows
 
-_FARTHEST = 30.0  # of a normalised point from the bias
-_LEAST_SINE = 2.0**-17  # in the unit of the squares; it is a number in float16
+_FARTHEST = 30.0  # the largest distance of a normalised point from the bias
+_LEAST_SINE = 2.0**-17  # scaled by `SQUARE_UNIT`; representable in float16
 
 # Points and their spatial coordinates, whose axis is −1, or 1 after one batch axis
 
 
 def _can_remember() -> bool:
-    """A strict export takes no attributes of tensors."""
+    """Returns whether attributes can be set on tensors, which a strict export does not allow."""
     return not torch.compiler.is_dynamo_compiling()
 
 
@@ -75,12 +75,12 @@ def points_of(space: Tensor, axis: int, curvature: Curvature, time: Tensor | Non
 
 
 def _scaled_times(space: Tensor, axis: int, curvature: Curvature) -> Tensor:
-    """`SQUARE_UNIT` times the times at curvature −1."""
+    """Returns the time coordinates at curvature −1, multiplied by `SQUARE_UNIT`."""
     return (scaled_squares(space, curvature.root * SQUARE_UNIT, axis) + SQUARE_UNIT**2).sqrt()
 
 
 def shifted(x: Tensor, axis: int, size: int, stride: int, dilation: int = 1) -> Iterator[Tensor]:
-    """For each position in a window along this axis, what all windows have there."""
+    """Yields, for each offset within a window along `axis`, that element of every window."""
     span, before = dilation * (size - 1), (slice(None),) * axis
     return (x[(*before, slice(i, i - span or None, stride))] for i in range(0, span + 1, dilation))
 
@@ -88,7 +88,8 @@ def shifted(x: Tensor, axis: int, size: int, stride: int, dilation: int = 1) -> 
 def weighted_times(
     space: Tensor, weights: Tensor, windows: Windows, curvature: Curvature
 ) -> Tensor:
-    """The time of each window's concatenation times each weight, with channels first."""
+    """Multiplies the time coordinate of each window's concatenation by each weight. The result has
+    its channels first."""
     curvature, count = curvature.like(space), math.prod(windows.size)
 
     # The mean of the squares stays finite wherever each of them does.
@@ -119,7 +120,7 @@ def _group_of(space: Tensor, axis: int, curvature: Curvature) -> _Group:
 
 
 def _merged(a: _Group, b: _Group, axis: int, is_padded: bool = False) -> _Group:
-    """In padding, both may be empty."""
+    """Merges two groups of points. With `is_padded`, both may be empty."""
     mass, step = a.mass + b.mass, b.klein - a.klein
     share = b.mass / (mass.clamp_min(SQUARE_UNIT / 2) if is_padded else mass)
     distances = mixed(step * step, step.new_full((1, step.shape[axis]), SQUARE_UNIT**2), axis)
@@ -146,7 +147,7 @@ def midpoints(x: Tensor, y: Tensor, weight: Tensor, scale: float, curvature: Cur
 
 
 def window_centroids(x: Tensor, windows: Windows, curvature: Curvature) -> Tensor:
-    """Of grids with one batch axis. The windows are merged along one axis after the other."""
+    """Returns the window centroids of grids with one batch axis, merging one axis at a time."""
     space, channels = space_of(x)
     space = widened(space)
     own = curvature.like(space)
@@ -166,7 +167,7 @@ def window_centroids(x: Tensor, windows: Windows, curvature: Curvature) -> Tenso
 
 
 def centroids(x: Tensor, weights: Tensor | None, curvature: Curvature, axes: int = 1) -> Tensor:
-    """Of the sets of points along the last `axes` axes before the coordinates."""
+    """Returns the centroids of the sets along the last `axes` axes before the coordinates."""
     space, axis = space_of(x, None if x.ndim == axes + 2 else -1)
     sets = widened(space.flatten(2) if axis == 1 else space.flatten(-1 - axes, -2))
     own = curvature.like(sets)
@@ -182,13 +183,13 @@ def centroids(x: Tensor, weights: Tensor | None, curvature: Curvature, axes: int
 def batch_norm(
     points: Tensor, mean: Tensor, stretch: Tensor, bias: Tensor, curvature: Curvature
 ) -> Tensor:
-    """With given statistics. `stretch` multiplies the distances from the mean."""
+    """Normalises with given statistics. `stretch` multiplies the distances from the mean."""
     space, channels = space_of(points)
     x = widened(space.flatten(2) if channels == 1 else space)
     own = curvature.like(x)
     root: Any = own.root
 
-    # Constants, which the exporter folds. Small distances matter as far as they are stretched.
+    # The exporter folds these constants. The stretch decides how much small distances matter.
     mean, shift, stretch = (cast(y, x.dtype) for y in (mean, bias, stretch))
     mean, shift = times(mean, root), times(shift, root)
     unit = (SQUARE_UNIT * stretch.abs()).clamp(SQUARE_UNIT, 1.0).detach()

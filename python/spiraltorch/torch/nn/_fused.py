@@ -1,8 +1,8 @@
 """Chooses between the formula of an operation and its kernels.
 
-Kernels serve float32 on the CPU in eager calls. With PyTorch's matrix product or convolution they
-make one recorded function. Every other call uses the formula, and so does a backward pass that has
-to be differentiable.
+Kernels handle eager float32 calls on the CPU. They are fused with PyTorch's matrix product or
+convolution into one autograd function. Every other call uses the formula, and so does a backward
+pass that has to be differentiable.
 """
 
 # mypy: disable-error-code="import-not-found, misc, no-untyped-call"
@@ -55,7 +55,8 @@ if hasattr(os, "register_at_fork"):
 
 
 class Fused(NamedTuple):
-    """An operation. Its operands are tensors or None, and last a value with its other settings.
+    """An operation with a formula and kernels. Its last operand holds its settings, and the others
+    are tensors or None.
 
     Attributes
     ----------
@@ -81,7 +82,7 @@ class Fused(NamedTuple):
 
 
 def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
-    """By the kernels where they apply, and otherwise by the formula."""
+    """Applies the operation with the kernels if they support the call, or else with the formula."""
     formula, forward, _, fits, saves_space = operation
     is_readable = curvature.value is not None and has_kernel(*operands[:-1])
     if is_grad_enabled() and (is_readable or is_eager()) and operands[0].is_inference():
@@ -108,7 +109,7 @@ def has_kernel(*tensors: Any) -> bool:
         for x in tensors:
             is_plain = type(x) is Tensor or type(x) is Parameter
             if is_plain and x.dtype is float32 and x.is_cpu and x.data_ptr() and not x.is_neg():
-                continue  # the address is 0 if there are no elements, or only a flag for zeros
+                continue  # the address is 0 for empty tensors and lazy zero tensors
             if x is not None:
                 return False
     except RuntimeError:  # sparse and batched tensors have no address
@@ -117,7 +118,8 @@ def has_kernel(*tensors: Any) -> bool:
 
 
 def is_autocast_off() -> bool:
-    """For operations whose product has half precision under autocast, which kernels lack."""
+    """Returns whether autocast is off. Under autocast, matrix products have half precision, which
+    the kernels lack."""
     return not _is_any_autocast_enabled()
 
 
@@ -133,33 +135,34 @@ def run(name: str, *arguments: Any) -> Any:
 
 
 def empty_like(x: Tensor | None) -> Any:
-    """Contiguous memory for the gradient by x, or None for None."""
+    """Returns an uninitialised contiguous tensor for the gradient of x, or None if x is None."""
     if x is None:
         return None
     return torch.empty_like(x) if x.is_contiguous() else x.new_empty(x.shape)
 
 
 def memory_like(intermediate: Tensor) -> Tensor:
-    """For the gradient by a saved result that only the backward pass reads. Unless the graph is
-    retained, the gradient replaces it, because fresh memory costs as much as a pass over it."""
+    """Returns memory for the gradient of a saved tensor that only the backward pass reads. Unless
+    the graph is retained, this is the tensor itself, because new memory costs as much as a pass."""
     is_free = not _is_graph_retained() and intermediate.is_contiguous()
     found: Tensor = intermediate if is_free else empty_like(intermediate)
     return found
 
 
 def matrix(x: Tensor) -> Tensor:
-    """The rows along the last axis."""
+    """Flattens all axes of x but the last."""
     return x if x.ndim == 2 else x.reshape(-1, x.shape[-1])
 
 
 def private(x: Tensor) -> Tensor:
-    """An input to save for the backward pass. The caller may change its own in place."""
+    """Returns a copy of x if it may be saved for the backward pass, so that the caller can still
+    change x in place."""
     return x.clone() if torch.is_grad_enabled() and is_eager() else x
 
 
 def saved_space(points: Tensor, operation: Fused) -> Tensor | None:
-    """The spatial coordinates that are saved, if this operation has made the points. The caller
-    has to compare them, because the points may have changed without PyTorch's notice."""
+    """Returns the saved spatial coordinates if `operation` produced the points, or else None. The
+    caller must compare them with the points, which may have changed without PyTorch noticing."""
     node: Any = points.grad_fn
     is_made_by_it = type(node) is _Apply._backward_cls and node.call[0] is operation
     space: Tensor | None = node.space() if is_made_by_it else None
@@ -173,7 +176,7 @@ def _recomputed(
 
 
 def _gradients(ctx: Any, gradients: tuple[Tensor, ...]) -> tuple[Any, ...]:
-    """With respect to the curvature's source and the operands that are tensors."""
+    """Returns the gradients with respect to the curvature's source and the tensor operands."""
     operation, curvature, settings, count, types = ctx.call
     saved, arriving = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
     tensors, results, wanted = saved[:count], saved[count:], ctx.needs_input_grad
@@ -223,5 +226,6 @@ class _Apply(torch.autograd.Function):
         return None, None, by_source, by_x, *others, None
 
 
-# Without the wrapper for `torch.func`, which never gets here. It costs as much as a small kernel.
+# Skips the `torch.func` wrapper of `apply`, which is never needed here and costs as much as a small
+# kernel.
 _record = super(torch.autograd.Function, _Apply).apply  # type: ignore[attr-defined,unused-ignore]

@@ -96,20 +96,21 @@ class HyperbolicHead(_Hyperplanes):
         self.max_norm = max_norm
         if max_norm is not None:
             self.max_norm = checked_positive(self._name, "max_norm", max_norm)
-        else:  # every format of a state keeps names, so the name tells the two kinds apart
+        else:  # the name marks an unclipped head, since every checkpoint format keeps names
             self._parameters[_UNCLIPPED_WEIGHT] = self._parameters.pop("weight")
-            self._parameters["offset"] = self._parameters.pop("offset")  # it stays the last
+            self._parameters["offset"] = self._parameters.pop("offset")  # keep it last
             self.reset_parameters()
         if not bias:
             self.register_parameter("offset", None)
 
     def _weight_key(self) -> str:
-        """The constructor sets `max_norm` after it has made the weight."""
+        """Returns the weight's parameter name. `max_norm` is not yet set when the weight is
+        made."""
         return _UNCLIPPED_WEIGHT if self.__dict__.get("max_norm", 1.0) is None else "weight"
 
     def __getattr__(self, name: str) -> Any:
         key = self._weight_key() if name == "weight" else name
-        found = self.__dict__.get("_parameters", {}).get(key)  # saves a call of Python
+        found = self.__dict__.get("_parameters", {}).get(key)  # saves a Python call
         if found is not None:
             return found
         # Pruning and parametrisations turn a parameter into another kind of attribute.
@@ -133,7 +134,8 @@ class HyperbolicHead(_Hyperplanes):
         unexpected: list[str],
         errors: list[str],
     ) -> None:
-        """The other kind's weights are an error also with `strict=False`, and none is copied."""
+        """Refuses a clipped head's weights for an unclipped head and vice versa, even with
+        `strict=False`. Nothing is copied then."""
         is_clipped = self._weight_key() == "weight"
         other_key = prefix + (_UNCLIPPED_WEIGHT if is_clipped else "weight")
         if other_key not in state:
@@ -159,7 +161,7 @@ class HyperbolicHead(_Hyperplanes):
         return x, curvature
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
-        # With the unit 1, a step of the offset would move a logit as far as steps of all weights.
+        # Unscaled, a step of the offset would move a logit as far as steps of all weights together.
         unit, precision = self.in_features**-0.5, self.compute_dtype
         if self.max_norm is None:
             return Settings(LINEAR, unit, 0.0, unit, 1 / unit, -0.5, precision)
@@ -198,7 +200,7 @@ class HyperbolicHead(_Hyperplanes):
         settings = self._settings(self.manifold, weight.dtype)
         offsets, gain = offsets_and_gain(wide, self.offset, curvature, settings)
 
-        # How features become points.
+        # The map from features to points.
         one = wide.new_ones(())
         unit = one * curvature.like(wide).root * settings.unit
         radius = None if self.max_norm is None else one * largest_radius(wide, curvature, settings)

@@ -35,7 +35,7 @@ class _Hyperplanes(Layer):
 
     _kinds: tuple[type[Manifold], ...]
     _initial_gain = 1.0
-    # Also of pickles that have none. It is private, because subclasses use CLIP's `logit_scale`.
+    # The default, also for old pickles. It is private, because subclasses use CLIP's `logit_scale`.
     _logit_scale = 1.0
 
     def __init__(
@@ -65,7 +65,8 @@ class _Hyperplanes(Layer):
         return self._points_and_curvature("x", x, self.in_features)
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
-        """For inputs of this type. At the origin, lengths in the ball are twice its coordinates."""
+        """Returns the settings for inputs of this dtype. At the origin of the ball, a length is
+        twice the Euclidean length."""
         scale, precision = self._logit_scale, self.compute_dtype
         if isinstance(manifold, Lorentz):
             return Settings(LINEAR, 1.0, 0.0, 1.0, scale, -0.5, precision, has_time=True)
@@ -189,7 +190,7 @@ class PoincareFC(_Hyperplanes):
         self.out_features = outputs
 
     def reset_parameters(self) -> None:
-        """Draws the normals, those of a square weight near gain/2 times the identity."""
+        """Draws the normals. A square weight starts near gain/2 times the identity."""
         super().reset_parameters()
         if len(self.weight) == self.in_features:
             self.weight.detach().mul_(0.1).diagonal().add_(self._initial_gain * self.gain)

@@ -59,7 +59,8 @@ class InferenceHead(torch.nn.Module):
         unexpected: list[str],
         errors: list[str],
     ) -> None:
-        """The other kind's state is an error also with `strict=False`, and nothing is copied."""
+        """Refuses a clipped head's state for an unclipped head and vice versa, even with
+        `strict=False`. Nothing is copied then."""
         is_clipped = prefix + "largest_radius" in state
         if prefix + "normals" not in state or is_clipped == (self.largest_radius is not None):
             super()._load_from_state_dict(
@@ -107,7 +108,8 @@ class InferenceHead(torch.nn.Module):
 
 
 def _has_kernel(x: Tensor, normals: Tensor, shifts: Tensor, scales: Tensor) -> bool:
-    """The kernel has no gradient, and reads a shift and a scale for each normal."""
+    """Returns whether the kernel applies. It has no gradient, and needs a shift and a scale for
+    each normal."""
     operands = x, normals, shifts, scales
     if not has_kernel(*operands) or not shifts.shape == scales.shape == normals.shape[:-1]:
         return False

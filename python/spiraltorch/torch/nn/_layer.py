@@ -21,16 +21,16 @@ from ._fused import has_kernel, run
 from ._powers import Curvature, curvature_of
 from ._precision import HALF_TYPES
 
-_TOLERANCE = 0.02  # of a point's distance from its manifold: a few roundings to bfloat16
+_TOLERANCE = 0.02  # the allowed distance from the manifold: a few bfloat16 rounding errors
 
-# The manifold of compiled functions, because a compiler cannot construct one. Its constructor would
-# wrap methods of PyTorch, which the import leaves alone.
+# The default manifold for compiled functions, which cannot construct one. The constructor is
+# skipped because it wraps PyTorch methods, which importing this module must not do.
 _DEFAULT = Lorentz.__new__(Lorentz)
 _DEFAULT._set_up_manifold(-1.0, learnable=False)
 
 
 def checked_size(name: str, argument: str, size: Any, least: int = 1) -> int:
-    """A positive integer, or one of at least `least`."""
+    """Returns `size`, after checking that it is an integer of at least `least`."""
     if isinstance(size, bool) or not isinstance(size, numbers.Integral) or int(size) < least:
         expected = "a positive integer" if least == 1 else f"an integer of at least {least}"
         raise InvalidArgument(f"[{name}] {argument}: got {size!r}, expected {expected}")
@@ -38,21 +38,22 @@ def checked_size(name: str, argument: str, size: Any, least: int = 1) -> int:
 
 
 def checked_positive(name: str, argument: str, value: Any) -> float:
-    """A positive, finite number."""
+    """Returns `value`, after checking that it is positive and finite."""
     if not isinstance(value, numbers.Real) or not 0 < float(value) < float("inf"):
         raise InvalidArgument(f"[{name}] {argument}: got {value!r}, expected a positive number")
     return float(value)
 
 
 def checked_fraction(name: str, argument: str, value: Any) -> float:
-    """A number in [0, 1]."""
+    """Returns `value`, after checking that it is in [0, 1]."""
     if not isinstance(value, numbers.Real) or not 0 <= float(value) <= 1:
         raise InvalidArgument(f"[{name}] {argument}: got {value!r}, expected a number in [0, 1]")
     return float(value)
 
 
 def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifold:
-    """A manifold of one of these kinds; for None the first kind at curvature −1."""
+    """Checks that `manifold` is one of `kinds`. For None, returns the first kind at curvature
+    −1."""
     if manifold is None:
         return _DEFAULT if kinds[0] is Lorentz and not is_eager() else kinds[0]()
     if not isinstance(manifold, kinds):
@@ -65,7 +66,7 @@ def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifo
 
 
 def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
-    """x in float32 or float64, with at least this many axes."""
+    """Returns x in float32 or float64, after checking that it has at least `axes` axes."""
     if not isinstance(x, Tensor):
         raise not_a_tensor(name, argument, x)
     if x.dtype not in (torch.float32, torch.float64, *HALF_TYPES):
@@ -84,14 +85,14 @@ def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
 
 
 def last_sizes(a: tuple[int, ...], b: tuple[int, ...]) -> list[tuple[int, int]]:
-    """The sizes that broadcasting pairs. The compiler of PyTorch 2.9 takes `zip` as strict."""
+    """Pairs the trailing sizes as broadcasting does. PyTorch 2.9 compiles every `zip` as strict."""
     return [(a[-i], b[-i]) for i in range(1, min(len(a), len(b)) + 1)]
 
 
 def check_broadcast(name: str, x: Tensor, y: Tensor) -> None:
     """Raises an error unless the shapes can be broadcast."""
     sizes = last_sizes(x.shape, y.shape)
-    if not all(m == n or m == 1 or n == 1 for m, n in sizes):  # equal open sizes stay open
+    if not all(m == n or m == 1 or n == 1 for m, n in sizes):  # keeps dynamic sizes dynamic
         raise InvalidArgument(
             f"[{name}] points: got shapes {tuple(x.shape)} and {tuple(y.shape)}, expected shapes "
             "that can be broadcast"
@@ -106,7 +107,8 @@ def _is_learnable(manifold: Manifold) -> bool:
 
 
 def check_curvature_is_loaded(name: str, x: Tensor, manifold: Manifold) -> None:
-    """Offloading moves a manifold's parameter back only for its `forward`, which nothing calls."""
+    """Raises an error if the curvature is still offloaded. Offloading restores a parameter only for
+    its module's `forward`, which is never called on a manifold."""
     own = manifold._parameters
     if own and not x.is_meta and any(p is not None and p.is_meta for p in own.values()):
         raise InvalidArgument(
@@ -123,9 +125,9 @@ def _passes_kernel(x: Tensor, has_time: bool, kappa: float) -> bool:
 
 
 def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) -> Tensor:
-    """The points, or an error if one is off the manifold. NaN passes, and so do the rows of zeros
-    that pad a batch. Stored points lag behind a learnable curvature, so then only the light cone is
-    checked, or twice the ball's radius."""
+    """Returns the points, or raises an error if one is off the manifold. NaN and rows of zeros
+    (padding) pass. Stored points lag behind a learnable curvature, so in that case they need only
+    lie within the light cone or twice the ball's radius."""
     check_curvature_is_loaded(name, points, manifold)
     curvature, x = manifold._curvature(), points.detach()
     radius = (-(curvature.item() if isinstance(curvature, Tensor) else curvature)) ** -0.5
@@ -160,7 +162,7 @@ def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) ->
 
 
 def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1) -> Tensor:
-    """Points for a function. Their values are checked where that needs no wait for a GPU."""
+    """Checks a function's points. Values are checked only if that does not wait for a GPU."""
     points = checked_tensor(name, argument, x, axes)
     kappa = curvature_of(manifold).value if has_kernel(points) else None
     if kappa is not None and _passes_kernel(points, isinstance(manifold, Lorentz), kappa):
@@ -202,14 +204,15 @@ class Layer(Loadable):
         self._checked_arguments: set[str] = set()
 
     def _manifold(self) -> Manifold:
-        """`manifold`, without the detour of a module's attributes, which small calls notice."""
+        """Returns `manifold` without `Module.__getattr__`, whose overhead matters in small
+        calls."""
         found: Any = self._modules.get("manifold")
         return self.manifold if found is None else found
 
     def _points_and_curvature(
         self, argument: str, x: Any, dim: int | None = None, axes: int = 1
     ) -> tuple[Tensor, Curvature]:
-        """`_points`, with the shortest way for those that a kernel accepts."""
+        """Like `_points`, but also returns the curvature, and has a fast path through a kernel."""
         manifold = self._manifold()
         curvature, has_time = curvature_of(manifold), isinstance(manifold, Lorentz)
         if curvature.value is not None and x is not None and has_kernel(x) and not x.is_nested:

@@ -49,7 +49,8 @@ def squared_norm(x: Tensor) -> Tensor:
 
 
 def _by_radius(ctx: Any, rate: Tensor, radius: Tensor) -> Tensor | None:
-    """The gradient by the second input, from those by the times divided by the times."""
+    """Returns the gradient with respect to the radius. `rate` is the gradient with respect to each
+    time coordinate, divided by that coordinate."""
     return rate.sum() * radius if ctx.needs_input_grad[1] else None
 
 
@@ -59,7 +60,8 @@ def _save(ctx: Any, radius: float | Tensor, *tensors: Tensor) -> None:
 
 
 class _Lift(torch.autograd.Function):
-    """The backward pass reads a private result, which its reader keeps too, or else the input."""
+    """Prepends the time coordinate. Saves the input, or with `is_private` the result, which the
+    next operation saves anyway."""
 
     @staticmethod
     def forward(ctx: Any, space: Tensor, radius: float | Tensor, is_private: bool) -> Tensor:
@@ -81,7 +83,8 @@ class _Lift(torch.autograd.Function):
 
 
 def lift_formula(curvature: Curvature, space: Tensor, is_private: bool = False) -> Tensor:
-    """Private points take less memory, and must not be changed in place."""
+    """Prepends the time coordinate. With `is_private`, the result takes less memory and must not be
+    changed in place."""
     space = space.float() if space.dtype in HALF_TYPES else space
     if is_exporting():
         return _exported.points_of(space, -1, curvature)
@@ -106,7 +109,7 @@ def _lift_backward(arriving: Tensor, wanted: Wanted, kappa: float, space: Tensor
 
 
 def _private_forward(kappa: float, space: Tensor, _: bool) -> Any:
-    """It saves the result, which its reader saves too."""
+    """Lifts and saves the result instead of the input, since the next operation saves it anyway."""
     points = _lift_forward(kappa, space, True)[0]
     return points, (points.detach()[..., 1:],)
 
@@ -120,8 +123,8 @@ _PRIVATE_LIFT = Fused(lift_formula, _private_forward, _private_backward, saves_s
 
 
 def lift(space: Tensor, curvature: Curvature, *, is_private: bool = False) -> Tensor:
-    """The points with these spatial coordinates, in at least float32. Private ones may take less
-    memory, and must not be changed in place."""
+    """Returns the points with these spatial coordinates, in at least float32. With `is_private`,
+    they may take less memory and must not be changed in place."""
     space = space.float() if space.dtype in HALF_TYPES else space
     operation = _PRIVATE_LIFT if is_private and torch.is_grad_enabled() else _LIFT
     points: Tensor = apply(operation, curvature, space, is_private)
@@ -129,7 +132,8 @@ def lift(space: Tensor, curvature: Curvature, *, is_private: bool = False) -> Te
 
 
 class _Rectify(torch.autograd.Function):
-    """It works on whole points, which saves the passes of slicing and of concatenation."""
+    """ReLU of the spatial coordinates. It works on whole points to avoid slicing and
+    concatenation."""
 
     @staticmethod
     def forward(ctx: Any, x: Tensor, radius: float | Tensor) -> Tensor:
@@ -174,4 +178,4 @@ def _rectify_backward(
 
 
 RECTIFY = Fused(_rectify_formula, _rectify_forward, _rectify_backward, saves_space=True)
-"""Of points, whose spatial coordinates it rectifies, and whether autograd records the call."""
+"""ReLU of spatial coordinates. Its operands are points, and whether autograd records the call."""

@@ -25,12 +25,13 @@ if TYPE_CHECKING:
 
 
 def for_weight(x: Tensor, weight: Tensor) -> Tensor:
-    """Points are at least float32, also between layers whose weights are in half precision."""
+    """Casts x to the dtype of a half-precision weight. Between layers, points are at least
+    float32."""
     return x.to(weight.dtype) if weight.dtype in HALF_TYPES else x
 
 
 def is_relu(activation: Any) -> bool:
-    """Whether the kernels' rectifier may take the place of this activation."""
+    """Returns whether the kernels' ReLU may replace this activation."""
     is_function = activation is functional.relu or activation is torch.relu
     return is_function or (is_plain(activation, torch.nn.ReLU) and not has_global_hooks())
 
@@ -49,7 +50,7 @@ def _forward(
     products = torch.mm(matrix(x), weight.t())
     points = x.new_empty((*x.shape[:-1], weight.shape[0] + 1))
     run("lift", (products, kappa, options[0], bias, None, None), points)
-    # Private points take the place of the products, because their reader saves them too.
+    # Save private points instead of the products, because the next operation saves them anyway.
     return points, (matrix(points.detach()) if options[1] else products,)
 
 
@@ -58,11 +59,11 @@ def _backward(
 ) -> Any:
     bias, (rectifies, is_private), saved = others
     by_products, by_bias = memory_like(saved), empty_like(bias)
-    if is_private and bias is not None:  # the saved points have it already
+    if is_private and bias is not None:  # the saved points include the bias
         bias = torch.zeros_like(bias)
     call, out = (saved, kappa, rectifies, bias, None, None), (by_products, by_bias, None, None)
     by_log_kappa = run("lift_gradient", call, arriving, out)
-    if is_private:  # a recorded backward pass of their reader may have saved them again
+    if is_private:  # the next operation's recorded backward pass may have saved the points
         torch.autograd.graph.increment_version(by_products)
         by_products = by_products[:, 1:]
 
@@ -82,12 +83,12 @@ def _fits(x: Tensor, weight: Tensor, bias: Tensor | None, _: Any) -> bool:
 
 
 LINEAR = Fused(_formula, _forward, _backward, _fits)
-"""Of points, the weight, the bias or None, and whether the result is rectified and is private."""
+"""The linear layer. Its operands are points, weight, bias or None, and (rectifies, is_private)."""
 
 
 def _initialize(weight: Tensor, bias: Tensor | None, width: int) -> None:
-    """For inputs that consist of points of `width` coordinates. A time is as large as all other
-    coordinates together, so with random weights it would make all results alike."""
+    """Initialises a layer whose input consists of points of `width` coordinates. Time coordinates
+    get weight 0: each is as large as all others together, and would make all results alike."""
     bound = weight.shape[1] ** -0.5
     torch.nn.init.uniform_(weight, -bound, bound)
     weight.detach()[:, ::width] = 0
@@ -96,7 +97,7 @@ def _initialize(weight: Tensor, bias: Tensor | None, width: int) -> None:
 
 
 class Projection(torch.nn.Linear, Loadable):
-    """A `Linear` of several points side by side, whose times start with the weight 0."""
+    """A `Linear` over concatenated points, whose time coordinates start with weight 0."""
 
     def __init__(self, points: int, dim: int, outputs: int, bias: bool, **placement: Any) -> None:
         self._width = dim + 1

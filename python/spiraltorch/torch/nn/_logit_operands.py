@@ -44,7 +44,7 @@ class Settings(NamedTuple):
     gain_power: float
     compute_dtype: torch.dtype | None
     has_time: bool = False  # whether the input starts with a time coordinate, which is skipped
-    rim: float | None = None  # if set, the result is the point of the ball that has the logits
+    rim: float | None = None  # if set, the logits are mapped to a point of the ball with this rim
 
 
 def rows_of(x: Tensor, settings: Settings) -> Tensor:

@@ -23,7 +23,7 @@ from ._hyperplanes import rim_of
 from ._layer import Layer, check_broadcast, checked_positive
 from ._powers import curvature_of
 
-_LOWEST_TEMPERATURE = 0.01  # of one that is trained, as in CLIP (Radford et al. 2021)
+_LOWEST_TEMPERATURE = 0.01  # the bound for a trained temperature, as in CLIP (Radford et al. 2021)
 
 
 class _Loss(Layer):
@@ -72,7 +72,7 @@ class HyperbolicContrastiveLoss(_Loss):
         Those of the parameters.
     """
 
-    ignore_index = -100  # of pickles that have none
+    ignore_index = -100  # the default for old pickles
 
     def __init__(
         self,
@@ -128,11 +128,12 @@ class HyperbolicContrastiveLoss(_Loss):
         return self._reduced((of_x + of_y) * -0.5)
 
     def _scale(self, dtype: torch.dtype) -> float | Tensor:
-        """1/temperature. A trained one is clamped so that it keeps its gradient."""
+        """Returns 1/temperature. A trained temperature is clamped in a way that keeps its
+        gradient."""
         logarithm, most = self.logit_scale, -math.log(_LOWEST_TEMPERATURE)
         if logarithm is None:
             return 1 / self.temperature
-        if is_portable():  # it must not change the parameter
+        if is_portable():  # a portable call must not change the parameter
             return (logarithm - (logarithm.detach() - most).relu()).to(dtype).exp()
         with torch.no_grad():
             logarithm.clamp_(max=most)

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class _Settings(NamedTuple):
-    width: int  # the input has as many spatial coordinates, with or without a time
+    width: int  # the number of spatial coordinates; the input may also have a time coordinate
     eps: float
     is_private: bool = False
 
@@ -117,7 +117,7 @@ class LorentzLayerNorm(Layer):
         return self._lifted(*self._points_and_curvature("x", x, self.num_features))
 
     def _lifted(self, x: Tensor, curvature: Curvature, is_private: bool = False) -> Tensor:
-        """The same for checked points, or for spatial coordinates."""
+        """Returns the normalised points, given checked points or their spatial coordinates."""
         settings = _Settings(self.num_features, self.eps, is_private)
         points: Tensor = apply(_LAYER_NORM, curvature, x, self.weight, self.bias, settings)
         return points
@@ -277,7 +277,7 @@ class LorentzBatchNorm(Layer):
         settings = self.settings
         if settings.momentum is not None and settings.momentum >= 0:
             return self.momentum
-        # `update_bn` averages its batches. They are counted in the value that it restores.
+        # `update_bn` averages over batches. Count them in the momentum, which it restores later.
         settings.momentum = (settings.momentum or 0) - 1
         return float(-1 / settings.momentum)
 

@@ -48,8 +48,8 @@ def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
     is_recorded = space.requires_grad or curvature.source is not None
     is_saved = (
         is_recorded and torch.is_grad_enabled()
-    ) or is_portable()  # a trace serves both modes
-    return lift(space.clone() if is_saved else space, curvature)  # the user's may change
+    ) or is_portable()  # a trace may run with or without gradients
+    return lift(space.clone() if is_saved else space, curvature)  # the caller may change `space`
 
 
 def lorentz_cat(points: Sequence[Tensor], manifold: Lorentz | None = None) -> Tensor:

@@ -86,12 +86,12 @@ class LorentzActivation(Layer):
             rectified: Tensor = apply(RECTIFY, curvature, x, torch.is_grad_enabled())
             return rectified
         if is_exporting() and (rectifies or function is functional.gelu):
-            space, axis = _exported.space_of(x)  # these treat every axis alike
+            space, axis = _exported.space_of(x)  # these functions work in any axis order
             return _exported.points_of(
                 space.relu() if rectifies else function(space), axis, curvature
             )
         space = x[..., 1:]
-        if getattr(function, "inplace", False):  # it would leave x with a wrong time
+        if getattr(function, "inplace", False):  # in place, x would get a wrong time coordinate
             space = space.clone()
         return lift(function(space), curvature)
 
@@ -193,7 +193,8 @@ def _expmap_formula(curvature: Curvature, x: Tensor, settings: tuple[Any, ...]) 
 
 
 def _has_own_expmap(manifold: Manifold) -> bool:
-    """Whether it may differ from the kernel's, as that of geoopt's interface does."""
+    """Returns whether the manifold's `expmap0` may differ from the kernel's, as in the geoopt
+    API."""
     return type(manifold) not in (Lorentz, PoincareBall) or "expmap0" in manifold.__dict__
 
 

@@ -16,12 +16,12 @@ from .._manifolds import Lorentz, Manifold, PoincareBall
 from .._modes import is_eager, is_exporting, specialized
 from ._precision import HALF_TYPES
 
-_LARGEST_LOGARITHM = 700.0  # whose exponential is a finite number
+_LARGEST_LOGARITHM = 700.0  # its exponential is still finite
 
 
 class Curvature:
-    """κ, the negated curvature. Each power is a number, unless PyTorch has to follow it; then it is
-    derived once, when it is first used.
+    """κ, the negated curvature. Each power of κ is a number, unless PyTorch must track it. In that
+    case it is a tensor, which is computed on first use and cached.
 
     Attributes
     ----------
@@ -63,9 +63,10 @@ class Curvature:
         return self._remember(exponent, source if exponent == 1 else source**exponent)
 
     def like(self, x: Tensor) -> Curvature:
-        """The same with powers in the type of x, so that they fit each other to its precision.
+        """Returns this curvature with powers in the dtype of x, so that they agree to its
+        precision.
 
-        The ONNX exporter rounds each Python number to float32, and therefore gets a tensor.
+        A float64 export gets a tensor, because the ONNX exporter rounds Python numbers to float32.
         """
         if self.source is None:
             is_rounded = x.dtype is torch.float64 and self.value != 1 and is_exporting()
@@ -85,14 +86,15 @@ class Curvature:
         return derived
 
     def with_source(self, source: Tensor | None) -> Curvature:
-        """The same, derived from an alias of the source. A step may have changed that since."""
+        """Returns this curvature, derived from an alias of the source. It keeps the old value if an
+        optimiser step has changed the source since."""
         value: Any = self.value
         if source is not None and self.is_logarithm and _exponential(source) != value:
             source = source - source.detach() + math.log(value)
         return Curvature(self.value, source, self.is_logarithm)
 
     def gradient(self, by_log_kappa: float) -> Tensor:
-        """The gradient by the source, from a kernel's."""
+        """Converts a kernel's gradient with respect to log κ to one with respect to the source."""
         value: Any = self.value
         source: Any = self.source
         return torch.full_like(source, by_log_kappa if self.is_logarithm else by_log_kappa / value)

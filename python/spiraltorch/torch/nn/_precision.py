@@ -16,8 +16,8 @@ HALF_TYPES = (torch.float16, torch.bfloat16)
 
 
 def widest_type(x: Tensor) -> torch.dtype:
-    """float64, unless the device lacks it. ONNX's runtimes lack it or are slow in it, so there only
-    an x that has it already keeps it."""
+    """Returns float64, unless the device lacks it. ONNX runtimes lack float64 or are slow in it, so
+    an ONNX export uses it only if x is float64 already."""
     is_narrow = x.is_mps or (is_exporting_to_onnx() and x.dtype is not torch.float64)
     return torch.float32 if is_narrow else torch.float64
 
@@ -44,7 +44,7 @@ def checked_compute_dtype(name: str, dtype: Any) -> torch.dtype | None:
 
 
 def largest(x: Tensor) -> Tensor:
-    """The maximum; 0 of no numbers."""
+    """Returns the maximum of x, or 0 if x is empty."""
     return x.amax() if x.numel() else x.new_zeros(())
 
 

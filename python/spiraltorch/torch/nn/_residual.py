@@ -51,7 +51,7 @@ class _Midpoint(torch.autograd.Function):
     def forward(ctx: Any, x: Tensor, y: Tensor, w: Tensor, radius: Tensor, scale: float) -> Tensor:
         ratio = time_of(norm(y), radius) / time_of(norm(x), radius)
         angular = (norm(torch.addcmul(y, x, ratio, value=-1)) / radius).square()
-        slope = torch.addcdiv(ratio, angular + 1, ratio) + w  # of the square by w, less w
+        slope = torch.addcdiv(ratio, angular + 1, ratio) + w  # (the radicand's derivative in w) − w
         factor = times((slope * w + 1).rsqrt(), scale)
         ctx.scale = scale
         ctx.save_for_backward(x, y, w, radius, ratio, angular, slope, factor)
@@ -64,7 +64,7 @@ class _Midpoint(torch.autograd.Function):
             inputs = x, y, w, radius, ctx.scale
             return gradients_by_formula(_midpoint, inputs, ctx.needs_input_grad, arriving)
 
-        # `against` is −2 times the gradient by the square under the root.
+        # `against` is −2 times the gradient with respect to the radicand.
         direct = arriving * factor
         with_y = dot(direct, y)
         against = torch.addcmul(dot(direct, x), with_y, w) * times(factor.square(), ctx.scale**-2)
@@ -78,7 +78,7 @@ class _Midpoint(torch.autograd.Function):
 
 
 def weighted_sum(x: Tensor, y: Tensor, weight: Tensor, scale: float) -> Tensor:
-    """Of spatial coordinates."""
+    """Returns scale·(x + weight·y) for spatial coordinates x and y."""
     return times(torch.addcmul(x, y, cast(weight, x.dtype)), scale)
 
 
@@ -135,7 +135,7 @@ def _backward(
 
 
 _RESIDUAL = Fused(_formula, _forward, _backward, lambda x, y, weight, _: weight.ndim == 0)
-"""Of points of one shape, the weight, and the scale with whether the result is a centroid."""
+"""The operands are two tensors of points of one shape, the weight, and (scale, is_centroid)."""
 
 
 class LorentzResidual(Layer):
@@ -159,7 +159,7 @@ class LorentzResidual(Layer):
         Those of the parameters.
     """
 
-    mode = "centroid"  # of pickles that have none
+    mode = "centroid"  # the default for old pickles
 
     def __init__(
         self,
@@ -190,7 +190,7 @@ class LorentzResidual(Layer):
             x, y = x.double(), y.double()
         if not (is_eager() and x.shape == y.shape):
             check_broadcast(self._name, x, y)
-            if not (is_exporting() and x.ndim == y.ndim):  # that form broadcasts by itself
+            if not (is_exporting() and x.ndim == y.ndim):  # the exported form broadcasts by itself
                 x, y = torch.broadcast_tensors(x, y)
         if self.mode == "sum" and has_kernel(x):  # the formula does not save x
             x = private(x)
@@ -207,9 +207,9 @@ class LorentzResidual(Layer):
 
 
 class BlockResidual(LorentzResidual):
-    """A sum, unless it has loaded the weight of a centroid, as earlier blocks stored it.
+    """A residual sum, which becomes a centroid if it loads the weight that earlier blocks stored.
 
-    The name of the parameter tells the two apart, because every format of a state keeps names.
+    The parameter's name distinguishes the two modes, because every checkpoint format keeps names.
     """
 
     def __init__(self, initial_weight: float, **options: Any) -> None:
@@ -264,7 +264,7 @@ def _residuals(model: torch.nn.Module) -> list[BlockResidual]:
 def _let_averages_follow() -> None:
     """Makes `AveragedModel.update_parameters` copy the modes too, from the first block on.
 
-    It copies only tensors, and a buffer for the mode would have no key in stored states.
+    That method copies only tensors, and a buffer for the mode would have no key in stored states.
     """
     update = AveragedModel.update_parameters
 

@@ -26,8 +26,8 @@ if TYPE_CHECKING:
 
     from ._powers import Curvature
 
-# A branch's initial weight. With 1, deep post-norm stacks lose their input; this is about that of
-# DeepNorm (Wang et al. 2022) for 32 blocks.
+# The initial weight of a residual branch. With 1, deep post-norm stacks lose their input. This is
+# about the value of DeepNorm (Wang et al. 2022) for 32 blocks.
 _POST_NORM_WEIGHT = 0.35
 
 _KINDS = {"norm": LorentzLayerNorm, "linear": LorentzLinear, "residual": BlockResidual}
@@ -148,7 +148,7 @@ class LorentzTransformerEncoderLayer(Layer):
             self.norm1(x) if self.norm_first else x, is_causal=is_causal, **masks
         )
         if self.dropout.training and not getattr(self.self_attn, "batch_first", True):
-            # Dropout draws in the order of memory, so take the layout of the path without hooks.
+            # Dropout masks follow memory order, so match the layout of the path without hooks.
             attended = attended.movedim(0, -2).contiguous().movedim(-2, 0)
         x = self.residual1(x, self._dropped(attended))
         x = x if self.norm_first else self.norm1(x)
@@ -176,7 +176,7 @@ class LorentzTransformerEncoderLayer(Layer):
         return bool(parts["residual1"].mode == parts["residual2"].mode == "sum")
 
     def _in_spatial_coordinates(self, x: Tensor, curvature: Curvature, **masks: Any) -> Tensor:
-        """`forward` without the checks between parts, and with only the times that are read."""
+        """Like `forward`, but skips the checks between parts and the unused time coordinates."""
         space = x[..., 1:]
         if self.norm_first:
             x = self.norm1._lifted(space, curvature, is_private=True)
@@ -193,7 +193,8 @@ class LorentzTransformerEncoderLayer(Layer):
         return lift(space, curvature) if self.norm_first else self.norm2._lifted(space, curvature)
 
     def _hidden(self, x: Tensor, curvature: Curvature) -> Tensor:
-        """`linear1(x)` as private points. Without dropout, its kernel rectifies them."""
+        """Returns `linear1(x)` as private points (see `lift`). Without dropout, the kernel also
+        applies the ReLU."""
         layer = self.linear1
         activation: Any = layer.activation
         if is_plain(activation, _Activation) and is_relu(activation.function):

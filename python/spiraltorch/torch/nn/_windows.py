@@ -19,7 +19,8 @@ class Windows(NamedTuple):
     dilation: tuple[int, ...]
 
     def axes(self, grids: Tensor) -> tuple[tuple[int, ...], ...]:
-        """For kernels, which take two axes: the length of each, and its four settings."""
+        """Returns the length, size, stride, padding and dilation of each of the kernels' two
+        axes."""
         found = tuple(zip(grids.shape[1:-1], *self, strict=True))
         return found if len(found) == 2 else ((1, 1, 1, 0, 1), *found)
 

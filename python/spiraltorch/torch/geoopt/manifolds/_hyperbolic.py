@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 
 def along(dim: int, function: Callable[..., Tensor], *operands: Tensor) -> Tensor:
-    """A function of points along the last axis, for points along `dim`."""
+    """Applies a function that expects coordinates on the last axis to points along `dim`."""
     axes = max(x.ndim for x in operands)
     if dim in (-1, axes - 1):
         return function(*operands)
@@ -92,15 +92,15 @@ class Operations:
         return self._run("egrad2rgrad", dim, x, u)
 
     def transp(self, x: Tensor, y: Tensor, v: Tensor, *, dim: int = -1) -> Tensor:
-        """v carried along the geodesic from x to y."""
+        """Parallel transport of v along the geodesic from x to y."""
         return self._run("parallel_transport", dim, x, y, v)
 
     def transp0(self, y: Tensor, u: Tensor, *, dim: int = -1) -> Tensor:
-        """u carried from the origin to y."""
+        """Parallel transport of u from the origin to y."""
         return self._run("parallel_transport", dim, self._origin(y, dim), y, u)
 
     def transp0back(self, y: Any = None, u: Any = None, *, x: Any = None, dim: int = -1) -> Tensor:
-        """u carried to the origin from a point, which geoopt calls x or y."""
+        """Parallel transport of u to the origin from a point, which geoopt calls x or y."""
         y = x if y is None else y
         return self._run("parallel_transport", dim, y, self._origin(y, dim), u)
 
@@ -120,7 +120,7 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
     ndim, reversible = 1, False
     curvature: Any = _Curvature()
     _stored: str
-    _initial: float | None = None  # of that parameter, unless it came from the meta device
+    _initial: float | None = None  # that parameter's initial value; None if from the meta device
 
     def __init__(self, **options: Any) -> None:
         wrap_functional_calls()
@@ -182,8 +182,8 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
 
 
 def keep_released_keywords(kind: type, native: type) -> None:
-    """In 0.2.0 operands also had the names that they have in the class `native`, and every method
-    took `project`, and a `dim` that is the last axis."""
+    """Keeps the keywords of 0.2.0 working: the operand names of the class `native`, and, in every
+    method, `project` and a `dim` that is the last axis."""
     for name, method in inspect.getmembers(kind, inspect.isfunction):
         if name[0] != "_" and not hasattr(torch.nn.Module, name):
             setattr(kind, name, _with_released_keywords(method, getattr(native, name, method)))
@@ -227,8 +227,9 @@ def _has_sign(k: float | Tensor, sign: int) -> bool:
 
 
 def function_of(space: Any, module: str, name: str, method: Any, **renamed: str) -> Any:
-    """A method as a function of a `math` module. `space` is made of its argument `k`; a value that
-    is not hyperbolic, or several, are left to geoopt. `renamed` has the method's keywords."""
+    """Wraps a method as a function of a `math` module, whose argument `k` constructs `space`. Calls
+    with a non-hyperbolic `k` or several values go to geoopt. `renamed` gives the method's
+    keywords."""
     flags = _flags_of(method)
 
     def function(*operands: Any, k: Any, **options: Any) -> Any:

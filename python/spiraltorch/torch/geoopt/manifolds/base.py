@@ -1,4 +1,4 @@
-"""What every manifold derives from its own methods."""
+"""The base class of manifolds, with the methods that derive from a subclass's own."""
 
 # mypy: disable-error-code="import-not-found, misc"
 
@@ -19,7 +19,7 @@ from ..tensor import ManifoldTensor
 from ..utils import size2shape
 from ._scaling import ScalingRules
 
-Verdict = tuple[bool, str | None]  # and the reason against
+Verdict = tuple[bool, str | None]  # the result of a check, and the reason if it failed
 
 
 class Manifold(torch.nn.Module, abc.ABC):
@@ -59,7 +59,7 @@ class Manifold(torch.nn.Module, abc.ABC):
         return {"dtype": dtype, "device": self.device if device is None else device} | others
 
     def _shape(self, size: tuple[Any, ...]) -> tuple[int, ...]:
-        """The shape of new points, from its sizes or one sequence of them."""
+        """Returns the shape of new points, given as separate sizes or as one sequence."""
         shape = size2shape(*size)
         self._assert_check_shape(shape, "size")
         return shape
@@ -85,26 +85,26 @@ class Manifold(torch.nn.Module, abc.ABC):
         return self.inner(x, u, v, keepdim=True)
 
     def transp(self: Any, x: Tensor, y: Tensor, v: Tensor) -> Any:
-        """v carried from x to y."""
+        """Transports v from x to y."""
         return self.proju(y, v)
 
     def expmap_transp(self: Any, x: Tensor, u: Tensor, v: Tensor, **options: Any) -> Any:
-        """The point that `expmap` gives, and v carried there."""
+        """Returns `expmap(x, u)`, and v transported to that point."""
         y = self.expmap(x, u, **options)
         options.pop("project", None)
         return y, self.transp(x, y, v, **options)
 
     def retr_transp(self: Any, x: Tensor, u: Tensor, v: Tensor, **options: Any) -> Any:
-        """The point that `retr` gives, and v carried there."""
+        """Returns `retr(x, u)`, and v transported to that point."""
         y = self.retr(x, u, **options)
         return y, self.transp(x, y, v, **options)
 
     def transp_follow_expmap(self, x: Tensor, u: Tensor, v: Tensor, **options: Any) -> Any:
-        """The vector of `expmap_transp`."""
+        """Returns only the transported vector of `expmap_transp`."""
         return self.expmap_transp(x, u, v, **options)[1]
 
     def transp_follow_retr(self, x: Tensor, u: Tensor, v: Tensor, **options: Any) -> Any:
-        """The vector of `retr_transp`."""
+        """Returns only the transported vector of `retr_transp`."""
         return self.retr_transp(x, u, v, **options)[1]
 
     def _check_shape(self, shape: tuple[int, ...], name: str) -> Verdict:
@@ -120,7 +120,8 @@ class Manifold(torch.nn.Module, abc.ABC):
         return fits, None if fits else "u differs from its projection"
 
     def check_point(self, x: Tensor, *, explain: bool = False) -> Any:
-        """Whether x has the shape of points; with `explain` also the reason against."""
+        """Whether x has a valid shape for points. With `explain`, also returns the reason if
+        not."""
         check_flags(Manifold.check_point, explain=explain)
         verdict = self._check_shape(x.shape, "x")
         return verdict if explain else verdict[0]

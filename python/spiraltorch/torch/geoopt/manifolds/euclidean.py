@@ -29,7 +29,7 @@ class Euclidean(Manifold):
         return x.sum(tuple(range(-self.ndim, 0)), keepdim=keepdim) if self.ndim else x
 
     def component_inner(self, x: Tensor, u: Tensor, v: Tensor | None = None) -> Tensor:
-        """The product of each coordinate."""
+        """The elementwise product of u and v."""
         return torch.broadcast_tensors(x, u * (u if v is None else v))[1]
 
     def inner(self, x: Tensor, u: Tensor, v: Any = None, *, keepdim: bool = False) -> Tensor:

@@ -25,7 +25,8 @@ def norm(u: Tensor, *, keepdim: bool = False, dim: int = -1) -> Tensor:
 
 
 class HyperboloidOperations(Operations):
-    """`project` has no effect: the time of every result follows from its space."""
+    """The hyperboloid's methods. `project` has no effect, because the time coordinate of every
+    result is computed from its spatial coordinates."""
 
     k: Any
 
@@ -55,7 +56,7 @@ class HyperboloidOperations(Operations):
     def expmap(
         self, x: Tensor, u: Tensor, *, norm_tan: bool = True, project: bool = True, dim: int = -1
     ) -> Tensor:
-        """The exponential map, with `norm_tan` of the part of u that is tangent at x."""
+        """The exponential map. `norm_tan` first projects u onto the tangent space at x."""
         u = _manifolds.tangent_part(x, u, self._curvature(), dim) if norm_tan else u
         return self._run("expmap", dim, x, u)
 
@@ -100,12 +101,12 @@ class Lorentz(HyperboloidOperations, Hyperbolic, _manifolds.Lorentz):
         """The squared distance."""
         if type(self).dist is not Lorentz.dist:
             return self.dist(x, y, **options) ** 2
-        return self.dist(x, y, True, **options)  # it has a second derivative where x is y
+        return self.dist(x, y, True, **options)  # this form has a second derivative at x = y
 
     def random_normal(
         self, *size: Any, mean: Any = 0, std: Any = 1, dtype: Any = None, device: Any = None
     ) -> Tensor:
-        """The images of normal vectors, scaled to the Euclidean length 1 as in geoopt."""
+        """Random points: `expmap0` of normal vectors scaled to Euclidean length 1, as in geoopt."""
         noise = torch.randn(self._shape(size), **self._placed(dtype, device)) * std + mean
         return self._points(self.expmap0(torch.nn.functional.normalize(noise, dim=-1)))
 

@@ -44,7 +44,7 @@ def inner(u: Tensor, v: Tensor, *, keepdim: bool = False, dim: int = -1) -> Tens
 
 
 def lorentz_to_poincare(x: Tensor, k: Any, dim: int = -1) -> Any:
-    """Points of the unit ball, whatever k is."""
+    """Converts x to points of the unit ball, for any k."""
     return _Hyperboloid(k)._run("to_poincare", dim, x) / k**0.5
 
 

@@ -27,14 +27,14 @@ if TYPE_CHECKING:
 
 
 def _factor(t: float | Tensor, x: Tensor) -> Tensor:
-    """A number, or one for each point, as an operand beside x."""
+    """Converts t, a scalar or one number per point, to a tensor that broadcasts against x."""
     if not isinstance(t, Tensor):
         return checked("t", x).new_full((1,), t)
     return t if t.ndim and t.is_floating_point() else t.to(checked("t", x), non_blocking=True)
 
 
 def _length(u: Tensor, dim: int, keepdim: bool) -> Any:
-    """Where second derivatives are possible, they are finite at 0."""
+    """Returns the Euclidean norm. Its second derivatives, where available, are finite at 0."""
     if u.dtype is torch.float64 or is_transforming():
         return norm_of_square((u * u).sum(dim, keepdim=keepdim))
     return u.norm(dim=dim, keepdim=keepdim)
@@ -59,7 +59,7 @@ def _dist2plane(c: float | Tensor, scaled: bool, x: Tensor, p: Tensor, a: Tensor
 class BallOperations(Operations):
     """With `project`, operands and results are clipped where geoopt clips results."""
 
-    _rim = (0.999999, 1 - 1e-7)  # where float32 ends; where geoopt's artanh does
+    _rim = (0.999999, 1 - 1e-7)  # the limits of float32 and of geoopt's artanh
     _projected_rim = (1 - 4e-3, 1 - 1e-5)
 
     def lambda_x(self, x: Tensor, *, dim: int = -1, keepdim: bool = False) -> Tensor:
@@ -82,7 +82,7 @@ class BallOperations(Operations):
         return self._number("squared_dist", dim, keepdim, x, y)
 
     def proju(self, x: Tensor, u: Tensor, *, dim: int = -1) -> Tensor:
-        """Every vector is a tangent vector."""
+        """Returns u, because every vector is tangent at x."""
         return torch.broadcast_tensors(x, u)[1]
 
     def expmap(self, x: Tensor, u: Tensor, *, project: bool = True, dim: int = -1) -> Tensor:
@@ -94,7 +94,7 @@ class BallOperations(Operations):
         return self._run("expmap0", dim, u, project=project)
 
     def geodesic(self, t: float | Tensor, x: Tensor, y: Tensor, *, dim: int = -1) -> Tensor:
-        """The point at t of the geodesic from x (0) to y (1)."""
+        """The point on the geodesic from x (at t = 0) to y (at t = 1)."""
         return self._run("geodesic", dim, x, y, _factor(t, x))
 
     def geodesic_unit(
@@ -144,12 +144,13 @@ class BallOperations(Operations):
     def mobius_fn_apply(
         self, fn: Callable[..., Tensor], x: Tensor, *args: Any, dim: int = -1, **options: Any
     ) -> Tensor:
-        """A function of the tangent space at the origin. It gets the options except `project`."""
+        """Applies a function in the tangent space at the origin, passing it all options but
+        `project`."""
         project, v = options.pop("project", True), self._run("logmap0", dim, x)
         return self._run("expmap0", dim, fn(v, *args, **options), project=project)
 
     def mobius_fn_apply_chain(self, x: Tensor, *fns: Any, **options: Any) -> Tensor:
-        """Functions of the tangent space at the origin, one after the other."""
+        """Applies the functions `fns` in turn, in the tangent space at the origin."""
         chain = functools.partial(functools.reduce, lambda v, fn: fn(v), fns)
         return BallOperations.mobius_fn_apply(self, chain, x, **options)
 
@@ -253,14 +254,14 @@ class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
         return self.c.rsqrt()
 
     def random_normal(self, *size: Any, mean: Any = 0, std: Any = 1, **placement: Any) -> Tensor:
-        """The images of normal tangent vectors at the origin, whose expected length is `std`."""
+        """Random points: `expmap0` of normal tangent vectors whose expected length is `std`."""
         noise = torch.randn(self._shape(size), **self._placed(**placement))
         return self._points(self.expmap0(noise * std / noise.shape[-1] ** 0.5 + mean))
 
     def wrapped_normal(
         self, *size: Any, mean: Tensor, std: Any = 1, dtype: Any = None, device: Any = None
     ) -> Tensor:
-        """The images of normal tangent vectors at `mean` (Mathieu et al. 2019)."""
+        """Samples the wrapped normal distribution around `mean` (Mathieu et al. 2019)."""
         noise = torch.randn(self._shape(size), **self._placed(dtype, device)) * std
         return self._points(self.expmap(mean, noise / self.lambda_x(mean, keepdim=True)))
 
