@@ -136,7 +136,7 @@ void def_ball_operations(nb::class_<Space, Bases...>& c) {
                 "    Points at the distance 2‖v‖ from the origin, clipped to the rim.");
   def_model(c, {kBallScalarDoc, kBallMidpointDoc, kBallMeanDoc});
   c.def("project", &Space::project, "x"_a, Unlocked(),
-        "Returns the rows of `x`, with those beyond the rim scaled back to it.");
+        "Returns `x`, with each row that lies beyond `rim` scaled back to that radius.");
   c.def("mobius_add", &Space::mobius_add, "x"_a, "y"_a, Unlocked(),
         "Möbius addition x ⊕ y, which moves y as the origin moves to x.\n\n"
         "Parameters\n----------\n"

@@ -147,11 +147,12 @@ void bind_result(nb::module_& m) {
       .def_prop_ro("coupling_energy", of_result(&Found::coupling_energy))
       .def_prop_ro("objective", of_result(&Found::objective, true))
       .def_prop_ro("effective_weight", of_result(&Found::effective_weight))
-      .def_prop_ro("weights", of_result(&Found::weights), "Of the densities, after reweighting.")
+      .def_prop_ro("weights", of_result(&Found::weights),
+                   "The weights of the densities, after reweighting.")
       .def("intermediates", lazy_stages,
            "Five stages with objectives that do not increase. For transport they are computed when "
            "one is first read.")
-      .def("as_dict", barycenter_dict, "Everything by name.")
+      .def("as_dict", barycenter_dict, "Returns all fields as a dict.")
       .def(
           "view",
           [](LazyBarycenter& b, GivenPath path, const std::optional<Tensor>& colors) {
@@ -159,7 +160,7 @@ void bind_result(nb::module_& m) {
           },
           "path"_a, "colors"_a = nb::none(),
           "Draws the stages into the SVG file at `path`, as curves or heat maps. With `colors`, an "
-          "RGB row for each cell, they are bars of these.")
+          "RGB row for each cell, they are drawn as colour bars.")
       .def("__repr__", [](const LazyBarycenter& b) { return b.known.repr(); });
 }
 

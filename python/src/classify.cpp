@@ -83,7 +83,7 @@ constexpr const char* kClassifierDoc =
     "feature_weight : float\n"
     "    The weight of all features, relative to the texts.\n"
     "separator : str\n"
-    "    Between the levels of a label that is one string. The spacing around '>' is\n"
+    "    Separates the levels of a label given as one string. The spacing around '>' is\n"
     "    free, but '->', '>=', 'age >50' and 'C>T' are not split.\n"
     "seed, random_state : int\n"
     "    The random seed, under either name.\n"
@@ -94,11 +94,11 @@ constexpr const char* kClassifierDoc =
     "multilabel : bool, default False\n"
     "    Whether a text may have several labels.\n"
     "label_separator : str, optional\n"
-    "    Between the labels of one string; by default ';' or '|'. Labels that look like\n"
+    "    Separates the labels in one string; by default ';' or '|'. Labels that look like\n"
     "    lists with commas cause a warning.\n"
     "reject_off_topic : bool, default True\n"
-    "    With `multilabel`, whether an empty text, or one of which much less is\n"
-    "    recognised than of the labelled ones, gets no label. Empty columns do not\n"
+    "    With `multilabel`, whether to give no label to a text that is empty, or of\n"
+    "    which much less is recognised than of the labelled texts. Empty columns do not\n"
     "    count against a text, nor do unknown words beside a known name.\n\n"
     "Examples\n--------\n"
     ">>> classifier = PathClassifier()\n"
@@ -147,7 +147,7 @@ void bind_properties(Class& c) {
         if (!o.reject_off_topic) out["reject_off_topic"] = false;
         return out;
       },
-      "The options of its constructor.");
+      "The options that were passed to the constructor.");
   c.def_prop_ro(
       "classes",
       [](const PathClassifier& self) {
@@ -167,18 +167,18 @@ void bind_properties(Class& c) {
   c.def_prop_ro("hierarchy", &PathClassifier::hierarchy,
                 "The hierarchy that it was last trained with, or None. It includes the classes "
                 "that an update's hierarchy lacked.");
-  c.def_prop_ro("is_fitted", &PathClassifier::is_fitted, "Whether it is trained.");
+  c.def_prop_ro("is_fitted", &PathClassifier::is_fitted, "Whether the classifier is trained.");
   c.def_prop_ro("temperature", &PathClassifier::temperature,
                 "The divisor of the scores that calibrates confidences on held-out texts.");
   c.def_prop_ro("is_calibrated", &PathClassifier::is_calibrated,
                 "Whether enough texts were held out to calibrate the confidences.");
   c.def_prop_ro("threshold", &PathClassifier::threshold,
-                "Of a multi-label classifier: the confidence from which a label is predicted.");
+                "The lowest confidence at which a multi-label classifier predicts a label.");
   c.def_prop_rw(
       "reject_off_topic",
       [](const PathClassifier& self) { return self.options().reject_off_topic; },
       &PathClassifier::set_reject_off_topic,
-      "That option, which can be changed without a new training.");
+      "The constructor's option `reject_off_topic`. It can be changed without retraining.");
   c.def("__repr__", &PathClassifier::repr);
 }
 
@@ -214,7 +214,7 @@ constexpr const char* kClassifierFitDoc =
     "checkpoint_seconds : float, default 30\n"
     "    The time between two checkpoints.\n"
     "suspects : int, default 20\n"
-    "    The most suspected label errors in the report.\n"
+    "    The maximum number of suspected label errors in the report.\n"
     "unlabelled : iterable, optional\n"
     "    Texts without labels, to which a classifier with an encoder adapts.\n"
     "inner_nodes : bool, optional\n"
@@ -299,9 +299,9 @@ void bind_files(Class& c) {
       "path : str or path\n"
       "    The table, with a header.\n"
       "text, label : str or list of str, optional\n"
-      "    Its columns; by default those of the training.\n"
+      "    The table's columns; by default those used in training.\n"
       "suspects : int, default 20\n"
-      "    The most suspected label errors in the report.");
+      "    The maximum number of suspected label errors in the report.");
   c.def(
       "fit_file",
       [](PathClassifier& self, GivenPath path, GivenNames text, GivenNames label,
@@ -423,7 +423,7 @@ void bind_all_classes(Class& c) {
       "    Strings, or rows with one for each column of text. The columns of a data frame\n"
       "    are matched by name.\n"
       "threshold : float, optional\n"
-      "    The least confidence of a label; by default the model's.\n"
+      "    The minimum confidence of a label; by default the model's.\n"
       "features : array, optional\n"
       "    A row of numbers for each text, if the training had them.\n\n"
       "Returns\n-------\n"
@@ -472,11 +472,11 @@ void bind_diagnostics(Class& c) {
       "    Strings, or rows with one for each column of text. The columns of a data frame\n"
       "    are matched by name.\n"
       "labels : iterable\n"
-      "    As in `fit`. A label that is no class counts as an error.\n"
+      "    As in `fit`. A label that is not a known class counts as an error.\n"
       "features : array, optional\n"
       "    A row of numbers for each text, if the training had them.\n"
       "suspects : int, default 20\n"
-      "    The most suspected label errors in the report.\n\n"
+      "    The maximum number of suspected label errors in the report.\n\n"
       "Returns\n-------\n"
       "PathReport\n"
       "    The scores.");

@@ -24,14 +24,16 @@ void bind_answer(nb::module_& m) {
   using State = std::tuple<std::vector<std::string>, std::vector<double>, double, bool>;
   using LabelledState = std::tuple<State, std::vector<std::string>, bool>;
   nb::class_<PathAnswer>(m, "PathAnswer", "The predicted path of a text.")
-      .def_prop_ro("path", as_tuple<&PathAnswer::path, "tuple[str, ...]">,
-                   "The nodes from the top; empty if no level reaches the threshold.")
+      .def_prop_ro(
+          "path", as_tuple<&PathAnswer::path, "tuple[str, ...]">,
+          "The predicted nodes, from the top level down; empty if no level reaches the threshold.")
       .def_prop_ro("labels", as_tuple<&PathAnswer::labels, "tuple[str, ...]">,
                    "The labels of the path's nodes; a node without one has its id.")
       .def_prop_ro("confidences", as_tuple<&PathAnswer::confidences, "tuple[float, ...]">,
                    "For each level, the probability that the text belongs there or below.")
       .def_ro("confidence", &PathAnswer::confidence,
-              "The confidence of the class if `complete`, else of the last level; 0 without one.")
+              "The confidence of the class if `complete`, otherwise that of the last level; 0 for "
+              "an empty path.")
       .def_ro("complete", &PathAnswer::complete,
               "Whether the path names a class, and the threshold did not shorten it.")
       .def_ro("calibrated", &PathAnswer::calibrated,
@@ -69,11 +71,11 @@ Result<"list[tuple[str, ...]]"> paths_of(const IndexedAnswers& answers) {
 
 void bind_answers(nb::module_& m) {
   nb::class_<IndexedAnswers>(m, "PathAnswers", "The predictions for many texts.")
-      .def_prop_ro("paths", paths_of, "For each text its path.")
+      .def_prop_ro("paths", paths_of, "The predicted path of each text.")
       .def_prop_ro("confidences", &IndexedAnswers::confidences,
-                   "For each text its prediction's `confidence`.")
+                   "The `confidence` of each text's prediction.")
       .def_prop_ro("nodes", &IndexedAnswers::nodes,
-                   "For each text a number of its path; the empty path has 0.")
+                   "An integer id of each text's path; the empty path has id 0.")
       .def(
           "__getitem__",
           [](const IndexedAnswers& all, std::int64_t row) {
@@ -110,12 +112,15 @@ void bind_scores(nb::class_<PathReport>& c) {
   c.def_ro("distance", &PathReport::distance,
            "The mean number of edges between prediction and label.");
   c.def_ro("calibration_error", &PathReport::calibration_error,
-           "How far confidence and accuracy are apart, on average over ten ranges of confidence.");
-  c.def_ro("levels", &PathReport::levels, "Accuracy down to each level, of labels that reach it.");
+           "The mean gap between confidence and accuracy, over ten confidence bins.");
+  c.def_ro("levels", &PathReport::levels,
+           "The accuracy down to each level, among the labels that reach that level.");
   c.def_ro("precision_at", &PathReport::precision_at,
-           "With several labels: precision at k = 1 to 10.");
-  c.def_ro("recall_at", &PathReport::recall_at, "With several labels: recall at k = 1 to 10.");
-  c.def_ro("f1", &PathReport::f1, "With several labels: the micro-averaged F1 at the threshold.");
+           "For a multi-label classifier, the precision at k = 1 to 10.");
+  c.def_ro("recall_at", &PathReport::recall_at,
+           "For a multi-label classifier, the recall at k = 1 to 10.");
+  c.def_ro("f1", &PathReport::f1,
+           "For a multi-label classifier, the micro-averaged F1 at the threshold.");
 }
 
 void bind_path_report(nb::module_& m) {
@@ -134,11 +139,11 @@ void bind_path_report(nb::module_& m) {
   c.def_ro("from_names", &PathReport::from_names,
            "Leaves trained on their names; not counted in `learnt`.");
   c.def_ro("unknown_labels", &PathReport::unknown_labels,
-           "Tested texts whose label is no class; they count as errors.");
+           "Evaluated texts whose label is not a known class. They count as errors.");
   c.def_ro("weighted_training", &PathReport::weighted_training,
            "Whether texts had unequal weights; the metrics are unweighted.");
   bind_scores(c);
-  c.def_ro("labels", &PathReport::labels, "By id, the labels of the hierarchy's nodes.");
+  c.def_ro("labels", &PathReport::labels, "The labels of the hierarchy's nodes, keyed by id.");
   const auto add_list = [&c](const char* name, const char* about) {
     c.def_prop_ro(
         name,
@@ -151,7 +156,8 @@ void bind_path_report(nb::module_& m) {
   add_list("sure",
            "For several confidence thresholds (key `sure`): the fractions `answered` and "
            "`complete`, and the accuracy `right`.");
-  add_list("confusions", "Classes most mixed up: `first`, `second`, `texts`.");
+  add_list("confusions",
+           "The most often confused pairs of classes, with the keys `first`, `second`, `texts`.");
   add_list("suspects",
            "Suspected label errors: `row`, `text`, `label`, `answer`, `label_confidence`, "
            "`confidence`.");

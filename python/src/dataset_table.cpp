@@ -39,7 +39,7 @@ constexpr const char* kFromTableDoc =
     "keep every digit. Only in a column of plain integers do 7.0 and 7e0 equal 7.\n\n"
     "Parameters\n----------\n"
     "rows : path, data frame, dict of columns or list of dicts\n"
-    "    The unnamed index of a frame is no feature. A dict of Series or of dicts is\n"
+    "    The unnamed index of a frame is not a feature. A dict of Series or of dicts is\n"
     "    joined by row label.\n"
     "target : str or int\n"
     "    The column to predict, by name or position. An integer is always a position.\n"
@@ -48,11 +48,11 @@ constexpr const char* kFromTableDoc =
     "    'skip'. By default a categorical column is a category. So are integers in an id\n"
     "    column such as parent_id, and in a column with three to six distinct values.\n"
     "skip : list of str, optional\n"
-    "    Columns that are no inputs.\n"
+    "    Columns to exclude from the inputs.\n"
     "weight : str, optional\n"
     "    The column of sample weights. `fit_table` divides them by their training mean.\n"
     "task : {'classes', 'number'}, optional\n"
-    "    What an integer target is. A categorical one has classes by default.\n"
+    "    How an integer target is read. A categorical target has classes by default.\n"
     "categories : {'indicators', 'indices'}, default 'indicators'\n"
     "    One-hot columns, or one column of indices for an `Embedding`.\n"
     "points : dict, optional\n"
@@ -63,7 +63,7 @@ constexpr const char* kFromTableDoc =
     "    How 03/04/2021 is read. A column that contains 25.12.2021 is day-first in\n"
     "    either case.\n"
     "most_columns : int, default 4096\n"
-    "    The most columns that sparse rows may have.\n"
+    "    The maximum number of columns of sparse rows.\n"
     "delimiter, header, encoding : optional\n"
     "    How a file is read; detected by default.\n"
     "decimal : {',', '.'}, optional\n"
@@ -216,7 +216,8 @@ void bind_encoding(nb::module_& m) {
       .def_ro("categories", &EncodedColumn::categories,
               "The categories of a categorical column, most frequent first.")
       .def_ro("indices", &EncodedColumn::indices,
-              "One input column with the number of the category, from 1; 0: any other value.")
+              "Whether the category is encoded as one column of indices, from 1. Any other value "
+              "gets 0.")
       .def("__repr__", [](const EncodedColumn& c) { return to_text(c); });
   nb::class_<EncodedTarget>(m, "EncodedTarget", "The target of a table: what is to be predicted.")
       .def_ro("name", &EncodedTarget::name)
@@ -241,9 +242,9 @@ void bind_encoding(nb::module_& m) {
             return encode_table_rows("encode", e, rows, encoding, decimal);
           },
           "rows"_a, nb::kw_only(), "encoding"_a = nb::none(), "decimal"_a = nb::none(),
-          "New rows as an input: a path, a data frame, a dict of columns or a list of dicts, in "
-          "any order of columns, the target left out or not. `encoding` and `decimal` describe the "
-          "rows if they differ from the training data.")
+          "Encodes new rows as a model's input. `rows` is a path, a data frame, a dict of columns "
+          "or a list of dicts, with the columns in any order, and with or without the target. "
+          "`encoding` and `decimal` describe the rows if they differ from the training data.")
       .def(
           "with_decimal",
           [](const TableEncoding& e, const std::string& mark) {
@@ -270,12 +271,12 @@ void bind_table_class(nb::module_& m) {
       .def_prop_ro("kind",
                    [](const TableColumn& c) { return std::string(st::dataset::kind_name(c.kind)); })
       .def_ro("gaps", &TableColumn::gaps, "The number of rows with a missing value.")
-      .def_ro("examples", &TableColumn::examples, "Its first distinct values.")
+      .def_ro("examples", &TableColumn::examples, "The column's first distinct values.")
       .def_ro("why", &TableColumn::why)
       .def("__repr__", [](const TableColumn& c) { return to_text(c); });
   nb::class_<Table>(m, "Table",
-                    "A table that was read once. print() shows what its columns were found to be.")
-      .def("__len__", &Table::rows, "Rows with a target.")
+                    "A table that was read once. print() shows the detected types of its columns.")
+      .def("__len__", &Table::rows, "The number of rows that have a target.")
       .def_prop_ro("left_out", &Table::left_out,
                    "Rows that were left out, with a warning, because their target is missing.")
       .def_prop_ro("columns", by_ref(&Table::columns), "All columns but the target.")
@@ -283,10 +284,10 @@ void bind_table_class(nb::module_& m) {
       .def_prop_ro("weight", &Table::weight,
                    "The name of the column with the rows' weights, or None.")
       .def_prop_ro("classes", by_ref(&Table::classes),
-                   "Names of the classes; none where the target is a number.")
+                   "The names of the classes; empty if the target is a number.")
       .def(
           "loader", [](const Table& t) { return PyDataLoader{t.loader()}; }, Unlocked(),
-          "All rows, with an encoding fitted to all of them.")
+          "Returns a loader of all rows, with an encoding fitted to all of them.")
       .def(
           "holdout",
           [](const Table& t, GivenNumber share, GivenInteger seed, std::optional<bool> stratify) {
@@ -304,8 +305,8 @@ void bind_table_class(nb::module_& m) {
           "seed : int, default 0\n"
           "    The seed of the split.\n"
           "stratify : bool, optional\n"
-          "    Whether each class gives the same fraction. By default it does if the target\n"
-          "    has classes.\n\n"
+          "    Whether to hold out the same fraction of each class. This is the default if\n"
+          "    the target has classes.\n\n"
           "Returns\n-------\n"
           "(DataLoader, DataLoader)\n"
           "    The training rows and the held-out rows.")
@@ -315,8 +316,8 @@ void bind_table_class(nb::module_& m) {
             return loaders(t.parts(train));
           },
           Unlocked(), "train"_a,
-          "Returns loaders of the rows whose numbers `train` lists, and of all others. The\n"
-          "encoding is fitted to the first.")
+          "Returns two loaders: the rows whose indices are in `train`, and all other rows.\n"
+          "The encoding is fitted to the first loader's rows.")
       .def("__repr__", &Table::repr);
 }
 
@@ -330,7 +331,7 @@ void bind_dataset_table(nb::module_& m) {
             const auto& encoding = d.loader.encoding();
             return encoding ? std::optional(*encoding) : std::nullopt;
           },
-          "How the rows of a table became these samples; None for other sources.")
+          "The encoding that turned a table's rows into these samples; None for other sources.")
       .def(
           "encoded_as",
           [](const PyDataLoader& d, const TableEncoding& encoding) {
@@ -338,8 +339,10 @@ void bind_dataset_table(nb::module_& m) {
                                 d.functions};
           },
           "encoding"_a,
-          "The same rows of a table in another encoding, such as that of a trained model.\n\n"
-          "Trainers do this themselves, so it is for loops of your own. It raises InvalidArgument\n"
+          "Returns a loader of this table's rows in another encoding, such as a trained "
+          "model's.\n\n"
+          "Trainers do this themselves, so it is for custom training loops. It raises "
+          "InvalidArgument\n"
           "for a missing column or an unknown class.");
   bind_encoding(m);
   bind_table_class(m);

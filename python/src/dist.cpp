@@ -32,21 +32,23 @@ void leave(const Communicator& self, const nb::args& raised) {
 void bind_communicator(nb::module_& m) {
   nb::class_<Communicator> c(
       m, "Communicator",
-      "The processes of a group, its ranks. Every rank makes the same calls in the same order.\n\n"
+      "A group of processes, called ranks. Every rank makes the same calls in the same order.\n\n"
       "A rank that dies, a timeout, or calls that differ abort the group: every rank gets a\n"
       "DeviceError, and tensors keep their contents.");
-  c.def(nb::init<>(), "This process alone: every collective is the identity.");
-  c.def_prop_ro("rank", &Communicator::rank, "This process' number, from 0.");
+  c.def(nb::init<>(),
+        "Creates a group of only this process, in which every collective is the identity.");
+  c.def_prop_ro("rank", &Communicator::rank, "The rank of this process, counted from 0.");
   c.def_prop_ro("world_size", &Communicator::world_size, "The number of ranks.");
   c.def_prop_ro("local_rank", &Communicator::local_rank,
-                "This process' number among those of its host.");
+                "The rank of this process among the processes on its host.");
   c.def_prop_ro("backend", &Communicator::backend,
                 "'mpi', 'nccl' or 'rccl'; 'none' for a single rank without a library.");
   c.def_prop_ro(
       "device", [](const Communicator& self) { return st::to_text(self.device()); },
-      "Where this rank should keep its model.");
-  c.def_prop_ro("bytes_sent", &Communicator::bytes_sent,
-                "What this rank has sent so far; collectives are counted as rings send them.");
+      "The device on which this rank should keep its model.");
+  c.def_prop_ro(
+      "bytes_sent", &Communicator::bytes_sent,
+      "The bytes that this rank has sent so far. Collectives are counted as ring algorithms.");
   c.def(
       "all_reduce",
       [](const Communicator& self, st::Tensor& tensor, const std::string& op) {
@@ -56,29 +58,31 @@ void bind_communicator(nb::module_& m) {
       "Combines the tensors of all ranks in place, with an identical result on each.\n\n"
       "Parameters\n----------\n"
       "tensor : Tensor\n"
-      "    Of the same shape on every rank.\n"
+      "    Must have the same shape on every rank.\n"
       "op : {'sum', 'mean', 'max', 'min'}, default 'sum'\n"
       "    How the ranks' elements are combined.");
   c.def(
       "broadcast",
       [](const Communicator& self, st::Tensor& tensor, int root) { self.broadcast(tensor, root); },
       "tensor"_a, "root"_a = 0, Unlocked(),
-      "Overwrites `tensor` with that of the rank `root`, which has the same shape.");
+      "Overwrites `tensor` with the tensor of rank `root`, which must have the same shape.");
   c.def("all_gather", &Communicator::all_gather, "tensor"_a, Unlocked(),
-        "Returns the `tensor` of every rank, below each other in the order of the ranks.");
+        "Returns the `tensor` of every rank, stacked vertically in rank order.");
   c.def("reduce_scatter", &Communicator::reduce_scatter, "tensor"_a, "op"_a = "sum", Unlocked(),
         "Returns this rank's block of the rows that `all_reduce(tensor, op)` would give.");
   c.def("barrier", &Communicator::barrier, Unlocked(), "Returns once every rank has called it.");
   c.def("split", &Communicator::split, "color"_a, Unlocked(),
-        "A new group of the ranks that give the same color >= 0, in their order here.");
+        "Returns a new group of the ranks that pass the same color >= 0, in their current order.");
   c.def("abort", &Communicator::abort, "reason"_a = "by the program",
         "Makes every rank's current or next call raise a DeviceError. `reason` explains it.");
   c.def("close", &Communicator::close,
-        "This rank makes no further call. The end of the process closes, too.");
+        "Closes the communicator, so that this rank makes no further calls. It is also closed at "
+        "process exit.");
   c.def(
       "__enter__", [](nb::handle self) -> SelfResult { return nb::borrow(self); },
       "The communicator itself.");
-  c.def("__exit__", leave, nb::sig(kExit), "Closes it. An exception aborts the group first.");
+  c.def("__exit__", leave, nb::sig(kExit),
+        "Closes the communicator. An exception aborts the group first.");
   c.def("__repr__", &Communicator::repr);
 }
 
@@ -95,7 +99,7 @@ void bind_start(nb::module_& m) {
       "timeout"_a = st::distributed::InitOptions().timeout, Unlocked(),
       "Joins the processes that mpirun, srun or torchrun has started.\n\n"
       "Until `close`, trainers and `fit` of embeddings use all ranks. Without a launcher\n"
-      "there is one.\n\n"
+      "there is a single rank.\n\n"
       "Parameters\n----------\n"
       "backend : {'auto', 'mpi', 'nccl', 'rccl'}, default 'auto'\n"
       "    'nccl' is for CUDA, 'rccl' for HIP, and 'mpi' for any device. 'auto' chooses\n"
@@ -103,7 +107,7 @@ void bind_start(nb::module_& m) {
       "rank, world_size, local_rank : int, optional\n"
       "    By default those of the launcher.\n"
       "device : str, optional\n"
-      "    The device of this rank. A GPU without a number is that of `local_rank`.\n"
+      "    The device of this rank. A GPU without an index gets the index `local_rank`.\n"
       "timeout : float\n"
       "    The seconds that a rank waits for another.\n\n"
       "Returns\n-------\n"
@@ -128,13 +132,13 @@ void bind_start(nb::module_& m) {
             rank_scopes().emplace_front(self.comm);
             return self.comm;
           },
-          "Makes the communicator the current one, and gives it.")
+          "Makes the communicator the current one, and returns it.")
       .def(
           "__exit__",
           [](const RankScope&, const nb::args&) {
             if (!rank_scopes().empty()) rank_scopes().pop_front();
           },
-          nb::sig(kExit), "The former communicator is the current one again.");
+          nb::sig(kExit), "Restores the previous communicator.");
 }
 
 void bind_training(nb::module_& m) {
@@ -153,7 +157,7 @@ void bind_training(nb::module_& m) {
           .def_ro("density", &AboveBand::density,
                   "The fraction of a bucket's entries that is sent, in (0, 1].")
           .def_ro("warmup_steps", &AboveBand::warmup_steps,
-                  "A trainer's first steps send all entries.")
+                  "The number of a trainer's first steps that send all entries.")
           .def("__repr__", &AboveBand::repr);
   bind_state(band, &AboveBand::density, &AboveBand::warmup_steps);
   auto traffic = nb::class_<Traffic>(m, "Traffic",
@@ -191,7 +195,7 @@ void bind_training(nb::module_& m) {
           "    Whether every rank has the same batches and takes its part. Otherwise each has\n"
           "    its own batches.")
       .def_prop_ro("traffic", &st::ModuleTrainer::traffic,
-                   "The gradients that this rank has sent.");
+                   "The volume of gradients that this rank has sent.");
 }
 
 }  // namespace

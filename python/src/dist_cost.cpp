@@ -38,37 +38,40 @@ void bind_settings(nb::module_& m, const char* name, const char* help, Setting<T
 void bind_job(nb::module_& m) {
   bind_settings(
       m, "Cluster",
-      "What one rank and its link can do. The defaults are one core with AVX2 and 10 Gbit/s.",
+      "The performance of one rank and its network link. The defaults are one core with AVX2 and "
+      "10 Gbit/s.",
       Setting{"latency", &Cluster::latency, "Seconds for a short message to arrive."},
       Setting{"message_seconds", &Cluster::message_seconds,
-              "What a rank spends on each further message."},
+              "The time that a rank spends on each further message."},
       Setting{"bandwidth", &Cluster::bandwidth,
-              "Bytes a second that a rank sends while it receives as many."},
+              "Bytes per second that a rank sends while it receives at the same rate."},
       Setting{"flops", &Cluster::flops,
-              "Floating-point operations a second in a network's training."},
+              "Floating-point operations per second in a network's training."},
       Setting{"memory_bandwidth", &Cluster::memory_bandwidth,
-              "Bytes a second of a pass over a tensor."},
+              "Bytes per second in a pass over a tensor."},
       Setting{"host_bandwidth", &Cluster::host_bandwidth,
               "The bandwidth of host memory, where embeddings are stored."},
       Setting{"tile_pairs", &Cluster::tile_pairs,
-              "Pairs a second that tiles train, at 10 dimensions."},
+              "Pairs per second in training with mode='tiles', at 10 dimensions."},
       Setting{"ranked_pairs", &Cluster::ranked_pairs,
-              "Pairs a second of an evaluation, at 10 dimensions."},
+              "Pairs per second in an evaluation, at 10 dimensions."},
       Setting{"ranks_per_core", &Cluster::ranks_per_core,
-              "Above 1 where ranks take turns on fewer cores."});
-  bind_settings(m, "Workload", "The sizes of a job, for all ranks together.",
-                Setting{"nodes", &Workload::nodes, "Nodes of the hierarchy."},
-                Setting{"ancestors", &Workload::ancestors, "Mean ancestors of a node."},
-                Setting{"dim", &Workload::dim, "Dimensions of the points."},
-                Setting{"negatives", &Workload::negatives, "Negative samples per tile."},
-                Setting{"dtype", &Workload::dtype, "'float32' or 'float64'."},
-                Setting{"sample", &Workload::sample, "Nodes that an evaluation ranks."},
-                Setting{"parameters", &Workload::parameters, "Parameters of the network."},
-                Setting{"batch", &Workload::batch, "Rows of a step."},
-                Setting{"density", &Workload::density, "Density of compressed gradients."},
-                Setting{"rows", &Workload::rows, "Rows of the matrix to select from."},
-                Setting{"cols", &Workload::cols, "Its columns, divided among the ranks."},
-                Setting{"k", &Workload::k, "Elements to select in each row."});
+              "The oversubscription factor: above 1 if there are more ranks than cores."});
+  bind_settings(
+      m, "Workload", "The sizes of a job, for all ranks together.",
+      Setting{"nodes", &Workload::nodes, "Nodes of the hierarchy."},
+      Setting{"ancestors", &Workload::ancestors, "The mean number of ancestors per node."},
+      Setting{"dim", &Workload::dim, "Dimensions of the points."},
+      Setting{"negatives", &Workload::negatives, "Negative samples per tile."},
+      Setting{"dtype", &Workload::dtype, "'float32' or 'float64'."},
+      Setting{"sample", &Workload::sample, "Nodes that an evaluation ranks."},
+      Setting{"parameters", &Workload::parameters, "Parameters of the network."},
+      Setting{"batch", &Workload::batch, "The number of rows in a training step."},
+      Setting{"density", &Workload::density, "Density of compressed gradients."},
+      Setting{"rows", &Workload::rows, "Rows of the matrix to select from."},
+      Setting{"cols", &Workload::cols,
+              "Columns of the matrix to select from, which are divided among the ranks."},
+      Setting{"k", &Workload::k, "Elements to select in each row."});
 }
 
 }  // namespace

@@ -24,12 +24,12 @@ void def_selection(nb::module_& m, const char* name, const char* first_line) {
       "local : Tensor or None\n"
       "    This rank's part of the matrix.\n"
       "k : int\n"
-      "    The number of elements of each row.\n"
+      "    The number of elements to select in each row.\n"
       "comm : Communicator, optional\n"
       "    The ranks; by default the current ones.\n"
       "shard : {'cols', 'rows'}, default 'cols'\n"
       "    With 'cols' the ranks hold consecutive columns, and each gets the whole\n"
-      "    result. With 'rows' each gets that of its own rows.\n"
+      "    result. With 'rows' each gets the result for its own rows.\n"
       "sorted, nan\n"
       "    As in `spiraltorch.topk`.";
   m.def(
@@ -73,8 +73,8 @@ void bind_sharded_hierarchy(nb::module_& m) {
           "any file has a record for it. Whether 2.0 means 2, and whether a|b is a list, is\n"
           "decided for each file. A prefixed parent, such as t1_x2 for the record x2, is a\n"
           "separate name.\n\n"
-          "Labels are stored and synonyms dropped. Training ignores weights, but each other\n"
-          "than 1 takes 16 bytes on one rank.\n\n"
+          "Labels are stored and synonyms dropped. Training ignores weights, but each weight\n"
+          "other than 1 takes 16 bytes on one rank.\n\n"
           "Parameters\n----------\n"
           "paths : path or list of paths\n"
           "    Files or folders. Every rank names all of them, and reads whole files. Folders\n"
@@ -85,7 +85,7 @@ void bind_sharded_hierarchy(nb::module_& m) {
           "    Child, parent and perhaps weight, by number or name. By default they are\n"
           "    detected in the first file, which may have only a header.\n"
           "header : bool, optional\n"
-          "    Whether the first file has one. The others may repeat it in any column order,\n"
+          "    Whether the first file has a header. Others may repeat it in any column order,\n"
           "    also as the last comment before the first record. A first record of known\n"
           "    column names that no edge connects to an unambiguous name is an error if it is\n"
           "    the header in another spelling, and otherwise an edge, with a warning. With\n"
@@ -98,7 +98,7 @@ void bind_sharded_hierarchy(nb::module_& m) {
           "    The ranks; by default the current ones.")
       .def("__len__", &ShardedHierarchy::size)
       .def_prop_ro("pairs", &ShardedHierarchy::pairs,
-                   "Pairs of a node and an ancestor, of all ranks.")
+                   "The number of (node, ancestor) pairs on all ranks together.")
       .def("local_names", &ShardedHierarchy::local_names, "This rank's nodes.")
       .def("gather", &ShardedHierarchy::gather, Unlocked(),
            "The whole hierarchy with labels and weights, on every rank. Edges are sorted by child.")
@@ -148,13 +148,13 @@ void bind_sharded_embedding(nb::module_& m) {
       "Describes what `fit` will do, and its cost on `cluster`, which is `Cluster()` by\n"
       "default.");
   c.def("fit", train_shards<&ShardedEmbedding::fit>, "progress"_a = nb::none(),
-        "Trains from the start, and returns whether it ran to the end. Any rank's `progress` stops "
-        "all.");
+        "Trains from the start, and returns whether it ran to the end. The `progress` callback of "
+        "any rank can stop all ranks.");
   c.def("resume", train_shards<&ShardedEmbedding::resume>, "progress"_a = nb::none(),
         "Resumes a stopped or loaded training, with the result of an uninterrupted one.\n"
         "`progress` is as in `fit`.");
   c.def("evaluate", &ShardedEmbedding::evaluate, "sample"_a = nb::none(), "seed"_a = 0, Unlocked(),
-        "Ranks exactly the ancestors of all nodes, or of `sample` nodes that `seed`\n"
+        "Computes the exact ancestor ranks of all nodes, or of `sample` nodes that `seed`\n"
         "selects.");
   c.def("nearest", &ShardedEmbedding::nearest, "name"_a, "k"_a = 10, Unlocked(),
         "The `k` nearest other nodes of `name` among those of all ranks, with their\n"
@@ -175,7 +175,7 @@ void bind_sharded_embedding(nb::module_& m) {
       [](const ShardedEmbedding& self) -> AnyDict {
         return nb::cast<nb::dict>(nb::cast(st::HierarchyEmbedding(self.options())).attr("options"));
       },
-      "As HierarchyEmbedding has them.");
+      "The options of the embedding, as in `HierarchyEmbedding.options`.");
   c.def_prop_ro("epochs_done", &ShardedEmbedding::epochs_done,
                 "The finished epochs, burn-in included.");
   c.def_prop_ro("exact_nodes", &ShardedEmbedding::exact_nodes,
@@ -187,11 +187,11 @@ void bind_sharded_embedding(nb::module_& m) {
 
 void bind_dist_shards(nb::module_& m) {
   def_selection<st::distributed::topk>(m, "topk",
-                                       "The k largest elements of each row of a matrix in shards.");
+                                       "The k largest elements of each row of a sharded matrix.");
   def_selection<st::distributed::midk>(m, "midk",
-                                       "The k central elements of each row of a matrix in shards.");
+                                       "The k central elements of each row of a sharded matrix.");
   def_selection<st::distributed::bottomk>(
-      m, "bottomk", "The k smallest elements of each row of a matrix in shards.");
+      m, "bottomk", "The k smallest elements of each row of a sharded matrix.");
   m.def(
       "sharded_nearest",
       [](const st::search::Index* local, GivenPoints points, std::int64_t k,

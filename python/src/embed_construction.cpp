@@ -47,7 +47,7 @@ void bind_embed_construction(nb::module_& m) {
       "progress : bool or callable, optional\n"
       "    True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.\n"
       "**options\n"
-      "    Those of `HierarchyEmbedding`.\n\n"
+      "    The options of `HierarchyEmbedding`.\n\n"
       "Returns\n-------\n"
       "HierarchyEmbedding\n"
       "    The fitted embedding.");

@@ -69,7 +69,7 @@ void bind_embed_exchange(nb::class_<HierarchyEmbedding>& c) {
       "numpy", [](nb::handle self) -> Result<"spiraltorch.typing.FloatArray"> {
         return array_of(self, nb::args(), nb::kwargs());
       },
-      "The coordinates as a NumPy array of float64, a copy. Queries are computed from these.");
+      "A copy of the coordinates that queries use, as a NumPy array of float64.");
   c.def(
       "to_torch",
       [](nb::handle self, bool freeze) -> Result<"spiraltorch.torch.HyperbolicEmbedding"> {

@@ -9,15 +9,15 @@
 using st::HierarchyEmbedding;
 
 constexpr const char* kExtendDoc =
-    "Follows a hierarchy that has changed: new nodes get points, and others keep\n"
-    "theirs.\n\n"
+    "Updates the embedding for a changed hierarchy. New nodes get points, and existing\n"
+    "nodes keep their points.\n\n"
     "Parameters\n----------\n"
     "hierarchy : Hierarchy, path or list of edges\n"
     "    The new version.\n"
     "refine : {'near', 'all'}, optional\n"
     "    Also moves the new nodes' relatives, or every node, where ranks improve.\n"
     "epochs : int, default 3\n"
-    "    The passes of that refinement.\n"
+    "    The number of refinement passes.\n"
     "add : bool, default False\n"
     "    Whether `hierarchy` holds only new edges, so that no node is removed.\n\n"
     "Returns\n-------\n"
@@ -26,11 +26,12 @@ constexpr const char* kExtendDoc =
 
 void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   using Growth = st::EmbeddingGrowth;
-  auto growth = nb::class_<Growth>(m, "EmbeddingGrowth", "What `extend` changed, by name.")
-                    .def_ro("added", &Growth::added)
-                    .def_ro("removed", &Growth::removed)
-                    .def_ro("moved", &Growth::moved, "Existing nodes whose points changed.")
-                    .def("__repr__", [](const Growth& g) { return st::to_text(g); });
+  auto growth =
+      nb::class_<Growth>(m, "EmbeddingGrowth", "The names of the nodes that `extend` changed.")
+          .def_ro("added", &Growth::added)
+          .def_ro("removed", &Growth::removed)
+          .def_ro("moved", &Growth::moved, "Existing nodes whose points changed.")
+          .def("__repr__", [](const Growth& g) { return st::to_text(g); });
   bind_state(growth, &Growth::added, &Growth::removed, &Growth::moved);
 
   c.def(
@@ -62,7 +63,7 @@ void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "    The existing nodes directly above and below it.\n\n"
       "Returns\n-------\n"
       "int\n"
-      "    Its row.");
+      "    The row of the new node.");
 
   c.def(
       "place",

@@ -42,27 +42,30 @@ HierarchyEmbedding from_gensim(Given<"typing.Any"> model) {
 
 void bind_guide(nb::module_& m) {
   using Guide = st::VectorGuide;
-  auto guide =
-      nb::class_<Guide>(m, "VectorGuide", "How a vector database ranks exported points; print it.")
-          .def_ro("engine", &Guide::engine)
-          .def_ro("metric", &Guide::metric, "'l2' or 'ip'.")
-          .def_ro("shrink", &Guide::shrink, "Queries of 'l2' are divided by 1 + shrink.")
-          .def_ro("vectors", &Guide::vectors)
-          .def_ro("width", &Guide::width, "The length of an exported vector.")
-          .def_ro("candidates", &Guide::candidates,
-                  "How many candidates to fetch and re-rank by distance.")
-          .def_ro("recall", &Guide::recall,
-                  "The recall of the true ten neighbours among them, with an exhaustive search.")
-          .def(
-              "queries",
-              [](const Guide& g, GivenPoints points) {
-                return g.queries(points_of("queries", points));
-              },
-              "points"_a, "The query vectors for these points.")
-          .def("__str__", &Guide::text)
-          .def("__repr__", [](const Guide& g) {
-            return "VectorGuide(engine='" + g.engine + "', metric='" + g.metric + "')";
-          });
+  auto guide = nb::class_<Guide>(m, "VectorGuide",
+                                 "Describes how to search exported points in a vector database. "
+                                 "Print it for instructions.")
+                   .def_ro("engine", &Guide::engine)
+                   .def_ro("metric", &Guide::metric, "'l2' or 'ip'.")
+                   .def_ro("shrink", &Guide::shrink,
+                           "With the metric 'l2', queries are divided by 1 + shrink.")
+                   .def_ro("vectors", &Guide::vectors)
+                   .def_ro("width", &Guide::width, "The length of an exported vector.")
+                   .def_ro("candidates", &Guide::candidates,
+                           "How many candidates to fetch and re-rank by distance.")
+                   .def_ro("recall", &Guide::recall,
+                           "The recall of the true ten neighbours among the candidates, with an "
+                           "exhaustive search.")
+                   .def(
+                       "queries",
+                       [](const Guide& g, GivenPoints points) {
+                         return g.queries(points_of("queries", points));
+                       },
+                       "points"_a, "The query vectors for these points.")
+                   .def("__str__", &Guide::text)
+                   .def("__repr__", [](const Guide& g) {
+                     return "VectorGuide(engine='" + g.engine + "', metric='" + g.metric + "')";
+                   });
 }
 
 }  // namespace
@@ -80,8 +83,8 @@ constexpr const char* kReadPointsDoc =
     "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
     "    The model in which the points are given.\n"
     "curvature : float, default -1.0\n"
-    "    Its negative curvature. A space that the file records replaces both defaults.\n"
-    "    A stated value that differs from it gets a warning.";
+    "    The curvature, which is negative. A space that the file records replaces both defaults.\n"
+    "    An explicit value that differs from it causes a warning.";
 
 constexpr const char* kExportVectorsDoc =
     "Writes the points for a vector database.\n\n"
@@ -102,12 +105,12 @@ constexpr const char* kFromPointsDoc =
     "names : list of str\n"
     "    The name of each row.\n"
     "points : array of shape (nodes, dim)\n"
-    "    They are stored in float64 if float32 would move them.\n"
+    "    They are stored in float64 if float32 would change them.\n"
     "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
     "    The model in which the points are given.\n"
     "curvature : float, default -1.0\n"
-    "    Its negative curvature. The manifold of a Parameter replaces both defaults.\n"
-    "    A stated value that differs from it gets a warning.";
+    "    The curvature, which is negative. The manifold of a Parameter replaces both defaults.\n"
+    "    An explicit value that differs from it causes a warning.";
 
 void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   bind_guide(m);

@@ -51,7 +51,8 @@ void bind_predicted_nodes(nb::module_& m) {
           m, "EmbeddingGuess",
           "The result of a query that is inferred from the vectors, as pairs of name and distance. "
           "It is exact for the exact nodes of a constructed embedding, and otherwise a prediction.")
-          .def_ro("question", &EmbeddingGuess::question, "\"ancestors\", \"closest parents\", …")
+          .def_ro("question", &EmbeddingGuess::question,
+                  "The kind of query, such as \"ancestors\" or \"closest parents\".")
           .def_ro("of", &EmbeddingGuess::of, "The queried nodes.")
           .def_ro("nodes", &EmbeddingGuess::nodes,
                   "Names, and their distances from the first queried node.")
@@ -64,7 +65,7 @@ void bind_predicted_nodes(nb::module_& m) {
               "The nodes that the hierarchy has and the result lacks; None without a hierarchy.")
           .def_ro("of_labels", &EmbeddingGuess::of_labels, "The labels of the queried nodes.")
           .def_ro("missing_labels", &EmbeddingGuess::missing_labels, "The labels of `missing`.")
-          .def_prop_ro("names", &EmbeddingGuess::names, "The names alone.")
+          .def_prop_ro("names", &EmbeddingGuess::names, "The names, without the distances.")
           .def_prop_ro("best", &EmbeddingGuess::best, "The first name; None if nothing was found.")
           .def("__len__", &EmbeddingGuess::size)
           .def("__contains__", has_name_or_pair, "item"_a.none(),
@@ -125,7 +126,7 @@ constexpr const char* kClosestParentsDoc =
     "name : str or int\n"
     "    The node, by id, label or path.\n"
     "k : int, default 10\n"
-    "    Their number.\n"
+    "    The number of parents to return.\n"
     "hierarchy : Hierarchy, optional\n"
     "    The true edges. `in_hierarchy` then flags each correct node, and `missing`\n"
     "    lists those that were not found.\n\n"

@@ -23,11 +23,11 @@ constexpr const char* kCompareSettingsDoc =
     "objectives : list of str\n"
     "    The objectives to try.\n"
     "sample : int\n"
-    "    The most nodes, which are drawn with their ancestors.\n"
+    "    The maximum number of nodes. Nodes are sampled with their ancestors.\n"
     "seed : int\n"
     "    The seed of the sample.\n"
     "like : HierarchyEmbedding, optional\n"
-    "    An embedding that has the other options.\n"
+    "    An embedding from which the other options are taken.\n"
     "progress : bool or callable, optional\n"
     "    True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.\n\n"
     "Returns\n-------\n"
@@ -58,12 +58,14 @@ void bind_comparison(nb::module_& m) {
               });
   using Comparison = st::SettingsComparison;
   auto comparison =
-      nb::class_<Comparison>(m, "SettingsComparison", "Settings, each trained on the same nodes.")
+      nb::class_<Comparison>(m, "SettingsComparison",
+                             "A comparison of settings that were each trained on the same nodes.")
           .def_ro("settings", &Comparison::settings,
                   "The settings, in the order of their training.")
-          .def_ro("nodes", &Comparison::nodes, "The number of nodes that they were trained on.")
+          .def_ro("nodes", &Comparison::nodes,
+                  "The number of nodes that each setting was trained on.")
           .def_ro("sampled", &Comparison::sampled, "Whether the nodes are a sample.")
-          .def_ro("finished", &Comparison::finished, "False where a callback stopped it.")
+          .def_ro("finished", &Comparison::finished, "False if a callback stopped the comparison.")
           .def_prop_ro("advice", &Comparison::advice,
                        "How the other settings compare with the first one.")
           .def("smallest_dim", &Comparison::smallest_dim, "objective"_a = "papers",
@@ -114,8 +116,8 @@ void bind_report(nb::module_& m) {
       nb::class_<Branch>(m, "ReportedBranch", "The scores of a node together with its descendants.")
           .def_ro("name", &Branch::name)
           .def_ro("label", &Branch::label)
-          .def_ro("size", &Branch::size, "The number of its nodes.")
-          .def_ro("nodes", &Branch::nodes, "The number of its nodes that were ranked.")
+          .def_ro("size", &Branch::size, "The number of nodes in the branch.")
+          .def_ro("nodes", &Branch::nodes, "The number of the branch's nodes that were ranked.")
           .def_ro("pairs", &Branch::pairs)
           .def_ro("mean_rank", &Branch::mean_rank)
           .def_ro("map", &Branch::map)
@@ -127,7 +129,8 @@ void bind_report(nb::module_& m) {
              &Branch::mean_rank, &Branch::map);
   using Report = st::EmbeddingReport;
   auto report =
-      nb::class_<Report>(m, "EmbeddingReport", "Where an embedding is weak; print it.")
+      nb::class_<Report>(m, "EmbeddingReport",
+                         "A report on an embedding's weak spots. Print it for a summary.")
           .def_ro("evaluation", &Report::evaluation, "The result of `evaluate`.")
           .def_ro("ancestors_f1", &Report::ancestors_f1,
                   "The micro-averaged F1 of `ancestors`; None for a Euclidean embedding.")
@@ -188,5 +191,5 @@ void bind_embed_report(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "    True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.\n\n"
       "Returns\n-------\n"
       "EmbeddingReport\n"
-      "    Print it.");
+      "    The report. Print it for a summary.");
 }

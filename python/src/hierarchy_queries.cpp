@@ -188,12 +188,12 @@ void bind_similarity() {
            "    One value for each pair.")
       .def("most_similar", most_similar<Of>, "node"_a, "k"_a = 10, "among"_a = nb::none(),
            "method"_a = "wu_palmer",
-           "The nodes that are most similar to one, by `similarity`.\n\n"
+           "The nodes that are most similar to a given node, by `similarity`.\n\n"
            "Parameters\n----------\n"
            "node : str or int\n"
            "    An id, a label or a path.\n"
            "k : int, default 10\n"
-           "    The most results.\n"
+           "    The maximum number of results.\n"
            "among : 'leaves' or list of nodes, optional\n"
            "    The candidates; by default all other nodes.\n"
            "method : {'wu_palmer', 'path', 'jaccard', 'lin', 'resnik'}, default 'wu_palmer'\n"
@@ -209,7 +209,7 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
       [](const Hierarchy& h, GivenNodeList nodes) -> AnyResult {
         return array_like(nodes, nodes, indices_in("indices", h, nodes, false));
       },
-      "nodes"_a, "`index` of many nodes, for the queries' by_index=True.");
+      "nodes"_a, "Returns the `index` of each of many nodes, for queries with by_index=True.");
   c.def(
       "resolve",
       [](const Hierarchy& h, const NodeArgument& text) -> Result<"list[tuple[str, str]]"> {
@@ -223,12 +223,12 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
         return out;
       },
       "text"_a,
-      "All nodes that a text names, each with the kind of its match: 'id', 'label', 'synonym' or "
-      "'path'. Queries take the node with that id, and else need a single match.");
+      "Returns all nodes that match a text, each with the kind of its match: 'id', 'label', "
+      "'synonym' or 'path'. Queries prefer a match by id, and otherwise need a unique match.");
   c.def(
       "label",
       [](const Hierarchy& h, const NodeArgument& node) { return h.label(node.text("label")); },
-      "node"_a, "The label beside a node's name, else the name.");
+      "node"_a, "Returns a node's label, or its name if it has no label.");
   c.def(
       "definition",
       [](const Hierarchy& h, const NodeArgument& node) {
@@ -290,8 +290,8 @@ void bind_concepts(nb::class_<Hierarchy>& c) {
             unlocked([&, name = node.text("concept_of")] { return h.concept_of(name); }));
       },
       "node"_a,
-      "All that the source says about a node: labels and definitions in all languages, notations, "
-      "schemes and other statements.");
+      "Returns the source's full description of a node: labels and definitions in all languages, "
+      "notations, schemes and other statements.");
   c.def(
       "schemes", [](const Hierarchy& h) -> Result<"list[spiraltorch.hierarchy.Concept]"> {
         nb::list out;
@@ -303,8 +303,8 @@ void bind_concepts(nb::class_<Hierarchy>& c) {
   c.def("languages", &Hierarchy::languages, Unlocked(),
         "The language tags of the preferred labels, in lower case and sorted.");
   c.def("with_language", &Hierarchy::with_language, "language"_a, Unlocked(),
-        "A copy with labels and definitions in this language. A node without it gets English, else "
-        "an untagged text, else another.");
+        "A copy with labels and definitions in this language. A node without that language falls "
+        "back to English, then to an untagged text, then to any other language.");
 }
 
 void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
@@ -317,13 +317,13 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
   };
   list("added", &Diff::added, &Diff::newer, "Nodes that only the new version has.");
   list("removed", &Diff::removed, &Diff::older, "Nodes that only the old version has.");
-  list("moved", &Diff::moved, &Diff::newer, "Nodes with other parents, without their descendants.");
-  list("renamed", &Diff::renamed, &Diff::newer, "Nodes with another label.");
+  list("moved", &Diff::moved, &Diff::newer, "Reparented nodes, without their descendants.");
+  list("renamed", &Diff::renamed, &Diff::newer, "Nodes whose label changed.");
   list("edited", &Diff::edited, &Diff::newer,
-       "Nodes with other statements, such as synonyms, translations, notes or mappings.");
-  c.def_ro(
-      "edited_schemes", &Diff::edited_schemes,
-      "Of two SKOS files, each concept scheme whose own statements differ, with their properties.");
+       "Nodes whose other statements changed, such as synonyms, translations, notes or mappings.");
+  c.def_ro("edited_schemes", &Diff::edited_schemes,
+           "For two SKOS files, each concept scheme whose own statements differ, with the "
+           "properties of those statements.");
   c.def_prop_ro(
       "replaced_by", [](const Diff& d) -> Result<"dict[str, list[str]]"> {
         nb::dict out;
@@ -391,8 +391,8 @@ void bind_hierarchy_queries(nb::module_& m) {
   };
   pairwise("is_ancestor", is_ancestor, "ancestor", "node", "Whether `ancestor` is above `node`.");
   pairwise("distance", distance, "a", "b",
-           "The number of edges on the shortest way from a to b through a common ancestor.\n"
-           "Without one it is None, or inf in arrays.");
+           "The number of edges on the shortest path from a to b through a common ancestor.\n"
+           "Without a common ancestor it is None, or inf in arrays.");
   pairwise("lowest_common_ancestors", common_ancestors, "a", "b",
            "The common ancestors with no other one below them, deepest first; a or b may be one.");
   pairwise("lowest_common_ancestor", common_ancestor, "a", "b",

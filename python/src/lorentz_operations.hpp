@@ -46,18 +46,18 @@ void def_lorentz_operations(nb::class_<Space, Bases...>& c) {
                 "The exponential map at the origin.\n\n"
                 "Parameters\n----------\n"
                 "v : Tensor of shape (r, c + 1)\n"
-                "    Tangent vectors at the origin. `lift` makes them of ordinary features.\n\n"
+                "    Tangent vectors at the origin. `lift` creates them from ordinary features.\n\n"
                 "Returns\n-------\n"
                 "Tensor of shape (r, c + 1)\n"
                 "    Points at the distance ‖v‖ from the origin.");
   def_model(c, {kLorentzScalarDoc, kLorentzMidpointDoc, kLorentzMeanDoc});
   c.def("project", &Space::project, "x"_a, Unlocked(),
-        "Returns `x` with its time recomputed, and scaled back from beyond the radius\n"
-        "40/√κ.");
+        "Returns `x` with its time coordinate recomputed. Points beyond the radius 40/√κ\n"
+        "are scaled back.");
   c.def("lift", &Space::lift, "t"_a, Unlocked(),
         "Returns `t` with a column of zeros in front: tangent vectors at the origin.");
   c.def("drop", &Space::drop, "t"_a, Unlocked(),
-        "Returns `t` without its time, which is column 0.");
+        "Returns `t` without its time coordinate, which is column 0.");
   c.def("from_poincare", &Space::from_poincare, "p"_a, Unlocked(),
         "Converts the (r, c) points `p` of the ball to (r, c + 1) points of the\n"
         "hyperboloid.");

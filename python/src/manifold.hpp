@@ -120,7 +120,7 @@ void def_model(nb::class_<Space, Bases...>& c, const ModelDocs& docs) {
         "x : Tensor\n"
         "    Points, one in each row.\n"
         "g : Tensor\n"
-        "    The gradients by their coordinates, such as `x.grad`.\n\n"
+        "    The gradients with respect to the coordinates of `x`, such as `x.grad`.\n\n"
         "Returns\n-------\n"
         "Tensor\n"
         "    Tangent vectors at `x`.");

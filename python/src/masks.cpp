@@ -64,18 +64,17 @@ Mask mask_rows(const Mask& x, Given<"spiraltorch.typing.Indices"> key) {
 
 void bind_mask(nb::module_& m) {
   nb::class_<Mask> c(m, "Mask", nb::type_slots(buffer_slots<Mask, Mask, get_buffer>),
-                     "A two-dimensional matrix of truth values: what a comparison of tensors "
-                     "finds.\n\n"
+                     "A two-dimensional Boolean matrix, the result of comparing tensors.\n\n"
                      ">>> x = Tensor(1, 3, [1.0, -2.0, 3.0])\n>>> x[x > 0].tolist()\n[[1.0, 3.0]]");
   c.def_prop_ro(
       "dtype",
       [](const Mask&) -> Result<"spiraltorch.typing.BoolType"> { return numpy_type("bool"); },
       "The NumPy dtype bool.");
-  c.def("any", &Mask::any, "Whether one is true.");
-  c.def("all", &Mask::all, "Whether all are true.");
-  c.def("sum", &Mask::count, "How many are true.");
+  c.def("any", &Mask::any, "Whether any element is true.");
+  c.def("all", &Mask::all, "Whether all elements are true.");
+  c.def("sum", &Mask::count, "The number of true elements.");
   for (const char* name : {"any", "all", "sum"}) def_numpy_call(c, name);
-  c.def("count", &Mask::count, "How many are true.");
+  c.def("count", &Mask::count, "The number of true elements.");
   c.def("tolist", lists_of, "List of rows.");
   def_array(c, "BoolArray", "The mask as a read-only NumPy array.");
   c.def(
@@ -240,7 +239,7 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
   };
   def("eq", st::ops::equal,
       "The Mask of the elements that equal `other`, which is a tensor, an array or a\n"
-      "number. == checks whether two names are one tensor.");
+      "number. The operator == tests tensor identity instead.");
   def("ne", st::ops::not_equal, "The Mask of the elements that differ from `other`; see `eq`.");
   m.def(
       "where",
@@ -265,5 +264,5 @@ void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
       "    The values where it is true, and where it is false.\n\n"
       "Returns\n-------\n"
       "Tensor\n"
-      "    Of the shape to which the three broadcast.");
+      "    The result, with the broadcast shape of `mask`, `a` and `b`.");
 }

@@ -123,7 +123,7 @@ void bind_metric(nb::module_& m) {
           [](const Metric& metric) {
             return written_in_python(metric) != nullptr || metric.higher_is_better();
           },
-          "Whether early stopping waits for larger values.")
+          "Whether larger values are better. Early stopping uses this.")
       .def("fresh", fresh, "A new, empty metric of the same kind.")
       .def("update", update, "prediction"_a, "target"_a, "weight"_a = nb::none(),
            "Accumulates a batch.\n\n"
@@ -228,7 +228,7 @@ void bind_metrics(nb::module_& m) {
       "The weights n/(k·n_c) with which k classes count equally, for `CrossEntropy`.\n\n"
       "Parameters\n----------\n"
       "targets : array or DataLoader\n"
-      "    Class numbers, also (B, T) of tokens, or rows of probabilities.\n"
+      "    Class indices, which may be a (B, T) array of tokens, or rows of probabilities.\n"
       "classes : int, optional\n"
       "    The number of classes. By default it is taken from the targets.\n"
       "ignore_index : int, default -100\n"

@@ -17,9 +17,9 @@ void bind_learnable_ball(nb::module_& m) {
   nb::class_<LearnableBall, Module> c(
       m, "LearnableBall", nb::is_final(),
       "A Poincaré ball whose curvature is trained.\n\n"
-      "It has the operations of `PoincareBall`, with gradients by the curvature too.\n"
-      "Called as a layer, it is `expmap0`. `from_unit(layer(to_unit(x)))` runs a layer of\n"
-      "curvature -1 in this ball.\n\n"
+      "It has the operations of `PoincareBall`, with gradients with respect to the\n"
+      "curvature too. Called as a layer, it is `expmap0`. `from_unit(layer(to_unit(x)))`\n"
+      "runs a layer of curvature -1 in this ball.\n\n"
       "Parameters\n----------\n"
       "curvature : float, default -1.0\n"
       "    The initial curvature, which is negative.\n"
@@ -86,7 +86,7 @@ void bind_nn_ball(nb::module_& m) {
           },
           "input_dim"_a, "output_dim"_a, "curvature"_a = -1.0, "name"_a = "poincare_fc",
           nb::kw_only(), "gain"_a = 1.0, "rim"_a = st::kBallMax)
-      .def("curvature", &PoincareFC::curvature, "That of the ball.")
+      .def("curvature", &PoincareFC::curvature, "The curvature of the ball.")
       .def_prop_ro("weight", &PoincareFC::weight)
       .def_prop_ro("offset", &PoincareFC::offset);
   nb::class_<PoincareBatchNorm, Module>(m, "PoincareBatchNorm", nb::is_final(),
@@ -100,7 +100,7 @@ void bind_nn_ball(nb::module_& m) {
           },
           "dim"_a, "curvature"_a = -1.0, "name"_a = "poincare_batch_norm", nb::kw_only(),
           "eps"_a = 1e-5, "momentum"_a = 0.1, "rim"_a = st::kBallMax)
-      .def("curvature", &PoincareBatchNorm::curvature, "That of the ball.")
+      .def("curvature", &PoincareBatchNorm::curvature, "The curvature of the ball.")
       .def_prop_ro("weight", &PoincareBatchNorm::weight)
       .def_prop_ro("bias", &PoincareBatchNorm::bias)
       .def_prop_ro("running_mean", &PoincareBatchNorm::running_mean)

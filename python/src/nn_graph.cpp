@@ -130,7 +130,7 @@ void bind_entailment_cones(nb::module_& m) {
       "parent, child : Tensor of shape (r, c)\n"
       "    Points. A cone opens away from the origin.\n"
       "ball : PoincareBall or LearnableBall, optional\n"
-      "    Their ball, with curvature -1 by default.\n"
+      "    The ball of the points, with curvature -1 by default.\n"
       "aperture : float, default 0.1\n"
       "    The constant K of the half aperture asin(K(1 - κ‖x‖²)/(√κ‖x‖)).\n\n"
       "Returns\n-------\n"

@@ -22,7 +22,7 @@ constexpr const char* kLorentzLinearDoc =
     "name : str\n"
     "    The prefix of the parameters' names in `state_dict`.\n"
     "bias : bool, default True\n"
-    "    Whether there is a b.\n"
+    "    Whether the bias b is added.\n"
     "gain : float, default 1.0\n"
     "    Scales the initial weights.\n\n"
     "Examples\n--------\n"
@@ -54,9 +54,9 @@ void bind_nn_lorentz(nb::module_& m) {
   nb::class_<LearnableLorentz, Module> c(
       m, "LearnableLorentz", nb::is_final(),
       "A hyperboloid whose curvature is trained.\n\n"
-      "It has the operations of `Lorentz`, with gradients by the curvature too. Called as\n"
-      "a layer, it is `expmap0(lift(x))`. `from_unit(layer(to_unit(x)))` runs a layer of\n"
-      "curvature -1 on this hyperboloid.\n\n"
+      "It has the operations of `Lorentz`, with gradients with respect to the curvature\n"
+      "too. Called as a layer, it is `expmap0(lift(x))`. `from_unit(layer(to_unit(x)))`\n"
+      "runs a layer of curvature -1 on this hyperboloid.\n\n"
       "Parameters\n----------\n"
       "curvature : float, default -1.0\n"
       "    The initial curvature, which is negative.\n"

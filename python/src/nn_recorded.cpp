@@ -148,7 +148,7 @@ void bind_nn_recorded(nb::module_& m) {
   nb::class_<ManifoldMap, st::nn::Module> map(m, "ManifoldMap", nb::is_final(), kManifoldMapDoc);
   map.def(nb::init<const st::nn::AnyManifold&, std::string>(), "manifold"_a, "method"_a);
   map.def_prop_ro("manifold", &ManifoldMap::manifold, "The manifold whose method it applies.");
-  map.def_prop_ro("method", &ManifoldMap::method, "The name of that method.");
+  map.def_prop_ro("method", &ManifoldMap::method, "The name of the manifold's method.");
   def_reduce(map);
 
   m.def("_members", members_of);

@@ -66,7 +66,7 @@ constexpr const char* kCacheDoc =
     R"(The keys and values of the tokens that a model has seen, so that it needs only the new ones.
 
 Pass it to any module as `model(tokens, cache=cache)`. Every causal self-attention in the
-model then appends to it and attends to all of it, and position layers continue behind it.
+model then appends to it and attends to all of it, and position layers continue after its tokens.
 No gradients are recorded. After an exception the cache is as it was before the call.
 
 A cache serves one module and one number of sequences, until `reset` or `select`. In a module
@@ -77,8 +77,8 @@ its `forward` does not use the cache.
 Parameters
 ----------
 capacity : int, default 0
-    Reserves room for this many tokens of each sequence. A full cache moves once, to twice
-    the room that it needs.
+    Reserves room for this many tokens of each sequence. A full cache is reallocated once,
+    with twice the room that it needs.
 
 Examples
 --------
@@ -148,19 +148,20 @@ void bind_cache(nb::module_& m) {
   nb::class_<st::KVCache>(m, "KVCache", nb::is_final(), kCacheDoc)
       .def(nb::init<std::int64_t>(), "capacity"_a = 0)
       .def_prop_ro("lengths", &st::KVCache::lengths,
-                   "The number of tokens of each sequence, without those of a call under way.")
-      .def("reset", &st::KVCache::reset, "Forgets all tokens, and the module.")
+                   "The number of tokens of each sequence, excluding those of a call in progress.")
+      .def("reset", &st::KVCache::reset,
+           "Clears all tokens, and detaches the cache from its module.")
       .def("copy", copy_cache, "Returns a cache with the same tokens, for the same module.")
       .def("__copy__", copy_cache)
       .def(
           "__deepcopy__", [](const st::KVCache& cache, GivenMemo) { return copy_cache(cache); },
           "memo"_a)
       .def("truncate", truncate_cache, "lengths"_a,
-           "Keeps only the first tokens of each sequence. `lengths` has a number for each "
-           "sequence, or is the most that any keeps.")
+           "Keeps only the first tokens of each sequence. `lengths` is a number for each sequence, "
+           "or one limit for all.")
       .def("select", select_sequences, "indices"_a,
            "Keeps the sequences that `indices` lists, in that order. A repeated index forks its "
-           "sequence, and one that is left out ends it. Booleans are a mask.")
+           "sequence, and a sequence that is left out is dropped. Booleans are read as a mask.")
       .def("__repr__", &st::KVCache::repr);
 }
 
@@ -204,7 +205,7 @@ constexpr const char* kAttentionDoc =
     "Scaled dot-product attention, softmax(q·kᵀ/√d)·v, within each sequence and head.\n\n"
     "Parameters\n----------\n"
     "q, k, v : Tensor of shape (tokens, D)\n"
-    "    The queries, keys and values of all sequences, below each other. There may be\n"
+    "    The queries, keys and values of all sequences, stacked by rows. There may be\n"
     "    more or fewer queries than keys.\n"
     "heads : int, default 1\n"
     "    The number of heads, each with d = D/heads columns.\n"
@@ -236,7 +237,7 @@ constexpr const char* kMultiheadDoc =
     "bias : bool, default True\n"
     "    Whether both projections have biases.\n"
     "kv_heads : int, optional\n"
-    "    The heads of keys and values, which must divide `heads` and are as many by default.\n"
+    "    The heads of keys and values, which must divide `heads`; by default `heads`.\n"
     "rotary_base : float, optional\n"
     "    If given, queries and keys get `RotaryPositions` of this base, such as 10000.";
 
@@ -258,7 +259,7 @@ bias : bool, default True
 
 constexpr const char* kPositionsDoc = R"(Returns the position of each token in its sequence.
 
-With a `KVCache`, positions continue behind its tokens. So a module that takes its positions
+With a `KVCache`, positions continue after its tokens. So a module that takes its positions
 from here gives the same results with a cache and without, at any depth of a model.
 
 Parameters
@@ -300,13 +301,13 @@ void bind_positions(nb::module_& m) {
       "Adds a trained vector for each position in a sequence.\n\n"
       "Parameters\n----------\n"
       "max_len : int\n"
-      "    The most tokens of a sequence.\n"
+      "    The maximum number of tokens in a sequence.\n"
       "dim : int\n"
       "    The columns of a token.\n"
       "name : str\n"
       "    The prefix of the parameters' names in `state_dict`.\n"
       "std : float, default 1.0\n"
-      "    The standard deviation of the first values. Give it that of the tokens' `Embedding`.")
+      "    The standard deviation of the initial values. Match it to the tokens' `Embedding`.")
       .def(nb::init<std::int64_t, std::int64_t, std::string, double>(), "max_len"_a, "dim"_a,
            "name"_a = "positions", nb::kw_only(), "std"_a = 1.0)
       .def_prop_ro("weight", &st::nn::LearnedPositions::weight);
@@ -315,7 +316,7 @@ void bind_positions(nb::module_& m) {
       "Adds sines and cosines of each position in a sequence.\n\n"
       "Parameters\n----------\n"
       "max_len : int\n"
-      "    The most tokens of a sequence.\n"
+      "    The maximum number of tokens in a sequence.\n"
       "dim : int\n"
       "    The columns of a token.")
       .def(nb::init<std::int64_t, std::int64_t>(), "max_len"_a, "dim"_a);
@@ -360,8 +361,8 @@ void bind_attention(nb::module_& m) {
       .def("forward", cross_attention, "query"_a, "key"_a, "value"_a, nb::kw_only(),
            "lengths"_a.none() = nb::none(), "key_lengths"_a.none() = nb::none(),
            "Attends from `query` to `key` and `value`, such as an encoder's output. For several "
-           "sequences, `lengths` divides the rows of the first, and `key_lengths` those of the "
-           "others.");
+           "sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and "
+           "`value`.");
 }
 
 void bind_blocks(nb::module_& m) {

@@ -79,9 +79,8 @@ void bind_progress(nb::module_& m) {
               "The estimated remaining seconds, or None.")
       .def("__repr__", [](const CallProgress& p) { return st::to_text(p); });
   nb::class_<Scope>(m, "ProgressScope",
-                    "Within `with`, `report` hears every `every` seconds how far this thread's "
-                    "long call is, as a "
-                    "CallProgress. What it raises ends the call.\n\n"
+                    "Within `with`, `report` is called every `every` seconds with the CallProgress "
+                    "of this thread's long call. An exception from `report` ends the call.\n\n"
                     "    with ProgressScope(lambda p: print(p.call, p.done, p.total)):\n"
                     "        embedding.evaluate(tree)")
       .def("__init__", make_scope, "report"_a, "every"_a = 0.1)
@@ -90,7 +89,7 @@ void bind_progress(nb::module_& m) {
             watched().reports.push_back(nb::cast<const Scope&>(self).report);
             return nb::borrow(self);
           },
-          "Watches the calls of this thread.")
+          "Starts reporting the progress of this thread's calls.")
       .def(
           "__exit__",
           [](const Scope& self, const nb::args&) {

@@ -35,7 +35,7 @@ Parameters
 queries : Tensor of shape (n, c)
 table : Tensor of shape (N, c)
 rows : integers of shape (n, k)
-    The numbers of each query's rows. They may repeat.
+    The indices of each query's rows. They may repeat.
 
 Returns
 -------
@@ -47,7 +47,7 @@ squared_norms : Tensor of shape (n, k)
 Raises
 ------
 OutOfRange
-    If a number is no row of the table.
+    If an index is outside the table.
 InvalidArgument
     If the shapes do not fit.)";
 
@@ -63,9 +63,9 @@ Parameters
 queries : Tensor of shape (n, c)
 table : Tensor of shape (N, c)
 rows : integers of shape (n, k)
-    The numbers of each query's rows. They may repeat.
+    The indices of each query's rows. They may repeat.
 manifold : PoincareBall, Lorentz or nn.Euclidean
-    Where the queries and the rows lie. For a learnable curvature, pass ``to_unit`` of both and a
+    The space of the queries and rows. For a learnable curvature, pass ``to_unit`` of both and a
     manifold of curvature -1, and apply ``from_unit`` to the distances.
 squared : bool, default=False
     Whether to return the squares.
@@ -77,7 +77,7 @@ Tensor of shape (n, k)
 Raises
 ------
 OutOfRange
-    If a number is no row of the table.
+    If an index is outside the table.
 InvalidArgument
     If the shapes do not fit.)";
 
@@ -97,7 +97,7 @@ examples : integers of shape (n, m + 1)
 known : integers of shape (p, m + 1), default=None
     True examples, whose rows do not compete with the true row of the same query.
 batch_size : int, default=64
-    The most queries in a call of `score`.
+    The maximum number of queries in a call of `score`.
 
 Returns
 -------

@@ -99,7 +99,7 @@ void def_row_operations(Scope& scope, const Input&... input) {
       "gather",
       [](const Tensor& x, GivenIndex index, GivenInteger axis) { return gathered(x, axis, index); },
       input..., "index"_a, nb::kw_only(), "axis"_a,
-      "The same for `index`, with NumPy's word `axis`.");
+      "Gathers the elements at `index` along `axis`, which is NumPy's name for `dim`.");
   scope.def("multinomial", st::ops::multinomial, input..., "num_samples"_a = 1,
             "replacement"_a = false, nb::kw_only(), "seed"_a = nb::none(), Unlocked(),
             kMultinomialDoc);

@@ -173,16 +173,16 @@ void bind_files(nb::class_<Index>& c) {
 }  // namespace
 
 constexpr const char* kNearestToDoc =
-    "The nearest other points of a named one.\n\n"
+    "Finds the nearest neighbours of a named point, excluding the point itself.\n\n"
     "Parameters\n----------\n"
     "name : str\n"
     "    The query.\n"
     "k : int, default 10\n"
-    "    The most results.\n"
+    "    The maximum number of results.\n"
     "ancestors : bool, default False\n"
-    "    Whether only points nearer to the origin than the query count.\n"
+    "    Whether to search only points that are nearer to the origin than the query.\n"
     "rows : list of int or Boolean mask, optional\n"
-    "    The only rows that count. -1 is ignored.\n\n"
+    "    Restricts the search to these rows. -1 is ignored.\n\n"
     "Returns\n-------\n"
     "list of (str, float)\n"
     "    Names and distances, the nearest first.";
@@ -195,9 +195,9 @@ constexpr const char* kWithinDoc =
     "radius : float\n"
     "    The largest hyperbolic distance.\n"
     "ancestors : bool, default False\n"
-    "    Whether only points nearer to the origin than the query count.\n"
+    "    Whether to search only points that are nearer to the origin than the query.\n"
     "rows : list of int or Boolean mask, optional\n"
-    "    The only rows that count. -1 is ignored.\n\n"
+    "    Restricts the search to these rows. -1 is ignored.\n\n"
     "Returns\n-------\n"
     "list of (str, float)\n"
     "    Names and distances, the nearest first.";
@@ -212,8 +212,8 @@ constexpr const char* kIndexDoc =
     "manifold : {'poincare', 'lorentz'}, default 'poincare'\n"
     "    The model in which the points are given.\n"
     "curvature : float, default -1.0\n"
-    "    Its negative curvature. The manifold of a Parameter replaces both defaults.\n"
-    "    A stated value that differs from it gets a warning.";
+    "    The curvature, which is negative. The manifold of a Parameter replaces both defaults.\n"
+    "    An explicit value that differs from it causes a warning.";
 
 void bind_search(nb::module_& m) {
   auto c = nb::class_<Index>(m, "Index",
@@ -247,12 +247,11 @@ void bind_search(nb::module_& m) {
         "rows"_a = nb::none(), kNearestToDoc);
   c.def("nearest", nearest_to<RowName>, "row"_a, "k"_a = 10, "ancestors"_a = false,
         "rows"_a = nb::none(),
-        "The same for the point whose name is this integer. Without names, that is its row.\n"
-        "With names, pass `index.name(row)` for a row.");
-  c.def(
-      "nearest", nearest, "points"_a, "k"_a = 10, "ancestors"_a = false, "rows"_a = nb::none(),
-      "(rows, distances), each (queries, k), of the k nearest of each point, nearest first; or of "
-      "each of several names, without these.");
+        "Finds the neighbours of the point whose name is this integer. In an index without\n"
+        "names, that is its row. With names, pass `index.name(row)` for a row.");
+  c.def("nearest", nearest, "points"_a, "k"_a = 10, "ancestors"_a = false, "rows"_a = nb::none(),
+        "Returns (rows, distances), each of shape (queries, k), of the k nearest neighbours, "
+        "nearest first. Queries are points or names; a named point is not its own neighbour.");
   c.def("within", within, "point"_a, "radius"_a, "ancestors"_a = false, "rows"_a = nb::none(),
         kWithinDoc);
   c.def(
@@ -273,7 +272,7 @@ void bind_search(nb::module_& m) {
   c.def("name", &Index::name, "row"_a, "The name of a row.");
   c.def_prop_ro("curvature", &Index::curvature);
   c.def_prop_ro("width", &Index::width, "The number of coordinates of a point.");
-  c.def_prop_ro("nbytes", &Index::bytes, "Memory of coordinates and tree.");
+  c.def_prop_ro("nbytes", &Index::bytes, "Memory of the coordinates and the tree, in bytes.");
   c.def("__len__", &Index::size);
   c.def("__repr__", &Index::repr);
   bind_files(c);

@@ -241,13 +241,13 @@ void bind_sentence_encoder(nb::module_& m) {
       .def("encode_document", encoded<&SentenceEncoder::encode_document>, "texts"_a,
            "Encodes `texts` with the model's prompt for documents, if it has one.")
       .def("without_prompts", &SentenceEncoder::without_prompts,
-           "A copy that ignores these two prompts, as 0.2.0 did.")
+           "A copy that ignores the query and document prompts, as 0.2.0 did.")
       .def("with_prompts", &SentenceEncoder::with_prompts, "query"_a, "document"_a,
            "A copy that puts `query` before queries and `document` before documents. Indexes\n"
            "and classifiers store the prompts.")
       .def_prop_ro("query_prompt", &SentenceEncoder::query_prompt, "The prompt of `encode_query`.")
       .def_prop_ro("document_prompt", &SentenceEncoder::document_prompt,
-                   "That of `encode_document`.")
+                   "The prompt of `encode_document`.")
       .def(
           "tokenize",
           [](const SentenceEncoder& e, const nb::str& text) {
@@ -256,7 +256,8 @@ void bind_sentence_encoder(nb::module_& m) {
           "text"_a, "The ids of a text's tokens, including the first and last special token.")
       .def_prop_ro("name", &SentenceEncoder::name, "The model's name, or the path of its folder.")
       .def_prop_ro("revision", &SentenceEncoder::revision, "The commit; empty for a folder.")
-      .def_prop_ro("max_length", &SentenceEncoder::max_length, "The most tokens of a text.")
+      .def_prop_ro("max_length", &SentenceEncoder::max_length,
+                   "The maximum number of tokens in a text.")
       .def_prop_ro("fingerprint", &SentenceEncoder::fingerprint,
                    "A checksum of weights, vocabulary and settings.")
       .def(
@@ -342,9 +343,9 @@ void bind_mapping(nb::module_& m) {
       out.append(node_or_none(mapping.source, name));
     return out;
   };
-  nb::class_<HierarchyMapping> c(
-      m, "HierarchyMapping",
-      "For each node, ranked pairs of counterpart and score. `dict(mapping)` has all.");
+  nb::class_<HierarchyMapping> c(m, "HierarchyMapping",
+                                 "For each node, ranked pairs of counterpart and score. "
+                                 "`dict(mapping)` converts it to a dict.");
   def_table(c, "A data frame with the rows and columns of the CSV file that `write` writes.");
   bind_grades(c);
   c.def(
@@ -394,7 +395,7 @@ constexpr const char* kEvaluateSuggestionsDoc =
     "    Whether the leaves keep their definitions and synonyms.\n\n"
     "Returns\n-------\n"
     "dict\n"
-    "    With top1, top5 and mrr.";
+    "    The scores top1, top5 and mrr.";
 
 void bind_estimates(nb::class_<SemanticIndex>& c) {
   c.def(
@@ -410,7 +411,7 @@ void bind_estimates(nb::class_<SemanticIndex>& c) {
       "    Selects what is held out.\n\n"
       "Returns\n-------\n"
       "dict\n"
-      "    With top1, top5 and mrr.");
+      "    The scores top1, top5 and mrr.");
   c.def(
       "evaluate_suggestions",
       [](const SemanticIndex& x, std::uint64_t seed, bool definitions) {
@@ -454,7 +455,7 @@ void bind_estimates(nb::class_<SemanticIndex>& c) {
       "    Selects what is held out.\n\n"
       "Returns\n-------\n"
       "dict\n"
-      "    With top1, top5 and mrr.");
+      "    The scores top1, top5 and mrr.");
 }
 
 constexpr const char* kMatchDoc =
@@ -463,7 +464,7 @@ constexpr const char* kMatchDoc =
     "other : SemanticIndex, Hierarchy, path or list of edges\n"
     "    The other hierarchy.\n"
     "k : int, default 1\n"
-    "    The most counterparts of a node.\n"
+    "    The maximum number of counterparts per node.\n"
     "confirmed : dict, pairs, path or DataFrame, optional\n"
     "    Reviewed pairs, which are taken as given and guide their relatives. A table\n"
     "    needs the columns source and target; a column tier without any known word is\n"
@@ -477,7 +478,7 @@ constexpr const char* kMatchDoc =
     "    empty list. Otherwise a node that shares its parent's counterpart under\n"
     "    another name is a broad match, and others are close.\n"
     "threshold : float, default 0.75\n"
-    "    The least score of an equivalence. It trades recall for precision.\n"
+    "    The minimum score of an equivalence. It trades recall for precision.\n"
     "rejected : pairs, optional\n"
     "    Pairs that must not match. (node, None) gives a node no counterpart.\n\n"
     "Returns\n-------\n"
@@ -487,12 +488,12 @@ constexpr const char* kMatchDoc =
 void bind_tasks(nb::class_<SemanticIndex>& c) {
   c.def("search", search, "texts"_a, "k"_a = 10,
         "Finds the nodes that fit a text.\n\n"
-        "A node counts with its best text, and gains a little if its parent fits too.\n\n"
+        "A node is scored by its best-matching text, plus a little if its parent matches too.\n\n"
         "Parameters\n----------\n"
         "texts : str or list of str\n"
         "    One query or several.\n"
         "k : int, default 10\n"
-        "    The most results of a query.\n\n"
+        "    The maximum number of results per query.\n\n"
         "Returns\n-------\n"
         "list\n"
         "    Pairs of node and similarity, the best first; for several texts a list of such\n"
@@ -505,7 +506,7 @@ void bind_tasks(nb::class_<SemanticIndex>& c) {
         "    One name or several. One that is much longer than the nodes' names is read as\n"
         "    name and definition if it has a colon, a dash, a parenthesis or \"is\".\n"
         "k : int, default 5\n"
-        "    The most suggestions for a name.\n"
+        "    The maximum number of suggestions per name.\n"
         "definitions : list of str or None, optional\n"
         "    One for each name. They help most if the nodes have definitions too.\n\n"
         "Returns\n-------\n"
@@ -516,7 +517,7 @@ void bind_tasks(nb::class_<SemanticIndex>& c) {
         "Lists nodes that look misplaced, each with a better parent, and likely duplicates.\n\n"
         "Parameters\n----------\n"
         "k : int, default 20\n"
-        "    The most entries of each list.\n"
+        "    The maximum length of each list.\n"
         "view : str or path, optional\n"
         "    An HTML page to write, which marks them on the map.\n\n"
         "Returns\n-------\n"

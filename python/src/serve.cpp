@@ -66,11 +66,11 @@ constexpr const char* kServerDoc =
     "encoder : SentenceEncoder, optional\n"
     "    Makes search and suggestions use the meaning of names.\n"
     "max_body : int, default 1048576\n"
-    "    The most bytes of a request's body.\n"
+    "    The maximum size of a request's body, in bytes.\n"
     "max_batch : int, default 1000\n"
-    "    The most texts or queries of a batch.\n"
+    "    The maximum number of texts or queries in a batch.\n"
     "max_connections : int, default 256\n"
-    "    The most connections at once.\n"
+    "    The maximum number of concurrent connections.\n"
     "timeout : float, default 10\n"
     "    The seconds in which a client must send its request.\n"
     "reload_interval : float, default 1\n"
@@ -95,14 +95,16 @@ void bind_serve(nb::module_& m) {
                "(), encoder: SentenceEncoder | None = None, max_body: int = 1048576, max_batch: "
                "int = 1000, max_connections: int = 256, timeout: float = 10.0, reload_interval: "
                "float = 1.0, access_log: bool = False) -> None"))
-      .def("start", &PythonServer::start, Unlocked(), "Listens and returns.")
+      .def("start", &PythonServer::start, Unlocked(),
+           "Starts listening in the background, and returns.")
       .def("stop", &PythonServer::stop, Unlocked(),
            "Stops listening, and returns when the requests in flight are answered.")
       .def("reload", &PythonServer::reload, Unlocked(),
            "Loads the files again now. If that raises, the former model is still served.")
-      .def("summary", &PythonServer::summary, Unlocked(), "One line on the served hierarchy.")
+      .def("summary", &PythonServer::summary, Unlocked(),
+           "A one-line summary of the served hierarchy.")
       .def_prop_ro("port", &PythonServer::port, "The port that it listens on.")
-      .def_prop_ro("url", &PythonServer::url, "Such as 'http://127.0.0.1:8000'.")
+      .def_prop_ro("url", &PythonServer::url, "The server's URL, such as 'http://127.0.0.1:8000'.")
       .def(
           "__enter__",
           [](PythonServer& self) -> PythonServer& {

@@ -190,8 +190,8 @@ void bind_sparse_constructors(nb::class_<SparseMatrix>& c) {
       "weights : m numbers, optional\n    The weight of each edge; 1 by default.\n"
       "self_loops : bool, default False\n    Whether a node without a loop gets one of weight 1.\n"
       "normalize : {'row', 'symmetric'}, optional\n    Divides by the target's in-degree, or by "
-      "the "
-      "roots of those of both ends, as GCNConv does.\n\n"
+      "the square roots of both ends' in-degrees,\n"
+      "    as GCNConv does.\n\n"
       "Returns\n-------\nSparseMatrix\n    With a row for each target and a column for each "
       "source.");
   c.def_static("from_hierarchy", from_hierarchy, "hierarchy"_a, nb::kw_only(), "directed"_a = false,
@@ -235,7 +235,7 @@ void bind_sparse_constructors(nb::class_<SparseMatrix>& c) {
 void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
   c.def("matmul", &SparseMatrix::matmul, "x"_a, Unlocked(),
         "The (rows, k) product with the dense (cols, k) tensor `x`, also written `a @ x`.\n"
-        "It is differentiable by `x` and by the values.");
+        "It is differentiable with respect to `x` and the values.");
   c.def("__matmul__", &SparseMatrix::matmul, "x"_a, Unlocked());
   c.def(
       "__rmatmul__",
@@ -246,7 +246,7 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
       "x"_a, Unlocked());
   c.attr("__array_ufunc__") = nb::none();  // makes NumPy defer `array @ matrix`
   c.def("with_values", &SparseMatrix::with_values, "values"_a,
-        "The same positions with other (nnz, 1) values, such as attention scores.");
+        "A matrix with this sparsity pattern and new (nnz, 1) values, such as attention scores.");
   c.def("with_self_loops", &SparseMatrix::with_self_loops, Unlocked(),
         "The matrix with a 1 at each place of the diagonal that has no entry.");
   c.def(
@@ -281,7 +281,7 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
         "A self-loop always stays. The other values are scaled so that each sum is unbiased.\n\n"
         "Parameters\n----------\n"
         "targets : integers\n    The nodes of the batch. They may repeat.\n"
-        "fanouts : list of int\n    For each layer, from the first, the most neighbours of a node; "
+        "fanouts : list of int\n    For each layer, from the first, the neighbour limit per node; "
         "-1 for all.\n"
         "seed : int, optional\n    By default the process-wide generator is used.\n\n"
         "Returns\n-------\n"
@@ -314,9 +314,11 @@ void bind_edge_split(nb::module_& m) {
       .def_ro("validation", &EdgeSplit::validation, "Held-out edges for choosing a model.")
       .def_ro("test", &EdgeSplit::test, "Held-out edges for the final score.")
       .def_ro("validation_negatives", &EdgeSplit::validation_negatives,
-              "As many pairs without an edge.")
-      .def_ro("test_negatives", &EdgeSplit::test_negatives, "As many other pairs without an edge.")
-      .def_ro("nodes", &EdgeSplit::nodes, "The number of nodes, of both kinds if there are two.")
+              "Node pairs without an edge, as many as there are validation edges.")
+      .def_ro("test_negatives", &EdgeSplit::test_negatives,
+              "Further node pairs without an edge, as many as there are test edges.")
+      .def_ro("nodes", &EdgeSplit::nodes,
+              "The number of nodes, on both sides if the graph is bipartite.")
       .def_ro("isolated", &EdgeSplit::isolated,
               "The held-out edges with an end that has no training edge.")
       .def("__repr__",
@@ -378,7 +380,7 @@ void bind_sparse(nb::module_& m) {
   c.def_prop_ro("nnz", &SparseMatrix::nnz, "Number of stored entries.");
   c.def_prop_ro(
       "device", [](const SparseMatrix& a) { return st::to_text(a.device()); },
-      "Where the matrix lives.");
+      "The device that holds the matrix.");
   c.def("values", &SparseMatrix::values, "The (nnz, 1) values, sorted by row and then by column.");
   c.def("row_indices", &SparseMatrix::row_indices, "The (1, nnz) row of each entry.");
   c.def("col_indices", &SparseMatrix::col_indices, "The (1, nnz) column of each entry.");
@@ -390,11 +392,11 @@ void bind_sparse(nb::module_& m) {
         return a.to(st::resolve_device("to", device));
       },
       "device"_a, Unlocked(),
-      "The matrix itself if it is there already, else a copy on the device.");
+      "Returns a copy on the device, or the matrix itself if it is already there.");
   c.def(
       "index_select", selected_rows, "rows"_a,
       "The matrix of the `rows` that an IndexTensor or a list names, such as a batch's features.\n"
-      "They may repeat. It is differentiable by the values.");
+      "They may repeat. It is differentiable with respect to the values.");
   c.def("to_dense", &SparseMatrix::to_dense, Unlocked(), "The matrix as a Tensor.");
   c.def("to_scipy", to_scipy, "A copy as a scipy.sparse.csr_array.");
   c.def("__getstate__", sparse_state);

@@ -8,7 +8,7 @@
 using ColumnDict = Result<"dict[str, list[typing.Any]]">;
 inline constexpr const char* kColumnsDoc =
     "The table of `to_pandas` as a dict of lists, with None for missing values. It\n"
-    "needs no pandas. A hierarchy's takes the same `layout`.";
+    "needs no pandas. For a hierarchy, `layout` is as in `to_pandas`.";
 
 [[nodiscard]] ColumnDict columns_of(const st::ResultTable& table);
 [[nodiscard]] AnyResult frame_of(const st::ResultTable& table, nb::handle index = nb::none());

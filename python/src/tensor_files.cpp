@@ -165,10 +165,10 @@ void bind_tensor_files(nb::module_& m) {
 
   using Header = st::SafetensorsHeader;
   nb::class_<Header> header(m, "SafetensorsHeader",
-                            "What a safetensors file says about its tensors.");
-  header.def_ro("shapes", &Header::shapes, "The axes of each tensor, by name.");
+                            "The shapes, types and metadata in the header of a safetensors file.");
+  header.def_ro("shapes", &Header::shapes, "The shape of each tensor, by name.");
   header.def_ro("dtypes", &Header::dtypes, "The type of each tensor by name, such as 'BF16'.");
-  header.def_ro("metadata", &Header::metadata, "The file's texts, by key.");
+  header.def_ro("metadata", &Header::metadata, "The file's metadata strings, by key.");
   header.def("__repr__", &Header::repr);
   bind_state(header, &Header::shapes, &Header::dtypes, &Header::metadata);
   m.def(

@@ -106,7 +106,7 @@ void bind_prediction(nb::module_& m) {
             const auto numbers = p.classes();
             return NumberLists<nb::int_>().flat(std::span(numbers));
           },
-          "The number of each row's most likely class.")
+          "The index of each row's most likely class.")
       .def_prop_ro("labels", &Prediction::labels, "The name of each row's most likely class.")
       .def_prop_ro(
           "probabilities", &Prediction::probabilities,
@@ -117,7 +117,7 @@ void bind_prediction(nb::module_& m) {
             const auto numbers = p.values();
             return NumberLists<nb::float_>().flat(std::span(numbers));
           },
-          "The number that a regression gives each row.")
+          "The predicted value of each row, for a regression.")
       .def("top", choices_of, "count"_a = 3,
            "The `count` most likely classes of each row as (label, probability), the best\n"
            "first.")
@@ -244,8 +244,8 @@ void bind_confusion(nb::module_& m) {
         "prediction : Prediction\n"
         "    As from `predict`.\n"
         "targets : array, list of str or DataLoader\n"
-        "    The true class numbers, also (B, T) of tokens, or names, or the loader that\n"
-        "    was predicted.\n"
+        "    The true class indices, which may be a (B, T) array of tokens, or the class\n"
+        "    names, or the loader that was predicted.\n"
         "ignore_index : int, default -100\n"
         "    Rows with this class number are left out.\n\n"
         "Returns\n-------\n"
@@ -304,14 +304,16 @@ void bind_curve(nb::module_& m) {
             }
             return out;
           },
-          "(training, validation) by name, a number an epoch; NaN where there is none.")
+          "The (training, validation) values of each series by name, one per epoch; NaN where a "
+          "value is missing.")
 
       .def("__str__", &LearningCurve::text)
       .def("__repr__", &LearningCurve::text);
   m.def("learning_curve", st::learning_curve, "history"_a,
         "Returns the learning curve of the `history` that `fit` returned.");
   class_of<st::History>()
-      .def("curve", st::learning_curve, "The learning curve: str() for a terminal, view() a file.")
+      .def("curve", st::learning_curve,
+           "The learning curve. str() draws it for a terminal, and view() writes it to a file.")
       .def(
           "to_pandas", [](const st::History& h) { return frame_of(table_of(h)); },
           "A data frame with a row for each epoch: the loss and each metric, those of the\n"

@@ -42,7 +42,7 @@ constexpr const char* kFitTableDoc =
     "    The sizes of the layers beside the linear part. None gives logistic or ridge\n"
     "    regression.\n"
     "dropout : float, default 0.5\n"
-    "    Their dropout probability.\n"
+    "    The dropout probability of the hidden layers.\n"
     "epochs : int, optional\n"
     "    By default as many as make 2,000 steps, from 10 to 200.\n"
     "batch_size : int, optional\n"
@@ -118,7 +118,7 @@ void bind_model(nb::module_& m) {
       "hidden : int or list of int or None, default (64,)\n"
       "    The sizes of the hidden layers. None gives a linear model.\n"
       "dropout : float, default 0.5\n"
-      "    Their dropout probability.")
+      "    The dropout probability of the hidden layers.")
       .def(
           "__init__",
           [](TableModel* self, const TableEncoding& encoding, GivenSizes hidden, double dropout) {
@@ -151,7 +151,7 @@ void bind_model(nb::module_& m) {
            "    Labels and probabilities, or values.")
       .def_prop_ro("encoding", &TableModel::encoding, "How rows become inputs.")
       .def_prop_ro("classes", &TableModel::classes,
-                   "Names of the classes; none where the target is a number.");
+                   "The names of the classes; empty if the target is a number.");
 }
 
 void bind_report(nb::module_& m) {
@@ -164,7 +164,8 @@ void bind_report(nb::module_& m) {
           "metrics", [](const TableReport& r) { return dict_of(r.metrics); },
           "The metrics of the held-out rows, by name.")
       .def_ro("baseline", &TableReport::baseline,
-              "The accuracy of always predicting their most frequent class, by weight if any.")
+              "The accuracy of always predicting the held-out rows' most frequent class, weighted "
+              "if the rows have weights.")
       .def_ro("weight", &TableReport::weight,
               "The column whose weights count in metrics, baseline and confusion, or None.")
       .def_ro("positive_class", &TableReport::positive_class,
