@@ -229,6 +229,7 @@ class Fit {
     state_.end_epoch();
     finish(entry, cost);
     looked_ = looked_ || look;
+    state_.advise_on_loss();
     if (look) train::advise(train::ClassCounts::advice(here, there));
     return entry;
   }

@@ -400,15 +400,18 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
       const nn::RimCounts::Scope counting(rim, sums.batches);
       const train::StepResult last = take_steps(work, batches, hooks);
       sums.seconds = before + watch.seconds();
-      train::advise(
-          std::exchange(untrained, {}));  // the first batch refuses another network's optimiser
-      if (last.lacks_tapes && !std::exchange(lacks_tapes, true)) {
-        train::advise(train::advice_on_tapes(hooks.op, *module));
-      }
-      train::advise(lost.after_step(hooks.op, *trained, work.take_unlisted()));
+      const bool reports_tapes = last.lacks_tapes && !std::exchange(lacks_tapes, true);
+      const std::string on_tapes = reports_tapes ? train::advice_on_tapes(hooks.op, *module) : "";
+      const std::string on_lost = lost.after_step(hooks.op, *trained, work.take_unlisted());
       whole = !hooks.after_batch || hooks.after_batch(last.loss, std::ssize(batches));
       // A callback that moves the module with prepare_module has replaced its tapes.
       if (hooks.after_batch && first_tape != nullptr) attach_scheduler(*trained);
+
+      // A warning may throw, so it comes after the scheduler's step, as an interruption does.
+      train::advise(
+          std::exchange(untrained, {}));  // the first batch refuses another network's optimiser
+      train::advise(on_tapes);
+      train::advise(on_lost);
       if (interrupt_check) interrupt_check();
       check_interrupt();
     }
@@ -454,6 +457,9 @@ void ModuleTrainer::State::advise_on_steps() {
 void ModuleTrainer::State::end_epoch() {
   forget_place();
   ++epoch;
+}
+
+void ModuleTrainer::State::advise_on_loss() {
   if (first_loss)
     train::advise(train::advice_on_loss(*first_loss, last_stats->mean_loss, was_bounded));
 }
@@ -473,6 +479,7 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
   });
   state_->end_epoch();
   ++state_->single_epochs;
+  state_->advise_on_loss();
   return *state_->last_stats;
 }
 

@@ -213,6 +213,8 @@ struct ModuleTrainer::State {
   /// How many steps so many batches of a source are.
   [[nodiscard]] std::int64_t steps_of(const EpochSource& source, std::int64_t batches) const;
   void end_epoch();
+  /// Warns of divergence. A warning may throw, so call it once the epoch is recorded.
+  void advise_on_loss();
   void publish_stats();
   /// The next epoch is a new one, also after a checkpoint.
   void forget_place();
