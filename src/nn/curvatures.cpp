@@ -95,8 +95,15 @@ void check_space(const Module& layer, const Tensor& points) {
 
 Tensor hyperbolic_output(const Module& layer, const Tensor& input, Tensor output) {
   check_space(layer, input);
-  if (active_counts != nullptr) active_counts->add(layer, input);
+  if (const auto space = active_counts != nullptr ? input_space(layer) : std::nullopt) {
+    active_counts->add(layer, layer.instance_number(), input, *space);
+  }
   return detail::marked_hyperbolic(std::move(output));
+}
+
+void count_clipped_prediction(const Loss& loss, const Tensor& prediction, const LayerSpace& own) {
+  constexpr std::uint64_t kAfterAllLayers = ~std::uint64_t{0};
+  if (active_counts != nullptr) active_counts->add(loss, kAfterAllLayers, prediction, own);
 }
 
 RimCounts::Scope::Scope(RimCounts& counts, std::int64_t batch) noexcept
@@ -104,13 +111,14 @@ RimCounts::Scope::Scope(RimCounts& counts, std::int64_t batch) noexcept
 
 RimCounts::Scope::~Scope() { active_counts = former_; }
 
-void RimCounts::add(const Module& layer, const Tensor& points) {
-  const auto space = input_space(layer);
-  if (!space || space->curvature == 0.0) return;
-  const std::int64_t clipped = count_clipped(points, *space);
-  Count& count = counts_[layer.instance_number()];
+template <class Owner>
+void RimCounts::add(const Owner& owner, std::uint64_t number, const Tensor& points,
+                    const LayerSpace& space) {
+  if (space.curvature == 0.0) return;
+  const std::int64_t clipped = count_clipped(points, space);
+  Count& count = counts_[number];
   count.excess += 2 * clipped - points.rows();
-  if (clipped > 0 && count.layer.empty()) count.layer = class_name_of(layer);
+  if (clipped > 0 && count.layer.empty()) count.layer = class_name_of(owner);
 }
 
 void RimCounts::report(std::string_view op) const {

@@ -35,7 +35,8 @@ class RimCounts {
     RimCounts* former_;
   };
 
-  void add(const Module& layer, const Tensor& points);
+  template <class Owner>
+  void add(const Owner& owner, std::uint64_t number, const Tensor& points, const LayerSpace& space);
   /// Warns of the first layer for which most rows were clipped.
   void report(std::string_view op) const;
 
@@ -46,6 +47,9 @@ class RimCounts {
   };
   std::map<std::uint64_t, Count> counts_;  ///< by the layer's `instance_number`
 };
+
+/// Counts the clipped rows of a loss's prediction, as `hyperbolic_output` does for a layer's input.
+void count_clipped_prediction(const Loss& loss, const Tensor& prediction, const LayerSpace& own);
 
 /// Warns if `points` are marked with a different space than the layer or loss expects.
 void check_space(const Module& layer, const Tensor& points);

@@ -94,6 +94,7 @@ Tensor PoincareDistanceLoss::forward(const Tensor& prediction, const Tensor& tar
   check_target("PoincareDistanceLoss", prediction, target, true);
   check_space(*this, prediction, {ball_.curvature()});
   check_space(*this, target, {ball_.curvature()});
+  count_clipped_prediction(*this, prediction, space_of_ball(ball_));
   return ops::mean(ball_.dist(prediction, target, true));
 }
 
@@ -102,6 +103,7 @@ LossResult PoincareDistanceLoss::weighted(const Tensor& prediction, const Tensor
   check_same_shape("PoincareDistanceLoss", "target", target.shape(), prediction.shape());
   check_space(*this, prediction, {ball_.curvature()});
   check_space(*this, target, {ball_.curvature()});
+  count_clipped_prediction(*this, prediction, space_of_ball(ball_));
   return weighted_mean("PoincareDistanceLoss", prediction, weight,
                        [&](const Tensor& leaf) { return ball_.dist(leaf, target.detach(), true); });
 }

@@ -61,3 +61,20 @@ def test_large_targets_alone_give_no_warning():
     model = session.prepare_module(nn.Sequential(st.PoincareBall().expmap0, nn.PoincareMLR(DIM, 1)))
     batches = [(st.Tensor.randn(ROWS, DIM, seed=0), st.Tensor.full(ROWS, 1, 200))]
     assert session.trainer().train_epoch(model, nn.Huber(), batches).batches == 1
+
+
+@pytest.mark.parametrize("weights", [(), (st.Tensor.ones(ROWS, 1),)], ids=["plain", "weighted"])
+def test_the_prediction_of_a_distance_loss_counts(weights):
+    def train(far):
+        x = st.Tensor([[100.0 if row < far else 8.0, 0.1 * row, 0.0] for row in range(ROWS)])
+        model = nn.Sequential(nn.Linear(DIM, DIM), BALL.expmap0)
+        model[0].load_state_dict(
+            {"linear::weight": st.Tensor.eye(DIM), "linear::bias": st.Tensor(1, DIM)}
+        )
+        trainer = st.ModuleTrainer(optimizer=st.optim.Adam(model.parameters()))
+        batches = [(x, st.Tensor(ROWS, DIM), *weights)]
+        trainer.train_epoch(model, nn.PoincareDistanceLoss(CURVATURE), batches)
+
+    train(ROWS // 2)
+    with pytest.warns(st.ModelWarning, match="most rows that PoincareDistanceLoss got"):
+        train(ROWS // 2 + 1)
