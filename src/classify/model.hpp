@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -96,6 +97,7 @@ struct Model {
   std::vector<Lot> learnt_lots{};  ///< hashes of trained texts, which an update must not hold out
   std::int64_t texts = 0;          ///< the number of training texts so far
   std::vector<std::string> text_columns{}, feature_columns{}, label_columns{};
+  std::set<Node> from_names{};  ///< the classes that have had no text besides their names
 
   std::optional<semantic::CentredEncoder> encoder{};  ///< replaces `inputs`
   std::int64_t sentence_dim = 0;
@@ -116,6 +118,11 @@ struct Model {
   /// Returns how many text columns an item must have. An encoder accepts any number and joins them.
   [[nodiscard]] std::size_t columns_for(const Item& item) const {
     return encoder ? item.cells.size() : vocabulary.columns();
+  }
+  /// Whether an update of `before` adds this class, or brings its first texts.
+  [[nodiscard]] bool is_new(Node node, const Model& before) const {
+    if (!before.tree.has_class(node)) return tree.has_class(node);
+    return before.from_names.contains(node) && !from_names.contains(node);
   }
   /// Packs `outputs` into `panels`.
   void lay_panels() {

@@ -63,6 +63,8 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   each_fact(*model, FieldWriter<>{facts});
   if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
   if (!model->tree.labels.empty()) facts.set("labels", Json(model->tree.labels));
+  const std::vector<Node> from_names(model->from_names.begin(), model->from_names.end());
+  if (!from_names.empty()) facts.set("from_names", Json(from_names));
   if (model->tree.hierarchy) facts.set("hierarchy_nodes", Json(model->tree.hierarchy->nodes()));
   if (model->multilabel) {
     facts.set("odds", model->odds.weights);
@@ -135,6 +137,8 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
     each_fact(m, FieldReader<>{facts});
     m.label_columns = facts.value("label_columns", m.label_columns);  // older files lack them
     m.tree.labels = facts.value("labels", m.tree.labels);
+    for (const Node node : facts.value("from_names", std::vector<Node>()))
+      m.from_names.insert(node);
     m.odds.weights = facts.value("odds", m.odds.weights);
     m.threshold = facts.value("threshold", m.threshold);
     m.least_evidence = facts.value("least_evidence", m.least_evidence);

@@ -53,7 +53,7 @@ Stepper::Stepper(const Model& model, const Model* before, const PathClassifierOp
   }
   const auto add_row = [this](Head::Range, std::uint32_t row) { new_rows_.insert(row); };
   for (Node node = 0; before != nullptr && node < model.tree.size(); ++node) {
-    if (!model.tree.has_class(node) || before->tree.has_class(node)) continue;
+    if (!model.is_new(node, *before)) continue;
     model.head.flat ? add_row({}, model.head.stay_rows[node])
                     : each_fork(model.tree, model.head, node, add_row);
   }
@@ -83,7 +83,7 @@ void Stepper::step(std::span<const Record> batch, double left, double known, std
 // the fraction of its error that the new classes cause.
 float Stepper::share_of(std::size_t text, Head::Range range, const float* scores,
                         std::uint32_t right) const {
-  if (before_ == nullptr || !before_->tree.has_class(batch_[text].facts.label)) return 1.0F;
+  if (before_ == nullptr || model_.is_new(batch_[text].facts.label, *before_)) return 1.0F;
   const float error = std::max(weight_of(text) - scores[right - range.begin], kLeastError);
   float claimed = 0.0F;
   for (auto row = new_rows_.lower_bound(range.begin);

@@ -151,7 +151,8 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   const double share = static_cast<double>(texts) / static_cast<double>(model.texts);
   const double known_epochs = std::min(epochs, std::max(kLeastKnownEpochs, share * epochs));
   const std::size_t known = texts * at(std::llround(known_epochs));
-  const bool grows = !task.before || model.head.choices.size() > task.before->head.choices.size();
+  const auto is_new = [&](const auto& one) { return model.is_new(one.first, *task.before); };
+  const bool grows = !task.before || std::ranges::any_of(corpus.classes(), is_new);
   const std::size_t all = grows ? texts * at(std::llround(epochs)) : known;
   const std::size_t resumed = checkpoint.resume(layers);
   LongCall call(task.op, static_cast<std::int64_t>(resumed), static_cast<std::int64_t>(all));
@@ -287,6 +288,10 @@ Trained train(const Task& task) {
   Intake intake = take_in(task, model, model.tree, true);
   Corpus& corpus = intake.corpus;
   hold_out(task, corpus, model);
+  for (const auto& [label, own] : corpus.classes()) {
+    if (own.texts == 0) model.from_names.insert(label);
+    if (own.texts > 0) model.from_names.erase(label);
+  }
   model.texts += static_cast<std::int64_t>(corpus.size() - corpus.held());
   if (task.before == nullptr) {
     const bool are_few = model.encoder || model.tree.classes() <= kMostFlatClasses;

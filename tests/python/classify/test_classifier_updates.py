@@ -107,3 +107,20 @@ def test_the_command_updates_its_file_by_default(tmp_path):
     (tmp_path / "more.csv").write_text("text,label\ngreen tea,tea\nblack tea,tea\n")
     run("train", tmp_path / "more.csv", "--text", "text", "--label", "label", "--update", path)
     assert ("tea",) in PathClassifier.load(path).classes
+
+
+@HEADS
+def test_a_class_that_was_only_named_learns_like_a_new_one(head, tmp_path):
+    titles, late = Titles(0), range(200, 220)
+    old, known, new = titles.draw(3000), titles.draw(100), titles.draw(100, late)
+    test, accuracy = titles.draw(2000, late), {}
+    edges = [(f"c{i}", f"g{i % 10}") for i in range(220)]
+    whole = st.hierarchy.Hierarchy.from_edges(edges)
+    for count in (200, 220):
+        model = PathClassifier(head=head)
+        model.fit(*old, hierarchy=st.hierarchy.Hierarchy.from_edges(edges[:count]))
+        model.save(tmp_path / f"{count}.safetensors")
+        model = PathClassifier.load(tmp_path / f"{count}.safetensors")
+        model.fit(known[0] + new[0], known[1] + new[1], hierarchy=whole, update=True)
+        accuracy[count] = model.evaluate(*test).accuracy
+    assert accuracy[220] >= accuracy[200] - 0.1
