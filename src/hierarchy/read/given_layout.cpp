@@ -193,7 +193,14 @@ void mark_given_records(const Evidence& e, TableLayout& layout) {
       e.count(layout.parents[0], "NA") == 0) {
     return;
   }
-  mark_records(e, layout, false);
+
+  // A column of weights is no further column, whether it is read or not.
+  TableLayout whole = layout;
+  for (std::size_t c = 0; c < e.words.size() && e.count(layout.parents[0], "NA") == 0; ++c) {
+    if (e.words[c].role == Role::weight && e[c].numbers) whole.weight = c;
+  }
+  mark_records(e, whole, false);
+  layout.own_records = whole.own_records;
   layout.among_records = false;  // the names of parents stay as they are written
 }
 

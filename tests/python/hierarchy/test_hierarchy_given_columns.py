@@ -181,3 +181,11 @@ def test_find_takes_any_apostrophe(stored, typed):
     label = f"Police and Sheriff{stored}s Patrol Officers"
     h = Hierarchy.from_edges([(label, "Officers"), ("Detectives", "Officers")])
     assert h.find(f"sheriff{typed}s") == [label]
+
+
+@pytest.mark.parametrize("index", [[], [""]])
+def test_zero_is_a_node_beside_weights_that_are_not_read(write, index):
+    edges = [("1", "0"), ("2", "0"), ("3", "1"), ("4", "1")]
+    rows = [[*[i] * len(index), *edge, 1.5] for i, edge in enumerate(edges)]
+    path = write([[*index, "child", "parent", "weight"], *rows])
+    assert sorted(Hierarchy.read(path, columns=("child", "parent")).edges_by_name()) == edges
