@@ -139,6 +139,16 @@ class NodeNormalizer {
     }
   }
 
+  // With several columns of parents, founders often have no record.
+  [[nodiscard]] bool is_pedigree() const { return layout_.parents.size() > 1; }
+
+  // Whether a node is a parent such as "2.0" whose record is "2".
+  [[nodiscard]] bool is_float_of_record(std::int32_t node) const {
+    const std::string_view whole = sides_[at(node)] == kParent ? whole_part(name(node)) : "";
+    const std::int32_t record = whole.empty() ? -1 : builder_.names().find(whole);
+    return record >= 0 && (sides_[at(record)] & kChild) != 0;
+  }
+
   void find_root_marks() {
     check_interrupt();
     for (std::int32_t i = 0; i < count(); ++i) {
@@ -146,9 +156,11 @@ class NodeNormalizer {
       if (is_missing_value(name(i)) || !has_letter_or_digit(name(i))) move(i, kGone);
     }
     if (stands_for_none("-1")) move(builder_.names().find("-1"), kGone);
-    if (!layout_.own_records) return;
-    if (stands_for_none("0")) skip_root_mark(builder_.names().find("0"));
-    // "NA" may be R's missing value, or Namibia.
+    if (!layout_.own_records && !is_pedigree()) return;
+    for (const std::string_view zero : {"0", "0.0"}) {
+      if (stands_for_none(zero)) skip_root_mark(builder_.names().find(zero));
+    }
+    // "NA" is R's missing value, or Namibia.
     if (stands_for_none("NA")) move(builder_.names().find("NA"), kGone);
     const std::int32_t word = word_among_numbers();
     if (word >= 0 && is_no_parent_word(name(word))) skip_root_mark(word);
@@ -278,18 +290,21 @@ class NodeNormalizer {
     bool linked = false, has_unknown_parents = false;
     for (std::int32_t i = 0; i < count(); ++i) {
       if (i == node || is_gone(i)) continue;
-      linked = linked || sides_[at(i)] == (kChild | kParent);
+      linked = linked || sides_[at(i)] == (kChild | kParent) || is_float_of_record(i);
       if (layout_.own_records && (sides_[at(i)] & kChild) != 0) continue;
       has_unknown_parents = true;
-      if (mark == "NA" || name(i)[0] == '-' || (mark == "-1" && !is_whole(name(i)))) return false;
+      if (mark == "NA" && !is_pedigree() && !is_whole(name(i))) return false;
+      if (name(i)[0] == '-' || (mark == "-1" && !is_whole(name(i)))) return false;
     }
-    return !has_unknown_parents || linked || mark == "-1";
+    return !has_unknown_parents || linked || mark == "-1" || (is_pedigree() && mark != "NA");
   }
 
   // Merges "2.0" with "2" if a whole column is written so and no number has a fraction.
   void find_floats() {
     check_interrupt();
-    if (!all_floats(kParent) && !all_floats(kChild)) return;
+    bool is_mixed = false;  // pandas writes floats only in those columns of parents that have gaps
+    for (std::int32_t i = 0; i < count() && is_pedigree(); ++i) is_mixed |= is_float_of_record(i);
+    if (!is_mixed && !all_floats(kParent) && !all_floats(kChild)) return;
     for (std::int32_t i = 0; i < count(); ++i) {
       if (is_number(name(i)) && !is_whole(name(i)) && whole_part(name(i)).empty()) return;
     }

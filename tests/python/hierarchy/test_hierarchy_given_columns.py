@@ -189,3 +189,27 @@ def test_zero_is_a_node_beside_weights_that_are_not_read(write, index):
     rows = [[*[i] * len(index), *edge, 1.5] for i, edge in enumerate(edges)]
     path = write([[*index, "child", "parent", "weight"], *rows])
     assert sorted(Hierarchy.read(path, columns=("child", "parent")).edges_by_name()) == edges
+
+
+@pytest.mark.parametrize(
+    ("mum", "dad", "none"),
+    [
+        ("T{}", "T{}", "NA"),
+        ("{}", "{}", "NA"),
+        ("{}.0", "{}.0", "0.0"),
+        ("{}", "{}.0", ""),
+    ],
+)
+def test_founders_need_no_record_and_parents_may_be_floats(write, mum, dad, none):
+    name = mum.removesuffix(".0").format
+    parents = {3: (1, 2), 4: (1, None), 5: (3, 4), 6: (3, None), 7: (5, 6)}
+    rows = [[name(i), mum.format(a), dad.format(b) if b else none] for i, (a, b) in parents.items()]
+    h = Hierarchy.read(write([["id", "mum", "dad"], *rows]), parents=["mum", "dad"])
+    edges = {(name(i), name(p)) for i, both in parents.items() for p in both if p}
+    assert set(h.edges_by_name()) == edges
+
+
+def test_zero_marks_founders_in_repeated_records(write):
+    rows, edges = herd(["tag", "mum", "dad"], str, "0")
+    again = [[*row[:3], 2020] for row in rows[1:]]
+    assert set(Hierarchy.read(write(rows + again), parents=["mum", "dad"]).edges_by_name()) == edges
