@@ -6,6 +6,7 @@
 #include "base/index.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
+#include "hierarchy/ancestors.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/statements.hpp"
@@ -208,6 +209,21 @@ class NodeNormalizer {
     return counts ? builder_.names().meant(other) : NodeNames::kUnknown;
   }
 
+  // Whether a parent that is given by label is an ancestor of the record with that label.
+  [[nodiscard]] bool is_above_its_record(std::int32_t label) const {
+    const NodeRows parents = rows_by(count(), builder_.edges(), &Edge::child, &Edge::parent);
+    std::vector<bool> seen(at(count()), false);
+    for (Ids open{into_[at(label)]}; !open.empty();) {
+      const std::int32_t node = open.back();
+      open.pop_back();
+      for (const std::int32_t parent : parents.row(node)) {
+        if (!seen[at(parent)] && !is_gone(parent)) open.push_back(into_[at(parent)]);
+        seen[at(parent)] = true;
+      }
+    }
+    return seen[at(label)];
+  }
+
   // Resolves parents that are given by label to the records with those labels.
   void find_labels() {
     check_interrupt();
@@ -217,6 +233,13 @@ class NodeNormalizer {
       const std::int32_t record = find_labelled(name(i));
       if (record >= 0) move(i, record);
       unclear += record == NodeNames::kSeveral ? 1 : 0;
+    }
+
+    // A label such as "None" marks no root, unless its own record lies below that parent.
+    for (std::int32_t i = 0; i < count() && !into_.empty(); ++i) {
+      const bool is_mark = is_missing_value(name(i)) || name(i) == "NA";
+      if (is_mark && into_[at(i)] != i && !is_gone(i) && !is_above_its_record(i))
+        sides_[at(i)] |= kChild;
     }
     if (unclear == 0) return;
     builder_.add_warning(unclear,

@@ -79,3 +79,16 @@ def test_nested_blank_nodes_are_compared(tmp_path, values, is_edited):
     head = ':t skos:prefLabel "Tools"@en . :s skos:prefLabel "Saws"@en ; skos:broader :t ; :has '
     old, new = (Hierarchy.read(saved(tmp_path, "a.ttl", f"{head}{one} .")) for one in values)
     assert old.diff(new).edited == ([str(V.s)] if is_edited else [])
+
+
+@pytest.mark.parametrize("label", ["None", "Null", "NA"])
+def test_a_parent_may_have_the_label_of_a_null_marker(tmp_path, label):
+    text = "id,parent,prefLabel@en,prefLabel@de\nc1,,Numbers,Zahlen\n"
+    text += f"c2,c1,Zero,{label}\nc3,c2,Naught,Nichts\nc4,{label},Nix,Nix\n"
+    edges = Hierarchy.read(saved(tmp_path, "a.csv", text)).edges_by_name()
+    assert sorted(edges) == [("c2", "c1"), ("c3", "c2"), ("c4", "c2")]
+
+
+def test_a_null_marker_above_its_namesake_marks_a_root(tmp_path):
+    text = "id,parent,prefLabel@en\nc1,None,Risks\nc2,c1,Low\nc3,Low,None\n"
+    assert Hierarchy.read(saved(tmp_path, "a.csv", text)).roots() == ["c1"]
