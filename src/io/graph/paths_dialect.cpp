@@ -30,17 +30,19 @@ bool comma_in_text(std::string_view line) {
 bool fall_into_cells(const TextLines& lines, char delimiter) {
   std::map<std::size_t, std::size_t> widths;
   bool in_text = delimiter == ',';
-  std::size_t split = 0;
+  std::size_t split = 0, prefixes = 0;
   for (const std::string_view line : lines) {
     const std::size_t cells = count_cells(line, delimiter, false);
     if (cells == 1) continue;
     ++split;
-    ++widths[cells];
+    // Rows that declare prefixes above the header need not be padded.
+    ++(is_listed("PREFIX @prefix", line.substr(0, line.find(delimiter))) ? prefixes
+                                                                         : widths[cells]);
     in_text = in_text && comma_in_text(line);
   }
   if (delimiter == '\t') return 2 * split >= lines.size();
   return !in_text && std::ranges::any_of(widths, [&](const auto& width) {
-    return 10 * width.second >= 9 * lines.size();
+    return 10 * width.second >= 9 * (lines.size() - prefixes);
   });
 }
 

@@ -92,3 +92,13 @@ def test_a_parent_may_have_the_label_of_a_null_marker(tmp_path, label):
 def test_a_null_marker_above_its_namesake_marks_a_root(tmp_path):
     text = "id,parent,prefLabel@en\nc1,None,Risks\nc2,c1,Low\nc3,Low,None\n"
     assert Hierarchy.read(saved(tmp_path, "a.csv", text)).roots() == ["c1"]
+
+
+@pytest.mark.parametrize("delimiter", ",;")
+def test_a_row_with_a_prefix_needs_no_padding(tmp_path, delimiter):
+    v = "http://v/"
+    text = "PREFIX,AAT,http://aat.example/aat/\n"
+    text += "URI,skos:prefLabel@en,skos:prefLabel@fr,skos:broader,skos:exactMatch\n"
+    text += f"{v}t,Tools,Outils,,\n{v}s,Saws,Scies,{v}t,AAT:300024668\n{v}k,Knives,Couteaux,{v}t,\n"
+    tools = Hierarchy.read(saved(tmp_path, "a.csv", text.replace(",", delimiter)))
+    assert sorted(tools.edges_by_name()) == [(f"{v}k", f"{v}t"), (f"{v}s", f"{v}t")]
