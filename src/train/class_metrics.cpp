@@ -318,7 +318,8 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   rows.weights = weights_in(name_, where + "weight, ", batch, rows.count);
   rows.scores = as_logits(prediction);
   // other metrics need only the argmax
-  const bool needs_logits = rows.cols == 1 || name_ == "log_loss";
+  // The order of one column and the argmax of several are the same for probabilities.
+  const bool needs_logits = rows.cols == 1 ? name_ != "auc" : name_ == "log_loss";
   if (needs_logits && marked_scores(prediction) == Scores::logits) {
     seen_.add(rows.scores.get(), rows.count, rows.cols);
   }

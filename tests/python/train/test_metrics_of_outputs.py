@@ -98,3 +98,8 @@ def test_log_probabilities_with_priors_are_normalised():
     np.testing.assert_allclose(st.Prediction(scores).probabilities, softmax(Z + priors), atol=1e-6)
     expected = sklearn_metrics.log_loss(CLASSES, softmax(Z + priors))
     assert score("log_loss", scores, CLASSES) == pytest.approx(expected, abs=1e-5)
+
+
+def test_the_auc_of_one_column_is_the_same_for_probabilities():
+    expected = sklearn_metrics.roc_auc_score(LABELS, Z[:, 0])
+    assert score("auc", sigmoid(Z[:, :1] - 4), LABELS) == pytest.approx(expected)
