@@ -210,9 +210,9 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
         "[split_edges] the graph is bipartite, and negatives that join two nodes of one "
         "kind inflate the score. Number each kind from 0, and pass nodes=(sources, targets), or "
         "`targets` in C++");
+  } else {
+    warn_of_unused_numbers(graph, negatives);
   }
-
-  warn_of_unused_numbers(graph, negatives);
 
   // Count the held-out edges with a node that has no training edge.
   std::vector<bool> is_trained(at(graph.nodes), false);
