@@ -368,6 +368,7 @@ EXAMPLES = {
     "Hierarchy.read": {"path": "edges.csv"},
     "Hierarchy.read-path": {"path": EDGES},
     "Hierarchy.read-columns": {"columns": ["parent", "child"]},
+    "Hierarchy.read-parents": {"id": "child", "parents": ["parent"]},
     "Hierarchy.read-relation": {"relation": ["part_of", "is_a"]},
     "Hierarchy.read-label": {"label": ["name", "child"]},
     "Hierarchy.read-children": {"path": "tree.json", "children": ["more", "kids"]},

@@ -46,6 +46,8 @@ def mistakes(folder):
     """Calls on objects that are made once, so that a flag in an object would show."""
     (folder / "rows.csv").write_text("x,y\n1,2\nbad,3\n")
     rows = st.dataset.from_csv(folder / "rows.csv", ["x"], ["y"], bad_rows="skip")
+    with pytest.warns(st.DataWarning):
+        len(rows)  # counting is a pass of its own
     loss, layer, tape = nn.CrossEntropy(), nn.PoincareMLR(2, 2), st.Hypergrad(-1, 0.1, 4, 2)
     trainer, model = st.ModuleTrainer(), nn.Sequential(st.PoincareBall().expmap0, layer)
     unmarked = st.Prediction([[0.01]] * 100, ["no", "yes"])

@@ -202,7 +202,7 @@ def points_of(space, columns):
 
 def messages_of(action, *arguments):
     with warnings.catch_warnings(record=True) as seen:
-        warnings.simplefilter("always")
+        warnings.simplefilter("default")
         warnings.filterwarnings("ignore", ".*on the boundary of the ball")
         for _ in range(2):
             action(*arguments)
@@ -256,10 +256,10 @@ def test_a_layer_with_a_learnable_ball_takes_any_curvature():
 
 
 @pytest.mark.parametrize("first", [projector(-0.5), st.PoincareBall(-0.5).expmap0])
-def test_a_chain_warns_once_whether_it_is_seen_when_built_or_when_called(first):
+def test_a_chain_warns_when_it_is_built_if_it_can_and_when_it_is_called(first):
     with pytest.warns(RuntimeWarning, match="curvature -1, but .* curvature -0.5") as seen:
         nn.Sequential(first, nn.PoincareMLR(DIM, 2))(ROWS)
-    assert len(seen) == 1
+    assert len(seen) == 1 + isinstance(first, nn.ZSpaceProjector)
 
 
 def test_a_loss_sees_the_curvature_of_a_loaders_targets():

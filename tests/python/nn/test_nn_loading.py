@@ -174,7 +174,8 @@ def test_a_plain_collection_of_modules_warns_and_is_not_trained(name, tmp_path):
     message = rf"'{name}': got a \w+ with a .* expected nn.ModuleList"
     with pytest.warns(RuntimeWarning, match=message):
         known = net.parameters()
-    net.save(tmp_path / "net")
+    with pytest.warns(RuntimeWarning, match=message):
+        net.save(tmp_path / "net")
     assert len(known) == 2
     with pytest.raises(ValueError, match=message):
         st.ModuleTrainer().train_epoch(net, nn.MeanSquaredError(), [])

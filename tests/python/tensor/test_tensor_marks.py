@@ -56,6 +56,7 @@ KEEPING = {
     "cat_rows": lambda x: st.Tensor.cat_rows([x, x[:1]]),
     "the same shape": lambda x: x.reshape(-1, 3),
     "a view that is read": lambda x: (x.numpy().sum(), x)[1],
+    "a view that is scaled": lambda x: (np.multiply(x.numpy(), 0.5, out=x.numpy()), x)[1],
     "from_tensors": through_loader(lambda x: st.dataset.from_tensors(x, x)),
     "from_vec": through_loader(lambda x: st.dataset.from_vec([(x[i], x[i]) for i in range(4)])),
 }
@@ -63,10 +64,6 @@ KEEPING = {
 
 def changed_by(change):
     return lambda x: (change(x), x)[1]
-
-
-def halve(array):
-    array *= 0.5
 
 
 CLEARING = {
@@ -84,7 +81,6 @@ CLEARING = {
     "copy_": changed_by(lambda x: x.copy_(x * 0.5)),
     "an element": changed_by(lambda x: x.__setitem__((3, 2), 0.01)),
     "an element of another handle": changed_by(lambda x: x.detach().__setitem__((3, 2), 0.01)),
-    "a view that is scaled": changed_by(lambda x: halve(x.numpy())),
 }
 
 

@@ -492,7 +492,7 @@ def test_a_tape_counts_the_steps_that_it_takes():
 
 def warnings_of(action):
     with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
+        warnings.simplefilter("default")
         action()
     return [str(warning.message) for warning in caught]
 

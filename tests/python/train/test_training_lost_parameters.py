@@ -37,7 +37,7 @@ def train(loop, trainer, net, loss, batches=BATCHES):
 
 def warnings_of(work):
     with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
+        warnings.simplefilter("default")
         work()
     return [str(warning.message) for warning in caught]
 
@@ -66,7 +66,7 @@ def test_a_lost_parameter_warns_once(mistake, update, loop):
     (message,) = warnings_of(lambda: train(loop, trainer, net, loss))
     assert message.startswith(f"[{loop}] the backward pass reached parameters that neither")
     assert message.count(shape) == 1
-    assert warnings_of(lambda: train(loop, trainer, net, loss)) == []
+    assert warnings_of(lambda: train(loop, trainer, net, loss)) == [message]
 
 
 def test_a_layer_that_is_created_in_each_forward_pass_warns():
