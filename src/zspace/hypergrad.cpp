@@ -390,7 +390,17 @@ Tensor Hypergrad::approaching(const Tensor& points, const detail::TapeValues& va
   if (values.ways.empty()) {
     return points;
   }
-  return approached_all(manifold(), points, values.ways, values.learning_rate);
+
+  // Another target or a gradient pulls the points off a path. They would then keep heading for its
+  // first stage and never for the barycenter, so only an undisturbed path is followed by stages.
+  std::vector<std::vector<Tensor>> targets = values.ways;
+  const bool is_disturbed =
+      targets.size() > 1 || (targets.front().size() > 1 && !values.gradient.is_blank &&
+                             TapeRows::whole(*this, values.gradient).abs().max().item() != 0);
+  if (is_disturbed) {
+    for (std::vector<Tensor>& stages : targets) stages.erase(stages.begin(), stages.end() - 1);
+  }
+  return approached_all(manifold(), points, targets, values.learning_rate);
 }
 
 Tensor Hypergrad::stepped(const Tensor& weights) const {

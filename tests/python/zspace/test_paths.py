@@ -67,3 +67,39 @@ def test_numbers_divide_complex_tensors_in_double():
     assert np.asarray(z / 1e40)[0, 1] == pytest.approx(0.01)
     assert np.asarray(1e40 / z)[0, 1] == pytest.approx(100)
     assert np.asarray(z.div(2j))[0, 0] == np.complex64(-0.5j)
+
+
+def shifted_peaks(mode, shift):
+    cells = np.arange(16)
+    peaks = [np.exp(-((cells - at - shift) ** 2) / 8).astype("f4")[None] for at in (3, 9)]
+    return st.SpiralSession("cpu").barycenter(peaks, mode=mode)
+
+
+@pytest.mark.parametrize("mode", ["geometric", "transport"])
+@pytest.mark.parametrize("curved", [False, True])
+def test_two_barycenters_lead_to_their_midpoint(mode, curved):
+    targets = [shifted_peaks(mode, shift) for shift in (0, 4)]
+    tape = st.Hypergrad(-1.0, 0.1, 1, 16) if curved else st.Hypergrad.euclidean(0.1, 1, 16)
+    point = st.Tensor(1, 16)
+    for _ in range(100):
+        for target in targets:
+            tape.accumulate_barycenter_path(target.intermediates())
+        tape.apply(point)
+
+    first, second = (target.density for target in targets)
+    middle = st.PoincareBall().geodesic(first, second, 0.5) if curved else (first + second) / 2
+    np.testing.assert_allclose(np.asarray(point), np.asarray(middle), atol=1e-4)
+
+
+@pytest.mark.parametrize("mode", ["geometric", "transport"])
+def test_a_gradient_is_balanced_against_the_barycenter(mode):
+    rate, target, anchor = 0.1, shifted_peaks(mode, 0), st.Tensor.eye(16)[15:]
+    tape, point = st.Hypergrad.euclidean(rate, 1, 16), st.Tensor(1, 16)
+    for _ in range(100):
+        tape.accumulate_barycenter_path(target.intermediates())
+        tape.accumulate_pair(point, anchor)
+        tape.apply(point)
+
+    # The fixed point of x -> (1 - rate) * (x - rate * (x - anchor)) + rate * density.
+    expected = (target.density + anchor * (1 - rate)) / (2 - rate)
+    np.testing.assert_allclose(np.asarray(point), np.asarray(expected), atol=1e-4)
