@@ -117,6 +117,14 @@ Tensor approached_all(const Manifold& manifold, const Tensor& from,
   return ball != nullptr ? ball->expmap(from, mean) : from.add(mean);
 }
 
+// A row of the tape's width looks as if it applied to each row, but it is read as all coordinates.
+void warn_of_single_row(std::string_view op, std::string_view what, std::int64_t width, Shape shape,
+                        std::string_view effect) {
+  if (shape.rows < 2 || width != shape.cols) return;
+  warn_usage(text('[', op, "] the ", what, " has the width of one row, ", width,
+                  ", but it is not repeated for the tape's ", shape.rows, " rows: ", effect));
+}
+
 // The depth bounds texts, whose length has nothing to do with the tape's.
 OpenTopos default_topos(double curvature, std::int64_t size) {
   return OpenTopos(curvature, 1e-6, 1e6, std::max<std::int64_t>(4096, 4 * size), size);
@@ -303,6 +311,9 @@ void Hypergrad::accumulate_pair(const Tensor& prediction, const Tensor& target) 
   zspace::check_finite("accumulate_pair", "target", target);
   Tensor goal = target.detach();
   if (goal.shape() != shape()) {
+    warn_of_single_row(
+        "accumulate_pair", "target", goal.cols(), shape(),
+        "all rows but the first get the target 0. Pass a target of the tape's shape");
     Tensor restricted(1, shape().size(), {.requires_grad = false, .device = goal.device()});
     const std::int64_t used = std::min(goal.cols(), shape().size());
     restricted.assign({}, {.start = 0, .stop = used}, goal.slice({}, {.start = 0, .stop = used}));
@@ -351,6 +362,9 @@ Tensor Hypergrad::point_of(std::string_view op, const TextEncoder& encoder,
   }
   const auto codes = decode_utf8(op, text);
   topos_.guard_depth(static_cast<std::int64_t>(codes.size()));
+  warn_of_single_row(op, "encoder", encoder.dim().value_or(0), shape(),
+                     "one longer encoding is cut into rows, none of which is the text's point. Use "
+                     "a tape for each row");
   const Tensor point = encoder.encode_z_space(text, shape().size());  // made on the host
   return point.reshape(shape().rows, shape().cols);
 }

@@ -103,3 +103,18 @@ def test_a_gradient_is_balanced_against_the_barycenter(mode):
     # The fixed point of x -> (1 - rate) * (x - rate * (x - anchor)) + rate * density.
     expected = (target.density + anchor * (1 - rate)) / (2 - rate)
     np.testing.assert_allclose(np.asarray(point), np.asarray(expected), atol=1e-4)
+
+
+@pytest.mark.parametrize(
+    "add",
+    [
+        lambda tape: tape.accumulate_pair(st.Tensor(*tape.shape()), st.Tensor.ones(1, 8)),
+        lambda tape: tape.approach_text(st.NgramEncoder(8), "green tea"),
+        lambda tape: tape.absorb_text(st.NgramEncoder(8), "green tea"),
+    ],
+)
+def test_a_tape_warns_that_one_row_is_not_repeated(add):
+    for rows, cols in (1, 8), (2, 4):
+        add(st.Hypergrad(-1.0, 0.1, rows, cols))
+    with pytest.warns(st.UsageWarning, match="not repeated for the tape's 3 rows"):
+        add(st.Hypergrad(-1.0, 0.1, 3, 8))
