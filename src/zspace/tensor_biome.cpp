@@ -32,6 +32,7 @@ void check_inside(std::string_view op, std::string_view label, const Tensor& ten
     fail(Errc::invalid_value, op,
          text("row ", i, " of '", label, "': got scaled norm ", norm, ", expected less than 1"));
   }
+  detail::warn_of_other_space(op, detail::space_of(tensor), "poincare", curvature);
 }
 
 }  // namespace

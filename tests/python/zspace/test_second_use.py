@@ -62,6 +62,17 @@ def test_a_biome_of_points_needs_its_option():
         projector.reimport_biome(plain)
 
 
+def test_a_biome_warns_of_points_of_another_curvature():
+    point = st.NgramEncoder(8).encode_z_space("green tea")
+    plain, of_points = (st.TensorBiome(st.OpenTopos(-0.25), points=flag) for flag in (False, True))
+    with pytest.warns(st.ModelWarning, match=r"\[absorb_weighted\] the points belong to"):
+        of_points.absorb("tea", point)
+    plain.absorb("tea", point)
+    assert plain.canopy().data() == point.data()
+    with pytest.warns(st.ModelWarning, match=r"\[canopy\] the points belong to"):
+        plain.canopy("gyro")
+
+
 def test_a_builder_copies_its_coupling():
     matrix = st.Tensor.ones(2, 2)
     builder = st.SpiralSessionBuilder("cpu").coupling(matrix)
