@@ -45,6 +45,8 @@ nav:
       - session.md
       - tensors.md
       - nn.md
+      - generation.md
+      - optimisers.md
       - saving.md
       - graphs.md
       - embedding-tables.md

@@ -1,7 +1,7 @@
 // Opens a language model that Python or C++ saved, and prints the token ids that follow a prompt:
 // generate MODEL COUNT ID...
 //
-// Expected output for the counting model of docs/nn.md, with 4 6 7:
+// Expected output for the counting model of docs/generation.md, with 4 6 7:
 //   8 9 0 1
 #include <cstdint>
 #include <iostream>

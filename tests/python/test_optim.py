@@ -248,8 +248,8 @@ def test_a_table_on_a_device_learns_by_look_ups(wgpu):
 
 
 def test_the_documentation_s_example_runs(root):
-    text = (root / "docs" / "nn.md").read_text(encoding="utf-8").split("## Optimisers")[1]
+    text = (root / "docs" / "optimisers.md").read_text(encoding="utf-8")
     scope = {}
     for source in re.findall(r"```python\n(.*?)```", text, flags=re.DOTALL):
-        exec(compile(source, "nn.md", "exec"), scope)  # noqa: S102
+        exec(compile(source, "optimisers.md", "exec"), scope)  # noqa: S102
     assert scope["optimizer"].state_dict()["step"] == 3

@@ -127,7 +127,7 @@ class Run:
         return kinds[self.o.schedule](self.o.interval) if self.o.schedule else None
 
     def factor(self, t: int) -> float:
-        """Of the schedule after t steps, by the formulas of docs/nn.md."""
+        """Of the schedule after t steps, by the formulas of docs/optimisers.md."""
         if self.o.schedule == "step":
             return 0.5 ** (t // 3)
         if self.o.schedule == "cosine":
