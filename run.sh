@@ -23,7 +23,7 @@ say "Installing it into .venv"
 [ -x .venv/bin/python ] || python3 -m venv .venv
 install_wheel .venv/bin/python
 
-say "A barycenter and a robust fit with SpiralSession (examples/hello_session.py)"
+say "Averaging two distributions, and fitting a line to data with outliers (examples/hello_session.py)"
 .venv/bin/python examples/hello_session.py
 
 say "Embedding WordNet's mammals (1,182 nodes, 6,542 pairs) in 5 dimensions, exactly"

@@ -1,5 +1,4 @@
-// Finds what lies between two wishes, then learns a sensor's law from readings that are partly
-// wrong.
+// Averages two probability distributions, then fits a line to data with outliers.
 //
 // Expected output:
 //   hiking 25%, cinema 50%, reading 25%
@@ -11,7 +10,8 @@ namespace st = spiraltorch;
 
 namespace {
 
-// Shares of hiking, cinema and reading. The barycenter lies between; a tape leads weights there.
+// The barycenter of two distributions is their normalised geometric mean. A tape moves uniform
+// weights to it in small steps.
 void share_a_day(const st::SpiralSession& session) {
   const st::ZSpaceBarycenter middle = session.barycenter(
       {st::Tensor(1, 3, {0.6, 0.35, 0.05}), st::Tensor(1, 3, {0.05, 0.35, 0.6})}, {}, 0.0);
@@ -22,12 +22,12 @@ void share_a_day(const st::SpiralSession& session) {
     tape.apply(weights);
   }
   const st::Tensor shares = weights * 100;
-  std::printf("a day for both: hiking %.0f%%, cinema %.0f%%, reading %.0f%%\n", shares(0, 0),
+  std::printf("geometric mean: hiking %.0f%%, cinema %.0f%%, reading %.0f%%\n", shares(0, 0),
               shares(0, 1), shares(0, 2));
 }
 
-// The sensor gives 3·volts - 1, but above 1 volt every fifth reading fails. The roundtable leaves
-// out the ten samples of each batch that fit worst.
+// The sensor gives 3·volts - 1, but above 1 volt every fifth reading fails. The roundtable is a
+// trimmed loss: it leaves out the ten samples of each batch that fit worst.
 void learn_a_sensor(const st::SpiralSession& session) {
   const auto reading = [](std::int64_t i) {
     const double volts = static_cast<double>(i) / 100;
@@ -43,7 +43,7 @@ void learn_a_sensor(const st::SpiralSession& session) {
     trainer->train_epoch(line, st::nn::MeanSquaredError(), loader, &schedule);
   }
   const auto law = line->parameters();
-  std::printf("learned with the roundtable: %.2f·volts %+.2f\n", law[0].item(), law[1].item());
+  std::printf("line fitted with a trimmed loss: %.2f·volts %+.2f\n", law[0].item(), law[1].item());
 }
 
 }  // namespace

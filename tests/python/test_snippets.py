@@ -235,7 +235,7 @@ def test_hello_session(root, capsys):
     shares = [f"{share / sum(common):.0%}" for share in common]
     assert re.findall(r"\d+%", day) == shares
     assert "3.00" not in line
-    assert better == "learned with the roundtable: 3.00·volts -1.00"  # what the sensor does
+    assert better == "line fitted with a trimmed loss: 3.00·volts -1.00"  # what the sensor does
 
 
 def test_rank_selection(root, capsys):
