@@ -21,7 +21,7 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-// The rules of docs/internals/embedding-algorithm.md, node by node.
+// The rules of src/embed/README.md, node by node.
 struct Plain {
   std::vector<double> x;
   std::size_t dim, count;

@@ -10,7 +10,8 @@
 using namespace spiraltorch;
 using doctest::Approx;
 
-// Rates and local negatives by hand, from the tables of docs/internals/embedding-algorithm.md.
+// Rates and local negatives by hand, from docs/internals/embedding-algorithm.md and
+// src/embed/README.md.
 
 TEST_CASE("pools on a GPU: 50 epochs at a fiftieth, then 300 whose last 210 fall to 0") {
   for (const std::int64_t nodes : {10, 5000, 1'000'000}) {
