@@ -16,7 +16,7 @@ for _ in range(300):
     session.align_hypergrad(tape, middle)
     tape.apply(weights)
 shares = zip(activities, weights.tolist()[0], strict=True)
-print("geometric mean of two distributions:", ", ".join(f"{name} {share:.0%}" for name, share in shares))
+print("geometric mean:", ", ".join(f"{name} {share:.0%}" for name, share in shares))
 
 # The sensor gives 3·volts - 1, but above 1 volt every fifth reading fails. The roundtable is a
 # trimmed loss: it leaves out the ten samples of each batch that fit worst.
