@@ -12,6 +12,7 @@
 #include "dlpack.hpp"
 #include "integer_arrays.hpp"
 #include "lists.hpp"
+#include "masks.hpp"
 #include "numpy_calls.hpp"
 #include "rank.hpp"
 #include "tensor_parts.hpp"
@@ -43,12 +44,12 @@ std::int64_t get_item(const IndexTensor& t, const ElementKey& key) {
 }
 
 // A key of two numbers has the overload above.
-IndexTensor get_part(
-    const IndexTensor& t,
-    Given<
-        "int | slice | tuple[int | slice, slice] | tuple[slice, int] | spiraltorch.typing.Indices">
-        key) {
-  if (lists_rows(key)) return st::ops::select_index_rows(t, index_tensor_of("index", "rows", key));
+IndexTensor get_part(const IndexTensor& t,
+                     Given<"int | slice | tuple[int | slice, slice] | tuple[slice, int] | "
+                           "spiraltorch.typing.Indices | Mask">
+                         key) {
+  if (lists_rows(key))
+    return st::ops::select_index_rows(t, rows_named_by("index", "rows", key, t.rows()));
   const auto [rows, cols] = read_key(key, t.shape());
   return st::ops::slice_indices(t, rows.slice, cols.slice);
 }

@@ -52,9 +52,9 @@ void set_mask_state(Mask& self, const MaskState& state) {
   new (&self) Mask(rows, cols, {first, first + bytes.size()});
 }
 
-Mask mask_rows(const Mask& x, Given<"spiraltorch.typing.Indices"> key) {
+Mask mask_rows(const Mask& x, Given<"spiraltorch.typing.Indices | Mask"> key) {
   if (!lists_rows(key)) fail_type("index", key, "two numbers, or a list of rows");
-  const std::vector<std::int64_t> rows = index_tensor_of("index", "rows", key).data();
+  const std::vector<std::int64_t> rows = rows_named_by("index", "rows", key, x.rows()).data();
   std::vector<std::uint8_t> values;
   for (const std::int64_t row : rows) {
     for (std::int64_t j = 0; j < x.cols(); ++j) values.push_back(x.at(row, j) ? 1 : 0);
@@ -177,9 +177,10 @@ nb::list items_of(nb::handle key) {
   return out;
 }
 
-std::vector<std::int64_t> true_ones(const Mask& mask, const char* axis, std::int64_t length) {
+std::vector<std::int64_t> true_ones(const char* op, const Mask& mask, const char* axis,
+                                    std::int64_t length) {
   if (mask.size() != length || (mask.rows() != 1 && mask.cols() != 1)) {
-    st::fail(st::Errc::shape_mismatch, "index",
+    st::fail(st::Errc::shape_mismatch, op,
              st::text(axis, ": got a mask of shape ", st::to_text(mask.shape()), " for an axis of ",
                       length, ", expected as many truth values"));
   }
@@ -200,8 +201,21 @@ std::optional<Mask> try_mask(nb::handle object) {
   return mask_of_any_array(nb::object(object.attr("__array__")()));
 }
 
+st::IndexTensor rows_named_by(const char* op, const char* what, nb::handle object,
+                              std::int64_t length) {
+  std::optional<Mask> mask;
+  if (PyTuple_Check(object.ptr()) != 0) {
+    mask = mask_of_list(nb::list(object));
+  } else if (!nb::isinstance<st::IndexTensor>(object) && tensor_in(object) == nullptr) {
+    mask = try_mask(object);
+  }
+  if (!mask) return index_tensor_of(op, what, object);
+  const std::vector<std::int64_t> rows = true_ones(op, *mask, what, length);
+  return st::IndexTensor::from_values(1, std::ssize(rows), rows, st::ElementType::i64, {});
+}
+
 std::vector<std::int64_t> positions_in(nb::handle key, const char* axis, std::int64_t length) {
-  if (const auto mask = try_mask(key)) return true_ones(*mask, axis, length);
+  if (const auto mask = try_mask(key)) return true_ones("index", *mask, axis, length);
   std::vector<std::int64_t> out;
   if (nb::isinstance<st::IndexTensor>(key)) {
     out = nb::cast<const st::IndexTensor&>(key).data();

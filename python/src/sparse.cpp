@@ -10,6 +10,7 @@
 
 #include "arrays.hpp"
 #include "integer_arrays.hpp"
+#include "masks.hpp"
 #include "numpy_calls.hpp"
 #include "objects.hpp"
 
@@ -20,6 +21,7 @@ using st::Tensor;
 namespace {
 
 using GivenIndices = Given<"spiraltorch.typing.Indices">;
+using GivenSelection = Given<"spiraltorch.typing.Indices | Mask">;
 using ShapePair = std::pair<std::int64_t, std::int64_t>;
 using OptionalText = std::optional<std::string>;
 using NodeCounts = std::optional<std::variant<std::int64_t, ShapePair>>;
@@ -115,16 +117,16 @@ SparseMatrix from_edge_index(Given<"Tensor | spiraltorch.typing.RowNumbers"> edg
 }
 
 std::pair<IndexTensor, std::vector<SparseMatrix>> sample_neighbors(
-    const SparseMatrix& a, GivenIndices targets, const std::vector<std::int64_t>& fanouts,
+    const SparseMatrix& a, GivenSelection targets, const std::vector<std::int64_t>& fanouts,
     std::optional<std::uint64_t> seed) {
-  const IndexTensor nodes = index_tensor_of("sample_neighbors", "targets", targets);
+  const IndexTensor nodes = rows_named_by("sample_neighbors", "targets", targets, a.rows());
   const Unlock unlock;
   st::SampledBlocks out = a.sample_neighbors(nodes, fanouts, seed);
   return {std::move(out.nodes), std::move(out.blocks)};
 }
 
-SparseMatrix selected_rows(const SparseMatrix& a, GivenIndices rows) {
-  const IndexTensor numbers = index_tensor_of("index_select", "rows", rows);
+SparseMatrix selected_rows(const SparseMatrix& a, GivenSelection rows) {
+  const IndexTensor numbers = rows_named_by("index_select", "rows", rows, a.rows());
   const Unlock unlock;
   return a.index_select(numbers);
 }
@@ -280,7 +282,8 @@ void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
         "Samples the part of the graph that layers need for a batch of nodes.\n\n"
         "A self-loop always stays. The other values are scaled so that each sum is unbiased.\n\n"
         "Parameters\n----------\n"
-        "targets : integers\n    The nodes of the batch. They may repeat.\n"
+        "targets : integers or mask\n    The nodes of the batch, which may repeat, or a Boolean "
+        "for each node.\n"
         "fanouts : list of int\n    For each layer, from the first, the neighbour limit per node; "
         "-1 for all.\n"
         "seed : int, optional\n    By default the process-wide generator is used.\n\n"
@@ -393,10 +396,10 @@ void bind_sparse(nb::module_& m) {
       },
       "device"_a, Unlocked(),
       "Returns a copy on the device, or the matrix itself if it is already there.");
-  c.def(
-      "index_select", selected_rows, "rows"_a,
-      "The matrix of the `rows` that an IndexTensor or a list names, such as a batch's features.\n"
-      "They may repeat. It is differentiable with respect to the values.");
+  c.def("index_select", selected_rows, "rows"_a,
+        "The matrix of the `rows` that an IndexTensor, a list or a mask names, such as a batch's "
+        "features.\n"
+        "They may repeat. It is differentiable with respect to the values.");
   c.def("to_dense", &SparseMatrix::to_dense, Unlocked(), "The matrix as a Tensor.");
   c.def("to_scipy", to_scipy, "A copy as a scipy.sparse.csr_array.");
   c.def("__getstate__", sparse_state);
