@@ -317,9 +317,8 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   rows.truth = classes_in(name_, where + "target, ", batch.target, classes);
   rows.weights = weights_in(name_, where + "weight, ", batch, rows.count);
   rows.scores = as_logits(prediction);
-  // other metrics need only the argmax
-  // The order of one column and the argmax of several are the same for probabilities.
-  const bool needs_logits = rows.cols == 1 ? name_ != "auc" : name_ == "log_loss";
+  // Probabilities give the same argmax as logits, and for two classes the same order of the rows.
+  const bool needs_logits = name_ == "auc" ? rows.cols > 2 : rows.cols == 1 || name_ == "log_loss";
   if (needs_logits && marked_scores(prediction) == Scores::logits) {
     seen_.add(rows.scores.get(), rows.count, rows.cols);
   }

@@ -103,3 +103,15 @@ def test_log_probabilities_with_priors_are_normalised():
 def test_the_auc_of_one_column_is_the_same_for_probabilities():
     expected = sklearn_metrics.roc_auc_score(LABELS, Z[:, 0])
     assert score("auc", sigmoid(Z[:, :1] - 4), LABELS) == pytest.approx(expected)
+
+
+def test_the_auc_of_several_classes_reports_probabilities_without_a_mark():
+    with pytest.warns(st.ModelWarning, match="took them for logits"):
+        score("auc", softmax(Z), CLASSES)
+    expected = sklearn_metrics.roc_auc_score(CLASSES, softmax(Z), multi_class="ovr")
+    assert score("auc", st.Tensor(Z).softmax(), CLASSES) == pytest.approx(expected, abs=1e-4)
+
+
+def test_the_auc_of_two_classes_is_the_same_for_probabilities():
+    expected = sklearn_metrics.roc_auc_score(LABELS, Z[:, 1] - Z[:, 0])
+    assert score("auc", softmax(Z[:, :2]), LABELS) == pytest.approx(expected, abs=1e-4)
