@@ -1,6 +1,18 @@
 #!/bin/sh
-# Regenerates the stub of the installed extension module: tools/make_stubs.sh [PYTHON]
+# Regenerates the stub of the installed extension module: tools/make_stubs.sh [PYTHON [OUTPUT]]
 set -eu
 cd "$(dirname "$0")/.."
-exec "${1:-build/venv/bin/python}" -m nanobind.stubgen -m spiraltorch._core -P -p python/stubs.txt \
-  -o python/spiraltorch/_core.pyi
+python=${1:-build/venv/bin/python}
+
+# One pattern applies to the layers that inherit Module.forward, so that no list needs maintenance.
+layers=$("$python" -c '
+from spiraltorch import _core
+kinds = (kind for kind in vars(_core).values() if isinstance(kind, type))
+layers = (kind for kind in kinds if issubclass(kind, _core.Module))
+print(*(kind.__name__ for kind in layers if "forward" not in vars(kind)), sep="|")')
+patterns=$(mktemp)
+trap 'rm -f "$patterns"' EXIT
+sed "s/@LAYERS@/$layers/" python/stubs.txt >"$patterns"
+
+"$python" -m nanobind.stubgen -m spiraltorch._core -P -p "$patterns" \
+  -o "${2:-python/spiraltorch/_core.pyi}"

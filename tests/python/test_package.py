@@ -101,11 +101,7 @@ def test_stubs_are_current(root, tmp_path):
     stubgen = pytest.importorskip("nanobind.stubgen", reason="nanobind is not installed")
     del stubgen
     out = tmp_path / "_core.pyi"
-    subprocess.run(
-        [sys.executable, "-m", "nanobind.stubgen", "-m", "spiraltorch._core", "-o", str(out)]
-        + ["-P", "-p", str(root / "python" / "stubs.txt")],
-        check=True,
-    )
+    subprocess.run(["sh", root / "tools" / "make_stubs.sh", sys.executable, out], check=True)
     committed = (root / "python" / "spiraltorch" / "_core.pyi").read_text(encoding="utf-8")
     assert out.read_text(encoding="utf-8") == committed, "run tools/make_stubs.sh"
     assert (pathlib.Path(st.__file__).parent / "py.typed").exists()
