@@ -8,6 +8,7 @@ import functools
 import os
 
 import numpy as np
+from native_layers import LAYERS, make_layer
 
 import spiraltorch as st
 from spiraltorch import nn, optim
@@ -129,39 +130,27 @@ add("SparseMatrix.softmax", lambda a, v: a.with_values(v).softmax().values(), "A
 add("SparseMatrix.normalize", lambda a, v: a.with_values(v).normalize("symmetric").values(), "Av")
 add("SparseMatrix.transpose", lambda a, v: a.with_values(v).transpose().values(), "Av")
 
-LAYERS = {
-    "": "Gelu Relu SiLU Sigmoid Softmax LogSoftmax Tanh LearnableBall LearnableLorentz Dropout",
-    "n": "LayerNorm RMSNorm PoincareBatchNorm",
-    "nn": "Linear GatedFeedForward PoincareLinear PoincareFC PoincareMLR",
-    "pp": "LorentzLinear LorentzMLR",
-    "n2": "MultiheadAttention TransformerBlock",
-}
-SIZES = {"n": DIM, "p": DIM - 1, "2": 2}
-GRAPH_LAYERS = "GraphConv GraphAttention HyperbolicGraphConv HyperbolicGraphAttention"
+
+def layer_case(name, rows):
+    row = LAYERS[name]
+    width = DIM - (row.takes == "hyperboloid")
+    kinds = ("i" if row.takes == "indices" else "x") + "A" * row.on_graph
+    layer = make_layer(name, width, width, {"max_len": 512})
+    return functools.partial(layer, *(OPERANDS[k](rows) for k in kinds))
 
 
-def add_layer(name, kinds, *arguments):
+for name, row in LAYERS.items():
+    if not row.is_container:
+        CASES[f"nn.{name}"] = functools.partial(layer_case, name)
+
+
+def add_loss(name, kinds):
     def case(rows):
-        layer = getattr(nn, name)(*arguments)
-        return functools.partial(layer, *(OPERANDS[k](rows) for k in kinds))
+        return functools.partial(getattr(nn, name)(), *(OPERANDS[k](rows) for k in kinds))
 
     CASES[f"nn.{name}"] = case
 
 
-for sizes, names in LAYERS.items():
-    for name in names.split():
-        add_layer(name, "x", *(SIZES[size] for size in sizes))
-for name in GRAPH_LAYERS.split():
-    add_layer(name, "xA", DIM, DIM)
-for name in ("Embedding", "PoincareEmbedding"):
-    add_layer(name, "i", 3, DIM)
-for name in ("LearnedPositions", "SinusoidalPositions"):
-    add_layer(name, "x", 512, DIM)
-add_layer("ManifoldMap", "x", BALL, "expmap0")
-add_layer("RotaryPositions", "x", 2)
-for name in ("MeanPooling", "FirstTokenPooling", "LastTokenPooling"):
-    add_layer(name, "x")
-add_layer("ZSpaceProjector", "x", st.OpenTopos(-1.0), st.LanguageWaveEncoder(-1.0, 0.5))
 for name in (
     "MeanSquaredError",
     "MeanAbsoluteError",
@@ -169,11 +158,11 @@ for name in (
     "BinaryCrossEntropy",
     "FermiDiracLoss",
 ):
-    add_layer(name, "tc")
+    add_loss(name, "tc")
 for name in ("CrossEntropy", "EntailmentConeLoss"):
-    add_layer(name, "xc")
-add_layer("PoincareDistanceLoss", "xx")
-add_layer("HyperbolicCrossEntropy", "tc")
+    add_loss(name, "xc")
+add_loss("PoincareDistanceLoss", "xx")
+add_loss("HyperbolicCrossEntropy", "tc")
 
 
 def decoding(rows):
@@ -190,9 +179,6 @@ def selecting(rows):
 
 CASES["nn.KVCache"] = decoding
 CASES["nn.KVCache.select"] = selecting
-CASES["nn.TiedLinear"] = lambda rows: functools.partial(
-    nn.TiedLinear(nn.Embedding(3, DIM)), tensor(rows)
-)
 
 
 def step_of(rule, space):

@@ -10,6 +10,7 @@ import re
 import tempfile
 
 import numpy as np
+from native_layers import LAYERS, make_layer
 
 import spiraltorch as st
 from spiraltorch import _core as core
@@ -173,7 +174,7 @@ def constructed(kind, size):
             return kind(*given)
         except (TypeError, st.Error):
             continue
-    return None
+    return make_layer(kind.__name__, size, 4) if kind.__name__ in LAYERS else None
 
 
 def properties(thing):

@@ -4,6 +4,7 @@ import launch_cases
 import pytest
 from conftest import ROOT
 from emulated_gpu import run
+from native_layers import LAYERS, TABLE, WITHOUT_ROW
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -19,8 +20,7 @@ OTHERS = {
     st.PoincareBall: "curvature frechet_mean group_means radius rim view",
     st.Lorentz: "curvature frechet_mean radius",
 }
-CONTAINERS = {"Lambda", "Loss", "Module", "ModuleList", "Packed", "Residual", "Sequential"}
-CONTAINERS |= {"RecordedModule"}
+CONTAINERS = {"Loss", *WITHOUT_ROW, *(name for name, row in LAYERS.items() if row.is_container)}
 
 
 def evaluate(gpu, expression, dry=True):
@@ -41,7 +41,11 @@ def test_every_operation_and_layer_has_a_case(gpu):
     kinds = {getattr(nn, name) for name in set(nn.__all__) - CONTAINERS}
     classes = (kind for kind in kinds if isinstance(kind, type))
     wanted |= {f"nn.{kind.__name__}" for kind in classes if issubclass(kind, (nn.Module, nn.Loss))}
-    assert wanted - set(launch_cases.CASES) == set()
+    missing = sorted(wanted - set(launch_cases.CASES))
+    assert not missing, (
+        f"{missing}: a layer needs a row in {TABLE}, "
+        "and an operation or a loss needs a case in tests/python/launch_cases.py"
+    )
 
 
 @pytest.mark.parametrize("checking", [False, pytest.param(True, marks=pytest.mark.tier("gpu"))])
@@ -54,7 +58,7 @@ def test_launches_do_not_grow_with_the_rows(gpu, checking):
 
 def test_operations_on_a_graph_sort_nothing(gpu):
     counts = evaluate(gpu, "growth_on_graphs()")
-    assert len(counts) == 7
+    assert len(counts) == 3 + sum(row.on_graph for row in LAYERS.values())
     assert {name: pair for name, pair in counts.items() if pair[1] > pair[0] + 8} == {}
 
 

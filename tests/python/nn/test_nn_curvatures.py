@@ -5,6 +5,7 @@ import re
 import warnings
 
 import pytest
+from native_layers import HYPERBOLIC, TABLE, make_layer
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -17,32 +18,30 @@ def projector(curvature, inverse=False):
     return nn.ZSpaceProjector(st.OpenTopos(curvature), encoder, inverse=inverse)
 
 
-def graph_layers(kind):
+def makers_of(name, **options):
+    """Functions that make the layer for a curvature, by the argument that sets it."""
     return {
-        "ball": lambda c: kind(DIM, DIM, st.PoincareBall(c)),
-        "output_ball": lambda c: kind(DIM, DIM, nn.LearnableBall(), output_ball=st.PoincareBall(c)),
+        argument: lambda c, given=given: make_layer(name, DIM, DIM, **given(c), **options)
+        for argument, given in HYPERBOLIC[name].curvatures.items()
     }
 
 
-# For each class, makers of a layer of some curvature, by the argument that sets it.
+def has_points(layer):
+    return any(isinstance(p.manifold, st.PoincareBall | st.Lorentz) for p in layer.parameters())
+
+
+TRAINED = {name for name, row in HYPERBOLIC.items() if row.learns_curvature}
+GIVEN = {name for name, row in HYPERBOLIC.items() if not row.curvatures}
+FIXED = {name: row for name, row in HYPERBOLIC.items() if name not in TRAINED | GIVEN}
+MAKERS = {name: next(iter(makers_of(name).values())) for name in FIXED}
+
+# These have a parameter on the manifold, whose tape cannot have the session's curvature.
+REFUSED = {name: make for name, make in MAKERS.items() if has_points(make(-1.0))}
 WARNED = {
-    "PoincareLinear": {"curvature": lambda c: nn.PoincareLinear(DIM, DIM, c, bias=False)},
-    "PoincareFC": {"curvature": lambda c: nn.PoincareFC(DIM, DIM, c)},
-    "PoincareMLR": {"curvature": lambda c: nn.PoincareMLR(DIM, DIM, c)},
-    "LorentzLinear": {"curvature": lambda c: nn.LorentzLinear(DIM, DIM, c)},
-    "LorentzMLR": {"curvature": lambda c: nn.LorentzMLR(DIM, DIM, c)},
-    "ZSpaceProjector": {"topos": projector},
-    "HyperbolicGraphConv": graph_layers(nn.HyperbolicGraphConv),
-    "HyperbolicGraphAttention": graph_layers(nn.HyperbolicGraphAttention),
+    name: makers_of(name, **row.without_points)
+    for name, row in FIXED.items()
+    if name not in REFUSED or row.without_points
 }
-# These have a parameter in the ball, whose tape cannot have the session's curvature.
-REFUSED = {
-    "PoincareLinear": lambda c: nn.PoincareLinear(DIM, DIM, c),
-    "PoincareBatchNorm": lambda c: nn.PoincareBatchNorm(DIM, c),
-    "PoincareEmbedding": lambda c: nn.PoincareEmbedding(5, DIM, c),
-}
-TRAINED = {"LearnableBall", "LearnableLorentz"}
-GIVEN = {"ManifoldMap"}  # it stands for a method of a manifold that the user has chosen
 
 
 class Own(nn.Module):
@@ -58,7 +57,8 @@ def test_every_layer_with_a_curvature_has_a_row():
         if inspect.isclass(kind) and issubclass(kind, nn.Module)
         if re.search("curvature|ball|topos|manifold", f"{kind.__init__.__doc__} {dir(kind)}", re.I)
     }
-    assert layers == {*WARNED, *REFUSED, *TRAINED, *GIVEN}
+    differing = sorted(layers ^ {*WARNED, *REFUSED, *TRAINED, *GIVEN})
+    assert not differing, f"{differing} need rows with the spaces `takes` and `gives` in {TABLE}"
 
 
 @pytest.mark.parametrize(("wrap", "path"), [(lambda layer: layer, ""), (Own, " 'parts.1'")])
@@ -88,25 +88,19 @@ def test_a_trained_curvature_may_start_anywhere(name):
     assert st.SpiralSession(device="cpu").prepare_module(model) is model
 
 
-BOTH_SIDES = [
-    REFUSED["PoincareLinear"],
-    REFUSED["PoincareBatchNorm"],
-    WARNED["PoincareFC"]["curvature"],
-]
-GIVE_BALL = [
-    *BOTH_SIDES,
-    REFUSED["PoincareEmbedding"],
-    projector,
-    *WARNED["HyperbolicGraphConv"].values(),
-]
-TAKE_BALL = [
-    *BOTH_SIDES,
-    WARNED["PoincareMLR"]["curvature"],
-    WARNED["HyperbolicGraphAttention"]["ball"],
-    lambda c: projector(c, inverse=True),
-]
-LORENTZ = [WARNED[name]["curvature"] for name in ("LorentzLinear", "LorentzMLR")]
-PAIRS = [(a, b) for a in GIVE_BALL for b in TAKE_BALL] + [(LORENTZ[0], b) for b in LORENTZ]
+def giving(space):
+    names = (name for name, row in FIXED.items() if row.gives == space)
+    return [make for name in names for make in makers_of(name).values()]
+
+
+def taking(space):
+    return [MAKERS[name] for name, row in FIXED.items() if row.takes == space]
+
+
+GIVE_BALL = giving("ball")
+TAKE_BALL = [*taking("ball"), lambda c: projector(c, inverse=True)]
+PAIRS = [(a, b) for a in GIVE_BALL for b in TAKE_BALL]
+PAIRS += [(a, b) for a in giving("hyperboloid") for b in taking("hyperboloid")]
 CHAINS = [
     lambda a, b: nn.Sequential(a, b),
     lambda a, b: nn.Sequential(a).append(b),
@@ -126,7 +120,7 @@ def test_neighbours_of_different_curvatures_get_a_warning(chain):
 @pytest.mark.filterwarnings("error")
 def test_neighbours_of_different_models_get_a_warning():
     with pytest.warns(RuntimeWarning, match="of the hyperboloid .* of the ball .* to_lorentz"):
-        nn.Sequential(projector(-1.0), LORENTZ[1](-1.0))
+        nn.Sequential(projector(-1.0), MAKERS["LorentzMLR"](-1.0))
     nn.Sequential(projector(-1.0, inverse=True), projector(-0.5))  # through the tangent space
 
 
@@ -166,15 +160,12 @@ def loss_uses(target):
 
 # For each class that takes points: its maker, the columns of its points, and the ways to call it.
 TAKERS = {
-    "PoincareLinear": (REFUSED["PoincareLinear"], DIM, [called]),
-    "PoincareFC": (WARNED["PoincareFC"]["curvature"], DIM, [called]),
-    "PoincareMLR": (WARNED["PoincareMLR"]["curvature"], DIM, [called]),
-    "PoincareBatchNorm": (REFUSED["PoincareBatchNorm"], DIM, [called]),
-    "LorentzLinear": (LORENTZ[0], DIM + 1, [called]),
-    "LorentzMLR": (LORENTZ[1], DIM + 1, [called]),
+    name: (MAKERS[name], DIM + (row.takes == "hyperboloid"), [on_graph if row.on_graph else called])
+    for name, row in FIXED.items()
+    if row.takes in ("ball", "hyperboloid")
+}
+TAKERS |= {
     "ZSpaceProjector": (lambda c: projector(c, inverse=True), DIM, [called]),
-    "HyperbolicGraphConv": (WARNED["HyperbolicGraphConv"]["ball"], DIM, [on_graph]),
-    "HyperbolicGraphAttention": (WARNED["HyperbolicGraphAttention"]["ball"], DIM, [on_graph]),
     "PoincareDistanceLoss": (
         nn.PoincareDistanceLoss,
         DIM,
@@ -183,7 +174,7 @@ TAKERS = {
     "HyperbolicCrossEntropy": (nn.HyperbolicCrossEntropy, DIM, loss_uses(st.Tensor(4, DIM))),
     "EntailmentConeLoss": (nn.EntailmentConeLoss, 4, loss_uses(st.Tensor(4, 1))),
 }
-TAKE_NO_POINTS = {"PoincareEmbedding", *TRAINED}  # but indices or features
+TAKE_NO_POINTS = {name for name, row in HYPERBOLIC.items() if row.takes in ("indices", "features")}
 
 
 def test_every_layer_and_loss_with_a_curvature_is_given_points():
@@ -193,7 +184,11 @@ def test_every_layer_and_loss_with_a_curvature_is_given_points():
         if inspect.isclass(kind) and issubclass(kind, nn.Module | nn.Loss)
         if re.search("curvature|ball|topos|manifold", f"{kind.__init__.__doc__} {dir(kind)}", re.I)
     }
-    assert found == {*TAKERS, *TAKE_NO_POINTS, *GIVEN}
+    differing = sorted(found ^ {*TAKERS, *TAKE_NO_POINTS})
+    assert not differing, (
+        f"{differing}: a layer needs a row with the spaces `takes` and `gives` in {TABLE}, "
+        "and a loss needs one in TAKERS of this file"
+    )
 
 
 def points_of(space, columns):
@@ -229,9 +224,10 @@ def test_points_of_another_space_get_one_warning(name):
 
 
 def output_of(layer):
-    if isinstance(layer, nn.PoincareEmbedding):
-        return layer([[0], [1], [2], [3]])
-    return layer(ROWS, LOOPS) if hasattr(layer, "output_ball") else layer(ROWS)
+    row = HYPERBOLIC[type(layer).__name__]
+    if row.takes == "indices":
+        return layer([[0], [1], [2], [0]])
+    return layer(ROWS, LOOPS) if row.on_graph else layer(ROWS)
 
 
 @pytest.mark.parametrize("between", [lambda x: x, nn.Dropout(0.1), nn.Dropout(0.1).eval()])

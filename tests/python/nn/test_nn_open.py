@@ -1,11 +1,9 @@
 """A model's file describes its layers: `nn.open` rebuilds it, and `load` notices other settings.
 
-Layers and their settings are discovered, so a new one fails here until it is described in
-src/nn/layer_types.cpp and has its values below.
+Settings are discovered, so a new one fails here until it is described in src/nn/layer_types.cpp.
 """
 
 import gc
-import inspect
 import json
 import pickle
 import random
@@ -16,19 +14,12 @@ import warnings
 
 import pytest
 from manual_programs import DOCS, programs
+from native_layers import LAYERS, TABLE, parameters_of, required_arguments
 
 import spiraltorch as st
-from spiraltorch import _core as core
 from spiraltorch import nn
 
-LAYERS = {
-    name: kind
-    for name, kind in vars(core).items()
-    if isinstance(kind, type) and issubclass(kind, nn.Module)
-    if kind not in (nn.Module, st.TableModel, nn.RecordedModule)  # test_nn_recording.py has that
-}
-
-# For the parameters without a default. A function creates a new object for each layer.
+# Values of parameters without a default. A function creates a new object for each layer.
 REQUIRED = {
     **{"input_dim": 8, "output_dim": 6, "dim": 8, "classes": 3, "count": 5, "max_len": 7},
     **{"heads": 2, "head_dim": 4, "dim_feedforward": 10},
@@ -40,7 +31,7 @@ REQUIRED = {
 }
 BASE = {"Packed": {"module": nn.MeanPooling}}
 
-# Other values of each parameter.
+# Other values of common parameters. A row of the table of layers can have its own.
 CHANGED = {
     **{"input_dim": [4], "output_dim": [4], "dim": [4], "classes": [2], "count": [9]},
     **{"max_len": [9], "heads": [1], "head_dim": [2], "dim_feedforward": [3], "kv_heads": [1]},
@@ -72,16 +63,16 @@ CHANGED = {
         lambda: st.NgramEncoder(16, -1.0, ["green tea", "black tea"]),
     ],
 }
-SPECIAL = {
-    ("GraphAttention", "heads"): [3],
-    ("Softmax", "dim"): [],  # it only takes the last axis
-    ("LogSoftmax", "dim"): [],
-}
 
 
-def parameters_of(name):
-    found = inspect.signature(LAYERS[name]).parameters.values()
-    return [p for p in found if p.kind != p.VAR_POSITIONAL]
+def other_values(name):
+    return CHANGED | LAYERS[name].other_values
+
+
+def test_every_setting_has_other_values():
+    settings = ((name, p.name) for name in LAYERS for p in parameters_of(name))
+    missing = [f"{name}({key})" for name, key in settings if key not in other_values(name)]
+    assert not missing, f"give `other_values` for {missing} in {TABLE}"
 
 
 def cases():
@@ -89,8 +80,7 @@ def cases():
     for name in LAYERS:
         yield name, {}
         for parameter in parameters_of(name):
-            key = name, parameter.name
-            for value in SPECIAL[key] if key in SPECIAL else CHANGED[parameter.name]:
+            for value in other_values(name).get(parameter.name, []):
                 yield name, {parameter.name: value}
 
 
@@ -99,19 +89,21 @@ CASES = [pytest.param(*case, id=f"{case[0]}-{''.join(case[1])}") for case in cas
 
 def layer_and_input(name, change):
     """The weights are all different, and small enough to be points."""
-    required = {p.name: REQUIRED[p.name] for p in parameters_of(name) if p.default is p.empty}
+    usual = required_arguments(name, 8, 6, {}) | REQUIRED
+    required = {p.name: usual[p.name] for p in parameters_of(name) if p.default is p.empty}
     given = required | BASE.get(name, {}) | change
     arguments = {key: value() if callable(value) else value for key, value in given.items()}
-    layer = LAYERS[name](**arguments).eval()
+    layer = getattr(nn, name)(**arguments).eval()
     state = layer.state_dict()
     for seed, (key, value) in enumerate(state.items()):
         uniform = st.Tensor.rand(*value.shape(), seed=seed)
         state[key] = uniform if key == "running_variance" else (uniform - 0.4) * 0.2
     layer.load_state_dict(state)
 
-    if name.endswith("Embedding"):
+    if LAYERS[name].takes == "indices":
         return layer, st.Tensor(3, 2, [0, 1, 2, 3, 4, 0])
-    width = arguments.get("input_dim", arguments.get("dim", 8)) + name.startswith("Lorentz")
+    width = arguments.get("input_dim", arguments.get("dim", 8))
+    width += LAYERS[name].takes == "hyperboloid"
     x = st.Tensor.randn(6, width, seed=1) * 0.2
     x[1, 2] = 0.0  # padding
     return layer, x
@@ -137,8 +129,10 @@ def test_every_setting_is_stored_opened_and_pickled(name, change, tmp_path):
     layer.save(path := tmp_path / "model")
     stored = description_of(path)["layers"][-1]
     assert stored.get("class", stored.get("custom")) == name
+    advice = f"describe {name} and all its settings in src/nn/layer_types.cpp"
+    assert "settings" in stored or "class" in stored, advice
     for key, value in change.items():
-        assert callable(value) or stored["settings"][key] == value
+        assert callable(value) or stored["settings"].get(key) == value, advice
 
     before = st.rng_state()
     for other in nn.open(path), pickle.loads(pickle.dumps(layer)):

@@ -2,52 +2,43 @@
 
 import contextlib
 import copy
-import inspect
+import functools
 import pickle
 import threading
 
 import emulated_gpu
 import numpy as np
 import pytest
+from native_layers import LAYERS as ROWS
+from native_layers import input_of, make_layer
 
 import spiraltorch as st
 from spiraltorch import nn, optim
 
 X = st.Tensor.randn(3, 4, seed=0) * 0.1
-IDS = st.Tensor(3, 1, [0, 2, 1])
-GRAPH = X, st.SparseMatrix.from_edges([(0, 0), (0, 1), (1, 2), (2, 2)], 3)
-HYPERBOLOID = st.Lorentz().lift(X)
+EDGES = st.SparseMatrix.from_edges([(0, 0), (0, 1), (1, 2), (2, 2)], 3)
 BALL = st.PoincareBall()
 
-# Each class with weights: how it is made for some number of outputs, and what it is called with.
+
+def case(name, **options):
+    """How the layer is made for some number of outputs, and what it is called with."""
+    graph = [EDGES] if ROWS[name].on_graph else []
+    return functools.partial(make_layer, name, 4, **options), input_of(name, X), *graph
+
+
+# Each class with weights. A learnable curvature is a given value, which is not skipped.
 LAYERS = {
-    "Linear": (lambda n: nn.Linear(4, n), X),
-    "Linear zeros": (lambda n: nn.Linear(4, n, init="zeros"), X),
-    "Embedding": (lambda n: nn.Embedding(3, n, std=0.5), IDS),
-    "TiedLinear": (lambda n: nn.TiedLinear(nn.Embedding(n, 4)), X),
-    "LearnedPositions": (lambda n: nn.LearnedPositions(n, 4), X),
-    "LayerNorm": (lambda n: nn.LayerNorm(4), X),
-    "RMSNorm": (lambda n: nn.RMSNorm(4), X),
-    "MultiheadAttention": (lambda n: nn.MultiheadAttention(4, 2), X),
-    "GatedFeedForward": (lambda n: nn.GatedFeedForward(4, n), X),
-    "TransformerBlock": (lambda n: nn.TransformerBlock(4, 2, n), X),
-    "PoincareEmbedding": (lambda n: nn.PoincareEmbedding(3, n), IDS),
-    "PoincareLinear": (lambda n: nn.PoincareLinear(4, n), X),
-    "PoincareFC": (lambda n: nn.PoincareFC(4, n), X),
-    "PoincareMLR": (lambda n: nn.PoincareMLR(4, n), X),
-    "PoincareBatchNorm": (lambda n: nn.PoincareBatchNorm(4), X),
-    "LorentzLinear": (lambda n: nn.LorentzLinear(4, n), HYPERBOLOID),
-    "LorentzMLR": (lambda n: nn.LorentzMLR(4, n), HYPERBOLOID),
-    "GraphConv": (lambda n: nn.GraphConv(4, n), *GRAPH),
-    "GraphAttention": (lambda n: nn.GraphAttention(4, n), *GRAPH),
-    "HyperbolicGraphConv": (lambda n: nn.HyperbolicGraphConv(4, n, BALL), *GRAPH),
-    "HyperbolicGraphAttention": (lambda n: nn.HyperbolicGraphAttention(4, n, BALL), *GRAPH),
+    name: case(name)
+    for name, row in ROWS.items()
+    if not row.learns_curvature and make_layer(name, 4, 4).parameters()
 }
-WITHOUT_WEIGHTS = """
-    Dropout FirstTokenPooling Gelu Lambda LastTokenPooling LearnableBall LearnableLorentz
-    MeanPooling Module ModuleList Packed Relu Residual RotaryPositions Sequential Sigmoid SiLU
-    SinusoidalPositions Softmax LogSoftmax Tanh ZSpaceProjector ManifoldMap RecordedModule
-"""
+LAYERS |= {
+    "Linear zeros": case("Linear", init="zeros"),
+    "Embedding std": case("Embedding", std=0.5),
+    "TransformerBlock narrow": (lambda n: nn.TransformerBlock(4, 2, n), X),
+    "HyperbolicGraphConv ball": case("HyperbolicGraphConv", ball=BALL),
+    "HyperbolicGraphAttention ball": case("HyperbolicGraphAttention", ball=BALL),
+}
 
 
 def skipped(make=nn.Linear, *arguments):
@@ -57,12 +48,6 @@ def skipped(make=nn.Linear, *arguments):
 
 def not_loaded(name=""):
     return pytest.raises(st.InvalidArgument, match=f"{name}.* has no values.*skip_init")
-
-
-def test_every_layer_has_a_row():
-    kinds = [kind for kind in vars(nn).values() if inspect.isclass(kind)]
-    names = {kind.__name__ for kind in kinds if issubclass(kind, nn.Module)}
-    assert names == {name.split()[0] for name in LAYERS} | set(WITHOUT_WEIGHTS.split())
 
 
 @pytest.mark.parametrize("outputs", [4, 6])

@@ -13,6 +13,7 @@ import struct
 import numpy as np
 import pytest
 from cli_walk import arguments
+from native_layers import TABLE
 from stored_objects import (
     LONG,
     ODD,
@@ -53,7 +54,11 @@ def test_every_plain_result_can_be_pickled():
 
 def test_every_class_that_is_stored_has_an_example():
     stored = {kind.__name__ for kind in classes() if is_pickled(kind) or hasattr(kind, "save")}
-    assert stored - {type(thing).__name__ for thing in objects(SIZES[0])} <= BASES | OTHERWISE
+    missing = stored - {type(thing).__name__ for thing in objects(SIZES[0])} - BASES - OTHERWISE
+    assert not missing, (
+        f"{sorted(missing)}: a layer needs a row in {TABLE}, "
+        "and any other class one in MAKERS of tests/python/stored_objects.py"
+    )
 
 
 @pytest.mark.parametrize("size", SIZES)

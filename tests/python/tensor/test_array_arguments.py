@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 import pytest
+from native_layers import LAYERS, TABLE, make_layer
 
 import spiraltorch as st
 
@@ -307,43 +308,8 @@ CASES["WrappedNormal.log_prob"] = Case(
     lambda: st.geometry.WrappedNormal(st.Tensor.from_rows(X), 0.5), {"x": Y}
 )
 
-LAYERS = {
-    "Linear": lambda: st.nn.Linear(2, 3),
-    "Sequential": lambda: st.nn.Sequential([st.nn.Linear(2, 3), st.nn.Tanh()]),
-    "Relu": st.nn.Relu,
-    "Tanh": st.nn.Tanh,
-    "Sigmoid": st.nn.Sigmoid,
-    "Softmax": st.nn.Softmax,
-    "LogSoftmax": st.nn.LogSoftmax,
-    "Gelu": st.nn.Gelu,
-    "Dropout": st.nn.Dropout,
-    "LayerNorm": lambda: st.nn.LayerNorm(2),
-    "RMSNorm": lambda: st.nn.RMSNorm(2),
-    "SiLU": st.nn.SiLU,
-    "GatedFeedForward": lambda: st.nn.GatedFeedForward(2, 4),
-    "MultiheadAttention": lambda: st.nn.MultiheadAttention(2, 1),
-    "TransformerBlock": lambda: st.nn.TransformerBlock(2, 1),
-    "LearnedPositions": lambda: st.nn.LearnedPositions(3, 2),
-    "SinusoidalPositions": lambda: st.nn.SinusoidalPositions(3, 2),
-    "RotaryPositions": lambda: st.nn.RotaryPositions(2),
-    "MeanPooling": st.nn.MeanPooling,
-    "FirstTokenPooling": st.nn.FirstTokenPooling,
-    "LastTokenPooling": st.nn.LastTokenPooling,
-    "Packed": lambda: st.nn.Packed(st.nn.MeanPooling()),
-    "Residual": lambda: st.nn.Residual(st.nn.Tanh()),
-    "PoincareLinear": lambda: st.nn.PoincareLinear(2, 3),
-    "PoincareMLR": lambda: st.nn.PoincareMLR(2, 3),
-    "PoincareFC": lambda: st.nn.PoincareFC(2, 3),
-    "PoincareBatchNorm": lambda: st.nn.PoincareBatchNorm(2),
-    "LearnableBall": lambda: st.nn.LearnableBall(-0.5),
-    "ZSpaceProjector": lambda: st.nn.ZSpaceProjector(
-        st.OpenTopos(-1.0), st.LanguageWaveEncoder(-1.0, 0.5)
-    ),
-}
-for name, make in LAYERS.items():
-    CASES[f"{name}.forward"] = Case(layer(make), {"input": X})
 CASES["MultiheadAttention.forward"] = Case(
-    layer(LAYERS["MultiheadAttention"]), {"query": X, "key": Y, "value": V}
+    layer(lambda: st.nn.MultiheadAttention(2, 1)), {"query": X, "key": Y, "value": V}
 )
 for name in ("dist", "dist_matrix"):
     CASES[f"Euclidean.{name}"] = Case(st.nn.Euclidean, {"x": X, "y": Y})
@@ -429,6 +395,15 @@ def stubs():
 
 TAKES = stubs()
 
+# Layers without a case above get one from the table of layers.
+for name, row in LAYERS.items():
+    if f"{name}.forward" in TAKES.keys() - CASES.keys():
+        CASES[f"{name}.forward"] = Case(
+            layer(partial(make_layer, name, 2, 3)),
+            {"input": H if row.takes == "hyperboloid" else X},
+            {"adjacency": st.SparseMatrix.from_edges(CYCLE)} if row.on_graph else {},
+        )
+
 
 def values(result):
     """Numbers and texts of anything, to be compared."""
@@ -489,7 +464,9 @@ def outcome(name, make, tmp_path):
 
 def test_every_argument_has_a_case():
     cases = {(name, p) for name, case in CASES.items() for p in case.tensors}
-    assert set(CASES) == set(TAKES)
+    assert set(CASES) == set(TAKES), (
+        f"a new layer needs a row in {TABLE}, and any other function one in CASES of this file"
+    )
     left_out = {(name, p) for name, takes in TAKES.items() for p in takes} - cases
     assert left_out == {(name, "positions") for name in TRANSPORT}
 

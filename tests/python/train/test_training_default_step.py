@@ -1,11 +1,14 @@
 """The default step depends only on each tape's gradient, rate, parameter and count of steps."""
 
 import copy
+import functools
 import pickle
 import warnings
 
 import numpy as np
 import pytest
+from native_layers import HYPERBOLIC, SPACES, TABLE, make_unary, public_layers
+from native_layers import parameters_of as arguments_of
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -16,15 +19,6 @@ CLASSES = st.Tensor(ROWS, 1, [0, 1, 2, 2, 0, 0])
 NUMBERS = st.Tensor.randn(ROWS, DIM, seed=2)
 
 
-class OnLoops(nn.Module):
-    def __init__(self, layer):
-        super().__init__()
-        self.layer = layer
-
-    def forward(self, x):
-        return self.layer(x, st.SparseMatrix.from_edges([(i, i) for i in range(x.rows)], x.rows))
-
-
 def in_ball(layer):
     return nn.Sequential(nn.LearnableBall(), layer)
 
@@ -33,16 +27,24 @@ def on_hyperboloid(*layers):
     return nn.Sequential(nn.LearnableLorentz(), *layers)
 
 
+def on_its_space(name):
+    """Maps DIM features to the layer's space and applies it. The result has DIM columns."""
+    row = HYPERBOLIC[name]
+    outputs = DIM - (row.gives == "hyperboloid")
+    make = functools.partial(make_unary, name, outputs=outputs, **row.without_points)
+    if row.takes == "ball":
+        return in_ball(make(DIM))
+    if row.gives == "hyperboloid" and "output_dim" not in {p.name for p in arguments_of(name)}:
+        return on_hyperboloid(nn.LorentzLinear(DIM, outputs), make(outputs))  # it keeps the width
+    return on_hyperboloid(make(DIM))
+
+
 LAYERS = {
-    "PoincareMLR": lambda: in_ball(nn.PoincareMLR(DIM, DIM)),
-    "PoincareLinear": lambda: in_ball(nn.PoincareLinear(DIM, DIM, bias=False)),
-    "PoincareFC": lambda: in_ball(nn.PoincareFC(DIM, DIM)),
-    "PoincareBatchNorm": lambda: in_ball(nn.PoincareBatchNorm(DIM)),
-    "LorentzMLR": lambda: on_hyperboloid(nn.LorentzMLR(DIM, DIM)),
-    "LorentzLinear": lambda: on_hyperboloid(nn.LorentzLinear(DIM, DIM - 1)),
-    "HyperbolicGraphConv": lambda: in_ball(OnLoops(nn.HyperbolicGraphConv(DIM, DIM))),
-    "HyperbolicGraphAttention": lambda: in_ball(OnLoops(nn.HyperbolicGraphAttention(DIM, DIM))),
+    name: functools.partial(on_its_space, name)
+    for name, row in HYPERBOLIC.items()
+    if row.takes in SPACES
 }
+ROWWISE = [name for name in LAYERS if not HYPERBOLIC[name].mixes_rows]
 
 
 def parts_of(make):
@@ -209,7 +211,7 @@ def test_a_sum_at_the_matching_rate_takes_the_step_of_the_mean(layer, task, loop
 
 
 @pytest.mark.parametrize("task", TASKS)
-@pytest.mark.parametrize("layer", [name for name in LAYERS if name != "PoincareBatchNorm"])
+@pytest.mark.parametrize("layer", ROWWISE)
 def test_accumulated_parts_take_the_step_of_the_whole_batch(layer, task):
     """A batch norm has other statistics in each part, in any library."""
     (loss, y), parts, session = TASKS[task], parts_of(LAYERS[layer]), st.SpiralSession(device="cpu")
@@ -221,7 +223,7 @@ def test_accumulated_parts_take_the_step_of_the_whole_batch(layer, task):
     assert not any(any(p.tape.gradient()) for p in model.parameters())
 
 
-@pytest.mark.parametrize("layer", [name for name in LAYERS if name != "PoincareBatchNorm"])
+@pytest.mark.parametrize("layer", ROWWISE)
 def test_a_chain_of_backward_calls_takes_the_same_step(layer):
     loss, parts, session = (
         nn.CrossEntropy(),
@@ -375,9 +377,10 @@ def test_the_advice_on_a_diverging_default_step_names_only_the_data():
 
 
 def test_every_hyperbolic_layer_has_a_row():
-    names = {name for name in nn.__all__ if name.startswith(("Poincare", "Lorentz", "Hyperbolic"))}
-    layers = {name for name in names if issubclass(getattr(nn, name), nn.Module)}
-    assert layers - set(LAYERS) == {"PoincareEmbedding"}  # a table of points, with no input to map
+    names = {n for n in public_layers() if n.startswith(("Poincare", "Lorentz", "Hyperbolic"))}
+    tables = {name for name, row in HYPERBOLIC.items() if row.takes == "indices"}  # no input to map
+    missing = sorted(names - set(LAYERS) - tables)
+    assert not missing, f"{missing} need rows with the spaces `takes` and `gives` in {TABLE}"
 
 
 @pytest.mark.parametrize("rate", [0.005, 0.5])

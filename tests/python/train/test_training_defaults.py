@@ -1,27 +1,18 @@
 """Every native layer trains with a session's default tapes and with default Adam."""
 
+import functools
 import pickle
 import tempfile
 import warnings
 
 import numpy as np
 import pytest
+from native_layers import LAYERS, TABLE, make_unary, public_layers
 
 import spiraltorch as st
 from spiraltorch import nn
 
 DIM, CLASSES, ROWS, TRAINED = 16, 4, 900, 640
-
-
-class OnGraph(nn.Module):
-    """Runs a graph layer on nodes whose only edges are loops."""
-
-    def __init__(self, layer):
-        super().__init__()
-        self.layer = layer
-
-    def forward(self, x):
-        return self.layer(x, st.SparseMatrix.from_edges([(i, i) for i in range(x.rows)], x.rows))
 
 
 def projector():
@@ -58,24 +49,35 @@ def attention():
     return nn.Residual(nn.MultiheadAttention(DIM, 2))
 
 
+def activations():
+    return [nn.Relu(), nn.Gelu(), nn.Tanh(), nn.Sigmoid(), nn.LogSoftmax(), nn.Softmax()]
+
+
+def model_around(name):
+    """Puts a layer between a map to the space that it takes and a classifier of its output."""
+    entrances = {"ball": [projector], "hyperboloid": [nn.LearnableLorentz]}
+    heads = {"features": nn.Linear, "ball": nn.PoincareMLR, "hyperboloid": nn.LorentzMLR}
+    row, layer = LAYERS[name], make_unary(name, DIM, DIM, {"count": 3 * CLASSES})
+    entrance = [make() for make in entrances.get(row.takes, [])]
+    return [*entrance, layer, heads[row.gives](DIM, CLASSES)]
+
+
+def layers_in(models):
+    parts = (part for make in models.values() for part in nn.Sequential(make()).modules())
+    return {type(part).__name__ for part in parts}
+
+
+# Models that combine several layers. Every other layer gets a model of its own below.
 MODELS = {
     "Linear": flat,
     "activations": lambda: flat(nn.Residual(nn.Sequential(nn.Linear(DIM, DIM), *activations()))),
     "LayerNorm": lambda: flat(nn.LayerNorm(DIM), nn.Dropout(0.1)),
     "PoincareMLR": in_ball,
     "PoincareMLR after Linear": lambda: [nn.Linear(DIM, DIM), *in_ball()],
-    "PoincareLinear": lambda: in_ball(nn.PoincareLinear(DIM, DIM)),
-    "PoincareFC": lambda: in_ball(nn.PoincareFC(DIM, DIM)),
-    "PoincareBatchNorm": lambda: in_ball(nn.PoincareBatchNorm(DIM)),
     "LearnableBall": lambda: [nn.LearnableBall(), nn.PoincareMLR(DIM, CLASSES)],
     "ManifoldMap": lambda: [nn.ManifoldMap(st.PoincareBall(), "expmap0"), *in_ball()[1:]],
     "RecordedModule": lambda: [recorded(nn.Sequential(in_ball()))],
     "LorentzMLR": on_hyperboloid,
-    "LorentzLinear": lambda: on_hyperboloid(nn.LorentzLinear(DIM, DIM)),
-    "GraphConv": lambda: flat(OnGraph(nn.GraphConv(DIM, DIM))),
-    "GraphAttention": lambda: flat(OnGraph(nn.GraphAttention(DIM, DIM))),
-    "HyperbolicGraphConv": lambda: in_ball(OnGraph(nn.HyperbolicGraphConv(DIM, DIM))),
-    "HyperbolicGraphAttention": lambda: in_ball(OnGraph(nn.HyperbolicGraphAttention(DIM, DIM))),
     "MultiheadAttention": lambda: of_tokens(
         nn.SinusoidalPositions(2, DIM), attention(), nn.FirstTokenPooling()
     ),
@@ -92,13 +94,10 @@ MODELS = {
         nn.TiedLinear(nn.Embedding(DIM, DIM)),
         lambda x: x / DIM**0.5,
     ),
-    "Embedding": lambda: flat(nn.Embedding(3 * CLASSES, DIM)),
-    "PoincareEmbedding": lambda: in_ball(nn.PoincareEmbedding(3 * CLASSES, DIM))[1:],
+    "Embedding": lambda: model_around("Embedding"),  # TiedLinear's model looks nothing up
 }
-
-
-def activations():
-    return [nn.Relu(), nn.Gelu(), nn.Tanh(), nn.Sigmoid(), nn.LogSoftmax(), nn.Softmax()]
+for name in sorted(LAYERS.keys() - layers_in(MODELS) - {"ModuleList"}):
+    MODELS[name] = functools.partial(model_around, name)
 
 
 def predictions(make, x, y, trained, seed, with_adam):
@@ -126,10 +125,8 @@ def blobs(seed):
 
 
 def test_every_layer_has_a_model():
-    kinds = {getattr(nn, name) for name in nn.__all__}
-    layers = {kind for kind in kinds if isinstance(kind, type) and issubclass(kind, nn.Module)}
-    used = {type(part) for make in MODELS.values() for part in nn.Sequential(make()).modules()}
-    assert layers - used == {nn.Module, nn.ModuleList}  # these have no forward pass
+    missing = sorted(public_layers() - layers_in(MODELS) - {"Module", "ModuleList"})  # no forward
+    assert not missing, f"add rows for {missing} to {TABLE}"
 
 
 # The far rows make steps of SGD overshoot. Adam is slow there: see the next test.
@@ -142,7 +139,7 @@ def test_a_layer_trains_as_well_as_linear(name, with_adam, scale):
         x, y = blobs(seed)
         x *= scale
         linear = (predictions(flat, x, y, TRAINED, seed, with_adam) == y[TRAINED:]).mean()
-        if name.endswith("Embedding"):
+        if name in LAYERS and LAYERS[name].takes == "indices":
             x = (y + CLASSES * (np.arange(ROWS) % 3))[:, None]
         found = predictions(MODELS[name], x, y, TRAINED, seed, with_adam)
         assert (found == y[TRAINED:]).mean() > max(0.85, linear - 0.06)

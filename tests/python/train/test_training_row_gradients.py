@@ -1,10 +1,12 @@
 """Tapes of tables hold the rows that were read, and take the steps of the whole matrix."""
 
 import copy
+import functools
 import pickle
 
 import numpy as np
 import pytest
+from native_layers import LAYERS, TABLE, make_layer
 
 import spiraltorch as st
 from spiraltorch import nn
@@ -46,6 +48,12 @@ def on_hyperboloid():
     return Table(nn.Parameter(space.expmap0(space.lift(start())), space), selected)
 
 
+def seeded_table(name):
+    st.manual_seed(0)
+    count, dim = start().shape
+    return make_layer(name, 1, dim, {"count": count})
+
+
 TABLES = {
     "Embedding": embedding,
     "PoincareEmbedding": lambda: nn.PoincareEmbedding.from_pretrained(start(), -1.0),
@@ -53,10 +61,14 @@ TABLES = {
     "points of the hyperboloid": on_hyperboloid,
     "sampled distances": lambda: Table(nn.Parameter(start(), st.PoincareBall()), sampled),
 }
+for name, row in LAYERS.items():
+    if row.takes == "indices" and name not in TABLES:
+        TABLES[name] = functools.partial(seeded_table, name)
 
 
 def test_every_embedding_layer_has_a_row():
-    assert {name for name in nn.__all__ if name.endswith("Embedding")} <= set(TABLES)
+    missing = sorted({name for name in nn.__all__ if name.endswith("Embedding")} - set(TABLES))
+    assert not missing, f"add rows for {missing} to {TABLE}"
 
 
 def prepared(name):
