@@ -58,11 +58,37 @@ def _parquet_batches(file: Any, names: list[str], groups: list[int] | None = Non
         yield batch if batch.schema.names == names else batch.select(names)
 
 
+def _is_list(type_: Any) -> bool:
+    pa = _pyarrow()
+    return isinstance(type_, pa.ListType | pa.LargeListType | pa.FixedSizeListType)
+
+
+def _widened(type_: Any) -> Any:
+    """Replaces float16 by float32, also inside lists."""
+    pa = _pyarrow()
+    if not _is_list(type_):
+        return pa.float32() if type_ == pa.float16() else type_
+    item = type_.value_field.with_type(_widened(type_.value_type))
+    if pa.types.is_large_list(type_):
+        return pa.large_list(item)
+    return pa.list_(item, getattr(type_, "list_size", -1))
+
+
+def _dataset_schema(dataset: Any) -> Any:
+    """A dataset has the types of its first file, where float16 would round the later files."""
+    return _pyarrow().schema([field.with_type(_widened(field.type)) for field in dataset.schema])
+
+
+def _elements(array: Any) -> Any:
+    return _elements(array.flatten()) if _is_list(array.type) else array
+
+
 def _cast(batch: Any, schema: Any, path: str) -> Any:
     """Casts a file's batch to the dataset's schema. pyarrow would turn a 2 into True."""
     pa = _pyarrow()
     out = batch.cast(schema)
-    for name, old, new in zip(schema.names, batch.columns, out.columns, strict=True):
+    for name, *columns in zip(schema.names, batch.columns, out.columns, strict=True):
+        old, new = map(_elements, columns)
         is_number = pa.types.is_integer(old.type) or pa.types.is_floating(old.type)
         if is_number and pa.types.is_boolean(new.type) and not new.cast(old.type).equals(old):
             raise FormatError(
@@ -82,7 +108,8 @@ def _dataset_batches(dataset: Any, schema: Any) -> Iterator[Any]:
     except ValueError:  # the dataset has a filter
         fragments = None
     if fragments is None:
-        yield from dataset.to_batches(columns=schema.names, batch_size=_BATCH_ROWS)
+        for batch in dataset.to_batches(columns=schema.names, batch_size=_BATCH_ROWS):
+            yield batch.cast(schema)
         return
 
     for fragment in fragments:
@@ -131,14 +158,14 @@ def open_stream(source: Any, wanted: list[str | int]) -> Any:
                 lambda schema: _parquet_batches(_open_parquet(path), schema.names),
             )
         return _projected(
-            _open_folder(path).schema,
+            _dataset_schema(_open_folder(path)),
             wanted,
             lambda schema: _dataset_batches(_open_folder(path), schema),
         )
     if hasattr(kind, "schema_arrow"):  # ParquetFile
         return _projected(source.schema_arrow, wanted, lambda s: _parquet_batches(source, s.names))
     if hasattr(kind, "get_fragments"):  # Dataset
-        return _projected(source.schema, wanted, lambda schema: _dataset_batches(source, schema))
+        return _projected(_dataset_schema(source), wanted, lambda s: _dataset_batches(source, s))
     if hasattr(kind, "to_reader"):  # Scanner
         return source.to_reader()
     if hasattr(kind, "collect_batches"):  # Polars' LazyFrame
