@@ -4,12 +4,14 @@
 #include <atomic>
 #include <charconv>
 #include <cstdint>
+#include <cstring>
 #include <mutex>
 #include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/json.hpp"
 #include "data/rounding.hpp"
 #include "io/arrow_values.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -48,6 +50,39 @@ std::optional<ListType> list_type(const ArrowSchema& field) {
   const auto [end, code] = std::from_chars(format.data() + 3, format.data() + format.size(), size);
   if (code != std::errc() || end != format.data() + format.size() || size <= 0) return {};
   return ListType{size};
+}
+
+// Returns the value of a key in a field's metadata, or an empty string. The metadata is a count of
+// pairs, followed by each key and value with its length.
+std::string_view field_metadata(const ArrowSchema& field, std::string_view key) {
+  const char* at = field.metadata;
+  const auto next_integer = [&] {
+    std::int32_t value = 0;
+    std::memcpy(&value, std::exchange(at, at + sizeof value), sizeof value);
+    return static_cast<std::size_t>(std::max(value, 0));
+  };
+  const auto next_text = [&] {
+    const std::size_t size = next_integer();
+    return std::string_view(std::exchange(at, at + size), size);
+  };
+  for (std::size_t pairs = at == nullptr ? 0 : next_integer(); pairs > 0; --pairs) {
+    const bool is_wanted = next_text() == key;
+    if (const std::string_view value = next_text(); is_wanted) return value;
+  }
+  return {};
+}
+
+// Whether the field holds tensors whose elements are not stored in row-major order.
+bool is_permuted_tensor(const ArrowSchema& field) try {
+  if (field_metadata(field, "ARROW:extension:name") != "arrow.fixed_shape_tensor") return false;
+  const Json tensor = Json::parse(field_metadata(field, "ARROW:extension:metadata"));
+  if (!tensor.contains("permutation")) return false;
+  const auto shape = tensor.at("shape").get<std::vector<std::int64_t>>();
+  auto axes = tensor.at("permutation").get<std::vector<std::size_t>>();
+  std::erase_if(axes, [&](std::size_t axis) { return axis < shape.size() && shape[axis] == 1; });
+  return !std::ranges::is_sorted(axes);
+} catch (const JsonError&) {
+  return false;  // such as a permutation of null
 }
 
 /// One column of record batches: numbers, truth values, or equally long lists of such, of any
@@ -106,6 +141,11 @@ ArrowColumn::ArrowColumn(const ArrowSchema& field, std::int64_t index)
   const ArrowSchema* at = &field;
   for (;; at = at->children[0]) {
     if (at->dictionary != nullptr) values_.refuse("got a dictionary, expected plain values");
+    if (is_permuted_tensor(*at)) {
+      values_.refuse(
+          "got tensors with permuted axes. Create the column from an array in C order, such as "
+          "numpy.ascontiguousarray(x)");
+    }
     const std::optional<ListType> type = list_type(*at);
     if (!type) break;
     const std::int64_t size = std::max<std::int64_t>(type->size, 1);
