@@ -7,6 +7,7 @@
 
 #include "base/json.hpp"
 #include "data/batches.hpp"
+#include "data/text_encoding.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/data_loader.hpp"
@@ -90,6 +91,10 @@ DataLoader::Parts DataLoader::parts() const {
                 {"prefetch", plan_->depth},
                 {"epoch", epoch()}};
   if (plan_->encoding != nullptr) settings.set("encoding", plan_->encoding->to_json());
+  if (const data::TextEncoding* texts = data::text_encoding_of(*this)) {
+    const bool is_stored = !Json::parse(texts->to_json()).contains("custom");
+    if (is_stored) settings.set("text_encoding", texts->to_json());
+  }
   out.settings = settings.dump();
   return out;
 }
@@ -117,6 +122,9 @@ DataLoader DataLoader::from_parts(const Parts& parts) {
     if (const Json* encoding = settings.find("encoding")) {
       plan->encoding = std::make_shared<const dataset::TableEncoding>(
           dataset::TableEncoding::from_json(encoding->string()));
+    }
+    if (const Json* texts = settings.find("text_encoding")) {
+      plan->text_encoding = data::TextEncoding::from_json(texts->string());
     }
   } catch (const JsonError& e) {
     fail(Errc::invalid_value, "from_parts",
