@@ -7,8 +7,11 @@
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/nn/detail.hpp>
 #include <spiraltorch/nn/open.hpp>
+#include <spiraltorch/nn/sequence.hpp>
+#include <spiraltorch/nn/sequential.hpp>
 #include <spiraltorch/nn/skip_init.hpp>
 #include <spiraltorch/ops/kv_cache.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
@@ -547,6 +550,28 @@ void bind_open(nb::module_& m) {
         "The settings of a built-in layer as JSON, by the names of its constructor's parameters.");
 }
 
+// Lengths that add up to the rows are not reported here, because they may group words whose
+// characters the `Packed` reads.
+void warn_if_packed_ignores(const st::Sequences& lengths, const Module& module,
+                            const Tensor& input) {
+  const Module* first = &module;
+  while (const auto* list = dynamic_cast<const st::nn::Sequential*>(first)) {
+    first = list->size() == 0 ? nullptr : (*list)[0].get();
+  }
+  const auto* packed = dynamic_cast<const st::nn::Packed*>(first);
+  const std::int64_t total = lengths.offsets().back();
+  if (packed == nullptr || total == input.rows()) return;
+
+  const std::int64_t length = input.cols() / packed->options().token_dim;
+  const bool are_whole_rows = lengths.count() == input.rows() && lengths.longest() == length &&
+                              total == input.rows() * length;
+  if (!are_whole_rows) {
+    st::warn_usage(
+        "[Sequential] lengths: the first layer is a Packed, which divides the input itself and "
+        "does not use them. To leave tokens out, give the Packed a `padding` and omit `lengths`");
+  }
+}
+
 }  // namespace
 
 std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows) {
@@ -564,7 +589,9 @@ std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows)
 
 st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
                                 GivenLengths lengths) {
-  const st::SequenceScope scope(sequences_of(lengths, input.rows()));
+  const auto sequences = sequences_of(lengths, input.rows());
+  if (sequences) warn_if_packed_ignores(*sequences, module, input);
+  const st::SequenceScope scope(sequences);
   const Unlock unlock;
   return module.forward(input);
 }

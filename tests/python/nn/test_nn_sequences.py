@@ -345,3 +345,25 @@ def test_a_copied_model_keeps_weights_mode_and_optimiser(duplicate):
     assert model(ids).tolist() == before
     for ours, theirs in zip(model.parameters(), other.parameters(), strict=True):
         assert_close(theirs, array(ours) - 0.1 * array(theirs.grad))
+
+
+@pytest.mark.parametrize("lengths", [[3, 2], [2, 4], [6], [2, 2]])
+@pytest.mark.parametrize(
+    "wrap", [nn.Sequential, lambda m: nn.Sequential(nn.Sequential(m), nn.Relu())]
+)
+def test_lengths_that_a_packed_does_not_use_are_reported(wrap, lengths):
+    model = wrap(nn.Packed(nn.Sequential(nn.Embedding(7, 4), nn.TransformerBlock(4, 2))))
+    ids = st.Tensor([[1, 2, 3], [4, 5, 6]])
+    with pytest.warns(RuntimeWarning, match="does not use them"):
+        out = model(ids, lengths=lengths)
+    assert out.tolist() == model(ids).tolist()
+
+
+def test_lengths_for_the_layers_behind_a_packed_are_not_reported():
+    embedding, ids = nn.Embedding(7, 4), st.Tensor([[1, 2, 3], [4, 5, 6]])
+    vectors = array(embedding(ids.reshape(-1, 1)))
+    tokens = nn.Sequential(nn.Packed(embedding), nn.MeanPooling())
+    assert_close(tokens(ids, lengths=[3, 3]), vectors.reshape(2, 3, 4).mean(1))
+
+    words = nn.Sequential(nn.Packed(nn.Sequential(embedding, nn.MeanPooling())), nn.MeanPooling())
+    assert_close(words(ids, lengths=[2]), vectors.mean(0, keepdims=True))
