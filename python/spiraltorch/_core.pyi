@@ -2564,6 +2564,11 @@ class IndexTensor:
 
     def __float__(self) -> float: ...
 
+    def __bool__(self) -> bool: ...
+
+    def __contains__(self, element: object | None) -> bool:
+        """Whether any element equals a number."""
+
     def __iter__(self) -> Iterator[list[int]]: ...
 
     @overload

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
@@ -76,6 +77,27 @@ nb::object compare_objects(const IndexTensor& /*t*/, nb::handle other) {
   return nb::not_implemented();
 }
 
+// Several elements are no error, as they are for a Tensor, because released programs may test
+// whether there are any rows.
+bool truth_value(const IndexTensor& t) {
+  if (t.size() == 1) return t.item() != 0;
+  if (t.size() > 1) {
+    st::warn_usage(
+        "[IndexTensor] with several elements it is true, whatever they are. Test `len(x)`, "
+        "`any(x.data())` or `all(x.data())`");
+  }
+  return t.rows() > 0;
+}
+
+bool has_index(const IndexTensor& t, Given<"object"> element) {
+  double number = 0;
+  if (!nb::try_cast(element, number)) {
+    return nb::cast<bool>(nb::list(nb::iter(row_lists(t))).attr("__contains__")(element));
+  }
+  return std::ranges::any_of(t.data(),
+                             [number](std::int64_t i) { return static_cast<double>(i) == number; });
+}
+
 using State = std::tuple<std::int64_t, std::int64_t, std::vector<std::int64_t>, bool>;
 
 State get_state(const IndexTensor& t) { return {t.rows(), t.cols(), t.data(), is_narrow(t)}; }
@@ -115,6 +137,8 @@ void bind_index_tensor(nb::module_& m) {
   c.def("__int__", &IndexTensor::item);
   c.def("__index__", &IndexTensor::item);
   c.def("__float__", [](const IndexTensor& t) { return static_cast<double>(t.item()); });
+  c.def("__bool__", truth_value);
+  c.def("__contains__", has_index, "element"_a.none(), "Whether any element equals a number.");
   c.def("__iter__",
         [](const IndexTensor& t) -> nb::typed<nb::iterator, nb::typed<nb::list, std::int64_t>> {
           return nb::iter(row_lists(t));

@@ -178,3 +178,24 @@ def test_comparing_a_drawn_token_with_a_number_warns(compare):
 
     assert compare(token.item()) == compare(1)
     assert token in [None, "end", token] and token in {token}
+
+
+@pytest.mark.parametrize("number", [0, 1, -1])
+def test_one_index_has_the_truth_value_of_its_number(number):
+    assert bool(st.IndexTensor([[number]])) == bool(number)
+
+
+def test_the_truth_value_of_several_indices_warns():
+    tokens = st.IndexTensor([[0], [0]])
+    with pytest.warns(RuntimeWarning, match="several elements"):
+        assert tokens
+    assert not tokens[:0]
+
+
+@pytest.mark.parametrize("rows", [[[2]], [[0], [2]], [[0, 1], [3, 2]]])
+def test_in_finds_a_token_as_numpy_does(rows):
+    tokens = st.IndexTensor(rows)
+    for number in (0, 1, 2, 2.0, 2.5, np.int64(2), 7):
+        assert (number in tokens) == (number in np.array(rows))
+    assert st.IndexTensor([[2]]) in tokens
+    assert rows[0] in tokens and [9] not in tokens and None not in tokens
