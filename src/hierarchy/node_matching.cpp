@@ -158,7 +158,9 @@ class Matcher {
     std::set<std::string_view> labels;
     for (const auto child : before.children.row(old)) labels.insert(composed_label(older_, child));
     const auto same = std::ranges::count_if(after.children.row(node), [&](std::int32_t child) {
-      return labels.contains(composed_label(newer_, child));
+      const std::int32_t former = old_of_[at(child)];  // it may have been renamed too
+      return labels.contains(composed_label(newer_, child)) ||
+             (former >= 0 && std::ranges::count(before.parents.row(former), old) > 0);
     });
     const std::int32_t up = after[node].up, old_up = before[old].up;
     const bool has_stayed = up < 0 ? old_up < 0 : old_up >= 0 && old_of_[at(up)] == old_up;

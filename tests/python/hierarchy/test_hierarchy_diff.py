@@ -225,3 +225,23 @@ def test_formulas_are_guarded_on_request(tmp_path):
     options = {"cwd": tmp_path, "capture_output": True, "text": True}
     assert subprocess.run([*words, "--csv"], check=True, **options).stdout == guarded
     assert "needs --csv" in subprocess.run(words, check=False, **options).stderr
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_rotating_the_clades_of_a_tree_moves_nothing(tmp_path, seed):
+    rng = random.Random(seed)
+    clades = [f"taxon{i}" for i in range(30)]
+    while len(clades) > 1:
+        rng.shuffle(clades)
+        clades.append((clades.pop(), clades.pop()))
+
+    def newick(clade):
+        if isinstance(clade, str):
+            return clade
+        return "(" + ",".join(newick(child) for child in rng.sample(clade, 2)) + ")"
+
+    paths = [tmp_path / "old.nwk", tmp_path / "new.nwk"]
+    for path in paths:
+        path.write_text(newick(clades[0]) + ";")
+    changes = Hierarchy.read(paths[0]).diff(Hierarchy.read(paths[1]))
+    assert (changes.added, changes.removed, changes.moved) == ([], [], [])
