@@ -1,6 +1,8 @@
 // `Hierarchy::diff`, and its result as text, JSON and CSV.
 #include "spiraltorch/hierarchy/diff.hpp"
 
+#include <map>
+
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/strings.hpp"
@@ -9,6 +11,7 @@
 #include "hierarchy/statements.hpp"
 #include "io/csv.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -38,6 +41,21 @@ std::vector<std::string> synonyms_of(const Hierarchy& h, std::int32_t node) {
 
 std::vector<std::string> edits_of(const HierarchyDiff& diff, std::int32_t old, std::int32_t node) {
   return edited_properties(diff, old, node, has_moved(diff, old, node));
+}
+
+// Warns if two trees that were read with their branch lengths differ in them.
+void warn_of_lengths(const HierarchyDiff& diff) {
+  const auto has_lengths = [](auto& h) { return HierarchyBuilder::report_of(h).options.lengths; };
+  if (!has_lengths(diff.older) || !has_lengths(diff.newer)) return;
+  std::map<std::pair<std::int32_t, std::int32_t>, double> lengths;
+  for (const Edge& e : diff.older.edges())
+    lengths[{diff.new_indices[at(e.child)], diff.new_indices[at(e.parent)]}] = e.weight;
+  const auto count = std::ranges::count_if(diff.newer.edges(), [&](const Edge& e) {
+    const auto old = lengths.find({e.child, e.parent});
+    return old != lengths.end() && old->second != e.weight;
+  });
+  if (count > 0)
+    warn_data(text("diff: the result leaves out changed branch lengths (", count, ')'));
 }
 
 // Returns a change's edited properties, if its definitions and synonyms do not show them all.
@@ -113,6 +131,7 @@ HierarchyDiff Hierarchy::diff(const Hierarchy& newer) const {
   std::ranges::stable_sort(out.changes, {}, &NodeChange::kind);
   compare_schemes(out);
   warn_of_uncompared(out);
+  warn_of_lengths(out);
   return out;
 }
 

@@ -264,3 +264,12 @@ def test_a_construction_that_is_not_exact_gets_a_warning(root):
     with pytest.warns(RuntimeWarning, match="construction is not exact.*more than 2 dimensions"):
         assert mammals.embed(dim=2, method="construct").evaluate(mammals).map < 1
     assert mammals.embed(dim=5, method="construct").evaluate(mammals).map == 1
+
+
+def test_diff_counts_changed_branch_lengths():
+    read("((a:1,b:2)x:1,c:1)r;", "old.nwk")
+    read("(c:1,(b:2,a:5)x:0.5)r;", "new.nwk")
+    old, new = (Hierarchy.read(name, lengths=True) for name in ("old.nwk", "new.nwk"))
+    with pytest.warns(RuntimeWarning, match=r"changed branch lengths \(2\)"):
+        old.diff(new)
+    assert len(old.diff(old)) == len(old.diff(Hierarchy.read("new.nwk"))) == 0
