@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 
 #include "base/index.hpp"
 #include "hierarchy/read/column_roles.hpp"
@@ -13,13 +14,20 @@
 namespace spiraltorch::write {
 namespace {
 
+// Whether a name has a Unicode space, at which some readers split it. The second prefix matches
+// dashes and quotation marks too, where quoting does no harm.
+bool has_white_space(std::string_view name) {
+  constexpr std::array kSpaces{"\xC2\xA0", "\xE2\x80", "\xE2\x81\x9F", "\xE3\x80\x80"};
+  return std::ranges::any_of(kSpaces, [&](const char* s) { return name.find(s) != name.npos; });
+}
+
 // Quotes a name that has Newick's punctuation, an underscore (which means a space), or no letter.
 void put_newick_name(std::string& out, std::string_view name) {
   const bool plain = read::has_letter(name) && std::ranges::all_of(name, [](char c) {
                        return read::has_letter({&c, 1}) || (c >= '0' && c <= '9') || c == '.' ||
                               c == '-' || c == '/';
                      });
-  if (plain) {
+  if (plain && !has_white_space(name)) {
     out += name;
     return;
   }

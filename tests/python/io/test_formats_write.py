@@ -171,3 +171,12 @@ def test_convert(tmp_path):
         assert command("convert", source, *arguments).returncode == 2
     refused = command("convert", source, tmp_path / "staff.xml")
     assert refused.returncode == 1 and ".graphml" in refused.stderr
+
+
+@pytest.mark.parametrize("space", ["\u00a0", "\u2009", "\u202f", "\u3000"])
+def test_biopython_reads_a_name_with_a_unicode_space(tmp_path, space):
+    phylo = pytest.importorskip("Bio.Phylo")
+    names = [f"E.{space}coli", "Müller"]
+    Hierarchy.from_edges([(name, "root") for name in names]).write(tmp_path / "a.nwk")
+    with (tmp_path / "a.nwk").open(encoding="utf-8") as file:
+        assert [leaf.name for leaf in phylo.read(file, "newick").get_terminals()] == names
