@@ -72,6 +72,10 @@ void use_paths(const Hierarchy& h, std::string_view base, std::vector<std::strin
     std::unordered_map<std::string, int> uses;
     for (const std::int32_t node : siblings) {
       if (has_id(h, node) || !iris[at(node)].starts_with(base)) continue;
+      // In a list of edges, a node may have an IRI as its name, or a path through another parent.
+      if (!statements_of(h).traits.names_are_paths &&
+          iris[at(node)] != text(base, path_segment(h.nodes()[at(node)])))
+        continue;
       const std::string step = path_segment(step_of(h, node));
       const int number = ++uses[step];
       iris[at(node)] = text(base, above, step, number > 1 ? text('~', number) : "");
@@ -180,7 +184,8 @@ std::vector<std::string> node_iris(const Hierarchy& h, std::string_view base, Ir
       out.push_back(text(base, path_segment(name)));
     }
   }
-  if (style.uses_paths && statements.traits.names_are_paths) use_paths(h, base, out);
+  const bool is_forced = style.forces_paths && !statements.traits.names_are_iris;
+  if (is_forced || (style.uses_paths && statements.traits.names_are_paths)) use_paths(h, base, out);
   return out;
 }
 

@@ -10,8 +10,9 @@
 namespace spiraltorch {
 
 struct IriStyle {
-  bool keeps_obo = true;   ///< an OBO id becomes OBO's IRI
-  bool uses_paths = true;  ///< for nodes that a source identifies by their position
+  bool keeps_obo = true;      ///< an OBO id becomes OBO's IRI
+  bool uses_paths = true;     ///< for nodes that a source identifies by their position
+  bool forces_paths = false;  ///< for the nodes without an id of other sources too
 };
 
 /// Returns each node's IRI. A name that is an IRI is kept, and any other is appended to `base`,

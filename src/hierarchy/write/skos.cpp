@@ -100,10 +100,10 @@ class SkosWriter {
         graph_(is_verbatim_ ? graph_of(h) : acyclic_graph_of(kWrite, h)),
         language_(options.language.value_or("")),
         base_(options.base_iri.value_or(kDefaultBase)),
-        iris_(
-            node_iris(h, base_,
-                      {.keeps_obo = !options.base_iri && options.iris != "names",
-                       .uses_paths = options.iris ? options.iris == "paths" : !options.base_iri})),
+        iris_(node_iris(h, base_,
+                        {.keeps_obo = !options.base_iri && options.iris != "names",
+                         .uses_paths = options.iris ? options.iris == "paths" : !options.base_iri,
+                         .forces_paths = options.iris == "paths"})),
         left_out_(left_out),
         has_default_base_(!options.base_iri) {
     if (has_default_base_ && !options.iris && statements_.traits.aliases_are_ids) {

@@ -102,3 +102,14 @@ def test_a_row_with_a_prefix_needs_no_padding(tmp_path, delimiter):
     text += f"{v}t,Tools,Outils,,\n{v}s,Saws,Scies,{v}t,AAT:300024668\n{v}k,Knives,Couteaux,{v}t,\n"
     tools = Hierarchy.read(saved(tmp_path, "a.csv", text.replace(",", delimiter)))
     assert sorted(tools.edges_by_name()) == [(f"{v}k", f"{v}t"), (f"{v}s", f"{v}t")]
+
+
+@pytest.mark.parametrize("layout", ["edges", "concepts"])
+def test_iris_from_paths_survive_a_conversion(tmp_path, layout):
+    paths = ["Tools", "Tools/Saws", "Tools/Other", "Food", "Food/Other"]
+    text = "path\n" + "".join(path.replace("/", " > ") + "\n" for path in paths)
+    shop = Hierarchy.read(saved(tmp_path, "shop.csv", text))
+    shop.write(tmp_path / "table.csv", layout=layout)
+    for one in (shop, Hierarchy.read(tmp_path / "table.csv")):
+        graph = skos_of(one, tmp_path, base_iri=str(V), iris="paths")
+        assert set(graph.subjects(SKOS.inScheme)) == {V[path] for path in paths}
