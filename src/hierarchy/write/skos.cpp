@@ -173,16 +173,17 @@ class SkosWriter {
   }
 
   // Returns a link's target, or "" if it is neither a node nor an IRI. A table may refer to a node
-  // by any of its names.
-  std::string resource(std::string_view value) {
+  // by any of its names, except to the node with the IRI `excluded`.
+  std::string resource(std::string_view value, std::string_view excluded = {}) {
     if (is_verbatim_ && value.starts_with(io::kRdfBlank))
       return text("_:b", blanks_.try_emplace(value, blanks_.size()).first->second);
-    if (const std::int32_t node = names_.find(value); node >= 0) return iri_of(node);
+    if (const std::int32_t node = names_.find(value); node >= 0 && iri_of(node) != excluded)
+      return iri_of(node);
     if (is_verbatim_ || is_absolute_iri(value)) return name_of(value);
     if (const auto own = declared_iri(statements_, value); !own.empty()) return bracketed(own);
     if (const std::string obo = obo_iri(value); !obo.empty()) return bracketed(obo);
     const std::int32_t node = names_.find_any(value);
-    return node >= 0 ? iri_of(node) : std::string();
+    return node >= 0 && iri_of(node) != excluded ? iri_of(node) : std::string();
   }
 
   std::string literal(const Fact& fact) {
@@ -215,8 +216,11 @@ class SkosWriter {
     if (is_verbatim_ && fact.is_implied) return;
     const std::string_view property =
         is_verbatim_ && !fact.property.empty() ? fact.property : vocabulary::skos_property(fact);
-    const std::string object =
-        fact.kind == ValueKind::resource ? resource(fact.value) : literal(fact);
+    // A mapping that repeats its row's own name means a concept of another vocabulary.
+    const bool is_mapping = !is_verbatim_ && property.ends_with("Match");
+    const std::string object = fact.kind == ValueKind::resource
+                                   ? resource(fact.value, is_mapping ? subject_ : "")
+                                   : literal(fact);
     if (object.empty() || property.find(':') == std::string_view::npos) {
       ++left_out_[vocabulary::compact_iri(property) + " without an IRI"];
       return;

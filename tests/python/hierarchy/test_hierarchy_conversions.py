@@ -113,3 +113,13 @@ def test_iris_from_paths_survive_a_conversion(tmp_path, layout):
     for one in (shop, Hierarchy.read(tmp_path / "table.csv")):
         graph = skos_of(one, tmp_path, base_iri=str(V), iris="paths")
         assert set(graph.subjects(SKOS.inScheme)) == {V[path] for path in paths}
+
+
+@pytest.mark.parametrize("title", ["exactMatch", "closeMatch", "broadMatch"])
+def test_a_mapping_does_not_link_a_concept_to_itself(tmp_path, title):
+    text = f"id,parent,prefLabel@en,{title}\nGO:1,,Animals,GO:1\nGO:2,GO:1,Cats,Cats\n"
+    animals = Hierarchy.read(saved(tmp_path, "animals.csv", text))
+    with pytest.warns(RuntimeWarning, match=rf"{title} without an IRI \(1\)"):
+        graph = skos_of(animals, tmp_path, base_iri=str(V))
+    links = [str(link) for link in graph.objects(None, SKOS[title])]
+    assert links == ["http://purl.obolibrary.org/obo/GO_1"]
