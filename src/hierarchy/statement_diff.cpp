@@ -44,6 +44,19 @@ bool declares_scheme(const Fact& fact) {
          (fact.property == vocabulary::kType && fact.value == vocabulary::kScheme);
 }
 
+// Returns the names of the schemes, and of the collections that are not nodes.
+std::set<std::string> schemes_and_collections(const Hierarchy& h) {
+  std::set<std::string> out;
+  for (const Concept& scheme : h.schemes()) out.insert(scheme.name);
+  const Statements& statements = statements_of(h);
+  for (const Statements::Row& row : statements.rows_of(Statements::kNoNode)) {
+    const std::string property = vocabulary::compact_iri(statements.terms[row.property]);
+    if (property == "skos:member" || property == "skos:memberList")
+      out.emplace(statements.terms[row.subject]);
+  }
+  return out;
+}
+
 // Returns a comparable text for a blank node, whose id differs between files. The text has its own
 // statements, and those of the blank nodes that it leads to (as in a list), with their distances.
 std::string blank_node_text(const Statements& statements, std::string_view id) {
@@ -121,7 +134,7 @@ class StatementComparison {
     std::multimap<Key, Fact> out;
     for (const Statements::Row& row : rows_about(statements_of(h), scheme)) {
       const Fact fact = vocabulary::without_string_type(statements_of(h).fact(row));
-      if (!declares_scheme(fact)) {
+      if (!declares_scheme(fact) || is_only_sign_of_top(fact, scheme)) {
         out.emplace(key_of(h, fact), fact);
       }
     }
@@ -136,6 +149,18 @@ class StatementComparison {
   }
 
  private:
+  // Whether a fact is a skos:hasTopConcept whose change would not show as a change of its concept.
+  [[nodiscard]] bool is_only_sign_of_top(const Fact& fact, std::string_view scheme) const {
+    const auto is_silent = [&](const Hierarchy& h) {
+      const std::int32_t node = HierarchyBuilder::names_of(h)->find(fact.value);
+      return node >= 0 && std::ranges::none_of(facts_of(h, node), [&](const Fact& own) {
+               return own.property == vocabulary::kTopOf && own.value == scheme;
+             });
+    };
+    return fact.property == vocabulary::kHasTop && is_silent(diff_.older) &&
+           is_silent(diff_.newer) && std::ranges::count(diff_.moved, fact.value) == 0;
+  }
+
   // A source without statements has no language tags, and does not distinguish the roles of names.
   [[nodiscard]] Key key_of(const Hierarchy& h, const Fact& fact) const {
     const bool is_any_name = !has_roles_ && fact.role <= TextRole::identifier;
@@ -206,11 +231,11 @@ void compare_schemes(HierarchyDiff& diff) {
   const StatementComparison comparison(diff, false);
   for (const auto& [h, other] :
        {std::tie(diff.older, diff.newer), std::tie(diff.newer, diff.older)}) {
-    for (const Concept& scheme : h.schemes()) {
-      const auto theirs = comparison.keyed(other, scheme.name);
-      for (const auto& [key, fact] : comparison.keyed(h, scheme.name)) {
-        if (!theirs.contains(key) && !scheme.name.starts_with(io::kRdfBlank)) {
-          diff.edited_schemes[scheme.name].push_back(name_of_scheme_property(fact));
+    for (const std::string& scheme : schemes_and_collections(h)) {
+      const auto theirs = comparison.keyed(other, scheme);
+      for (const auto& [key, fact] : comparison.keyed(h, scheme)) {
+        if (!theirs.contains(key) && !scheme.starts_with(io::kRdfBlank)) {
+          diff.edited_schemes[scheme].push_back(name_of_scheme_property(fact));
         }
       }
     }

@@ -273,3 +273,23 @@ def test_diff_counts_changed_branch_lengths():
     with pytest.warns(RuntimeWarning, match=r"changed branch lengths \(2\)"):
         old.diff(new)
     assert len(old.diff(old)) == len(old.diff(Hierarchy.read("new.nwk"))) == 0
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "subject", "edit"),
+    [
+        (":k skos:member :saws .", ":k skos:member :files .", "k", "skos:member"),
+        (
+            ":k skos:memberList (:saws :files) .",
+            ":k skos:memberList (:files :saws) .",
+            "k",
+            "skos:memberList",
+        ),
+        ("", ":scheme skos:hasTopConcept :saws .", "scheme", "skos:hasTopConcept"),
+    ],
+)
+def test_diff_lists_edits_of_collections_and_top_concepts(before, after, subject, edit):
+    old, new = (read(TOOLS + SCHEME + ":k a skos:Collection . " + text) for text in (before, after))
+    for changes in (old.diff(new), new.diff(old)):
+        assert (len(changes), changes.edited_schemes) == (1, {V + subject: [edit]})
+    assert len(new.diff(new)) == 0
