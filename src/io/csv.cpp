@@ -86,13 +86,7 @@ CsvTable::CsvTable(LineReader lines, const CsvTable& like, bool part)
 }
 
 // Returns the first unread lines, without a byte-order mark.
-std::string_view CsvTable::head() {
-  std::string_view out = lines_.ahead_lines(kHead);
-  if (lines_.number() == 0 && out.starts_with(kByteOrderMark)) {
-    out.remove_prefix(kByteOrderMark.size());
-  }
-  return out;
-}
+std::string_view CsvTable::head() { return lines_.ahead_lines(kHead); }
 
 void CsvTable::read_separator() {
   std::string_view line = head().substr(0, head().find(lines_.end()));

@@ -73,6 +73,7 @@ std::string_view LineReader::ahead_lines(std::size_t bytes) {
          !finished_) {
     out = ahead(2 * out.size());
   }
+  if (count_ == 0 && out.starts_with(kByteOrderMark)) out.remove_prefix(kByteOrderMark.size());
   return out;
 }
 

@@ -44,7 +44,8 @@ class LineReader {
   /// Peeks at `bytes` or more of the following bytes, or fewer near the end. Valid as long as
   /// `line`.
   std::string_view ahead(std::size_t bytes);
-  /// Like `ahead`, but includes at least one whole line, unless that is too long.
+  /// Like `ahead`, but includes at least one whole line, unless that is too long, and omits the
+  /// text's byte-order mark.
   std::string_view ahead_lines(std::size_t bytes);
   /// Whether `ahead` has reached the end of the text.
   [[nodiscard]] bool at_end() const noexcept { return finished_; }

@@ -74,3 +74,25 @@ def test_the_format_can_be_named(tmp_path):
     assert len(Hierarchy.read(tmp_path / "a.txt", format="outline")) == 3
     with pytest.raises(st.FormatError, match="expected paths from a root down"):
         Hierarchy.read(tmp_path / "a.txt", format="paths")
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize(
+    "text",
+    [
+        "# animal\n- mammal\n  - dog\n  - cat\n- bird\n",
+        "# animal\n\nSome text.\n\n## mammal\n- dog\n- cat\n## bird\n",
+        "1. animal\n   1. mammal\n      1. dog\n      2. cat\n   2. bird\n",
+        "1 animal\n1.1 mammal\n1.1.1 dog\n1.1.2 cat\n1.2 bird\n",
+        "mindmap\n  root((animal))\n    mammal\n      dog\n      cat\n    bird\n",
+        "graph TD\n  animal --> mammal\n  animal --> bird\n  mammal --> dog\n  mammal --> cat\n",
+        "# Version: 1\n1 - animal\n2 - animal > mammal\n3 - animal > mammal > dog\n"
+        "4 - animal > mammal > cat\n5 - animal > bird\n",
+    ],
+)
+def test_a_byte_order_mark_does_not_change_the_dialect(tmp_path, text, encoding):
+    for used in ("utf-8", encoding):
+        (tmp_path / "pets.txt").write_text(text, encoding=used)
+        h = Hierarchy.read(tmp_path / "pets.txt")
+        label = dict(zip(h.nodes, h.labels or h.nodes, strict=True))
+        assert sorted((label[child], label[parent]) for child, parent in h.edges_by_name()) == PETS
