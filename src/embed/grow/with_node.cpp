@@ -6,12 +6,14 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
 #include "embed/grow/growing_table.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::grow {
 namespace {
@@ -43,6 +45,35 @@ std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hi
     }
   }
   return rows;
+}
+
+// Warns if the new edges give a known id a label that its node does not have.
+void warn_of_other_labels(std::string_view op, const Hierarchy& known, const Hierarchy& more,
+                          std::span<const std::int64_t> rows) {
+  std::int64_t count = 0;
+  std::string first;
+  for (std::int32_t i = 0; i < more.size(); ++i) {
+    const auto node = static_cast<std::int32_t>(rows[at(i)]);
+    if (node < 0 || !has_id(more, i) || !has_id(known, node)) continue;
+    if (more.label(i) == more.nodes()[at(i)] || known.label(node) == known.nodes()[at(node)]) {
+      continue;  // only one side has a label
+    }
+    const auto is_node = [&](const auto& match) {
+      const auto& [found, kind] = match;
+      return found == node;
+    };
+    if (known.label(node) == more.label(i) ||
+        std::ranges::any_of(known.resolve(more.label(i)), is_node)) {
+      continue;
+    }
+    if (++count > 1) continue;
+    first = text('\'', shown(more.label(i)), "' for ", label_and_name(known, node));
+  }
+  if (count == 0) return;
+  warn_data(text('[', op, "] the new edges have other labels for known ids (", count, "), such as ",
+                 first,
+                 ". These nodes keep their labels, and the new ones become synonyms. Give a ",
+                 "new node an unused id, or extend with the whole hierarchy to rename a node"));
 }
 
 }  // namespace
@@ -105,6 +136,7 @@ Hierarchy with_edges(std::string_view op, const EmbeddingState& state, const Hie
   builder.begin_with(known, [](const Edge&) { return true; });
   builder.root(0);
   const std::vector<std::int64_t> rows = rows_of_new_edges(nodes, known, more);
+  warn_of_other_labels(op, known, more, rows);
   std::vector<std::int32_t> ids;
   for (std::int32_t i = 0; i < more.size(); ++i) {
     const std::string& name = more.nodes()[at(i)];
