@@ -33,8 +33,8 @@ struct SPIRALTORCH_API HierarchyDiff {
   std::vector<NodeChange> changes{};
   /// The names of the changed nodes in `newer`. Removed nodes have their names in `older`.
   std::vector<std::string> added{}, removed{}, moved{}, renamed{}, edited{};
-  /// For two SKOS files, maps the IRI of each concept scheme whose own statements differ to the
-  /// properties of those statements, such as "dct:license".
+  /// For two SKOS files, maps the IRI of each concept scheme or collection whose own statements
+  /// differ to the properties of those statements, such as "dct:license".
   std::map<std::string, std::vector<std::string>> edited_schemes{};
 
   /// Returns whether there is no change.
