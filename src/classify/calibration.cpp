@@ -65,8 +65,7 @@ class MetricAccumulator {
     calibration_bins_[static_cast<std::size_t>(std::min(9.0F, guess.confidence * 10.0F))] +=
         guess.confidence - is_correct;
     if (label != guess.node) ++confusions_[std::minmax(label, guess.node)];
-    for (Node node = label; node != kTop; node = tree_.parents[node]) ++nodes_[node].texts;
-    for (Node node = common; node != kTop; node = tree_.parents[node]) ++nodes_[node].right;
+    count_nodes(label, common);
     for (std::size_t i = 0; i < kConfidenceThresholds.size(); ++i) {
       guess.stop_at(tree_, kConfidenceThresholds[i]);
       if (guess.node == kTop) break;
@@ -76,7 +75,14 @@ class MetricAccumulator {
     }
   }
 
+  // Counts a label whose path is predicted correctly down to `common`.
+  void count_nodes(Node label, Node common) {
+    for (Node node = label; node != kTop; node = tree_.parents[node]) ++nodes_[node].texts;
+    for (Node node = common; node != kTop; node = tree_.parents[node]) ++nodes_[node].right;
+  }
+
   void report(PathReport& out) const {
+    report_nodes(out);
     if (texts_ == 0.0) return;
     out.accuracy = correct_ / texts_;
     out.distance = edges_ / texts_;
@@ -89,7 +95,6 @@ class MetricAccumulator {
                           complete_[i] / texts_});
       if (by_threshold_[i].texts > 0) out.sure.back().right = by_threshold_[i].share();
     }
-    report_nodes(out);
     std::vector<std::pair<std::int64_t, std::pair<Node, Node>>> pairs;
     pairs.reserve(confusions_.size());
     for (const auto& [pair, texts] : confusions_) pairs.emplace_back(-texts, pair);
@@ -392,10 +397,11 @@ void warn_of_comma_lists(const char* op, const LabelTree& tree) {
   }
 }
 
-PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
+PathReport evaluate_labels(const Model& model, const LabelTree& tree, const Corpus& corpus) {
   PathReport out{.classes = static_cast<std::int64_t>(model.tree.classes())};
   std::vector<double> hits(PathReport::kLargestK);
   std::set<Node> tested_classes;
+  MetricAccumulator metrics(tree);
   double predicted = 0, right = 0, all = 0, labelled = 0;
   const auto count = [&](const std::vector<Node>& truth, const std::vector<NodeScore>& shares) {
     const auto is_true = [&](const NodeScore& prediction) {
@@ -416,9 +422,16 @@ PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
     const std::vector<NodeScore> labels = chosen_labels(model, shares, model.threshold);
     predicted += static_cast<double>(labels.size());
     right += static_cast<double>(std::ranges::count_if(labels, is_true));
+    for (const Node node : truth) {
+      Node common = kTop;  // parents come first, so the largest index is the deepest node
+      for (const NodeScore& label : labels)
+        common = std::max(common, tree.common(node, label.node));
+      metrics.count_nodes(node, common);
+    }
   };
   each_held_text(model, corpus, &Scorer::top, count);
-  out.labels = model.tree.labels;
+  out.labels = tree.labels;
+  metrics.report(out);
   out.untested_classes = out.classes - std::ssize(tested_classes);
   if (out.tested == 0) return out;
   for (std::size_t k = 0; k < hits.size(); ++k) {

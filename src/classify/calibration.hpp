@@ -38,7 +38,8 @@ void calibrate(const Corpus& corpus, Model& model);
 /// Warns of a class such as "Sport, Money" whose parts all occur in other classes.
 void warn_of_comma_lists(const char* op, const LabelTree& tree);
 
-/// Computes precision and recall on the held-out texts.
-[[nodiscard]] PathReport evaluate_labels(const Model& model, const Corpus& corpus);
+/// Computes precision and recall on the held-out texts. `tree` is as in `evaluate_model`.
+[[nodiscard]] PathReport evaluate_labels(const Model& model, const LabelTree& tree,
+                                         const Corpus& corpus);
 
 }  // namespace spiraltorch::classify

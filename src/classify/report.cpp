@@ -112,17 +112,21 @@ Svg picture_of(const PathReport& report) {
   const auto levels = static_cast<double>(std::max<std::size_t>(report.levels.size(), 1));
   const double width = std::max(960 / levels, 150.0);
   Svg svg(levels * width + 2 * kMargin, kHead + kHeight + kMargin);
-  svg.label({kMargin, 24},
-            text("Of ", report.tested, " texts, the fraction that reaches its node:"));
+  std::int64_t total = report.f1 ? 0 : report.tested;  // a multi-label text counts once per label
+  for (const PathReport::Node& node : report.nodes) {
+    if (report.f1 && node.path.size() == 1) total += node.texts;
+  }
+  svg.label({kMargin, 24}, text("Of ", total, report.f1 ? " labels" : " texts",
+                                ", the fraction that reaches its node:"));
   for (int step = 0; step <= 4; ++step) {
     svg.rect({340.0 + 50 * step, kMargin}, 50, 20, fill_of(step / 4.0, 20));
     svg.label({365.0 + 50 * step, 24}, text(25 * step, " %"), R"(text-anchor="middle")");
   }
   std::vector<double> tops{kHead};  // where the next node of each level begins
   for (const PathReport::Node& node : report.nodes) {
-    if (node.path.empty() || node.texts <= 0 || report.tested <= 0) continue;
+    if (node.path.empty() || node.texts <= 0 || total <= 0) continue;
     const auto texts = static_cast<double>(node.texts);
-    const double height = kHeight * texts / static_cast<double>(report.tested);
+    const double height = kHeight * texts / static_cast<double>(total);
     tops.resize(node.path.size());
     const Svg::Point at{kMargin + width * static_cast<double>(tops.size() - 1), tops.back()};
     tops.back() += height;

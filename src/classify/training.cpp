@@ -240,7 +240,7 @@ void count_single_texts(const Corpus& corpus, PathReport& report) {
 PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& corpus,
                      const Task& task) {
   return model.multilabel
-             ? evaluate_labels(model, corpus)
+             ? evaluate_labels(model, tree, corpus)
              : evaluate_model(model, tree, corpus, static_cast<std::size_t>(task.fit.suspects));
 }
 

@@ -3,6 +3,7 @@
 import pickle
 import random
 import string
+from xml.etree import ElementTree
 
 import numpy as np
 import pandas as pd
@@ -382,3 +383,29 @@ def test_precision_beyond_the_number_of_classes_counts_only_real_predictions():
     texts, labels = tagged(50, TAGS, 2, 2, seed=1)
     report = fitted(TEXTS, LABELS).evaluate(texts, labels)
     assert report.precision_at[3:] == pytest.approx([2 / 4] * 7)
+
+
+def test_the_picture_shows_the_recall_of_each_node():
+    leaves = ["Money > Tax", "Money > Loans", "Sport"]
+    classifier = fitted(*tagged(100, leaves, 1, 2))
+    texts, labels = tagged(40, leaves, 0, 3, seed=1)
+    labels[:10] = [["Money > Tax", "Money > Unknown"]] * 10
+    expected = {}
+    for row, answers in zip(labels, classifier.predict_labels(texts), strict=True):
+        for path in (tuple(label.split(" > ")) for label in row):
+            for depth in range(1, len(path) + 1):
+                counts = expected.setdefault(path[:depth], [0, 0])
+                counts[0] += any(answer.path[:depth] == path[:depth] for answer in answers)
+                counts[1] += 1
+    report = classifier.evaluate(texts, labels)
+    assert {
+        tuple(node["path"]): [node["right"], node["texts"]] for node in report.nodes
+    } == expected
+    picture = report.svg()
+    assert f"Of {sum(map(len, labels))} labels" in picture
+    assert all(f"{path[-1]}: {a} of {b}" in picture for path, (a, b) in expected.items())
+    root = ElementTree.fromstring(picture)
+    bottoms = [
+        float(box.get("y", 0)) + float(box.get("height")) for box in root.findall(".//{*}rect[@y]")
+    ]
+    assert max(bottoms) <= float(root.get("height"))
