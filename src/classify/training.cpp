@@ -226,15 +226,16 @@ void warn_of_idle_options(const Task& task, const Model& model) {
 }
 
 void count_single_texts(const Corpus& corpus, PathReport& report) {
-  std::size_t texts = 0;
+  std::size_t texts = 0, labelled = 0;
   for (const auto& [label, own] : corpus.classes()) {
+    if (label == kTop) continue;
+    labelled += own.texts;
     if (own.texts == 0 || own.lowest != own.highest) continue;
     ++report.single_text_classes;
     texts += own.texts;
   }
   if (texts == 0) return;
-  report.single_text_share =
-      static_cast<double>(texts) / static_cast<double>(corpus.size() - corpus.names());
+  report.single_text_share = static_cast<double>(texts) / static_cast<double>(labelled);
 }
 
 PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& corpus,
@@ -320,7 +321,7 @@ Trained train(const Task& task) {
   report.from_names = corpus.classes_without_texts();
   report.skipped = intake.skipped;
   report.weighted_training = intake.is_weighted;
-  if (!model.encoder && !model.multilabel) count_single_texts(corpus, report);
+  if (!model.encoder) count_single_texts(corpus, report);
   if (trains_twice) train_on_all(task, corpus, std::move(first), model);
   checkpoint.remove();
   return {made, std::move(report)};

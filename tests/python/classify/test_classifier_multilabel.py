@@ -409,3 +409,12 @@ def test_the_picture_shows_the_recall_of_each_node():
         float(box.get("y", 0)) + float(box.get("height")) for box in root.findall(".//{*}rect[@y]")
     ]
     assert max(bottoms) <= float(root.get("height"))
+
+
+def test_the_report_counts_the_classes_with_a_single_text():
+    texts, labels = tagged(300, TAGS, 1, 2)
+    texts += ["chess and go", "no label"]
+    labels += [["Sport", "Chess", "Go"], []]
+    report = PathClassifier(multilabel=True).fit(texts, labels)
+    assert report.single_text_classes == 2 and "2 classes with a single text" in report.text()
+    assert report.single_text_share == pytest.approx(2 / sum(map(len, labels)))
