@@ -285,7 +285,8 @@ class ExampleReader {
     has_rows_ = false;
     std::erase_if(leaves_, [this](const auto& leaf) { return tree_.is_class[leaf.first] != 0; });
     const bool is_zero_shot = task_.options.encoder && texts() == 0 && task_.before == nullptr;
-    if (task_.fit.inner_nodes.value_or(is_zero_shot) && task_.fit.hierarchy) add_inner_nodes();
+    if (task_.fit.inner_nodes.value_or(is_zero_shot) && task_.fit.hierarchy)
+      add_inner_nodes(*task_.fit.hierarchy);
     if (!task_.options.encoder || !is_training_) return;
     for (const auto& leaf : leaves_) tree_.is_class[leaf.first] = 1;
     std::vector<Node> added;
@@ -297,9 +298,10 @@ class ExampleReader {
   }
 
   // Adds the inner nodes as classes, except a sole root, because every text is below it.
-  void add_inner_nodes() {
+  void add_inner_nodes(const Hierarchy& hierarchy) {
+    std::set<Node> inner(tree_.parents.begin(), tree_.parents.end());
+    for (const Node node : labels_.inner_nodes(hierarchy)) inner.insert(node);
     const bool has_one_root = std::ranges::count(tree_.depths, 1U) == 1;
-    const std::set<Node> inner(tree_.parents.begin(), tree_.parents.end());
     for (const Node node : inner) {
       if (tree_.depths[node] <= (has_one_root ? 1 : 0) || tree_.is_class[node] != 0) continue;
       leaves_.emplace_back(node, labelled_path(tree_.labels, {tree_.names[node]})[0]);

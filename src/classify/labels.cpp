@@ -326,7 +326,8 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
   NodeIds order(depths.size());
   std::iota(order.begin(), order.end(), 0);
   std::ranges::stable_sort(order, {}, [&](std::int32_t node) { return depths[at(node)]; });
-  // In a DAG, a node's children may all be placed under other parents. Only examples then add it.
+  // In a DAG, a node's children may all be placed under other parents. Examples or `inner_nodes`
+  // add it.
   std::vector<bool> has_leaf(depths.size());
   for (std::size_t i = order.size(); i-- > 0;) {
     const std::int32_t node = order[i], up = graph[node].up;
@@ -350,6 +351,15 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
         text(shown(former->first), " from '", shown(former->second), "' to '", shown(label), "'"));
   }
   return leaves;
+}
+
+std::vector<Node> LabelReader::inner_nodes(const Hierarchy& hierarchy) {
+  const NodeGraph& graph = graph_of(hierarchy);
+  std::vector<Node> out;
+  for (const std::int32_t i : graph.order) {
+    if (graph.children.size(i) > 0) out.push_back(tree_node(i));
+  }
+  return out;
 }
 
 // `cell` is the whole label; it is empty if the label was given as its levels.

@@ -57,6 +57,8 @@ class LabelReader {
   LabelReader(const char* op, LabelTree& tree, std::string separator);
   /// Adds the hierarchy's nodes, and returns the leaves with their display names.
   std::vector<std::pair<Node, std::string>> add(const Hierarchy& hierarchy);
+  /// Returns the nodes that have children in the hierarchy, adding those that `add` left out.
+  [[nodiscard]] std::vector<Node> inner_nodes(const Hierarchy& hierarchy);
   /// Returns the node of a label, skipping empty levels. A label without levels gives kTop.
   [[nodiscard]] Node node_of(std::span<const std::string_view> cells, std::int64_t row);
   /// Returns the nodes of cells that each hold a label or a list of labels, omitting ancestors of

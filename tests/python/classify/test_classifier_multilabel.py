@@ -14,6 +14,7 @@ from sklearn.metrics import f1_score, roc_auc_score
 from sklearn.preprocessing import MultiLabelBinarizer
 
 from spiraltorch.classify import PathClassifier
+from spiraltorch.hierarchy import Hierarchy
 
 pytestmark = pytest.mark.filterwarnings("error")
 HEADS = pytest.mark.parametrize("head", ["flat", "tree"])
@@ -418,3 +419,23 @@ def test_the_report_counts_the_classes_with_a_single_text():
     report = PathClassifier(multilabel=True).fit(texts, labels)
     assert report.single_text_classes == 2 and "2 classes with a single text" in report.text()
     assert report.single_text_share == pytest.approx(2 / sum(map(len, labels)))
+
+
+THESAURUS = [
+    ("Science", "All"),
+    ("Physics", "Science"),
+    ("Acoustics", "Physics"),
+    ("Optics", "Physics"),
+    ("Music", "All"),
+    ("Acoustics", "Music"),
+]
+
+
+@pytest.mark.parametrize("multilabel", [False, True])
+def test_inner_nodes_include_those_whose_children_have_deeper_parents(multilabel):
+    classifier = PathClassifier(multilabel=multilabel)
+    classifier.fit(
+        ["lenses"], ["Optics"], hierarchy=Hierarchy.from_edges(THESAURUS), inner_nodes=True
+    )
+    assert {path[-1] for path in classifier.classes} == {child for child, _ in THESAURUS}
+    assert classifier.predict("music").path == ("All", "Music")
