@@ -1,6 +1,8 @@
 // The public methods of `PathClassifier` that train and predict in memory.
 #include "spiraltorch/classify/classifier.hpp"
 
+#include <algorithm>
+#include <map>
 #include <numeric>
 
 #include "base/long_call.hpp"
@@ -120,6 +122,22 @@ void score_texts(const char* op, const Model& model, const TextRows& texts,
         use(row, scorer, position);
         if (position == 0) call.advance(kTogether);
       });
+}
+
+// Returns each pair of a class and a class above it in the hierarchy, through any parent.
+std::vector<std::pair<Node, Node>> implied_classes(const LabelTree& tree) {
+  std::map<std::string_view, Node> classes;
+  for (Node node = 1; tree.hierarchy && node < tree.size(); ++node) {
+    if (tree.has_class(node) && tree.hierarchy->contains(tree.names[node]))
+      classes[tree.names[node]] = node;
+  }
+  std::vector<std::pair<Node, Node>> out;
+  for (const auto& [name, node] : classes) {
+    for (const std::string& above : tree.hierarchy->ancestors(name)) {
+      if (classes.contains(above)) out.emplace_back(node, classes.at(above));
+    }
+  }
+  return out;
 }
 
 void check_options(const char* op, const PathClassifierOptions& o) {
@@ -288,11 +306,17 @@ Tensor PathClassifier::predict_proba(const TextRows& texts,
   Tensor out =
       Tensor::empty(static_cast<std::int64_t>(texts.size()), static_cast<std::int64_t>(width));
   const std::span<float> all = out.writable_span();
+  std::vector<std::pair<classify::Node, classify::Node>> implied;
+  if (m.multilabel) implied = classify::implied_classes(m.tree);
   const auto fill_row = [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
     for (const classify::NodeScore& prediction : scorer.top(position, width)) {
       // In a multi-label model, each label implies its ancestors.
       all[row * width + columns[prediction.node]] =
           m.multilabel ? prediction.levels.back() : prediction.confidence;
+    }
+    for (const auto& [below, above] : implied) {
+      float& probability = all[row * width + columns[above]];
+      probability = std::max(probability, all[row * width + columns[below]]);
     }
   };
   classify::score_texts("predict_proba", m, texts, features, fill_row);

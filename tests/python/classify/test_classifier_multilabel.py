@@ -439,3 +439,15 @@ def test_inner_nodes_include_those_whose_children_have_deeper_parents(multilabel
     )
     assert {path[-1] for path in classifier.classes} == {child for child, _ in THESAURUS}
     assert classifier.predict("music").path == ("All", "Music")
+
+
+@HEADS
+def test_the_probability_of_a_second_parent_includes_its_child(head):
+    tags, thesaurus = ["Acoustics", "Optics", "Music"], Hierarchy.from_edges(THESAURUS)
+    classifier = PathClassifier(multilabel=True, head=head)
+    classifier.fit(*tagged(300, tags, 1, 1), hierarchy=thesaurus)
+    texts, labels = tagged(100, tags, 1, 1, seed=1)
+    names = [path[-1] for path in classifier.classes]
+    scores = pd.DataFrame(classifier.predict_proba(texts).numpy(), columns=names)
+    assert (scores["Music"] >= scores["Acoustics"]).all()
+    assert ((scores["Music"] > 0.5) == [row != ["Optics"] for row in labels]).mean() > 0.95
