@@ -36,11 +36,12 @@ def _row_names(row: Any) -> tuple[str, ...]:
 class ColumnMatcher:
     """Reads the texts, labels or features of one call, with named columns in the trained order.
 
-    Without trained names, the first row with names defines the order.
+    Without trained names, the first row with names defines the order. Unless the trained columns
+    are `required`, input that lacks one is read whole.
     """
 
-    def __init__(self, op: str, what: str, trained: list[str]) -> None:
-        self._op, self._what = op, what
+    def __init__(self, op: str, what: str, trained: list[str], required: bool = True) -> None:
+        self._op, self._what, self._required = op, what, required
         self._trained = trained
         self._orders: dict[tuple[str, ...], list[str]] = {}
         self.names: list[str] = []
@@ -113,6 +114,8 @@ class ColumnMatcher:
         missing = [name for name in self._trained if name not in given]
         if not missing:
             return self._trained
+        if not self._required:
+            return list(names)
         others = [name for name in names if name not in trained]
         if len(others) == len(missing):
             stand_ins = dict(zip(missing, others, strict=True))

@@ -322,6 +322,7 @@ void bind_files(Class& c) {
         st::PathFitOptions options{
             {}, {}, hierarchy, update, optional_path(checkpoint), checkpoint_seconds, suspects};
         Inputs in(kOp, PathClassifier());
+        if (!columns.text.empty()) in.texts.prefer(columns.text);
         options.unlabelled = in.texts.rows_or_none(unlabelled);
         options.inner_nodes = inner_nodes;
         return trained(self,

@@ -91,6 +91,11 @@ std::vector<std::string> InputReader::names() const {
   return cells_of(op_, what_, matcher_.attr("names"));
 }
 
+void InputReader::prefer(const std::vector<std::string>& columns) {
+  matcher_ = nb::module_::import_("spiraltorch._columns")
+                 .attr("ColumnMatcher")(op_, what_, columns, "required"_a = false);
+}
+
 nb::object InputReader::arranged(const char* method, nb::handle given) {
   if (!matcher_.is_valid()) {
     const st::PathColumnNames names = classifier_.column_names();

@@ -20,6 +20,8 @@ class InputReader {
   [[nodiscard]] st::TextRows rows(nb::handle given);
   [[nodiscard]] st::TextRows rows_or_none(nb::handle given);
   [[nodiscard]] std::optional<st::Tensor> numbers(nb::handle given);
+  /// Reads only these columns, in this order, from frames and named rows that have all of them.
+  void prefer(const std::vector<std::string>& columns);
   /// The names of the columns that were read, in order; empty if they had none.
   [[nodiscard]] std::vector<std::string> names() const;
 

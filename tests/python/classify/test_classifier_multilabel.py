@@ -451,3 +451,17 @@ def test_the_probability_of_a_second_parent_includes_its_child(head):
     scores = pd.DataFrame(classifier.predict_proba(texts).numpy(), columns=names)
     assert (scores["Music"] >= scores["Acoustics"]).all()
     assert ((scores["Music"] > 0.5) == [row != ["Optics"] for row in labels]).mean() > 0.95
+
+
+def test_fit_file_reads_the_text_columns_of_unlabelled_rows(tmp_path, sentence_encoder):
+    (tmp_path / "t.csv").write_text("title,label\nchair,furniture\ncoffee,drinks\n")
+    frame = pd.DataFrame({"shelf": ["wine cellar", "sofa hall"], "title": ["oak table", "tea"]})
+
+    def scores(unlabelled):
+        classifier = PathClassifier(multilabel=True, encoder=sentence_encoder)
+        classifier.fit_file(tmp_path / "t.csv", "title", "label", unlabelled=unlabelled)
+        return classifier.predict_proba(frame["title"]).tolist()
+
+    expected = scores(list(frame["title"]))
+    assert scores(frame[["title"]].rename(columns={"title": "name"})) == expected
+    assert scores(frame) == scores(frame.to_dict("records")) == expected
