@@ -60,6 +60,21 @@ std::string level_name(const Json& level) {
   return out;
 }
 
+// Decodes the escapes that Python writes into a string, such as \xa0 for a no-break space, by way
+// of JSON. A string with an unknown escape is returned as it is.
+std::string unescaped(std::string_view word) try {
+  std::string json;
+  for (std::size_t i = 0; i < word.size(); ++i) {
+    const std::string_view token = word.substr(i, word[i] == '\\' ? 2 : 1);
+    i += token.size() - 1;
+    if (token == "\\b" || token == "\\f" || token == "\\/") return std::string(word);
+    json += token == "\\x" ? "\\u00" : token == "\"" ? "\\\"" : token;
+  }
+  return Json::parse(text('"', json, '"')).string();
+} catch (const JsonError&) {
+  return std::string(word);
+}
+
 // Parses a JSON list, or a list, tuple or set of strings as Python and NumPy print it. Returns
 // nullopt for any other cell.
 std::optional<LabelList> parsed_list(std::string_view cell) {
@@ -88,7 +103,7 @@ std::optional<LabelList> parsed_list(std::string_view cell) {
     const std::string_view word = cell.substr(at, end - at);
     if (end == cell.npos || !(is_quoted || word == "None" || word == "nan" || word == "NaN"))
       return {};
-    if (is_quoted) out.push_back({std::string(word.substr(1))});
+    if (is_quoted) out.push_back({unescaped(word.substr(1))});
     at = end + (is_quoted ? 1 : 0);
   }
   return out;

@@ -465,3 +465,12 @@ def test_fit_file_reads_the_text_columns_of_unlabelled_rows(tmp_path, sentence_e
     expected = scores(list(frame["title"]))
     assert scores(frame[["title"]].rename(columns={"title": "name"})) == expected
     assert scores(frame) == scores(frame.to_dict("records")) == expected
+
+
+@pytest.mark.parametrize("label", ["Art\xa0déco", "zero\u200cwidth", "a\\b", 'The "Ring"\xadcycle'])
+def test_escapes_in_lists_that_pandas_wrote_are_decoded(tmp_path, label):
+    frame = pd.DataFrame({"text": ["x", "y"], "label": [[label, "other"], ["other"]]})
+    frame.to_csv(tmp_path / "t.csv", index=False)
+    classifier = PathClassifier(multilabel=True)
+    classifier.fit_file(tmp_path / "t.csv", "text", "label")
+    assert classifier.classes == [(label,), ("other",)]
