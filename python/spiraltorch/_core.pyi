@@ -10195,6 +10195,7 @@ class PathClassifier:
             Empty levels are dropped. Codes remain text, so 007 and 7 differ, and floats
             from 2⁵³ on are refused. With `multilabel`, a list of such labels for each
             text, or an indicator matrix, whose columns give the order of `classes`.
+            With `hierarchy`, the hierarchy gives that order instead.
         weights : numbers, optional
             The sample weights. Reported metrics are unweighted.
         features : array, optional

@@ -194,6 +194,7 @@ constexpr const char* kClassifierFitDoc =
     "    Empty levels are dropped. Codes remain text, so 007 and 7 differ, and floats\n"
     "    from 2⁵³ on are refused. With `multilabel`, a list of such labels for each\n"
     "    text, or an indicator matrix, whose columns give the order of `classes`.\n"
+    "    With `hierarchy`, the hierarchy gives that order instead.\n"
     "weights : numbers, optional\n"
     "    The sample weights. Reported metrics are unweighted.\n"
     "features : array, optional\n"
