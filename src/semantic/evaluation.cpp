@@ -65,7 +65,16 @@ RankingScores SemanticIndex::evaluate_search(std::uint64_t seed) const {
   WordStream random(seed, 0, PhiloxDomain::split);
   shuffle_in_place(rows.data(), rows.size(), random);
   rows.resize(std::min(rows.size(), kMostQueries));
-  const auto found = s.search(s.vectors.select(rows), hierarchy().size(), kRanked);
+
+  // The stored vectors have the document prompt, but a search uses the query prompt.
+  semantic::TextVectors queries = s.vectors.select(rows);
+  if (s.encoder && s.encoder->query_prompt() != s.encoder->document_prompt()) {
+    std::vector<std::string> texts(rows.size());
+    for (std::size_t i = 0; i < rows.size(); ++i) texts[i] = s.texts.texts[at(rows[i])];
+    queries.dense = s.centred_queries->encode(texts);
+  }
+
+  const auto found = s.search(queries, hierarchy().size(), kRanked);
   RankingScores sums;
   for (std::size_t i = 0; i < rows.size(); ++i) {
     count_query(sums, found[i], [&](std::int32_t id) { return id == s.texts.nodes[at(rows[i])]; });

@@ -194,6 +194,26 @@ def test_files_and_pickles_record_their_prompts(tmp_path):
         assert (other.query_prompt, other.document_prompt) == ("ab ", "fi ")
 
 
+def test_the_estimate_of_the_search_uses_the_query_prompt(tmp_path, sentence_encoder):
+    # Names and synonyms share no n-gram, so the weights of the n-grams do not matter.
+    lay = {"pyrexia": "fever", "emesis": "throwing up", "pruritus": "itch", "syncope": "blackout"}
+    lay |= {"alopecia": "bald head", "myalgia": "sore muscles", "dyspnea": "out of breath"}
+    terms = ["[Term]\nid: symptom\n"]
+    terms += [f'[Term]\nid: {n}\nis_a: symptom\nsynonym: "{s}" EXACT []\n' for n, s in lay.items()]
+    (tmp_path / "lay.obo").write_text("\n".join(terms))
+    encoder = sentence_encoder.with_prompts("hair loss and baldness, not ", "")
+
+    plain = SemanticIndex([(name, "symptom") for name in lay], encoder)
+    assert not any(SemanticIndex(plain.hierarchy).search(list(lay.values())))
+    found = [[node for node, _ in ranking] for ranking in plain.search(list(lay.values()))]
+    ranks = np.array(
+        [r.index(n) + 1 if n in r else np.inf for n, r in zip(lay, found, strict=True)]
+    )
+    expected = {"top1": np.mean(ranks == 1), "top5": np.mean(ranks <= 5), "mrr": np.mean(1 / ranks)}
+    scores = SemanticIndex(tmp_path / "lay.obo", encoder).evaluate_search()
+    assert scores == pytest.approx({"queries": len(lay), **expected})
+
+
 @pytest.mark.parametrize("document", ["d ", ""])
 def test_the_document_prompt_precedes_the_others_even_if_it_is_empty(tmp_path, document):
     unigram_model(tmp_path)
