@@ -95,6 +95,14 @@ std::vector<RankedNodes> named(const Hierarchy& hierarchy,
   return out;
 }
 
+// Adds `other` to `ranking`. A node that is in both keeps its higher score.
+void merge_rankings(RankedIds& ranking, const RankedIds& other) {
+  ranking.insert(ranking.end(), other.begin(), other.end());
+  std::ranges::stable_sort(ranking, std::greater{}, &RankedIds::value_type::second);
+  std::set<std::int32_t> seen;
+  std::erase_if(ranking, [&](const auto& one) { return !seen.insert(one.first).second; });
+}
+
 // The equivalences that reach the threshold. Those that no reviewer confirmed get their grades.
 std::vector<RankedIds> graded_equivalences(const std::vector<semantic::Equivalence>& found,
                                            double threshold, HierarchyMapping& mapping) {
@@ -142,7 +150,22 @@ std::string SemanticIndex::repr() const {
 std::vector<RankedNodes> SemanticIndex::search(List<std::string> texts, std::int64_t k) const {
   const State& s = *state_;
   const semantic::TextVectors queries = s.queries("search", {texts.begin(), texts.end()}, k, true);
-  return named(hierarchy(), s.search(queries, s.vectors.size(), at(k)), k);
+  std::vector<RankedIds> found = s.search(queries, s.vectors.size(), at(k));
+
+  // A query that was split like "RedWine" may be one word like "IgA", so search it as typed too.
+  std::vector<std::string> typed;
+  std::vector<std::size_t> positions;
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    if (queries.words[i].count <= semantic::words_of(texts[i]).count) continue;
+    typed.push_back(texts[i]);
+    positions.push_back(i);
+  }
+  if (!typed.empty()) {
+    const Tensor encoded = s.centred_queries ? s.centred_queries->encode(typed) : Tensor();
+    const auto more = s.search({typed, encoded, s.weights}, s.vectors.size(), at(k));
+    for (std::size_t i = 0; i < more.size(); ++i) merge_rankings(found[positions[i]], more[i]);
+  }
+  return named(hierarchy(), found, k);
 }
 
 std::vector<RankedNodes> SemanticIndex::suggest_parents(List<std::string> names, std::int64_t k,

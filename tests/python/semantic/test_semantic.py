@@ -98,6 +98,19 @@ def test_names_are_read_as_words_and_synonyms_count(tmp_path):
     assert index.evaluate_search() == {"queries": 1, "top1": 0, "top5": 0, "mrr": 0}
 
 
+@pytest.mark.parametrize("k", [1, 3, 10])
+def test_a_query_with_inner_capitals_is_searched_split_and_as_typed(k):
+    labels = ["IgG deficiency", "IgA deficiency", "Low Ig level", "High HbA1c", "Vitamin A", "IgG"]
+    index = SemanticIndex([(label, "Findings") for label in labels])
+    forms = {"IgA": "ig a", "level": "level", "HbA1c": "hb a1c", "IgG": "ig g"}
+    for (query, split), found in zip(forms.items(), index.search(list(forms), k), strict=True):
+        whole, parts = dict(index.search(query.lower())), dict(index.search(split))
+        best = {node: max(whole.get(node, 0), parts.get(node, 0)) for node in whole | parts}
+        assert [score for _, score in found] == sorted(best.values(), reverse=True)[:k]
+        assert found == [(node, best[node]) for node in dict(found)]
+    assert names(index.search("IgA", 1)) == ["IgA deficiency"]
+
+
 SKOS = "http://www.w3.org/2004/02/skos/core#"
 DEFINED = {
     "t.csv": "id,parent_id,name,Description\n1,,organ,\n2,1.0,heart,It pumps blood\n3,1.0,lung,\n",
