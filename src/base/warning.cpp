@@ -1,5 +1,6 @@
 #include "spiraltorch/base/warning.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -43,6 +44,7 @@ std::atomic<WarningHandler> handler_slot{to_standard_error};
 struct Listener {
   std::function<void(std::string_view)> handler;
   std::shared_mutex calls;
+  WarningHandler former = nullptr;  // what it replaced; guarded by the scopes' lock
 };
 
 // The last one is in force.
@@ -53,7 +55,7 @@ struct Scopes {
 };
 
 thread_local bool in_listener = false;
-WarningHandler outermost_before = to_standard_error;  // behind the scopes' lock
+std::atomic<WarningHandler> after_scopes{to_standard_error};  // what the last scope had replaced
 
 void to_scope(std::string_view message) {
   std::shared_ptr<Listener> listener;
@@ -62,13 +64,18 @@ void to_scope(std::string_view message) {
     const std::lock_guard lock(scopes.mutex);
     if (!scopes.listeners.empty()) listener = scopes.listeners.back();
   }
-  // A forked child may have lost the scopes, and a handler may warn itself.
-  if (listener == nullptr || in_listener) return to_standard_error(message);
-  const std::shared_lock call(listener->calls);
+  if (in_listener) return to_standard_error(message);  // a handler may warn itself
   in_listener = true;
   struct Leave {
     ~Leave() { in_listener = false; }
   } const leave;
+
+  // The last scope may have ended meanwhile, and a forked child may have lost the scopes.
+  if (listener == nullptr) {
+    if (const auto handler = after_scopes.load()) handler(message);
+    return;
+  }
+  const std::shared_lock call(listener->calls);
   if (listener->handler) listener->handler(message);
 }
 
@@ -94,7 +101,7 @@ WarningScope::WarningScope(std::function<void(std::string_view)> handler)
   Scopes& scopes = PerProcess<Scopes>::get();
   const std::lock_guard lock(scopes.mutex);
   scopes.listeners.push_back(listener);
-  if (scopes.listeners.size() == 1) outermost_before = set_warning_handler(to_scope);
+  listener->former = set_warning_handler(to_scope);
 }
 
 WarningScope::~WarningScope() {
@@ -102,8 +109,17 @@ WarningScope::~WarningScope() {
   {
     Scopes& scopes = PerProcess<Scopes>::get();
     const std::lock_guard lock(scopes.mutex);
-    std::erase(scopes.listeners, listener);
-    if (scopes.listeners.empty()) (void)set_warning_handler(outermost_before);
+    auto next = std::ranges::find(scopes.listeners, listener);
+    if (next != scopes.listeners.end()) next = scopes.listeners.erase(next);
+    if (next != scopes.listeners.end()) {
+      // A later scope is still alive, and restores the former handler in this one's place.
+      if ((*next)->former == to_scope) (*next)->former = listener->former;
+    } else {
+      // Restore the former handler, unless `set_warning_handler` has set a newer one.
+      if (listener->former != to_scope) after_scopes = listener->former;
+      WarningHandler own = to_scope;
+      handler_slot.compare_exchange_strong(own, listener->former);
+    }
   }
   if (!in_listener) const std::unique_lock rest(listener->calls);  // other threads' calls end first
 }

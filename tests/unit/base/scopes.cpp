@@ -276,3 +276,45 @@ TEST_CASE("a handler gets every repetition of a warning, and can read its catego
   CHECK(heard == std::vector{usage, data, data, model, device, other});
   CHECK(warning_category() == other);
 }
+
+TEST_CASE("the newest of scopes and process-wide handlers gets a warning") {
+  static std::string heard;
+  heard.clear();
+  const WarningHandler first = [](std::string_view) { heard += '1'; };
+  const WarningHandler second = [](std::string_view) { heard += '2'; };
+  const auto scoped = [](std::string_view) { heard += 's'; };
+  const WarningHandler before = set_warning_handler(first);
+
+  SUBCASE("a handler outlasts the scope in which it was set") {
+    {
+      const WarningScope outer([](std::string_view) {});
+      set_warning_handler(second);
+      {
+        const WarningScope inner(scoped);
+        warn("x");
+      }
+      warn("x");
+    }
+    warn("x");
+    CHECK(heard == "s22");
+  }
+  SUBCASE("a scope ends while warnings are turned off") {
+    auto scope = std::make_unique<WarningScope>(scoped);
+    const WarningHandler saved = set_warning_handler(nullptr);
+    scope.reset();
+    warn("x");
+    set_warning_handler(saved);
+    warn("x");
+    CHECK(heard == "1");
+  }
+  SUBCASE("scopes end in the order in which they began") {
+    auto early = std::make_unique<WarningScope>([](std::string_view) {});
+    auto late = std::make_unique<WarningScope>(scoped);
+    early.reset();
+    warn("x");
+    late.reset();
+    warn("x");
+    CHECK(heard == "s1");
+  }
+  set_warning_handler(before);
+}
