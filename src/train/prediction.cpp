@@ -45,7 +45,7 @@ void check_scores(std::string_view op, const Tensor& outputs, Scores scores) {
 }  // namespace
 
 Prediction::Prediction(const Tensor& outputs, std::vector<std::string> names, Scores scores)
-    : outputs_(outputs.detach().to({})),
+    : outputs_(outputs.device().is_cpu() ? outputs.detach().clone() : outputs.detach().to({})),
       names_(std::move(names)),
       scores_(scores == Scores::logits ? train::marked_scores(outputs) : scores) {
   const std::int64_t cols = outputs_.cols();

@@ -130,3 +130,11 @@ TEST_CASE("a learning curve of lists of unequal lengths has gaps") {
   CHECK(curve.text().find("loss: training 1 at epoch 2\n") == 0);
   CHECK(curve.svg().find("epochs 0 to 2") != std::string::npos);
 }
+
+TEST_CASE("a prediction keeps its outputs when the caller reuses their memory") {
+  std::vector<float> scores{5, 1, 1};
+  const Prediction prediction(Tensor::adopt(scores.data(), 1, 3, nullptr));
+  scores[2] = 9;
+  CHECK(prediction.classes() == std::vector<std::int64_t>{0});
+  CHECK(prediction.outputs().at(0, 2) == 1.0);
+}
