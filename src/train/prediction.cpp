@@ -143,16 +143,20 @@ std::vector<std::vector<Choice>> Prediction::top(std::int64_t count) const {
   std::vector<std::int64_t> order(at(all));
   const auto most = at(std::min(count, all));
   std::vector<std::vector<Choice>> out(at(rows()));
+  const auto scores = outputs_.host();
   for (std::int64_t i = 0; i < rows(); ++i) {
     check_interrupt();
     const std::vector<double> share = shares(i);
-    const auto of = [&share](std::int64_t c) { return share[at(c)]; };
+    // Rank by the outputs, because the softmax rounds all very low ones to 0.
+    const auto of = [&](std::int64_t c) {
+      return outputs_.cols() == 1 ? share[at(c)] : scores.get()[i * all + c];
+    };
     std::iota(order.begin(), order.end(), std::int64_t{0});
     std::partial_sort(
         order.begin(), order.begin() + static_cast<std::ptrdiff_t>(most), order.end(),
         [&of](std::int64_t a, std::int64_t b) { return of(a) != of(b) ? of(a) > of(b) : a < b; });
     for (std::size_t k = 0; k < most; ++k) {
-      out[at(i)].push_back({order[k], label_of(order[k]), of(order[k])});
+      out[at(i)].push_back({order[k], label_of(order[k]), share[at(order[k])]});
     }
   }
   return out;

@@ -138,3 +138,11 @@ TEST_CASE("a prediction keeps its outputs when the caller reuses their memory") 
   CHECK(prediction.classes() == std::vector<std::int64_t>{0});
   CHECK(prediction.outputs().at(0, 2) == 1.0);
 }
+
+TEST_CASE("top ranks classes whose probabilities round to zero") {
+  const auto best = Prediction(Tensor(1, 4, {-1200, -4000, -3000, -2100})).top(3)[0];
+  CHECK(best[0].class_number == 0);
+  CHECK(best[1].class_number == 3);
+  CHECK(best[2].class_number == 2);
+  CHECK(best[0].probability == 1.0);
+}
