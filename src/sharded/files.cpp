@@ -115,7 +115,12 @@ std::vector<ShardFile> write_local_shards(const State& state, const Manifest& to
     const ShardPoints some(state.options, end - first);
     std::copy(state.points->row(first), state.points->row(end), some.row(0));
     out.push_back({static_cast<std::uint32_t>(state.group().rank()), first, end - first});
-    state.embedding_of(names, some).save(to.path_of(out.back()));
+    EmbeddingState shard = *EmbeddingState::of(state.embedding_of(names, some), "save");
+    if (state.inexact_nodes != 0) {
+      shard.counts = count_ancestors_among(
+          state.tree->skeleton.parents, std::span(state.tree->nodes).subspan(first, end - first));
+    }
+    EmbeddingState::embedding(state.options, std::move(shard)).save(to.path_of(out.back()));
   }
   return out;
 }

@@ -218,8 +218,9 @@ Ids find_nearest_rows(State& state, const ShardPoints& queries, std::int64_t k) 
   return out;
 }
 
-// For each of the ascending `nodes`, the number of its ancestors that are among them.
-AncestorCounts count_ancestors_among(const NodeRows& parents, const Ids& nodes) {
+}  // namespace
+
+AncestorCounts count_ancestors_among(const NodeRows& parents, std::span<const std::int32_t> nodes) {
   const auto is_among = [&](std::int32_t node) { return std::ranges::binary_search(nodes, node); };
   Ids counts, ancestors;
   for (const std::int32_t node : nodes) {
@@ -228,8 +229,6 @@ AncestorCounts count_ancestors_among(const NodeRows& parents, const Ids& nodes) 
   }
   return std::make_shared<const Ids>(std::move(counts));
 }
-
-}  // namespace
 
 EmbeddingEvaluation ShardedEmbedding::evaluate(std::optional<std::int64_t> sample,
                                                std::uint64_t seed) const {

@@ -7,11 +7,13 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/index.hpp"
 #include "dist/group.hpp"
+#include "embed/state.hpp"
 #include "embed/train/schedule.hpp"
 #include "embed/train/tiles/partition.hpp"
 #include "embed/train/training.hpp"
@@ -51,6 +53,10 @@ struct Skeleton {
 
 /// Lists a node's ancestors without duplicates, its parents first.
 void find_ancestors(const NodeRows& parents, std::int32_t node, std::vector<std::int32_t>& out);
+
+/// For each of the ascending `nodes`, the number of its ancestors that are among them.
+[[nodiscard]] AncestorCounts count_ancestors_among(const NodeRows& parents,
+                                                   std::span<const std::int32_t> nodes);
 
 /// Views of a node's name and label, as ranks exchange them. The label may be empty.
 struct NodeText {

@@ -55,3 +55,13 @@ def test_a_gathered_subtree_has_the_ancestors_of_the_hierarchy(root):
     part = sharded.gather(sorted(names))
     right = sum(set(part.ancestors(n).names) == set(tree.ancestors(n)) & names for n in names)
     assert right > 0.9 * len(names)
+
+
+@pytest.mark.parametrize("options", [TRAINING, TRAINING | {"manifold": "lorentz", "curvature": -2}])
+def test_a_saved_shard_has_the_ancestors_of_one_process(dag, tmp_path, options):
+    sharded, whole = fit(dag, options)
+    sharded.save(tmp_path / "shards")
+    (path,) = (tmp_path / "shards").glob("*.safetensors")
+    shard = st.HierarchyEmbedding.load(path)
+    for name in whole.names:
+        assert shard.ancestors(name).names == whole.ancestors(name).names
