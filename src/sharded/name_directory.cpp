@@ -8,6 +8,7 @@
 #include "base/unicode_nfc.hpp"
 #include "embed/train/tiles/distributed_engine.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::distributed {
 
@@ -47,6 +48,7 @@ std::vector<std::int32_t> NameDirectory::assign_ids(const read::TablePart& file)
 // Reports to each rank which of its names are new. Returns the entries of each rank's names.
 std::vector<std::vector<std::int32_t>> NameDirectory::register_names() {
   std::vector<std::vector<std::int32_t>> requested(in_.size());
+  std::vector<std::string> relabelled;
   for (std::size_t r = 0; r < in_.size(); ++r) {
     while (!in_[r].is_read()) {
       const auto [name, label] = NodeText::take(in_[r]);
@@ -61,11 +63,16 @@ std::vector<std::vector<std::int32_t>> NameDirectory::register_names() {
       }
       if (key == name) decomposed_.erase(entry);
       if (!label.empty()) names_.set_label(entry, label);
+      if (!label.empty() && names_.label(entry) != label) relabelled.emplace_back(name);
       flags_[at(entry)] |= in_[r].take<std::uint8_t>();
       requested[r].push_back(entry);
     }
   }
   group_.exchange(out_, in_);
+  if (!relabelled.empty()) {
+    warn_data(text("[read] the files give different labels to one id, and the first is kept: ",
+                   shown_names(relabelled)));
+  }
   return requested;
 }
 

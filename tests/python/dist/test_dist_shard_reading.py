@@ -140,3 +140,11 @@ def test_a_save_with_a_root_mark_among_its_nodes_loads(tmp_path):
         points.pop("NULL")
         and dict(zip(loaded.names, loaded.vectors.tolist(), strict=True)) == points
     )
+
+
+def test_files_that_label_one_id_differently_give_a_warning(tmp_path):
+    (tmp_path / "a.csv").write_text("id,parent,label\nr,,Shop\na,r,Chairs\n")
+    (tmp_path / "b.csv").write_text("id,parent,label\nr,,Shop\na,r,Phones\ne,a,Cases\n")
+    with pytest.warns(st.DataWarning, match="different labels to one id.*: 'a'$"):
+        tree = st.dist.ShardedHierarchy.read(tmp_path).gather()
+    assert tree.labels == ["Shop", "Chairs", "Cases"]
