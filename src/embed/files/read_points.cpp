@@ -372,6 +372,13 @@ HierarchyEmbedding detail::read_points(const std::string& path, std::vector<std:
                           {stated.manifold_for({}), stated.curvature_for({})});
     }
   }
+  const auto has_tab = [](const std::string& name) { return name.find('\t') != std::string::npos; };
+  if (read.may_lack_names && names.empty() && !read.names.empty() &&
+      std::ranges::all_of(read.names, has_tab)) {
+    warn_data(text('[', kRead, "] all cells before the coordinates are read as one name, such as '",
+                   shown(read.names[0]),
+                   "': keep one column of names, or the header of export_table"));
+  }
   if (!names.empty()) read.names = std::move(names);
   if (read.names.empty()) {
     for (std::int64_t row = 0; row < read.points.rows; ++row) read.names.push_back(text(row));

@@ -342,3 +342,13 @@ def test_an_evaluation_without_pairs_warns(method):
     embedding = Hierarchy.from_edges([("a", "root"), ("b", "root")]).embed(epochs=1)
     with pytest.warns(RuntimeWarning, match="^there are no .* to evaluate"):
         assert getattr(embedding, method)(without_edges).pairs == 0
+
+
+def test_ids_and_labels_without_a_header_give_a_warning(tmp_path):
+    path, rows = tmp_path / "points.tsv", "1\tShop\t0.0\t0.25\n10\tChairs\t0.5\t0.0\n"
+    path.write_text(rows)
+    with pytest.warns(st.DataWarning, match="read as one name"):
+        HierarchyEmbedding.read_points(path)
+    assert HierarchyEmbedding.read_points(path, names=["a", "b"]).names == ["a", "b"]
+    path.write_text("id\tlabel\tx0\tx1\n" + rows)
+    assert HierarchyEmbedding.read_points(path).names == ["1", "10"]
