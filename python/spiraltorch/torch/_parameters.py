@@ -33,6 +33,9 @@ with warnings.catch_warnings(), script_provided():
 
 _T = TypeVar("_T", bound=torch.Tensor)
 
+# The ids of the modules whose points a running call of `_keeping_points` will restore.
+KEPT_MODULES: set[int] = set()
+
 
 class ManifoldParameter(_Parameter):
     """A `torch.nn.Parameter` of points of a manifold; those outside are projected onto it."""
@@ -78,7 +81,13 @@ def _keeping_points(method: Any) -> Any:
             for name, x in module._parameters.items()
             if isinstance(x, ManifoldParameter)
         ]
-        result = method(module, *arguments, **options)
+        if not before:
+            return method(module, *arguments, **options)
+        KEPT_MODULES.add(id(module))
+        try:
+            result = method(module, *arguments, **options)
+        finally:
+            KEPT_MODULES.discard(id(module))
         for name, old, kind, attributes in before:
             new: Any = module._parameters.get(name)
             if type(new) is not torch.nn.Parameter:

@@ -13,9 +13,10 @@ import torch
 from torch import Tensor
 from torch.nn.modules.module import register_module_parameter_registration_hook
 
+from .._warnings import ModelWarning, warn
 from ._curvature import CurvatureParameter
 from ._loading import Loadable, is_stored
-from ._parameters import ManifoldParameter
+from ._parameters import KEPT_MODULES, ManifoldParameter
 
 
 def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) -> Any:
@@ -27,6 +28,17 @@ def _replacement(module: torch.nn.Module, name: str, new: torch.nn.Parameter) ->
         module._was_meta = is_loading
         if is_loading and is_stored(old) and not (old.is_meta or is_stored(new)):
             return old  # the manifold is shared by loaded layers and new ones
+
+    if isinstance(old, ManifoldParameter) and type(new) is torch.nn.Parameter:
+        if id(module) in KEPT_MODULES:
+            return None
+        if not is_loading and getattr(old.manifold, "name", "") != "Euclidean":
+            warn(
+                f"[{type(module).__name__}] a plain Parameter replaces {name!r}, which held points "
+                f"of {old.manifold}, so optimisers will take Euclidean steps. To keep the "
+                "manifold, assign a ManifoldParameter",
+                ModelWarning,
+            )
 
     # Points stay on their manifold, and a fixed curvature stays fixed.
     is_special = isinstance(old, ManifoldParameter | CurvatureParameter)

@@ -120,3 +120,18 @@ def test_a_state_with_rows_in_another_order_warns(kind, tmp_path):
     with pytest.warns(RuntimeWarning, match="'0.weight' was saved by a layer with other names"):
         other.load_state_dict(state)
     assert not torch.equal(other(other[0].rows("dog")), saved(saved[0].rows("dog")))
+
+
+def test_a_plain_parameter_in_the_place_of_points_gives_a_warning(kind):
+    model = Points(kind())
+    grown = torch.cat([model.weight, model.weight[:2]]).detach()
+    model.weight = ManifoldParameter(grown, model.space)
+    model.load_state_dict(model.state_dict(), assign=True)
+    plain = torch.nn.Parameter(grown)
+    with pytest.warns(st.ModelWarning, match="plain Parameter replaces 'weight'") as caught:
+        model.weight = plain
+    assert model.weight is plain
+    assert [warning.filename for warning in caught] == [__file__]
+
+    model.weight = geoopt.ManifoldParameter(grown)  # Euclidean points lose nothing
+    model.weight = plain
