@@ -94,10 +94,15 @@ def _keeping_points(method: Any) -> Any:
                 continue
             if new is old:  # `swap_tensors` has exchanged the class too
                 kept, new.__class__ = new, kind
+            elif attributes.get("_successor", [None])[0] is new:  # tied parameters stay tied
+                kept = attributes["_successor"][1]
             else:  # `new` may belong to the model whose state was assigned
                 kept = torch.Tensor._make_subclass(kind, new.detach(), new.requires_grad)
                 kept.grad = new.grad
+                if method.__name__ != "_apply":  # a conversion never gives one replacement twice
+                    attributes["_successor"] = new, kept
             kept.__dict__.update(attributes | new.__dict__)
+            kept.__dict__.pop("_successor", None)
             module._parameters[name] = kept
         return result
 

@@ -135,3 +135,20 @@ def test_a_plain_parameter_in_the_place_of_points_gives_a_warning(kind):
 
     model.weight = geoopt.ManifoldParameter(grown)  # Euclidean points lose nothing
     model.weight = plain
+
+
+def tied_points(kind):
+    first, second = Points(kind(-0.7)), Points(kind(-0.7))
+    second.weight = first.weight
+    return torch.nn.ModuleList([first, second])
+
+
+@pytest.mark.parametrize("device", ["cpu", "meta"])
+def test_assigning_a_state_of_tied_parameters_keeps_points_tied(kind, device):
+    saved, model = tied_points(kind), tied_points(kind).to(device)
+    model[1].weight = model[0].weight
+    plain = torch.nn.Parameter(saved[0].weight.detach().clone())
+    model.load_state_dict(saved.state_dict() | {"0.weight": plain, "1.weight": plain}, assign=True)
+    assert model[0].weight is model[1].weight
+    assert type(plain) is torch.nn.Parameter
+    assert_close(*(train(x[1], RiemannianSGD(x.parameters(), lr=0.1)) for x in (model, saved)))
