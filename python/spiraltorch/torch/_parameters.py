@@ -71,6 +71,12 @@ def on_manifold(kind: type[_T], data: torch.Tensor, manifold: Any, requires_grad
     return cast("_T", points)
 
 
+def _converted(convert: Any, x: torch.Tensor) -> Any:
+    """Returns `convert(x)`, with unchanged points as a plain tensor, which `Parameter` accepts."""
+    result = convert(x)
+    return result.detach() if isinstance(result, ManifoldParameter) else result
+
+
 def _keeping_points(method: Any) -> Any:
     """Wraps a method of `Module` that may replace its parameters by plain ones."""
 
@@ -83,6 +89,8 @@ def _keeping_points(method: Any) -> Any:
         ]
         if not before:
             return method(module, *arguments, **options)
+        if method.__name__ == "_apply" and arguments:
+            arguments = functools.partial(_converted, arguments[0]), *arguments[1:]
         KEPT_MODULES.add(id(module))
         try:
             result = method(module, *arguments, **options)

@@ -152,3 +152,14 @@ def test_assigning_a_state_of_tied_parameters_keeps_points_tied(kind, device):
     assert model[0].weight is model[1].weight
     assert type(plain) is torch.nn.Parameter
     assert_close(*(train(x[1], RiemannianSGD(x.parameters(), lr=0.1)) for x in (model, saved)))
+
+
+def test_tied_points_are_converted_by_swapping(kind):
+    model, expected = tied_points(kind), tied_points(kind).double()
+    torch.__future__.set_swap_module_params_on_conversion(True)
+    try:
+        model.double().cpu()
+    finally:
+        torch.__future__.set_swap_module_params_on_conversion(False)
+    assert model[0].weight is model[1].weight
+    assert_close(*(train(x[1], RiemannianSGD(x.parameters(), lr=0.1)) for x in (model, expected)))
