@@ -151,7 +151,7 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "Writes a table with the columns id, label if there are labels, and x0, x1, …\n\n"
       "Parameters\n----------\n"
       "path : str or path\n"
-      "    The file. Text has up to 17 digits, and is read back exactly.\n"
+      "    The file. Text has as many digits as the precision of the points needs.\n"
       "format : {'csv', 'tsv', 'parquet', 'feather'}, optional\n"
       "    By default the extension selects it.\n"
       "guard_formulas : bool, default False\n"
