@@ -1,6 +1,7 @@
 spiraltorch_test(unit_embed unit SOURCES
   "construction.cpp distances.cpp evaluation.cpp goal.cpp growth.cpp handling.cpp kernel.cpp report.cpp \
-schedule.cpp start.cpp threads.cpp tile_forces.cpp tiles.cpp"
+schedule.cpp start.cpp threads.cpp"
+  "tile_forces.cpp tiles.cpp"
   "draws.cpp embedding.cpp near_points.cpp ranks.cpp"
   "queries.cpp reference.cpp sizes.cpp stability.cpp training.cpp"
   relatives.cpp)
