@@ -73,6 +73,10 @@ def _formula(curvature: Curvature, parent: Tensor, child: Tensor, cones: Cones) 
     cosine = (length * length - sine**2).clamp_min(LEAST_NORM**2).sqrt()
     energy = (angle - _atan(sine / cosine)).relu()
     energy = energy.masked_fill(length <= LEAST_NORM, 0).squeeze(-1)  # the origin entails all
+    if is_exporting() and cones.rims:
+        # An exporter precomputes the map of a stored table, and may round it unlike the runtime.
+        # Equal points then differ by a tiny step, whose angle is arbitrary.
+        energy = energy.masked_fill((parent == child).all(-1), 0)
     return energy.to(torch.promote_types(parent.dtype, child.dtype))
 
 
