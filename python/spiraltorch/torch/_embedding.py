@@ -76,10 +76,26 @@ class HyperbolicEmbedding(torch.nn.Embedding):
     _rows: dict[str, int]
 
 
+def _warn_of_clipped_points(embedding: HierarchyEmbedding) -> None:
+    """Warns if float64 points reach the rim, to which their float32 copies are clipped."""
+    if embedding.options["dtype"] != "float64" or embedding.options["manifold"] == "euclidean":
+        return
+    norms = torch.from_dlpack(embedding.to_poincare()).double().norm(dim=-1)
+    at_rim = norms * (-embedding.curvature) ** 0.5 > _WIDEST_RIM - torch.finfo(torch.float32).eps
+    if count := int(at_rim.sum()):
+        warn(
+            f"[to_torch] {count} of {len(norms)} float64 points reach radius 14.5, to which the "
+            "layer's float32 clips them, so their distances can be much too short. Use "
+            "embedding.numpy() for the exact points, or embed with dtype='float32'",
+            ModelWarning,
+        )
+
+
 def embedding_module(embedding: HierarchyEmbedding, *, freeze: bool = False) -> HyperbolicEmbedding:
     """Returns a layer with a copy of the points of `embedding`. With `freeze` they are not
     trained."""
     check_flags(embedding_module, freeze=freeze)
+    _warn_of_clipped_points(embedding)
     points = torch.from_dlpack(embedding.vectors).clone()
     out: HyperbolicEmbedding = HyperbolicEmbedding(*points.shape, _weight=points, _freeze=freeze)
     kind, curvature = embedding.options["manifold"], embedding.curvature

@@ -37,3 +37,35 @@ def test_a_point_of_the_ball_lies_in_its_own_cone_in_onnx():
     (found,) = in_onnx_runtime(program.model_proto)((rows,))
     assert not found.diagonal().any()
     torch.testing.assert_close(found, model(rows).detach(), rtol=0, atol=1e-4)
+
+
+def binary_tree(size):
+    return st.Hierarchy.from_edges([(f"n{i}", f"n{(i - 1) // 2}") for i in range(1, size)])
+
+
+@pytest.mark.parametrize("manifold", ["poincare", "lorentz"])
+@pytest.mark.parametrize("curvature", [-1.0, -0.3])
+@pytest.mark.parametrize("radius", [3, 13, 20])
+def test_to_torch_warns_exactly_if_it_clips(manifold, curvature, radius):
+    np = pytest.importorskip("numpy")
+    unit = (-curvature) ** -0.5
+    point = (
+        [np.tanh(radius / 2), 0]
+        if manifold == "poincare"
+        else [np.cosh(radius), np.sinh(radius), 0]
+    )
+    origin = [0, 0] if manifold == "poincare" else [1, 0, 0]
+    points = np.array([origin, point]) * unit
+    embedding = st.HierarchyEmbedding.from_points(["root", "leaf"], points, manifold, curvature)
+    if radius > 14.5:
+        with pytest.warns(RuntimeWarning, match="1 of 2 float64 points reach radius 14.5"):
+            embedding.to_torch()
+    else:
+        layer = embedding.to_torch()
+        assert layer.manifold.dist(*layer.weight).item() == pytest.approx(radius * unit, rel=0.01)
+
+
+def test_to_torch_warns_of_a_construction_in_float64():
+    embedding = binary_tree(64).embed(dim=4, method="construct", dtype="float64")
+    with pytest.warns(RuntimeWarning, match="of 64 float64 points"):
+        embedding.to_torch()
