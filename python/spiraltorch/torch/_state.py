@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
 # Layers whose matrix PyTorch stores transposed, as (outputs, inputs).
 _TURNED = {"Linear", "LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareLinear", "PoincareMLR"}
-# Layers whose counterparts in `spiraltorch.torch.nn` have their curvature in their state.
-_WITH_MANIFOLD = {"LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareMLR"}
+# Layers whose counterparts in `spiraltorch.torch` have their curvature in their state.
+_WITH_MANIFOLD = {"LorentzLinear", "LorentzMLR", "PoincareEmbedding", "PoincareFC", "PoincareMLR"}
 
 
 class _Place(NamedTuple):
@@ -128,7 +128,7 @@ def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
     """Copies the weights of a SpiralTorch `module` for the same model in PyTorch.
 
     The result has PyTorch's names and layouts, and is what its `load_state_dict` takes. Its
-    attribute `_metadata` has the curvature of each layer that `spiraltorch.torch.nn` has too, and a
+    attribute `_metadata` has the curvature of each layer that `spiraltorch.torch` has too, and a
     manifold with a fixed curvature adopts it. Other modules would reject a key for it. Graph
     layers have no counterpart in PyTorch, and their `weight` stays (inputs, outputs).
     """

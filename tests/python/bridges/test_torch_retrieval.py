@@ -9,7 +9,7 @@ torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 from torch_precisions import in_onnx_runtime  # noqa: E402
 from torch_versions import needs_compiler  # noqa: E402
 
-from spiraltorch.torch import PoincareBall, nn  # noqa: E402
+from spiraltorch.torch import PoincareBall, nn, state_to_torch  # noqa: E402
 
 
 class Ancestors(torch.nn.Module):
@@ -69,3 +69,13 @@ def test_to_torch_warns_of_a_construction_in_float64():
     embedding = binary_tree(64).embed(dim=4, method="construct", dtype="float64")
     with pytest.warns(RuntimeWarning, match="of 64 float64 points"):
         embedding.to_torch()
+
+
+def test_a_table_adopts_the_curvature_of_a_native_one():
+    ours = binary_tree(7).embed(dim=4, method="construct", curvature=-4.0)
+    layer = binary_tree(7).embed(dim=4, method="construct").to_torch()
+    state = state_to_torch(ours.to_module())
+    layer.load_state_dict(state)
+    found = layer.manifold.dist(*layer(layer.rows(["n3", "n6"])))
+    assert found.item() == pytest.approx(ours.distance("n3", "n6"), rel=1e-3)
+    torch.nn.Embedding(7, 4).load_state_dict(state)
