@@ -117,8 +117,8 @@
 #include "spiraltorch/zspace/tensor_biome.hpp"
 #include "spiraltorch/zspace/text_encoder.hpp"
 
-// The taxonomy toolkit. A build with SPIRALTORCH_TOOLKIT=OFF defines the macro for its users, and
-// installs none of these headers.
+// The taxonomy toolkit. A build with SPIRALTORCH_TOOLKIT=OFF installs none of these headers, and
+// defines the macro below so that its users skip them.
 #if !defined(SPIRALTORCH_NO_TOOLKIT) && __has_include("spiraltorch/hierarchy/hierarchy.hpp")
 #include "spiraltorch/classify/classifier.hpp"
 #include "spiraltorch/classify/options.hpp"

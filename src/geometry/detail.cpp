@@ -63,7 +63,7 @@ void swap_sets(std::vector<KernelOperand>& in) {
 // respect to its second.
 void dist_matrix_backward(const GeometryCall& call, std::vector<KernelOperand> in,
                           std::span<const std::optional<KernelOperand>> gradients) {
-  std::swap(in[2], in.back());  // the distances, if given, follow their gradient
+  std::swap(in[2], in.back());  // the kernel takes the distances after the upstream gradient
   if (!call.rim) swap_sets(in);
   for (const std::optional<KernelOperand>& gradient : gradients) {
     if (gradient && call.rim) {

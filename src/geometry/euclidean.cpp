@@ -42,8 +42,9 @@ Tensor Euclidean::dist(const Tensor& x, const Tensor& y, bool squared) {
   return squared ? (difference * difference).sum(Axis::cols) : difference.norm(Axis::cols);
 }
 
-// Within 2⁻¹³ of its origin, the ball's distance is twice the Euclidean one to float32's precision.
-// Its kernels avoid the cancellation of ‖x‖² + ‖y‖² − 2⟨x, y⟩ for close points, on every device.
+// Scales the points to within 2⁻¹³ of the origin, where the ball's distance is twice the Euclidean
+// one to float32 precision. The ball's kernels avoid the cancellation of ‖x‖² + ‖y‖² − 2⟨x, y⟩ for
+// close points, on every device.
 Tensor Euclidean::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) {
   check_flat_points("dist_matrix", x, y.value_or(x));
   const double largest = std::max(largest_coordinate(x), y ? largest_coordinate(*y) : 0.0);
@@ -51,7 +52,7 @@ Tensor Euclidean::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) {
   (void)std::frexp(largest * std::sqrt(static_cast<double>(x.cols())), &exponent);
   const double scale = std::ldexp(1.0, std::clamp(-13 - exponent, -126, 100));
 
-  // The scale cancels in the gradient, where it could overflow between its two uses.
+  // The backward pass omits the scale: it cancels there, but could overflow before it does.
   const std::optional<Tensor> others = y ? std::optional(rescaled(*y, scale, 1)) : std::nullopt;
   return rescaled(PoincareBall().dist_matrix(rescaled(x, scale, 1), others), 0.5 / scale, 0.5);
 }

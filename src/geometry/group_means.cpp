@@ -84,7 +84,7 @@ Tensor gathered(const Tensor& x, const Groups& groups) {
   return out;
 }
 
-// Undoes `gathered`, and multiplies each row by its factor.
+// Restores the row order that `gathered` changed, and multiplies each row by its factor.
 Tensor scattered(const Tensor& x, const Groups& groups, const std::vector<double>& factors,
                  DeviceId device) {
   Tensor out = Tensor::empty(x.rows(), x.cols());
@@ -131,8 +131,8 @@ GroupWeights group_weights(const Weights& weights, const Groups& groups) {
   return out;
 }
 
-// Calls body(k, first row, number of rows) for each group. A single large group uses all threads
-// itself.
+// Calls body(k, first row, number of rows) for each group. If there is only one large group, its
+// own computation uses all threads.
 template <class F>
 void each_group(const Groups& groups, F&& body) {
   parallel_blocks(groups.count(), 1, [&](std::int64_t k, std::int64_t, std::int64_t) {

@@ -12,9 +12,11 @@
 namespace spiraltorch::geometry {
 namespace {
 
-// The largest κ‖x‖² on the hyperboloid at which ‖y − x‖² − (y₀ − x₀)² keeps float32's digits.
+// The largest κ‖x‖² on the hyperboloid at which ‖y − x‖² − (y₀ − x₀)² is accurate to float32
+// precision, for a query x and a row y.
 constexpr double kFarthestSampled = 1e8;
-// The smallest ‖y − x‖²/‖x‖² at which a gradient of the form a·x + b·y keeps float32's digits.
+// The smallest ‖y − x‖²/‖x‖² at which a gradient of the form a·x + b·y is accurate to float32
+// precision, for a query x and a row y.
 constexpr double kClosest = 1e-16;
 
 // A distance or its square, with its gradient.

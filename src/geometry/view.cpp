@@ -24,8 +24,8 @@ namespace {
 
 constexpr double kCell = 2.0;
 
-/// Places names in a square picture, beside their points and over no other point or name. An
-/// occupancy grid makes the cost of a name independent of their number.
+/// Places labels in a square plot, beside their points and without covering another point or label.
+/// With an occupancy grid, the cost per label is independent of the number of labels.
 class LabelLayout {
  public:
   LabelLayout(double size, double font_size)

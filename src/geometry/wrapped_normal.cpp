@@ -82,7 +82,8 @@ std::string WrappedNormal::repr() const {
   return text("WrappedNormal(", mean_.repr(), ", ", scale_.repr(), ", ", ball_.repr(), ")");
 }
 
-// A vector at the origin is half as long in coordinates as in the ball: λ_0 = 2.
+// The conformal factor at the origin is 2, so a tangent vector's coordinates there are half its
+// hyperbolic length.
 Tensor WrappedNormal::sample(std::optional<std::int64_t> rows,
                              std::optional<std::uint64_t> seed) const {
   const std::int64_t own = std::max(mean_.rows(), scale_.rows());

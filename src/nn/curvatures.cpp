@@ -16,7 +16,7 @@
 namespace spiraltorch::nn {
 namespace {
 
-// Counting synchronises with the GPU, so only one in this many batches is counted.
+// Counting clipped points synchronises with the GPU, so it is done for one in this many batches.
 constexpr std::int64_t kBatchesPerCount = 16;
 thread_local RimCounts* active_counts = nullptr;
 
@@ -25,8 +25,8 @@ std::optional<LayerSpace> input_space(const Module& layer) {
   return spaces.takes_features ? std::nullopt : spaces.input;
 }
 
-// Counts clipped points. On the hyperboloid, these lie at its maximum radius or at the radius that
-// corresponds to a ball's rim.
+// Counts clipped points. On the hyperboloid, a point is clipped if it lies at the maximum radius,
+// or at the radius that corresponds to a ball's clipping radius.
 std::int64_t count_clipped(const Tensor& points, const LayerSpace& space) {
   const double root = std::sqrt(-space.curvature);
   const double rim = std::min(space.rim, detail::mark_of(points).space.rim);
@@ -70,7 +70,7 @@ void check_marked_space(const Owner& owner, const Tensor& points, const LayerSpa
   }
 }
 
-// `path` is empty or ends with a dot.
+// Warns if a layer's curvature differs from the session's. `path` is empty or ends with a dot.
 void check_against_session(const Module& layer, std::string_view path, double of_session) {
   auto [input, output, takes_features] = layer.layer_spaces();
   if (input && output && input->argument == output->argument) {

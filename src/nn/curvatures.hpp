@@ -18,8 +18,9 @@ namespace spiraltorch::nn {
   return {.curvature = ball.curvature(), .rim = ball.rim()};
 }
 
-/// Checks a hyperbolic layer's input against `layer_spaces`, and marks its output as hyperbolic for
-/// the default step of tapes. Every such `forward` returns through this function.
+/// Checks a hyperbolic layer's input against `layer_spaces`, and marks its output as hyperbolic, so
+/// that tapes take the bounded default step. The `forward` of every hyperbolic layer returns
+/// through this function.
 [[nodiscard]] Tensor hyperbolic_output(const Module& layer, const Tensor& input, Tensor output);
 
 /// Counts the clipped rows that each hyperbolic layer gets during an epoch.

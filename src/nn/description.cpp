@@ -67,7 +67,8 @@ using detail::ModuleParts;
 constexpr const char* kLayersKey = "layers";
 constexpr int kDescriptionVersion = 1;
 
-// Python classes report their own names. C++ classes usually do not, so their type's name is used.
+// Returns the name of a user-defined class. Python classes report their own names. C++ classes
+// usually do not, so their type's name is used.
 std::string custom_class_name(const Module& module) {
   const std::string stated = ModuleParts::type_name(module);
   return stated == "Module" && has_type(module) ? short_class_name(typeid(module)) : stated;
@@ -117,7 +118,8 @@ class Describer {
     return record;
   }
 
-  // A class that overrides `named_parameters` may leave some tensors out of the file.
+  // Maps the tensors' own names to their names in the file. It skips tensors that the file lacks,
+  // as happens if a class overrides `named_parameters`.
   template <class Tensors>
   [[nodiscard]] std::map<std::string, std::string> stored_names(const Tensors& tensors) const {
     std::map<std::string, std::string> out;
@@ -147,7 +149,7 @@ Json record_as_json(const LayerRecord& record) {
   return out;
 }
 
-// Parts precede their module, which rules out cycles.
+// Reads a module's submodules. Their records must precede the module's, which rules out cycles.
 std::vector<std::pair<std::string, std::size_t>> parts_from_json(const Json& parts,
                                                                  std::size_t position) {
   std::vector<std::pair<std::string, std::size_t>> out;
@@ -197,7 +199,7 @@ void store_description(const Module& model, const NamedParameters& named,
 }
 
 std::optional<Description> stored_description(const SafetensorsMetadata& metadata) {
-  // Another program may use this key for something else.
+  // Another program may store unrelated data under this key.
   const auto found = metadata.find(kLayersKey);
   const auto format = metadata.find("format");
   if (found == metadata.end() || format == metadata.end() || format->second != "spiraltorch") {

@@ -23,8 +23,8 @@ struct Member {
 
 /// Access to the members that a module has registered directly, excluding those of its submodules.
 struct ModuleParts {
-  /// Returns the submodules with their names, including duplicates. A `RecordedModule` may also
-  /// have a submodule that holds the members that it uses from enclosing modules.
+  /// Returns the submodules with their names, including duplicates. A `RecordedModule` may have one
+  /// more submodule, which holds the members that it uses from enclosing modules.
   [[nodiscard]] static std::vector<std::pair<std::string, nn::ModulePtr>> modules(
       const nn::Module& module);
   [[nodiscard]] static nn::NamedParameters parameters(const nn::Module& module);
@@ -81,8 +81,8 @@ void store_description(const Module& model, const NamedParameters& named,
 /// Names a module for a message, with the path to it: "Linear '2.inner'".
 [[nodiscard]] std::string shown_layer(const Description& layers, std::size_t position);
 
-/// Warns if the layers of `model` would give other outputs than those that were saved below
-/// `prefix`.
+/// Warns if the settings of `model`'s layers would give different outputs than the settings saved
+/// under `prefix`.
 void warn_of_other_settings(std::string_view op, const std::string& path,
                             const SafetensorsMetadata& metadata, const Module& model,
                             const NamedParameters& named, std::string_view prefix = {});

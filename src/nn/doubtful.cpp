@@ -13,7 +13,8 @@
 namespace spiraltorch::nn {
 namespace {
 
-// Whether a sequence layer certainly gets no lengths. A user-defined module may supply them.
+// Whether the module certainly contains a sequence layer that gets no lengths. User-defined modules
+// are not searched, since they may supply lengths.
 bool lacks_lengths(const Module& module) {
   if (find_type<const SequenceModule>(&module) != nullptr) return true;
   if (find_type<const Sequential>(&module) == nullptr &&

@@ -12,13 +12,13 @@ namespace {
 
 constexpr std::string_view kConeLoss = "EntailmentConeLoss";
 
-// A parent this near the origin has no axis.
+// Below this norm, a parent is too near the origin to define its cone's axis.
 constexpr double kLeastAxisNorm = 1e-15;
 
 }  // namespace
 
-// Both angles come from atan2. The paper's acos and asin lose half the digits near their ends, and
-// have infinite derivatives there.
+// Computes the child's angle and the cone's half aperture with atan2. The paper's acos and asin
+// lose half the digits near ±1, and have infinite derivatives there.
 Tensor entailment_energy(const Tensor& parent, const Tensor& child, const PoincareBall& ball,
                          double aperture) {
   check_positive("entailment_energy", "aperture", aperture);
@@ -27,7 +27,7 @@ Tensor entailment_energy(const Tensor& parent, const Tensor& child, const Poinca
   const Tensor norm = x.norm(Axis::cols);
 
   // The ball is conformal, so the angle between the axis and the geodesic to the child is
-  // Euclidean. The heading is the numerator of (−x) ⊕ child, in a form that does not cancel.
+  // Euclidean. `heading` is the numerator of (−x) ⊕ child, in a form that avoids cancellation.
   const Tensor axis = x / norm.clamp(kLeastAxisNorm, {});
   const Tensor room = 2.0 / ball.conformal_factor(x);
   const Tensor gap = ball.project(child) - x;

@@ -159,7 +159,7 @@ Tensor GraphAttention::attend(const Tensor& all, const SparseMatrix& adjacency) 
   const std::int64_t width = all.cols() / options_.heads;
   Dropout dropout(training() ? options_.dropout : 0.0);
 
-  // A GPU computes all heads at once if their scores fit. Each head's mask is drawn as on the CPU.
+  // A GPU computes all heads at once if the scores fit in memory. Dropout masks match the CPU's.
   const std::int64_t scores = adjacency.nnz() * options_.heads;
   if (!all.device().is_cpu() && scores > 0 && scores <= ops::most_temporary_numbers(all.device())) {
     Tensor weights = attention_by_heads(all, adjacency, options_.negative_slope);

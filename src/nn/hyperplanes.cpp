@@ -3,11 +3,13 @@
 namespace spiraltorch::nn {
 namespace {
 
-// Up to this offset, cosh(offset) times any time coordinate fits float32. A larger offset only adds
-// its excess to the distance from every point that float32 resolves.
+// Offsets are clamped to this size, so that cosh(offset) times any time coordinate fits float32.
+// The excess is added to the distance afterwards, which is accurate for every point that float32
+// resolves.
 constexpr double kFarthestPlane = 30.0;
 
-// Gives a zero normal a nonzero length, which cancels in the gradient.
+// The lower bound on a normal's squared norm, which avoids dividing by 0. The resulting length
+// cancels in the gradient.
 constexpr double kLeastSquaredNorm = 1e-24;
 
 }  // namespace
@@ -16,8 +18,8 @@ Tensor hyperplane_distances(const Tensor& points, const Tensor& normals, const T
   const Tensor lengths = normals.pow(2).sum(Axis::rows).clamp(kLeastSquaredNorm, {}).sqrt();
   const Tensor near = offsets.clamp(-kFarthestPlane, kFarthestPlane);
 
-  // The unit normal of a plane in Minkowski space is (sinh a, cosh a·ẑ). The factors are applied
-  // after the matrix product, which usually has fewer elements than the normals.
+  // A plane with offset a and normal z has the Minkowski unit normal (sinh a, cosh a·z/‖z‖). It is
+  // cheaper to scale the matrix product, which usually has fewer elements than the normals.
   const Tensor along = points.slice({}, {.start = 1}).matmul(normals) * (near.cosh() / lengths);
   const Tensor sines = along - points.slice({}, {.stop = 1}).matmul(near.sinh());
   return (sines.asinh() + (near - offsets)) * lengths;

@@ -5,9 +5,9 @@
 
 namespace spiraltorch::nn {
 
-/// Returns ‖z‖ times the signed distances of points of the hyperboloid of curvature −1 from
-/// hyperplanes. Each has a column z of `normals`, and its distance from the origin in `offsets`.
-/// The product is in float32.
+/// Returns the signed distances from hyperplanes of points on the hyperboloid of curvature −1, each
+/// times the norm of the hyperplane's normal. A hyperplane has a column in `normals`, and its
+/// distance from the origin in `offsets`. The matrix product is in float32.
 [[nodiscard]] Tensor hyperplane_distances(const Tensor& points, const Tensor& normals,
                                           const Tensor& offsets);
 

@@ -85,7 +85,7 @@ AnyBall stored_ball(const LayerArguments& a, std::string_view name) {
   if (const auto curvature = a.optional<double>(text(name, ".curvature"))) {
     return PoincareBall(*curvature, a.number(text(name, ".rim")));
   }
-  // A layer whose two balls are the same registers only the first.
+  // If a layer's input and output balls are the same, it registers only the input ball.
   const bool is_part =
       std::ranges::any_of(a.parts, [name](const auto& part) { return part.first == name; });
   return part_named<LearnableBall>(a, is_part ? name : "ball");
@@ -365,7 +365,8 @@ struct BuiltInLayers {
         topos, *nn::stored_encoder(a), {.scale = a.number("scale"), .inverse = a.flag("inverse")}};
   }
 
-  // The file records the ball of each parameter, and loading checks it.
+  // The curvature is not compared here, because loading checks the ball that the file records for
+  // each parameter.
   static Settings settings(const nn::PoincareEmbedding& layer) {
     return {.uncompared = {{"count", layer.weight_.rows()},
                            {"dim", layer.weight_.cols()},

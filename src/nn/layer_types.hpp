@@ -17,7 +17,8 @@ namespace spiraltorch::nn {
 /// A layer's settings, by the names of its constructor's parameters in Python. The settings of an
 /// argument that is an object have names such as "topos.curvature".
 struct LayerSettings {
-  /// Settings that follow from the weights' names and shapes, or have no effect in evaluation.
+  /// Settings that loading does not compare, because the weights' names and shapes imply them, or
+  /// because they have no effect in evaluation.
   Json uncompared = Json::object();
   /// Settings that change the output for the same weights. Loading warns if one differs.
   Json compared = Json::object();
@@ -50,8 +51,8 @@ struct LayerType {
   bool is_composite;  ///< whether its constructor creates its submodules
   LayerSettings (*settings)(const Module&);
   ModulePtr (*make)(const LayerArguments&);
-  /// Whether the layer is newer than version 0.8.0. Files then name it under "custom", so that the
-  /// `load` of that version does not report it as another class.
+  /// Whether the layer is newer than version 0.8.0. Files list such a layer under "custom", so that
+  /// `load` in version 0.8.0 does not report a class mismatch.
   bool is_after_first_format = false;
 };
 

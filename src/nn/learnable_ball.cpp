@@ -10,10 +10,11 @@
 namespace spiraltorch::nn {
 namespace {
 
-// Within this range, a `PoincareBall` accepts the curvature.
+// A `PoincareBall` accepts any curvature whose `log_curvature` is below this in magnitude.
 constexpr float kMostFrozenLog = 27.0F;
 
-// Returns x unchanged, but with the gradients of x·exp(power·(p − p₀)) at p = p₀.
+// Returns x unchanged, but with the gradients of x·exp(power·(p − p₀)), where p₀ is the current
+// value of p.
 Tensor with_unit_slope(const Tensor& x, const Tensor& p, double power) {
   if (!is_recorded({&p})) return x;
   return record(x.detach(), "scale", {x, p}, {x}, [power](const BackwardContext& c) {
@@ -48,8 +49,8 @@ PoincareBall LearnableBall::frozen() const {
 }
 
 Tensor LearnableBall::dist(const Tensor& x, const Tensor& y, bool squared) const {
-  // Operands often have a row for each edge. On the CPU, reading the curvature needs no
-  // synchronisation, so they are not rescaled.
+  // On the CPU the curvature can be read without synchronising, so use a ball of that curvature.
+  // This avoids rescaling the operands, which often have a row for each edge.
   if (log_curvature_.device().is_cpu() && std::abs(log_curvature_.item()) < kMostFrozenLog) {
     const auto operand = [this](const Tensor& z) {
       return with_unit_slope(z, log_curvature_, 0.5);

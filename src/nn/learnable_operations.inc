@@ -1,5 +1,5 @@
 // The operations that LearnableBall and LearnableLorentz share, for the class named by LEARNABLE.
-// They are not members of a base class, which would change the types of pointers to them.
+// Moving them to a base class would change the types of their member function pointers.
 
 Tensor LEARNABLE::curvature() const { return -log_curvature_.exp(); }
 Tensor LEARNABLE::radius() const { return 1.0 / unit_factor(log_curvature_); }

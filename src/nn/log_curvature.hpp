@@ -14,7 +14,7 @@ namespace spiraltorch::nn {
   return Tensor::full(1, 1, std::log(-curvature));
 }
 
-/// √κ, the factor that takes lengths to the manifold of curvature −1.
+/// Returns √κ, the factor that converts lengths to those at curvature −1.
 [[nodiscard]] inline Tensor unit_factor(const Tensor& log_curvature) {
   return log_curvature.scale(0.5).exp();
 }

@@ -23,8 +23,8 @@ void check_points(std::string_view op, const Tensor& input, const Tensor& weight
             " spatial columns; expmap0(lift(x)) makes points of features"));
 }
 
-// The row of the time coordinate starts at 0. The time is as large as all other coordinates
-// together, so a random row would make all results alike.
+// Returns the initial weight, with zeros in the row for the time coordinate. That coordinate is as
+// large as all others together, so random weights for it would make all outputs alike.
 Tensor lorentz_weight(std::int64_t in, std::int64_t out, double gain) {
   check_size("LorentzLinear", "input size", in);
   check_shape("LorentzLinear", in, 1);

@@ -18,10 +18,12 @@ struct SavedMode {
   void restore() const;
 };
 
-/// Lists each module once, after its submodules. Restoring in reverse gives each its own mode.
+/// Returns the mode of each module once, after those of its submodules. Restoring the list in
+/// reverse gives each module its own mode.
 [[nodiscard]] std::vector<SavedMode> modes_of(Module& model);
 
-/// Puts a model into an evaluation mode that trainers undo, even if it becomes a submodule.
+/// Puts a model into evaluation mode as a default. Trainers override this default, even if the
+/// model becomes a submodule.
 void evaluate_by_default(Module& model);
 
 /// Returns the submodules in evaluation mode, except those set by `evaluate_by_default`.

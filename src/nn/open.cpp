@@ -26,7 +26,8 @@
 namespace spiraltorch::nn {
 namespace {
 
-// A shared layer counts once per occurrence, since calls and name listings visit each one.
+// The maximum number of layers in a model. A shared layer counts once per occurrence, since calls
+// and name listings visit each one.
 constexpr std::size_t kMostLayers = 20'000;
 constexpr std::size_t kMostLevels = 100;
 constexpr std::size_t kMostOperations = 1'000'000;  // in one call of a model
@@ -89,7 +90,7 @@ class ModelBuilder {
       for_layer(i, [&] { make_layer(i, originals.empty() ? nullptr : originals[i]); });
     };
 
-    // Composite layers come first, from the outside in, because others may share their parts.
+    // Build composite layers first, from the outside in, since other layers may share their parts.
     for (std::size_t i = layers.size(); i-- > 0;) {
       if (!type_at(i).is_composite) continue;
       make(i);
@@ -178,7 +179,8 @@ class ModelBuilder {
     }
   }
 
-  // Checks that the built model has the stored description, so that no part of it is ignored.
+  // Checks that describing the built model reproduces the stored description, so that nothing in
+  // the file is ignored.
   void check_against_description() const {
     const Module& model = *built_.back();
     const Description made = describe_model(model, model.named_parameters()).layers;

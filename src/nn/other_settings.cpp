@@ -31,14 +31,16 @@ bool creates_its_parts(const LayerRecord& layer) {
   return type != nullptr && type->is_composite;
 }
 
-// A number may have been written as a float, or computed in another way.
+// Compares numbers with a tolerance, since one may have been rounded to float or computed
+// differently.
 bool settings_agree(const Json& a, const Json& b) {
   if (!a.is_number() || !b.is_number()) return a == b;
   constexpr double kTolerance = 1e-7;
   return std::abs(a.get<double>() - b.get<double>()) <= kTolerance * std::abs(a.get<double>());
 }
 
-// Version 0.8.0 stored a ball's `expmap0` and `logmap0` as projectors.
+// Whether a stored projector is equivalent to a `ManifoldMap`. Version 0.8.0 stored a ball's
+// `expmap0` and `logmap0` as projectors.
 bool stands_for_map(const LayerRecord& projector, const LayerRecord& map) {
   if (!is_built_in(projector, "ZSpaceProjector") || !is_built_in(map, "ManifoldMap")) return false;
   const auto setting = [](const Json& settings, std::string_view name) {
@@ -110,7 +112,8 @@ class SettingsComparison {
     if (const auto root = module_at(saved, prefix)) pair_by_place(own_.size() - 1, *root);
   }
 
-  // Maps a layer's index to its difference, as the rest of a sentence that begins with its name.
+  // Maps a layer's index to a description of how it differs, worded to follow the layer's name in a
+  // sentence.
   [[nodiscard]] const std::map<std::size_t, std::string>& differences() const { return found_; }
 
  private:
@@ -139,7 +142,7 @@ class SettingsComparison {
     return has.empty() ? "" : text("has ", has, ", but was saved with ", had);
   }
 
-  // Several layers may share a weight, and one of them must agree.
+  // Compares a layer with the saved layers that share its weight. It suffices that one agrees.
   void compare(std::size_t own, const Positions& candidates) {
     const auto agrees = [&](std::size_t saved) { return difference(own, saved).empty(); };
     if (std::ranges::none_of(candidates, agrees)) {
@@ -166,8 +169,8 @@ class SettingsComparison {
     }
   }
 
-  // Skips the layers before one that the file lacks, such as a new head, since that layer will be
-  // trained on whatever they compute.
+  // Excludes from the comparison all layers that precede a new layer, such as a head that the file
+  // lacks. The new layer will be trained on whatever they compute.
   void skip_layers_before_new_weights(std::string_view prefix) {
     const std::set<std::string_view> stored(saved_weights_.begin(), saved_weights_.end());
 
@@ -211,8 +214,8 @@ class SettingsComparison {
     }
   }
 
-  // If layers were added or removed, layers of one class are matched if both chains have equally
-  // many.
+  // Pairs the layers of two chains by position. If the lengths differ, it pairs the layers of each
+  // class that occurs equally often in both.
   void pair_chains(const Positions& own, const Positions& saved) {
     const auto pair_in_order = [this](const Positions& a, const Positions& b) {
       for (std::size_t i = 0; a.size() == b.size() && i < a.size(); ++i) pair_by_place(a[i], b[i]);

@@ -49,7 +49,8 @@ void refuse_cache(std::string_view op) {
           "it needs the earlier tokens, which a cache does not hold: use LastTokenPooling");
 }
 
-// A cache that belongs to a positional layer only counts tokens, so it needs no attention layer.
+// Allows a cache without an attention layer if it is bound directly to this positional layer. Such
+// a cache only counts tokens.
 void allow_own_cache(const Module& layer) {
   detail::KVCacheState* cache = detail::KVCacheState::current();
   if (cache != nullptr && cache->tokens.module == &layer) {
@@ -57,7 +58,8 @@ void allow_own_cache(const Module& layer) {
   }
 }
 
-// This only warns, because a model of words and their characters nests sequences on purpose.
+// Warns if a nested `Packed` treats each outer token as a sequence. This is not an error, because a
+// model of words and their characters nests sequences on purpose.
 void warn_if_sequences_are_cut(std::int64_t rows) {
   const Sequences* outer = detail::surrounding_sequences();
   if (outer != nullptr && outer->longest() > 1 && outer->offsets().back() == rows) {
@@ -82,7 +84,8 @@ Tensor positions(const Tensor& tokens) {
       tokens.rows(), 1, std::span(numbers), {.requires_grad = false, .device = tokens.device()}};
 }
 
-// The default scale matches that of an `Embedding`, whose vectors would dominate smaller ones.
+// The default deviation equals that of an `Embedding`, whose token vectors would dominate smaller
+// position vectors.
 LearnedPositions::LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name,
                                    double deviation)
     : name_(std::move(name)),

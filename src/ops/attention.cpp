@@ -168,7 +168,7 @@ Tensor ops::attention(const Tensor& q, const Tensor& k, const Tensor& v,
 
 Tensor detail::attention_to(const Tensor& q, const Tensor& kv,
                             const ops::AttentionOptions& options) {
-  // These keys are not appended to the cache, so they must not depend on earlier tokens.
+  // Cross-attention keys are not appended to the cache, so they must not depend on earlier tokens.
   KVCacheState* cache = KVCacheState::current();
   require(cache == nullptr || (options.key_lengths && !options.causal), Errc::invalid_value,
           "attention",

@@ -37,7 +37,8 @@ Mask compared(std::string_view op, const Tensor& a, const Tensor& b, Holds holds
   return {shape.rows, shape.cols, std::move(out)};
 }
 
-// Returns x where `chosen` is 1, and 0 elsewhere even if x is not finite, using ReLU's gradient.
+// Returns x where `chosen` is 1, and 0 elsewhere, even where x is not finite. The kernel of ReLU's
+// gradient computes exactly this.
 Tensor kept(const Tensor& chosen, const Tensor& x, Shape shape) {
   return run_new(OpId::relu_grad, shape, x.device(),
                  {operand_of(chosen, shape), operand_of(x, shape)});

@@ -100,7 +100,7 @@ std::vector<std::vector<float>> recorded_jacobian(const Tensor& leaf,
 }
 
 // Describes the first mismatch, if any, in the Jacobian with respect to input `which`. That input
-// is a copy of `given`, which is perturbed too, since the function may read it instead.
+// is a copy of `given`. Both are perturbed, since the function may read `given` directly.
 std::optional<std::string> find_mismatch(const CheckedFunction& function,
                                          std::vector<Tensor> inputs, std::size_t which,
                                          const std::optional<Tensor>& given, const Tensor& output,

@@ -57,8 +57,8 @@ GraphToSplit read_graph(const IndexTensor& edges, const EdgeSplitOptions& option
   return {std::move(ends), counts[0] + counts[1], counts[0]};
 }
 
-// Whether no node is in both columns, with the edges as given or with the smaller node first. Each
-// column must have more than one node, so a star does not count.
+// Whether the graph looks bipartite: no node is in both columns of the edge list. `sorts_ends` puts
+// each edge's smaller node first. Each column needs several nodes, so a star does not count.
 bool has_two_kinds(const GraphToSplit& graph, bool sorts_ends) {
   std::vector<unsigned char> columns(at(graph.nodes));  // one bit for each column
   for (std::size_t i = 0; i < graph.ends.size(); i += 2) {
@@ -142,7 +142,7 @@ EdgeEnds draw_negatives(const GraphToSplit& graph, std::int64_t count, bool dire
       const SparseMatrix::NodePair pair{drawn[i], graph.first_target + drawn[i + 1]};
       const SparseMatrix::NodePair sorted = std::minmax(pair.first, pair.second);
       if (seen.insert(sorted).second) {
-        // Undirected edges have the smaller node first. Another order would leak the label.
+        // Put the smaller node first, as in undirected edges, or the order would reveal negatives.
         const auto [a, b] = directed ? pair : sorted;
         out.insert(out.end(), {a, b});
       }
@@ -151,8 +151,8 @@ EdgeEnds draw_negatives(const GraphToSplit& graph, std::int64_t count, bool dire
   return out;
 }
 
-// Negatives with unused node numbers are too easy to distinguish from edges. A few are normal in a
-// graph with isolated nodes.
+// Warns if many negatives contain node numbers that no edge uses, since those are too easy to
+// distinguish from edges. A few are normal in a graph with isolated nodes.
 void warn_of_unused_numbers(const GraphToSplit& graph, const EdgeEnds& negatives) {
   std::vector<bool> is_used(at(graph.nodes), false);
   for (const std::int64_t node : graph.ends) is_used[at(node)] = true;

@@ -48,7 +48,7 @@ KVCache& KVCache::operator=(const KVCache& other) {
   return *this;
 }
 
-// Containers use a move constructor only if it is noexcept. Its only allocation is an empty state.
+// This is noexcept so that containers use it. It allocates only an empty state.
 KVCache::KVCache(KVCache&& other) noexcept : KVCache() {
   std::swap(state_, other.state_);
   std::swap(state_->cache, other.state_->cache);

@@ -76,7 +76,8 @@ Tensor copied_tokens(const Tensor& kv, const std::vector<std::int64_t>& lengths,
   return out;
 }
 
-// A snapshot of a large host tensor shares its memory until the tensor is changed.
+// Whether x still has the snapshot's values. A snapshot of a large host tensor shares its buffer
+// until the tensor is changed, which makes the check cheap.
 bool equals_snapshot(const Tensor& x, const Tensor& snapshot) {
   if (x.shape() != snapshot.shape() || x.device() != snapshot.device()) {
     return false;

@@ -60,15 +60,15 @@ class KVCacheState {
   void begin(const void* module, std::uint64_t instance);
   void commit();
 
-  /// Sets the number of new tokens of each sequence, which may be 0. The step's `Sequences` contain
-  /// only those with new tokens.
+  /// Sets the number of new tokens of each sequence, which may be 0. The step's `Sequences` omit
+  /// the sequences without new tokens.
   void set_batch(std::string_view op, const std::vector<std::int64_t>& added);
   /// The number of sequences in the step, including those without a new token; 0 until it is known.
   [[nodiscard]] std::int64_t batch_size() const noexcept { return std::ssize(added_); }
   /// The indices of the sequences that have a new token.
   [[nodiscard]] const std::vector<std::size_t>& present() const noexcept { return present_; }
-  /// Checks that `added` are the step's new tokens, and returns the position of each sequence's
-  /// first one.
+  /// Checks that `added` describes the step's new tokens, and returns the position of each
+  /// sequence's first new token.
   [[nodiscard]] const std::vector<std::int64_t>& first_positions(std::string_view op,
                                                                  const Sequences& added);
   /// Appends the last `cols` columns of `qkv` to the keys and values of the step's next attention

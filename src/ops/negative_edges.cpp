@@ -13,7 +13,8 @@
 namespace spiraltorch {
 namespace {
 
-// If fewer than one position in this many is free, list them instead of using rejection sampling.
+// If fewer than one position in this many is free, the free positions are listed instead of found
+// by rejection sampling.
 constexpr std::int64_t kMostTries = 8;
 
 // A number below `bound` from 64 random bits; the bias is below bound/2⁶⁴.
@@ -61,7 +62,7 @@ IndexTensor SparseMatrix::sample_negative_edges(std::int64_t count,
   const IndexTensor out = IndexTensor::empty(count, 2, ElementType::i32);
   auto* const pairs = static_cast<std::int32_t*>(host_view(*out.buffer()));
 
-  // Sample i has its own block, and each try its own substream, so threads do not change results.
+  // Each sample and attempt has its own Philox counter, so results do not depend on threads.
   const PhiloxState start =
       seed ? PhiloxState{*seed, 0} : reserve_random_words(4 * static_cast<std::uint64_t>(count));
   const auto draw = [&, shape = shape()](std::int64_t i) -> NodePair {

@@ -34,7 +34,7 @@ struct Rows {
     const std::int64_t later = std::min<std::int64_t>(position + kRowsAhead, std::ssize(list) - 1);
     prefetch_row((*this)[list.data()[later]], cols);
   }
-  // Returns how many tasks of `pairs` pairs each justify a thread.
+  // Returns the minimum number of tasks per thread, if each task has `pairs` pairs.
   [[nodiscard]] std::int64_t grain(std::int64_t pairs) const {
     return std::max<std::int64_t>(1, 65536 / (pairs * (cols + 32)));
   }
@@ -64,7 +64,8 @@ struct Backward {
     });
   }
 
-  // One thread sums all pairs of a row, in their order. A compact result has a row for each group.
+  // Computes the gradient with respect to the table. One thread sums all pairs of a row, in order.
+  // If `compact`, the result has one row per group instead of one per table row.
   void by_table(const RowGroups& groups, bool compact, const Rows& out) const {
     const auto combine = kernels().combine;
     const std::int64_t grain = table.grain(std::ssize(rows) / groups.size());
@@ -153,7 +154,7 @@ Tensor SampledPairs::recorded(Tensor result, Slopes slopes) const {
     }
     if (!c.needed[0]) return out;
 
-    // A gradient of few rows stays sparse, so that a lazy optimiser step reads only those rows.
+    // If few rows have a gradient, keep it sparse, so that a lazy optimiser reads only those.
     const RowGroups groups = group_by_row(rows->data(), std::ssize(*rows));
     const bool compact = c.rows != nullptr &&
                          groups.size() * detail::kRowGradientShare <= table.rows() &&

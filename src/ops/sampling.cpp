@@ -58,9 +58,9 @@ void check_choices(std::string_view op, const Tensor& x) {
   }
 }
 
-// Samples a column of `weights` for each uniform number, mapped through `names` if given. Only the
-// samples are read on the host, to find a row whose sum is not positive and finite. `problem`
-// describes such a row in the error.
+// Samples a column of `weights` for each uniform number, and maps it through `names` if given. Only
+// the samples are copied to the host. They reveal any row whose sum is not positive and finite, and
+// `problem` describes such a row in the error.
 IndexTensor draw_columns(std::string_view op, const Tensor& weights, const Tensor& uniforms,
                          double top_p, const std::optional<IndexTensor>& names,
                          std::string_view problem) {
@@ -126,7 +126,7 @@ IndexTensor multinomial(const Tensor& weights, std::int64_t num_samples, bool re
     return draw_columns(kOp, weights / largest, uniforms, 1.0, {}, "has no positive weight");
   }
 
-  // The largest log-weights after Gumbel noise are a draw without replacement (Kool et al. 2019).
+  // Top-k of the log-weights plus Gumbel noise samples without replacement (Kool et al. 2019).
   check_count(kOp, "num_samples", num_samples, 1, weights.cols());
   const Tensor uniforms = Tensor::rand(weights.rows(), weights.cols(), seed, beside);
   const Tensor noise = uniforms.clamp(0x1p-25, 1.0).log().neg().log();
@@ -161,7 +161,7 @@ IndexTensor sample_logits(const Tensor& logits, const SamplingOptions& options) 
     std::tie(candidates, tokens) = topk(logits, k).pair();
   }
 
-  // Weight the candidates. A row's maximum is NaN if any logit is, which top-k alone would skip.
+  // Weight the candidates. Top-k skips NaN, so the maximum of all logits is used to propagate it.
   constexpr double kLargest = std::numeric_limits<float>::max();
   const double factor = std::clamp(1.0 / std::abs(options.temperature), 1e-37, kLargest);
   const Tensor weights = ((candidates - logits.max(Axis::cols)) * factor).exp();

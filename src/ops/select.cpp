@@ -29,8 +29,8 @@ std::vector<Selected> select(std::string_view op, Rank rank, std::span<const flo
   return out;
 }
 
-// Selects from doubles. Rounding to float32 only creates ties, so the result lies between the
-// smallest and the largest value selected as floats. Only that range is sorted in double.
+// Selects from doubles by first selecting from their float32 roundings. Rounding can create ties
+// but preserves the order, so only the values within the selected range are then sorted in double.
 template <class Before>
 std::vector<Selected> select(std::string_view op, Rank rank, std::span<const double> numbers,
                              std::int64_t k, Before before) {

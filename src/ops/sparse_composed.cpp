@@ -105,7 +105,8 @@ Tensor record_linear(Tensor result, const char* name, const Tensor& x, const Spa
                 });
 }
 
-// The CPU scatters without sorting, and its selections give sparse gradients.
+// Whether to use the general gather and scatter kernels. On the CPU they need no sorting, and give
+// sparse gradients.
 bool uses_general_kernels(const SparseMatrix& a) { return a.device().is_cpu() || a.nnz() == 0; }
 
 }  // namespace

@@ -140,7 +140,7 @@ SparseMatrix SparseMatrix::from_edges(const IndexTensor& edges, std::optional<st
       detail::read_edges(kSparse, edges, nodes,
                          "from_edge_index takes a row of sources and a row of targets; "
                          "to transpose a directed edge_index would reverse its edges here");
-  const auto for_each_entry = [&, &ends = ends](const auto& put) {  // also passes the entry's edge
+  const auto for_each_entry = [&, &ends = ends](const auto& put) {  // calls put(row, col, edge)
     for (std::size_t i = 0; i < ends.size(); i += 2) {
       const auto edge = static_cast<std::int64_t>(i / 2);
       put(ends[i], ends[i + 1], edge);

@@ -40,9 +40,9 @@ struct SparsePattern {
   [[nodiscard]] std::shared_ptr<const SparsePattern> to(DeviceId device) const;
   /// Returns the transposed pattern, which is computed on first use.
   [[nodiscard]] const Transposed& transposed() const;
-  /// Tables for the maximum of each row by gathers alone, computed at the first call. Table k maps
-  /// an entry to the one 2^k places later in its row, cyclically. After the maximum with each of
-  /// them, every entry holds its row's maximum.
+  /// Returns gather tables that compute each row's maximum; they are built on first use. Table k
+  /// maps an entry to the one 2^k places later in its row, cyclically. After one gather and
+  /// elementwise maximum per table, every entry holds its row's maximum.
   [[nodiscard]] const std::vector<IndexTensor>& rotations() const;
 
  private:
@@ -55,8 +55,8 @@ struct EdgeList {
   std::vector<std::int64_t> ends;
   std::int64_t nodes;
 };
-/// Checks the arguments of `SparseMatrix::from_edges`. The advice is shown if edges are given as
-/// two rows.
+/// Checks the arguments of `SparseMatrix::from_edges`. `edge_index_advice` is added to the error if
+/// the edges are given as two rows.
 [[nodiscard]] EdgeList read_edges(std::string_view op, const IndexTensor& edges,
                                   std::optional<std::int64_t> nodes,
                                   std::string_view edge_index_advice);

@@ -12,7 +12,7 @@
 namespace spiraltorch::ops {
 namespace {
 
-// Elements in memory, one by one.
+// A strided view of elements in memory.
 struct Elements {
   const float* first;
   std::int64_t count;

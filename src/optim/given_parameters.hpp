@@ -1,5 +1,6 @@
-// A record of the parameters that were ever given to an optimiser. A trainer uses it to distinguish
-// a second network from a part that its module no longer lists. It keeps no parameter alive.
+// A record of the parameters that were ever given to an optimiser. With it, a trainer distinguishes
+// the parameters of a second network from those that its own module no longer lists. The record
+// keeps no parameter alive.
 #pragma once
 
 #include <span>

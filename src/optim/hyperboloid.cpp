@@ -13,7 +13,8 @@
 namespace spiraltorch::optim {
 namespace {
 
-// Operations recompute the time coordinate, so a row of zeros is the origin.
+// Returns the origin as a row of zeros, which is valid because operations recompute the time
+// coordinate.
 Tensor origin_beside(const Tensor& x) { return {1, x.cols(), {.device = x.device()}}; }
 
 // Flushes denormal moments of idle rows to 0, because denormals are slow on some processors.

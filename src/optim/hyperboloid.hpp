@@ -11,8 +11,8 @@
 
 namespace spiraltorch::optim {
 
-/// Transports tangent vectors from x to the origin, where their Euclidean norm is their length. At
-/// x, the Minkowski product would suffer cancellation.
+/// Transports tangent vectors from x to the origin, where their length is their Euclidean norm.
+/// Computing the length at x, by the Minkowski product, would suffer cancellation.
 [[nodiscard]] Tensor vectors_at_origin(const Lorentz& hyperboloid, const Tensor& x,
                                        const Tensor& v);
 
@@ -20,8 +20,8 @@ namespace spiraltorch::optim {
 /// before it changes anything.
 class HyperboloidStep {
  public:
-  /// `state` holds the parameter, then its slots in the order of `ball_optim_step`. With `rows`,
-  /// the gradient has these rows alone.
+  /// `state` holds the parameter, then its optimiser state in the order of `ball_optim_step`. If
+  /// `rows` is given, the gradient has only these rows.
   HyperboloidStep(const Lorentz& hyperboloid, const OptimStepCall& rule, Tensor gradient,
                   std::optional<IndexTensor> rows, std::vector<Tensor> state);
 

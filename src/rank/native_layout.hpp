@@ -19,10 +19,10 @@ inline constexpr const char* kNativeKernels = "native kernels";
 struct ChunkLayout {
   std::int64_t pieces = 1;  ///< number of pieces in a row
   std::int64_t pitch = 0;   ///< row stride of the chunk maxima
-  std::int64_t most_k = 0;  ///< k, rounded up so that one kernel serves many
+  std::int64_t most_k = 0;  ///< k, rounded up so that one kernel serves many values of k
   std::int64_t chosen = 0;  ///< a workgroup's capacity for selected chunks
-  std::int64_t listed = 0;  ///< its capacity for candidate elements
-  std::int64_t held = 0;    ///< its capacity for chunk maxima
+  std::int64_t listed = 0;  ///< a workgroup's capacity for candidate elements
+  std::int64_t held = 0;    ///< a workgroup's capacity for chunk maxima
 };
 
 [[nodiscard]] ChunkLayout chunk_layout(const RankPlanFields& plan);

@@ -13,14 +13,15 @@
 namespace spiraltorch::ranking {
 namespace {
 
-constexpr std::int64_t kStaticShared = 49152;    // bytes of shared memory without opting in
-constexpr std::int64_t kWarpColumns = 256;       // columns that a warp holds in registers
-constexpr std::int64_t kStaticListed = 2048;     // the largest k whose lists fit kStaticShared
-constexpr std::int64_t kMostListed = 8192;       // the largest k for an A100's shared memory
-constexpr std::int64_t kLongestRow = 1 << 30;    // padded column indices must fit 32 bits
-constexpr std::int64_t kLongestChunk = 1 << 22;  // they must still fit with one more chunk per warp
-constexpr std::int64_t kQuad = 4;                // columns of one load
-constexpr std::int64_t kLaneColumns = 16;        // the fewest columns in flight per lane
+constexpr std::int64_t kStaticShared = 49152;  // bytes of shared memory without opting in
+constexpr std::int64_t kWarpColumns = 256;     // columns that a warp holds in registers
+constexpr std::int64_t kStaticListed = 2048;   // the largest k whose lists fit kStaticShared
+constexpr std::int64_t kMostListed = 8192;     // the largest k for an A100's shared memory
+constexpr std::int64_t kLongestRow = 1 << 30;  // padded column indices must fit 32 bits
+// Column indices must still fit 32 bits after each warp advances by one more chunk.
+constexpr std::int64_t kLongestChunk = 1 << 22;
+constexpr std::int64_t kQuad = 4;          // columns of one load
+constexpr std::int64_t kLaneColumns = 16;  // the fewest columns in flight per lane
 constexpr std::int64_t kUsualThreads = 256;
 
 // Counts a row's chunks. An unaligned row is read from the previous multiple of four columns.
@@ -28,8 +29,8 @@ std::int64_t chunks_of(const RankProblem& q, std::int64_t chunk) {
   return ceil_div(q.cols + (q.cols % kQuad == 0 ? 0 : kQuad - 1), chunk);
 }
 
-// The smallest power-of-two chunk size that gives at most k × size chunks, or twice as many if the
-// row is not split.
+// Returns the smallest power-of-two chunk size c for which a row has at most k·c chunks, or 2·k·c
+// if the row is not split.
 std::int64_t balanced_chunk(const RankProblem& q, bool split) {
   std::int64_t chunk = kQuad;
   while ((split ? 1 : 2) * std::min(q.k, q.cols) * chunk < chunks_of(q, chunk)) chunk *= 2;
@@ -42,7 +43,8 @@ bool wants_split(const RankProblem& q, const DeviceCaps& caps) {
 
 std::int64_t sorting_threads(const RankProblem& q) { return ceil_pow2(std::min(q.k, q.cols)) / 4; }
 
-// Small workgroups hide each other's barrier latency. With few rows, large ones fill the GPU.
+// Returns the workgroup size for unsplit rows. Small workgroups hide each other's barrier latency,
+// but with few rows, large ones are needed to fill the GPU.
 std::int64_t whole_row_threads(const RankProblem& q, const DeviceCaps& caps) {
   const std::int64_t busy = floor_pow2(q.cols / (2 * kLaneColumns));
   const std::int64_t filling = floor_pow2(kNativeThreads * caps.compute_units / q.rows);
@@ -158,7 +160,7 @@ void fill_native(RankPlanFields& p) {
   p.grid = spread(q.rows * l.pieces, p.device.type);
   p.shared_bytes = split ? 0 : selecting_bytes(p);
   p.workspace_bytes = split ? q.rows * l.pitch * 4 : 0;
-  // At worst the chosen chunks are read for two lists and the histograms of keys and of columns.
+  // At worst, the chosen chunks are reread for two lists and for each key and column histogram.
   const std::int64_t again = std::min(q.cols, p.k_effective * l.chosen / l.most_k * c.tile);
   p.passes = 1 + ceil_div((2 + 2 * histograms(selecting_threads(p))) * again, q.cols);
 }

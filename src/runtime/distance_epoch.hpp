@@ -33,7 +33,7 @@ struct DistanceEpoch {
   Lists edges{};
   Lists near{};                    ///< each list is sorted by position
   const Buffer* drawn = nullptr;   ///< int32 positions of the sampled nodes
-  const Buffer* points = nullptr;  ///< double if there is `wide`, else float32
+  const Buffer* points = nullptr;  ///< double if `wide` is set, else float32
   Buffer* wide = nullptr;          ///< output: the next points in double, or null
   Buffer* narrow = nullptr;        ///< output: the next points in float32
 };

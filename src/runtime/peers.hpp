@@ -22,8 +22,8 @@ class Peers : NonCopyable {
         outer_(std::exchange(slot(), this)) {}
   ~Peers() { slot() = outer_; }
 
-  /// Takes this thread's peers, or null. Only the first kernel gets them, since an interrupt
-  /// handler may launch another.
+  /// Returns this thread's peers, or null, and clears them. Only the first kernel may use them,
+  /// since an interrupt handler may launch an unrelated kernel.
   [[nodiscard]] static const Peers* take() noexcept { return std::exchange(slot(), nullptr); }
 
   const int rank, count;

@@ -55,7 +55,7 @@ template <class Index>
     }
   }
 
-  // Each entry is written, and kept if it begins a group: a branch would be unpredictable.
+  // Write every entry, but advance only if it begins a group. A branch would be mispredicted.
   out.rows.resize(length);
   out.starts.resize(length + 1);
   std::size_t groups = 0;

@@ -16,7 +16,8 @@ Tensor copy_of(const Tensor& x, Shape shape) {
   return out;
 }
 
-// Call with the lock held. The former buffer stays alive, as another thread may be reading it.
+// Stops sharing x's buffer. The caller holds the lock. The former buffer stays alive, as another
+// thread may be reading it.
 void stop_sharing(const Tensor& x, Storage& storage) {
   if (storage.lent && storage.buffer.use_count() > 1) {
     storage.own = copy_of(x, x.shape()).buffer();

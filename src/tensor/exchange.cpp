@@ -64,7 +64,8 @@ std::shared_ptr<Managed> owned(Managed* array) {
   return {array, release<Managed>};
 }
 
-// The state that a DLPack consumer owns. Autograd graphs keep copies of memory that it may write.
+// The state that a DLPack consumer owns. If the consumer may write to the memory, autograd graphs
+// save copies of it.
 template <class Managed>
 struct Export {
   std::shared_ptr<Buffer> buffer;

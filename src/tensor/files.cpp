@@ -258,8 +258,8 @@ void save_safetensors_with_shapes(const std::map<std::string, Tensor>& tensors,
         shapes.contains(name) ? shapes.at(name) : std::vector{tensor.rows(), tensor.cols()};
     entries.push_back({name, "F32", axes, std::as_bytes(numbers)});
 
-    // Only stored points record their space. A module rejects a file with another space, but
-    // computed points may be loaded into any parameter.
+    // Only stored points record their space. Loading rejects a mismatched space, and computed
+    // points must remain loadable into any parameter.
     const bool is_stored = detail::mark_of(tensor).content == detail::Content::points;
     if (const auto space = is_stored ? detail::space_of(tensor) : std::nullopt) {
       spaces[space->is_lorentz ? "hyperboloids" : "manifolds"][name] = space->curvature;
@@ -303,7 +303,7 @@ Tensor Tensor::load(const std::string& path) {
   SafetensorsReader reader("load", path);
   const SafetensorsFile& file = reader.header();
 
-  // The matrix of a saved embedding is its vectors, whether or not it contains its hierarchy.
+  // For a saved embedding, read only the vectors and skip any hierarchy in the file.
   const auto format = file.metadata.find("format");
   const bool is_embedding =
       format != file.metadata.end() && format->second.starts_with("spiraltorch.embedding/");

@@ -14,7 +14,8 @@
 namespace spiraltorch::detail {
 namespace {
 
-// Enough for the networks and losses of one step. Accumulated batches repeat the same parameters.
+// The number of backward passes that are remembered. It covers the networks and losses of one step,
+// and the passes of accumulated batches only repeat the same parameters.
 constexpr std::size_t kRecentPasses = 8;
 
 struct ReachedParameter {

@@ -20,8 +20,8 @@ void record_pass(std::span<const FoundGradient> leaves);
 /// The number of passes that have been recorded so far.
 [[nodiscard]] std::uint64_t recorded_passes();
 
-/// Returns the unlisted parameters of this thread's passes after the first `count` recorded ones,
-/// and forgets those passes. A parameter appears once for each pass.
+/// Returns the unlisted parameters that this thread's passes reached since `recorded_passes()` was
+/// `count`, and forgets those passes. A parameter appears once for each pass.
 [[nodiscard]] std::vector<Tensor> take_unlisted_since(std::uint64_t count,
                                                       const IsListed& is_listed);
 /// Works like `take_unlisted_since`, for the passes of any thread that also reached a listed

@@ -9,8 +9,8 @@
 
 namespace spiraltorch::detail {
 
-/// A graph copies foreign memory up to this size. For larger memory it stores the address, and
-/// in-place changes through tensors are errors.
+/// A graph copies foreign memory up to this size. For larger memory it stores only the address, and
+/// changing that memory in place through a tensor is an error.
 inline constexpr std::int64_t kCopiedBytes = std::int64_t{1} << 20;
 
 /// Registers x's memory as saved for a backward pass, for the lifetime of the object.

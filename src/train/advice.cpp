@@ -36,7 +36,7 @@ std::optional<std::int64_t> length_of(const optim::Scheduler& scheduler) {
       from = middle + 1;
     }
   }
-  // StepLR changes until its factor overflows or underflows.
+  // A factor that has only overflowed or underflowed, as StepLR's does, is not constant.
   if (to > 0 && (std::isinf(last) || (last == 0.0 && scheduler.factor_at(to - 1) < 1e-100))) {
     return {};
   }
@@ -118,7 +118,7 @@ std::string advice_on_ranks(const optim::Scheduler& scheduler, std::int64_t done
     return counts_all ? text(start, "counts ", batches, " steps for an epoch", end) : "";
   }
 
-  // A schedule that was given in steps is judged by its length.
+  // If the schedule was given in steps, its length shows whether it counts all ranks' batches.
   const auto length = length_of(scheduler);
   const bool lasts_for_all = length && 2 * *length >= (ranks + 1) * done && *length <= ranks * done;
   if (!lasts_for_all) return {};
@@ -166,7 +166,7 @@ void ClassCounts::add(const Tensor& target) {
 }
 
 std::string ClassCounts::advice(const ClassCounts& training, const ClassCounts& validation) {
-  constexpr double kSure = 7.0;  // at this expected count, P(none drawn) is about 0.001
+  constexpr double kSure = 7.0;  // P(no sample of a class) is about 0.001 at this expected count
   if (training.all_ == 0 || validation.all_ == 0) return {};
   std::vector<std::string> missing;
   for (std::size_t k = 0; k < training.rows_.size(); ++k) {

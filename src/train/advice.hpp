@@ -31,9 +31,9 @@ void advise(const std::string& message);
                                           std::int64_t steps, std::int64_t ranks);
 /// Warns of an epoch whose gradients were all 0, though its loss was not.
 [[nodiscard]] std::string advice_on_gradient(std::string_view op, const EpochStats& stats);
-/// Warns of a loss that grew a thousandfold since the first batch. The advice differs if
-/// `is_bounded`: a lower learning rate hardly shortens such a step, and `clip_norm` would disable
-/// the bound.
+/// Warns of a loss that grew a thousandfold since the first batch. If the steps are bounded
+/// (`is_bounded`), it does not suggest a lower learning rate, which would hardly shorten them, or
+/// `clip_norm`, which would disable the bound.
 [[nodiscard]] std::string advice_on_loss(double first, double now, bool is_bounded);
 
 /// Warns that parameters of a hyperbolic model have no tapes, and so take unbounded steps.

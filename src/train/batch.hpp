@@ -33,7 +33,8 @@ struct StepResult {
 
 /// Moves a tensor to a device, detached from the graph.
 [[nodiscard]] Tensor brought_to(const Tensor& x, DeviceId device);
-/// The batch with this input, and with its target and weights moved to the output's device.
+/// Returns the batch with `input` as its input, and with its target and weights on the device of
+/// `output`.
 [[nodiscard]] Batch beside(const Tensor& output, const Tensor& input, const Batch& batch);
 /// The device of a module's parameters, or nothing.
 [[nodiscard]] std::optional<DeviceId> device_of(const nn::Module& module);

@@ -166,7 +166,7 @@ class LogLoss final : public ClassMetric {
     double loss = 0.0;
     for (std::int64_t j = 0; j < rows.cols; ++j) {
       const double share = rows.shares.get()[i * rows.cols + j];
-      if (share > 0) loss += share * (sum - z[j]);  // a masked class has an infinite term
+      if (share > 0) loss += share * (sum - z[j]);  // avoids 0·∞ for a masked class
     }
     return loss;
   }
@@ -317,7 +317,7 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   rows.truth = classes_in(name_, where + "target, ", batch.target, classes);
   rows.weights = weights_in(name_, where + "weight, ", batch, rows.count);
   rows.scores = as_logits(prediction);
-  // Probabilities give the same argmax as logits, and for two classes the same order of the rows.
+  // Mistaking probabilities for logits changes neither the argmax nor the AUC of two classes.
   const bool needs_logits = name_ == "auc" ? rows.cols > 2 : rows.cols == 1 || name_ == "log_loss";
   if (needs_logits && marked_scores(prediction) == Scores::logits) {
     seen_.add(rows.scores.get(), rows.count, rows.cols);

@@ -64,7 +64,7 @@ Scores marked_scores(const Tensor& outputs) {
 }
 
 void LogitsSeen::add(const float* scores, std::int64_t rows, std::int64_t cols) {
-  constexpr float kNear = 0.05F;  // the distance from 0 or 1 that a trained model reaches
+  constexpr float kNear = 0.05F;  // a trained model's probabilities get this close to 0 or 1
   for (std::int64_t i = 0; i < rows && like_probabilities_; ++i) {
     const float* row = scores + i * cols;
     like_probabilities_ = cols == 1 ? *row >= 0 && *row <= 1 : are_shares(row, cols);

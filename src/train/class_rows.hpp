@@ -40,8 +40,8 @@ void check_numbers(std::string_view op, std::string_view where, const Tensor& x)
 void check_class_scores(std::string_view op, std::string_view where, const Tensor& outputs,
                         Scores scores);
 
-/// Detects unmarked probabilities, such as a clamped sigmoid or a mean of several sigmoids. Read as
-/// one column of logits, they would put every row into class 1.
+/// Detects unmarked probabilities, such as a clamped sigmoid or a mean of several sigmoids. If one
+/// such column were read as logits, every row would be predicted as class 1.
 class LogitsSeen {
  public:
   void add(const float* scores, std::int64_t rows, std::int64_t cols);

@@ -201,7 +201,7 @@ ConfusionMatrix::ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> sa
                              classes));
     }
   }
-  std::map<std::int64_t, std::pair<std::int64_t, double>> cells;  // rows and their weight
+  std::map<std::int64_t, std::pair<std::int64_t, double>> cells;  // row count and total weight
   for (std::size_t i = 0; i < truth.size(); ++i) {
     auto& [rows, weight] = cells[truth[i] * classes + said[i]];
     ++rows;
@@ -341,7 +341,7 @@ ConfusionMatrix confusion_matrix(const Prediction& prediction, const DataLoader&
   std::vector<std::string> names = names_for(prediction);
   // The targets' table may number its classes differently.
   const auto& encoding = targets.encoding();
-  // If no name is one of that table's classes, the names are only the prediction's own labels.
+  // Match classes by name only if the prediction and the table share at least one name.
   const bool by_name = !prediction.names().empty() && encoding != nullptr &&
                        std::ranges::find_first_of(names, encoding->classes()) != names.end();
   const auto classes = std::ssize(by_name ? encoding->classes() : names);

@@ -20,9 +20,9 @@
 
 namespace spiraltorch::train {
 
-/// A training run of linear layers with plain activations, a plain loss, and an optimiser of
-/// exactly their parameters. Callbacks may change any of these, so they are checked before each
-/// launch.
+/// A training run that the fused kernel supports: linear layers with plain activations, a plain
+/// loss, and an optimiser that has exactly these layers' parameters. Callbacks may change any of
+/// these, so they are checked before each launch.
 class DenseSteps {
  public:
   [[nodiscard]] static std::optional<DenseSteps> find(const nn::Module& module,

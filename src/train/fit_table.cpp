@@ -95,9 +95,10 @@ std::int64_t epochs_for(std::int64_t steps_each) {
   return std::clamp<std::int64_t>(kSteps / steps_each, 10, 200);
 }
 
-// Parameter groups with their L2 penalties, relative to the sum of all rows' losses. The linear
-// part follows scikit-learn: Ridge adds λ·Σw², and logistic regression λ/2·Σw² on the difference of
-// our two weights. Hidden layers get a larger penalty, and biases none.
+// Returns parameter groups with L2 penalties, which are relative to the sum of all rows' losses.
+// The linear part follows scikit-learn: Ridge adds λ·Σw², and logistic regression adds λ/2·Σw²,
+// where w is the difference of the two classes' weights. Hidden layers get a larger penalty, and
+// biases none.
 std::vector<optim::ParamGroup> groups_of(const TableModel& model, const FitTableOptions& o,
                                          std::int64_t rows) {
   constexpr double kDeeper = 5.0;
@@ -181,7 +182,8 @@ std::string words(std::string name) {
   return name;
 }
 
-// Describes which classes "f1" covers. With two classes, the user may want the other one's F1.
+// Describes which classes "f1" covers. With two classes, the user may have expected the other
+// class.
 std::string scope_of_f1(const TableReport& report) {
   if (!report.positive_class || !report.confusion) return " (macro average over the classes)";
   const double precision = report.confusion->precision()[0], recall = report.confusion->recall()[0];

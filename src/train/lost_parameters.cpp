@@ -11,8 +11,8 @@
 namespace spiraltorch::train {
 namespace {
 
-// Limits the wait for a module's next step, which may never come, for example if a loop builds a
-// new container each time.
+// The maximum number of other modules' steps to wait for a module's next step. That step may never
+// come, for example if a loop builds a new container each time.
 constexpr int kMostOtherSteps = 64;
 
 bool may_be_lost(const nn::Parameter& parameter) {

@@ -10,9 +10,9 @@
 
 namespace spiraltorch::train {
 
-/// A backward pass may legitimately reach another network, as a generator's reaches the
-/// discriminator. So an unlisted parameter counts as lost only if, by the module's next step, it
-/// has no tape, was never given to an optimiser, and has not changed.
+/// A backward pass may legitimately reach another network, as a generator's pass reaches the
+/// discriminator. So a parameter that the module does not list counts as lost only if, at the
+/// module's next step, it still has no tape, was never given to an optimiser, and has not changed.
 class LostParameters {
  public:
   /// Takes the unlisted parameters that a step's backward passes reached. Returns a warning, or an

@@ -33,7 +33,8 @@ std::optional<TableEncoding> stored_encoding(const nn::Module& module) try {
   return {};  // the user stores something else under this key
 }
 
-// A module without an encoding continues the task of a part that was trained on the same table.
+// Returns the encodings of the module and the loader. A module without an encoding uses that of a
+// submodule that was trained on the same table.
 std::optional<Encodings> encodings_of(const nn::Module& module, const EpochSource& batches) {
   auto of_loader = batches.loader() ? table::encoding_of_rows(*batches.loader()) : std::nullopt;
   if (!of_loader) return {};
@@ -75,7 +76,7 @@ std::optional<std::int64_t> outputs_for(nn::Module& module, const DataLoader& lo
   } catch (const Interrupted&) {
     throw;
   } catch (const std::exception&) {
-    return {};  // training throws the error again, unless the input's width caused it
+    return {};  // training reports it later, unless the input width was the cause
   }
   return columns;
 }
@@ -85,8 +86,8 @@ bool is_head_for(std::optional<std::int64_t> outputs, const TableEncoding& encod
   return classes > 0 && (outputs == classes || (outputs == 1 && classes == 2));
 }
 
-// Rejects more classes than the module has outputs, which would otherwise fail only after some
-// steps.
+// Rejects a table with more classes than the module has outputs. Otherwise training would fail only
+// after some steps.
 void check_room_for_classes(std::string_view op, nn::Module& module, const Encodings& both,
                             const DataLoader& loader, const std::string& obstacle) {
   const std::size_t known = both.of_module.classes().size(),
@@ -99,7 +100,7 @@ void check_room_for_classes(std::string_view op, nn::Module& module, const Encod
             " classes. Leave out those rows, or give the module a head for ", given, " classes"));
 }
 
-// Returns the loader in the encoding with which the module continues its task, if there is one.
+// Returns the loader re-encoded with the module's encoding, if it continues the module's task.
 std::optional<DataLoader> to_continue(std::string_view op, nn::Module& module,
                                       const Encodings& both, const DataLoader& given) {
   if (both.of_loader.agrees_with(both.of_module)) return given;

@@ -97,7 +97,7 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
                         [&outputs](const Tensor& output, const Batch& batch) {
                           const Tensor here = output.detach().to({});
                           const bool is_input =
-                              // the input's owner may change it
+                              // Clone an output that aliases the input, which its owner may change.
                               here.buffer() == batch.input.buffer();
                           outputs.push_back(is_input ? here.clone() : here);
                         });

@@ -131,7 +131,7 @@ bool detail::has_text_encoding(const nn::Module& module) {
 }
 
 Prediction detail::predict_encoded(const nn::Module& module, const Tensor& rows) {
-  // Evaluation restores every flag that it changes.
+  // The cast is safe, because evaluation restores every flag that it changes.
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast)
   const nn::ModulePtr unowned(nn::ModulePtr(), const_cast<nn::Module*>(&module));
   return predict(unowned, batches_to_predict(unowned, rows));

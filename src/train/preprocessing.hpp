@@ -32,7 +32,7 @@ template <class Layer>
 /// Stores the encoder of a loader of `from_text` in the module. Warns if it replaces another one.
 void describe_text(nn::Module& module, const EpochSource& batches);
 
-/// Warns if the loader encodes texts differently from the module's training.
+/// Warns if the loader encodes texts differently than the loader that the module was trained on.
 void warn_of_other_text_encoding(std::string_view op, const nn::Module& module,
                                  const EpochSource& batches);
 

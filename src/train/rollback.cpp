@@ -34,7 +34,8 @@ void SavedStatistics::save() {
   for (auto& [buffer, saved] : buffers_) saved = buffer.clone();
 }
 
-// Statistics that a graph has saved are skipped: only a layer that does not update them saves them.
+// Skips statistics that an autograd graph holds. They are unchanged, because a layer saves them for
+// its backward pass only if it does not update them.
 void SavedStatistics::restore() {
   const NoGrad guard;
   const NoInterrupt whole;

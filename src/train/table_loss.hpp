@@ -19,8 +19,9 @@ namespace spiraltorch::train {
 /// The loss of `fit_table`: cross-entropy, or squared errors in units of the target's deviation, so
 /// that the learning rate means the same in any unit.
 ///
-/// Its value is a batch's weighted mean. Its gradient is that of Σw·ℓ/(rows·w̄), where w̄ is the
-/// mean weight of all training rows: a batch's own sum of weights would cancel a rare heavy row's.
+/// The loss's value is a batch's weighted mean. Its gradient is that of Σw·ℓ/(rows·w̄), for row
+/// weights w, row losses ℓ, and the mean weight w̄ of all training rows. Dividing by the batch's
+/// own sum of weights would cancel the weight of a rare heavy row.
 class TableLoss final : public nn::Loss {
  public:
   /// `weights` is `weight_by_class` of the `rows` training rows. With `balanced`, all classes count

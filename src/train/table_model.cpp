@@ -44,7 +44,8 @@ void check(const TableModelOptions& options) {
        text("dropout: got ", options.dropout, ", expected a value in [0, 1)"));
 }
 
-// Returns a width that separates the categories, but can be learned from few rows per category.
+// Returns an embedding width that is large enough to separate the categories, but small enough to
+// be learned from few rows per category.
 std::int64_t embedding_width(std::size_t categories) {
   constexpr double kMost = 32.0;
   return static_cast<std::int64_t>(

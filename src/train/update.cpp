@@ -94,7 +94,7 @@ detail::IsListed Update::is_listed() const {
 }
 
 // Checks each gradient's path, since submodules may have had separate backward passes. Frozen
-// layers get no gradient, so they are tracked separately.
+// hyperbolic layers get no gradient, so a separate flag covers them.
 bool Update::is_of_hyperbolic_model() const {
   return has_frozen_hyperbolic_layer_ || std::ranges::any_of(parameters_, [](const auto& p) {
            return pending_path(p).has_hyperbolic_layer;
@@ -178,8 +178,8 @@ void Update::clear() {
   if (foreign_) options_.optimizer->zero_grad();
 }
 
-// Parameters of a loss, or of layers that the module does not list, have gradients. Parameters of a
-// previous network have none.
+// Detects an optimiser that belongs to a previous network, whose parameters have no gradients.
+// Parameters of a loss, or of layers that the module does not list, do have gradients, and pass.
 void Update::check_reached() const {
   const auto own = options_.optimizer->parameters();
   if (std::ranges::none_of(own, [](const auto& p) { return p.grad().has_value(); })) {

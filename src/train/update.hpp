@@ -45,10 +45,11 @@ class Update {
   /// Names the first parameter whose gradient is not finite.
   [[nodiscard]] std::string bad_gradient() const;
 
-  /// Sets the gradient's norm in `result`. Throws `non_finite`, in which `what` names that norm.
+  /// Stores the gradient's norm in `result`. Throws `non_finite` if the norm is not finite; the
+  /// message calls the norm `what`.
   void measure(StepResult& result, std::string_view what) const;
-  /// Clips, updates and clears. `result` has the gradient's finite norm. If it throws, only
-  /// gradients may have changed.
+  /// Clips the gradients, updates the parameters, and clears the gradients. `result` must hold the
+  /// gradient's finite norm. If this throws, only gradients may have changed.
   void apply(StepResult& result);
   /// Sets the gradients to zero.
   void clear();

@@ -70,7 +70,7 @@ Svg curves(const std::vector<BarycenterIntermediate>& stages, std::size_t cells)
   return out;
 }
 
-// Means over blocks of cells, so that no side has more than `most`. Each axis has its own block
+// A grid downsampled by block means to at most `most` cells per side. Each axis has its own block
 // size, so the rows of a long, narrow grid are not merged.
 struct Map {
   std::size_t rows, cols;

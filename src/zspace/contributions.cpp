@@ -29,8 +29,8 @@ std::int64_t column_for(std::string_view op, std::span<const double> row,
   fail(Errc::out_of_range, op, text("output: got ", *output, ", expected 0 to ", cols - 1));
 }
 
-// Half of the documented tolerance of 0.001. If the output changes by less than 1, the tolerance is
-// relative to that change, down to kSmallestChange.
+// The target error of the attributions, half of the documented tolerance of 0.001. If the output
+// changes by less than 1, the tolerance is relative to that change, down to kSmallestChange.
 constexpr double kAim = 5e-4;
 constexpr double kSmallestChange = 0.1;
 // The relative rounding error of a model's float32 output.
@@ -46,8 +46,8 @@ constexpr std::size_t kCallsToSplit = 1 + 2 * kNodes.size();
 struct Piece {
   std::size_t line;
   double from, to;
-  double before, after;            // the explained sum at both ends
-  std::array<double, 3> slopes{};  // that sum's derivative at the nodes
+  double before, after;            // the sum of the explained outputs at both ends
+  std::array<double, 3> slopes{};  // the sum's derivative at the quadrature nodes
   Numbers shares{};                // each input's attribution
   Numbers errors{};                // squared errors, relative to the tolerance
   double gap = 0.0;                // |Σ shares − change|, relative to the tolerance
@@ -72,8 +72,9 @@ double split_of(const Piece& p) {
   return p.from + share * (p.to - p.from);
 }
 
-// Inputs whose attributions explain one sum: a row, or all rows if the model mixes rows.
-// Attribution errors have either sign, so they are added in quadrature; gaps are added linearly.
+// A group of inputs whose attributions explain one sum of outputs: a row, or all rows if the model
+// mixes rows. Attribution errors have either sign, so they are added in quadrature. The pieces'
+// `gap` values are added linearly.
 struct Group {
   std::size_t begin, size;
   double rounding, allowed_gap, allowed_error = 0.0;
@@ -93,8 +94,8 @@ struct Group {
         p.slopes[k] += s[k];
         p.shares[i] += half * kWeights[k] * s[k];
       }
-      // The difference from the midpoint rule far overestimates the error where the slope is
-      // smooth, so it is scaled by bend/change, which is small there.
+      // Estimate the error by the difference from the midpoint rule. That is far too large where
+      // the slope is smooth, so multiply it by bend/change, which is small there.
       const double noise = kRounding * (std::abs(s[0]) + 2.0 * std::abs(s[1]) + std::abs(s[2]));
       const double bend = std::max(0.0, std::abs(s[0] - 2.0 * s[1] + s[2]) - noise);
       const double change = std::max(bend, std::abs(s[2] - s[0]));
@@ -222,8 +223,8 @@ class Integral {
     return {first_.rows(), first_.cols(), std::span<const double>(x), {.device = first_.device()}};
   }
 
-  // Returns an input in which each group is at position `place` of its piece `number`. An input
-  // that is equal at both ends of a line stays bit-identical along it.
+  // Returns a model input in which each group lies on its piece `number`, at the position that
+  // `place` gives. An element that is equal at both ends of a line stays bit-identical along it.
   template <class F>
   [[nodiscard]] Tensor spread(std::size_t number, F&& place) const {
     Numbers x(points_[0].size());

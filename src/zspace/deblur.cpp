@@ -1,5 +1,6 @@
-// An entropic barycenter is the true one, blurred by the kernel exp(−distance²/ε). Deconvolution
-// (Richardson 1972; Lucy 1974) finds the image with that blur, so details of one cell survive.
+// An entropic barycenter is the true barycenter blurred by the kernel exp(−distance²/ε).
+// Deconvolution (Richardson 1972; Lucy 1974) removes that blur, which restores details as small as
+// one cell.
 #include "zspace/deblur.hpp"
 
 #include <algorithm>
@@ -65,8 +66,8 @@ void centre(std::vector<Share>& shares) {
 
 }  // namespace
 
-// The last iteration of the deconvolution also uses the unblurred centroid of each cell's mass. So
-// a point between cells is divided among them in proportion to its nearness.
+// The last iteration of the deconvolution also uses the unblurred centroid of each cell's mass. A
+// point between cells is thus divided among them, and nearer cells get more.
 Numbers deblurred(const TransportCells& cells, const TransportPlan& plan, double epsilon) {
   constexpr std::int64_t kReach = 2;
   const Region& region = plan.target();

@@ -167,7 +167,7 @@ Tensor NgramEncoder::row(std::string_view op, std::string_view text, std::int64_
   };
   if (rarity_) {
     each_group(letters, [&](std::uint64_t hash, std::size_t) { add(hash, (*rarity_)(hash)); });
-  } else {  // the weights 6, 4 and 3 are integers, so that sums are exact
+  } else {  // the weights 12/n are integers (6, 4, 3), so that sums are exact
     each_group(letters, [&](std::uint64_t hash, std::size_t n) { add(hash, 12.0 / double(n)); });
   }
   double norm = std::sqrt(std::inner_product(sums.begin(), sums.end(), sums.begin(), 0.0));
@@ -189,7 +189,7 @@ Tensor NgramEncoder::encode(std::string_view text) const { return row("encode", 
 Tensor NgramEncoder::encode_z_space(std::string_view text, std::optional<std::int64_t> dim) const {
   if (dim) check_dim("encode_z_space", *dim);
   const double root = std::sqrt(-curvature());
-  const double length = std::min(std::tanh(root), kBallMax) / root;  // exp_0 of norm 1
+  const double length = std::min(std::tanh(root), kBallMax) / root;  // ‖exp_0(unit vector)‖
   return detail::computed_in(row("encode_z_space", text, dim.value_or(dim_), length),
                              {false, curvature()});
 }

@@ -34,8 +34,9 @@ double largest_of(const Numbers& values) {
   return out;
 }
 
-// Formats numbers with a common number of decimals: three digits of the largest, and more to show a
-// difference if float32 has them. Very small and large numbers use scientific notation.
+// Formats numbers with a common number of decimals. It shows three digits of the largest number, or
+// more if needed to show a difference that float32 resolves. Very small and large numbers use
+// scientific notation.
 class Digits {
  public:
   explicit Digits(const Numbers& values, double difference = 0.0) {

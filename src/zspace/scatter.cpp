@@ -51,7 +51,7 @@ std::vector<Svg::Point> arcs_through(const std::vector<Svg::Point>& dots) {
 void draw_scatter(Svg& out, const Scatter& plot, Svg::Point centre) {
   const std::int64_t step = std::max<std::int64_t>(1, (plot.points.rows() - 1) / kMostDots + 1);
   const auto dots = dots_of(plot.points, step);
-  // A series fills the plot. Points use one scale for both axes, centred on the origin.
+  // One column is stretched to fill the plot. Two columns share a scale, centred on the origin.
   const bool series = plot.points.cols() == 1;
   const double middle = series ? 0.5 * static_cast<double>(plot.points.rows() - 1) : 0.0;
   double extent = plot.boundary.value_or(0.0);

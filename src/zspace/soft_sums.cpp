@@ -27,9 +27,10 @@ using zspace::kEmpty;
 using zspace::Numbers;
 
 constexpr double kNegligible = 30.0;  // terms this far below the largest logarithm are left out
-constexpr std::int64_t kTile = 8;     // results of one matrix product
+constexpr std::int64_t kTile = 8;     // outputs per matrix product
 constexpr double kHalfTile = 0.5 * (kTile - 1);
-// A product's matrix lies within e^±300 and its vector within e^±350, so no term is denormal.
+// In a tile's product, matrix entries lie within e^±300 and vector entries within e^±350, so no
+// term is denormal.
 constexpr double kMatrixRange = 300.0;
 constexpr double kVectorRange = 350.0;
 constexpr std::int64_t kGrain = 1 << 16;  // the fewest terms per thread
@@ -57,9 +58,9 @@ HWY_INLINE Vector add_logarithms(Vector a, Vector b) {
 
 // The sums along one axis, for as many lines at once as a vector has lanes.
 //
-// For cells x = x₀ + i and a tile z = z₀ + j, the kernel exp(−s (x − z)²) is a factor in x, times a
-// factor in z, times exp(2s·ij). So all tiles are products with one small matrix, which cannot
-// overflow however narrow the kernel is.
+// For input cells x = x₀ + i and a tile of outputs z = z₀ + j, the kernel exp(−s (x − z)²) factors
+// into a function of x, a function of z, and exp(2s·ij). So every tile is a product with the same
+// small matrix, which cannot overflow however narrow the kernel is.
 class AxisSums {
  public:
   AxisSums(Interval from, Interval to, double scale)
@@ -81,7 +82,7 @@ class AxisSums {
     double centre = static_cast<double>(to_.first - from_.first) + kHalfTile;
     std::int64_t begin = reach(lines, centre - 0.5 * kTile, 0).first;
     for (std::int64_t j = 0; j < to_.count; j += kTile, centre += kTile) {
-      // The significant cells move right as z does, so the tile's borders bound them.
+      // The significant input cells move right with z, so the tile's two ends give their range.
       const auto [next, end] = reach(lines, centre + 0.5 * kTile, begin);
       Tile tile = product(lines, begin, std::min(end, begin + rows_), centre);
       for (std::int64_t x = begin + rows_; x < end; x += rows_) {

@@ -6,10 +6,10 @@
 namespace spiraltorch::zspace {
 namespace {
 
-// A pair is dropped if it has less than e⁻¹² of both its row's and its column's mass. At three
-// times the scale that becomes about e⁻³⁶.
+// A pair is dropped if it has less than e⁻¹² of both its row's and its column's mass. When the
+// kernel's scale is tripled, that fraction becomes about e⁻³⁶.
 constexpr double kLeastShare = -12.0;
-// unless it is this many times sparser, the dense kernel is as fast
+// The sparse kernel is faster than the dense one only if it has this many times fewer pairs.
 constexpr std::size_t kSparser = 4;
 
 // Returns ln(product(exp(in − before))) − after.
@@ -23,7 +23,7 @@ Numbers in_logarithms(Numbers in, const Numbers& before, const Numbers& after, P
     v -= top;
   }
 
-  Numbers sums(after.size(), 1e-300);  // keeps a sum finite whose terms all underflow
+  Numbers sums(after.size(), 1e-300);  // keeps the logarithm finite if all terms underflow
   product(exponentials(std::move(in)), sums);
   sums = logarithms(std::move(sums));
   for (std::size_t i = 0; i < sums.size(); ++i) {

@@ -9,8 +9,9 @@
 
 namespace spiraltorch::zspace {
 
-/// A truncated kernel that has absorbed the potentials (Schmitzer 2019), so that its soft sums need
-/// no exponential per pair. They are accurate while the potentials stay near the absorbed ones.
+/// A truncated kernel with the potentials absorbed into its entries (Schmitzer 2019), so that its
+/// log-sum-exps need no exponential per pair. The sums are accurate while the potentials stay near
+/// the absorbed ones.
 class SparseKernel {
  public:
   /// A solved plan, which moves exp(rows[x] + columns[z] − scale·cost) from x to z.

@@ -91,14 +91,14 @@ Tensor TapeRows::dense(const Hypergrad& tape) {
 TapeGradient TapeRows::blank(const Hypergrad& tape, DeviceId device) {
   const GradientLock lock;
   TapeGradient out{.device = device, .path = tape.state_.gradient.path};
-  if (tape.state_.is_referenced) {  // an existing reference must read zeros
+  if (tape.state_.is_referenced) {  // a caller that holds the gradient must see zeros
     out.buffer = whole(tape, out);
   }
   return out;
 }
 
-// Unless `has_home` is set, the gradient is zero or comes from texts, and it moves to the device of
-// the first tensor that is added.
+// A gradient without `has_home` is zero or comes from texts, and has no fixed device yet. It moves
+// to the device of the first tensor that is added.
 TapeGradient TapeRows::sum(const Hypergrad& tape, const TapeGradient& gradient,
                            const Tensor& differential) {
   const NoGrad guard;

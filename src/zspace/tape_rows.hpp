@@ -10,7 +10,8 @@
 
 namespace spiraltorch::detail {
 
-/// The largest step count that can be assigned to a tape. Counting on from it cannot overflow.
+/// The largest step count that can be assigned to a tape. It leaves room for further steps without
+/// overflow.
 inline constexpr std::int64_t kMostTapeSteps = std::int64_t{1} << 62;
 
 /// An update reads the gradient with `held`, computes the next one without the lock, and stores it

@@ -30,7 +30,7 @@ Tensor gradient_lengths(const Manifold& manifold, const Tensor& points, const Te
     return gradient.norm(Axis::cols) / ball->conformal_factor(points);
   }
   if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold)) {
-    // At the origin the Euclidean norm is the length. Elsewhere the Minkowski product cancels.
+    // Measure at the origin, by the Euclidean norm. Elsewhere the Minkowski product loses digits.
     const Tensor origin(1, points.cols(), {.requires_grad = false, .device = points.device()});
     const Tensor tangents = hyperboloid->egrad2rgrad(points, gradient);
     return hyperboloid->parallel_transport(points, origin, tangents).norm(Axis::cols);
@@ -39,8 +39,8 @@ Tensor gradient_lengths(const Manifold& manifold, const Tensor& points, const Te
 }
 
 // Returns the gradient's length as a fraction of the parameter's size. Only rows with a gradient
-// count, so dense and sparse gradients agree. Points count as small wherever they are, since their
-// space is homogeneous.
+// count, so dense and sparse gradients agree. Hyperbolic space is homogeneous, so points are
+// treated as small parameters wherever they lie.
 double relative_length(const Hypergrad& tape, const Tensor& points, const Tensor& gradient) {
   const std::vector<float> lengths = gradient_lengths(tape.manifold(), points, gradient).data();
   const std::vector<float> sizes =

@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::string_view kObjectiveGradient = "objective_gradient";
 
-// The weight of a part that the method `setter` gives to a trace.
+// Returns the objective's weight for one part of a trace. `setter` names the method that sets that
+// part.
 double part_weight(std::string_view name, std::optional<double> given, bool has_part,
                    std::string_view setter) {
   const double weight = given.value_or(has_part ? 1.0 : 0.0);
@@ -64,7 +65,7 @@ Tensor SpiralDifferentialTrace::objective_gradient(const TraceWeights& weights) 
   require(!model_.empty() || barycenter_ || !levels_.empty(), Errc::empty_input, kObjectiveGradient,
           "the trace has no objective: call via, with_barycenter or with_infinity");
 
-  // The tensors whose distances count, each with its weight.
+  // Collect the reference tensors whose distances enter the objective, each with its weight.
   std::vector<std::pair<Tensor, double>> anchors;
   if (barycenter_ && of_barycenter != 0.0) {
     check_same_shape(kObjectiveGradient, "barycenter", barycenter_->shape(), seed_.shape());

@@ -14,7 +14,7 @@ namespace spiraltorch {
 namespace {
 
 constexpr int kSteps = 32;
-// the tolerance between a row's contributions and its change
+// The largest allowed difference between a row's summed contributions and its change in output.
 constexpr double kPromisedGap = 0.001;
 
 // Returns the positions, from 0 to 1, of the steps and of the ends of the path's parts.
@@ -135,7 +135,7 @@ void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
   put("path_positions", matrix(way.positions, count, seed_.device()));
   const bool has_density = barycenter_ && barycenter_->shape() == seed_.shape();
   std::optional<Tensor> tower;
-  if (has_density) {  // without levels, the density serves as the tower
+  if (has_density) {  // the density is also the reference if there are no levels
     tower = distances(way, "barycenter", {&*barycenter_, 1});
     put("path_barycenter_distances", *tower);
   }

@@ -93,7 +93,7 @@ TransportStage line_barycenter(const std::vector<std::vector<double>>& shares,
     const double mass = end - t;
     if (mass > 0) deposit(out.density, mass, mean_from, mean_to);
     for (std::size_t u = 0; u < count; ++u) {
-      const double a = from[u] - mean_from;  // the distance is linear in between
+      const double a = from[u] - mean_from;  // the offset is linear from a to b
       const double b = to[u] - mean_to;
       out.energy += weights[u] * mass * (a * a + a * b + b * b) / 3.0;
       if (walks[u].end() <= end) more = walks[u].next() && more;
@@ -103,12 +103,12 @@ TransportStage line_barycenter(const std::vector<std::vector<double>>& shares,
   return out;
 }
 
-// ε for images, in squared cells. With less, smooth densities get ripples. With more, details of
-// one cell cannot be restored.
+// The entropic regularisation ε for images, in squared cells. A smaller value gives smooth
+// densities ripples, and with a larger one, details of one cell cannot be restored.
 constexpr double kImageBlur = 0.7;
 constexpr std::int64_t kMargin = 2;  // cells around an image that its blur reaches
-// The blur adds ε to an image's mean squared distance, and the grid up to ½. From this value on,
-// that is less than 1%.
+// The mean squared distance above which an image's bias is less than 1%. The blur adds ε to that
+// distance, and the grid adds up to ½.
 constexpr double kFar = 75.0;
 constexpr std::int64_t kMixUnits = Transport::kUnits * 3 / 4;  // the rest is for the energy
 constexpr double kLeastFactor = 1e-9;  // densities with less weight are left out of a barycenter
@@ -116,7 +116,7 @@ constexpr double kLeastFactor = 1e-9;  // densities with less weight are left ou
 // Mass at a point of an image, which may lie between cells.
 struct Atom {
   double mass, row, col;
-  std::size_t cell;  // where it came from, in the last image of several cells
+  std::size_t cell;  // its source cell in the last image with mass in several cells
 };
 
 bool lie_apart(const std::vector<Atom>& atoms) {
@@ -127,9 +127,9 @@ bool lie_apart(const std::vector<Atom>& atoms) {
   });
 }
 
-// Returns the exact barycenter of a few single cells, whose blurs would merge. Two images may have
-// several cells, if the cells of one do not touch: touching cells form an area, which must be
-// stretched. Returns nothing in all other cases.
+// Returns the exact barycenter of images with mass in only a few cells, whose blurs would merge. At
+// most two images may have several such cells, and in only one of them may the cells touch, since
+// touching cells form an area that must be stretched. Returns nothing in all other cases.
 Numbers moved_cells(const TransportCells& cells, const std::vector<const Numbers*>& images,
                     const Numbers& factors, std::size_t cols) {
   constexpr std::size_t kFew = 16;
@@ -235,8 +235,8 @@ TransportStage Transport::stage(const Numbers& weights, double alpha, bool solve
   }
   if (!cells_) return line_barycenter(shares_, factors, weights);
 
-  // The plans' own distances suffice if their error is small relative to the energy. For images the
-  // error is the blur's. Elsewhere it is 1% of the stage's objective, which at α = 1 is the energy.
+  // Reuse the plans' distances if their error is small relative to the energy. For images the blur
+  // causes the error. Otherwise it is 1% of the stage's objective, which is the energy at α = 1.
   auto [density, distances] = mixed(factors, solves_energy ? kMixUnits : kUnits);
   double energy = 0.0;
   double minimised = 0.0;

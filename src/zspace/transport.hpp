@@ -18,7 +18,8 @@ struct TransportStage {
 /// Normalised densities on the cells of an image, or on cells at `positions` if there are any.
 class Transport {
  public:
-  /// The most by which a distance or a stage advances the current `LongCall`.
+  /// The maximum number of progress units that `distance` or `stage` reports to the current
+  /// `LongCall`.
   static constexpr std::int64_t kUnits = 1 << 16;
 
   /// Throws if there are too many cells. `shares` must outlive the object.
@@ -26,8 +27,9 @@ class Transport {
 
   /// The squared distance between two of the densities.
   [[nodiscard]] double distance(std::size_t u, std::size_t v) const;
-  /// The barycenter for the weights (1 − α)·e₁ + α·W/ΣW, and its energy for the weights W.
-  /// Without `solves_energy`, an energy that needs further solves is NaN.
+  /// Returns the barycenter for the weights (1 − α)·e₁ + α·W/ΣW, where W is `weights` and e₁
+  /// selects the first density, and its energy for the weights W. If `solves_energy` is false and
+  /// the energy would need further solves, it is NaN.
   [[nodiscard]] TransportStage stage(const Numbers& weights, double alpha,
                                      bool solves_energy) const;
 

@@ -15,9 +15,11 @@ namespace {
 
 constexpr std::size_t kMostCells = 1 << 20;
 constexpr std::int64_t kMostAlongAxis = 8192;
-constexpr std::size_t kMostNumbers = 1 << 24;  // limits all densities on a grid, or the distances
+// The maximum number of values in all densities on a grid, or in the distance matrix otherwise.
+constexpr std::size_t kMostNumbers = 1 << 24;
 constexpr std::size_t kFewCells = 64;
-// the spacing tolerance in steps; float32 rounds the longest axis by half as much
+// How far a position may be off an even grid, in grid steps. Rounding to float32 causes half as
+// much on the longest axis.
 constexpr double kUneven = 1e-3;
 constexpr double kTail = 1e-10;  // mass that may lie beyond each side of a support's box
 

@@ -17,7 +17,7 @@ struct Region {
   static constexpr std::size_t kOutside = -std::size_t{1};
   std::vector<std::size_t> cells;  ///< indices into a density, or `kOutside` in a grid's margin
   std::vector<Interval> box;       ///< on a grid, its extent along each axis
-  CostRows costs;                  ///< for a list of cells, their distances to a target's
+  CostRows costs;  ///< for a list of cells, their squared distances to the target's cells
   std::shared_ptr<std::vector<Numbers>> storage{};  ///< owns a grid's `costs`
 };
 
@@ -30,13 +30,14 @@ class TransportCells {
 
   /// The cells with mass; on a grid, the box around them.
   [[nodiscard]] Region support(const Numbers& density) const;
-  /// Converts a grid's support to a list, if so few cells have mass that summing over their pairs
-  /// with `target` is faster than summing along the axes.
+  /// Converts a grid's support from a box to a list of cells, if that is faster. It is faster if so
+  /// few cells have mass that summing over their pairs with `target` beats summing along the axes.
   [[nodiscard]] Region listed(Region support, const Numbers& density, const Region& target) const;
-  /// The cells on which a barycenter of these supports can lie, and on a grid `margin` more.
+  /// Returns the cells on which a barycenter of these supports can lie. On a grid, the region is
+  /// extended by `margin` cells.
   [[nodiscard]] Region between(std::span<const Region> supports, const Numbers& factors,
                                std::int64_t margin) const;
-  /// The cells to which mass can move to form that density.
+  /// Returns the cells to which mass can move to form `density`.
   [[nodiscard]] Region destination(const Numbers& density) const;
 
   /// out[z] = ln Σ_x exp(in[x] − scale · |x − z|²). One of the regions is a support.

@@ -15,7 +15,7 @@ namespace {
 constexpr double kNarrower = 3.0;  // the ratio of one ε to the next
 constexpr std::size_t kHistory = 6;
 constexpr int kMostSteps = 1000;      // the limit for one value of ε
-constexpr int kLastSteps = 50;        // Sinkhorn steps, if kMostSteps did not suffice
+constexpr int kLastSteps = 50;        // fallback Sinkhorn steps after kMostSteps
 constexpr double kOverRelaxed = 2.0;  // the longest multiple of Sinkhorn's step that is stable
 
 double dot(const Numbers& a, const Numbers& b) {
@@ -90,7 +90,7 @@ void TransportPlan::add_source(Region support, const Numbers& density, bool keep
   now_.potentials.resize(source.first + source.used.size());
 }
 
-// f_u on the whole region of a source.
+// Returns the potential f_u on all cells of the region of source u.
 Numbers TransportPlan::supply(const Numbers& potentials, std::size_t u) const {
   const Source& source = sources_[u];
   Numbers out = source.log_masses;
@@ -100,7 +100,7 @@ Numbers TransportPlan::supply(const Numbers& potentials, std::size_t u) const {
   return out;
 }
 
-// The soft sums of a source, in each direction.
+// These two functions compute the log-sum-exps from source u to the target, and back.
 Numbers TransportPlan::to_target(Numbers in, std::size_t u) const {
   const Source& source = sources_[u];
   return source.kernel ? source.kernel->to_columns(std::move(in))
@@ -114,7 +114,7 @@ Numbers TransportPlan::to_source(Numbers in, std::size_t u) const {
 }
 
 TransportPlan::Point TransportPlan::evaluate(Numbers potentials) const {
-  // Compute the mass that each source would send to the target without g_u, and its mean logarithm.
+  // Compute each source's mass at the target without its potential g_u, and the mean logarithm.
   Point out;
   std::vector<Numbers> brought;
   Numbers mean(target_.cells.size(), 0.0);
@@ -124,7 +124,7 @@ TransportPlan::Point TransportPlan::evaluate(Numbers potentials) const {
     mean = plus(std::move(mean), factors_[u], brought.back());
   }
 
-  // The g_u rescale that mass to the target's density, up to a constant factor.
+  // The potentials g_u rescale each source's mass to the target's density, up to a constant factor.
   const bool is_given = !wanted_.empty();
   const double log_total = is_given ? 0.0 : log_sum(mean);
   out.value = is_given ? dot(wanted_, mean) : log_total;
@@ -145,8 +145,8 @@ TransportPlan::Point TransportPlan::evaluate(Numbers potentials) const {
   return out;
 }
 
-// Compares what a source sends with its mass. That gives the gradient, and the step sizes that turn
-// it into Sinkhorn's step.
+// Compares the mass that source u sends with the mass that it has. This gives the gradient, and the
+// step sizes that turn the gradient into Sinkhorn's step.
 void TransportPlan::compare(std::size_t u, double log_total, Point& point) const {
   constexpr double kTiny = 1e-9;  // keeps the ratio defined where both agree
   const Source& source = sources_[u];
@@ -244,7 +244,8 @@ bool TransportPlan::converge(double last) {
   return has_moved;
 }
 
-// Gives listed sources sparse kernels for the next ε. Returns whether any has one.
+// Builds sparse kernels for the next ε, for the sources that are lists of cells. Returns whether
+// any source has one.
 bool TransportPlan::prune() {
   bool is_sparse = false;
   for (std::size_t u = 0; u < now_.attractions.size(); ++u) {
@@ -264,8 +265,8 @@ bool TransportPlan::prune() {
   return is_sparse;
 }
 
-// Initialises the potentials for a new ε. In units of cost, those of the last two ε are
-// extrapolated linearly, which saves up to half of the steps.
+// Initialises the potentials for a new ε by linear extrapolation, in units of cost, from the last
+// two values of ε. This saves up to half of the steps.
 void TransportPlan::predict() {
   if (++descents_ == 1) {
     now_ = evaluate(now_.potentials);
@@ -278,7 +279,7 @@ void TransportPlan::predict() {
   now_ = evaluate(descents_ > 2 ? plus(plus(unchanged, 1.0, solved), -1.0, former_) : unchanged);
   former_ = unchanged;
 
-  // Potentials jump when a little distant mass begins to matter, which must not be extrapolated.
+  // Potentials can jump when a little distant mass begins to matter. Do not extrapolate a jump.
   if (descents_ > 2 && !(now_.error < 0.25)) {
     if (Point other = evaluate(unchanged); !(now_.value <= other.value)) {
       now_ = std::move(other);
@@ -312,7 +313,7 @@ void TransportPlan::descend(double epsilon, double last) {
     }
   }
 
-  // The derivative of s·dual(s) at 1 is the cost, corrected to first order for unmatched mass.
+  // The cost is d/ds of s·duals(s) at s = 1, which corrects for unmatched mass to first order.
   constexpr double kBy = 0.01;
   costs_ = plus(Numbers(sources_.size()), (1.0 + kBy) / (2.0 * kBy), duals(1.0 + kBy));
   costs_ = plus(std::move(costs_), -(1.0 - kBy) / (2.0 * kBy), duals(1.0 - kBy));
@@ -326,7 +327,8 @@ void TransportPlan::report(double fraction) {
   reported_ = std::max(done, reported_);
 }
 
-// Each source's dual objective for ε/sharpness: a lower bound on its least cost to the target.
+// Returns each source's dual objective at the regularisation ε/`sharpness`. It is a lower bound on
+// the source's optimal transport cost to the target.
 Numbers TransportPlan::duals(double sharpness) const {
   const Numbers density = exponentials(now_.log_density);
   Numbers out;
@@ -348,8 +350,8 @@ double TransportPlan::solve_at(double epsilon) {
 
 double TransportPlan::solve_exactly() {
   constexpr double kSharp = 16.0;
-  // Choose the allowed duality gap. With few cells, more digits are cheap. A small barycenter needs
-  // them, or a little distant mass would allow the rest to be blurred.
+  // Choose the allowed duality gap. With few cells, a tight gap is cheap. A small barycenter needs
+  // one, or a little distant mass would dominate the cost and leave the rest blurred.
   const bool has_few =
       std::ranges::all_of(sources_, [](const Source& s) { return s.used.size() <= 16; });
   double gap = 8e-3;
@@ -390,7 +392,8 @@ double TransportPlan::share(std::size_t from, std::size_t to) const {
   return x < all.size() ? std::exp(one[x] - all[x]) : 0.0;
 }
 
-// The mean is the derivative of a soft sum whose terms are tilted by the coordinate.
+// Computes the mean as the derivative of a log-sum-exp whose terms are exponentially tilted by the
+// coordinate.
 Numbers TransportPlan::mean_origins(std::size_t axis) const {
   constexpr double kTilt = 1e-3;
   Numbers out(target_.cells.size(), 0.0);

@@ -10,11 +10,11 @@
 
 namespace spiraltorch::zspace {
 
-/// Plans that move exp(f_u(x) + g_u(z) − |x − z|²/ε) from the cell x of source u to z. The unknowns
-/// are the f_u of the cells with mass. The g_u follow from them, such that all sources arrive as
-/// one density; for a barycenter that is a geometric mean (Benamou et al. 2015). The f_u minimise
-/// the convex semi-dual problem (Cuturi & Peyré 2016), by L-BFGS with Sinkhorn's step as its
-/// preconditioner.
+/// Transport plans that move the mass exp(f_u(x) + g_u(z) − |x − z|²/ε) from cell x of source u to
+/// target cell z. The unknowns are the potentials f_u on the cells with mass. The potentials g_u
+/// are then chosen so that all sources produce the same target density; for a barycenter that is a
+/// geometric mean (Benamou et al. 2015). The f_u minimise the convex semi-dual problem (Cuturi &
+/// Peyré 2016), by L-BFGS with Sinkhorn's step as its preconditioner.
 class TransportPlan {
  public:
   /// Creates plans to the barycenter of `densities`, whose `factors` sum to 1. `margin` leaves room
@@ -38,7 +38,8 @@ class TransportPlan {
   /// Returns the fraction of the mass at cell `from` that moves to cell `to`, for two densities on
   /// a grid.
   [[nodiscard]] double share(std::size_t from, std::size_t to) const;
-  /// For images: the mean coordinate, over all sources, from which each cell's mass comes.
+  /// For images, returns for each target cell the mean coordinate along `axis` that its mass comes
+  /// from, over all sources.
   [[nodiscard]] Numbers mean_origins(std::size_t axis) const;
 
  private:
@@ -47,13 +48,13 @@ class TransportPlan {
     Numbers masses, log_masses;
     std::vector<std::size_t> used;       // the region's cells with mass
     std::size_t first;                   // the index of the source's first unknown
-    std::optional<SparseKernel> kernel;  // replaces the dense sums, while there is one
+    std::optional<SparseKernel> kernel;  // if set, replaces the dense sums
   };
   struct Point {
     // One number for each unknown. A potential is f_u minus the logarithm of the cell's mass.
     Numbers potentials, gradient, step_sizes;
     Numbers log_ratios;                // ln(mass that a cell sends / its mass)
-    std::vector<Numbers> attractions;  // g_u
+    std::vector<Numbers> attractions;  // the target-side potential g_u of each source
     Numbers log_density;               // the target's log density
     double value = 0.0;
     double error = 0.0;  // the unmatched mass
@@ -92,7 +93,7 @@ class TransportPlan {
   double cost_ = 0.0;       // the mean squared distance at the last ε
   Numbers costs_;           // each source's mean squared distance at the last ε
   Point now_;
-  Numbers former_;  // the potentials at the last ε, in the units of the present one
+  Numbers former_;  // the potentials at the previous ε, rescaled to the current ε
   int descents_ = 0;
 };
 

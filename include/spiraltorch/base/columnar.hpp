@@ -16,7 +16,8 @@ struct ColumnarTable {
   std::string_view format;             ///< "parquet" or "feather"
   std::string_view csv;                ///< the table as CSV with a header; an empty cell is null
   std::vector<std::size_t> numbers{};  ///< the columns of floating-point numbers
-  /// A Parquet or Feather file that the table's first columns come from. They keep their types.
+  /// The Parquet or Feather file that supplied the table's first columns. Those columns keep their
+  /// original types.
   std::string source{};
   std::vector<std::size_t> integers{}, booleans{};  ///< the integer and the Boolean columns
 };
@@ -25,8 +26,8 @@ struct ColumnarTable {
 /// package installs a codec that calls pyarrow or Polars; a C++ program may install one based on
 /// Arrow C++. Both functions throw std::runtime_error with a message for the user.
 struct ColumnarCodec {
-  /// Opens a file, or reads `bytes` if the path is empty. Returns the indices of the list and
-  /// struct columns, which the stream `out` holds as JSON text.
+  /// Opens a file, or reads `bytes` if the path is empty, as the stream `out`. Returns the indices
+  /// of the list and struct columns, whose cells the stream holds as JSON text.
   std::vector<std::size_t> (*read)(const std::string& path, std::string_view bytes,
                                    ArrowArrayStream* out);
   /// Encodes a table, and returns the bytes of the file.

@@ -29,7 +29,8 @@ class TimeSpan {
 };
 
 namespace detail {
-/// Matches a callback that returns bool, as if its result could cancel the call.
+/// Matches a callback that returns bool, which would wrongly suggest that its result can cancel the
+/// call.
 template <class Callback, class... Arguments>
 concept ReturnsBool = requires(Callback& callback, Arguments... arguments) {
   { callback(arguments...) } -> std::same_as<bool>;
@@ -77,7 +78,7 @@ class SPIRALTORCH_API Interrupted : public std::exception {
 
 /// A scope in which Ctrl-C (SIGINT) throws Interrupted from this thread's current or next long
 /// call, instead of ending the process. A fit stops after its batch, so a checkpoint can be
-/// written. The previous signal handler receives a second Ctrl-C that arrives while the first is
+/// written. Two cases go to the previous signal handler: a second Ctrl-C while the first is
 /// pending, and a Ctrl-C that is still pending when the last scope ends. A process that ignores
 /// SIGINT continues to do so.
 ///

@@ -12,9 +12,10 @@
 
 namespace spiraltorch {
 
-/// Returns up to `most` of `names` that resemble an unknown name, the most likely first. Candidates
-/// differ in case, spaces, hyphens, underscores or by a typo; or they begin with such a name
-/// ("dog.n.01" for "dog"); or they contain it as a word. It takes about 20 ms for 100,000 names.
+/// Returns up to `most` of `names` that resemble an unknown name, the most likely first. A
+/// candidate differs from the name only in case, spaces, hyphens, underscores or a typo, begins
+/// with such a variant ("dog.n.01" for "dog"), or contains the name as a word. The search takes
+/// about 20 ms for 100,000 names.
 [[nodiscard]] SPIRALTORCH_API std::vector<std::string> near_names(
     std::string_view name, std::span<const std::string> names, std::size_t most = 3);
 

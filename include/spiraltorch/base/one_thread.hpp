@@ -34,7 +34,8 @@ class SPIRALTORCH_API OneThread {
 
  private:
   [[nodiscard]] bool try_enter();
-  std::atomic<std::uintptr_t> inside_{0};  // the owning thread, or 0; avoids the large <thread>
+  // the owning thread, or 0; an integer avoids including <thread>
+  std::atomic<std::uintptr_t> inside_{0};
   int depth_ = 0;                          // the owner's recursion depth
   std::atomic<std::uint32_t> process_{0};  // the owner's process, to detect forks
 };

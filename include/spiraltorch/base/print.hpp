@@ -11,7 +11,8 @@
 
 namespace spiraltorch {
 
-/// Argument-dependent lookup finds this for the library's types and those derived from them.
+/// Detects the library's types and classes derived from them: argument-dependent lookup finds this
+/// function only for those.
 template <class T>
 void is_printed_here(const T&);
 
@@ -40,8 +41,8 @@ concept HasToText = !std::convertible_to<T, double> && requires(const T& x) {
 };
 }  // namespace detail
 
-/// Matches classes that print as their base class, so that a program's own operator for that base
-/// is chosen.
+/// Matches classes that print as their base class. If a program defines its own `operator<<` for
+/// that base, it is then used for these classes too.
 template <class T>
 concept PrintsAsBase = requires {
   typename T::PrintedBase;

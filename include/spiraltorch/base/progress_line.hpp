@@ -12,7 +12,8 @@
 
 namespace spiraltorch::detail {
 
-/// Returns whether a step gets a line in a log: the first, the last, and about ten in between.
+/// Returns whether a step is written to a log. The first step, the last, and about ten in between
+/// are.
 [[nodiscard]] SPIRALTORCH_API bool has_line(std::int64_t step, std::int64_t first,
                                             std::int64_t last);
 
@@ -20,12 +21,12 @@ namespace spiraltorch::detail {
 /// is due.
 class SPIRALTORCH_API ProgressLine {
  public:
-  /// Creates a display. With `live` it redraws a terminal's line, and else it writes a log. With
-  /// `throttled` it redraws at most ten times a second.
+  /// Creates a display. If `live` is true, it redraws one line of a terminal; otherwise it writes a
+  /// log. If `throttled` is true, it redraws at most ten times a second.
   explicit ProgressLine(bool live, bool throttled = true) : live_(live), throttled_(throttled) {}
 
   /// Shows a line. If `ends` is true, the line is always shown, and the next one starts below it. A
-  /// log gets only such lines.
+  /// log receives only the lines for which `ends` is true.
   [[nodiscard]] std::string show(std::string_view line, bool ends);
   /// Shows a line with a progress bar, for a terminal that is `columns` wide (0 if unknown). A log
   /// also gets the steps that `has_line` selects. Nothing is shown in the first second, so a short

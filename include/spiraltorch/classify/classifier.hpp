@@ -96,9 +96,9 @@ class SPIRALTORCH_API PathClassifier {
   /// Predicts for many texts in parallel.
   [[nodiscard]] PathAnswers predict_many(const TextRows& texts,
                                          const PathQuestion& question = {}) const;
-  /// Predicts the labels of each text with a multi-label classifier: up to 32 classes whose
-  /// confidence reaches `question.threshold`, by default `threshold()`. No predicted class is an
-  /// ancestor of another.
+  /// Predicts the labels of each text with a multi-label classifier. Returns up to 32 classes whose
+  /// confidence reaches `question.threshold`, which defaults to `threshold()`. No predicted class
+  /// is an ancestor of another.
   [[nodiscard]] std::vector<std::vector<PathAnswer>> predict_labels(
       const TextRows& texts, const PathQuestion& question = {}) const;
   /// Returns a row for each text with the confidence of each of `classes()`. With several labels
@@ -131,7 +131,7 @@ class SPIRALTORCH_API PathClassifier {
 
   /// Returns whether the classifier is trained.
   [[nodiscard]] bool is_fitted() const noexcept { return model_ != nullptr; }
-  /// Returns the options that it was constructed with.
+  /// Returns the options that the classifier was constructed with.
   [[nodiscard]] PathClassifierOptions options() const { return options_; }
   /// Sets the option `reject_off_topic`, which needs no new training.
   void set_reject_off_topic(bool reject);
@@ -140,7 +140,7 @@ class SPIRALTORCH_API PathClassifier {
   /// Returns the hierarchy of the last training, if any. After an update it also includes the
   /// classes that the update's hierarchy lacked.
   [[nodiscard]] std::optional<Hierarchy> hierarchy() const;
-  /// Returns the columns that it was trained on, if they had names.
+  /// Returns the columns that the classifier was trained on, if they had names.
   [[nodiscard]] PathColumnNames column_names() const;
   /// Returns the calibration temperature that divides the scores, fitted to the held-out texts.
   [[nodiscard]] double temperature() const;

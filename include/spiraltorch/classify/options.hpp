@@ -38,12 +38,12 @@ struct PathClassifierOptions {
   /// definitions then serve as examples, so that few training texts, or none, suffice.
   std::optional<SentenceEncoder> encoder{};
   /// Whether a text may have several labels, given one per cell or as a list in a cell. A text
-  /// without any is a negative example. Columns of 0 and 1 are an indicator matrix, named by
-  /// `column_names`.
+  /// without labels is a negative example. Label columns that hold 0 and 1 are read as an indicator
+  /// matrix, whose classes are named by `column_names`.
   bool multilabel = false;
   std::string label_separator{};  ///< separates the labels in a cell; by default ';' or '|'
-  /// With `multilabel`: a text gets no label if the classifier recognises much less of it than of a
-  /// typical training text.
+  /// With `multilabel`, whether an off-topic text gets no label. A text is off-topic if the
+  /// classifier recognises a much smaller part of it than of a typical training text.
   bool reject_off_topic = true;
 };
 
@@ -70,7 +70,8 @@ struct PathFitOptions {
   PathColumnNames column_names{};
   TextRows unlabelled{};  ///< texts without labels, to which a classifier with an encoder adapts
   /// Whether the inner nodes of `hierarchy` are classes too, described by their names, so that a
-  /// text can stop above the leaves. By default they are if there is an encoder and no example.
+  /// prediction can end above the leaves. The default is true if there is an encoder and no
+  /// training example.
   std::optional<bool> inner_nodes{};
   /// With `multilabel`: labels that become the first classes, in this order, even if no text has
   /// them.

@@ -64,7 +64,8 @@ struct SPIRALTORCH_API PathReport {
   std::int64_t from_names = 0;     ///< leaves trained on their names; not counted in `learnt`
   /// The number of tested texts whose label is not a class. They count as errors.
   std::int64_t unknown_labels = 0;
-  bool weighted_training = false;  ///< texts had unequal weights; the metrics are unweighted
+  /// Whether the training texts had unequal weights. The metrics are unweighted.
+  bool weighted_training = false;
   /// The labels of the hierarchy's nodes, by id. The paths in the report consist of ids.
   std::map<std::string, std::string> labels{};
   static constexpr std::size_t kLargestK = 10;

@@ -33,7 +33,7 @@ struct TableChoices {
   std::vector<std::string> gaps{};  ///< further texts that mark a missing value
   /// The order of day and month in dates such as 03/04/2021: "dmy" or "mdy".
   std::optional<std::string> dates{};
-  /// The maximum number of columns of sparse rows, which are converted to dense ones.
+  /// The maximum number of columns that sparse input may have, since it is converted to dense rows.
   std::int64_t most_columns = 4096;
   // How the file is read; see `TableOptions`.
   std::optional<char> delimiter{};
@@ -41,7 +41,7 @@ struct TableChoices {
   std::optional<char> decimal{};
   std::optional<std::string> encoding{};
   /// Whether "NA", "null", "?" and the like are missing values in columns of classes, categories
-  /// and texts. In columns of numbers and dates they always are.
+  /// and texts. In columns of numbers and dates, they always count as missing.
   bool default_gaps = true;
 };
 

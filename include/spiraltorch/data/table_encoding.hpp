@@ -64,9 +64,9 @@ class SPIRALTORCH_API ColumnBatch {
   /// Adds a column. Throws `InvalidArgument` if the name is taken, and `InvalidArgument`
   /// (`shape_mismatch`) if the number of rows differs or a tensor has several columns.
   ColumnBatch& add(std::string name, Values values);
-  /// Adds a column of mixed cells. The cells flagged in `numbers` are parsed as programs print
-  /// numbers, with a decimal point, whatever decimal mark the other cells use. Throws
-  /// `InvalidArgument` (`shape_mismatch`) unless there is one flag for each text.
+  /// Adds a column that mixes numbers and texts. The cells flagged in `numbers` are always parsed
+  /// with a decimal point, whatever decimal mark the other cells use. Throws `InvalidArgument`
+  /// (`shape_mismatch`) unless there is one flag for each text.
   ColumnBatch& add(std::string name, std::vector<std::string> texts, std::vector<bool> numbers);
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
   [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }
@@ -132,8 +132,9 @@ class SPIRALTORCH_API TableEncoding {
 
   /// Returns the number of input columns.
   [[nodiscard]] std::int64_t width() const noexcept;
-  /// Returns how each of the table's columns maps to input columns. The reference is valid while
-  /// any copy of the encoding exists, such as a model's. So are those from `target` and `classes`.
+  /// Returns how each of the table's columns maps to input columns. The references from this
+  /// function, `target` and `classes` are valid while any copy of the encoding exists, such as the
+  /// one in a model.
   [[nodiscard]] const std::vector<EncodedColumn>& columns() const noexcept;
   /// Returns a name for each column of the input: "age", "town=Bonn", "age is a gap".
   [[nodiscard]] std::vector<std::string> names() const;

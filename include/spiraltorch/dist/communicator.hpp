@@ -50,7 +50,7 @@ class SPIRALTORCH_API Communicator {
   Communicator();
   /// Wraps a group. It is for the library's internal use.
   explicit Communicator(std::shared_ptr<Group> group) noexcept;
-  // Moving copies too, so that a moved-from communicator still has its group.
+  // There is no move constructor, so a moved-from communicator still has its group.
   Communicator(const Communicator&) = default;
   Communicator& operator=(const Communicator&) = default;
   ~Communicator() = default;
@@ -65,7 +65,8 @@ class SPIRALTORCH_API Communicator {
   [[nodiscard]] std::string backend() const;
   /// Returns the device on which this rank should place its model.
   [[nodiscard]] DeviceId device() const noexcept;
-  /// Returns the bytes that this rank has sent so far, counting collectives as ring algorithms.
+  /// Returns the bytes that this rank has sent so far, assuming that collectives use ring
+  /// algorithms.
   [[nodiscard]] std::int64_t bytes_sent() const noexcept;
   [[nodiscard]] std::string repr() const;
 

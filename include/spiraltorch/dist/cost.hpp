@@ -14,7 +14,8 @@ namespace spiraltorch::distributed {
 struct Cluster {
   double latency = 3e-5;          ///< seconds for a short message to arrive
   double message_seconds = 2e-6;  ///< the time that a rank spends on each further message
-  double bandwidth = 1.25e9;      ///< Bytes per second that a rank sends while it receives as many.
+  /// Bytes per second that a rank can send while it receives at the same rate.
+  double bandwidth = 1.25e9;
   /// Floating-point operations per second, as achieved in training a neural network.
   double flops = 9e10;
   double memory_bandwidth = 1.6e10;  ///< bytes per second of a pass over a tensor
@@ -52,7 +53,7 @@ struct SPIRALTORCH_API Cost {
 
   /// Returns the sum of the four times.
   [[nodiscard]] double seconds() const noexcept;
-  /// Returns a description of the cost of `times` epochs, steps or calls.
+  /// Returns a description of the cost, multiplied by `times` epochs, steps or calls.
   [[nodiscard]] std::string text(std::int64_t times = 1) const;
   [[nodiscard]] std::string repr() const;
 };

@@ -65,9 +65,9 @@ compare_settings(const Hierarchy& hierarchy, const EmbeddingOptions& model = {},
                  const SettingsToCompare& settings = {}, const ProgressCallback& progress = {});
 
 /// Compares `model` with its likely improvements: more dimensions, and the focused objective if the
-/// other options allow it. `model` itself comes first. If its method uses the construction, each
-/// dimension is embedded by the method "auto". Where nodes have several parents, it then tries up
-/// to 64 dimensions, but stops once MAP reaches 0.995.
+/// other options allow it. `model` itself comes first. If the method of `model` uses the
+/// construction, each dimension is embedded by the method "auto". In that case, a hierarchy whose
+/// nodes have several parents is tried in up to 64 dimensions, until MAP reaches 0.995.
 [[nodiscard]] SPIRALTORCH_API SettingsComparison compare_alternatives(
     const Hierarchy& hierarchy, const EmbeddingOptions& model, std::int64_t sample = 2000,
     std::uint64_t seed = 0, const ProgressCallback& progress = {});

@@ -1,9 +1,9 @@
 #pragma once
 
 // The table of an embedding's options. It is not part of the API. Files, the command line and
-// Python take names, order and descriptions from it, and defaults from `EmbeddingOptions`. To add
-// an option, add a member to that struct and a last row here, because Python's positional arguments
-// follow this order.
+// Python take the options' names, order and descriptions from this table, and their defaults from
+// `EmbeddingOptions`. To add an option, add a member to that struct and a row here. The row must go
+// last, because Python's positional arguments follow the table's order.
 
 #include <tuple>
 
@@ -13,7 +13,8 @@ namespace spiraltorch::detail {
 
 /// Bits of `EmbeddingOptionField::traits`.
 enum EmbeddingOptionTrait : unsigned char {
-  /// A file without this option is damaged. Other missing options get their defaults.
+  /// Every file must have this option, or it is damaged. Other options get their defaults if
+  /// missing.
   kInEveryFile = 1,
   kNotInFiles = 2,    ///< specific to the machine, so it is not saved
   kRankingOnly = 4,   ///< ignored with the goal "distances", and by the construction

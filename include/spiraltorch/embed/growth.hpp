@@ -29,7 +29,8 @@ struct ExtendOptions {
   /// or "all". In a constructed embedding, "near" places the new nodes' descendants again, and
   /// "all" constructs all points again.
   std::string refine = "none";
-  std::optional<std::int64_t> epochs{};  ///< passes over these nodes, 3 by default
+  /// The number of passes over the nodes that may move, 3 by default.
+  std::optional<std::int64_t> epochs{};
   /// Whether the given hierarchy holds only new edges. They are then added to the existing ones,
   /// and no node is removed.
   bool add = false;

@@ -24,7 +24,7 @@ struct SPIRALTORCH_API EmbeddingGuess {
   std::string question{};             ///< "ancestors", "closest parents", …
   std::vector<std::string> of{};      ///< the nodes that were queried
   std::vector<Node> nodes{};          ///< names, with distances from the first queried node
-  std::vector<std::string> labels{};  ///< the labels of `nodes`, or else their names
+  std::vector<std::string> labels{};  ///< the label of each of `nodes`, or its name if it has none
   /// For each node, whether it is in the true result. It is nullopt without a hierarchy.
   std::optional<std::vector<bool>> in_hierarchy{};
   /// The nodes of the true result that were not predicted. It is nullopt without a hierarchy.
@@ -43,7 +43,8 @@ struct SPIRALTORCH_API EmbeddingGuess {
   /// Returns the first name, or nullopt if nothing was found.
   [[nodiscard]] std::optional<std::string> best() const;
 
-  /// Returns one line for each of up to `most` nodes, which says whether the hierarchy confirms it.
+  /// Returns one line for each of up to `most` nodes. Each line shows whether the hierarchy
+  /// confirms that prediction.
   [[nodiscard]] std::string text(std::size_t most = 20) const;
   /// Returns all members as a JSON object.
   [[nodiscard]] std::string json() const;

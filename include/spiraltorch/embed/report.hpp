@@ -38,9 +38,10 @@ struct ReportedBranch {
 struct EmbeddingReport {
   EmbeddingEvaluation evaluation{};  ///< the result of `HierarchyEmbedding::evaluate`
   std::vector<ReportedNode> worst_nodes{};
-  /// The branches that lose the most MAP, worst first. Each node belongs to one branch, by its
-  /// deepest ancestor. Branches start at the root's children, or at the roots of a forest; one with
-  /// more than three quarters of all nodes is replaced by its children.
+  /// The branches that lose the most MAP, worst first. Each node is assigned to one branch by
+  /// following its deepest ancestor. Branches start at the root's children, or at the roots of a
+  /// forest. A branch with more than three quarters of all nodes is replaced by the branches of its
+  /// children.
   std::vector<ReportedBranch> branches{};
   /// The comparison with other settings, if it was requested.
   std::optional<SettingsComparison> comparison{};

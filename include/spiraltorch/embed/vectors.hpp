@@ -14,21 +14,21 @@ namespace spiraltorch {
 /// How to query a vector database so that it ranks exported points by hyperbolic distance.
 struct SPIRALTORCH_API VectorGuide {
   std::string engine;
-  /// The metric to use. With "l2", the vectors are ball coordinates u, and queries are u/(1 +
-  /// shrink). With "ip" (inner product), the vectors are points of the hyperboloid whose time
-  /// coordinate is last and centred, and queries negate that coordinate.
+  /// The database metric to use. With "l2", the vectors are ball coordinates u, and queries are
+  /// u/(1 + shrink). With "ip" (inner product), the vectors are points of the hyperboloid with a
+  /// centred time coordinate in the last column, and queries negate that coordinate.
   std::string metric;
   double shrink = 0.0;
   std::int64_t vectors = 0;
   std::int64_t width = 0;        ///< the dimension of a vector
   std::int64_t candidates = 50;  ///< results to request, and to re-rank exactly
-  /// The recall of the true ten neighbours among these candidates under exact search, measured on a
-  /// sample of nodes. Graph indexes find fewer.
+  /// The fraction of the true ten nearest neighbours that an exact search returns among
+  /// `candidates` results, measured on a sample of nodes. Approximate graph indexes find fewer.
   double recall = 0.0;
   double radius = 1.0;  ///< the radius of the ball
   bool lorentz = false;
 
-  /// Transforms points, given like the embedding's vectors, into queries for the database.
+  /// Transforms points in the embedding's coordinates into query vectors for the database.
   [[nodiscard]] Tensor queries(const search::PointRows& points) const;
   [[nodiscard]] std::string text() const;
   [[nodiscard]] std::string json() const;

@@ -12,9 +12,9 @@
 /// stable API: no gradient is recorded, and the caller checks shapes and devices.
 namespace spiraltorch::detail {
 
-/// A call of a row-wise operation or of `dist_matrix`. On the hyperboloid, the gradient of
-/// `dist_matrix` needs the CPU. An operand with one row is broadcast. Operands are float32. On the
-/// CPU, the ball's row-wise operations other than `to_lorentz` also take float64.
+/// The arguments of a row-wise operation or of `dist_matrix`. An operand with one row is broadcast.
+/// Operands are float32; on the CPU, the ball's row-wise operations other than `to_lorentz` also
+/// take float64. On the hyperboloid, the gradient of `dist_matrix` is available only on the CPU.
 struct GeometryCall {
   std::string_view name;  ///< as in Python; `squared_dist` for the square of `dist`
   double curvature = -1.0;

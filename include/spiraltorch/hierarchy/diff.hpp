@@ -21,7 +21,8 @@ struct NodeChange {
 
 /// The result of `Hierarchy::diff`. Nodes are matched by id. Nodes without an id are matched by
 /// path, then by label, then by their children. A moved subtree is one change. When an RDF file is
-/// compared with a table, only what a table can hold is compared, and a warning counts the rest.
+/// compared with a table, statements that a table cannot hold are ignored, and a warning gives
+/// their number.
 ///
 /// @code
 ///   std::cout << Hierarchy::read("v1.csv").diff(Hierarchy::read("v2.csv")).text();
@@ -33,8 +34,8 @@ struct SPIRALTORCH_API HierarchyDiff {
   std::vector<NodeChange> changes{};
   /// The names of the changed nodes in `newer`. Removed nodes have their names in `older`.
   std::vector<std::string> added{}, removed{}, moved{}, renamed{}, edited{};
-  /// For two SKOS files, maps the IRI of each concept scheme or collection whose own statements
-  /// differ to the properties of those statements, such as "dct:license".
+  /// The concept schemes and collections whose own statements differ between two SKOS files. Maps
+  /// the IRI of each to the properties that differ, such as "dct:license".
   std::map<std::string, std::vector<std::string>> edited_schemes{};
 
   /// Returns whether there is no change.

@@ -65,11 +65,11 @@ struct NodeKey {
 /// Which closure edges `Hierarchy::split` may hold out.
 enum class SplitPairs : std::uint8_t {
   any,
-  /// Excludes the hierarchy's own edges. If the edge to a node's only parent is held out, the node
-  /// cannot be distinguished from that parent's siblings.
+  /// Never holds out the hierarchy's direct edges. Without the edge to its only parent, a node
+  /// could not be distinguished from that parent's siblings.
   inferred,
-  /// Excludes edges with a root or a leaf at either end, as in Nickel & Kiela (2017), because they
-  /// are either trivial or nearly impossible to predict.
+  /// Never holds out edges with a root or a leaf at either end, as in Nickel & Kiela (2017),
+  /// because they are either trivial or nearly impossible to predict.
   inner
 };
 
@@ -84,9 +84,10 @@ enum class CyclePolicy : std::uint8_t {
 struct HierarchyReport {
   std::int64_t nodes = 0;
   std::int64_t edges = 0;
-  /// The number of repeated edges. Each is added to the weight of its first occurrence.
+  /// The number of repeated edges. The weight of each is added to that of its first occurrence.
   std::int64_t duplicate_edges = 0;
-  /// The number of self-loops, which are dropped. Their node is a root unless it has a parent.
+  /// The number of self-loops, which are dropped. A node with a self-loop and no other parent
+  /// becomes a root.
   std::int64_t self_edges = 0;
   std::int64_t roots = 0;
   std::vector<std::string> first_roots{};  ///< the names of up to three roots
@@ -99,7 +100,7 @@ struct HierarchyReport {
   std::vector<std::pair<std::string, std::int64_t>> skipped{};
   /// One sentence for each likely problem: reversed edges, disconnected parts or look-alike names.
   std::vector<std::string> warnings{};
-  ReadOptions options{};  ///< reading the file with these gives the same result
+  ReadOptions options{};  ///< The options that reproduce this reading of the file.
   /// The unused columns, such as "'price'", or "column 2" for one without a name.
   std::vector<std::string> unused_columns{};
   std::int64_t records_without_node = 0;  ///< records that only repeat a node, or are empty
@@ -116,9 +117,9 @@ struct HierarchyParts {
   HierarchyReport report{};
   /// The definitions, each with the index of its node.
   std::vector<std::pair<std::string, std::int32_t>> definitions{};
-  /// For each node, whether its name is an id that is stable across versions, rather than its label
-  /// or a name that a reader derived ("Men/Shoes"). It is empty if the spelling of the names
-  /// implies the answer.
+  /// For each node, whether its name is an id that is stable across versions. Other names are
+  /// labels, or were derived by a reader ("Men/Shoes"). The vector is empty if the flags can be
+  /// inferred from the spelling of the names.
   std::vector<bool> has_id{};
   /// Related synonyms, each with the index of its node. `SemanticIndex` uses them, but they do not
   /// identify a node in queries.
@@ -313,8 +314,9 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] Hierarchy with_language(std::string_view language) const;
   /// Returns whether any node has a label of its own.
   [[nodiscard]] bool has_labels() const noexcept;
-  /// Returns the labels along `path`, joined by " > ". A label that repeats its parent's path is
-  /// shortened. Ids replace ambiguous labels, so that `index` of the result is this node.
+  /// Returns the labels along the node's `path`, joined by " > ". A label that repeats its parent's
+  /// path is shortened. Ids replace ambiguous labels, so that passing the result to `index` finds
+  /// this node.
   [[nodiscard]] std::string path_text(std::int32_t node) const;
   /// Returns up to k nodes whose name, label or synonym resembles the text, best first. Tolerates
   /// case and typos, and finds parts of labels.
@@ -339,8 +341,9 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] std::vector<std::string> path(std::string_view node) const;
   /// Returns whether `ancestor` lies above `node`. A node is not its own ancestor.
   [[nodiscard]] bool is_ancestor(std::string_view ancestor, std::string_view node) const;
-  /// Returns the common ancestors that have no other one below them, deepest first. Here a node
-  /// counts as its own ancestor. Separate trees have none, and a DAG may have several.
+  /// Returns the common ancestors that have no other common ancestor below them, deepest first.
+  /// Here a node counts as its own ancestor. Nodes in separate trees have none, and nodes in a DAG
+  /// may have several.
   [[nodiscard]] std::vector<std::string> lowest_common_ancestors(List<std::string> nodes) const;
   [[nodiscard]] std::vector<std::string> lowest_common_ancestors(const std::string& a,
                                                                  const std::string& b) const {
@@ -384,12 +387,12 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] Hierarchy closure(CyclePolicy cycles = CyclePolicy::raise) const;
   /// Splits the closure's edges into a training and a test set for link prediction. It holds out
   /// the fraction `test` (at least one) of the edges that `pairs` allows, in an order that depends
-  /// only on `seed`. An edge is held out only if both its nodes keep a training edge, so there may
-  /// be fewer.
+  /// only on `seed`. An edge is held out only if both its nodes keep a training edge, so the test
+  /// set may be smaller than requested.
   ///
   /// Both results have this hierarchy's nodes, and edges of weight 1. Train on the edges of `train`
-  /// as they are, because its closure contains most of `test`. Throws `InvalidArgument` if `test`
-  /// is outside (0, 1), or if no edge can be held out, as in a star.
+  /// without taking their closure, which would contain most of `test`. Throws `InvalidArgument` if
+  /// `test` is outside (0, 1), or if no edge can be held out, as in a star.
   [[nodiscard]] HierarchySplit split(double test = 0.1, std::uint64_t seed = 0,
                                      SplitPairs pairs = SplitPairs::any) const;
   /// Returns a copy whose cycles are resolved by the policy `cycles`. `index` still finds the names
@@ -412,12 +415,12 @@ class SPIRALTORCH_API Hierarchy {
   /// misread: it contains a tab, a line break or NUL, begins with #, or differs from another only
   /// in surrounding white space.
   void write_tsv(const std::string& path) const;
-  /// Writes a file that `read` and other programs read. `format` overrides the extension: "csv",
+  /// Writes a file for `read` and for other programs. `format` overrides the extension: "csv",
   /// "tsv", "json" ("jsontree" for one tree without weights, else "jsongraph"), "dot", "graphml",
   /// "newick" or "skos". `guard_formulas`, for csv and tsv, puts a single quote before names that
-  /// spreadsheets would run, such as "=1+1". One warning counts what the format leaves out. Throws
-  /// `InvalidArgument` if the format cannot hold the nodes or edges, and `IoError` if the file
-  /// cannot be written; an existing file is then unchanged.
+  /// spreadsheets would run, such as "=1+1". If the format omits some data, one warning reports how
+  /// much. Throws `InvalidArgument` if the format cannot hold the nodes or edges, and `IoError` if
+  /// the file cannot be written; an existing file is then unchanged.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;
   void write(const std::string& path, const std::optional<std::string>& format,

@@ -19,7 +19,8 @@ struct ReadOptions {
   using Column = std::variant<std::int64_t, std::string>;  ///< by number (from 0) or name
 
   /// The columns of child, parent and optionally weight, by index (from 0) or name. If the third
-  /// column holds no numbers, or there are more than three, they are the levels from the root down.
+  /// column holds no numbers, or more than three are given, the columns are read as levels from the
+  /// root down.
   std::vector<std::variant<std::int64_t, std::string>> columns{};
   std::optional<bool> header{};           ///< whether the first record names the columns
   std::optional<char> delimiter{};        ///< the character that separates cells
@@ -33,8 +34,9 @@ struct ReadOptions {
   std::optional<std::string> format{};
   /// The sheet of a workbook or the file of an archive; by default the first one with a table.
   std::optional<std::string> part{};
-  /// Reads Newick's branch lengths as edge weights; by default they are ignored. A branch without a
-  /// length has weight 1, and one of length 0 has 1e-307, which adds nothing to a path.
+  /// Whether Newick's branch lengths are read as edge weights; by default they are ignored. A
+  /// branch without a length gets the weight 1. A branch of length 0 gets 1e-307, which adds
+  /// nothing to a path's length.
   bool lengths = false;
   /// How a table holds the hierarchy: "edges", "levels", "paths", "parent_paths", "codes", "depth",
   /// "indented", "stairs", "children", "triples", "parent_rows", "closure" or "prefixed_paths".
@@ -53,8 +55,8 @@ struct ReadOptions {
   std::optional<std::string> language{};
   std::optional<char> quotechar{};  ///< the character that encloses cells; by default detected
   /// The columns of parents, such as "mum" and "dad", in the layouts "edges" and "triples".
-  /// `columns` then omits the parent. Without `columns`, the children are in `id`, or else in the
-  /// column to which the parents refer.
+  /// `columns` then omits the parent. Without `columns`, the children are read from the column
+  /// `id`, or else from the column whose values the parent cells refer to.
   std::vector<Column> parents{};
 
   /// Returns the options that are set, as a JSON object of Python's keyword arguments.

@@ -19,15 +19,16 @@ struct ModeAccess {
   }
 };
 
-/// Returns the step count with which a new tape of this parameter starts: the count of its current
-/// tape, or else the steps taken by its optimisers and previous tapes. Loading raises the count.
+/// Returns the step count with which a new tape (Riemannian SGD buffer) of this parameter starts.
+/// That is the count of its current tape, or else the steps taken by its optimisers and previous
+/// tapes. Loading the parameter raises the count.
 [[nodiscard]] SPIRALTORCH_API std::int64_t steps_taken(const nn::Parameter& parameter);
 /// Sets the count that `steps_taken` returns. Throws `InvalidArgument` (`invalid_value`) if it is
 /// negative.
 SPIRALTORCH_API void set_steps_taken(const nn::Parameter& parameter, std::int64_t count);
 
-/// Returns whether projecting points has changed them by rounding alone. Copies and loaded models
-/// then keep the points as they were, so that their outputs are identical.
+/// Returns whether `projected` differs from `points` by rounding alone. If so, copies and loaded
+/// models keep the unprojected points, so that their outputs equal those of the original.
 [[nodiscard]] inline bool is_rounding_of(const Tensor& projected, const Tensor& points) {
   return projected.allclose(points, 1e-6, 0.0);
 }

@@ -12,9 +12,9 @@ namespace spiraltorch::nn {
 
 /// Returns the (r,1) angles by which each child lies outside its parent's cone, and 0 inside it.
 ///
-/// The cone at x opens away from the origin, with the half aperture asin(K(1 − κ‖x‖²)/(√κ‖x‖)).
-/// Near the origin, where the sine would exceed 1, it is a half-space. K is `aperture`. Throws
-/// `InvalidArgument` if K is not positive or the shapes differ.
+/// The cone at a parent x opens away from the origin, with the half aperture asin(K(1 −
+/// κ‖x‖²)/(√κ‖x‖)), where K is `aperture`. Near the origin, where the sine would exceed 1, the cone
+/// is a half-space. Throws `InvalidArgument` if K is not positive or the shapes differ.
 [[nodiscard]] SPIRALTORCH_API Tensor entailment_energy(const Tensor& parent, const Tensor& child,
                                                        const PoincareBall& ball = PoincareBall(),
                                                        double aperture = 0.1);
@@ -25,7 +25,8 @@ namespace spiraltorch::nn {
                                                                  const LearnableBall& ball,
                                                                  double aperture = 0.1);
 
-/// The mean of t·E + (1 − t)·max(0, margin − E) for the `entailment_energy` E.
+/// The mean of t·E + (1 − t)·max(0, margin − E), where E is the `entailment_energy` and t is the
+/// target.
 ///
 /// Each row of the prediction holds a parent's point and then its child's, as `PoincareEmbedding`
 /// returns them for pairs. The target t is 1 for a true pair and 0 for a negative one. `forward`

@@ -44,7 +44,8 @@ class SPIRALTORCH_API GraphLayer : public Module {
   GraphLayer(const char* type, Shape weight, std::string name, bool bias);
   /// Registers the vectors that score the two ends of an edge, one column per head.
   void add_attention(std::int64_t heads);
-  /// Returns each row's softmax of leaky_relu(⟨a, h_i⟩ + ⟨b, h_j⟩), for the vectors of a head.
+  /// Returns the attention weights of one head: the softmax of leaky_relu(⟨a, h_i⟩ + ⟨b, h_j⟩) over
+  /// each row i, where a and b are the head's scoring vectors.
   [[nodiscard]] SparseMatrix attention(const Tensor& h, const SparseMatrix& adjacency,
                                        std::int64_t head, double negative_slope) const;
   /// Returns the attention weights of all heads at once, with a row for each entry of the matrix.
@@ -75,7 +76,8 @@ struct GraphConvOptions {
   bool bias = true;  ///< whether to add the bias b
 };
 
-/// The graph convolution A·X·W + b (Kipf & Welling 2017).
+/// The graph convolution A·X·W + b (Kipf & Welling 2017), for the adjacency matrix A, the input X,
+/// the weight W and the bias b.
 class SPIRALTORCH_API GraphConv final : public GraphLayer {
  public:
   /// Throws `InvalidArgument` if a size is not positive.
@@ -100,9 +102,9 @@ struct GraphAttentionOptions {
   double dropout = 0.0;         ///< the probability of dropping an attention weight in training
 };
 
-/// Graph attention (Veličković et al. 2018): node i gets Σ_j α_ij·h_j + b, with h = X·W and α the
-/// softmax of leaky_relu(⟨a, h_i⟩ + ⟨a', h_j⟩) over its neighbours. The matrix's values are
-/// ignored.
+/// Graph attention (Veličković et al. 2018). Node i gets Σ_j α_ij·h_j + b, where h is the input
+/// times the weight and b is the bias. α is the softmax of leaky_relu(⟨a, h_i⟩ + ⟨a', h_j⟩) over
+/// the node's neighbours, for trained vectors a and a'. The adjacency matrix's values are ignored.
 class SPIRALTORCH_API GraphAttention final : public GraphLayer {
  public:
   /// Throws `InvalidArgument` if a size is not positive, `heads` does not divide `output_dim`, or
@@ -119,7 +121,7 @@ class SPIRALTORCH_API GraphAttention final : public GraphLayer {
   friend struct detail::BuiltInLayers;
   Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) override;
   Tensor propagate_sparse(const SparseMatrix& input, const SparseMatrix& adjacency) override;
-  /// Aggregates the rows of X·W.
+  /// Aggregates the neighbours by attention. `all` is the input times the weight.
   [[nodiscard]] Tensor attend(const Tensor& all, const SparseMatrix& adjacency) const;
   GraphAttentionOptions options_;
 };
@@ -131,15 +133,16 @@ using AnyBall = std::variant<PoincareBall, std::shared_ptr<LearnableBall>>;
 struct HyperbolicGraphOptions {
   std::optional<AnyBall> output_ball{};  ///< the ball of the result; by default that of the input
   bool bias = true;                      ///< whether to add the bias b
-  bool relu = true;                      ///< whether σ is the ReLU or the identity
+  bool relu = true;  ///< whether the activation is the ReLU, and not the identity
   /// Whether the input holds Euclidean features v, which represent the points exp₀(v).
   bool euclidean_input = false;
   double dropout = 0.0;  ///< the probability of dropping a weight in training (DropConnect)
 };
 
 /// A hyperbolic graph layer (Chami et al. 2019), which maps points to points. It transforms each
-/// point to h = (W ⊗ x) ⊕ exp₀(b), aggregates the neighbours to y, and returns exp₀(σ(log₀(y))) in
-/// the output ball. A `LearnableBall` becomes a child of the layer, so its curvature is trained and
+/// point x to h = (W ⊗ x) ⊕ exp₀(b), with the weight W and the bias b. It then aggregates each
+/// node's neighbours to a point y, and returns exp₀(σ(log₀(y))) in the output ball, for the
+/// activation σ. A `LearnableBall` becomes a child of the layer, so its curvature is trained and
 /// saved.
 class SPIRALTORCH_API HyperbolicGraphLayer : public GraphLayer {
  public:
@@ -163,15 +166,17 @@ class SPIRALTORCH_API HyperbolicGraphLayer : public GraphLayer {
   [[nodiscard]] Tensor transform(const Tensor& input, const Tensor* matrix,
                                  const SparseMatrix& adjacency) const;
   [[nodiscard]] Tensor dropped_weight() const;
-  /// Returns log₀(y) for the points h of `ball`.
+  /// Aggregates each node's neighbours among the points h of `ball`, and returns the results as
+  /// tangent vectors at the origin.
   [[nodiscard]] virtual Tensor aggregate(const PoincareBall& ball, const Tensor& h,
                                          const SparseMatrix& adjacency) const = 0;
   AnyBall ball_;
   HyperbolicGraphOptions options_;
 };
 
-/// The hyperbolic graph convolution (HGCN), which aggregates in the tangent space at the origin:
-/// log₀(y) = A·log₀(h).
+/// The hyperbolic graph convolution (HGCN), which aggregates in the tangent space at the origin.
+/// For the transformed points h and the adjacency matrix A, the aggregate y satisfies log₀(y) =
+/// A·log₀(h).
 class SPIRALTORCH_API HyperbolicGraphConv final : public HyperbolicGraphLayer {
  public:
   /// Throws `InvalidArgument` if a size is not positive, a ball is null, or `dropout` is outside
@@ -190,9 +195,10 @@ class SPIRALTORCH_API HyperbolicGraphConv final : public HyperbolicGraphLayer {
                                  const SparseMatrix& adjacency) const override;
 };
 
-/// Hyperbolic graph attention, which aggregates in each node's own tangent space:
-/// y_i = exp_{h_i}(Σ_j α_ij·log_{h_i}(h_j)). The weights α are those of `GraphAttention` with one
-/// head, for log₀(h) in units of the ball's radius. The matrix's values are ignored.
+/// Hyperbolic graph attention, which aggregates the transformed points h in each node's own tangent
+/// space: y_i = exp_{h_i}(Σ_j α_ij·log_{h_i}(h_j)). The weights α are computed as in
+/// `GraphAttention` with one head, from log₀(h) in units of the ball's radius. The adjacency
+/// matrix's values are ignored.
 class SPIRALTORCH_API HyperbolicGraphAttention final : public HyperbolicGraphLayer {
  public:
   /// Throws as `HyperbolicGraphConv` does.

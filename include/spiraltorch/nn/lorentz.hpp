@@ -17,10 +17,11 @@ struct LorentzLinearOptions {
   double gain = 1.0;  ///< scales the initial weights
 };
 
-/// The fully hyperbolic linear layer (Chen et al. 2022; Bdeir et al. 2024): the result has the
-/// spatial coordinates xW + b, and the time coordinate that puts it on the hyperboloid.
+/// The fully hyperbolic linear layer (Chen et al. 2022; Bdeir et al. 2024). The result's spatial
+/// coordinates are xW + b, for the input x, the weight W and the bias b. Its time coordinate is
+/// computed so that it lies on the hyperboloid.
 ///
-/// Sizes count spatial coordinates, so a point has one more column. W is (input_dim + 1,
+/// Sizes count spatial coordinates, so a point has one more column. The weight is (input_dim + 1,
 /// output_dim), and its first row multiplies the time coordinate. That row starts at 0. If the two
 /// sizes are equal, the other rows start near gain times the identity.
 class SPIRALTORCH_API LorentzLinear final : public Module {
@@ -56,8 +57,9 @@ class SPIRALTORCH_API LorentzLinear final : public Module {
 /// Settings of `LorentzMLR`.
 struct LorentzMLROptions {
   double gain = 1.0;  ///< scales the initial weights
-  /// Multiplies the logits and divides the initial weights, so that Adam moves the logits that much
-  /// faster. Stored weights need the value that they were trained with.
+  /// A factor that multiplies the logits and divides the initial weights, so that Adam changes the
+  /// logits that many times faster. Stored weights must be used with the value that they were
+  /// trained with.
   double logit_scale = 1.0;
 };
 

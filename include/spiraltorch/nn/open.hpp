@@ -11,8 +11,8 @@
 
 namespace spiraltorch::detail {
 
-/// A mixin for modules that may be equivalent to a built-in layer with the same members. Their
-/// files then describe that layer. Python's modules use it for their `ManifoldMap` or their
+/// A mixin for modules that may be equivalent to a built-in layer with the same members. Such a
+/// module is saved as that layer. Python's modules use it to be saved as a `ManifoldMap` or a
 /// `RecordedModule`.
 class SPIRALTORCH_API HasEquivalentLayer {
  public:

@@ -17,8 +17,8 @@ struct PoincareBatchNormOptions {
 };
 
 /// Batch normalisation in the ball (Lou et al. 2020). With the batch's Fréchet mean μ and variance
-/// v = mean d(μ, x)², it returns y = exp_b(w/√(v + ε) · P_μ→b log_μ(x)). The weight w is a number,
-/// initially 1, and the bias b is a point, initially 0.
+/// v = mean d(μ, x)², it returns y = exp_b(w/√(v + ε) · P_μ→b log_μ(x)), where P is parallel
+/// transport. The weight w is a number, initially 1, and the bias b is a point, initially 0.
 ///
 /// Training updates the buffers `running_mean` (along the geodesic) and `running_variance`, which
 /// replace μ and v in evaluation. If both parameters are frozen, the layer uses these statistics in

@@ -15,13 +15,13 @@ struct PoincareFCOptions {
   double rim = kBallMax;  ///< the clipping radius, as in `PoincareBall`
 };
 
-/// The fully connected layer of Hyperbolic Neural Networks++ (Shimizu, Mukuta & Harada 2021). It
-/// returns the point y whose signed distance from the hyperplane through 0 orthogonal to axis k is
-/// v_k(x), the logit of `PoincareMLR`: y = w/(1 + √(1 + κ‖w‖²)), with w_k = sinh(√κ v_k)/√κ. Column
-/// k of the weight is the normal of a hyperplane, and the offset r_k is half that hyperplane's
-/// signed distance from 0. Near 0, y ≈ 2xW. The initial weights lie within ±gain/(2√in), which
-/// matches the scale of `PoincareLinear`. A square weight starts near gain/2 times the identity. It
-/// takes O(B·in·out) time.
+/// The fully connected layer of Hyperbolic Neural Networks++ (Shimizu, Mukuta & Harada 2021). Let
+/// v_k(x) be logit k of `PoincareMLR`. The layer returns the point y that has the signed distance
+/// v_k(x) from each coordinate hyperplane k: y = w/(1 + √(1 + κ‖w‖²)), with w_k = sinh(√κ v_k)/√κ.
+/// Column k of the weight W is the normal of a hyperplane, and the offset r_k is half that
+/// hyperplane's signed distance from 0. Near 0, y ≈ 2xW. The initial weights lie within
+/// ±gain/(2√in), which matches the scale of `PoincareLinear`. A square weight starts near gain/2
+/// times the identity. A batch of B rows takes O(B·in·out) time.
 class SPIRALTORCH_API PoincareFC final : public Module {
  public:
   PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,

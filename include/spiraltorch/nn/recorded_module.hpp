@@ -43,7 +43,7 @@ class SPIRALTORCH_API RecordedModule final : public Module {
 
   std::string name_;
   std::shared_ptr<const detail::Program> program_;  // null if only its submodules are called
-  ModulePtr outer_;  // holds what the program uses of enclosing modules, or is null
+  ModulePtr outer_;  // The members of enclosing modules that the program uses, or null.
 };
 
 /// Calls a model with any number of inputs, and returns all its outputs. Lists, tuples and
@@ -77,11 +77,11 @@ struct SPIRALTORCH_API Recordings {
   /// Returns the program of a recorded module. Returns null for other modules, and if `forward` was
   /// not recorded.
   [[nodiscard]] static const Program* program(const nn::Module& module) noexcept;
-  /// Returns the JSON of the tuples, lists and dictionaries that hold the outputs.
+  /// Returns, as JSON, how the outputs are nested in tuples, lists and dictionaries.
   [[nodiscard]] static std::string output_json(const nn::RecordedModule& module);
   /// Returns the table of operations as JSON: for each name, its parameters with their types.
   [[nodiscard]] static std::string operations_json();
-  /// Returns the JSON by which a program stores a constant.
+  /// Returns a constant as JSON, in the form that a program stores.
   [[nodiscard]] static std::string constant_json(const nn::AnyTensor& constant);
 };
 

@@ -65,9 +65,9 @@ struct AttentionOptions {
   std::int64_t heads = 1;              ///< each head has D/heads consecutive columns
   std::optional<Sequences> lengths{};  ///< by default `Sequences::current`
   bool causal = false;                 ///< whether a token attends only to itself and earlier ones
-  /// The sequence lengths of the keys and values, if these are other tokens than the queries. They
-  /// are required if there are several sequences and k has other rows than q. With `causal`, the
-  /// last query attends to the last key.
+  /// The sequence lengths of the keys and values, for cross-attention. They are required if there
+  /// are several sequences and k and q differ in their number of rows. With `causal`, the last
+  /// query attends to the last key.
   std::optional<Sequences> key_lengths{};
   /// The number of heads of k and v, which must divide `heads` and equals it by default. Each is
   /// shared by consecutive heads of q (grouped-query attention; Ainslie et al. 2023).

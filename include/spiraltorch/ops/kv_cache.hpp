@@ -27,12 +27,13 @@ class KVCacheState;
 /// During `forward`, every causal self-attention of this thread appends to the cache and attends to
 /// all of it, and position layers continue after the cached tokens, however deeply they are nested.
 /// No gradients are recorded. A cache is bound to one module and one number of sequences, until
-/// `reset` or `select`. A `MultiheadAttention` that attends to other sequences projects them once,
-/// as long as they stay the same. A call that runs no attention gives a warning.
+/// `reset` or `select`. In cross-attention, `MultiheadAttention` reuses its projected keys and
+/// values as long as their inputs stay the same. A call that runs no attention gives a warning.
 ///
-/// `forward` throws `InvalidArgument` for another module or number of sequences, and for layers
-/// whose results would differ from those of the whole text: self-attention that is not causal, and
-/// pooling other than `LastTokenPooling`. After any exception the cache is as it was before.
+/// `forward` throws `InvalidArgument` if it gets a different module or number of sequences. It also
+/// throws for layers that would give other results than on the whole text: non-causal
+/// self-attention, and pooling other than `LastTokenPooling`. After any exception the cache is as
+/// it was before.
 ///
 /// @code
 ///   KVCache cache;
@@ -49,7 +50,8 @@ class SPIRALTORCH_API KVCache {
   /// step.
   KVCache(const KVCache& other);
   KVCache& operator=(const KVCache& other);
-  /// Takes the tokens without copying them, and leaves `other` empty. An assignment always copies.
+  /// Moves the tokens without copying them, and leaves `other` empty. Assignment, in contrast,
+  /// always copies.
   KVCache(KVCache&& other) noexcept;
 
   /// Returns the cache that has an open `Step` on this thread, or null.
@@ -59,7 +61,8 @@ class SPIRALTORCH_API KVCache {
   /// `commit`. A step nested in another step of the same cache is part of the outer one.
   class SPIRALTORCH_API Step {
    public:
-    /// `module` identifies what is called. `instance` is its `instance_number`, if it has one.
+    /// `module` is the address of the called module, and `instance` is its `instance_number`, if it
+    /// has one.
     [[nodiscard]] Step(KVCache& cache, const void* module, std::uint64_t instance = 0);
     ~Step();
     Step(const Step&) = delete;

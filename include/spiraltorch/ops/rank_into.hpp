@@ -16,9 +16,9 @@ struct SelectionArrays {
   std::int64_t* indices;
 };
 
-/// Writes what `torch.topk` returns for each row of `x`, which is in the memory of `device`: NaN is
-/// the largest value, and of equal values the lowest column comes first. Call it inside a
-/// `StreamScope`, on whose stream the arrays must be ready and stay valid.
+/// Writes what `torch.topk` returns for each row of `x`, which is in the memory of `device`. NaN is
+/// the largest value, and ties go to the lowest column. Call it inside a `StreamScope`. The arrays
+/// must be ready on that scope's stream, and stay valid there.
 ///
 /// Returns false, and writes nothing, unless a native CUDA kernel supports the problem and `x` is
 /// contiguous float32, float16 or bfloat16, aligned to 16 bytes. Use `topk` in all other cases.

@@ -41,8 +41,8 @@ using ScoreRows = std::function<Tensor(const IndexTensor& queries)>;
 /// "filtered" setting of Bordes et al. (2013).
 ///
 /// An example is a query of m ≥ 1 integers followed by its true row, such as (head, relation,
-/// tail). `known` lists true examples in the same form, and may be empty. Their rows are excluded
-/// from the ranking for the same query. Rows that tie with the true row count half.
+/// tail). `known` lists true examples in the same form, and may be empty. The other known answers
+/// to a query are excluded from its ranking. Rows that tie with the true row count half.
 ///
 /// `score` is called without recording gradients, for at most `batch_size` queries at a time.
 /// Throws `OutOfRange` for a row that has no score, and `InvalidArgument` if a score is NaN or the

@@ -31,8 +31,8 @@ namespace spiraltorch::ops {
 struct SamplingOptions {
   double temperature = 1.0;             ///< divides the logits; 0 selects the largest (greedy)
   std::optional<std::int64_t> top_k{};  ///< keeps this many of the largest logits
-  /// Nucleus sampling (Holtzman et al. 2020): keeps the fewest of the remaining tokens whose
-  /// probabilities add up to `top_p`.
+  /// Nucleus sampling (Holtzman et al. 2020): keeps the smallest set of the remaining tokens whose
+  /// total probability reaches `top_p`.
   double top_p = 1.0;
   std::optional<std::uint64_t> seed{};  ///< by default the library's generator is used
 };

@@ -65,7 +65,7 @@ class SPIRALTORCH_API SparseMatrix {
  public:
   using NodePair = std::pair<std::int64_t, std::int64_t>;
 
-  // Moving copies too, so that a moved-from matrix keeps its sparsity pattern.
+  // There is no move constructor, so a moved-from matrix keeps its sparsity pattern.
   SparseMatrix(const SparseMatrix&) noexcept = default;
   SparseMatrix& operator=(const SparseMatrix&) noexcept = default;
   ~SparseMatrix() = default;
@@ -195,9 +195,9 @@ class SPIRALTORCH_API SparseMatrix {
 struct SampledBlocks {
   /// The (1,n) nodes whose features the first layer needs. The targets come first.
   IndexTensor nodes;
-  /// One rectangular matrix for each layer, starting with the first layer. A block's row nodes are
-  /// the first of its column nodes, and are also the column nodes of the next block. The rows of
-  /// the last block are the targets.
+  /// One rectangular matrix (block) for each layer, starting with the first layer. The nodes of a
+  /// block's rows come first among the nodes of its columns, and they are the columns of the next
+  /// block. The rows of the last block are the targets.
   std::vector<SparseMatrix> blocks;
 };
 

@@ -8,8 +8,8 @@
 /// Argmax, argmin, variance and standard deviation.
 namespace spiraltorch::ops {
 
-/// Returns the position of the largest element: its row down the columns (`Axis::rows`), its column
-/// along the rows (`Axis::cols`), or its flat position. Ties go to the first, and NaN counts as the
+/// Returns the position of the largest element: its row in each column (`Axis::rows`), its column
+/// in each row (`Axis::cols`), or its flat position. Ties go to the first, and NaN counts as the
 /// largest. Throws `InvalidArgument` (`invalid_shape`) if there is no element.
 [[nodiscard]] SPIRALTORCH_API IndexTensor argmax(const Tensor& x, Axis axis = Axis::all);
 /// Returns the position of the smallest element, by the rules of `argmax`. A NaN counts as the

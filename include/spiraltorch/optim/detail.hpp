@@ -11,8 +11,8 @@
 namespace spiraltorch::detail {
 
 /// Takes optimiser step number `count` (from 1) in place, with one kernel launch. `changed` holds
-/// the points, followed by as many of these as the rule uses: the momentum or first moment, the (r,
-/// 1) second moment, and its maximum. The caller checks shapes and devices.
+/// the points, followed by the state that the rule uses, in this order: the momentum or first
+/// moment, the (r,1) second moment, and its running maximum. The caller checks shapes and devices.
 SPIRALTORCH_API void step_on_ball(optim::Rule rule, const optim::ParamGroup& settings, double count,
                                   const PoincareBall& ball, const KernelOperand& gradient,
                                   std::span<const KernelOperand> changed);

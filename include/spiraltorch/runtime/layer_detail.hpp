@@ -7,8 +7,8 @@
 #include "spiraltorch/base/api.hpp"
 
 /// Not part of the stable API: the caller checks all shapes and allocates all results. A point of
-/// the hyperboloid of curvature −`kappa` has its time coordinate first, which only
-/// `are_on_hyperboloid` reads. No result depends on the number of threads.
+/// the hyperboloid of curvature −`kappa` has its time coordinate first. Only `are_on_hyperboloid`
+/// reads that coordinate. No result depends on the number of threads.
 ///
 /// A kernel whose name ends in `_gradient` returns the gradient with respect to log `kappa`. The
 /// gradient with respect to an input's spatial coordinates may have one more column, for the time
@@ -81,9 +81,9 @@ struct ExpmapCall {
   double rim = 0.0;  ///< the ball's clipping radius, or 0 for the hyperboloid
 };
 
-/// Arguments of `attention_rows`, which makes points from the spatial coordinates (sequences,
-/// tokens, heads) of attention's operands. It multiplies their time coordinate by `time_factor`,
-/// and the others by `space_factor`.
+/// Arguments of `attention_rows`, which makes points from the spatial coordinates of attention's
+/// operands, laid out as (sequences, tokens, heads). It multiplies each point's time coordinate by
+/// `time_factor`, and its spatial coordinates by `space_factor`.
 struct AttentionCall {
   FloatRows space;
   double kappa = 1.0;
@@ -109,8 +109,8 @@ struct RowLayerKernels {
   void (*expmap)(const ExpmapCall& call, FloatRows points);
   double (*expmap_gradient)(const ExpmapCall& call, FloatRows arriving, FloatRows by_features);
   void (*attention_rows)(const AttentionCall& call, FloatRows result);
-  /// The returned `by_weight` is the gradient with respect to a gain g, if the factors are −g and
-  /// g.
+  /// The backward pass of `attention_rows`. If the call's two factors are −g and g, the returned
+  /// `by_weight` is the gradient with respect to g.
   ScalarGradients (*attention_rows_gradient)(const AttentionCall& call, FloatRows arriving,
                                              FloatRows by_space);
 };
@@ -124,13 +124,13 @@ enum class RowMap : std::uint8_t {
   clipped,  ///< the point has the radius √κ·`unit`·min(n, `limit`), as in `HyperbolicHead`
 };
 
-/// The number of scratch doubles, per row and per hyperplane, in which these kernels pass on
-/// intermediate results.
+/// The number of scratch doubles per row and per hyperplane. The hyperplane kernels store
+/// intermediate results in them.
 inline constexpr std::int64_t kHyperplaneNotes = 4;
 
 /// A logit is a point's signed distance from a hyperplane, times the norm of the hyperplane's
-/// normal and `gain`·κ^`gain_power`. With `RowMap::clipped` it is also multiplied by the row's root
-/// mean square or 1, whichever is more, and divided by the typical distance of a clipped point.
+/// normal and `gain`·κ^`gain_power`. With `RowMap::clipped` it is also multiplied by max(1, the
+/// row's root mean square), and divided by the typical distance of a clipped point.
 struct HyperplaneCall {
   double kappa = 1.0;
   RowMap map = RowMap::linear;
@@ -143,7 +143,8 @@ struct HyperplaneCall {
   double* notes = nullptr;
 };
 
-/// The operands and the result of the matrix product. T is double where float would lose digits.
+/// The operands and the result of the product of the inputs with the hyperplanes' normals. T is
+/// double where float would lose digits.
 template <class T>
 struct HyperplaneMatrices {
   Rows<T> x;
@@ -163,9 +164,9 @@ struct HyperplaneGradients {
 
 template <class T>
 struct LogitKernels {
-  /// Writes the logits. Rounding errors are proportional to the largest product of a point's time
-  /// coordinate and the cosh of a hyperplane's distance from the origin. If that product exceeds
-  /// `limit`, the kernel stops and returns false.
+  /// Writes the logits. Rounding errors are proportional to the maximum of t·cosh(a), over the
+  /// points' time coordinates t and the hyperplanes' distances a from the origin. If that maximum
+  /// exceeds `limit`, the kernel stops and returns false.
   bool (*logits)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in, FloatRows logits,
                  double limit);
   double (*logits_gradient)(const HyperplaneCall& call, const HyperplaneMatrices<T>& in,
@@ -183,9 +184,9 @@ struct BallPointCall {
 /// Arguments of `head`, which computes the logits scale[c]·gain·asinh(products[r, c]·factor +
 /// time·shift[c]) of a classifier of Euclidean `features`, whose row r has the norm n.
 ///
-/// With clipping, the row's point has the radius min(n·unit, largest_radius), `factor` is its sinh
-/// divided by n, and `gain` is the row's root mean square or 1, whichever is more. Without
-/// clipping, `factor` is `unit` and `gain` is 1. In both cases `time` is √(1 + (n·factor)²).
+/// With clipping, the row's point has the radius min(n·unit, largest_radius), `factor` is
+/// sinh(radius)/n, and `gain` is max(1, the row's root mean square). Without clipping, `factor` is
+/// `unit` and `gain` is 1. In both cases `time` is √(1 + (n·factor)²).
 struct HeadCall {
   FloatRows features;
   const float* shift = nullptr;
@@ -239,8 +240,7 @@ struct ResidualCall {
   bool is_centroid = false;
 };
 
-/// The number of scratch doubles per point in which batch normalisation saves results for its
-/// backward pass.
+/// The number of scratch doubles per point that batch normalisation saves for its backward pass.
 inline constexpr std::int64_t kBatchNormNotes = 6;
 
 /// Batch normalisation (Bdeir et al. 2024), in double.
@@ -275,8 +275,8 @@ struct PoolingLayerKernels {
   /// Copies the spatial coordinates, and computes the time coordinate of the concatenation of each
   /// window's points.
   void (*split)(const WindowCall& call, FloatRows space, float* times);
-  /// Computes the times as `split` does, and returns whether `space` already holds the spatial
-  /// coordinates.
+  /// Computes the time coordinates as `split` does, and returns whether `space` already holds the
+  /// spatial coordinates.
   bool (*is_split)(const WindowCall& call, FloatRows space, float* times);
   /// The backward pass of `split`. The call's points may lack their time coordinate. `by_space` and
   /// `by_points` may both be null.
@@ -316,7 +316,7 @@ struct AdamCall {
   double eps = 0.0;
   double beta1 = 0.0;
   double beta2 = 0.0;
-  /// The coefficient of a penalty on half the squared radius, whose gradient is added.
+  /// The coefficient of the penalty radius²/2, whose gradient is added to that of the loss.
   double weight_decay = 0.0;
 };
 
@@ -332,8 +332,9 @@ using OpenMpParallel = void (*)(void (*region)(void*), void* data, unsigned thre
                                 unsigned flags);
 
 /// A scope in which this thread's parallel work runs on the threads of another library's OpenMP
-/// runtime. Those threads spin for milliseconds after that library's last operation, so our own
-/// would compete with them for cores. Null keeps our own threads.
+/// runtime. Those threads spin for milliseconds after that library's last operation, so
+/// SpiralTorch's threads would compete with them for cores. With null, SpiralTorch's threads are
+/// used.
 class SPIRALTORCH_API OpenMpScope {
  public:
   [[nodiscard]] explicit OpenMpScope(OpenMpParallel parallel);

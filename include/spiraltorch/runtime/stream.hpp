@@ -35,8 +35,8 @@ SPIRALTORCH_API void make_stream_wait(DeviceId device, void* stream);
 /// @endcode
 class SPIRALTORCH_API StreamScope {
  public:
-  /// Returns device memory aligned to 256 bytes. It is released while work on it is pending, so the
-  /// allocator must reuse it in stream order.
+  /// Returns device memory aligned to 256 bytes. The memory is released while work on it is
+  /// pending, so the allocator must reuse it in stream order.
   using Allocate = std::function<std::shared_ptr<void>(std::size_t bytes)>;
 
   /// Throws `DeviceError` unless `device` is a CUDA or HIP device.

@@ -43,7 +43,8 @@ struct IndexOptions {
 struct Among {
   /// Keeps only points that are nearer the origin than the query, as more general nodes are.
   bool ancestors = false;
-  /// Keeps only these rows. −1, which faiss and `Neighbours` use for a missing result, is ignored.
+  /// Keeps only these rows. An entry of −1, which faiss and `Neighbours` use for a missing result,
+  /// is ignored.
   std::optional<std::vector<std::int64_t>> rows{};
 };
 

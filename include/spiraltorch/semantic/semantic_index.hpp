@@ -63,8 +63,8 @@ struct SPIRALTORCH_API HierarchyAudit {
 struct MatchDecision {
   std::string source, target;
   /// The SSSOM predicate, such as "skos:closeMatch". If it is empty, `match` chooses it. A narrow
-  /// match, a related match and "owl:differentFrom" exclude the pair. With `equivalent`, so does a
-  /// broad match.
+  /// match, a related match or "owl:differentFrom" excludes the pair from the mapping. With
+  /// `MatchOptions::equivalent`, a broad match excludes it too.
   std::string predicate{};
   bool rejected = false;  ///< negates the predicate, and excludes the pair
   std::string origin{};   ///< for error messages, such as "mapping.csv, line 3"
@@ -73,7 +73,7 @@ struct MatchDecision {
   std::vector<std::string> additions{};
 };
 
-/// What a mapping states about a node's first counterpart, and why.
+/// How closely a node matches its first counterpart, and why.
 struct MatchGrade {
   /// The SSSOM predicate. If it is empty, it is derived from the mapping.
   std::string predicate{};
@@ -99,7 +99,7 @@ struct SPIRALTORCH_API HierarchyMapping {
   bool equivalent = false;                  ///< whether the matches are equivalences
   std::vector<MatchGrade> grades{};         ///< for each of the source's nodes, or empty
   std::vector<MatchDecision> exclusions{};  ///< the decisions that confirm no pair
-  /// The `additions` of all decisions. `write` warns that it omits them.
+  /// The `additions` of all decisions. `write` omits these fields, with a warning.
   std::set<std::string> additions{};
 
   /// Returns "exact", "close" or "broad" for a node's first counterpart, and "" if it has none.
@@ -109,9 +109,9 @@ struct SPIRALTORCH_API HierarchyMapping {
   /// Returns the reason for a node's `tier`, such as "same label", "similar names" or "reviewed".
   [[nodiscard]] std::string reason(std::string_view node) const;
   /// Returns one row per pair and per exclusion: source, source_label, target, target_label, rank
-  /// and score. With `equivalent`, the unmatched nodes of both sides have rows too. With
-  /// `equivalent`, with exclusions or with a reviewer's predicates, the columns tier and reason
-  /// follow.
+  /// and score. With `equivalent`, the unmatched nodes of both sides have rows too. The columns
+  /// tier and reason are added if the mapping is `equivalent`, has exclusions, or has a reviewer's
+  /// predicates.
   [[nodiscard]] ResultTable table() const;
   /// Writes the rows of `table`. `format` is "csv", "tsv" or "sssom"; by default it follows from
   /// the extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
@@ -185,8 +185,8 @@ class SPIRALTORCH_API SemanticIndex {
   [[nodiscard]] std::vector<RankedNodes> search(List<std::string> texts, std::int64_t k = 10) const;
   /// Suggests up to k (at most 64) parents for each new name, with scores that sum to 1 over all
   /// candidates. An empty parent name means the top level of a hierarchy with several roots.
-  /// `definitions` has a definition for each name, which may be blank. Without a definition, a name
-  /// that is much longer than those of the nodes is read as a name followed by its definition.
+  /// `definitions` has a definition for each name, which may be blank. If a name has no definition
+  /// and is much longer than the nodes' names, it is read as a name followed by its definition.
   [[nodiscard]] std::vector<RankedNodes> suggest_parents(List<std::string> names,
                                                          std::int64_t k = 5,
                                                          List<std::string> definitions = {}) const;
@@ -216,8 +216,8 @@ class SPIRALTORCH_API SemanticIndex {
   /// `definitions` the queries include the leaves' definitions.
   [[nodiscard]] RankingScores evaluate_suggestions(std::uint64_t seed = 0,
                                                    bool definitions = false) const;
-  /// Moves leaves, as many as 1% of all nodes, to wrong parents, and measures how many `audit`
-  /// finds.
+  /// Moves some leaves (1% of the number of nodes) to wrong parents, and measures how many of them
+  /// `audit` finds.
   [[nodiscard]] AuditScores evaluate_audit(std::uint64_t seed = 0) const;
   /// Scores `match` by two-fold cross-validation of the confirmed pairs.
   [[nodiscard]] RankingScores evaluate_match(const SemanticIndex& other, const NodePairs& confirmed,

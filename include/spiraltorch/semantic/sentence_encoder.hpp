@@ -55,8 +55,8 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
   /// Returns a copy with other prompts for queries and documents. Indexes and classifiers store
   /// them.
   [[nodiscard]] SentenceEncoder with_prompts(std::string query, std::string document) const;
-  /// Returns a copy with the `wanted` fingerprint, or nullopt if there is none. It tries the
-  /// prompts that the model has now, or had in an earlier release.
+  /// Returns a copy whose prompts give it the `wanted` fingerprint, or nullopt if there is none. It
+  /// tries the model's current prompts and those of earlier releases.
   [[nodiscard]] std::optional<SentenceEncoder> with_fingerprint(const std::string& wanted) const;
   /// Returns what `encode_query` puts before a text.
   [[nodiscard]] const std::string& query_prompt() const noexcept SPIRALTORCH_BOUND {

@@ -33,8 +33,8 @@ class SPIRALTORCH_API ShardedHierarchy {
  public:
   /// Reads tables of child and parent, or folders of them, as `Hierarchy::read` does. Every rank
   /// passes all paths, and rank r opens the files r, r + ranks, …, one at a time. Nodes are
-  /// numbered as if the files were one table. On every rank it throws as `Hierarchy::read` does,
-  /// and `InvalidArgument` if there is a cycle.
+  /// numbered as if the files were one table. Errors are thrown on every rank: those of
+  /// `Hierarchy::read`, and `InvalidArgument` if there is a cycle.
   [[nodiscard]] static ShardedHierarchy read(const std::vector<std::string>& paths,
                                              const ShardOptions& options = {});
 

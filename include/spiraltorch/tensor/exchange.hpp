@@ -138,15 +138,16 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 [[nodiscard]] SPIRALTORCH_API Tensor from_dlpack(DLManagedTensorVersioned* array,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
 /// Imports a tensor of DLPack before 1.0. That format has no read-only flag, so the tensor is
-/// copied unless `copy` is `never`, by which the caller promises that it is writable.
+/// copied unless `copy` is `never`. By passing `never`, the caller promises that the memory is
+/// writable.
 [[nodiscard]] SPIRALTORCH_API Tensor from_dlpack(DLManagedTensor* array,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
 
 /// Exports to a DLPack consumer, which calls the deleter on any thread. The elements are shared,
 /// and marked read-only if the tensor is tracked. A tensor that a live graph needs is copied,
 /// because some consumers ignore that flag. Throws `InvalidArgument` (`no_copy`) if `copy` forbids
-/// that, and `DeviceError` if the tensor is on WebGPU. With CUDA and HIP the elements are ready on
-/// the default stream: call `make_stream_wait` afterwards for another one.
+/// this copy, and `DeviceError` if the tensor is on WebGPU. With CUDA and HIP the elements are
+/// ready on the default stream; to use another stream, call `make_stream_wait` afterwards.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* to_dlpack(
     const Tensor& x, CopyPolicy copy = CopyPolicy::if_needed);
 /// Exports for DLPack before 1.0, which has no read-only flag. Throws `InvalidArgument` (`graph`)

@@ -3,8 +3,8 @@
 
 namespace spiraltorch {
 
-/// Describes the path of a gradient through a model, which decides whether a tape takes the default
-/// step.
+/// Describes the layers on a gradient's path through a model. They determine whether a tape
+/// (Riemannian SGD buffer) takes the bounded default step.
 struct GradientPath {
   /// Whether a hyperbolic layer comes before or after the parameter.
   bool has_hyperbolic_layer = false;

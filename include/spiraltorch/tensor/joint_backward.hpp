@@ -28,8 +28,8 @@ SPIRALTORCH_API void record_results(const std::vector<Tensor>& results, std::str
                                     const std::vector<Tensor>& inputs,
                                     const std::vector<Tensor>& saved, JointBackward backward);
 
-/// Returns the owners of the operations that this handle alone keeps alive. It looks at no more
-/// than `most` operations, the nearest first.
+/// Returns the `owner` of each operation that only this tensor handle keeps alive. It visits at
+/// most `most` operations, the nearest first.
 [[nodiscard]] SPIRALTORCH_API std::vector<void*> exclusive_owners(const Tensor& x,
                                                                   std::size_t most);
 

@@ -15,16 +15,16 @@ enum class Content : std::uint8_t {
   log_probabilities,
   points,  ///< the points of a parameter, an embedding or a file
   computed_points,
-  /// Values that belong to a space, but are not one point of a fixed space per row: concatenated
-  /// points, points after a dropout, or points of a learnable curvature. Only layers and losses
-  /// read their space.
+  /// Values that belong to a space, although their rows are not points of a fixed space. Examples
+  /// are concatenated points, points after a dropout, and points of a learnable curvature. Only
+  /// layers and losses read the space of such values.
   coordinates,
 };
 
 /// Records what a tensor's rows represent. The operation that produces the values sets the mark.
-/// Operations that select, join or move whole rows keep it, and the results of all others have
-/// none. An in-place change clears it, unless the tensor is a parameter. A change through shared
-/// memory, such as a NumPy array's, keeps it.
+/// Operations that select, join or move whole rows keep it, and all other results are unmarked. An
+/// in-place change clears the mark, unless the tensor is a parameter. A change through shared
+/// memory, such as a NumPy array's, does not clear it.
 struct Mark {
   Content content = Content::unknown;
   /// The space of points and coordinates. A learnable curvature is stored as 0.

@@ -41,7 +41,7 @@ struct StatedSpace {
   /// the struct does not record whether they were set explicitly.
   [[nodiscard]] SPIRALTORCH_API static StatedSpace unless_default(const std::string& manifold,
                                                                   double curvature);
-  /// Returns the specified value, or else the recorded one, or else that of the ball of curvature
+  /// Returns the specified value, or else the recorded one. The fallback is the ball of curvature
   /// −1.
   [[nodiscard]] SPIRALTORCH_API std::string manifold_for(const KnownSpace& recorded) const;
   [[nodiscard]] SPIRALTORCH_API double curvature_for(const KnownSpace& recorded) const;

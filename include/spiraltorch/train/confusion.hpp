@@ -21,8 +21,8 @@ struct Confusion {
   std::int64_t rows = 0;
 };
 
-/// The number of rows for each true and predicted class. Its text fits 80 columns, and is a table,
-/// or a list of the most confused pairs if there are too many classes.
+/// The number of rows for each true and predicted class. It prints within 80 columns, as a table
+/// or, if there are too many classes, as a list of the most confused pairs.
 class SPIRALTORCH_API ConfusionMatrix {
  public:
   /// Builds the matrix from the true and the predicted class of each row, each in [0,

@@ -72,8 +72,8 @@ class Metrics : public std::vector<std::shared_ptr<const Metric>> {
       : std::vector<std::shared_ptr<const Metric>>(std::move(all)) {}
 };
 
-/// Computes a score from the predictions and targets of all rows, which are stored until then.
-/// Sample weights are ignored.
+/// A function that computes a score from the predictions and targets of all rows. The metric stores
+/// the rows until the score is needed, and ignores sample weights.
 using Measure = std::function<double(const Tensor& prediction, const Tensor& target)>;
 /// Creates a custom metric from a `Measure` function.
 [[nodiscard]] SPIRALTORCH_API std::unique_ptr<Metric> metric_of(std::string name, Measure measure,

@@ -79,8 +79,8 @@ class SPIRALTORCH_API Prediction {
 
 /// Predicts for each row, in evaluation mode and without gradients. It needs no trainer. Class
 /// names come from the module's metadata "classes", a JSON list. Outputs of a final sigmoid,
-/// softmax or log-softmax are recognised as probabilities or log-probabilities, however that step
-/// is written. Throws `InvalidArgument` (`empty_input`) if there is no row.
+/// softmax or log-softmax are recognised as probabilities or log-probabilities, whichever way the
+/// model applies that function. Throws `InvalidArgument` (`empty_input`) if there is no row.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module, const Tensor& rows);
 /// Predicts for the inputs of batches (a loader's epoch 0); targets are ignored.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module,

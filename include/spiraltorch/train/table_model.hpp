@@ -96,8 +96,9 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
   std::optional<Tensor> mean_;  // buffers that rescale a numeric target
   std::optional<Tensor> deviation_;
   detail::Kept<nn::Module> wide_;
-  detail::Kept<nn::Module> deep_;    // null without hidden layers
-  detail::Kept<nn::Module> seeded_;  // the layers of `deep_` with the stream's dropout, or null
+  detail::Kept<nn::Module> deep_;  // null without hidden layers
+  // A version of `deep_` whose dropout uses the given random stream, or null.
+  detail::Kept<nn::Module> seeded_;
 };
 
 /// Stores an encoding and its class names in a module's metadata ("table" and "classes"), which is

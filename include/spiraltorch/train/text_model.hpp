@@ -11,10 +11,10 @@
 
 namespace spiraltorch {
 
-/// Encodes texts as the rows of a module's input. Training on a loader of `from_text` stores its
-/// `NgramEncoder` or `LanguageWaveEncoder` in the module's metadata "text_encoding", and so in its
-/// file. Throws `Unsupported` if neither the module nor, in a container, its first layer has an
-/// encoder.
+/// Encodes texts as the rows of a module's input. Training on a loader from `from_text` stores the
+/// loader's `NgramEncoder` or `LanguageWaveEncoder` in the module's metadata "text_encoding", which
+/// is saved with the module. For a container, the first layer's encoder is also accepted. Throws
+/// `Unsupported` if there is no encoder.
 [[nodiscard]] SPIRALTORCH_API Tensor encode_texts(const nn::Module& module,
                                                   List<std::string> texts);
 

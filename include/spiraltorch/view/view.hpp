@@ -34,8 +34,8 @@ struct NodeMark {
 /// What a view shows besides the points.
 struct ViewOptions {
   std::optional<std::string> title{};  ///< by default the page's file name
-  /// The hierarchy that gives the edges, sizes and colours. If it has a single root, that is the
-  /// centre. The default is the embedding's own hierarchy, unless that has a cycle.
+  /// The hierarchy that gives the edges, sizes and colours. A single root is drawn at the centre.
+  /// The default is the embedding's own hierarchy, unless it has a cycle.
   const Hierarchy* hierarchy = nullptr;
   /// The file of the table that `columns` refers to. Alternatively, `rows` gives the table as
   /// record batches, which are released after reading. The column that names the nodes is detected.

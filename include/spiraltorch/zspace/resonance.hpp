@@ -14,7 +14,7 @@
 
 namespace spiraltorch {
 
-/// How a resonance is drawn.
+/// Options of `DifferentialResonance::view`.
 struct ResonanceViewOptions {
   std::optional<Shape> shape{};        ///< the shape of an image row, drawn as a heat map
   std::vector<std::string> names{};    ///< labels of the bars, one for each input column
@@ -31,22 +31,23 @@ struct ResonanceViewOptions {
 /// need a trace with a module or a baseline.
 class SPIRALTORCH_API DifferentialResonance {
  public:
-  /// Returns the (r,c) end of the path: the last H_k = exp_{H_{k−1}}(G_k∘D_k), from the imported
-  /// seed.
+  /// Returns the (r,c) end of the path. Starting from the seed, deformation k computes H_k =
+  /// exp_{H_{k−1}}(G_k∘D_k) from its generator G_k and its direction D_k.
   [[nodiscard]] Tensor homotopy_flow() const { return value("homotopy_flow"); }
-  /// Returns the (r,c) log_{H₁₂}(H₂₁) of the first two deformations; zeros if there are fewer.
+  /// Returns the (r,c) log_{H₁₂}(H₂₁), where H₁₂ and H₂₁ result from applying the first two
+  /// deformations in either order. Returns zeros if there are fewer than two.
   [[nodiscard]] Tensor commutator() const { return value("commutator"); }
   /// Returns the model's (r,q) output for the source, which is the seed by default. For a kernel K,
   /// it is source·K.
   [[nodiscard]] Tensor functor_value() const { return value("functor_value"); }
-  /// Returns the (r,q) product D·K, the derivative of x ↦ x·K along the last direction. With
-  /// modules, it is the (r,1) derivative of the explained outputs.
+  /// Returns the (r,q) derivative D·K of x ↦ x·K, for the kernel K and the last direction D. If the
+  /// model consists of modules, it returns the (r,1) derivative of the explained outputs.
   [[nodiscard]] Tensor functor_linearisation() const { return value("functor_linearisation"); }
   /// Returns the (1,5) objectives of the barycenter's intermediate densities.
   [[nodiscard]] Tensor recursive_objective() const { return value("recursive_objective"); }
   /// Returns the (r,c) mean of the tower's levels.
   [[nodiscard]] Tensor infinity_projection() const { return value("infinity_projection"); }
-  /// Returns the (1,L) energies of the tower's levels, |c_l|·‖X_l‖².
+  /// Returns the (1,L) energies |c_l|·‖X_l‖² of the tower's levels X_l, whose curvatures are c_l.
   [[nodiscard]] Tensor infinity_energy() const { return value("infinity_energy"); }
 
   /// Returns (n·r,c) values: the path's n points, concatenated by rows. The path is linear between
@@ -66,8 +67,8 @@ class SPIRALTORCH_API DifferentialResonance {
   /// which are called its tower.
   [[nodiscard]] Tensor path_tower_distances() const { return value("path_tower_distances"); }
   /// Returns (r,c) values: each input's contribution to the change in the output. They add up to
-  /// the last output minus the first. This holds in each row, or for the sum of all rows if the
-  /// model mixes rows.
+  /// the output at the path's end minus that at its start. This holds in each row, or for the sum
+  /// of all rows if the model mixes rows.
   [[nodiscard]] Tensor contributions() const { return value("contributions"); }
   /// Returns the largest difference between a sum of contributions and the change that it explains.
   /// It is below 0.001, unless the output is discontinuous, random (dropout in training mode), or

@@ -48,7 +48,7 @@ class SPIRALTORCH_API TextEncoder {
   [[nodiscard]] virtual std::string repr() const = 0;
 
  protected:
-  /// `name` is the encoder's name in the error for an invalid curvature.
+  /// Creates an encoder. `name` identifies it in the error for an invalid curvature.
   TextEncoder(std::string_view name, double curvature);
   TextEncoder(const TextEncoder&) = default;
   TextEncoder& operator=(const TextEncoder&) = default;

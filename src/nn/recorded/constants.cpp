@@ -18,7 +18,8 @@ std::string as_base64(const Numbers& numbers) {
   return encode_base64({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
-// The allocation's size depends only on the encoded text, and not on `count`.
+// Decodes `count` values. The allocation is sized by the encoded text, so a wrong `count` cannot
+// enlarge it.
 template <class T>
 std::vector<T> from_base64(const Json& stored, std::int64_t count) {
   const std::string bytes = decode_base64(stored.string());

@@ -115,7 +115,7 @@ Tensor indexed(const StepCall& c) {
     return IndexTensor::from_values(1, std::ssize(all), all, type, x.device());
   };
 
-  // A mask alone selects elements if it has the tensor's shape, and columns if it is one row.
+  // A mask as the only index selects elements if it has x's shape, and columns if it is one row.
   const bool is_wide_mask = c.is(1, "mask") && c.is(2, "null") && c.mask(1).cols() != 1;
   if (is_wide_mask && c.mask(1).shape() == x.shape()) return ops::masked_select(x, c.mask(1));
   auto rows = is_wide_mask ? std::nullopt : positions_at(c, 1, x.rows());
@@ -173,7 +173,8 @@ IndexTensor computed_size(const StepCall& c, char sign) {
 
 // Operations that need more than one expression.
 
-// As in Python, a tensor that is not tracked by autograd is treated as a plain number.
+// Applies an operation with a scalar factor. As in Python, a factor tensor that autograd does not
+// track is treated as a plain number.
 template <Tensor (*by_tensor)(const Tensor&, const Tensor&),
           Tensor (*by_number)(const Tensor&, double)>
 Tensor with_factor(const StepCall& c) {

@@ -158,7 +158,8 @@ std::shared_ptr<nn::RecordedModule> RecordedLayers::make(std::string name,
   return out;
 }
 
-// The order of the members determines the names of shared tensors. A submodule is listed by name.
+// Stores the members in order, since the order determines the names of shared tensors. For a
+// submodule, only the name is stored.
 nn::LayerSettings RecordedLayers::settings(const nn::Module& module) {
   Json members = Json::array();
   for (const auto& [name, member] : Recordings::members(module)) {

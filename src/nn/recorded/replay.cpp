@@ -80,7 +80,7 @@ nn::AnyManifold StepCall::manifold(std::size_t i) const {
     return std::visit([](const auto& fixed) { return nn::AnyManifold(fixed); },
                       arguments[i].manifold);
   }
-  // The owner keeps the module alive during the call.
+  // The program's owner keeps the module alive, so a non-owning pointer suffices.
   nn::Module* module = &layer(i);
   if (auto* ball = find_type<nn::LearnableBall>(module)) {
     return std::shared_ptr<nn::LearnableBall>(nn::ModulePtr(), ball);

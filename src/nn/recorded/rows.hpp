@@ -16,7 +16,7 @@ struct LayerSettings;
 
 namespace spiraltorch::detail {
 
-/// The name of the member that holds the members that a program uses from enclosing modules.
+/// The name of the submodule in which a `RecordedModule` keeps what it uses from enclosing modules.
 inline constexpr std::string_view kOuterMember = "^";
 
 /// The rows of `RecordedModule` and `ManifoldMap` in the table of built-in layers.

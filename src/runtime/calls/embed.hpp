@@ -18,7 +18,7 @@ struct EmbedTrainCall {
   std::int64_t negatives = 0;
   bool grouped = true;           ///< items are nodes, not pairs
   bool weighted = false;         ///< negatives are drawn by `cumulative`
-  std::int64_t most_linked = 0;  ///< the largest degree; with 0, the GPU back end computes it
+  std::int64_t most_linked = 0;  ///< the largest degree; if 0, the GPU back end computes it
 
   auto fields() {
     return std::tie(rate, scale, seed, epoch, batch, negatives, grouped, weighted, most_linked);
@@ -29,15 +29,18 @@ struct EmbedTrainCall {
 /// tables.
 inline constexpr std::int64_t kMostRankedDim = 64;
 
-/// The weight of another ancestor among the negatives of a parent; an unrelated node has 1. A
-/// larger weight worsens the ranks of ancestors, and a smaller one those of parents.
+/// In the loss term for a direct parent, the weight of a negative that is another ancestor; an
+/// unrelated node has weight 1. A larger weight worsens the ranks of ancestors, and a smaller one
+/// those of parents.
 inline constexpr double kParentRival = 0.7;
 
-/// A node's gradient sums over its ancestors, so its step is normalised to this number of
-/// ancestors, and grows with the square root of their number. WordNet's nouns have nine on average.
+/// The reference number of ancestors; WordNet's nouns have nine on average. A node's gradient sums
+/// over its ancestors, so its step is normalised to this number, and grows with the square root of
+/// the node's own number.
 inline constexpr double kUsualLinks = 9;
 
-/// The lower bound of 1 − |x|² for a point, which is radius 14.5 in float32.
+/// The lower bound on 1 − |x|² for a point x of the ball. In float32 it corresponds to the
+/// hyperbolic radius 14.5.
 template <class T>
 inline constexpr T kLeastAlpha = sizeof(T) == 4 ? T(2e-6) : T(1e-12);
 

@@ -18,7 +18,7 @@ namespace spiraltorch {
   return most;
 }
 
-/// The number of 32-bit random words that map below `bound` in a distribution of mass `total`.
+/// Returns how many 32-bit random words fall below `bound` when they are scaled to [0, `total`).
 [[nodiscard]] inline std::uint64_t words_below(double bound, double total) {
   std::uint64_t low = 0;
   std::uint64_t high = std::uint64_t{1} << 32U;
@@ -33,9 +33,9 @@ namespace spiraltorch {
   return low;
 }
 
-/// Integer thresholds for inverse transform sampling that match the CPU's search in doubles: for
-/// each node, the last word that selects it or an earlier node. The last entry holds instead the
-/// first node that can be selected.
+/// Returns integer thresholds for inverse transform sampling that match the CPU's search in
+/// doubles. Entry i is the largest random word that selects node i or an earlier node. The last
+/// entry is an exception: it holds the first node that can be selected.
 [[nodiscard]] inline std::vector<std::uint32_t> last_words_of(std::span<const double> cumulative) {
   std::vector<std::uint32_t> out(cumulative.size());
   for (std::size_t i = 0; i + 1 < out.size(); ++i) {

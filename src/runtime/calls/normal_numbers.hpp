@@ -8,8 +8,8 @@
 
 namespace spiraltorch {
 
-/// An optional feature (see `offer_of`) that writes `normals_from_words` of the stream from `first`
-/// on, rounded to float32.
+/// An optional feature (see `offer_of`) that writes normal numbers, rounded to float32. They are
+/// `normals_from_words` of the Philox stream that starts at `first`.
 using DrawNormals = void (*)(PhiloxState first, std::span<float> out);
 
 }  // namespace spiraltorch

@@ -23,7 +23,8 @@ struct OptimStepCall {
   bool lazy = false;       ///< rows without a gradient are skipped
   bool listed = false;     ///< the gradient is sparse, and in[1] lists its rows
 
-  /// `eps` with a lower bound for float32, in which the square of a tiny gradient underflows to 0.
+  /// Returns `eps`, but at least 1e-19, because in float32 the square of a tiny gradient underflows
+  /// to 0.
   [[nodiscard]] double narrow_eps() const noexcept { return eps < 1e-19 ? 1e-19 : eps; }
 
   auto fields() {

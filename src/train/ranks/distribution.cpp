@@ -95,7 +95,8 @@ void Distribution::write_checkpoint(nn::StateFile& file, bool together,
   });
 }
 
-// If there are fewer ranks than when the file was written, a rank takes several ranks' residuals.
+// If there are fewer ranks than when the file was written, a rank takes over the residuals of
+// several former ranks.
 RankState Distribution::take_own(nn::StateFile& file, const nn::NamedParameters& all) const {
   const auto ranks = group();
   const auto own = static_cast<std::size_t>(ranks ? ranks->rank() : 0);

@@ -32,8 +32,9 @@ struct Distribution {
 
   /// The group to train with, or null for single-process training.
   [[nodiscard]] std::shared_ptr<distributed::Group> group() const;
-  /// Adds each rank's own state to a checkpoint. Rank 0 writes it, and all ranks receive the
-  /// outcome. After a failure, or without `together`, this process writes only its local state.
+  /// Adds each rank's own state to a checkpoint. Rank 0 writes the file, and all ranks learn
+  /// whether that succeeded. After a failure, or if `together` is false, this process writes only
+  /// its local state.
   void write_checkpoint(nn::StateFile& file, bool together,
                         const std::function<void()>& write) const;
   /// Removes the ranks' states from a loaded file, and returns this rank's.

@@ -83,8 +83,8 @@ std::string settings_of(const ModuleTrainer::State& state) {
               moments, '\n');
 }
 
-// Resynchronises generators that began equal, since ranks draw different amounts and a program may
-// shuffle with them.
+// Resynchronises the ranks' random generators if they began equal. Ranks draw different amounts of
+// numbers, but a program may rely on equal generators for shuffling.
 void keep_generators_equal(Packets& all) {
   std::set<std::pair<std::uint64_t, std::uint64_t>> starts;
   std::uint64_t end = 0;
@@ -108,7 +108,7 @@ void check_encodings(distributed::Group& group, const nn::Module& module) {
   own.put(encoding.empty() ? std::uint64_t{0} : checksum_of(encoding));
   std::set<std::uint64_t> kinds;
   for (Packet& from : group.gather(own)) kinds.insert(from.take<std::uint64_t>());
-  kinds.erase(0);  // 0 is a rank that has not loaded the module's file
+  kinds.erase(0);  // a rank sends 0 if it has not loaded the module's file
   group.same([&] {
     require(
         kinds.size() < 2, Errc::invalid_value, "distribute",
@@ -200,7 +200,7 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
   });
 }
 
-// The last bucket has nothing to overlap with, so it needs no thread.
+// The last bucket is sent without a thread, since no computation is left to overlap with.
 void Buckets::take(const Tensor& leaf, const Tensor& gradient, GradientPath path) {
   Entry& entry = entries_[by_leaf_.at(leaf.identity())];
   entry.gradient = gradient;
@@ -217,7 +217,8 @@ void Buckets::take(const Tensor& leaf, const Tensor& gradient, GradientPath path
   }
 }
 
-// A loss may have left gradients in parameters before the backward pass.
+// Packs a bucket's gradients into one column, including any that a loss left in the parameters
+// before the backward pass.
 Tensor Buckets::pack(const Bucket& bucket) {
   const DeviceId device = entries_[bucket.first].parameter.device();
   Tensor flat = Tensor::empty(bucket.size, 1, device);
@@ -257,7 +258,7 @@ std::function<void()> Buckets::transfer_of(Bucket& bucket) {
       std::ceil(kept_.options.compression->density * static_cast<double>(bucket.size)));
   kept_.traffic.bytes_sent += 8 * k * (ranks - 1);
   kept_.traffic.bytes_saved += whole - 8 * k * (ranks - 1);
-  // NaN is selected first, so that every rank rejects the step.
+  // NaN counts as the largest entry, so it is always sent and every rank rejects the step.
   const IndexTensor above =
       topk(flat.abs().reshape(1, -1), k, {.sorted = false, .nan = NanPolicy::largest}).indices;
   const Tensor chosen = ops::index_select(flat, above);
@@ -270,7 +271,8 @@ std::function<void()> Buckets::transfer_of(Bucket& bucket) {
   };
 }
 
-// A tape validates the summed gradient, as it validates the gradient of a single process.
+// Passes the summed gradients to the parameters. A tape validates the sum as it would the gradient
+// of a single process.
 void Buckets::deliver(Bucket& bucket) {
   const DeviceId device = entries_[bucket.first].parameter.device();
   Tensor sum = brought_to(std::exchange(bucket.values, {}), device);
@@ -302,7 +304,8 @@ void Buckets::commit() {
   }
 }
 
-// With probabilities as targets, the loss is a mean over rows, whatever the class weights.
+// Converts the targets to one-hot probabilities, for which the loss is a mean over rows, whatever
+// the class weights.
 std::optional<Batch> as_mean_over_rows(const nn::Loss& loss, const Batch& batch) {
   const std::span<const double> of_classes = class_weights_of(loss, batch);
   if (of_classes.empty()) return {};
@@ -440,8 +443,8 @@ NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
   const Share share(group_, source, state_.ranks.options.shard);
   is_sharded_ = share.is_sharded();
   if (done > 0) {
-    // If each rank has its own source, a checkpoint gives only a weak bound on its number of
-    // batches.
+    // With one source per rank, a checkpoint gives only a weak lower bound on each source's number
+    // of batches.
     const Position& place = state_.to_finish->place;
     const std::int64_t ranks = group_.ranks();
     const std::int64_t least =

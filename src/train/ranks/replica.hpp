@@ -85,8 +85,9 @@ struct Forward {
   double divisor = 0;
 };
 
-/// With label smoothing, rows whose classes have weight 0 still add to the loss of all ranks.
-/// Returns a batch whose loss is their mean, or nothing for other losses.
+/// Returns a version of the batch whose loss is a mean over rows, or nothing if no class weights
+/// apply. This is needed with label smoothing, where rows whose classes have weight 0 still add to
+/// the total loss.
 [[nodiscard]] std::optional<Batch> as_mean_over_rows(const nn::Loss& loss, const Batch& batch);
 
 /// One rank's copy of a module, for an epoch. It lives within `Group::together`.
@@ -108,7 +109,7 @@ class Replica {
                                 const std::function<void(StepResult&)>& update);
   /// Checks that the ranks' parameters are equal, and copies rank 0's buffers.
   void end_epoch() const;
-  /// Returns lines that the ranks must agree on before `share_buffers`.
+  /// Returns a description of the buffers, on which the ranks must agree before `share_buffers`.
   [[nodiscard]] std::string describe_buffers() const;
   /// Copies rank 0's buffers. Nothing is sent for a module without buffers.
   void share_buffers() const;

@@ -59,7 +59,7 @@ void Share::compare_data(const std::optional<Sample>& first) const {
   Packet own;
   own.put_list(
       text(first ? checksum_of(first->input) : 0, loader ? data::describe_order(*loader) : ""));
-  // -1 for a file whose length is unknown before its first pass.
+  // Send the source's length, or -1 if it is unknown, as for a file before its first pass.
   own.put<std::int64_t>(!loader                       ? source_.num_batches().value_or(-1)
                         : loader->known_num_batches() ? loader->size()
                                                       : -1);

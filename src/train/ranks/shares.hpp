@@ -28,8 +28,8 @@ class Share {
   Share(distributed::Group& group, const EpochSource& source, bool shard,
         std::string_view name = "batches");
 
-  /// This rank's batches of the next epoch, skipping the first `done` of all ranks. It warns
-  /// if the ranks omit or repeat data.
+  /// Returns this rank's batches of the next epoch, after skipping the first `done` batches,
+  /// counted over all ranks. Warns if the ranks omit or repeat data.
   [[nodiscard]] NextBatch next_epoch(std::int64_t done) const;
   /// Evaluates this rank's batches, and visits the outcomes of all ranks in order. `measure` runs
   /// on the rank that computed the output, since a loss may read the module's cached input.

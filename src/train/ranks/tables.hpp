@@ -19,8 +19,8 @@ class Tables {
   using Identities = std::unordered_set<std::uintptr_t>;
 
   /// Returns the large parameters whose step reads only the rows with a gradient: those with a tape
-  /// or a lazy optimiser. With compression, which selects among all entries of a bucket, there are
-  /// none.
+  /// or a lazy optimiser. Returns none if gradients are compressed, since compression selects among
+  /// all entries of a bucket.
   [[nodiscard]] static Identities find(const nn::NamedParameters& parameters,
                                        const optim::Optimizer* optimizer,
                                        const Distribution& ranks);
