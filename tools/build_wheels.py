@@ -32,7 +32,7 @@ REQUIREMENTS = (
     "twine==7.0.0",
 )
 WGPU = "wgpu==0.32.0"  # its library is bundled in the wheel
-# This linker cannot read nanobind's list of Python symbols, so they are looked up at load time. It
+# zig's linker cannot read nanobind's list of Python symbols, so they are looked up at load time. It
 # cannot make bundles either, but Python on macOS also loads a shared library.
 WORDS = """for word; do
   shift
@@ -143,7 +143,7 @@ def compilers(target: Target, programs: pathlib.Path) -> pathlib.Path:
 def python_of(subdir: str, version: str) -> pathlib.Path:
     """Installs a platform's Python without dependencies, which suffices to compile against it."""
     folder = BUILD / "python" / f"{subdir}-{version}"
-    if not list(folder.glob("conda-meta/python-*.json")):  # written last
+    if not list(folder.glob("conda-meta/python-*.json")):  # marks a finished installation
         run("micromamba", "create", "-y", "-q", "--no-deps", "--platform", subdir, "-p", folder,
             "-c", "conda-forge", f"python={version}")  # fmt: skip
     return folder
@@ -216,7 +216,7 @@ def definitions(
     }
     if target.system == "Darwin":
         out["CMAKE_MODULE_LINKER_FLAGS"] = f"-s -L{stubs()}"
-        out["CMAKE_INSTALL_NAME_TOOL"] = "/usr/bin/true"  # no name is changed
+        out["CMAKE_INSTALL_NAME_TOOL"] = "/usr/bin/true"  # leaves install names unchanged
     if is_windows:
         out["Python_LIBRARY"] = theirs / "libs" / f"python{digits}.lib"
         out["Python_SABI_LIBRARY"] = theirs / "libs" / "python3.lib"

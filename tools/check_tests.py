@@ -257,7 +257,7 @@ def notices(test: str) -> bool:
     for file in modules:
         (package / file.name).symlink_to(file.resolve())
     command = (sys.executable, "-m", "pytest", "-q", "-x", "--tier=test", f"tests/python/{test}")
-    # Bytecode would outlive a change that keeps the size of its file.
+    # Cached bytecode could hide a mutation that does not change the file's size.
     done = run(*command, PYTHONPATH=str(package.parent.resolve()), PYTHONDONTWRITEBYTECODE="1")
     return done.returncode != 0
 

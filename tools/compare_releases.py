@@ -64,7 +64,7 @@ class Program:
 
     command: str
     figures: dict[str, Kind] = dataclasses.field(default_factory=dict)
-    has_fixed_work: bool = True  # or else it repeats its calls for some time
+    has_fixed_work: bool = True  # False if it repeats its calls for a set time
     hidden: Sequence[str] = ()  # other libraries that it would also time if it could import them
 
 

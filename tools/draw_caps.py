@@ -28,7 +28,7 @@ def at(angle: float, radius: float) -> str:
 
 
 def region(centre: float, norm: float, colour: str) -> str:
-    """The points nearer to this one than to the origin, and their arc of the boundary."""
+    """Draws the region nearer to a node than to the origin, and its arc of the boundary."""
     half = math.acos(norm)
     start, end, bend = at(centre - half, RADIUS), at(centre + half, RADIUS), RADIUS * math.tan(half)
     arc = f"M{start}A{RADIUS} {RADIUS} 0 0 1 {end}"

@@ -60,7 +60,7 @@ has_torch_gpu = "torch" in versions and __import__("torch").cuda.is_available()
 library = next(pathlib.Path(st.__file__).parent.glob("*wgpu_native*"), "")
 print(json.dumps([found, versions, has_torch_gpu, str(library)]))
 """
-# The programs name "wgpu"; with another device, only that word changes.
+# The example programs use the device "wgpu". To run them on another, only that word is replaced.
 SESSION_PROGRAMS = """
 import pathlib, sys, spiraltorch as st
 for path in sorted(pathlib.Path("examples/session").glob("*.py")):
@@ -121,7 +121,7 @@ class Part:
         self.seconds = time.monotonic() - start
 
 
-# A background job ignores interrupts, and its parts would inherit that.
+# A background job ignores SIGINT, and its child processes would inherit that.
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
 

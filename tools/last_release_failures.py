@@ -14,7 +14,7 @@ import pytest
 NO_TAPE = r".* the model has a hyperbolic layer, but no tape for"
 LARGE_TARGETS = r".* the targets have a root mean square of"
 
-# A test that gets a new warning runs on without it. The patterns match the beginning of a message.
+# New warnings that are ignored in these tests. The patterns match the beginning of a message.
 NEW_WARNINGS = {
     "test_training_default_step.py::test_other_steps_are_those_of_sgd*": NO_TAPE,
     "test_training_default_step.py::test_tapes_fit_a_regression_on_skewed_*": LARGE_TARGETS,
@@ -25,7 +25,7 @@ NEW_WARNINGS = {
 }
 
 Errors = tuple[type[BaseException], ...]
-FAILED_ASSERTIONS: Errors = AssertionError, pytest.fail.Exception  # the latter of `pytest.raises`
+FAILED_ASSERTIONS: Errors = AssertionError, pytest.fail.Exception  # `pytest.raises` throws the last
 LACKING_ENTRIES: Errors = KeyError, TypeError
 
 NEW_NAMES = "inventory of names: its table lacks the new ones"
@@ -41,7 +41,8 @@ OTHER_ERRORS: dict[str, Errors] = {
     TRIED_CONSTRUCTION: (RuntimeWarning,),
 }
 
-# Each of these must fail in an assertion, or with one of the other errors of its reason.
+# Each of these tests must fail in an assertion, or with another error that is listed for its
+# reason.
 FAILURES = {
     "test_array_arguments.py::test_every_argument_has_a_case": NEW_NAMES,
     "test_array_arguments.py::test_arrays_and_lists_give_equal_results?from_text?": NEW_NAMES,
@@ -105,14 +106,14 @@ def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
 
 @pytest.fixture(autouse=True)
 def new_warnings_of_ranks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The ranks run their tests in processes of their own."""
+    """Ignores a new warning in the ranks, which run their tests in separate processes."""
     if request.node.name.startswith("test_every_rank_passes_its_tests"):
         message = "[train_epoch] the targets have a root mean square of"
         monkeypatch.setenv("PYTEST_ADDOPTS", f"-W 'ignore:{message}'")
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
-    """Collects garbage before the test that counts Arrow's bytes, which the traceback of an
-    expected failure may still hold."""
+    """Collects garbage before the test that counts Arrow's allocated bytes. The traceback of an
+    expected failure may still hold Arrow memory."""
     if item.name == "test_memory_is_given_back":
         gc.collect()

@@ -36,15 +36,15 @@ OUT = ROOT / "build" / "workflow"
 ARTIFACTS = OUT / "artifacts"
 WORKFLOW = ".github/workflows/ci.yml"
 
-# The release of Debian for each system. Ubuntu 24.04 derives from Debian 13, which stands in for
-# it, with those programs of GitHub's image that the jobs use.
+# The Debian release that is used for each system. Ubuntu 24.04 is replaced by Debian 13, from which
+# it derives, plus the programs of GitHub's image that the jobs use.
 RELEASES = {"debian:12": "bookworm", "ubuntu-24.04": "trixie"}
 RUNNER_PACKAGES = "ca-certificates cmake g++ git jq make ninja-build pkg-config python3 sudo"
 RUNNER = (
     "1001"  # the id of GitHub's user, who owns the workspace. In a container, steps run as root
 )
 
-# The entries of the job `long` are the other long checks, so one shows that its steps work.
+# The matrix entries of the job `long` are separate long checks. One suffices to test its steps.
 DEFAULT_VALUES = {"long": "headers"}
 # What this machine may need to reach its registries.
 NETWORK_SETTINGS = re.compile(r"(?i).*_proxy|(PIP|HF|SSL_CERT|CONDA)_.*|SPIRALTORCH_MIRROR")

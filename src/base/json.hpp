@@ -189,7 +189,7 @@ class Json {
   friend bool operator==(const Json& a, const Json& b);
 
  private:
-  // The types from `string` on own memory.
+  // The types from `string` onwards own heap memory.
   enum class Type : std::uint8_t {
     null,
     boolean,

@@ -17,7 +17,7 @@ bool OneThread::try_enter() {
   const auto self = reinterpret_cast<std::uintptr_t>(&here);
   std::uintptr_t now = inside_.load();
   if (now != self) {
-    // A thread that was inside at the time of a fork does not exist in the child.
+    // A thread that was inside the call at the time of a fork does not exist in the child.
     const bool left_behind = now != 0 && process_.load() != process_number();
     if (now != 0 && !left_behind) return false;
     if (!inside_.compare_exchange_strong(now, self)) return false;

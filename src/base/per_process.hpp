@@ -13,8 +13,8 @@
 namespace spiraltorch {
 
 /// A process-wide singleton for state behind a lock. In a forked child that lock may be held by a
-/// thread that no longer exists, so the child creates a new T unless the old one `survives_fork()`.
-/// A T outlives static objects.
+/// thread that no longer exists. The child therefore creates a new T, unless `survives_fork()` of
+/// the old one returns true. A T outlives static objects.
 template <class T>
 class PerProcess {
  public:

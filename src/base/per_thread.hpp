@@ -4,7 +4,8 @@
 namespace spiraltorch {
 
 /// Returns the calling thread's T, one for each `Tag`. A plain `thread_local` is destroyed before
-/// static objects, whose destructors may still need it. They get a new T, which is never freed.
+/// static objects, whose destructors may still need it. Such a destructor gets a new T, which is
+/// never freed.
 template <class T, class Tag = T>
 [[nodiscard]] T& per_thread() {
   constinit thread_local T* own = nullptr;

@@ -50,7 +50,7 @@ ProgressScope::ProgressScope(std::function<void(const CallProgress&)> report,
           p.seconds_left =
               p.seconds * static_cast<double>(p.total - p.done) / static_cast<double>(here);
         }
-        const Reporting alone;  // the callback's own work is not reported, which would recurse
+        const Reporting alone;  // prevents recursion: the callback's own work is not reported
         report_(p);
       }, every) {}
 

@@ -61,7 +61,7 @@ bool SafetensorsReader::read_header() {
   }
   check_unchanged();
 
-  // With an invalid length, parsing the first bytes throws the fitting error.
+  // If the header's length is invalid, parsing the first bytes throws the appropriate error.
   layout_ = parse_layout(op_, path_, start_, facts->size);
   return !layout_.has_long_metadata;
 }

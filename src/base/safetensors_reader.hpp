@@ -23,7 +23,7 @@ namespace spiraltorch {
 /// streams and pipes whole.
 class SafetensorsReader : NonCopyable {
  public:
-  /// Takes the next piece of an entry. Pieces hold whole numbers of any type.
+  /// Receives the next piece of an entry. No element is split between pieces, whatever its type.
   using Take = std::function<void(std::span<const std::byte> piece)>;
 
   /// Reads the header.
@@ -32,8 +32,8 @@ class SafetensorsReader : NonCopyable {
   /// Returns the metadata and the entries, whose `bytes` must not be used.
   [[nodiscard]] const SafetensorsFile& header() const noexcept { return layout_.file; }
 
-  /// Passes each entry's bytes to the function that `taker_of` returns for it, which is empty for
-  /// an entry to skip. The bytes may be those of a damaged file until this call has returned.
+  /// Passes each entry's bytes to the function that `taker_of` returns for it. An empty function
+  /// skips the entry. The bytes are known to be intact only once this call has returned.
   void read(const std::function<Take(const SafetensorsEntry&)>& taker_of);
 
   /// Calls `use`, which examines the header and calls `read`. If `use` rejects a file that is

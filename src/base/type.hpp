@@ -5,7 +5,7 @@
 
 namespace spiraltorch {
 
-/// Whether an object's class has type information: not if it was compiled with -fno-rtti, and
+/// Whether an object's class has type information. A class compiled with -fno-rtti has none, and
 /// `dynamic_cast` and `typeid` would crash on it.
 template <class T>
 [[nodiscard]] bool has_type(const T& object) noexcept {

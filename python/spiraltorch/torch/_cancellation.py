@@ -15,8 +15,9 @@ from torch.nn import functional
 from ._elementary import SQUARE_UNIT, asinh_of, dot, norm, scaled_squares
 from ._modes import is_exporting
 
-# The inverse spacings of grids. Inner products of slices on these grids are exact in the type,
-# in float32 for up to 256 coordinates, and beyond that unless the roundings all have one sign.
+# The inverse spacings of the grids to which slices of coordinates are rounded. Inner products of
+# such slices are exact. In float32 they can be inexact only beyond 256 coordinates, and only if all
+# roundings have the same sign.
 _FLOAT64_GRIDS = (2.0**24,)
 _FLOAT32_GRIDS = (2.0**11, 2.0**19, 2.0**27)
 _LEAST_SQUARED_CHORD = 1e-21  # above the rounding errors that remain in float64
@@ -90,7 +91,7 @@ def centroid(space: Tensor, weights: Tensor | None, axis: int = -1) -> Tensor:
     """
     time = (scaled_squares(space, SQUARE_UNIT, axis) + SQUARE_UNIT**2).sqrt()
     weights = space.new_ones(space.shape[-2 if axis == -1 else -1]) if weights is None else weights
-    padded = functional.pad(weights.detach(), (0, 1))  # a set without points has no maximum
+    padded = functional.pad(weights.detach(), (0, 1))  # keeps `amax` defined for empty sets
     largest = padded.amax(-1, keepdim=True)[..., None]
     is_empty = largest == 0
     row = weights[..., None, :] / largest.masked_fill(is_empty, 1) * _WEIGHT_UNIT

@@ -16,7 +16,8 @@ from ._manifolds import Manifold
 
 
 def _exclude_constants(parent: torch.nn.Module, name: str, child: torch.nn.Module | None) -> None:
-    """Adds the fixed curvatures of manifolds to the buffers that the wrapper ignores."""
+    """Adds the fixed curvatures of manifolds to the buffers that `DistributedDataParallel`
+    ignores."""
     if child is not None and isinstance(parent, torch.nn.parallel.DistributedDataParallel):
         ignored: set[str] = getattr(parent, "parameters_to_ignore", set())
         for path, module in child.named_modules(remove_duplicate=False):

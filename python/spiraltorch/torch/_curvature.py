@@ -69,8 +69,8 @@ def unrounded(stored: torch.Tensor, known: float) -> float:
 
 
 def _at_export(buffer: torch.Tensor, like: torch.Tensor) -> torch.Tensor:
-    """The buffer's present value as a constant of an exported program. The program shares the
-    buffer itself, so loading a state into the program changes it."""
+    """Returns the buffer's present value as a constant for an exported program. The buffer itself
+    is not constant there: loading a state into the program changes it."""
     if torch.compiler.is_dynamo_compiling() or type(buffer) is not torch.Tensor or buffer.is_meta:
         return buffer
     with _disable_current_modes():
@@ -80,7 +80,7 @@ def _at_export(buffer: torch.Tensor, like: torch.Tensor) -> torch.Tensor:
 
 def unrounded_tensor(stored: torch.Tensor, known: float, own: torch.Tensor | None) -> torch.Tensor:
     """Like `unrounded`, for a tensor whose value cannot be read, such as a batch under `vmap`. In
-    an export, the value of `own` (the manifold's buffer) also maps to `known`, whatever it is."""
+    an export, a value equal to that of `own` (the manifold's buffer) also gives `known`."""
     is_known = stored == torch.full_like(stored, known)
     if own is not None and own.device == stored.device and is_exporting():
         is_known = is_known | (stored == _at_export(own, stored))

@@ -123,8 +123,8 @@ def asinh_of(sine: Tensor, cosine: Tensor, unit: Tensor | None = None) -> Tensor
 
 
 def _refined(rough: Tensor, tanh: Tensor) -> Tensor:
-    """Corrects `rough` with its exact tanh, because the logarithm of a number near 1 loses
-    digits."""
+    """Refines the estimate `rough` by using the exact `tanh` of the result. The estimate is the
+    logarithm of a number near 1, which loses digits."""
     return rough + (tanh - rough.tanh())
 
 

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from .._core import HierarchyEmbedding
     from ._manifolds import Manifold
 
-_WIDEST_RIM = 0.999999  # the limit of float32, so no point is clipped
+_WIDEST_RIM = 0.999999  # as near the boundary as float32 allows, so no point is clipped
 
 
 class HyperbolicEmbedding(torch.nn.Embedding):

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 _FARTHEST = math.sinh(40.0)  # the largest spatial norm on the core's hyperboloid
-_LONGEST_STEP = 100.0  # finite, but reaches that largest norm from any point
+_LONGEST_STEP = 100.0  # a cap on step lengths that still reaches `_FARTHEST` from any point
 _DEFAULT_RIM = PoincareBall().rim()
 LEAST_NORM = 1e-15  # below this norm a vector has no direction, and tanh(n)/n etc. are 1
 _SERIES_LIMIT = 1e-8  # the n² at which the series and the quotient sinh(n)/n are equally accurate
@@ -60,7 +60,7 @@ def _clipped(x: Tensor, most: float) -> Tensor:
     if is_readable(x) and (torch.linalg.vector_norm(x.detach(), dim=-1) <= limit).all():
         return x
     norm = divisor(dot(x, x))
-    # The ONNX exporter would drop a constant factor as close to 1 as the rim, so it is halved.
+    # The ONNX exporter would drop a constant factor that is almost 1, so halve both terms.
     return x * torch.where(norm <= limit, 1.0, (most / 2) / (norm.clamp_min(most) / 2))
 
 
@@ -219,8 +219,8 @@ def _split(axis: Tensor, x: Tensor) -> tuple[Tensor, Tensor]:
 
 
 def _in_half_space(axis: Tensor, x: Tensor) -> tuple[Tensor, Tensor]:
-    """1/height and position/height of a point in the half-space model whose vertical is the axis.
-    There the large terms of points along the axis do not cancel."""
+    """Returns 1/height and position/height of x in the half-space model with `axis` as its
+    vertical. In that model, points far out along the axis suffer no cancellation."""
     total, across = _split(axis, x)
     mirrored = (2 * x[..., :1] - total).clamp_min(0.5)
     return torch.where(total >= x[..., :1], total, (1 + dot(across, across)) / mirrored), across
@@ -261,7 +261,7 @@ class Hyperboloid(_Space):
         norm = divisor(squared_norm)
         reach = norm.clamp_max(_LONGEST_STEP)
         ratio = sinh(reach) / norm
-        # Near 0 the norm is a constant, so the series' next term gives the second derivative.
+        # Near 0 the norm is clamped, so add the next Taylor term for the second derivative.
         cosine = cosh(reach) + squared_norm.clamp_max(least_square(norm)) / 2
         upward = (-reach).exp() + ratio * square / (norm + at_least(up, 0))  # without cancellation
         total = total * torch.where(up > 1, upward, cosine - ratio * up)
@@ -276,7 +276,7 @@ class Hyperboloid(_Space):
         return dot(chord, chord) * (s * t) / 4
 
     def dist_matrix(self, x: Tensor, y: Tensor) -> Tensor:
-        if is_readable(x) and (x.abs() > 1e8).any():  # there the ball's coordinates are too coarse
+        if is_readable(x) and (x.abs() > 1e8).any():  # too far out for the ball's coordinates
             return self.dist(x[:, None], y).squeeze(-1)
         return super().dist_matrix(x, y)
 

@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
 
 def _let_strict_calls_omit_fixed_curvatures(accessor_class: Any) -> None:
-    """Lets `functional_call(strict=True)`, which requires exactly a module's parameters and
-    buffers, accept a missing fixed curvature. Programs written before that was a buffer omit it."""
+    """Lets `functional_call(strict=True)` accept a missing fixed curvature. Programs that were
+    written before the curvature became a buffer do not pass it."""
     check_keys = accessor_class.check_keys
 
     @functools.wraps(check_keys)
@@ -38,9 +38,9 @@ def _let_strict_calls_omit_fixed_curvatures(accessor_class: Any) -> None:
 
 
 def _let_calls_restore_shared_modules(accessor_class: Any) -> None:
-    """`functional_call` replaces a shared module's tensor once for each of the module's names, and
-    afterwards restores what it found last, which is its own replacement. Layers share manifolds, so
-    for our modules every name records the tensor that was found first.
+    """Makes `functional_call` restore the original tensors of shared manifolds. It replaces a
+    shared module's tensor once for each name of the module, and would restore its own replacement.
+    For our modules, every name therefore records the original tensor.
 
     PyTorch's pull request 195593 would make this unnecessary.
     """
@@ -62,7 +62,8 @@ def _let_calls_restore_shared_modules(accessor_class: Any) -> None:
 
 
 def _let_averages_follow_fixed_curvatures() -> None:
-    """Makes `update_parameters` set fixed curvatures, which writing to their buffers does not."""
+    """Makes `update_parameters` also set fixed curvatures. Writing to a curvature's buffer alone
+    does not change it."""
     update = AveragedModel.update_parameters
 
     def manifolds(model: Any) -> list[Any]:

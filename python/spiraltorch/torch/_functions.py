@@ -53,7 +53,7 @@ def _refuse_tangents(name: str, what: str, *tensors: Any) -> None:
 
 
 def laid_out(operation: Call, operands: Sequence[torch.Tensor]) -> Sequence[torch.Tensor]:
-    """The operands as `evaluate` and `gradients` take them."""
+    """Returns the operands in the layout that `evaluate` and `gradients` expect."""
     layout = operation[3]
     if layout is None:
         return operands
@@ -152,7 +152,7 @@ class _Apply(torch.autograd.Function):
         is_copied = any(map(operator.is_not, given, operands))
         ctx.save_for_backward(*operands, *(given if is_copied else ()))
         result = evaluate(operation, given)
-        # Not a saved tensor, so the caller may change the result in place. It is then recomputed.
+        # The result is not a saved tensor, so the caller may modify it. It is then recomputed.
         is_kept = ctx.needs_input_grad[1] or _is_faster_with_result(operation[0], given[0])
         ctx.result = (result.detach(), result._version) if is_kept else None
         return result
@@ -171,7 +171,7 @@ class _Apply(torch.autograd.Function):
             inputs = curvature, *operands
             return None, *gradients_by_formula(formula, inputs, ctx.needs_input_grad[1:], arriving)
 
-        if operation[3] is not None:  # hooks may have changed their strides
+        if operation[3] is not None:  # hooks may have changed the operands' strides
             given = [x.contiguous() for x in given]
         result = result if result is not None and result._version == version else None
         if not ctx.needs_input_grad[1]:

@@ -30,7 +30,7 @@ def real_device() -> torch.device:
 class Loadable(torch.nn.Module):
     """A module that initialises the tensors missing from a `from_pretrained` checkpoint."""
 
-    _was_meta = False  # until transformers has finished with it
+    _was_meta = False  # stays True until transformers has finished loading the module
     _is_finished = False
 
     @property

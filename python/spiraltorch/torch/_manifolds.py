@@ -130,7 +130,7 @@ class Manifold(StoredCurvature):
         return self._rows("mobius_scalar", column("mobius_scalar", t, x), x)
 
     def mobius_matvec(self, m: torch.Tensor, x: torch.Tensor) -> torch.Tensor:
-        """m ⊗ x for a matrix m (outputs, inputs), as torch.nn.Linear has it."""
+        """m ⊗ x for a matrix m of shape (outputs, inputs), like the weight of torch.nn.Linear."""
         if self._rim is not None:
             return matvec(self._rim, self._curvature(), m, x)
         m, x = checked("mobius_matvec", m), checked("mobius_matvec", x)

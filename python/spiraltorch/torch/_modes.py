@@ -32,8 +32,8 @@ ScriptModule: Any = getattr(_JIT, "ScriptModule", ())
 jit_export: Any = getattr(_JIT, "export", lambda method: method)
 jit_ignore: Any = getattr(_JIT, "ignore", lambda method: method)
 
-# The tracer warns of every check of a shape. No result depends on these, as in `torch.nn`, whose
-# warnings PyTorch filters in the same way.
+# The tracer warns about every shape check, but no result depends on these checks. PyTorch filters
+# the same warnings for `torch.nn`.
 if _tracer_warning := getattr(_JIT, "TracerWarning", None):
     warnings.filterwarnings("ignore", category=_tracer_warning, module=r"spiraltorch\.torch\.")
 
@@ -63,8 +63,9 @@ def is_transforming() -> bool:
 
 
 def is_portable() -> bool:
-    """Whether this call must take the portable path."""
-    if is_compiling():  # which includes exporting
+    """Whether this call is exported, traced or transformed, and so may use only PyTorch's own
+    operations."""
+    if is_compiling():  # also True during an export
         return is_exporting() or is_transforming()
     return bool(_is_tracing() or _are_functorch_transforms_active())
 

@@ -58,7 +58,7 @@ def misfit(name: str, shapes: Sequence[Sequence[int]]) -> InvalidArgument:
 
 
 def check_widths(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> None:
-    """Refuses the operands that the core refuses, without comparing the axes that are broadcast."""
+    """Raises an error for operands that the core would refuse. Broadcast axes are not compared."""
     first, last, number = shapes[0], shapes[-1], _NUMBER_OPERAND.get(name)
     fits = name not in OF_MATRICES or all(len(shape) == 2 for shape in shapes)
     if fits and name == "mobius_matvec":

@@ -115,7 +115,7 @@ def _check_and_operate(
             return distances
     if is_double and layout and rim and not is_cuda and _has_float64_kernel(name):
         return apply(name, rim, curvature, layout, [x.double() for x in operands])
-    if is_double or (is_cuda and name == "gyromidpoint"):  # the core reads its weights
+    if is_double or (is_cuda and name == "gyromidpoint"):  # the core would read the weights
         return by_formula(name, rim, curvature, operands).to(dtype)
     if (is_cuda or compiling) and isinstance(curvature, torch.Tensor):
         return rescaled(functools.partial(operate, name, rim, -1.0), name, curvature, operands)
@@ -133,8 +133,8 @@ def _check_and_operate(
 def dist_matrices(
     rim: Rim, curvature: float | torch.Tensor, x: torch.Tensor, y: torch.Tensor
 ) -> torch.Tensor:
-    """`dist_matrix` of checked batches of matrices, without a loop that would fix their number in
-    a compiled or exported graph."""
+    """Computes `dist_matrix` for checked batches of matrices. It has no loop, which would fix the
+    batch size in a compiled or exported graph."""
     dtype = torch.promote_types(x.dtype, y.dtype)
     limit = rim_for(rim, dtype is torch.float64)
     if is_portable() or dtype is torch.float64 or x.is_meta:

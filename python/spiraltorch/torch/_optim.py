@@ -44,9 +44,10 @@ def steps_by_kernels(kind: type) -> bool:
 
 
 class _Riemannian(torch.optim.Optimizer):
-    """Euclidean parameters take the step of the base optimiser."""
+    """The base of the Riemannian optimisers. Euclidean parameters take PyTorch's own step."""
 
-    # `fused=True` sets this. Keeping it False makes `GradScaler` unscale and skip steps itself.
+    # `fused=True` would set this flag. While it is False, `GradScaler` itself unscales the
+    # gradients and skips steps.
     _step_supports_amp_scaling = property(lambda self: False, lambda self, value: None)
 
     def step(self, closure: Any = None) -> Any:
@@ -73,7 +74,7 @@ class _Riemannian(torch.optim.Optimizer):
         for _, parameter, _ in held:
             parameter.grad = None
         flat = super().step.__func__  # type: ignore[attr-defined,unused-ignore]
-        if getattr(flat, "hooked", False):  # PyTorch calls the hooks for this method already
+        if getattr(flat, "hooked", False):  # the hooks already run around our own `step`
             flat = flat.__wrapped__
         try:
             flat(self)

@@ -16,7 +16,7 @@ from ._operands import can_wait_for
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-_LEAST_WORK = 2**22  # pairs times coordinates: below it, waiting for a GPU costs more than it saves
+_LEAST_WORK = 2**22  # pairs × coordinates; for less work, the GPU wait outweighs the gain
 _LEAST_WIDTH = 16
 _RESOLUTION = 1e-12  # the smallest resolved squared chord, given float64 coordinates in the ball
 
@@ -45,7 +45,8 @@ def _at_unit_curvature(space: Ball | Hyperboloid, loss: float, x: Tensor, y: Ten
 def distances_by_product(
     rim: float | None, curvature: float | Tensor, operands: Sequence[Tensor], dtype: torch.dtype
 ) -> Tensor | None:
-    """`dist_matrix`, or None where the direct computation is better. It waits for a GPU once."""
+    """Returns the result of `dist_matrix`, or None where the direct computation is better. It waits
+    for a GPU once."""
     x, y = operands
     if x.shape[1] < _LEAST_WIDTH or x.numel() * len(y) < _LEAST_WORK or not can_wait_for(x):
         return None

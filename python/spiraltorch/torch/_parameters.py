@@ -72,7 +72,8 @@ def on_manifold(kind: type[_T], data: torch.Tensor, manifold: Any, requires_grad
 
 
 def _converted(convert: Any, x: torch.Tensor) -> Any:
-    """Returns `convert(x)`, with unchanged points as a plain tensor, which `Parameter` accepts."""
+    """Returns `convert(x)`. Points that it leaves unchanged are returned as a plain tensor, which
+    `Parameter` accepts."""
     result = convert(x)
     return result.detach() if isinstance(result, ManifoldParameter) else result
 
@@ -107,7 +108,7 @@ def _keeping_points(method: Any) -> Any:
             else:  # `new` may belong to the model whose state was assigned
                 kept = torch.Tensor._make_subclass(kind, new.detach(), new.requires_grad)
                 kept.grad = new.grad
-                if method.__name__ != "_apply":  # a conversion never gives one replacement twice
+                if method.__name__ != "_apply":  # only loads reuse a replacement tensor
                     attributes["_successor"] = new, kept
             kept.__dict__.update(attributes | new.__dict__)
             kept.__dict__.pop("_successor", None)

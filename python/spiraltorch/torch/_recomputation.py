@@ -30,7 +30,8 @@ def needs_formula(arriving: Tensor) -> bool:
 
 
 def _alias(x: Tensor) -> Tensor:
-    """A view that has a gradient of its own, also if other inputs depend on x."""
+    """Returns a view of x whose gradient excludes the paths through other inputs that depend on
+    x."""
     return x.view_as(x) if x.requires_grad else x.detach().requires_grad_()
 
 

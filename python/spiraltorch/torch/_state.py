@@ -33,7 +33,7 @@ class _Place(NamedTuple):
     is_turned: bool = False
     is_vector: bool = False
     curvature: float | None = None  # the layer's fixed curvature, if it has one
-    has_manifold: bool = False  # whether PyTorch's layer reads that curvature
+    has_manifold: bool = False  # whether the PyTorch layer loads `curvature`
 
     @property
     def manifold_name(self) -> str:
@@ -53,7 +53,7 @@ class _Place(NamedTuple):
 
 
 def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
-    """The parameters of a native layer, whose names are "layer::weight", without its children's."""
+    """Yields a native layer's own parameters, which are named like "layer::weight"."""
     is_turned = type(layer).__name__ in _TURNED
     has_twin = type(layer).__name__ in _WITH_MANIFOLD
     curvature = getattr(layer, "curvature", lambda: None)()
@@ -69,7 +69,8 @@ def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
 
 
 def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:
-    """The children of a native model that have parameters, whose names begin with the child's."""
+    """Yields the children of a native model that have parameters. A parameter's name begins with
+    the name of its child module."""
     names = {_parameter_identity(value): name for name, value in model.named_parameters()}
     for child in model.children():
         if parameters := child.parameters():

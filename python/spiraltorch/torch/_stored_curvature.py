@@ -18,8 +18,8 @@ from ._loading import Loadable, is_stored, real_device
 from ._modes import ScriptModule, jit_export, jit_ignore
 from ._operands import can_wait_for
 
-# For each manifold, its latest load: the list of missing keys (which identifies the load), the keys
-# missing under each of the manifold's names, and the curvatures seen so far.
+# Maps each manifold to a record of its latest load: the list of missing keys (which identifies the
+# load), the keys missing under each of the manifold's names, and the curvatures seen so far.
 _loads: Any = weakref.WeakKeyDictionary()
 
 
@@ -39,8 +39,8 @@ class StoredCurvature(Loadable):
         self._add_buffer()
 
     def _add_buffer(self) -> None:
-        """Adds the fixed curvature's buffer, which loaders that place one tensor at a time need. It
-        is read only after it was replaced, because `half()` rounds it and reading would wait for a
+        """Adds a buffer for the fixed curvature, for loaders that place one tensor at a time. The
+        buffer is read only after it was replaced, because `half()` rounds it and a read waits for a
         GPU."""
         if self._is_fixed() and FIXED_CURVATURE not in self._buffers:
             self._buffers[FIXED_CURVATURE] = torch.full((), self._value, device=real_device())
@@ -55,7 +55,7 @@ class StoredCurvature(Loadable):
     def __setattr__(self, name: str, value: Any) -> None:
         if name != FIXED_CURVATURE or name not in self._buffers:
             super().__setattr__(name, value)
-        elif is_stored(value) or (value.is_cpu and not self._was_meta):  # not uninitialised memory
+        elif is_stored(value) or (value.is_cpu and not self._was_meta):  # value is initialised
             self._set_fixed(value)
 
     def _set_fixed(self, stored: torch.Tensor) -> None:
@@ -141,9 +141,9 @@ class StoredCurvature(Loadable):
         for name in () if keep_vars else self._parameters:
             _unshare(destination, prefix, name)
 
-    # A traced module keeps its ignored methods only if it exports a method. TorchScript then also
-    # compiles the properties, so only the classes of `_manifolds` export one: other subclasses may
-    # have arbitrary properties.
+    # A traced module keeps the methods marked `jit.ignore` only if it also exports a method. That
+    # makes TorchScript compile the properties too. Other subclasses may have arbitrary properties,
+    # so only the classes of `_manifolds` export a method.
     __jit_unused_properties__ = ("curvature", "fixed_curvature", "_is_hf_initialized")
 
     @jit_export
@@ -168,7 +168,7 @@ class StoredCurvature(Loadable):
     ) -> None:
         others = prefix, metadata, strict, missing, unexpected, errors
         key = prefix + FIXED_CURVATURE
-        if FIXED_CURVATURE in metadata and key not in state:  # as `state_to_torch` gives it
+        if FIXED_CURVATURE in metadata and key not in state:  # a state from `state_to_torch`
             is_traced = isinstance(self, ScriptModule)
             if hasattr(self, FIXED_CURVATURE) if is_traced else self._is_fixed():
                 value = torch.tensor(metadata[FIXED_CURVATURE], dtype=torch.float64, device="cpu")
@@ -190,7 +190,7 @@ class StoredCurvature(Loadable):
         if key in missing[start:]:  # it was read above, or 0.2.0 did not store it
             missing.remove(key)
 
-        # One key suffices for a shared manifold: `safetensors.torch.save_model` dropped the others.
+        # A shared manifold needs only one key, since `safetensors.torch.save_model` keeps only one.
         lacking.append(missing[start:])
         if not all(lacking):
             excused = {key for keys in lacking for key in keys}
@@ -228,7 +228,7 @@ def _state_for_trace(traced: Any, state: Any, key: str, errors: list[str]) -> An
 
 def _unshare(state: Any, prefix: str, name: str) -> None:
     """Replaces the previous entry of a shared parameter by a copy, because safetensors refuses keys
-    that share memory. The last entry, which prevails in loading, is the parameter's own memory."""
+    that share memory. The last entry, which is the one that loading keeps, is not copied."""
     entry = state.get(prefix + name)
     if type(entry) is not torch.Tensor or entry.is_meta:
         return

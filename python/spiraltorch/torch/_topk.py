@@ -21,14 +21,15 @@ from ._native import _allocator, call
 # The types that float32 holds exactly, with their numbers in the core's NumberType.
 _NUMBER_TYPES = {torch.float16: 0, torch.bfloat16: 1, torch.float32: 2}
 _HAS_NATIVE_KERNELS = torch.version.cuda is not None
-_MOST_AT_ONCE = 2**30  # elements: with int64 indices, the 8 GiB of a buffer on a GPU
-_MOST_FOR_PYTORCH = 32  # elements; searching more for ties would slow down inputs that have ties
+_MOST_AT_ONCE = 2**30  # elements whose int64 indices fill a GPU buffer of 8 GiB
+_MOST_FOR_PYTORCH = 32  # elements; a longer search for ties would slow inputs that have ties
 
 Selection = tuple[torch.Tensor, torch.Tensor]
 
 
 def _select_natively(x: torch.Tensor, k: int, largest: bool, ordered: bool) -> Selection | None:
-    """One or two CUDA kernels that read `x` as it is and write PyTorch's types, if they apply."""
+    """Selects by one or two CUDA kernels that read `x` without a copy and write PyTorch's dtypes.
+    Returns None if the kernels do not apply."""
     rows, cols = x.shape
     if not (type(k) is int and 0 < k <= cols) or x.is_neg():
         return None
@@ -101,8 +102,8 @@ def _is_small_without_ties(x: Any) -> bool:
 
 
 def _is_left_to_pytorch(x: torch.Tensor) -> bool:
-    """Returns whether to call `torch.topk`. An exported program keeps the custom operation for its
-    order of ties, except in ONNX, which has the same order."""
+    """Returns whether to call `torch.topk`. An exported program keeps the custom operation, so that
+    ties are broken as in the core. ONNX breaks ties that way already."""
     if is_eager():
         return forward_ad.unpack_dual(x).tangent is not None
     return is_exporting_to_onnx() if is_exporting() else is_portable()

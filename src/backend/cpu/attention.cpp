@@ -155,8 +155,8 @@ void clear_key_gradients(const AttentionHead& h) {
   }
 }
 
-// A task takes the query blocks that begin in its rows. In the backward pass it takes the sequences
-// that begin there, because all of a sequence's queries add to the same key gradients.
+// A task computes the query blocks that begin in its range of rows. In the backward pass it takes
+// whole sequences instead, because all queries of a sequence add to the same key gradients.
 template <bool backward>
 void attend(const KernelArgs& args) {
   const AttentionOperands x(args, backward);

@@ -15,7 +15,7 @@ namespace spiraltorch::cpu {
 /// their distance from the query point u.
 struct NeighbourScan {
   const double* point = nullptr;
-  std::int64_t k = 0;                                      ///< 0: all rows within the limit
+  std::int64_t k = 0;  ///< 0 selects every row whose key is at most `limit`
   double limit = std::numeric_limits<double>::infinity();  ///< the largest key
   std::int64_t skip = -1;                                  ///< a row that is left out
   bool inner = false;  ///< only rows nearer to the origin than the point

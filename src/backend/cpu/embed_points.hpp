@@ -15,7 +15,7 @@
 namespace spiraltorch::cpu {
 
 inline constexpr double kFloatEps = 0x1p-24;  // float32's unit roundoff
-// the rounding bounds hold for sums up to this length
+// The longest sum for which the bounds on rounding errors hold.
 inline constexpr std::int64_t kMostTerms = 1 << 20;
 inline constexpr std::int64_t kScreenedTileBytes = 98304;  // size of a tile's coordinates
 

@@ -30,9 +30,9 @@ std::size_t room_for_several(std::size_t size) {
 
 }  // namespace
 
-// The unused part of a mapping's last huge page is resident, but can serve a block of the same size
-// only if the next mapping is adjacent. While mappings are not adjacent, each is made large enough
-// for several blocks.
+// The unused part of a mapping's last huge page is resident. It can hold part of another block of
+// the same size only if the next mapping is adjacent. So while mappings are not adjacent, each one
+// is made large enough for several blocks.
 std::size_t PageCache::map_for(std::size_t size) {
   const std::size_t least = rounded_up(size, kChunk);
   std::size_t whole = is_scattered_ ? room_for_several(size) : least;
@@ -78,8 +78,8 @@ void* PageCache::allocate(std::size_t bytes) {
   const bool is_growing = used_ > peak_;
   peak_ = std::max(peak_, used_);
 
-  // A growing workload has outgrown its free ranges. A steady one will repeat its requests, so it
-  // may cache more: unmapped pages would fault again in every step.
+  // Cache little for a growing workload, which has outgrown its free ranges. Cache more for a
+  // steady one, which repeats its requests and would fault on unmapped pages in every step.
   if (is_miss) {
     const std::size_t spare = std::max(is_growing ? peak_ / 8 : peak_ / 2, 4 * kChunk);
     shrink(peak_ + spare - used_);

@@ -159,8 +159,8 @@ struct Job {
   }
   [[nodiscard]] Indices& close_to(std::int64_t i) { return close.data()[i]; }
 
-  // Adds the gradient with respect to row i of x, given the gradient with respect to its point in
-  // the ball and the sum of its slopes.
+  // Adds the gradient with respect to row i of x. `by_point` is the gradient with respect to the
+  // row's point p in the ball, and `slopes` the gradient with respect to −log(1 − ‖p‖²).
   void add_by_row(std::int64_t i, const double* by_point, double slopes) const {
     const Embedding embedding = x.embedding(i);
     const float* space = x.space(i);
@@ -227,8 +227,8 @@ class Tile {
   }
 
  private:
-  // The gradient with respect to p is Σ w·(p − q) over the other points q, so a second matrix
-  // product computes it.
+  // The gradient with respect to a point p is a weighted sum Σ w·(p − q) over the other points q,
+  // so a second matrix product computes it.
   void add_gradient(const PackedMatrix& y) {
     const bool has_distances = job_.matrices.size() > 1;
     const Temporary arriving(x_.count * stride_);
@@ -392,7 +392,8 @@ void finish_row(Job& job, std::int64_t i) {
   }
 }
 
-// Groups the rows of x that have close pairs by the first row of y that they are close to.
+// Groups the rows of x that have close pairs. Rows share a cluster if their first close row of y is
+// the same.
 std::vector<Indices> clusters_of(Job& job) {
   Indices rows = indices_between(0, job.sets.x.rows);
   std::erase_if(rows, [&](std::int64_t i) { return job.close_to(i).empty(); });
@@ -410,7 +411,7 @@ std::vector<Indices> clusters_of(Job& job) {
   return clusters;
 }
 
-// Computes the close pairs of a cluster by a product around its own mean, if they are many.
+// Computes a cluster's close pairs, if they are many, by a product centred on the cluster's mean.
 void multiply_cluster(Job& job, const Indices& rows) {
   if (rows.size() <= kClusterGain) return;
   Indices others;
@@ -451,7 +452,7 @@ void make_symmetric(const Job& job) {
 
 // The tiles do not depend on the number of threads.
 bool by_product(const PointSets& sets, std::span<const KernelOperand> matrices, float* out) {
-  // The ball's direct gradient is slow enough for the product to win in any dimension.
+  // The ball's direct gradient is so slow that the product is faster in any dimension.
   const bool is_gradient = !matrices.empty();
   const std::int64_t dim = sets.rim ? sets.x.cols : sets.x.cols - 1;
   const std::int64_t least_dim = sets.rim && is_gradient ? 2 : kLeastDim;

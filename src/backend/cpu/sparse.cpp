@@ -18,7 +18,7 @@ template <class Body>
 void for_sparse_rows(const KernelOperand& offsets, std::int64_t cost, const Body& body) {
   const auto* starts = data<const std::int64_t>(offsets);
   const std::int64_t rows = offsets.size() - 1;
-  // Row i begins at starts[i] + i, so that empty rows count too.
+  // Give row i the position starts[i] + i, so that empty rows also count as work.
   const auto row_at = [starts, rows](std::int64_t position) {
     const auto is_before = [=](const std::int64_t& start) {
       return start + (&start - starts) < position;

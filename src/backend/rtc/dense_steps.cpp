@@ -91,14 +91,14 @@ const gpu::Shader& shader_with(std::string macros) {
   return shader;
 }
 
-// The maximum number of training steps in one launch. 0 if the network is better trained operation
-// by operation.
+// Returns the maximum number of training steps in one launch, or 0 if the network is better trained
+// operation by operation.
 std::int64_t steps_of_launch(const dense::Training& training) {
   if (training.layers.size() > kMostLayers || training.rows > kLongestSum) return 0;
   std::int64_t work = 0;
   for (const dense::Layer& layer : training.layers) {
     if (std::max(layer.in, layer.out) > kLongestSum) return 0;
-    // Small batches cost a whole tile, and the weights must be moved anyway.
+    // Count at least 256 rows: a small batch still costs a whole tile and moves all weights.
     work += layer.in * layer.out * std::max<std::int64_t>(training.rows, 256);
   }
   return work == 0 || work > kMostOfStep ? 0 : std::min(kMostSteps, kMostOfLaunch / work);

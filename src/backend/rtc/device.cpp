@@ -23,7 +23,8 @@ namespace {
 // The CUDA-specific parts of the geometry kernels: double arithmetic and tiled row access, around
 // the shared formulas.
 
-// Sets `doubles` and `tiles_from` in `limits`, by which kernels request these parts.
+// Sets `doubles` and `tiles_from` in `limits`, which decide when a kernel uses double arithmetic
+// and tiled row access.
 void offer_ball_parts(const DeviceCaps& caps, gpu::Limits& limits) {
   // A100, H100 and B200 compute double at half the float32 rate, and other GPUs at 1/64 of it.
   limits.doubles = caps.arch == "sm_80" || caps.arch == "sm_90" || caps.arch == "sm_100";
@@ -60,7 +61,7 @@ struct OpenDevices {
   std::map<std::pair<DeviceType, int>, std::unique_ptr<Device>> devices;
 };
 
-// Never closed: buffers may be released by destructors that run last.
+// The devices are never closed, because static destructors may still release buffers.
 OpenDevices& open_devices() {
   static auto& all = *new OpenDevices;
   return all;

@@ -90,7 +90,7 @@ class Device final : public gpu::Device {
     bool is_stream_ordered = false;  ///< the owner reuses it only after the stream's work
     void* event = nullptr;           ///< recorded on release, to mark the end of its use
   };
-  /// The host waits for the GPU once more borrowed memory than this is waiting to be returned.
+  /// If more borrowed memory than this awaits return to its owners, the host waits for the GPU.
   static constexpr std::uint64_t kMostDeferredBytes = std::uint64_t{256} << 20U;
   struct Kernel {
     void* function = nullptr;

@@ -68,7 +68,7 @@ class Absence {
 
 }  // namespace
 
-// Never closed: buffers may be released by destructors that run last.
+// The driver is never closed, because static destructors may still release buffers.
 const Platform* Platform::find(DeviceType type, std::string& reason) {
   struct Found {
     ForkMutex mutex;

@@ -22,7 +22,7 @@ using f32 = float;
 #define GRID_CONSTANT
 #endif
 
-// Bindings 1, 2, … and the words of binding 0.
+// A kernel's arguments: the buffers of bindings 1, 2, … and the 32-bit words of binding 0.
 struct Arguments {
   void* bindings[8];
   alignas(16) u32 words[60];
@@ -106,7 +106,7 @@ using vec2u = vec2<u32>;
 using vec4f = vec4<f32>;
 using vec4u = vec4<u32>;
 
-// Applies f to each element.
+// Defines the vector overloads of a function, which apply it to each element.
 #define EACH(name, result, head, a2, a3, a4)                         \
   template <class T>                                                 \
   CONSTEXPR vec2<result> name head(vec2) { return {a2}; }            \
@@ -191,7 +191,7 @@ DEVICE To bitcast(From from) {
   return to;
 }
 
-// WGSL's own functions of one number; the vector forms take each element.
+// WGSL's built-in functions of scalars. Their vector overloads work elementwise.
 DEVICE f32 fma_(f32 a, f32 b, f32 c) { return fmaf(a, b, c); }
 DEVICE f32 round_(f32 x) { return rintf(x); }
 #define THREE_VECTORS(v) (v<T> a, v<T> b, v<T> c)
@@ -215,7 +215,8 @@ DEVICE u32 firstLeadingBit(u32 v) { return static_cast<u32>(31 - __clz(static_ca
 DEVICE u32 countLeadingZeros(u32 v) { return static_cast<u32>(__clz(static_cast<int>(v))); }
 DEVICE u32 countOneBits(u32 v) { return static_cast<u32>(__popc(v)); }
 
-// pair.wgsl: nothing reorders sums here, and a fused product gives its own error.
+// Shorter versions of functions in pair.wgsl. This compiler does not reorder sums, and a fused
+// multiply-add yields the exact rounding error of a product.
 DEVICE f32 hide(f32 a) { return a; }
 template <class = void>  // a template, so that native/pair_double.cuh can override it
 DEVICE vec2<f32> two_prod(f32 a, f32 b) {

@@ -24,8 +24,8 @@ std::atomic<Feeder*> latest_feeder{nullptr};
 void Feeder::allow(bool allowed) noexcept { feeders_allowed.store(allowed); }
 
 void Feeder::start(std::function<void()> look, std::function<void()> at_exit) {
-  // Registered for each device: exit handlers run in reverse order, so this one precedes the
-  // driver's.
+  // Register the exit handler for each device. Handlers run in reverse order, so ours runs before
+  // the driver's.
   if (!feeders_allowed.load() || std::atexit(stop_all) != 0) return;
   try {
     thread_ = std::thread([this, look = std::move(look), at_exit = std::move(at_exit)] {

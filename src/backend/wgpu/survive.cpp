@@ -108,7 +108,7 @@ class Guard : NonCopyable {
   }
 };
 
-// A panic unwinds only if it finds an exception handler.
+// Catches all exceptions, because a panic unwinds only if it finds an exception handler.
 bool run(void (*call)(void*), void* context) {
   try {
     call(context);

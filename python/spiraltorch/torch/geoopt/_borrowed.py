@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 if sys.modules.get("geoopt") is not None:
-    # `install` hides the folder in which this module is found.
+    # Import this submodule now, because `install` later hides the folder that contains it.
     with contextlib.suppress(ImportError), script_provided():
         importlib.import_module("geoopt.layers.stereographic")
 THEIRS = {name: x for name, x in sys.modules.items() if x and name.partition(".")[0] == "geoopt"}

@@ -1,4 +1,5 @@
-"""The optimisers with geoopt's weight decay and first momentum, for points of any manifold."""
+"""Optimisers for points of any manifold. Weight decay and the initial momentum behave as in
+geoopt."""
 
 # mypy: disable-error-code="import-not-found, misc"
 
@@ -70,7 +71,7 @@ class _Geoopt(_optim._Riemannian):
 
 
 class RiemannianSGD(_Geoopt, _optim.RiemannianSGD):
-    """Every `stabilize` steps, all points are projected onto their manifolds."""
+    """Riemannian SGD. Every `stabilize` steps, all points are projected onto their manifolds."""
 
     def _prepare(self, parameters: list[tuple[_optim.Group, Any]]) -> None:
         for group, x in parameters:
@@ -80,8 +81,8 @@ class RiemannianSGD(_Geoopt, _optim.RiemannianSGD):
 
 
 class RiemannianAdam(_Geoopt, _optim.RiemannianAdam):
-    """`stabilize` is as in `RiemannianSGD`. Euclidean parameters take PyTorch's fused step, unless
-    an option selects another."""
+    """Riemannian Adam. Every `stabilize` steps, all points are projected onto their manifolds.
+    Euclidean parameters take PyTorch's fused step, unless an option selects another."""
 
     def add_param_group(self, param_group: _optim.Group) -> None:
         super().add_param_group(param_group)

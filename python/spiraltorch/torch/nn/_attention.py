@@ -80,9 +80,9 @@ class _Options(NamedTuple):
 
 
 def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Any:
-    """Returns the factor by which the gradients can magnify rounding errors. Scores are differences
-    of products of two time coordinates; the gradient with respect to a weight has products of
-    three.
+    """Returns the factor by which the gradients can magnify rounding errors. A score is a
+    difference of terms as large as a product of two time coordinates. In the gradient with respect
+    to a weight, the terms are products of three.
 
     The result is a number if the host may wait for it, and NaN if an operand has one.
     """
@@ -211,8 +211,8 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
         operands = cast(q, dtype), cast(k, dtype), cast(v, dtype), options.gain, None
         queries, keys, values = apply(_ROWS, options.curvature, *operands)
         sums = _weighted_sums(queries, keys, values, options._replace(mask=mask))
-        # PyTorch's kernel treats a row of NaN scores as masked, so restore the NaN. ONNX's softmax
-        # keeps it, and OpenVINO crashes on this sum directly after attention of fixed sizes.
+        # PyTorch's kernel treats a row of NaN scores as masked, so add the NaN back. ONNX's softmax
+        # keeps NaN, and OpenVINO crashes if this addition directly follows fixed-size attention.
         if not is_finite and not (mask is None and is_exporting_to_onnx()):
             of_query, of_first_key = queries[..., :1], keys[:, :1, :, :1].sum(1, keepdim=True)
             sums = sums + 0 * (of_query + of_first_key).detach()
@@ -230,16 +230,16 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
         return compute(result_type)
     if isinstance(amplification, Tensor):
         if options.dropout > 0 or not can_branch():
-            return compute(widest_type(q))  # a branch would redraw dropout in its backward pass
+            return compute(widest_type(q))  # `torch.cond` would redraw dropout in backward
 
-        # The backward pass reruns a branch, so the usual float32 case runs outside it, with far
-        # points zeroed. The branch's operands must not share memory.
+        # The backward pass of `torch.cond` reruns its branch, so the usual float32 case runs
+        # outside, with far points zeroed. The operands of `torch.cond` must not share memory.
         is_far = amplification > _FLOAT32_LIMIT
         near = compute(torch.float32, *(x.masked_fill(is_far, 0) for x in (q, k, v)))
         trained = [] if options.mask is None or not options.mask.requires_grad else [options.mask]
         own = [x.clone(memory_format=torch.contiguous_format) for x in (q, k, v, *trained)]
 
-        # Both results are flat, because their strides must agree, also along axes of size 1.
+        # Both branches return flat tensors, since strides must agree even on axes of size 1.
         def in_float64() -> Tensor:
             return compute(torch.float64, *map(in_branch, own)).flatten()
 
@@ -290,7 +290,8 @@ def _unfitting_sequences(name: str, sequences: Any, expected: str) -> InvalidArg
 
 
 def _broadcast(name: str, sequences: list[Tensor], has_groups: bool) -> list[Tensor]:
-    """Query, key and value with equal leading axes. Groups of query heads share a key head."""
+    """Broadcasts query, key and value to equal leading axes. A group of query heads shares a key
+    head."""
     query, key, value = given = sequences
     if has_groups and min(x.ndim for x in given) > 2:
         key, value = (_for_each_head(x, query.shape[-3]) for x in (key, value))
@@ -481,7 +482,8 @@ class LorentzMultiheadAttention(Layer):
         self.reset_parameters()
 
     def reset_parameters(self) -> None:
-        """Sets the temperature at which scores are those of Euclidean attention near the origin."""
+        """Resets the temperature so that, near the origin, the scores equal those of Euclidean
+        attention."""
         torch.nn.init.constant_(self.temperature, 2 * self.head_dim**0.5)
 
     def forward(

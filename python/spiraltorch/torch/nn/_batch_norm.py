@@ -133,8 +133,8 @@ def _terms(
     else:
         variance = cast(statistics.variance, space.dtype).reshape(())
 
-    # Scale the distances, and translate the points. At the centroid the factor is a constant, so
-    # the cosh takes its second derivative from the excess.
+    # Scale the distances, and translate the points. At the centroid `factor` is a constant, so the
+    # second derivative of `cosine` is supplied through `excess`.
     inverse_deviation = (variance + statistics.eps).rsqrt()
     stretch = weight * inverse_deviation
     scaled = (radius * stretch).clamp(-_FARTHEST, _FARTHEST)
@@ -208,7 +208,7 @@ class _Normalized(torch.autograd.Function):
 
 
 def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> tuple[Any, ...]:
-    """Returns the input gradients of `_Normalized`. Intermediate ones are √κ times too large."""
+    """Returns the input gradients of `_Normalized`. Intermediate gradients carry a factor √κ."""
     points, root, _, _, given_mean, statistics = inputs
     (mean, target), (mean_time, target_time) = n.vectors.unbind(), n.vector_times.unbind()
     mean_lean, target_lean = n.leans.unbind()
@@ -217,7 +217,7 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
     g_mean, g_target = _products(g_space, n.vectors)
     g_point = times(widened((arriving[:, 1:] * points[:, 1:]).sum(-1)), root)
 
-    # Back through the translation and the scaling. The stretch depends on the distances.
+    # Backpropagate through the translation and the scaling, whose stretch depends on the distances.
     g_centred = torch.addcmul(g_point, n.alpha, g_mean, value=-1)
     by_along = torch.addcmul(g_time, g_target, target_lean)
     by_factor = torch.addcmul(g_centred, n.centred_with_target, by_along)
@@ -231,7 +231,7 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
         by_log_variance = by_variance * n.variance
         by_radius.addcmul_(n.radius, _summed(by_variance, statistics) / (-n.count * root * root))
 
-    # Back through the centring, to the three products of each row.
+    # Backpropagate through the centring, to the three inner products of each row.
     by_excess = by_radius.addcdiv_(by_factor * n.factor * (n.excess + 1), n.sine, value=-1) / n.sine
     by_excess.masked_fill_(n.excess <= _LEAST_EXCESS, 0)
     against_alpha = torch.addcmul(g_mean, by_along, n.overlap) * n.factor
@@ -239,7 +239,7 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
     by_products = torch.stack((against_alpha * mean_lean - by_excess, by_along * n.factor))
     by_with_mean, by_with_target = by_products.unbind()
 
-    # The centroid and the target, with their times and their product.
+    # The gradients with respect to the centroid and the target, via their times and inner product.
     by_mean, by_target = torch.addmm(n.weights.T @ g_space, by_products, n.space).unbind()
     against_overlap = by_with_target @ n.alpha
     by_mean_time = by_excess @ n.time - against_alpha @ n.with_mean * mean_lean.square()
@@ -255,7 +255,7 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
         by_total, by_time = torch.addcmul(by_mean, mean, along), by_time - along * mean_time
     rate = by_time / n.time
 
-    # Lengths scale with √κ, so the gradient with respect to log √κ sums length × its gradient.
+    # Lengths scale with √κ, so the gradient with respect to log √κ is Σ length · ∂loss/∂length.
     by_root = None
     if wanted[1]:
         with_points = rate @ n.squares + by_with_mean @ n.with_mean + by_with_target @ n.with_target
@@ -286,7 +286,7 @@ def _gradients(arriving: Tensor, inputs: list[Any], n: _Terms, wanted: Any) -> t
 
 
 def _update(statistics: Statistics, mean: Tensor, variance: Tensor, curvature: Curvature) -> None:
-    """Moves the running mean to its weighted centroid with the batch's."""
+    """Replaces the running mean by the weighted centroid of itself and the batch's mean."""
     share: Any = statistics.momentum
     both = torch.stack((times(cast(statistics.mean, mean.dtype), curvature.root), mean))
     old_time, new_time = ((both * both).sum(-1) + 1).sqrt().unbind()

@@ -148,8 +148,8 @@ _CENTROIDS = Fused(_formula, _forward, _backward)
 def centroids(
     x: Tensor, curvature: Curvature, windows: Windows | None = None, weights: Tensor | None = None
 ) -> Tensor:
-    """The centroids of the windows of checked points, or else of the sets (…, points, n + 1), which
-    may have weights (…, points) or (points)."""
+    """Returns the centroid of each window of checked points. Without windows, returns the centroid
+    of each set (…, points, n + 1), with optional weights (…, points) or (points)."""
     if has_kernel(x):
         x = private(x)
         if weights is not None:

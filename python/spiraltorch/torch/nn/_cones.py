@@ -35,7 +35,7 @@ def _atan(x: Tensor) -> Tensor:
 
 
 def _angle(y: Tensor, x: Tensor) -> Tensor:
-    """atan2 for y ≥ 0. The ONNX exporter's gives −π for y = 0, and 0 for NaN."""
+    """Returns atan2 for y ≥ 0. The ONNX exporter's own atan2 gives −π for y = 0, and 0 for NaN."""
     if is_exporting():
         return math.pi / 2 - _atan(x / y.clamp_min(LEAST_NORM))
     return torch.atan2(y, x)
@@ -60,7 +60,7 @@ def _formula(curvature: Curvature, parent: Tensor, child: Tensor, cones: Cones) 
     length, step = norm(x).clamp_min(LEAST_NORM), y - x
     rise = dot(step, x) / length
     across = norm(torch.addcmul(step, x, -rise / length))
-    if is_exporting():  # the other form cancels in float32
+    if is_exporting():  # the formula below suffers cancellation in float32
         x_lag, y_lag = 1 / (x_time + length), time_and_lag(length + rise, across)[1]
         gain = (rise * (x_lag + y_lag) - across * across) / (x_time + y_time)
         outward = x_lag * rise + length * gain
@@ -74,8 +74,8 @@ def _formula(curvature: Curvature, parent: Tensor, child: Tensor, cones: Cones) 
     energy = (angle - _atan(sine / cosine)).relu()
     energy = energy.masked_fill(length <= LEAST_NORM, 0).squeeze(-1)  # the origin entails all
     if is_exporting() and cones.rims:
-        # An exporter precomputes the map of a stored table, and may round it unlike the runtime.
-        # Equal points then differ by a tiny step, whose angle is arbitrary.
+        # An exporter maps a stored table to the hyperboloid in advance, and may round differently
+        # from the runtime. Equal points then differ by a tiny step with an arbitrary angle.
         energy = energy.masked_fill((parent == child).all(-1), 0)
     return energy.to(torch.promote_types(parent.dtype, child.dtype))
 

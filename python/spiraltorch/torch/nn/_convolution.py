@@ -189,8 +189,8 @@ def _convolution_gradients(
 ) -> tuple[Tensor | None, Tensor | None]:
     """Returns the gradients with respect to the spatial coordinates (channels last, as in
     `arriving`) and the weight."""
-    # With a learnable curvature, the points of an image need a gradient. For so few channels
-    # PyTorch's kernel takes up to five times as long as a matrix product.
+    # With a learnable curvature, even the input image needs a gradient. For fewer than four
+    # channels, PyTorch's kernel takes up to five times as long as a matrix product.
     is_space_wanted, is_weight_wanted = wanted[:2]
     is_image = is_space_wanted and weight.ndim == 4 and weight.shape[1] < 4
     mask = [is_space_wanted and not is_image, is_weight_wanted, False]

@@ -56,7 +56,8 @@ def _can_remember() -> bool:
 
 
 def space_of(points: Tensor, axis: int | None = None) -> tuple[Tensor, int]:
-    """The spatial coordinates, and their axis: the given one, or else the one that costs least."""
+    """Returns the spatial coordinates and their axis. Unless `axis` is given, the cheapest one is
+    chosen."""
     known = getattr(points, "_spatial_coordinates", None) if _can_remember() else None
     is_current = known is not None and known[2:] == (points._version, known[0]._version)
     space, found = known[:2] if known is not None and is_current else (points[..., 1:], -1)
@@ -64,7 +65,7 @@ def space_of(points: Tensor, axis: int | None = None) -> tuple[Tensor, int]:
 
 
 def points_of(space: Tensor, axis: int, curvature: Curvature, time: Tensor | None = None) -> Tensor:
-    """The points with these spatial coordinates. A `time` that is known saves passes over them."""
+    """Returns the points with these spatial coordinates. Passing `time` avoids recomputing it."""
     space = space.float() if space.dtype in HALF_TYPES else space
     last = space.movedim(axis, -1)
     time = hypot(last, curvature.like(space).radius) if time is None else time.movedim(axis, -1)
@@ -88,8 +89,8 @@ def shifted(x: Tensor, axis: int, size: int, stride: int, dilation: int = 1) -> 
 def weighted_times(
     space: Tensor, weights: Tensor, windows: Windows, curvature: Curvature
 ) -> Tensor:
-    """Multiplies the time coordinate of each window's concatenation by each weight. The result has
-    its channels first."""
+    """Returns the product of each weight with the time coordinate of each window's concatenated
+    points. The result has its channels first."""
     curvature, count = curvature.like(space), math.prod(windows.size)
 
     # The mean of the squares stays finite wherever each of them does.
@@ -200,8 +201,8 @@ def batch_norm(
     bend = target / (1 + cosh(distance))
     columns = torch.stack(((axis + bend * dot(axis, target)) / unit, bend, target / 2), -1) / root
 
-    # Split the points at the mean's axis. Centring changes only the part along it, and the lag
-    # t − along is found without cancellation.
+    # Split each point into its components along and across the mean's direction. Centring changes
+    # only the first, and the difference t − along is computed without cancellation.
     along = mixed(x, (axis * (SQUARE_UNIT * root))[None], channels)
     across = x - mixed(along, (axis / (SQUARE_UNIT * root))[:, None], channels)
     sideways, size = scaled_squares(across, unit * root, channels), along.abs()

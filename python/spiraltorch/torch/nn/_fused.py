@@ -86,7 +86,7 @@ def apply(operation: Fused, curvature: Curvature, *operands: Any) -> Any:
     formula, forward, _, fits, saves_space = operation
     is_readable = curvature.value is not None and has_kernel(*operands[:-1])
     if is_grad_enabled() and (is_readable or is_eager()) and operands[0].is_inference():
-        operands = operands[0].clone(), *operands[1:]  # autograd could not save it
+        operands = operands[0].clone(), *operands[1:]  # autograd cannot save inference tensors
     if not is_readable or not (fits is None or fits(*operands)):
         return formula(curvature, *operands)
     if _is_any_autocast_enabled():
@@ -124,8 +124,8 @@ def is_autocast_off() -> bool:
 
 
 def is_by_hand() -> bool:
-    """Whether a formula may use steps whose backward passes are written by hand. They save calls
-    and passes over memory where no kernel serves, as on a GPU."""
+    """Whether a formula may use steps with hand-written backward passes. They save calls and passes
+    over memory where no kernel applies, as on a GPU."""
     return not is_portable() and forward_ad._current_level < 0
 
 
@@ -143,7 +143,8 @@ def empty_like(x: Tensor | None) -> Any:
 
 def memory_like(intermediate: Tensor) -> Tensor:
     """Returns memory for the gradient of a saved tensor that only the backward pass reads. Unless
-    the graph is retained, this is the tensor itself, because new memory costs as much as a pass."""
+    the graph is retained, the tensor itself is reused, because allocating costs as much as a pass
+    over the data."""
     is_free = not _is_graph_retained() and intermediate.is_contiguous()
     found: Tensor = intermediate if is_free else empty_like(intermediate)
     return found
@@ -181,7 +182,7 @@ def _gradients(ctx: Any, gradients: tuple[Tensor, ...]) -> tuple[Any, ...]:
     saved, arriving = ctx.saved_tensors, gradients[0] if len(gradients) == 1 else gradients
     tensors, results, wanted = saved[:count], saved[count:], ctx.needs_input_grad
 
-    # Hooks may return what was saved in another type.
+    # Saved-tensor hooks may return the tensors in another dtype.
     is_readable = has_kernel(*gradients, *tensors) and [*map(_type_of, results)] == types
     if needs_formula(gradients[0]) or not is_readable:
         if operation.saves_space:

@@ -96,7 +96,7 @@ class HyperbolicHead(_Hyperplanes):
         self.max_norm = max_norm
         if max_norm is not None:
             self.max_norm = checked_positive(self._name, "max_norm", max_norm)
-        else:  # the name marks an unclipped head, since every checkpoint format keeps names
+        else:  # record the lack of clipping in the weight's name, which every checkpoint keeps
             self._parameters[_UNCLIPPED_WEIGHT] = self._parameters.pop("weight")
             self._parameters["offset"] = self._parameters.pop("offset")  # keep it last
             self.reset_parameters()
@@ -161,11 +161,11 @@ class HyperbolicHead(_Hyperplanes):
         return x, curvature
 
     def _settings(self, manifold: Manifold, dtype: torch.dtype) -> Settings:
-        # Unscaled, a step of the offset would move a logit as far as steps of all weights together.
+        # Scale the offset, or its update would move a logit as far as all weight updates together.
         unit, precision = self.in_features**-0.5, self.compute_dtype
         if self.max_norm is None:
             return Settings(LINEAR, unit, 0.0, unit, 1 / unit, -0.5, precision)
-        metric = 2.0 if isinstance(manifold, PoincareBall) else 1.0  # at the origin
+        metric = 2.0 if isinstance(manifold, PoincareBall) else 1.0  # λ at the origin
         return Settings(CLIPPED, metric, self.max_norm, metric * unit, 1.0, 0.0, precision)
 
     def for_inference(self) -> torch.nn.Module:

@@ -1,4 +1,5 @@
-"""A trained head with everything computed beforehand that depends only on its weights."""
+"""A trained head for inference, in which all terms that depend only on the weights are
+precomputed."""
 
 # mypy: disable-error-code="import-not-found, misc"
 
@@ -39,7 +40,7 @@ class InferenceHead(torch.nn.Module):
     normals: Tensor  # (out_features, in_features)
     shifts: Tensor
     scales: Tensor  # their type is that of the logits
-    unit: Tensor  # the radius of short features, divided by their norm
+    unit: Tensor  # converts the norm of unclipped features to a distance from the origin
     largest_radius: Tensor | None  # None for a head that does not clip
 
     def __init__(self, normals: Tensor, **others: Tensor | None) -> None:

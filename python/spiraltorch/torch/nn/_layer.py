@@ -126,8 +126,8 @@ def _passes_kernel(x: Tensor, has_time: bool, kappa: float) -> bool:
 
 def on_manifold(name: str, argument: str, points: Tensor, manifold: Manifold) -> Tensor:
     """Returns the points, or raises an error if one is off the manifold. NaN and rows of zeros
-    (padding) pass. Stored points lag behind a learnable curvature, so in that case they need only
-    lie within the light cone or twice the ball's radius."""
+    (padding) are accepted. A learnable curvature may have changed since points were stored, so they
+    then need only lie within the light cone, or within twice the ball's radius."""
     check_curvature_is_loaded(name, points, manifold)
     curvature, x = manifold._curvature(), points.detach()
     radius = (-(curvature.item() if isinstance(curvature, Tensor) else curvature)) ** -0.5
@@ -222,8 +222,9 @@ class Layer(Loadable):
         return self._points(argument, x, dim, axes), curvature
 
     def _points(self, argument: str, x: Any, dim: int | None = None, axes: int = 1) -> Tensor:
-        """An input with `dim` spatial coordinates, in float32 or float64. On a GPU its values are
-        checked in the first call only, because the host has to wait for them."""
+        """Checks an input with `dim` spatial coordinates, and returns it in float32 or float64. On
+        a GPU its values are checked in the first call only, because the host has to wait for
+        them."""
         manifold = self._manifold()
         has_time = isinstance(manifold, Lorentz)
         x = checked_tensor(self._name, argument, x, axes)

@@ -60,8 +60,8 @@ def _save(ctx: Any, radius: float | Tensor, *tensors: Tensor) -> None:
 
 
 class _Lift(torch.autograd.Function):
-    """Prepends the time coordinate. Saves the input, or with `is_private` the result, which the
-    next operation saves anyway."""
+    """Prepends the time coordinate. The backward pass reads the input or, with `is_private`, the
+    result, which the next operation saves anyway."""
 
     @staticmethod
     def forward(ctx: Any, space: Tensor, radius: float | Tensor, is_private: bool) -> Tensor:

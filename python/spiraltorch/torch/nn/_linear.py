@@ -50,7 +50,7 @@ def _forward(
     products = torch.mm(matrix(x), weight.t())
     points = x.new_empty((*x.shape[:-1], weight.shape[0] + 1))
     run("lift", (products, kappa, options[0], bias, None, None), points)
-    # Save private points instead of the products, because the next operation saves them anyway.
+    # With `is_private`, save the points instead of the products, as the next operation does anyway.
     return points, (matrix(points.detach()) if options[1] else products,)
 
 
@@ -88,7 +88,7 @@ LINEAR = Fused(_formula, _forward, _backward, _fits)
 
 def _initialize(weight: Tensor, bias: Tensor | None, width: int) -> None:
     """Initialises a layer whose input consists of points of `width` coordinates. Time coordinates
-    get weight 0: each is as large as all others together, and would make all results alike."""
+    get weight 0, because each is as large as the spatial norm and would make all results alike."""
     bound = weight.shape[1] ** -0.5
     torch.nn.init.uniform_(weight, -bound, bound)
     weight.detach()[:, ::width] = 0
@@ -156,7 +156,7 @@ class LorentzLinear(Layer):
 
     def reset_parameters(self) -> None:
         """Draws the weight as `torch.nn.Linear` does, or near the identity for equal sizes. The
-        time's column and the bias start at 0."""
+        weights of the time coordinate and the bias start at 0."""
         _initialize(self.weight, self.bias, self.in_features + 1)
         if self.in_features == self.out_features:
             self.weight.detach().mul_(0.1).diagonal(1).add_(1)

@@ -87,7 +87,7 @@ def ball_point(distances: Tensor, rim: float) -> Tensor:
     excess = (values.abs().amax(-1, keepdim=True) - FARTHEST).relu()
     space = sinh(distances - values.clamp(-excess, excess))
 
-    # The norm in the ball is √((t − 1)/(t + 1)), so `clipping` is 1 up to the rim's time.
+    # At time t the norm in the ball is √((t − 1)/(t + 1)). `clipping` is 1 inside the rim.
     time = hypot(space, 1.0) if is_exporting() else (squared_norm(space) + 1).sqrt()
     beyond = (time - 1).clamp_min(2 * rim**2 / (1 - rim**2))
     clipping = (2 * rim**2 / beyond + rim**2).sqrt()

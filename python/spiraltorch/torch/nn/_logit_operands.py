@@ -20,8 +20,9 @@ from ._precision import cast
 if TYPE_CHECKING:
     from ._powers import Curvature
 
-# Both terms under the asinh can be as large as t·cosh a. While that product is below this limit,
-# their difference has an error of at most 3e-5 in float32.
+# Both terms of the asinh's argument can be as large as t·cosh a, where t is a point's time
+# coordinate and a a hyperplane's offset. While that product is below this limit, their difference
+# has an error of at most 3e-5 in float32.
 FLOAT32_LIMIT = 500.0
 FARTHEST = 35.0  # a distance beyond any rim, at which sinh² is still finite in float32
 
@@ -54,7 +55,7 @@ def rows_of(x: Tensor, settings: Settings) -> Tensor:
 
 
 def _radii(lengths: Tensor, root: Any, settings: Settings) -> Tensor:
-    """Returns the distances from the origin of the points that features with these norms give."""
+    """Maps the norms of features to the distances of their points from the origin."""
     if isinstance(root, Tensor):
         return (at_most(lengths, settings.limit) * (root * settings.unit)).clamp_max(FARTHEST)
     unit = root * settings.unit

@@ -1,4 +1,5 @@
-"""Logits that are signed distances from hyperplanes, and the points of the ball that have them.
+"""Logits that are signed distances from hyperplanes, and the map from such distances to points of
+the ball.
 
 At curvature −1 the point (t, s) of the hyperboloid has the distance asinh(⟨s, ẑ⟩ cosh a − t sinh a)
 from the hyperplane with the normal z that is a from the origin. Its logit is that distance times
@@ -103,7 +104,7 @@ def _formula(
         found: Tensor = logits(*given, result_type if settings.rim is None else given[0].dtype)
         return found
 
-    # Use the requested type. Otherwise test the operands if this call can, or take the widest type.
+    # Use the requested dtype. Else choose by the operands, or the widest if they are unreadable.
     if settings.compute_dtype is not None or result_type is torch.float64:
         result = compute(operands(settings.compute_dtype or result_type))
     elif can_branch():

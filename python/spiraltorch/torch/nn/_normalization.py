@@ -70,7 +70,8 @@ _LAYER_NORM = Fused(_formula, _forward, _backward, _fits)
 
 
 class LorentzLayerNorm(Layer):
-    """Layer normalisation of the spatial coordinates (Yang et al. 2024); the time follows.
+    """Layer normalisation of the spatial coordinates (Yang et al. 2024). The time coordinate is
+    recomputed from them.
 
     Maps points x (…, num_features + 1) to such points, at first at the radius asinh
     √num_features for curvature −1. It is accurate at any radius in float32, in which it also
@@ -151,8 +152,8 @@ def _settings() -> torch.nn.Module:
 
 
 def _with_unused_tensors(settings: torch.nn.Module) -> torch.nn.Module:
-    """Initialisers write to the weight and the bias of every batch norm that they find, and
-    Lightning's weight averaging resets its statistics. None of these is part of a state."""
+    """Adds unused tensors that other tools expect of a batch norm: initialisers write to its weight
+    and bias, and Lightning's weight averaging resets its statistics. None is saved in a state."""
     for name in ("weight", "bias", "running_mean", "running_var", "num_batches_tracked"):
         settings._parameters.pop(name, None)
         settings._buffers.pop(name, None)
@@ -277,7 +278,7 @@ class LorentzBatchNorm(Layer):
         settings = self.settings
         if settings.momentum is not None and settings.momentum >= 0:
             return self.momentum
-        # `update_bn` averages over batches. Count them in the momentum, which it restores later.
+        # `update_bn` averages over batches. Until it restores the momentum, store −count there.
         settings.momentum = (settings.momentum or 0) - 1
         return float(-1 / settings.momentum)
 

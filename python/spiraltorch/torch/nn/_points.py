@@ -53,7 +53,8 @@ def add_time(space: Tensor, manifold: Lorentz | None = None) -> Tensor:
 
 
 def lorentz_cat(points: Sequence[Tensor], manifold: Lorentz | None = None) -> Tensor:
-    """Concatenate the spatial coordinates of points (Qu and Zou 2022); the time follows.
+    """Concatenate the spatial coordinates of points (Qu and Zou 2022). The time coordinate is
+    recomputed from them.
 
     Parameters
     ----------

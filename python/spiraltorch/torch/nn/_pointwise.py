@@ -52,7 +52,8 @@ def checked_activation(name: str, activation: Any) -> Callable[[Tensor], Tensor]
 
 
 class LorentzActivation(Layer):
-    """Apply a function to the spatial coordinates (Bdeir et al. 2024); the time follows.
+    """Apply a function to the spatial coordinates (Bdeir et al. 2024). The time coordinate is
+    recomputed from them.
 
     Maps points x (…, n + 1) to such points.
 
@@ -97,7 +98,7 @@ class LorentzActivation(Layer):
 
 
 class LorentzDropout(LorentzActivation):
-    """Apply `torch.nn.Dropout` to the spatial coordinates; the time follows.
+    """Apply `torch.nn.Dropout` to the spatial coordinates, and recompute the time coordinate.
 
     Maps points (…, n + 1) to such points.
 
@@ -120,7 +121,7 @@ class LorentzDropout(LorentzActivation):
 
     @property
     def p(self) -> float:
-        """The probability that a coordinate becomes 0, which may be assigned."""
+        """The probability that a coordinate becomes 0. This property is writable."""
         dropout: Any = self.activation
         return float(dropout.p)
 

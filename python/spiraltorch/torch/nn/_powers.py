@@ -81,7 +81,7 @@ class Curvature:
         return converted
 
     def _remember(self, key: Any, derived: Any) -> Any:
-        if is_eager():  # a compiler merges equal operations, and refuses changes in a branch
+        if is_eager():  # compiled code needs no cache, and cannot update one in a branch
             self._derived[key] = derived
         return derived
 
@@ -122,7 +122,7 @@ def curvature_of(manifold: Manifold) -> Curvature:
     curvature = manifold._curvature()
     known = curvature if type(curvature) is float else constant(curvature)
     if known is not None:
-        if torch.compiler.is_compiling():  # the value of a global object could become symbolic too
+        if torch.compiler.is_compiling():  # `UNIT_CURVATURE` could become symbolic too
             return Curvature(-specialized(known))
         return UNIT_CURVATURE if known == -1 else Curvature(-known)
     kappa = -torch.as_tensor(curvature).reshape(())

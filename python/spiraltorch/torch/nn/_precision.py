@@ -23,7 +23,7 @@ def widest_type(x: Tensor) -> torch.dtype:
 
 
 def cast(x: Tensor, dtype: torch.dtype) -> Tensor:
-    """x in this type, without a call of PyTorch if it has that already."""
+    """Returns x in this dtype, without calling PyTorch if x has it already."""
     return x if x.dtype is dtype else x.to(dtype)
 
 
@@ -49,8 +49,8 @@ def largest(x: Tensor) -> Tensor:
 
 
 def in_branch(x: Tensor) -> Tensor:
-    """A contiguous x whose gradient is contiguous too, as both branches of `torch.cond` must give
-    it the same strides."""
+    """Returns x contiguous, and makes its gradient contiguous too, because both branches of
+    `torch.cond` must produce the same strides."""
     return x.flatten().view_as(x)
 
 

@@ -207,7 +207,8 @@ class LorentzResidual(Layer):
 
 
 class BlockResidual(LorentzResidual):
-    """A residual sum, which becomes a centroid if it loads the weight that earlier blocks stored.
+    """A residual connection in the mode "sum". It switches to the mode "centroid" when it loads a
+    state with the `weight` of older versions.
 
     The parameter's name distinguishes the two modes, because every checkpoint format keeps names.
     """
@@ -262,7 +263,7 @@ def _residuals(model: torch.nn.Module) -> list[BlockResidual]:
 
 @functools.cache
 def _let_averages_follow() -> None:
-    """Makes `AveragedModel.update_parameters` copy the modes too, from the first block on.
+    """Makes `AveragedModel.update_parameters` also copy the modes of residual connections.
 
     That method copies only tensors, and a buffer for the mode would have no key in stored states.
     """

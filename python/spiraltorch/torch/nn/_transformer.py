@@ -105,7 +105,7 @@ class LorentzTransformerEncoderLayer(Layer):
     ) -> None:
         super().__init__(manifold, Lorentz)
         check_flags(type(self), batch_first=batch_first, norm_first=norm_first, bias=bias)
-        batch_first, bias = bool(batch_first), bool(bias)  # or each part would warn again
+        batch_first, bias = bool(batch_first), bool(bias)  # so that the parts do not warn again
         function = checked_activation(self._name, activation)
         shared: dict[str, Any] = {"manifold": self.manifold, "device": device, "dtype": dtype}
         attention: dict[str, Any] = {"head_dim": head_dim, "compute_dtype": compute_dtype}

@@ -48,7 +48,8 @@ struct AttentionTable {
   /// Writes the gradient with respect to q, and adds to the gradients with respect to k and v.
   void (*backward)(const AttentionHead& head);
   /// Writes `out` and each head's `totals` for a single query and `heads` heads, starting at
-  /// `first`. The range must hold all heads that share its keys, which are read in one piece.
+  /// `first`. Heads that share keys must all be in the range, because the keys are read in one
+  /// piece.
   void (*one_query)(const AttentionHead& first, std::int64_t heads, SoftmaxTotal* totals);
   /// Applies `rotate_halves` to the first `cols` columns of one row.
   void (*rotate)(const float* x, const float* cos, const float* sin, std::int64_t half,

@@ -31,7 +31,7 @@ HWY_INLINE Slope input(int k, W value) {
   return out;
 }
 
-// The chain rule: a number with this value and the derivatives ca·a + cb·b.
+// Applies the chain rule: the result has this value, and ca·a′ + cb·b′ as its derivatives.
 HWY_INLINE Slope chain(W value, const Slope& a, W ca, const Slope& b, W cb) {
   Slope out{value, {}};
   for (int k = 0; k < 3; ++k) out.by[k] = hn::MulAdd(ca, a.by[k], hn::Mul(cb, b.by[k]));
@@ -179,7 +179,8 @@ struct Logmap : Traits<2, true, -1> {
   }
 };
 
-// (2/√κ)·asinh √m with the same m. Its derivative is 0 where the points coincide.
+// The distance is (2/√κ)·asinh √m with m = κ|p − q|²/((1−κ|p|²)(1−κ|q|²)). Its derivative is 0
+// where the points coincide.
 struct Dist : Traits<2, true, -1, true> {
   static Result apply(const Rows& x) {
     const Slope m = x.kappa * x.third / (gap(x.kappa, x.pp) * gap(x.kappa, x.qq));
@@ -305,7 +306,7 @@ void differentiate(const BallGradJob& job, const Block& b, std::int64_t r, std::
   }
 }
 
-// Prefetches a vector's worth of short rows: results of this block, and operands of the next.
+// Prefetches one short row per SIMD lane, of this block's results and the next block's operands.
 template <class Op>
 HWY_INLINE void prefetch_rows(const BallGradJob& job, std::int64_t written, std::int64_t read) {
   constexpr std::int64_t kLine = 16;

@@ -87,7 +87,7 @@ class BatchNorm {
       by_target[j] += sums[kBoth] * mean_[j] + sums[kTargetTime] * b[j] / target_time_;
     }
 
-    // Lengths scale with √κ, so the gradient with respect to log √κ sums length × its gradient.
+    // Lengths scale with √κ, so the gradient with respect to log √κ is Σ length · ∂loss/∂length.
     double by_log_root = bias_backward(by_target, by_bias) - sums[kResult];
     by_log_root -= 2 * by_variance * variance_;
     const double along = dot(by_mean, mean_);
@@ -106,7 +106,7 @@ class BatchNorm {
   }
 
  private:
-  // Upper bound on ρ, so that squared norms stay finite in float32.
+  // Upper bound on a scaled distance ρ, so that squared norms stay finite in float32.
   static constexpr double kFarthest = 30.0;
   static constexpr double kLeastExcess = 1e-30;  // lower bound on cosh r − 1
 

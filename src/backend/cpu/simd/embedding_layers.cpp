@@ -62,7 +62,7 @@ HWY_INLINE void split_children(const ConeCall& call, std::int64_t first, std::in
                             square->add(w, w);
                           });
 
-  // For a child on its parent's line, W is only rounding error and has no direction.
+  // For a child collinear with its parent, the orthogonal component is only rounding error.
   each_vector<double>(count, [&](auto at) SPIRALTORCH_VECTOR_BODY {
     const Wide c = at.load(out.c.data());
     const Wide ww = at.load(out.ww.data());
@@ -140,7 +140,8 @@ void cone(const ConeCall& call, float* energies) {
   sum_tiles<double>(call.parents, 0, step);
 }
 
-// The gradients with respect to a parent and its child are combinations of X and W.
+// The gradients with respect to a parent and its child are linear combinations of the parent's row
+// X and the child's component W orthogonal to X.
 struct ConeSlopes {
   TileColumn<> x_of_x, x_of_w, y_of_x, y_of_w;
 };
@@ -156,7 +157,7 @@ HWY_INLINE double find_cone_slopes(const ConeCall& call, const ConeProducts& pro
       return where_at_most(k.excess, 0.0, 0.0, slope * g);
     };
 
-    // The gradients with respect to A, p and L.
+    // The gradients with respect to `across`, `along` and `length`.
     const Wide rate = 1.0 / fused(k.across, k.across, k.outward * k.outward);
     const Wide lean = k.length / k.y_time;
     const Wide by_across = fused(k.across * k.across, lean, k.outward) * rate;
@@ -253,7 +254,8 @@ HWY_INLINE void split_moments(const AdamCall& call, std::int64_t first, std::int
                           });
 }
 
-// Updates the second moments with this squared norm, and returns the factor from moment to step.
+// Updates the second moments with this squared norm. Returns the factor that turns the first moment
+// into the step.
 template <class At>
 HWY_INLINE Wide step_factor(const AdamCall& call, std::int64_t first, Wide square, At at) {
   Wide second = fused(square, 1 - call.beta2, at.load(call.squares + first) * call.beta2);

@@ -130,7 +130,8 @@ void inner_products(const FewRows& p, std::int64_t i, std::int64_t j, std::int64
   }
 }
 
-// Each third of the columns is one long stream of memory.
+// Reads three columns at a time, one from each third of b, so that memory is read in three long
+// streams.
 void by_columns(const FewRows& p) {
   constexpr decltype(&inner_products<1>) kByCount[kRows] = {inner_products<1>, inner_products<2>,
                                                             inner_products<3>, inner_products<4>};

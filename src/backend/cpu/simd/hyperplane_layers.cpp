@@ -335,7 +335,7 @@ HWY_INLINE Projection projection_of(const BallPointCall& call, std::int64_t i) {
 
 void ball_point(const BallPointCall& call, FloatRows points) {
   each_row(points.rows, block_rows(points.cols), [=](std::int64_t i) HWY_ATTR {
-    // Beyond the boundary only the direction matters, and shifting all distances equally keeps it.
+    // Past the boundary only the direction matters, and shifting all distances equally keeps it.
     float* y = call.distances.row(i);
     Floats largest = static_cast<float>(kFarthest);
     each_vector<float>(points.cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {

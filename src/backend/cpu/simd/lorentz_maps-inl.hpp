@@ -74,7 +74,7 @@ inline Gradients expmap0_gradients(const PlaneInput& in) {
   return gradients_of({{g.along, g.across * ratio(end.radius.sinh, in.length, set(1.0))}});
 }
 
-/// exp_x(v).
+/// The exponential map exp_x(v).
 struct Step {
   Flat v, to;
   W length;
@@ -122,7 +122,7 @@ inline Between between(const PlaneInput& in) {
           on_y = ratio(from_x.sinh, line.sinh, in.t);
   const Mask inside = hn::Not(hn::Or(in.t<zero(), in.t> set(1.0)));
   const W y = on_y * in.y.sinh, way = hn::CopySign(set(1.0), n);
-  // Outside [0, 1] that sum cancels, so the point is reached by a step from x.
+  // For t outside [0, 1] the sum suffers cancellation, so take a step from x instead.
   const Flat beyond =
       reached(in.x, scaled(line.at_x, way), {way * n, way * from_x.sinh, from_x.grown});
   const Flat at = pick(inside, {on_x * in.x.sinh + y * in.ray.cos, y * in.ray.sin}, beyond);
@@ -188,8 +188,8 @@ inline Gradients logmap_gradients(const PlaneInput& in) {
 inline Mix transport(const PlaneInput& in) {
   const Flat there = turned(vector_of(in), frames_apart(in.x, in.y, in.ray));
   const W time = there.along * in.y.sinh;
-  // The component along y's ray is scaled by cosh ρ: 1 of that goes into the coefficients of the
-  // unit vectors, and the rest into the coefficient of y.
+  // The component along y's ray is scaled by cosh ρ = 1 + (cosh ρ − 1). The first term goes into
+  // `flat`, and the second into the coefficient of y.
   return {.flat = turned_back(there, in.ray),
           .time = time,
           .y = time / (1.0 + in.y.cosh),
@@ -202,8 +202,8 @@ inline Gradients transport_gradients(const PlaneInput& in) {
   const Flat v = vector_of(in), w = turned(v, apart), g = turned(in.g, in.ray);
   const Covector there = covector_of(in.y, in.g_time, g);
   const Flat here = turned_back(there.flat, apart);
-  // Moving an end sweeps a triangle, whose area rotates the vector. Across the rays this nearly
-  // cancels the rotation of the moved frame, so both are combined into one factor.
+  // Moving an endpoint rotates the vector by the area of the swept triangle. Across the rays this
+  // nearly cancels the rotation of the endpoint's frame, so both are combined into one factor.
   const W turn = line.half_tanh();
   const Flat to = scaled(line.at_x, set(-1.0));
   const W lean = here.along * pick(in.x.sinh < set(1.0), turn * to.along - in.x.tanh(),
@@ -221,7 +221,8 @@ inline Gradients transport_gradients(const PlaneInput& in) {
       by_vector(in.x, here, set(1.0)));
 }
 
-/// The gradients of `egrad2rgrad`, which is H + ⟨X,H⟩X for H = (−t, v).
+/// Returns the gradients of `egrad2rgrad`. At the point X, it maps the Euclidean gradient (t, v) to
+/// H + ⟨X,H⟩X, where H = (−t, v).
 inline Gradients egrad2rgrad_gradients(const PlaneInput& in) {
   const Covector h = covector_of(in.x, in.t, in.v), c = covector_of(in.x, in.g_time, in.g);
   const Flat by_x{c.normal * h.flat.along + h.normal * c.flat.along,

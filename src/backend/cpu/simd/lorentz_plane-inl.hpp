@@ -224,7 +224,7 @@ HWY_INLINE Flat narrowed(const Flat& v, const Flat& to, W whole, W more) {
   return {whole * v.along - to.along * along, whole * v.across - to.across * along};
 }
 
-/// a(to·b) − b(to·a): the derivative of a's transport turns b towards `to`.
+/// Returns a(to·b) − b(to·a), a term in the derivative of the parallel transport of a.
 HWY_INLINE Flat swept(const Flat& a, const Flat& b, const Flat& to) {
   const W area = b.along * a.across - b.across * a.along;
   return {-to.across * area, to.along * area};

@@ -106,7 +106,7 @@ struct Passes {
     for (std::int64_t i = 0; i < rows; i += kLong ? 1 : kLanes) {
       auto largest = hn::Zero(d);
       std::array<decltype(largest), R> found;
-      // Default to the pivot 1, for x = 0.
+      // For x = 0 the pivot defaults to 1.
       for (std::size_t k = 0; k < R; ++k) found[k] = hn::Set(d, k == 0 ? 1.0F : 0.0F);
       for (std::int64_t at = 0, next = second; at < end; at = next, next += step) {
         const auto size = hn::Abs(hn::LoadU(d, row(0, i) + at));
@@ -407,7 +407,7 @@ template <std::size_t R, bool kLong>
 void run_blocks(const LorentzJob& job, const Layout& layout, std::int64_t begin, std::int64_t end) {
   constexpr std::int64_t kRows = kLong ? kLongBlock : kMostBlockRows;
   const std::int64_t space = layout.space, panel = kLong ? 0 : space * kRows;
-  // the first panel is for an output
+  // The first of the R + 1 panels holds an output.
   float* const panels = panel_memory(std::int64_t{R + 1} * panel);
   Block block{};
   for (std::int64_t first = begin; first < end; first += kRows) {

@@ -86,13 +86,13 @@ PairSums pair_weights(const PairRow& row, const float* g) {
     const W by_z = hn::Div(load_wide(g + j), hn::Sqrt(hn::MulAdd(z, z, z)));
     const W kept = hn::IfThenZeroElse(hn::Eq(square, hn::Zero(Wide())), by_z);
     store_rounded(hn::Mul(hn::Add(kept, kept), scale), row.products + j);
-    weights = hn::Add(weights, load_wide(row.products + j));  // as rounded for the product
+    weights = hn::Add(weights, load_wide(row.products + j));  // sums the rounded weights
     slopes = hn::MulAdd(kept, z, slopes);
   }
   return {.weights = sum_of_lanes(weights), .slopes = sum_of_lanes(slopes)};
 }
 
-// With e = exp(d), z is (e − 1)²/4e.
+// Recovers z = sinh²(d/2) from the distance d as (e − 1)²/4e, where e = exp(d).
 PairSums weights_from_distances(const PairRow& row, const float* g, double unit) {
   W weights = hn::Zero(Wide());
   W slopes = hn::Zero(Wide());

@@ -22,8 +22,8 @@ struct PairRow {
   std::vector<std::int64_t>* close;
 };
 
-/// Sums over a row of pairs. With z = sinh²(d/2), the gradient with respect to log z is h =
-/// g·√(z/(1 + z)).
+/// Sums over a row of pairs. Let g be the gradient with respect to a distance d, and z =
+/// sinh²(d/2). The gradient with respect to log z is then h = g·√(z/(1 + z)).
 struct PairSums {
   double weights = 0.0;  ///< Σ 2h/‖p − q‖²
   double slopes = 0.0;   ///< Σ h

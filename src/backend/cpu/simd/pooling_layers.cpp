@@ -99,7 +99,7 @@ double split_gradient(const WindowCall& call, const float* times, const float* b
   const std::int64_t size = grid_size(call);
   const std::int64_t windows = window_count(call);
   const auto step = [=](std::int64_t number, double* sum) HWY_ATTR {
-    // The gradient of a window's time is distributed to its points, in proportion to their values.
+    // A window's time gradient reaches each of its points in proportion to the point's coordinates.
     std::vector<float> rates(static_cast<std::size_t>(windows));
     Floats total = 0.0F;
     each_vector<float>(windows, [&](auto at) SPIRALTORCH_VECTOR_BODY {

@@ -44,7 +44,7 @@ bool are_on_hyperboloid(FloatRows points, double kappa, double tolerance) {
       const Floats is_off =
           where_at_most(least, ratio, where_at_most(ratio, most, 0.0F, 1.0F), 1.0F);
       *failures +=
-          where_at_most(magnitude(time) + square, 0.0F, 0.0F, is_off).total();  // or padding
+          where_at_most(magnitude(time) + square, 0.0F, 0.0F, is_off).total();  // zero rows pass
     });
   };
   return sum_tiles<float>(points, 1, test)[0] == 0;
@@ -277,7 +277,7 @@ double layer_norm_gradient(const LayerNormCall& call, FloatRows arriving, FloatR
       along.add(by_z, z);
     });
 
-    // Standardising removes the parts along the constant row and along the result.
+    // Standardising projects out the gradient's components along (1, …, 1) and along the result.
     const float mean = total.total() / static_cast<float>(cols);
     const float slope = -along.value() / static_cast<float>(cols);
     each_vector<float>(cols, [&](auto at) SPIRALTORCH_VECTOR_BODY {
@@ -327,7 +327,7 @@ void expmap(const ExpmapCall& call, FloatRows points) {
   const std::int64_t cols = call.features.cols;
   each_row(points.rows, block_rows(cols), [=](std::int64_t i) HWY_ATTR {
     const Ray ray = ray_of(call, i);
-    points.row(i)[0] = static_cast<float>(ray.time);  // a point of the ball overwrites it
+    points.row(i)[0] = static_cast<float>(ray.time);  // overwritten for points of the ball
     scale_row(call.features.row(i), cols, ray.factor, points.last(cols).row(i));
   });
 }
@@ -357,7 +357,7 @@ double expmap_gradient(const ExpmapCall& call, FloatRows arriving, FloatRows by_
   return sum_rows<double>(arriving.rows, block_rows(cols), 1, step)[0];
 }
 
-// The operands of attention. A task is a sequence, whose rows are token after token.
+// The operands of attention. Each task handles whole sequences, whose rows are ordered by token.
 
 std::int64_t block_sequences(const AttentionCall& call) {
   return std::max<std::int64_t>(1, block_rows(call.space.cols) / (call.tokens * call.heads));
@@ -387,7 +387,8 @@ void attention_rows(const AttentionCall& call, FloatRows result) {
   });
 }
 
-// Returns the gradients of the first token's points, which were subtracted from every token's.
+// Returns the gradients with respect to the first token's points, which the forward pass subtracted
+// from the points of every token.
 std::vector<float> first_token_gradients(const AttentionCall& call, FloatRows arriving,
                                          std::int64_t begin) {
   std::vector<float> found(static_cast<std::size_t>(call.heads * arriving.cols));

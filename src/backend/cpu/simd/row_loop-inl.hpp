@@ -146,7 +146,7 @@ struct Columns {
     }
   }
 
-  // The constant bound keeps the compiler from calling memcpy.
+  // Copies `count` elements. The loop's constant bound keeps the compiler from calling memcpy.
   template <class U>
   HWY_INLINE void copy_part(const U* from, U* to) const {
     for (std::int64_t j = 0; j < static_cast<std::int64_t>(hn::MaxLanes(Tag<T>())); ++j) {

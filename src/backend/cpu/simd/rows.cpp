@@ -27,7 +27,7 @@ constexpr double kNan = std::numeric_limits<double>::quiet_NaN();
 HWY_INLINE Doubles log_of(Doubles x) { return {safe_log(Wide(), x.low), safe_log(Wide(), x.high)}; }
 HWY_INLINE Doubles exp_of(Doubles x) { return {safe_exp(Wide(), x.low), safe_exp(Wide(), x.high)}; }
 
-// The softmax needs double for its sums alone.
+// The softmax uses float32 for everything but its sums, which are in double.
 using Floats = hn::ScalableTag<float>;
 using F = hn::Vec<Floats>;
 
@@ -181,7 +181,7 @@ void layer_norm_grad(const RowJob& job) {
   const double share = 1.0 / static_cast<double>(job.cols);
   RowWalk walk(job, {});
   std::vector<double> memory(static_cast<std::size_t>(2 * walk.size()));
-  const double eps = std::max(job.number, 1e-300);  // the lanes after the last row hold zeros
+  const double eps = std::max(job.number, 1e-300);  // spare lanes have zero variance
   walk.each([share, eps, sums = memory.data()](const RowGroup g) HWY_ATTR {
     const Doubles first = g.first();
     Moments moments{0.0, 0.0};

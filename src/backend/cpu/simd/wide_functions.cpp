@@ -32,7 +32,7 @@ HWY_INLINE void map_wide(const WideRun run, Interval range, Vector vector, Scala
   const auto step = [&](const float* x, const float* factors, float* out) HWY_ATTR {
     const hn::ScalableTag<float> d;
     Doubles y = vector(load(x));
-    for (const float* at = x; at < x + kLanes; at += hn::MaxLanes(d)) {  // twice without SIMD
+    for (const float* at = x; at < x + kLanes; at += hn::MaxLanes(d)) {  // two passes without SIMD
       const auto above = hn::Ge(hn::LoadU(d, at), hn::Set(d, range.low));
       if (hn::AllTrue(d, hn::And(above, hn::Le(hn::LoadU(d, at), hn::Set(d, range.high)))))
         continue;
@@ -69,7 +69,8 @@ HWY_INLINE W negated_if_odd(W y, W whole) {
 constexpr std::array kSine{-0.1666666662486, 0.008333331067146, -0.0001984086375063,
                            2.752518760848e-06, -2.388583976703e-08};
 
-// Cody and Waite (1980): x − nπ is exact in its first part, which has 33 bits of π.
+// Reduces x to x − nπ as Cody and Waite (1980) do. π is split into two parts, and the first has 33
+// bits, so that subtracting its multiple is exact.
 void sine(const WideRun& run, double phase) {
   const auto vector = [phase](Doubles x) HWY_ATTR {
     constexpr double kRounder = 0x1.8p52;  // adding it rounds to an integer

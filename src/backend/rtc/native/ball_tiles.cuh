@@ -1,7 +1,7 @@
 // Row-wise operations of the ball and their gradients. This replaces ball_main.wgsl and calls the
-// translated formulas in `Kernel`. A warp copies its rows of TILED columns to shared memory with
-// coalesced loads, computes there, and copies the results back. All LANES threads of a row evaluate
-// its coefficients, so no warp waits for another.
+// translated formulas in `Kernel`. A warp copies its rows, of TILED columns each, to shared memory
+// with coalesced loads, computes there, and copies the results back. LANES threads share a row, and
+// each of them evaluates the row's coefficients, so no warp waits for another.
 
 constexpr u32 kWarp = 32;
 constexpr u32 kTileRows = kWarp / LANES;
@@ -16,7 +16,7 @@ struct alignas(4 * kPieceWords) Piece {
   u32 words[kPieceWords];
 };
 
-// The tile indices of a warp. An absent operand shares the tile of the previous one.
+// The index of each operand's tile within a warp. An absent operand shares the previous tile.
 constexpr u32 kTileA = 0, kTileB = HAS_B, kTileV = kTileB + HAS_V, kTileG = kTileV + kHasRowsG;
 using Tile = Piece[kTileRows * kPitch];
 __shared__ Tile all_tiles[WG / kWarp][kTileG + 1];
@@ -116,7 +116,7 @@ DEVICE void store_tiles(const Formulas& f, const Tile* tiles, u32 first, u32 row
   }
 }
 
-// The translation makes `first_tops` a member only where it reads the gradient.
+// A template, because the translated kernel has a member `first_tops` only if it reads a gradient.
 template <class Formulas>
 DEVICE Tops initial_tops(Formulas& f) {
   if constexpr (HAS_G) return f.first_tops();

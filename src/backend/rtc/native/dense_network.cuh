@@ -8,7 +8,7 @@ struct Layer {
   i32 stride;   // length of a row of weights; the bias is row `in`
   i32 weights;  // offset of the weights in a plane of the state
   i32 before;   // padded columns of the preceding layers
-  i32 tile;     // side of the tiles of its output, and of the gradient by that output
+  i32 tile;  // tile size for the layer's output and for the output's gradient
 };
 DEVICE constexpr Layer layer_at(i32 l) {
   constexpr Layer all[] = {LAYERS};
@@ -34,8 +34,8 @@ struct Control {
   u32 sound_steps;  // number of steps before the first with a non-finite value
 };
 
-// Rows of COLS numbers. Where STRIDE is a multiple of four, a row ends with zeros up to the next
-// one.
+// A matrix of COLS columns. If STRIDE is a multiple of four, each row is padded with zeros to a
+// multiple of four.
 template <i32 COLS, i32 STRIDE>
 struct Matrix {
   const f32* values;
@@ -61,7 +61,7 @@ struct Matrix {
 };
 DEVICE vec4f& four_at(f32* at) { return *reinterpret_cast<vec4f*>(at); }
 
-// A block of a matrix staged for shared memory: all loads are issued before any is awaited.
+// A block of a matrix on its way to shared memory. All loads are issued before any is awaited.
 template <i32 ROWS, i32 COLS>
 struct Fetched {
   static constexpr i32 kAcross = (COLS + 3) / 4, kFours = ROWS * kAcross;
@@ -85,14 +85,15 @@ struct Fetched {
   }
 };
 
-// One step. The state has PLANES planes of PLANE numbers: weights, then the optimiser's moments.
+// One training step. The state consists of PLANES arrays (planes) of PLANE numbers each: the
+// weights, then the optimiser's moments.
 struct Step {
   Settings settings;
   Batch batch;
   f32* state;
   f32* next;  // the state after the step
   f32* outputs;
-  f32* gradients;  // with respect to the layers' pre-activations
+  f32* gradients;  // gradients with respect to the layers' pre-activations
   f32* shared;
 
   template <i32 L>
@@ -134,7 +135,7 @@ DEVICE vec4f activated(vec4f sums, i32 col) {
   return sums;
 }
 
-// The gradient of a pre-activation, from the gradient of its activation y.
+// Converts the gradient with respect to an activation y into that of its pre-activation.
 template <i32 L>
 DEVICE f32 pulled_back(f32 gradient, f32 y) {
   constexpr i32 activation = layer_at(L).activation;
@@ -144,7 +145,7 @@ DEVICE f32 pulled_back(f32 gradient, f32 y) {
   return gradient;
 }
 
-// Every thread gets the sum over its LANES neighbours.
+// Sums `value` over a group of LANES adjacent threads, each of which receives the sum.
 template <i32 LANES, class T>
 DEVICE T sum_of_lanes(T value) {
   if constexpr (LANES > 1) {

@@ -1,6 +1,6 @@
 // Runs consecutive training steps in one launch. All workgroups are resident and synchronise at a
-// grid barrier between the phases of a step. A step writes a second copy of the state, so a
-// non-finite step leaves the first unchanged.
+// grid barrier between the phases of a step. The state is double-buffered, so a step with a
+// non-finite value leaves the previous state intact.
 struct Meeting {
   u32* arrivals;
   u32 expected;
@@ -32,7 +32,7 @@ struct Meeting {
   }
 };
 
-// The forward pass of the layers before the tail, in tiles.
+// Computes the forward pass of the layers before TAIL as tiled matrix products.
 template <i32 L>
 DEVICE void front_forward(const Step& step, Meeting& all) {
   if constexpr (L < TAIL) {
@@ -68,8 +68,8 @@ DEVICE void front_backward(const Step& step, Meeting& all) {
   }
 }
 
-// Copies between the tensors (a weight and a bias for each layer and plane) and the state. IN fills
-// both copies of the state, since no step writes the zero padding.
+// Copies the tensors (a weight and a bias for each layer and plane) into the state if IN is set,
+// and otherwise back. IN fills both copies of the state, since no step writes the zero padding.
 template <i32 L, bool IN>
 DEVICE void move_state(const Step& step, f32* const* tensors) {
   constexpr Layer layer = layer_at(L);
@@ -118,7 +118,7 @@ DEVICE bool take_step(const Step& step, u32 n, Control* control, Meeting& all,
   all.wait();
   front_backward<TAIL - 1>(step, all);
   const double squares = weight_gradients<0>(step, blockIdx.x);
-  // Far enough below float32's maximum that the sum over all threads cannot overflow.
+  // The bounds are low enough that the sums over all threads cannot overflow.
   if (!(loss < 1e30F && squares < 1e60)) atomicMin(&control->sound_steps, n);
   if (CLIPS) {
     totals.add(2 * n + 1, squares);

@@ -1,5 +1,5 @@
-// The layers from TAIL on fit into shared memory. A workgroup takes TAIL_ROWS samples through them,
-// through the loss and back, and waits for no other workgroup on the way.
+// The layers from TAIL on (the tail) fit into shared memory. A workgroup runs their forward pass,
+// the loss and their backward pass for TAIL_ROWS samples, without waiting for other workgroups.
 constexpr i32 kOutputs = layer_at(DEPTH - 1).out;
 constexpr i32 kTargets = LOSS == kClasses ? 1 : kOutputs;
 constexpr i32 kTailBegin = TAIL < DEPTH ? layer_at(TAIL % DEPTH).weights : TAIL_END;
@@ -22,7 +22,8 @@ DEVICE f32* tail_row(const Step& step, i32 row) {
   return step.shared + first + row * stride;
 }
 
-// The number of threads that share one of `sums` sums. Adding a term costs less than a shuffle.
+// Returns how many threads share each of `sums` sums. Short sums get few threads, because adding a
+// term costs less than a shuffle.
 DEVICE constexpr i32 lanes_for(i32 sums, i32 terms) {
   i32 lanes = 1;
   while (lanes < 32 && 2 * lanes * sums <= WG && 8 * lanes <= terms) lanes *= 2;
@@ -36,7 +37,7 @@ DEVICE void tail_forward(const Step& step, i32 first_row) {
   constexpr i32 kLanes = lanes_for(kSums, layer.in);
   const i32 lane = threadIdx.x % kLanes;
   for (i32 first = 0; first < kSums; first += WG / kLanes) {
-    if (first + threadIdx.x / 32 * (32 / kLanes) >= kSums) break;  // the whole warp
+    if (first + threadIdx.x / 32 * (32 / kLanes) >= kSums) break;  // the whole warp exits
     const u32 own = first + threadIdx.x / kLanes;
     const i32 row = own % kSums / kFours, col = own % kFours * 4;
     f32* weights = step.shared + (layer.weights - kTailBegin) + col;
@@ -91,7 +92,7 @@ DEVICE void tail_backward(const Step& step, i32 first_row) {
   }
 }
 
-// A warp has a row. Both losses return the thread's part of the row's loss.
+// Returns this thread's part of a row's squared error. One warp handles each row.
 DEVICE f32 squared_error(const Step& step, i32 first_row, i32 row, const f32* target) {
   const f32* output = tail_row<DEPTH>(step, row);
   const f32 scale = 2.0F / f32(step.settings.rows * kOutputs);
@@ -104,7 +105,8 @@ DEVICE f32 squared_error(const Step& step, i32 first_row, i32 row, const f32* ta
   return loss;
 }
 
-// NaN for a target that is no class, or no probabilities.
+// Returns this thread's part of a row's cross-entropy, or NaN if the target is not a valid class
+// index or probability distribution.
 DEVICE f32 cross_entropy(const Step& step, i32 first_row, i32 row, const f32* target) {
   const f32* output = tail_row<DEPTH>(step, row);
   const i32 lane = threadIdx.x % 32;
@@ -113,8 +115,8 @@ DEVICE f32 cross_entropy(const Step& step, i32 first_row, i32 row, const f32* ta
   for (i32 j = lane; j < kOutputs; j += 32) top = max(top, output[j]);
 #pragma unroll
   for (i32 n = 0; n < 5; ++n) top = max(top, __shfl_xor_sync(kWholeWarp, top, 1 << n));
-  // The largest terms are summed separately: the loss of a confident prediction is far below
-  // float32's epsilon.
+  // Sum the terms of the largest logits separately, because the loss of a confident prediction is
+  // far below float32's epsilon.
   f32 tops = 0.0F, others = 0.0F, mass = 0.0F;
   for (i32 j = lane; j < kOutputs; j += 32) {
     tops += f32(output[j] == top);
@@ -154,7 +156,7 @@ DEVICE f32 there_and_back(const Step& step, i32 first_row) {
   }
 }
 
-// The thread's part of the sum of all rows' losses.
+// Runs the layers from TAIL on, and returns this thread's part of the total loss.
 DEVICE f32 run_tail(const Step& step) {
   f32 loss = 0.0F;
   for (i32 row = blockIdx.x * TAIL_ROWS; row < step.settings.rows; row += gridDim.x * TAIL_ROWS) {

@@ -1,19 +1,20 @@
-// A workgroup's SIDE × SIDE tile of a matrix product. Slices of the workgroup share the inner
-// length, and their sums are added in order.
+// A workgroup's SIDE × SIDE tile of a matrix product. The inner dimension is divided among groups
+// of threads (slices), whose partial sums are added in a fixed order.
 template <i32 SIDE>
 struct Tile {
   static constexpr i32 kChunk = SIDE == 64 ? 64 : 128;  // inner indices held in shared memory
-  static constexpr i32 kRows = SIDE == 16 ? 4 : 8;      // rows of a thread, which has four columns
+  static constexpr i32 kRows = SIDE == 16 ? 4 : 8;  // a thread has kRows × 4 sums
   static constexpr i32 kAcross = SIDE / 4, kDown = SIDE / kRows;
   static constexpr i32 kSlices = WG / (kAcross * kDown);
-  // floats of shared memory for one factor
+  // The floats of shared memory that one factor needs.
   static constexpr i32 kFactor = SIDE * (kChunk + 4);
-  // vectors of four results that a thread finishes
+  // The number of four-element result vectors that each thread finishes.
   static constexpr i32 kResults = (SIDE * kAcross + WG - 1) / WG;
 };
 
-// A chunk of one factor, in the order that it has in global memory. With ALONG its rows run along
-// the inner dimension. A thread has OWN of the tile's rows or columns. Column ONES reads as ones.
+// A chunk of one factor, laid out as in global memory. With ALONG, its rows run along the inner
+// dimension. Each thread handles OWN rows or columns of the tile. The column with index ONES is
+// replaced by ones.
 template <i32 SIDE, bool ALONG, i32 OWN, i32 ONES = -1>
 struct Factor {
   static constexpr i32 kChunk = Tile<SIDE>::kChunk, kThreads = SIDE / OWN;
@@ -63,7 +64,7 @@ DEVICE void add_four_terms(const Left& left, const Right& right, i32 k, vec4f (&
   }
 }
 
-// Leaves each slice's sums in shared memory.
+// Computes each slice's partial sums of the tile, and stores them in shared memory.
 template <i32 SIDE, bool A_ALONG, bool B_ALONG, i32 ONES, class A, class B>
 DEVICE void multiply_slices(f32* shared, const A& a, const B& b, i32 row, i32 col, i32 inner) {
   using T = Tile<SIDE>;
@@ -110,8 +111,9 @@ struct Product {
   i32 first_tile;  // this workgroup's first tile
 };
 
-// This workgroup's tiles of a·b. `finish(row, col, sums, fetched)` takes four sums, with what
-// `fetch(row, col)` has loaded for them meanwhile. Returns by how many tiles it has passed the end.
+// Computes this workgroup's tiles of a·b. `fetch(row, col)` is called before a tile is multiplied,
+// and `finish(row, col, sums, fetched)` then receives four sums and the fetched value. Returns the
+// workgroup's next tile index minus the number of tiles.
 template <i32 SIDE, bool A_ALONG, bool B_ALONG, i32 ONES = -1, class A, class B, class Fetch,
           class Finish>
 DEVICE i32 multiply(f32* shared, const A& a, const B& b, Product product, Fetch fetch,

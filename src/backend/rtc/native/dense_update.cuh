@@ -1,4 +1,4 @@
-// Gradients of the weights, and the optimiser's rule as optim_flat.wgsl has it.
+// Computes the weight gradients, and applies the same optimiser update as optim_flat.wgsl.
 struct Entries {
   vec4f planes[PLANES];
 };
@@ -12,7 +12,7 @@ DEVICE f32 direction(const Step& step, Entries& entries, i32 j, f32 h) {
   if (PLANES == 2) return NESTEROV ? h + s.beta1 * first : first;
   f32& second = entries.planes[2 % PLANES][j];
   second = s.beta2 * second + (s.rest2 * h) * h;
-  f32& most = entries.planes[PLANES - 1][j];  // without AMSGrad the second moment itself
+  f32& most = entries.planes[PLANES - 1][j];  // aliases `second` without AMSGrad
   most = max(most, second);
   return (first * step.batch.inverse1) / (sqrt(most * step.batch.inverse2) + s.eps);
 }
@@ -42,8 +42,9 @@ DEVICE void update(const Step& step, i32 row, i32 col, vec4f gradient, Entries e
   }
 }
 
-// Writes the next state of the layers from L on, or with CLIPS their gradients. A column of ones
-// after the inputs yields the bias gradient. Returns the thread's part of the squared norm.
+// Updates the weights of the layers from L on, or with CLIPS only stores their gradients. A column
+// of ones after the inputs yields the bias gradient. Returns this thread's part of the squared
+// gradient norm.
 template <i32 L>
 DEVICE double weight_gradients(const Step& step, i32 first_tile) {
   constexpr Layer layer = layer_at(L);

@@ -1,5 +1,5 @@
-// One epoch of the goal "distances" on a GPU; the CPU version is
-// src/embed/train/distances/refinement.cpp.
+// One epoch of the goal "distances" on a GPU; the CPU version is in
+// src/embed/train/distances/training.cpp.
 using i64 = long long;
 using u64 = unsigned long long;
 #if WIDE
@@ -27,7 +27,9 @@ struct Epoch : Numbers {
   const i32* drawn_places;
   const Real* points;
   double* lengths;  // shortest path lengths from each sampled node to all nodes
-  Quotient* sums;   // of the scale for each sampled node, then of the distortion for each workgroup
+  // Partial sums: first of the scale, one for each sampled node, then of the distortion, one for
+  // each workgroup.
+  Quotient* sums;
 
   DEVICE explicit Epoch(const Arguments& arguments)
       : Numbers(*reinterpret_cast<const Numbers*>(arguments.words)),

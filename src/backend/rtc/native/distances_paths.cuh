@@ -1,6 +1,6 @@
-// A workgroup finds the shortest paths from one sampled node, and its pairs' contribution to the
-// scale. Each round relaxes the edges of the nodes whose distance fell (Bellman-Ford-Moore). The
-// result does not depend on the threads' order. Positive lengths are compared by their bit
+// Each workgroup finds the shortest paths from one sampled node, and adds up that node's terms of
+// the scale. Each round relaxes the edges of the nodes whose distance fell (Bellman-Ford-Moore).
+// The result does not depend on the threads' order. Positive lengths are compared by their bit
 // patterns.
 constexpr u32 kLanes = 4;  // threads that share a node's edges
 

@@ -12,7 +12,7 @@ struct Equations {
     weights += weight;
   }
 
-  // By Cholesky's decomposition.
+  // Solves the damped equations by Cholesky decomposition.
   DEVICE Point solution(double damping) {
     Point way;
     for (i32 k = 0; k < DIM; ++k) {
@@ -49,7 +49,7 @@ DEVICE void go(const Epoch& epoch, Point& x, Point way) {
   for (i32 k = 0; k < DIM; ++k) x.at[k] = (on_x * x.at[k] + on_way * way.at[k]) / under;
 }
 
-// A bit for each sampled node that is neither this node nor one of its neighbours.
+// Returns a bit mask of the sampled nodes that are neither this node nor one of its neighbours.
 DEVICE u64 far_places(const Epoch& epoch, i64 node, const Near* near, i32 count) {
   u64 far = 0;
   for (i32 d = 0; d < epoch.drawn; ++d) far |= u64(epoch.drawn_places[d] != node) << d;

@@ -1,4 +1,4 @@
-// Adds the bias to a product and applies ReLU in one pass. A thread has WIDTH numbers.
+// Adds the bias to a product and applies ReLU in one pass. Each thread handles WIDTH numbers.
 struct alignas(4 * WIDTH) Piece {
   f32 values[WIDTH];
 };

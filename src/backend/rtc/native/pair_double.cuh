@@ -9,7 +9,7 @@ struct Pair {
 DEVICE constexpr Pair operator-(Pair a) { return Pair(-a.value); }
 DEVICE constexpr Pair operator*(f32 a, Pair b) { return Pair(a * b.value); }
 
-// The translation of a.x and a.y.
+// Accessors that translated kernels call in place of WGSL's a.x and a.y.
 template <class T>
 DEVICE constexpr auto& x_of(T&& a) {
   return a.x;
@@ -35,8 +35,8 @@ DEVICE bool is_one(Pair a) { return a.value == 1; }
 DEVICE Pair p_expm1(Pair a) { return Pair(expm1(a.value)); }
 DEVICE Pair p_log1p(Pair a) { return Pair(log1p(a.value)); }
 
-// 1/a and 1/√a to 20 bits. Pairs stay within float32's range, so division and square roots need
-// none of CUDA's branches for extreme exponents.
+// Approximations of 1/a and 1/√a to 20 bits. Pairs stay within float32's range, so division and
+// square roots need none of CUDA's branches for extreme exponents.
 #ifdef __CUDACC_RTC__
 DEVICE double rough_inverse(double a) {
   asm("rcp.approx.ftz.f64 %0, %0;" : "+d"(a));
@@ -51,7 +51,8 @@ DEVICE double rough_inverse(double a) { return (1 + 0x1p-20) / a; }
 DEVICE double rough_inverse_root(double a) { return (1 + 0x1p-20) / sqrt(a); }
 #endif
 
-// Two steps of Newton's method each, the second on the result.
+// Division and square root each refine a rough estimate by two steps of Newton's method. The second
+// step corrects the result itself.
 DEVICE Pair p_div(Pair a, Pair b) {
   const double rough = rough_inverse(b.value);
   const double inverse = fma(rough, fma(-b.value, rough, 1.0), rough);

@@ -31,7 +31,7 @@ extern "C" __global__ void __launch_bounds__(WG)
   for (i32 j = 0; j < DIM; ++j) out[j] = x[j] / unit;
 #if WIDE
   if (arguments.words[6] == 0) return;
-  // Also writes the table in float32, clamped to the largest norm of that type.
+  // Also write a float32 copy of the table, with norms clamped to the largest that float32 allows.
   f32* narrow = static_cast<f32*>(arguments.bindings[4]) + (out - table);
   const double rim = bitcast<double>(arguments.words[7] | static_cast<u64>(arguments.words[8]) << 32);
   double square = 0.0;

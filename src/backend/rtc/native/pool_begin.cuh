@@ -35,7 +35,7 @@ extern "C" __global__ void __launch_bounds__(WG)
   }
   branches[place] = {above, place + sizes[place], first, end - first};
   Real row[DIM + 1];
-  const Real unit = bitcast<f32>(arguments.words[5]);  // a power of two: no rounding
+  const Real unit = bitcast<f32>(arguments.words[5]);  // a power of two, so scaling is exact
   for (i32 j = 0; j < DIM; ++j) row[j] = table[static_cast<u64>(node) * DIM + j] * unit;
   settle(row);
   for (i32 j = 0; j <= DIM; ++j) {

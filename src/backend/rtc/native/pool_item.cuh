@@ -6,12 +6,12 @@ struct Batch {
   const i32* links;          // linked positions, grouped by node
   const i32* owners;         // for each link, the position of its node
   const double* cumulative;  // cumulative weights by position
-  const i32* direct;         // by link: 1 for a parent
+  const i32* direct;  // for each link, 1 if it leads to a parent
   i32 nodes;
   u32 items, first, half, key, size;
   Real negatives, local, rate, power, scale, firm_pull, firm_push;
   Real fine;           // fixed-point scale of the rows' sums
-  Real parent, rival;  // weights of the parent loss, and of other ancestors in it
+  Real parent, rival;  // weight of the parent loss; weight of the other ancestors in that loss
 
   DEVICE explicit Batch(const Arguments& arguments) {
     char* work = static_cast<char*>(arguments.bindings[0]);
@@ -66,7 +66,7 @@ DEVICE u32 shuffled(u32 i, u32 count, u32 half, u32 key) {
   return i;
 }
 
-// A node with all its links, or with one of them.
+// One training item: a node with all its links as positives, or with only one of them.
 struct Item {
   i32 place;
   Branch branch;

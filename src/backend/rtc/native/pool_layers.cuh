@@ -1,9 +1,9 @@
-// Negative sampling as on the CPU (backend/cpu/embed_pools_draw.hpp): half of the negatives are
-// uniform, and half come from the layers of the tree around the node, equally from each layer.
-// Nodes of a layer have equal probability, and are drawn by systematic sampling.
+// Negative sampling. Half of the negatives are uniform, and half come from the layers of the tree
+// around the node, equally from each layer. Nodes of a layer have equal probability, and are drawn
+// by systematic sampling.
 constexpr i32 kLayers = 64;  // the nearest layers; one more holds all other nodes
 
-// The nodes that a layer adds to the previous one: a range of positions on either side.
+// The nodes that a layer adds to the previous layer: positions [first, before) and [after, end).
 struct Layer {
   i32 first, before, after, end;
   double begin;          // cumulative probability of all earlier nodes
@@ -17,7 +17,7 @@ struct Layers {
   i32 count;
 };
 
-// Called by one thread.
+// Finds the layers of the tree around the item's node. Only one thread calls this.
 DEVICE void find_layers(const Batch& batch, const Item& item, Layers& layers) {
   i32 count = 0, from = item.place, to = item.place + 1, top = item.place;
   Branch branch = item.branch;
@@ -44,7 +44,7 @@ class Draws {
     __syncthreads();
     layers_ = layers.all;
     last_ = layers.count - 1;
-    // A layer's first node is an ancestor, except where edges are trained on as they are.
+    // Skip a layer's first node, an ancestor, if linked. Training on edges alone may not link it.
     for (i32 i = threadIdx.x; i <= last_; i += WG) {
       Layer& layer = layers_[i];
       if (layer.first < layer.before && item.is_linked(layer.first)) ++layer.first;
@@ -55,7 +55,7 @@ class Draws {
       places += layers_[i].size();
       filled += layers_[i].size() > 0 ? 1 : 0;
     }
-    // linked nodes within the layers
+    // Count the linked nodes that remain within the layers.
     const i32 linked = item.branch.links - (batch.nodes - 1 - places);
     const i32 strangers = places - linked;
     if (strangers <= 0) return false;

@@ -23,7 +23,8 @@ struct alignas(16) Branch {
 
 DEVICE void add(Sum* to, Sum by) { atomicAdd(reinterpret_cast<u64*>(to), static_cast<u64>(by)); }
 
-// To two units in the last place, many times as fast as exact division and roots.
+// In float32, `inverse` and `root` are accurate to two units in the last place, and many times as
+// fast as exact division and square roots.
 #if WIDE
 DEVICE Real inverse(Real x) { return 1 / x; }
 DEVICE Real root(Real x) { return sqrt(x); }
@@ -31,7 +32,7 @@ DEVICE Real short_tanh(Real y) { return tanh(y); }
 #else
 DEVICE Real inverse(Real x) { return __fdividef(1.0F, x); }
 DEVICE Real root(Real x) { return x * rsqrtf(x); }
-// For |y| <= 1 by the continued fraction's 5th convergent; off by less than 3e-8.
+// Approximates tanh for |y| <= 1 by its continued fraction's 5th convergent, to within 3e-8.
 DEVICE Real short_tanh(Real y) {
   const Real y2 = y * y, over = fma(y2, y2 + 105, Real(945));
   return y * over * inverse(fma(y2, fma(y2, Real(15), Real(420)), Real(945)));

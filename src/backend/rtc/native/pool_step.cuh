@@ -1,6 +1,6 @@
-// One batch of an epoch. A workgroup computes one node's SGD step against its ancestors and
-// negatives, reading all rows as they were before the batch. The updates and their curvature
-// (stiffness) are accumulated for each row; pool_apply.cuh applies them.
+// One batch of an epoch. A workgroup computes the SGD step of one node u against its candidates x
+// (ancestors and negatives), reading all rows as they were before the batch. The updates and their
+// curvature (stiffness) are accumulated for each row; pool_apply.cuh applies them.
 constexpr i32 kKept = 256;  // candidates held in shared memory
 constexpr u32 kTeams = 8;   // teams that compute partial sums
 constexpr Real kLongest = 2, kLongestOwn = 1, kStiffest = 10;
@@ -10,7 +10,8 @@ struct Candidate {
   Real square, alpha;  // |x − u|², 1 − |x|²
   Real weight;  // number of negatives it represents; 0 for ancestors and excluded nodes
 };
-// A row's step is x ← x + on_row·x + on_diff·(x − u), and u's direction has on_own·(x − u).
+// A candidate x moves by on_row·x + on_diff·(x − u), where u is the workgroup's node. The term
+// on_own·(x − u) is added to the direction of u's own step.
 struct Pull {
   i32 place;
   Real on_row, on_diff, on_own, firm;
@@ -103,13 +104,14 @@ class Step {
   }
   DEVICE Candidate candidate(i32 i) const { return i < kKept ? shared_.kept[i] : measured(i); }
 
-  // √(t(1+t)), from which e^{−d} follows.
+  // Sets t = sinh²(d/2) for the distance d, and returns √(t(1+t)), which gives e^{−d}.
   DEVICE Real root_of(const Candidate& c, Real& t) const {
     t = max(c.square * inverse(c.alpha * beta_), kTiny);
     return root(fma(t, t, t));
   }
-  // e^{−scale·d}. If the scale is not 1, it is relative to the nearest negative, to avoid underflow
-  // for a point far from everything. The exponent is clamped to [−80, 70].
+  // Returns e^{−scale·d}. If the scale is not 1, the result is divided by that of the nearest
+  // negative, to avoid underflow for a point far from everything. The exponent is clamped to [−80,
+  // 70].
   DEVICE Real decay_of(const Candidate& c) const {
 #if SHIFTED
     return exp(max(min(exponent(c) - most_, Real(70)), Real(-80)));
@@ -129,7 +131,7 @@ class Step {
 #endif
   }
 
-  // ℓ^(power−1), multiplied by `part` and the distance scale.
+  // Returns loss^(power−1), multiplied by `part` and the distance scale.
   DEVICE Real steepness(Real loss, Real part) const {
     part *= batch_.scale;
     return batch_.power == 1 ? part : part * pow(max(loss, Real(1e-30F)), batch_.power - 1);
@@ -138,8 +140,8 @@ class Step {
   // number.
   DEVICE Real own_part() const { return sqrt(Real(9) / static_cast<Real>(item_.branch.links)); }
 
-  // The derivative for a positive in a loss term whose competitors sum to `rivals`; adds the second
-  // derivative to `firm`.
+  // Returns the derivative of a loss term with respect to its positive's distance, and adds the
+  // second derivative to `firm`. `rivals` is the sum of the competing candidates' decays.
   DEVICE Real pull_up(Real decay, Real rivals, Real part, Real& firm) const {
     const Real loss = log1p(rivals / decay), side = rivals / (decay + rivals);
     const Real bend = (batch_.power - 1) * side / max(loss, Real(1e-30F)) + (1 - side);
@@ -169,7 +171,7 @@ class Step {
   }
 #endif
 
-  // Computes the sum S of the negatives' e^{−d} and the loss; false if no valid negative was drawn.
+  // Computes the loss and `sum_`, the negatives' total e^{−d}; false if no negative is valid.
   DEVICE bool weigh() {
 #if SHIFTED
     Real most = -1e30F;
@@ -205,7 +207,8 @@ class Step {
     return true;
   }
 
-  // From candidate i's derivative to its step: a Möbius translation by tanh(h/2) towards u.
+  // Computes candidate i's step, a Möbius translation by tanh(h/2) towards the node u. The step
+  // length h is the learning rate times the loss's derivative, clipped to kLongest.
   DEVICE Pull pull_of(const Candidate& c, i32 i) {
     Pull out{c.place, 0, 0, 0, 0};
     const bool is_positive = i < positives_;
@@ -270,7 +273,8 @@ class Step {
     }
   }
 
-  // In double, because the squares can overflow float32 when the curvature is near 0.
+  // Accumulates the node's own update. It uses double, because the squares can overflow float32
+  // when the curvature is near 0.
   DEVICE void move_own(Real turn) const {
     const auto direction = [&](i32 j) {
       const double way = shared_.way[j];

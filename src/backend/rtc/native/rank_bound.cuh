@@ -1,16 +1,16 @@
 // Radix selection of a threshold: a workgroup finds a bound that admits k entries of a source and
 // only a few more. An entry is a key followed by its index, so no two are equal. `source.each(f)`
-// calls f(four keys, index of the first) for a thread's share; indices from `source.size` on are
-// ignored.
+// calls f(four keys, index of the first) for the keys that this thread reads. Indices from
+// `source.size` on are ignored.
 
-// Its size is the plan's shared_bytes (src/rank/native_rules.cpp).
+// The workgroup's shared memory. Its size is the plan's shared_bytes (src/rank/native_rules.cpp).
 struct Memory {
   union {
     u64 list[LISTED];
     vec4u maxima[HELD / 4];
   };
   vec4u bins[WG + 1];
-  u32 chosen[CHOSEN];  // chunks, and finally the result's columns
+  u32 chosen[CHOSEN];  // the chosen chunks, later overwritten by the result's columns
   u32 of_warps[2][32];
   u32 found_bin, found_before, found_count;
   u32 is_crowded;
@@ -32,7 +32,7 @@ DEVICE u32& bin(u32 number) { return reinterpret_cast<u32*>(memory.bins)[number]
 // A closed interval of keys.
 struct Range {
   u32 low, high;
-  // log₂ of the least width of bins that cover it.
+  // Returns log₂ of the smallest bin width at which the histogram covers this range.
   DEVICE u32 bin_shift() const { return max(0, __clz(4 * WG) + 1 - __clz(high - low)); }
 };
 
@@ -46,7 +46,8 @@ DEVICE void each_entry(const Source& source, Visit visit) {
   });
 }
 
-// A range that contains the k least keys: if k threads have entries, their minima span one.
+// Returns a range that contains the k smallest keys. If at least k threads have entries, the
+// largest of the threads' minima serves as its upper end.
 template <class Source>
 DEVICE Range range_of(const Source& source, bool has_k_threads) {
   Range own{kNone, 0};
@@ -102,8 +103,9 @@ struct Cut {
   u32 wanted_ties;  // 0 means that all ties are taken
 };
 
-// Narrows the range a histogram at a time, until `wanted` numbers and at most `spare` more reach
-// its upper end, or one number is left. An entry's number is `number_of(key, place)`.
+// Finds a threshold on the entries' numbers, `number_of(key, place)`. Each histogram narrows the
+// range, until `wanted` to `wanted + spare` numbers are at most its upper end, or until the range
+// is a single value.
 template <class Source, class NumberOf>
 DEVICE Cut cut_of(const Source& source, NumberOf number_of, Range range, u32 wanted, u32 spare) {
   for (;;) {
@@ -122,7 +124,7 @@ DEVICE Cut cut_of(const Source& source, NumberOf number_of, Range range, u32 wan
   }
 }
 
-// Between k and k + spare entries are at most the returned bound. Ties are broken by index.
+// Returns a bound that admits between k and k + spare entries. Ties are broken by index.
 template <class Source>
 DEVICE u64 bound_of(const Source& source, Range keys, u32 k, u32 spare) {
   const Cut cut = cut_of(

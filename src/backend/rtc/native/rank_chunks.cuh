@@ -1,15 +1,16 @@
-// A row as chunks of columns, and the one read that finds each chunk's maximum: its least key.
-constexpr u32 kLoads = ITEMS / 4;  // that a lane has in flight
+// Divides a row into chunks of columns, and finds each chunk's maximum (its smallest key) in one
+// pass.
+constexpr u32 kLoads = ITEMS / 4;  // loads in flight per lane
 
-// A row is read in aligned quads of four elements. The first and the last may hold elements of
-// other rows. Chunks count from the first quad.
+// A row is read in aligned groups of four elements (quads). The first and the last quad may hold
+// elements of other rows. Chunks are counted from the first quad.
 struct Row {
   const Quad* quads;
   u32 lead;  // elements of the first quad before the row
   u32 cols;
   u32 last_quad;
   u32 tail;        // elements of the last quad that lie within the matrix
-  u32 quad_shift;  // log₂ of a chunk's quads
+  u32 quad_shift;  // log₂ of the number of quads per chunk
 
   DEVICE Row(const Selection& s, u32 row) : cols(s.cols), quad_shift(s.chunk_shift - 2) {
     const u64 first = static_cast<u64>(row) * cols;
@@ -32,9 +33,10 @@ struct Row {
   }
 };
 
-constexpr u32 kSweep = 32 * kLoads;  // quads
+constexpr u32 kSweep = 32 * kLoads;  // quads that a warp reads in one sweep
 
-// Lowers each of a lane's keys by one quad of the sweep that begins at quad `first`.
+// Reads the sweep that begins at quad `first`. Each least[j] becomes the minimum of itself and the
+// keys of the lane's j-th quad.
 DEVICE void read_sweep(const Selection& s, const Row& row, u32 first, u32 (&least)[kLoads]) {
   if (4 * first >= row.lead && row.first_column(first + kSweep) <= row.cols) {
     const Quad* from = row.quads + first + lane();
@@ -57,7 +59,7 @@ DEVICE void read_sweep(const Selection& s, const Row& row, u32 first, u32 (&leas
   }
 }
 
-// Afterwards the first quad of each chunk has the chunk's least key.
+// Reduces the keys within each chunk, so that the chunk's first quad holds the smallest one.
 DEVICE void fold_chunks(u32 chunk_quads, u32 (&least)[kLoads]) {
 #pragma unroll
   for (u32 step = 1; step < kSweep; step *= 2) {
@@ -71,8 +73,8 @@ DEVICE void fold_chunks(u32 chunk_quads, u32 (&least)[kLoads]) {
   }
 }
 
-// The maxima of one of a row's pieces. A warp takes a span at a time: whole sweeps and whole
-// chunks.
+// Finds the chunk maxima in one piece of a row. Each warp takes `span` quads at a time, a multiple
+// of both the sweep size and the chunk size.
 DEVICE void find_maxima(const Selection& s, const Row& row, u32 piece, u32 pieces, u32* maxima) {
   const u32 chunk_quads = 1U << row.quad_shift;
   const u32 span = max(kSweep, chunk_quads);

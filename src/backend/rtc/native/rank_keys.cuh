@@ -1,5 +1,5 @@
-// What the kernels of rank_select share. Keys ascend from the best element to the worst, so that
-// topk and bottomk both seek the k least pairs of key and column.
+// Definitions shared by the kernels of rank_select. Keys ascend from the best element to the worst,
+// so that topk and bottomk both seek the k smallest pairs of key and column.
 using u64 = unsigned long long;
 constexpr u32 kNone = 0xFFFFFFFFU;
 constexpr u32 kAllLanes = 0xFFFFFFFFU;
@@ -19,8 +19,8 @@ DEVICE float4 ordered_like(Quad quad) { return quad; }
 using Bits = unsigned short;
 using Quad = u64;
 constexpr Bits kNanBits = 0x7FFF;
-// A float32 with the element's order. The bits of a float16 in its upper half have that order too,
-// except for NaN.
+// Returns a float32 that sorts like the element. Even a float16 keeps its order when its bits
+// become the upper half of a float32, so only NaN needs special handling.
 DEVICE f32 ordered_like(Bits bits) {
   const bool is_half_nan = ELEMENT == 1 && (bits & 0x7FFFU) > 0x7C00U;
   return bitcast<f32>(static_cast<u32>(is_half_nan ? kNanBits : bits) << 16);
@@ -31,7 +31,7 @@ DEVICE float4 ordered_like(Quad quad) {
 }
 #endif
 
-// The arguments, in the order of rank.cpp.
+// The kernel's arguments, in the order in which rank.cpp passes them.
 struct Selection {
   const Bits* x;
   Bits* values;
@@ -41,7 +41,7 @@ struct Selection {
   f32 sign;  // −1: the largest come first
   u32 nan_key;
   bool takes_nan, is_sorted;
-  u32 chunk_shift;  // log₂ of a chunk's columns
+  u32 chunk_shift;  // log₂ of the number of columns per chunk
   u32 pitch;        // row stride of the maxima
   u32 pieces;
   bool has_int64_indices;
@@ -63,7 +63,7 @@ struct Selection {
         pieces(a.words[9]),
         has_int64_indices(a.words[10] != 0) {}
 
-  // Negates for the largest-first order; the addition turns −0 into +0.
+  // Negates the value if the largest come first. Adding 0 turns −0 into +0.
   DEVICE f32 turned(f32 value) const { return fmaf(value, sign, 0.0F); }
 
   DEVICE u32 key_of_turned(f32 value) const {

@@ -1,4 +1,5 @@
-// find_maxima: the first launch for rows that are split, a workgroup a piece.
+// Finds the chunk maxima of rows that are split into pieces, with one workgroup for each piece. It
+// runs before the selection kernel.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   const Selection s(arguments);

@@ -23,7 +23,8 @@ DEVICE void sort_list(u32 count) {
   }
 }
 
-// Groups the list by bins, which then hold their entries' offsets. False if a bin exceeds kCrowd.
+// Groups the list's entries by bin, and stores each group's offset in its bin. Returns false if a
+// bin has more than kCrowd entries.
 template <class BinOf>
 DEVICE bool group_list(u32 count, BinOf bin_of) {
   if (threadIdx.x == 0) {

@@ -1,6 +1,7 @@
-// select_chunks, a workgroup a row. A row's k best elements lie in the k chunks with the best
-// maxima and reach the k-th of these maxima. So those chunks alone are read again, and what reaches
-// the bound is sorted. With SPLIT an earlier launch has found the maxima.
+// The kernel select_chunks, with one workgroup for each row. A row's k best elements lie in the k
+// chunks with the best maxima, and are at least as good as the k-th best maximum. So only those
+// chunks are read again, and their elements within that bound are sorted. With SPLIT, an earlier
+// launch has found the maxima.
 
 struct Maxima {
   const vec4u* keys;
@@ -77,7 +78,7 @@ DEVICE Listed list_best(const Selection& s, const Row& row, const Maxima& maxima
   } else {
     keys = range_of(elements, false);
   }
-  // The best elements are adjacent, as in a sorted row, so compute the bound from the elements.
+  // The chunk maxima gave no useful bound, as in a sorted row, so compute one from the elements.
   bound = bound_of(elements, keys, s.k, LISTED - MOST_K);
   return {collect(elements, bound, memory.counts[2], memory.list), {keys.low, key_in(bound)}};
 }

@@ -1,4 +1,5 @@
-// warp_rounds: a warp holds a row, ITEMS columns a lane, and takes out its best element k times.
+// The kernel warp_rounds. A warp holds a row, with ITEMS columns in each lane, and removes the
+// row's best element k times.
 struct Held {
   u32 key, column;
 };

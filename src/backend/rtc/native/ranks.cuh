@@ -1,6 +1,6 @@
-// Definitions shared by the kernels of embed_ranks. The sort key (`order`) of v from u is
-// |u−v|²/(1−|v|²) in double, summed in the order of the coordinates, as on the CPU. A float32 test
-// rejects most nodes first: v is closer than a key f only if |u|² − f + (1+f)|v|² − 2⟨u,v⟩ < 0.
+// Definitions shared by the kernels of embed_ranks. For a query u, the sort key (`order`) of a node
+// v is |u−v|²/(1−|v|²) in double, summed coordinate by coordinate as on the CPU. A float32 test
+// rejects most nodes first: v's key is below f only if |u|² − f + (1+f)|v|² − 2⟨u,v⟩ < 0.
 #if WIDE
 using Real = double;  // the table's element type
 #else
@@ -27,7 +27,7 @@ DEVICE double order_of(const Real* u, const Real* v, double gap) {
   return sum / gap;
 }
 
-// The number of ascending `hits` that are at most `order`.
+// Returns how many of the sorted keys in `hits` are at most the key `order`.
 DEVICE i32 place_of(const double* hits, i32 count, double order) {
   i32 low = 0, high = count;
   while (low < high) {

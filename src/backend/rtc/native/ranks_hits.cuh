@@ -1,5 +1,5 @@
-// Computes the ascending sort keys of a node's linked nodes and the limit of the float32 test, with
-// one workgroup for each node.
+// Computes the sorted keys of a node's linked nodes, and the threshold of the float32 test in
+// ranks_screen.cuh. There is one workgroup for each node.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   __shared__ double farthest[WG];
@@ -43,9 +43,9 @@ extern "C" __global__ void __launch_bounds__(WG)
     limits[node] = -1e38F;
     return;
   }
-  // The float32 sum of n terms is off by at most n·eps/(1 − n·eps) times the sum of their sizes,
-  // 2|u||v| + (1+f)|v|²; n = DIM + 1 products and sums, and two roundings more of each factor. The
-  // orders, being rounded themselves, add (DIM + 8)·2⁻⁵¹ of 1 + f at most.
+  // A float32 sum of n terms errs by at most n·eps/(1 − n·eps) times the sum of their magnitudes,
+  // 2|u||v| + (1+far)|v|². Here n = DIM + 1, plus two more roundings of each factor. Rounding the
+  // sort keys adds at most (DIM + 8)·2⁻⁵¹·(1 + far).
   const double square = square_of(u), largest = bitcast<f32>(*most) * (1 + 0x1p-23);
   const double size = 2.0 * sqrt(square * largest) + (1 + far) * largest;
   const double slack = 1.1 * (DIM + 12.0) * 0x1p-24 * size + (DIM + 8.0) * 0x1p-51 * (1.0 + far);

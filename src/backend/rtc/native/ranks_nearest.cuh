@@ -46,7 +46,7 @@ extern "C" __global__ void __launch_bounds__(WG)
   Real u[DIM];
 #pragma unroll
   for (i32 j = 0; j < DIM; ++j) u[j] = own[j];
-  // The rough test is off by DIM + 5 roundings at most, or by what vanishes in float32.
+  // `rough_square` errs by at most DIM + 5 roundings, or by float32 underflow.
   constexpr double kSlack = 1 + (DIM + 8) * 0x1p-23;
   Real limit = bitcast<f32>(0x7F800000U);
   for (u32 first = 0; first < nodes; first += kAtOnce) {

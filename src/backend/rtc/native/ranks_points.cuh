@@ -1,4 +1,4 @@
-// Rows for the float32 test, 1 − |v|² of each, and the largest |v|².
+// Computes the rows for the float32 test, 1 − |v|² for each point v, and the largest |v|².
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   const Real* table = static_cast<const Real*>(arguments.bindings[0]);
@@ -13,6 +13,6 @@ extern "C" __global__ void __launch_bounds__(WG)
   for (i32 j = 0; j < DIM; ++j) to[j] = static_cast<f32>(from[j]);
   to[DIM] = static_cast<f32>(square);
   gaps[node] = 1.0 - square;
-  // positive floats order like their bit patterns
+  // Positive floats compare like their bit patterns.
   atomicMax(most, bitcast<u32>(static_cast<f32>(square)));
 }

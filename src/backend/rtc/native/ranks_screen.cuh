@@ -1,5 +1,6 @@
-// Compares every node with a block of all others: a thread has one u, and a workgroup shares the
-// block. A node that passes the float32 test is counted at the first linked node that is farther.
+// Compares each node with a block of other nodes. Each thread has one query u, and the workgroup
+// shares the block. A node that passes the float32 test increments the count of the first linked
+// node of u that is farther away.
 constexpr i32 kTile = 128;
 
 extern "C" __global__ void __launch_bounds__(WG)

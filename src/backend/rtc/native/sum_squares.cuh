@@ -1,5 +1,5 @@
-// Each workgroup's partial sum in double: of squares of float32, or with OF_PARTS of such partial
-// sums.
+// Each workgroup computes a partial sum of squared float32 values in double. With OF_PARTS it adds
+// up such partial sums instead.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   __shared__ double sums[WG];

@@ -59,7 +59,7 @@ class Operations:
     def _origin(self, x: Tensor, dim: int) -> Tensor:
         shape = [1] * x.ndim
         shape[dim] = x.shape[dim]
-        return x.new_zeros(shape)  # the hyperboloid recomputes the time
+        return x.new_zeros(shape)  # the time coordinate is recomputed later
 
     def _step_rim(self) -> Rim:
         return self._projected_rim
@@ -120,7 +120,7 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
     ndim, reversible = 1, False
     curvature: Any = _Curvature()
     _stored: str
-    _initial: float | None = None  # that parameter's initial value; None if from the meta device
+    _initial: float | None = None  # `_stored`'s initial value; None if from the meta device
 
     def __init__(self, **options: Any) -> None:
         wrap_functional_calls()
@@ -128,7 +128,7 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
 
     def _store(self, value: Tensor, learnable: bool, is_shared: bool = False) -> None:
         check_flags(type(self), learnable=learnable)
-        # Memory that is shared with a tensor on a GPU may change unnoticed.
+        # Do not cache a value that shares memory with a GPU tensor, which may change unnoticed.
         kind = (
             torch.nn.Parameter if learnable or (is_shared and value.is_cuda) else CurvatureParameter
         )
@@ -160,7 +160,8 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
         return False  # the parameter is in the `state_dict` in any case
 
     def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
-        """0.2.0 stored no fixed curvature, and the logarithm of a learnable hyperboloid's."""
+        """Also loads states of 0.2.0, which lack a fixed curvature and store a hyperboloid's
+        learnable curvature as a logarithm."""
         key, stored = prefix + self._stored, getattr(self, self._stored)
         if self._stored == "k" and prefix + "log_curvature" in state:
             state[key] = (-state.pop(prefix + "log_curvature")).exp()
@@ -182,8 +183,8 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
 
 
 def keep_released_keywords(kind: type, native: type) -> None:
-    """Keeps the keywords of 0.2.0 working: the operand names of the class `native`, and, in every
-    method, `project` and a `dim` that is the last axis."""
+    """Keeps the keyword arguments of 0.2.0 working. These are the operand names of the class
+    `native`. Every method also accepts `project`, and `dim` if it is the last axis."""
     for name, method in inspect.getmembers(kind, inspect.isfunction):
         if name[0] != "_" and not hasattr(torch.nn.Module, name):
             setattr(kind, name, _with_released_keywords(method, getattr(native, name, method)))

@@ -8,7 +8,8 @@ from .._borrowed import THEIRS, without_geoopt
 
 
 class ScalingRules:
-    """The `__scaling__` of geoopt's class of this name, for the methods that a manifold has.
+    """Provides the `__scaling__` rules of geoopt's class with the same name, restricted to the
+    methods that the manifold has.
 
     Without geoopt there is no `Scaled` either, and the attribute is missing.
     """

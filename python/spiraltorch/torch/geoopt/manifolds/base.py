@@ -139,7 +139,7 @@ class Manifold(torch.nn.Module, abc.ABC):
     def check_vector_on_tangent(
         self, x: Tensor, u: Tensor, *, ok_point: bool = False, explain: bool = False, **given: float
     ) -> Any:
-        """Whether u is tangent at x; `atol` and `rtol` as for points."""
+        """Whether u is tangent at x, within the tolerances `atol` and `rtol`."""
         check_flags(Manifold.check_vector_on_tangent, ok_point=ok_point, explain=explain)
         tolerances: dict[str, Any] = {"atol": 1e-5, "rtol": 1e-5} | given
         verdict: Verdict = True, None

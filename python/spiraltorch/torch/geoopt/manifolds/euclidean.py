@@ -16,7 +16,8 @@ from .base import Manifold
 
 
 class Euclidean(Manifold):
-    """A point is the last `ndim` axes of a tensor; by default each number is one."""
+    """Euclidean space. A point consists of the last `ndim` axes of a tensor; by default each number
+    is a point."""
 
     name, reversible = "Euclidean", True
     __scaling__ = ScalingRules("Euclidean")

@@ -61,7 +61,8 @@ class HyperboloidOperations(Operations):
         return self._run("expmap", dim, x, u)
 
     def expmap0(self, u: Tensor, *, project: bool = True, dim: int = -1) -> Tensor:
-        """The exponential map at the origin. As in geoopt, a time coordinate shortens u."""
+        """The exponential map at the origin. As in geoopt, a nonzero time coordinate of u reduces
+        its length."""
         u = checked("expmap0", u)
         if is_readable(u) and not u.detach().select(dim, 0).any():
             return self._run("expmap0", dim, u)

@@ -41,15 +41,15 @@ def _length(u: Tensor, dim: int, keepdim: bool) -> Any:
 
 
 def _dist2plane(c: float | Tensor, scaled: bool, x: Tensor, p: Tensor, a: Tensor) -> Any:
-    """All pairs of points and planes are one matrix product. Its terms cancel near the boundary,
-    so it runs in float64."""
+    """Computes the distances of all points from all planes by one matrix product. The terms cancel
+    near the boundary, so the product runs in float64."""
     dtype = torch.promote_types(torch.promote_types(x.dtype, p.dtype), a.dtype)
     x, p, a, unit = x.double(), p.double(), a.double(), c**0.5
     length = _length(a, -1, True).clamp_min(LEAST_NORM)
     normal = a * (2 * unit / length)
     xx, pp, offset = ((u * v).sum(-1, keepdim=True) for u, v in ((x, x), (p, p), (p, normal)))
     bend = c * offset / (1 - c * pp).clamp_min(LEAST_NORM)
-    # ⟨x − p, normal⟩ − bend·‖x − p‖², as the product of one vector of x and one of the plane.
+    # Write ⟨x − p, normal⟩ − bend·‖x − p‖² as an inner product of `of_x` and `of_plane`.
     of_x = torch.cat((x, xx, torch.ones_like(xx)), -1) / (1 - c * xx).clamp_min(LEAST_NORM)
     of_plane = torch.cat((normal + 2 * bend * p, -bend, -offset - bend * pp), -1)
     sinh = torch.einsum("...i,...i->...", of_x, of_plane).unsqueeze(-1).to(dtype)
@@ -57,7 +57,8 @@ def _dist2plane(c: float | Tensor, scaled: bool, x: Tensor, p: Tensor, a: Tensor
 
 
 class BallOperations(Operations):
-    """With `project`, operands and results are clipped where geoopt clips results."""
+    """The ball's methods. With `project`, operands and results are clipped to the norm to which
+    geoopt clips its results."""
 
     _rim = (0.999999, 1 - 1e-7)  # the limits of float32 and of geoopt's artanh
     _projected_rim = (1 - 4e-3, 1 - 1e-5)
@@ -166,8 +167,9 @@ class BallOperations(Operations):
         posweight: bool = False,
         project: bool = True,
     ) -> Tensor:
-        """The gyromidpoint along some axes, by default all but `dim`. In float64, because the sum
-        is a point at twice the distance from the origin (Ungar 2005)."""
+        """The gyromidpoint along some axes, by default all but `dim`. It is computed in float64,
+        because the weighted sum is a point twice as far from the origin as the result (Ungar
+        2005)."""
         others = [axis for axis in range(xs.ndim) if axis != dim % xs.ndim]
         axes, xs = tuple(others if reducedim is None else reducedim), checked("xs", xs)
         c, x = -self._curvature(), xs.double()
