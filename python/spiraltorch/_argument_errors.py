@@ -13,7 +13,7 @@ import re
 
 Parameters = list[tuple[str, str]]  # names and types
 
-# What an annotation accepts besides the types that it names.
+# Maps a type name in an annotation to the other types that it also accepts.
 _ALSO = {"float": {"int", "bool"}, "int": {"bool"}, "Sequence": {"list", "tuple", "range"}}
 _PLAIN = {"str", "bytes", "int", "float", "bool", "list", "tuple", "dict", "set", "NoneType"}
 _OPEN = re.compile(r"\btyping\.|\babc\.(?!Sequence)|\bobject\b|^$")
@@ -43,10 +43,10 @@ def _short(name: str) -> str:
 
 
 def _accepts(annotation: str, given: str) -> bool | None:
-    """Whether the annotation accepts the value; None if its names do not decide that."""
+    """Returns whether the annotation accepts the type `given`, or None if its names do not tell."""
     outer = re.sub(r"\[.*\]", "", annotation)
     names = set(re.findall(r"\w+", outer))
-    # PyTorch's classes have the same names as ours, and its tensors count as arrays.
+    # PyTorch's classes share our class names, so never match them by name. Its tensors are arrays.
     if given.startswith(_OF_PYTORCH):
         is_array = given.endswith(("Tensor", "Parameter"))
         return None if is_array and (_OPEN.search(outer) or names & {"int", "float"}) else False
@@ -114,7 +114,7 @@ def _is_familiar(name: str) -> bool:
 
 
 def _usage(name: str, spec: ast.arguments) -> str:
-    """The call with its parameters and their defaults, without their types."""
+    """Formats a call with its parameters and their defaults, but without their types."""
     plain = copy.deepcopy(spec)
     for node in ast.walk(plain):
         if isinstance(node, ast.arg):

@@ -39,7 +39,7 @@ def _reader(schema: Any, batches: Iterable[Any]) -> Any:
 
 
 def _projected(schema: Any, wanted: list[str | int], read: Callable[[Any], Iterable[Any]]) -> Any:
-    """A stream of the wanted columns. It calls `read(schema)` when its first batch is drawn."""
+    """Returns a stream of the wanted columns, which calls `read(schema)` on its first read."""
     if all(schema.names.count(column) == 1 for column in wanted):
         schema = _pyarrow().schema([schema.field(column) for column in dict.fromkeys(wanted)])
     return _reader(schema, itertools.chain.from_iterable(map(read, [schema])))
@@ -75,7 +75,7 @@ def _widened(type_: Any) -> Any:
 
 
 def _dataset_schema(dataset: Any) -> Any:
-    """A dataset has the types of its first file, where float16 would round the later files."""
+    """Widens float16 in a dataset's schema, which is its first file's and may round later files."""
     return _pyarrow().schema([field.with_type(_widened(field.type)) for field in dataset.schema])
 
 
@@ -84,7 +84,7 @@ def _elements(array: Any) -> Any:
 
 
 def _cast(batch: Any, schema: Any, path: str) -> Any:
-    """Casts a file's batch to the dataset's schema. pyarrow would turn a 2 into True."""
+    """Casts a file's batch to the dataset's schema. Raises if a number like 2 would become True."""
     pa = _pyarrow()
     out = batch.cast(schema)
     for name, *columns in zip(schema.names, batch.columns, out.columns, strict=True):
@@ -100,7 +100,7 @@ def _cast(batch: Any, schema: Any, path: str) -> Any:
 
 
 def _dataset_batches(dataset: Any, schema: Any) -> Iterator[Any]:
-    """Parquet files are read one by one, because a dataset's scanner reads 1 GiB ahead."""
+    """Yields the batches. Reads Parquet files directly, since a scanner reads 1 GiB ahead."""
     pa, datasets = _pyarrow(), _pyarrow(".dataset")
     is_parquet = isinstance(getattr(dataset, "format", None), datasets.ParquetFileFormat)
     try:
@@ -134,14 +134,14 @@ def anchored(source: Any) -> Any:
 
 
 def is_pyarrow_reader(stream: Any) -> bool:
-    """Whether the stream is pyarrow's. Tests the class, because other libraries' readers have the
-    same public methods."""
+    """Returns whether the stream is a pyarrow reader. It tests the class, because other libraries'
+    readers have the same public methods."""
     pyarrow = sys.modules.get("pyarrow")
     return pyarrow is not None and isinstance(stream, pyarrow.RecordBatchReader)
 
 
 def open_stream(source: Any, wanted: list[str | int]) -> Any:
-    """An object with `__arrow_c_stream__` for one epoch, with at least the wanted columns."""
+    """Returns an Arrow stream object for one epoch, with at least the wanted columns."""
     is_function = callable(source)
     if is_function:
         source = source()

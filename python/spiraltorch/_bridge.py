@@ -112,7 +112,7 @@ def gradients(
             operand.requires_grad_()
     before = is_grad_enabled()
     try:
-        _set_grad_enabled(True)  # The other library's gradient mode applies, even if ours is off.
+        _set_grad_enabled(True)  # Track gradients for the other library, even under our `no_grad`.
         run(space, name, operands).backward(gradient)
     finally:
         _set_grad_enabled(before)

@@ -23,7 +23,7 @@ class CacheParameter(NamedTuple):
     def call(
         self, forward: Forward, cache: object, args: tuple[Any, ...], kwargs: dict[str, Any]
     ) -> Any:
-        """Calls `forward`, with `cache` for a parameter of that name that is missing or None."""
+        """Calls `forward`, passing `cache` if that argument is missing or None."""
         if self.position is not None and self.position < len(args):
             if args[self.position] is None:
                 args = (*args[: self.position], cache, *args[self.position + 1 :])
@@ -52,7 +52,8 @@ def _inspect(function: Forward, is_method: bool) -> CacheParameter:
     return CacheParameter(is_accepted=any(p.kind is p.VAR_KEYWORD for p in parameters))
 
 
-# Cached by the callable's id while it lives, because it may be unhashable or hold a model.
+# The results of `_inspect`, kept while the callable lives. The key is the callable's id, because
+# the callable itself may be unhashable or keep a model alive.
 _known: dict[tuple[int, bool], tuple[weakref.ref[Forward], CacheParameter]] = {}
 
 
@@ -71,14 +72,14 @@ def _cache_parameter(forward: Forward) -> CacheParameter:
 
 
 def takes_cache(forward: Forward) -> bool:
-    """Whether a call may have the keyword `cache`."""
+    """Returns whether `forward` accepts the keyword argument `cache`."""
     return _cache_parameter(forward).is_accepted
 
 
 def call_with_cache(
     forward: Forward, cache: object, args: tuple[Any, ...], kwargs: dict[str, Any]
 ) -> object:
-    """Calls `forward`, and gives it `cache` if it names that parameter."""
+    """Calls `forward`, and passes `cache` to it if it has a parameter of that name."""
     return _cache_parameter(forward).call(forward, cache, args, kwargs)
 
 

@@ -35,7 +35,7 @@ def _arrow_batches(pa: Any, path: bytes, data: bytes) -> tuple[Any, Iterable[Any
     magic = _magic(path, data)
     if magic == b"PAR1":
         parquet = importlib.import_module("pyarrow.parquet").ParquetFile(file)
-        # pandas stores the row numbers of a filtered frame.
+        # Drop the column in which pandas stores the row numbers of a filtered frame.
         schema = pa.schema(f for f in parquet.schema_arrow if not _is_row_index(pa, f))
         return schema, (batch.select(schema.names) for batch in parquet.iter_batches())
     if magic == b"\xff\xff\xff\xff":
@@ -124,7 +124,7 @@ def has_pyarrow() -> bool:
 
 
 def arrow_array(kind: str, data: bytes, offsets: bytes) -> Any:
-    """A batch of a column: doubles, or texts with their offsets. NaN and "" are missing values."""
+    """Builds an Arrow array of doubles, or of texts with offsets. NaN and "" become nulls."""
     pa, np = _library(), importlib.import_module("numpy")
     if kind != "large_string":
         return pa.array(np.frombuffer(data), from_pandas=True).cast(kind)

@@ -16,7 +16,7 @@ def _is_frame(given: Any) -> bool:
 
 
 def _names(labels: Iterable[Any]) -> tuple[str, ...]:
-    """As in scikit-learn, columns have names only if all are strings; they must also differ."""
+    """Returns the column names if all are strings, as in scikit-learn. They must be distinct."""
     names = tuple(labels)
     if all(isinstance(name, str) for name in names) and len(set(names)) == len(names):
         return names
@@ -197,7 +197,7 @@ def _json_cell(row: Any) -> Any:
 
 
 def label_lists(op: str, labels: Any, trained: list[str]) -> Any:
-    """The labels of a multi-label classifier, with each text's collection as a JSON list.
+    """Returns multi-label targets, with the labels of each text as a JSON list.
 
     What may be an indicator matrix keeps a cell for each column.
     """

@@ -35,7 +35,7 @@ _PLAN = ("total_steps", "base_radius", "radial_growth", "base_height", "meso_gai
 # Layers that are built from given modules, and layers that create their own submodules.
 _CONTAINERS = (_core.Sequential, _core.ModuleList, _core.Residual, _core.Packed, _core.TiedLinear)
 _COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock, _core.GatedFeedForward)
-# Layers whose balls may be modules, which they share with others.
+# Layers whose Poincaré balls may be modules that are shared with other layers.
 _WITH_BALLS = (_core.HyperbolicGraphConv, _core.HyperbolicGraphAttention)
 
 # For each class that cannot be copied or pickled, the reason and what to do instead.
@@ -171,8 +171,8 @@ def _object_arguments(layer: Module) -> dict[str, Any]:
 
 
 def _reduce_layer(self: Module) -> tuple[Any, ...]:
-    """Pickles a layer by its file settings. A setting with a dot in its name describes an
-    object."""
+    """Pickles a layer by the settings that a model file stores. Settings with a dot in their name
+    describe an object, which is pickled itself instead."""
     import json
 
     settings = json.loads(_layer_settings(self))
@@ -200,7 +200,7 @@ def _module_state(self: Module) -> dict[str, Any]:
     if isinstance(self, _COMPOSITES):
         state["parts"] = [_module_state(part) for part in self.children()]
     if not native:
-        # A part that replaced a placeholder such as None was registered after later attributes.
+        # Keep the order of registration: a member that replaced None was registered later.
         places = {name: place for place, (name, _) in enumerate(_members(self))}
         state["attributes"] = {
             name: _one_handle(value) if isinstance(value, _core.Parameter) else value
@@ -268,7 +268,7 @@ def _reduce_optimizer(self: Optimizer) -> tuple[Any, ...]:
 
 
 def _make_scheduler(name: str, arguments: list[Any], options: dict[str, Any], state: Any) -> Any:
-    """A scheduler at its saved step, attached to no optimiser."""
+    """Rebuilds a scheduler at its saved step, without an optimiser."""
     out = getattr(_core, name)(*arguments, **options)
     out.load_state_dict(state)
     return out
@@ -310,8 +310,8 @@ def _copy_semantic_index(self: _core.SemanticIndex, memo: Any = None) -> _core.S
 def _make_table_model(
     content: bytes, parts: list[Any] | None = None, modes: list[tuple[bool, bool]] | None = None
 ) -> TableModel:
-    """A model from the bytes of its file. `parts` has each module's mode and own parameters, which
-    a copied optimiser shares; pickles of earlier releases lack it."""
+    """Rebuilds a model from the bytes of its file. `parts` holds each module's mode and its own
+    parameters, which a copied optimiser shares. Pickles of earlier releases have no `parts`."""
     model = _from_file_bytes("TableModel", "open", content)
     if parts is not None:
         for module, (training, parameters) in zip(model.modules(), parts, strict=True):
@@ -374,7 +374,7 @@ def _reduce_mask(self: _core.Mask) -> tuple[Any, ...]:
 
 
 def _copy_loader(self: DataLoader, memo: Any = None) -> DataLoader:
-    """A loader of the same samples that counts epochs by itself."""
+    """Returns a loader of the same samples with its own epoch counter."""
     out = self.prefetch(self.prefetch_depth)
     out.set_epoch(self.epoch)
     return out

@@ -1,4 +1,4 @@
-"""Warns of a Boolean parameter that got something else, such as a manifold one place too early."""
+"""Warns if a Boolean parameter gets another type, such as a misplaced positional manifold."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from ._warnings import UsageWarning, warn
 
 
 def check_flags(function: Callable[..., Any], /, **flags: object) -> None:
-    """Warns of each flag that is no truth value, as in `check_flags(Layer, bias=bias)`.
+    """Warns of each flag that is not a Boolean. Call it as `check_flags(Layer, bias=bias)`.
 
     `function` is the class, method or function that was called. `torch.compile` skips the check.
     """

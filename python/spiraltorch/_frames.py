@@ -58,8 +58,8 @@ def _sorted(labels: list[Any]) -> list[Any] | None:
 
 
 def other_column_named(table: Any, positions: list[int]) -> tuple[int, str] | None:
-    """Finds the first position that is also the name of another column. Returns it with the name of
-    the column at that position."""
+    """Finds the first integer in `positions` that is also the name of a different column. Returns
+    that integer and the name of the column at that position."""
     if isinstance(table, list | tuple) and table:
         table = table[0]
     if not isinstance(table, dict) and not _is_pandas_frame(table):
@@ -180,8 +180,8 @@ def _holds_ids(index: list[int | None], columns: list[list[int | None]]) -> bool
         if any(key is not parents and _refers_to(parents, key) for key in keys):
             return False
     for place, parents in enumerate(columns):
-        # A root may be given as its own parent, unless another column may number the nodes. Such a
-        # column comes before the parents, or has numbers like those of the index.
+        # A root may be listed as its own parent, unless another column could hold the node ids: a
+        # unique column that precedes the parents, or whose numbers also occur in the index.
         rivals = (key for key in keys if key in columns[:place] or _refers_to(key, index))
         has_rival = any(key is not parents for key in rivals)
         links = {a: b for a, b in zip(index, parents, strict=True) if a != b or has_rival}
@@ -191,7 +191,7 @@ def _holds_ids(index: list[int | None], columns: list[list[int | None]]) -> bool
 
 
 def without_row_numbers(frame: Any) -> Any:
-    """A table for `Hierarchy.read`, without the unnamed index that sorting and filtering leave.
+    """Prepares a table for `Hierarchy.read`: drops the unnamed index of a sorted or filtered frame.
 
     An index with the ids of the nodes stays. A pandas frame with an index becomes an Arrow table.
     """

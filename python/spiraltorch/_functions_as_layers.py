@@ -1,4 +1,4 @@
-"""Plain functions as layers. Stored pickles name `_Stored` and `_find_function`."""
+"""Wraps plain functions as layers. Stored pickles refer to `_Stored` and `_find_function`."""
 
 from __future__ import annotations
 
@@ -115,7 +115,7 @@ class Lambda(Module):
         return self._stored.function
 
     def forward(self, input: TensorLike, *, cache: KVCache | None = None) -> Tensor:
-        """Returns the function's result for `input`. A function that names `cache` gets it."""
+        """Returns the function's result for `input`, passing `cache` if it has such a parameter."""
         x = input if isinstance(input, Tensor) else Tensor(input)
         try:
             return self.function(x) if cache is None else self._stored.call_with_cache(x, cache)
@@ -145,7 +145,7 @@ def manifold_map(module: Module) -> ManifoldMap | None:
         layer = ManifoldMap(manifold, getattr(function, "__name__", ""))
     except (TypeError, InvalidArgument):
         return None
-    # None if members were added to the Lambda.
+    # The built-in layer is not equivalent if members were added to the Lambda.
     return layer if _members(layer) == _members(module) else None
 
 

@@ -33,7 +33,7 @@ class LazyDict(dict[str, Any]):
 
 
 def _after_reading(method: Callable[..., Any], takes_key: bool) -> Callable[..., Any]:
-    """Returns a method of dict that first computes the values that it reads."""
+    """Wraps a dict method so that the deferred values it reads are computed first."""
 
     def call(self: LazyDict, *arguments: Any) -> Any:
         if takes_key:

@@ -25,8 +25,8 @@ def advice(folder: str) -> str | None:
 
 
 class Watch:
-    """Wraps the package's imports: on a conflict, a failure names the remedy and a success
-    warns."""
+    """Guards the package's imports. If another distribution conflicts with this one, a failed
+    import reports the remedy, and a successful one warns."""
 
     def __enter__(self) -> None:
         pass

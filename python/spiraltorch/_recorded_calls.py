@@ -25,7 +25,7 @@ PREFIXES |= dict.fromkeys(
     ("PoincareBall", "Lorentz", "LearnableBall", "LearnableLorentz"), "manifold."
 )
 
-# Python's other names for operations. Those of `REFLECTED` take their operands in reverse.
+# Python's other names for operations. The methods in `REFLECTED` swap their operands.
 REFLECTED = {"Tensor.__radd__", "Tensor.__rsub__", "Tensor.__rmul__", "Tensor.__rtruediv__"}
 REFLECTED |= {"Tensor.__rmatmul__"}
 _SPELLINGS = {

@@ -1,4 +1,4 @@
-"""The Python half of `RecordedModule` and `ManifoldMap`. Stored pickles name `make_recorded`."""
+"""The Python half of `RecordedModule` and `ManifoldMap`. Pickles refer to `make_recorded`."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def make_recorded(name: str, members: dict[str, Any], program: str) -> RecordedM
 
 
 def reduced(module: RecordedModule | ManifoldMap) -> tuple[Any, ...]:
-    """Implements `__reduce__`. Parameters belong to the constructor's arguments."""
+    """Implements `__reduce__`. The parameters are passed to the constructor, not in the state."""
     state = _native.Module.__getstate__(module) | {"parameters": {}}
     if isinstance(module, ManifoldMap):
         return ManifoldMap, (module.manifold, module.method), state

@@ -78,14 +78,15 @@ def _member_paths(root: Module) -> dict[tuple[bool, int], tuple[list[str], Any]]
     return found
 
 
-# The inputs that determine a tensor's row count and column count, even if the counts do not vary:
-# `x[-3:]` has three rows in all but short inputs. Traces that use a count must agree on these.
+# The inputs on which a tensor's row count and column count depend. A count that looks constant may
+# still depend on one: `x[-3:]` has three rows unless x is short. Traces that use a count must agree
+# on these inputs.
 _Causes = tuple[frozenset[object], frozenset[object]]
 
 
 def _may_select_rows(layer: Module) -> bool:
-    """Whether the layer contains a user-defined `forward`, whose operations the caller's trace
-    lacks."""
+    """Returns whether the layer contains a user-defined `forward`. Such code may select rows
+    without this appearing in the caller's trace."""
     return any(
         isinstance(part, _core.RecordedModule)
         or not (is_built_in(part) or manifold_map(part) is not None)
@@ -98,7 +99,7 @@ class _Value(NamedTuple):
     number: int
     kept: Any  # keeps the object alive, so that its id is not reused
     depends_on_input: bool = True
-    has_selected_size: bool = False  # a mask determined its size or an operand's
+    has_selected_size: bool = False  # its size, or an operand's, depends on a mask
     size_causes: _Causes = frozenset(), frozenset()
 
 
@@ -152,7 +153,7 @@ class Recorder:
         except Exception as error:
             operands = [*filter(self._is_followed_tensor, leaves([args, kwargs]))]
             is_fixed = not any(v and v.depends_on_input for v in map(self._value_of, operands))
-            # This error ends a loop over the rows of a weight.
+            # An IndexError is the normal end of a loop over a weight's rows.
             ends_loop = is_fixed and isinstance(error, IndexError)
             if operands and not ends_loop and not isinstance(error, AttributeError):
                 what = calls.CATCHES.format(type(error).__name__)
@@ -299,7 +300,7 @@ class Recorder:
         if name in calls.SIZES:
             return self._size(function(*args), name, value)
         if name == "__iter__" and owner == "Tensor" and not (value and value.depends_on_input):
-            return function(*args)  # it indexes a weight, whose rows are fixed
+            return function(*args)  # a weight's row count is fixed, so the loop can be recorded
         shown = f"{owner}.{name}".removeprefix(".").removesuffix(".__init__")
         return self._refuse(
             calls.refusal_of(owner, name) or f"calls {shown}, which {calls.HAS_NO_OPERATION}"
@@ -329,8 +330,8 @@ class Recorder:
     # Values and steps.
 
     def _value_of(self, x: object) -> _Value | None:
-        """Looks up a recorded value by id, or by handle for top-k's parts, which are new
-        objects."""
+        """Looks up a recorded value by object id. The parts of a top-k result are new objects on
+        each access, so they are looked up by tensor handle."""
         if id(x) in self._values or not isinstance(x, Tensor | IndexTensor):
             return self._values.get(id(x))
         return self._values.get(_key_of(x))
@@ -389,8 +390,8 @@ class Recorder:
                 self._values[_key_of(x)] = self._values[id(x)]
 
     def _size_causes(self, operation: str, given: dict[str, Any], sources: list[_Value]) -> _Causes:
-        """Returns what determines a result's size: its operands' causes, and the operation's
-        own."""
+        """Returns the inputs on which a result's size depends, through operands or the
+        operation."""
         rows, cols = ({c for value in sources for c in value.size_causes[axis]} for axis in (0, 1))
         for size in (x for x in given.values() if isinstance(x, Size)):
             rows.update(*(causes for causes in size.sources if isinstance(causes, frozenset)))
@@ -398,14 +399,14 @@ class Recorder:
         if operation in calls.MIXES_AXES or (is_index and self._value_of(given.get("cols"))):
             rows, cols = rows | cols, rows | cols
 
-        # The columns of a product are those of its right factor, and a reshape may fix them.
+        # A product's column count depends only on its right factor. A reshape may fix the count.
         if operation == "matmul":
             right = self._value_of(given["other"])
             cols = set(right.size_causes[1] if right else ())
         elif operation == "reshape" and type(given.get("cols")) is int and given["cols"] >= 0:
             cols = set()
 
-        # A slice depends on the size that it is taken from.
+        # The size of a slice depends on the size of the sliced axis.
         if is_index and (sliced := self._value_of(given["input"])):
             for causes, name, size in zip(
                 (rows, cols), ("rows", "cols"), sliced.kept.shape(), strict=True
@@ -413,7 +414,7 @@ class Recorder:
                 if isinstance(given.get(name), slice) and given[name] != slice(None):
                     causes.add((sliced.number, size))
 
-        # A new object() marks a cause that cannot be compared, so no two traces agree on it.
+        # The row count has an unknown cause. A new object() ensures that no two traces agree on it.
         if self._is_followed(given.get("groups")) or (
             operation == "call" and _may_select_rows(given["layer"])
         ):

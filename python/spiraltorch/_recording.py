@@ -57,7 +57,7 @@ def save(model: Module, path: Any, example: Any, other_example: Any) -> None:
 
 
 def _call_eval(model: Module) -> None:
-    """Calls the class's own `eval`, unless that needs arguments and so has another purpose."""
+    """Calls the class's own `eval`, unless it requires arguments and so is not a mode switch."""
     own = type(model).eval
     if inspect.isfunction(own):
         _, *others = inspect.signature(own).parameters.values()
@@ -137,7 +137,7 @@ def _check_same_types(first: Arguments, second: Arguments) -> None:
 
 
 def _other_values(x: Tensor) -> Tensor:
-    """Returns different values. Integers may be ids, so they stay integers in range if possible."""
+    """Returns other values. Integers may be ids, so they stay integers, in range if possible."""
     values = x.data()
     if not all(value.is_integer() for value in values):
         return x * 0.75
@@ -163,7 +163,7 @@ def _doubled(x: Any, row_counts: set[int], changes_values: bool) -> Any:
 
 
 def _derived_arguments(model: Module, first: Arguments) -> Arguments:
-    """An input with twice the rows that the model accepts, if possible with other values."""
+    """Derives a second valid input with twice as many rows and, if possible, other values."""
     row_counts = {x.rows for x in leaves(first)}
     failure: Exception | None = None
     with no_grad():
@@ -193,8 +193,8 @@ def _names_cache(module: Module) -> bool:
 
 
 def _recordings(recorder: Recorder) -> dict[int, Module]:
-    """Builds a recording of each Python module. One that only Python code calls needs no
-    program."""
+    """Builds a recording of each Python module. A module that is called only from Python code needs
+    no program of its own."""
     recordings = {}
     for module in Module.modules(recorder.model):
         if is_built_in(module) or manifold_map(module) is not None:
@@ -236,7 +236,7 @@ def _check_outputs(model: Module, opened: Module, inputs: tuple[Arguments, ...])
 
 
 def _check_gradient_modes(recorder: Recorder, inputs: tuple[Arguments, ...]) -> None:
-    """Compares the calls, because two branches may give equal outputs for the examples."""
+    """Compares traces with and without `no_grad`, since equal outputs may hide a branch."""
     serving = Recorder(recorder.model)
     with no_grad():
         for arguments in inputs:
@@ -255,7 +255,7 @@ def _numbers(output: Any) -> list[float]:
 
 
 def _are_close(found: list[float], expected: list[float]) -> bool:
-    """Allows for the rounding of float32, since an array may compute in float64."""
+    """Compares within float32 rounding error, since arrays may be computed in float64."""
     typical = statistics.median([abs(x) for x in expected if math.isfinite(x)] or [0.0])
     return len(found) == len(expected) and all(
         math.isclose(a, b, rel_tol=1e-4, abs_tol=1e-5 + 1e-4 * typical)
@@ -265,8 +265,8 @@ def _are_close(found: list[float], expected: list[float]) -> bool:
 
 
 def _check_arrays(model: Module, example: Any, converted: Arguments) -> None:
-    """Checks the model on array inputs, which its `forward` gets unconverted, unlike the
-    recording."""
+    """Checks that array inputs give the same outputs as tensors. The model's `forward` receives
+    arrays as they are, whereas the recording converts them."""
     given = example if isinstance(example, tuple) else (example,)
     if not any(map(_is_array, leaves(given))):
         return

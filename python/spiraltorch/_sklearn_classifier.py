@@ -116,8 +116,7 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         return self
 
     def _set_classes(self, labels: dict[str, Any]) -> None:
-        """Sets `classes_` to the labels as given. Other classes are formatted like the given
-        ones."""
+        """Sets `classes_`. Labels are kept as given, and other classes are formatted like them."""
         labels.pop("", None)  # drop missing labels
         paths, first = self.classifier_.classes, next(iter(labels.values()), "")
         has_levels = hasattr(first, "__len__") and not isinstance(first, str)
@@ -146,7 +145,7 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         paths = {_key(path): path for path in self.classifier_.classes}
         rows = paths_of(np.array(list(labels.values()), dtype=object), self.separator)
         seen = [(paths[key], row) for key, row in zip(labels, rows, strict=True) if key in paths]
-        starts = (0, 1, -1) if has_levels else (-1, 0, 1)  # 1 leaves out the root
+        starts = (0, 1, -1) if has_levels else (-1, 0, 1)  # index of the first level kept
         name, start = max(
             ((name, start) for name in (str, tree.label) for start in starts),
             key=lambda form: sum(tuple(map(form[0], a[form[1] :])) == b for a, b in seen),
@@ -179,7 +178,7 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         """The fraction of `X`, by `sample_weight`, whose whole path in `y` is predicted."""
         check_is_fitted(self)
         true = paths_of(y, self.separator, self.hierarchy_)
-        if self.hierarchy_ is None:  # earlier releases named the class of the float32 3 "3.0"
+        if self.hierarchy_ is None:  # older releases named the float32 label 3 "3.0"
             predicted = paths_of(self.predict(X), self.separator)
         else:
             predicted = self.classifier_.predict_many(_texts(X)).paths

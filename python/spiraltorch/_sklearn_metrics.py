@@ -17,8 +17,7 @@ cell_name: Callable[[Any], tuple[str | None, bool]] = _cell_name
 
 
 def level_name(value: Any) -> str:
-    """Returns a level's name, or "" if it is missing. A column with missing values holds 3 as
-    3.0."""
+    """Returns a level's name, or "" if it is missing. Columns with NaN store 3 as 3.0."""
     name = cell_name(value)[0]
     is_float = isinstance(value, float | np.floating)
     return "" if name is None else (name if is_float else str(value)).strip()
@@ -34,7 +33,7 @@ def labels_of(y: Any) -> Any:
     if not hasattr(y, "to_numpy"):
         return y
     array = y.to_numpy()
-    # Integers become floats beside a missing value or a column of floats, which rounds long ids.
+    # A missing value or a float column converts integers to floats, which would round long ids.
     if array.dtype.kind != "f" or not (abs(array) >= 2**53).any():
         return array
     if array.ndim == 1:
@@ -76,7 +75,7 @@ def _overlap(
     separator: str = " > ",
     hierarchy: Hierarchy | None = None,
 ) -> float:
-    """Returns the number of shared nodes over a weighted mean of the true and predicted counts."""
+    """Returns the shared node count divided by a weighted mean of true and predicted counts."""
     if average not in ("micro", "macro") or namesakes not in ("same", "different"):
         raise ValueError("average is 'micro' or 'macro', and namesakes 'same' or 'different'")
     counts = []

@@ -46,7 +46,7 @@ def user_line() -> str:
 
 
 def refusal(line: str, what: str) -> Unsupported:
-    """The error for a `forward` that cannot be recorded. `what` continues the word "it"."""
+    """Builds the error for an unrecordable `forward`. Its message ends with "it {what}"."""
     return Unsupported(f"[save] forward cannot be recorded at {line}: it {what}")
 
 
@@ -107,7 +107,7 @@ class Size:
         return self.value
 
     @property  # type: ignore[misc]
-    def __class__(self) -> type:  # for `isinstance`
+    def __class__(self) -> type:  # makes `isinstance(size, int)` true
         return int
 
     def __getattr__(self, name: str) -> Any:
@@ -192,8 +192,8 @@ def _is_argument(read: Event, reshape: Event) -> bool:
 def _common_reshape(
     events: tuple[Event, ...], reads: tuple[Event, ...], has_one_input: bool
 ) -> list[Any]:
-    """Merges the traces' reshapes. `len` returns a plain integer, so a size that varies is
-    recognised by its values.
+    """Merges the same reshape from several traces. `len` returns a plain integer that cannot be
+    traced, so a varying size is matched to a `len` call by comparing their values.
 
     `reads` has each trace's call of `len` among the arguments, or is empty.
     """
@@ -241,8 +241,8 @@ def _common_steps(traces: list[Trace]) -> list[list[Any]]:
 
 
 def _common_inputs(traces: list[Trace]) -> list[dict[str, Any]]:
-    """Describes the inputs. If `forward` reads any size, the sizes that all traces share are
-    fixed."""
+    """Describes the inputs. If `forward` reads a size, sizes equal in all traces become
+    required."""
     reads_sizes = any(trace.reads_sizes for trace in traces)
     inputs = []
     for seen in zip(*(trace.inputs for trace in traces), strict=True):
@@ -279,7 +279,7 @@ def common_program(traces: list[Trace]) -> dict[str, Any]:
 
 
 def _without_detach(trace: Trace) -> list[Event]:
-    """The steps and then the output, numbered as if no value had been detached."""
+    """Returns the trace's steps and output, renumbered as if no value had been detached."""
     removed = sorted(trace.detached)
 
     def renumbered(x: Any) -> Any:

@@ -42,7 +42,7 @@ def shrunk_means(above: Any, nodes: Any, y: Any, smooth: float) -> Any:
 
 
 def cross_fit(above: Any, nodes: Any, y: Any, folds: Any, smooth: float | str) -> tuple[Any, Any]:
-    """The encodings of all categories, and each row's encoding from the other folds."""
+    """Returns the encodings of all categories, and each row's out-of-fold encoding."""
     tried = []
     for value in _SMOOTHINGS if isinstance(smooth, str) else (smooth,):
         rows = np.empty_like(y)

@@ -76,8 +76,8 @@ def _backward(kind: str, name: str, saved: Any, arriving: Any) -> Any:
     curvature, operands, result = saved
     gradients = _gradients(kind, name, arriving, curvature, *operands)
 
-    # The gradient with respect to the curvature follows from the operation's scaling. JAX computes
-    # the sum, so that `vmap` gives one for each example and `jit` drops an unused one.
+    # The gradient with respect to the curvature follows from how the operation scales with length.
+    # It is summed in JAX, so that `vmap` gives one per example and `jit` can drop it if unused.
     operation = _bridge.OPERATIONS[name]
     terms = [-operation.result * (arriving * result).sum(-1)]
     for power, operand, gradient in zip(operation.operands, operands, gradients, strict=True):
@@ -220,7 +220,7 @@ class Manifold:
         return self._rows("mobius_add", x, y)
 
     def geodesic(self, x: Any, y: Any, t: Any) -> Any:
-        """The point at t of the geodesic from x (0) to y (1)."""
+        """The point at fraction t along the geodesic from x (t = 0) to y (t = 1)."""
         x, y = self._points("geodesic", x, y)
         return self._broadcast("geodesic", x, y, self._column("geodesic", t, x))
 
@@ -239,14 +239,14 @@ class Manifold:
                 f"[mobius_matvec] m: got shape {m.shape}, expected (outputs, {inputs})"
             )
 
-        # Composed as in the core, but with JAX's product, so that the rest is row-wise.
+        # Compose the maps as the core does, but multiply in JAX, so that each callback is row-wise.
         ball, on_sheet = PoincareBall(self.curvature), self._time_columns > 0
         tangent = ball.logmap0(self._rows("to_poincare", x) if on_sheet else x)
         image = ball.expmap0(jnp.matmul(tangent, m.T, precision="highest"))
         return self._rows("from_poincare", image) if on_sheet else image
 
     def gyromidpoint(self, x: Any, weights: Any = None) -> Any:
-        """The centroid of the rows of x. `weights` has a non-negative number for each."""
+        """The centroid of the rows of x. `weights` has one non-negative number per row."""
         (x,) = self._points("gyromidpoint", x, axes=2)
         given = jnp.ones(len(x), np.float32) if weights is None else weights
         column = self._checked("gyromidpoint", given).reshape(-1, 1)

@@ -216,7 +216,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         return self
 
     def fit_transform(self, X: Any, y: Any = None) -> Any:  # noqa: N803
-        """`fit(X, y)` and `transform(X)`, except that "target" encodes each row by other folds."""
+        """Like `fit(X, y).transform(X)`, but the method "target" encodes each row out of fold."""
         return self._fit(X, y)
 
     def transform(self, X: Any) -> Any:  # noqa: N803
@@ -364,10 +364,10 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         return np.asarray(points).astype(np.float64)
 
     def _row(self, value: Any) -> int:
-        """The row of a category's node; the last row, all zeros, is the origin."""
+        """Returns the row of a category's node. The last row (all zeros) is the origin."""
         names = [] if (own := _name(value)) is None else [own]
         nodes = self.hierarchy_ if self.method in _EXACT else self.embedding_
-        for name in names:  # the nearest ones first, and each once
+        for name in names:  # the category, then its ancestors from nearest to furthest
             if name in nodes:
                 return nodes.index(name)
             if self.handle_unknown == "parent":
@@ -377,7 +377,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
                 names += [parent for parent in parents if parent not in names]
         if self.handle_unknown == "error":
             try:
-                # Its error suggests a similar node, or lists the nodes that share the name.
+                # This raises an error that suggests a similar node, or lists nodes of that name.
                 nodes.index(names[0])
             except IndexError as error:
                 raise ValueError(

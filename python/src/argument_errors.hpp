@@ -1,8 +1,8 @@
 #pragma once
 
-// Included before nanobind's own sources. nanobind answers a call that fits no signature with a
-// list of all signatures, and has no hook for that message. So its calls of PyErr_SetString go to
-// a function of errors.cpp, which has the message rewritten as one line.
+// This header is included before nanobind's own sources. If a call matches no signature, nanobind
+// lists all signatures, and it has no hook for that message. Its calls of PyErr_SetString are
+// therefore redirected to a function in errors.cpp, which rewrites the message as one line.
 #include <Python.h>
 
 void set_binding_error(PyObject* type, const char* message);

@@ -29,8 +29,8 @@ nb::object with_missing_as_nan(nb::handle object) {
   return object.attr("astype")(is_complex ? "complex128" : "float64").attr("filled")(std::nan(""));
 }
 
-// Applies PyTorch's lazy conjugate and negative flags, which DLPack would lose. conj() sets the
-// first, and the imaginary part of its result has the second.
+// Applies PyTorch's lazy conjugate and negative flags, which DLPack would lose. `x.conj()` sets the
+// conjugate flag, and `x.conj().imag` the negative flag.
 nb::object with_signs(nb::handle object) {
   if (!has_method(object, "resolve_neg")) return {};
   const auto has = [object](const char* flag) { return nb::cast<bool>(object.attr(flag)()); };
@@ -79,7 +79,7 @@ bool is_dual(nb::handle object) {
   const nb::object mode =
       nb::borrow(PyDict_GetItemString(PyImport_GetModuleDict(), "torch.autograd.forward_ad"));
   if (!mode.is_valid() || mode.is_none()) return false;
-  // Level −1 means that forward mode is off. The full check would add half the cost of the import.
+  // Level −1 means that forward mode is off. The full check would make an array import 50% slower.
   if (nb::int_(-1).equal(nb::getattr(mode, "_current_level", nb::none()))) return false;
   if (!nb::isinstance(object, nb::module_::import_("torch").attr("Tensor"))) return false;
   const nb::object parts = mode.attr("unpack_dual")(object);

@@ -13,8 +13,9 @@ using st::Tensor;
 
 namespace {
 
-// A young-generation garbage collection follows at most this many operations, or a chain would take
-// quadratic time. Full collections, which become rarer as objects accumulate, follow all.
+// A young-generation garbage collection traverses at most this many operations of a graph, since a
+// long chain would otherwise take quadratic time. Full collections traverse all operations, but
+// they become rarer as objects accumulate.
 constexpr std::size_t kNearOperations = 64;
 constexpr int kFullCollection = 2;  // the generation of a full garbage collection
 
@@ -77,10 +78,10 @@ int traverse_tensor(PyObject* self, visitproc visit, void* arg) {
 }
 
 void bind_autograd(nb::module_& m) {
-  nb::module_::import_("gc");  // now, since an import during a computation can lose a Ctrl-C
+  nb::module_::import_("gc");  // eagerly, since an import during a computation can lose a Ctrl-C
 
-  // Methods of the classes in _autograd.py. Python raises KeyboardInterrupt on entering a function
-  // of its own, so an `__exit__` written in Python could be skipped.
+  // These are methods of the classes in _autograd.py. They are native because Python may raise
+  // KeyboardInterrupt on entering a Python function, which would skip the body of `__exit__`.
   m.attr("_enter_no_grad") = nb::cpp_function(
       [](nb::handle self) {
         self.attr("_before") = st::grad_enabled();

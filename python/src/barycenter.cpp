@@ -234,7 +234,7 @@ LazyBarycenter& barycenter_of(const char* op, nb::handle given) {
                      "z_space_barycenter returns");
   }
 
-  // The stages refer to the original result, which an edit of the dict does not change.
+  // The stages refer to the original result, which is unaffected if the user has edited the dict.
   auto& result = nb::cast<LazyBarycenter&>(stages[0].of);
   const nb::object density = given.attr("get")("density");
   const Tensor* stated = tensor_in(density);

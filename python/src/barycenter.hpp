@@ -28,7 +28,7 @@ struct LazyBarycenter {
 
 /// The class `BarycenterIntermediate`.
 struct LazyStage {
-  nb::object of;  // a LazyBarycenter, which copies and pickles of its stages share
+  nb::object of;  // the LazyBarycenter, shared by all copies and pickles of its stages
   std::size_t index = 0;
 
   [[nodiscard]] st::BarycenterIntermediate get(bool energies) const;

@@ -33,7 +33,8 @@ double threshold_of(const std::optional<double>& threshold, double sure) {
   return either_keyword("threshold", threshold, "sure", sure);
 }
 
-// Calls `f` on a copy without the GIL, so that threads can predict while another one trains.
+// Calls `f` on a copy of the classifier, without the GIL. The copy lets threads predict while
+// another thread trains.
 template <class F>
 auto asked(PathClassifier copy, F&& f) {
   const Unlock unlock;

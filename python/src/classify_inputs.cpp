@@ -44,7 +44,7 @@ std::string cell_of(const char* op, const char* what, nb::handle given) {
   return {bytes.c_str(), bytes.size()};
 }
 
-// Whether the row is of the usual kind, without column names.
+// Whether the row is a plain string, number, tuple, list or None, and so has no column names.
 bool is_plain_row(nb::handle row) {
   PyObject* o = row.ptr();
   return PyUnicode_Check(o) != 0 || PyTuple_CheckExact(o) != 0 || PyList_CheckExact(o) != 0 ||

@@ -19,7 +19,7 @@ struct Setting {
 template <class T, class Value>
 Setting(const char*, Value T::*, const char*) -> Setting<T, Value>;
 
-// A struct whose members, in their order, are keywords with its defaults.
+// Binds a struct of settings. Each member becomes a keyword argument with the struct's default.
 template <class T, class... Values>
 void bind_settings(nb::module_& m, const char* name, const char* help, Setting<T, Values>... all) {
   nb::class_<T> c(m, name, help);

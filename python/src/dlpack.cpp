@@ -117,7 +117,8 @@ AnyArray opened(nb::handle capsule) {
   return array;
 }
 
-// Adopts an operand of another library's autograd graph, which already guards it against changes.
+// Wraps an operand from another library's autograd graph. That library already guards it against
+// in-place changes.
 st::Tensor guarded_operand(const AnyArray& array) {
   st::Tensor x = adopted(array, true, CopyPolicy::if_needed);
   x.impl()->storage->writers = 0;
@@ -150,7 +151,7 @@ class TorchMemory {
 
  private:
   nb::handle empty_;
-  std::vector<std::pair<void*, nb::handle>> made_;  // an address may be used again
+  std::vector<std::pair<void*, nb::handle>> made_;  // an address may recur; the newest entry wins
 };
 
 nb::object bridge_call(const nb::callable& function, const nb::list& capsules, std::intptr_t stream,
@@ -203,8 +204,8 @@ std::optional<st::Tensor> try_gpu_array(nb::handle object, CopyPolicy copy, bool
   const auto device = gpu_of(object);
   if (!device) return {};
   const nb::object capsule = capsule_for_default_stream(object, *device);
-  // Before DLPack 1.0 a capsule has no read-only flag. PyTorch's are always writable, and with
-  // copy=False the caller takes the responsibility.
+  // Before DLPack 1.0 a capsule has no read-only flag. It is treated as writable if it comes from
+  // PyTorch, or if the caller takes responsibility by passing copy=False.
   bool writable = only_read;
   if (PyCapsule_IsValid(capsule.ptr(), "dltensor_versioned") == 0) {
     writable = only_read || copy == CopyPolicy::never || nb::hasattr(object, "data_ptr");
@@ -227,6 +228,6 @@ void bind_bridge_call(nb::module_& m) {
   // `stream` and its results are tensors made by `empty(count)`; on the CPU they are capsules.
   m.def("_bridge_call", bridge_call, "function"_a, "capsules"_a, "stream"_a = 0,
         "empty"_a = nb::none());
-  // `select_into` on the addresses of contiguous CUDA arrays, which costs less than capsules.
+  // Calls `select_into` on the addresses of contiguous CUDA arrays, which is faster than capsules.
   m.def("_bridge_select", bridge_select);
 }

@@ -11,7 +11,7 @@ namespace {
 
 using Values = std::shared_ptr<std::vector<double>>;
 
-// Each consumer gets a copy of its own.
+// Implements the buffer protocol. Each consumer gets its own copy of the points.
 int get_buffer(const HierarchyEmbedding& embedding, PyObject* self, Py_buffer* view, int flags) {
   // A snapshot, which a training does not change. NOLINTNEXTLINE(performance-unnecessary-copy-*)
   const HierarchyEmbedding e(embedding);

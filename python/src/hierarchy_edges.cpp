@@ -94,7 +94,7 @@ class Edges {
           st::Errc::length_mismatch, kName,
           st::text(where, ": got ", parts, " parts, expected child, parent and perhaps a weight"));
     }
-    const nb::object all = owned(PySequence_Tuple(o));  // a frame's row is indexed by label
+    const nb::object all = owned(PySequence_Tuple(o));  // iterate: a frame's row has labels
     const auto part = [&](Py_ssize_t i) { return owned(PySequence_GetItem(all.ptr(), i)); };
     add(where, part(0), part(1), parts == 3 ? weight_of(where, part(2)) : 1.0);
   }
@@ -158,7 +158,8 @@ bool is_document(nb::handle mapping) {
   return are_columns && has_parents;
 }
 
-// Whether a dict of lists seems to list children: read as parents, it gave an upside-down forest.
+// Whether a dict of lists probably maps nodes to their children. `h` is the dict read as lists of
+// parents, which is then an upside-down forest.
 bool lists_children(nb::handle mapping, const Hierarchy& h) {
   for (nb::handle value : mapping.attr("values")()) {
     if (is_text(value) || !(value.is_none() || nb::hasattr(value, "__iter__"))) return false;
@@ -207,8 +208,8 @@ bool check_given_columns(nb::handle source, const st::ReadOptions& options) {
   return has_any;
 }
 
-// pandas exports an index as further columns. Unless it names the nodes, it must not affect the
-// layout, nor make the table one of records, in which 0 marks the roots.
+// Reads a data frame. pandas exports the index as extra columns. Unless they name the nodes, they
+// must not change the detected layout, for example to a table of records in which 0 marks a root.
 Hierarchy of_frame(nb::handle source, const st::ReadOptions& options) {
   if (check_given_columns(source, options)) return of_columns(source, options);
   const nb::object table = frames_function("without_row_numbers")(source);
@@ -276,12 +277,12 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
   if (is_graph(edges)) return of_graph(edges, reverse);
   nb::object source = nb::borrow(edges);
   if (is_edge_view(edges)) {
-    // A view raises if its graph is gone, and from Python 3.13 on `nb::getattr` would print that.
+    // `_graph` raises if the graph is gone, and `nb::getattr` would print that from Python 3.13 on.
     const nb::object view = nb::getattr(edges, "_viewer", edges);
     const nb::object graph = nb::steal(PyObject_GetAttrString(view.ptr(), "_graph"));
     PyErr_Clear();
     check_directed(graph.is_valid() && is_graph(graph) ? graph : source);
-    // The edges of a multigraph are triples with a key, which is no weight.
+    // A multigraph's edges are triples whose third item is a key, so request the weight explicitly.
     if (PyCallable_Check(edges.ptr()) != 0) source = edges(nb::arg("data") = "weight");
   }
   if (is_text(edges) || !nb::hasattr(source, "__iter__")) {

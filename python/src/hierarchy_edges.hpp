@@ -29,7 +29,7 @@ struct NodeArgument {
 template <>
 struct nanobind::detail::type_caster<NodeArgument> {
   NB_TYPE_CASTER(NodeArgument, const_name("str | int"))
-  // In the converting pass it accepts any object, so that `text` can raise a precise TypeError.
+  // In the implicit conversion pass, accepts any object, so that `text` raises a precise TypeError.
   bool from_python(handle source, std::uint32_t flags, cleanup_list*) noexcept {
     const bool is_name = PyUnicode_Check(source.ptr()) != 0 || PyLong_Check(source.ptr()) != 0;
     if (!is_name && (flags & cast_flags::convert) == 0) return false;

@@ -20,8 +20,8 @@ namespace {
 // Whether this thread may be running Python code. A host that embeds Python may end other threads.
 thread_local bool is_in_python = false;
 
-// Notes that a thread has left Python by clearing its own state. If Python ends a thread, the
-// finalising thread clears that state instead.
+// Runs when a thread's Python state is cleared, and records that the thread has left Python. It
+// does nothing if the finalising thread clears the state, as happens when Python ends a thread.
 void leave_python(PyObject* capsule) {
   if (PyCapsule_GetPointer(capsule, nullptr) == &is_in_python) {
     is_in_python = false;
@@ -40,9 +40,9 @@ void enter_python() {
 }
 #endif
 
-// Python also ends a thread inside a callback, with the library's frames below it. A handler whose
-// buffer lies outside the stack runs before glibc unwinds any frame, so one per thread covers all
-// callbacks. The caller holds the interpreter's lock.
+// Python may also end a thread inside a callback, while the library's frames are on its stack. A
+// cleanup handler whose buffer is not on the stack runs before glibc unwinds any frame, so one
+// handler per thread covers all callbacks. The caller holds the GIL.
 void guard_callbacks() {
 #if defined(__GLIBC__)
   thread_local _pthread_cleanup_buffer buffer{};

@@ -1,8 +1,8 @@
 #pragma once
 
-// During finalisation, Python calls pthread_exit in a thread that requests the GIL, and unwinding
-// through a destructor then crashes. With these functions, the thread sleeps until the process ends
-// instead, as in Python 3.14. This also covers its later callbacks into Python.
+// During finalisation, Python calls pthread_exit in any thread that requests the GIL, and unwinding
+// through a destructor then crashes. These functions instead make the thread sleep until the
+// process ends, as Python 3.14 does. The thread's later callbacks into Python are protected too.
 #include <Python.h>
 
 /// `PyEval_RestoreThread`, which never returns during finalisation.

@@ -47,7 +47,7 @@ class Search {
                    class_name(value), " with ", found,
                    " that would be neither trained nor saved, expected nn.ModuleList "
                    "or an attribute for each");
-      // Without a trainer this is only a warning, as the user may train and save them by hand.
+      // Without a trainer, only warn: the user may train and save the unregistered members by hand.
       if (trainers > 0) st::fail(st::Errc::invalid_value, type, message);
       st::warn_model(st::text("[", type, "] ", message));
     }
@@ -90,8 +90,8 @@ class Search {
                                 [this](const Parameter& p) { return is_lost(p); });
   }
 
-  // Whether it is an unregistered Dropout. This is allowed if a trainer's optimizer has parameters,
-  // since the user then manages the listed layers.
+  // Whether the module is a wrongly unregistered Dropout. If a trainer's optimizer has parameters,
+  // the user is assumed to manage unregistered layers, and the result is false.
   [[nodiscard]] bool is_lost_dropout(const Module& module) const {
     return trained.empty() && !modules_.contains(&module) &&
            dynamic_cast<const st::nn::Dropout*>(&module) != nullptr;

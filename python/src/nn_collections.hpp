@@ -8,13 +8,14 @@
 
 #include "bind.hpp"
 
-/// Finds modules or parameters in a plain list, tuple, set or dict among the attributes of `module`
-/// or its submodules. If `named` lacks them, they would silently stay untrained and unsaved, so it
-/// throws during training and otherwise warns once. Frozen parameters are allowed.
+/// Looks for modules or parameters in plain lists, tuples, sets and dicts among the attributes of
+/// `module` and its submodules. Any that are missing from `named` would silently stay untrained and
+/// unsaved, so this function throws during training and otherwise warns once. Frozen parameters are
+/// allowed.
 void check_collections(const st::nn::Module& module, const st::nn::NamedParameters& named);
 
-/// While it exists, `check_collections` on this thread accepts the parameters that this optimiser
-/// holds. The optimiser may be null.
+/// While this guard exists, `check_collections` on this thread accepts the parameters that the
+/// given optimiser holds. The optimiser may be null.
 class TrainedBy : NonCopyable {
  public:
   explicit TrainedBy(const st::optim::Optimizer* optimizer);

@@ -101,7 +101,7 @@ void truncate_cache(st::KVCache& cache, GivenLengths given) {
   cache.truncate(lengths);
 }
 
-// The sequences that a row or column of Booleans chooses, or nothing for other values.
+// Returns the sequences that a Boolean row or column selects, or nullopt for other values.
 std::optional<std::vector<std::int64_t>> chosen_by_mask(nb::handle given, std::size_t count) {
   const auto plain = [](nb::handle x) -> nb::object {
     return nb::hasattr(x, "tolist") ? x.attr("tolist")() : nb::borrow(x);

@@ -4,7 +4,7 @@
 
 using st::Hierarchy;
 
-// Arrays convert their elements far faster than iteration does.
+// Arrays are converted by `tolist` or its equivalent, which is far faster than iterating.
 nb::list elements_of(nb::handle nodes) {
   if (PyList_CheckExact(nodes.ptr())) return nb::borrow<nb::list>(nodes);
   if (is_one_node(nodes)) return nb::list(nb::make_tuple(nodes));

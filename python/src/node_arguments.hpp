@@ -14,7 +14,8 @@ using GivenNodeList = Given<"collections.abc.Iterable[str | int] | str | int">;
 using GivenHierarchy = Given<"Hierarchy | spiraltorch.typing.AnyPath | typing.Any">;
 using ScoredNames = Result<"list[tuple[str, float]]">;
 
-/// Returns a Hierarchy unchanged, and loads a list of edges by `from_edges` and the rest by `read`.
+/// Returns a Hierarchy unchanged. A list of edges is loaded with `from_edges`, and anything else
+/// with `read`.
 [[nodiscard]] std::shared_ptr<const st::Hierarchy> hierarchy_in(nb::handle given);
 
 [[nodiscard]] bool is_one_node(nb::handle nodes);

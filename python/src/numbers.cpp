@@ -74,7 +74,7 @@ std::vector<double> numbers_in(const char* op, nb::handle object,
                                std::optional<std::int64_t> count) {
   refuse_sparse(op, object);
   if (!is_sequence(object)) fail_type(op, object, "a sequence or buffer of numbers");
-  // A range of 2**40 numbers is refused before it is read.
+  // Check the length first, so that range(2**40) is rejected without being read.
   if (count && PySequence_Size(object.ptr()) != *count) {
     PyErr_Clear();
     st::fail(st::Errc::length_mismatch, op,

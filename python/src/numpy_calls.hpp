@@ -95,8 +95,8 @@ void def_row_iterator(nb::class_<Class>& c) {
   return other.attr(reflected)(array);
 }
 
-/// Makes pandas defer `frame + x` to the operators of x. It then defers `==` too, which is
-/// forwarded to the frame so that it does not test identity.
+/// Makes pandas defer `frame + x` to the operators of x. pandas then defers `==` too, so `==` is
+/// forwarded to the frame; otherwise Python would compare by identity.
 template <class Class>
 void def_precedence_over_frames(nb::class_<Class>& c) {
   c.attr("__pandas_priority__") = 5000;  // a DataFrame has 4000

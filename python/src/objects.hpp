@@ -13,8 +13,8 @@
   return nb::str(object.type().attr("__name__")).c_str();
 }
 
-/// Returns a full stop and a sentence on the mix-up if the object is a PyTorch tensor or manifold,
-/// and otherwise an empty string.
+/// For a PyTorch tensor or manifold, returns a hint to append to an error message, beginning with a
+/// full stop. Returns an empty string for other objects.
 [[nodiscard]] inline std::string mix_up(nb::handle object) {
   const nb::module_ errors = nb::module_::import_("spiraltorch._argument_errors");
   return nb::cast<std::string>(errors.attr("mix_up")(nb::type_name(object.type())));
@@ -36,7 +36,7 @@
          !PyBytes_Check(object.ptr()) && !PyDict_Check(object.ptr());
 }
 
-/// The UTF-8 of a str; `what` names it in the error for a lone surrogate.
+/// Returns a str as UTF-8. `what` is the argument's name, for the error about a lone surrogate.
 [[nodiscard]] inline std::string utf8_bytes(const char* op, const char* what, nb::handle text) {
   Py_ssize_t size = 0;
   const char* bytes = PyUnicode_AsUTF8AndSize(text.ptr(), &size);

@@ -1,7 +1,7 @@
-// nanobind calls each function through one of a few dispatchers, whose address the function holds
-// as the vectorcall protocol requires. When the module is imported, each function gets a dispatcher
-// of this file in its place, which tests one integer and passes the call on. Nothing is replaced
-// when a recording begins, and other threads do not notice it.
+// nanobind calls each function through one of a few dispatchers, whose address is stored in the
+// function object for the vectorcall protocol. On import, that address is replaced by a dispatcher
+// from this file, which tests one integer and forwards the call. Starting a recording therefore
+// replaces nothing, and does not affect other threads.
 #include "observer.hpp"
 
 #include <array>
@@ -40,7 +40,7 @@ class ObservationScope : NonCopyable {
 [[gnu::noinline]] PyObject* report_call(PyObject* function, PyObject* const* arguments,
                                         std::size_t flagged_count, PyObject* names) noexcept try {
   const ObservationScope inside(observation.recorder, false);
-  const std::size_t count = flagged_count & (SIZE_MAX >> 2);  // Python and nanobind add two flags
+  const std::size_t count = flagged_count & (SIZE_MAX >> 2);  // the top two bits are flags
   nb::list positional;
   for (std::size_t i = 0; i < count; ++i) positional.append(nb::handle(arguments[i]));
   nb::dict keywords;
@@ -106,7 +106,7 @@ void add_hooks(nb::module_& m) {
     if (member.type().is(function.type()) || member.type().is(method.type())) add_hook(member);
   };
 
-  // A module's `__call__` only leads to its `forward`, which may be written in Python.
+  // A module's `__call__` is not hooked: it only calls `forward`, which may be Python code.
   const nb::object calls[]{m.attr("Module").attr("__call__"),
                            m.attr("MultiheadAttention").attr("__call__")};
   const nb::str getter("fget"), setter("fset");

@@ -9,8 +9,8 @@ using st::Tensor;
 
 namespace {
 
-// The advice for each marked tensor, guarded by the interpreter's lock. It is never destroyed,
-// because tensors may outlive static objects.
+// Maps each tensor passed to `mark_as_paired` to its advice, and is guarded by the GIL. The map is
+// never destroyed, because tensors may outlive static objects.
 std::unordered_map<const void*, const char*>& marked() {
   static auto* const advice = new std::unordered_map<const void*, const char*>();
   return *advice;
@@ -51,7 +51,7 @@ nb::typed<nb::iterator, Tensor> iterate_rows(nb::handle tensor) {
   if (found != marked().end()) {
     const char* advice = found->second;
     if (is_unpacking()) st::warn_usage(st::text("unpacking gives rows, because ", advice));
-    rows = nb::cast(Tensor(*nb::inst_ptr<Tensor>(tensor)));  // unmarked, since a loop indexes it
+    rows = nb::cast(Tensor(*nb::inst_ptr<Tensor>(tensor)));  // unmarked, so indexing does not warn
   }
   return nb::steal<nb::iterator>(owned(PySeqIter_New(rows.ptr())).release());
 }

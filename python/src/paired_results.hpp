@@ -1,4 +1,5 @@
-// Warnings for results that are one tensor here but a pair in PyTorch, where `[0]` is the tensor.
+// Warnings for functions that return one tensor here but a pair in PyTorch, where users write
+// `result[0]` to get the tensor.
 #pragma once
 
 #include <spiraltorch/tensor/tensor.hpp>
@@ -15,5 +16,6 @@ void warn_of_pair_index(const st::Tensor& tensor, nb::handle key);
 /// Iterates over a tensor's rows. It warns if a marked tensor is being unpacked.
 [[nodiscard]] nb::typed<nb::iterator, st::Tensor> iterate_rows(nb::handle tensor);
 
-/// Marks what `MultiheadAttention` returns for PyTorch's three arguments.
+/// Marks the result of `MultiheadAttention` as paired if it is called with PyTorch's three
+/// arguments.
 void bind_paired_attention();

@@ -12,7 +12,8 @@ using st::CallProgress;
 
 namespace {
 
-// The callback and interval of a `with` block. A thread that ends keeps no reference to it.
+// The progress callback and interval of a `with` block. A thread that ends keeps no reference to
+// them.
 struct Report {
   std::shared_ptr<nb::object> function;
   st::TimeSpan every;
@@ -36,8 +37,8 @@ Watched& watched() {
   return here;
 }
 
-// A progress scope for one monitored call. C++ scopes must be strictly nested, but Python's blocks
-// need not be, so each call has its own.
+// A progress scope for one monitored call. Each call has its own scope, because C++ scopes must be
+// strictly nested and Python's `with` blocks need not be.
 struct Watch : NonCopyable {
   explicit Watch(const std::shared_ptr<const Report>& report)
       : scope([report](const CallProgress& progress) { (*report)(progress); }, report->every) {

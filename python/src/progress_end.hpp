@@ -6,8 +6,8 @@
 
 #include "arrays.hpp"
 
-/// A guard whose last copy calls the bar's `_end_of_call(failed)` from `_progress.py`. Null if the
-/// object has no such method.
+/// Returns a guard that calls the bar's `_end_of_call(failed)` (see `_progress.py`) when its last
+/// copy is destroyed. Returns null if the bar has no such method.
 [[nodiscard]] inline std::shared_ptr<void> end_of(const nb::object& bar) {
   struct End {
     nb::object close;

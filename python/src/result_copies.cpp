@@ -20,7 +20,8 @@
 #include "rank.hpp"
 #include "train.hpp"
 
-// A structured binding must name all fields, so a new one does not compile until it is listed.
+// A structured binding must name all fields, so adding a field to a result is a compile error until
+// the field is listed here.
 #define SPIRALTORCH_FIELDS(Type, ...)                                \
   static auto of(Type& x) { /* NOLINT(bugprone-macro-parentheses) */ \
     auto& [__VA_ARGS__] = x;                                         \
@@ -131,8 +132,8 @@ void unpack(nb::handle state, T& x) {
   }
 }
 
-// A checksum of a state's counts, indices and shapes. Methods rely on their agreement, so a state
-// whose checksum differs is refused.
+// Returns a checksum of the counts, indices and shapes in a pickled state. A result's methods
+// assume that these are consistent, so a state with a wrong checksum is rejected.
 std::uint64_t checksum_of_sizes(nb::handle x) {
   if (PyLong_Check(x.ptr())) return PyLong_AsUnsignedLongLongMask(x.ptr()) + 2;
   if (nb::isinstance<nb::str>(x)) return nb::len(x) + 2;

@@ -126,7 +126,8 @@ st::Tensor dist_to_rows(const st::Tensor& queries, const st::Tensor& table, Give
   return st::geometry::sampled_dist(queries, table, numbers, manifold, squared);
 }
 
-// Reads scores in double precision from nested lists or a 64-bit host array. Others give no values.
+// Reads scores in double precision from nested lists or a 64-bit host array. Returns an empty
+// vector for other objects.
 std::vector<double> wide_scores(nb::handle given) {
   std::vector<double> out;
   if (PyList_Check(given.ptr()) != 0 && is_sequence(given[0])) {
@@ -142,8 +143,9 @@ std::vector<double> wide_scores(nb::handle given) {
   return is_wide ? numbers(kFilteredRanks, given) : out;
 }
 
-// Replaces double-precision scores by -1, 0 or 1 as they compare with the true row's. This keeps
-// the ranks, whereas float32 would create ties. Invalid scores stay invalid for the caller.
+// Replaces each double-precision score by -1, 0 or 1, according to whether it is below, equal to or
+// above the true row's score. This preserves the ranks, whereas rounding to float32 would create
+// ties. Invalid scores are passed on for the caller to reject.
 st::Tensor comparable_scores(nb::handle given, std::span<const std::int64_t> true_rows) {
   st::Tensor scores = import_placed(given, true);
   std::vector<double> wide = scores.size() > 0 ? wide_scores(given) : std::vector<double>();

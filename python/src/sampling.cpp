@@ -1,4 +1,4 @@
-// Binds the draws from weights and logits, with `cumsum` and `gather`.
+// Binds sampling from weights and logits, and the operations `cumsum` and `gather`.
 #include <spiraltorch/ops/sampling.hpp>
 
 #include "axes.hpp"

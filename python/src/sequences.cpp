@@ -37,9 +37,9 @@ std::vector<std::size_t> label_order(const char* op, const char* what, nb::handl
 }
 
 // All of nanobind's casters of vectors, arrays, pairs and tuples get their items from `seq_get` or
-// `seq_get_with_size`. Under the stable ABI, nanobind's versions subscript instead of iterating,
-// which pandas reads as labels. CMakeLists.txt renames them, and the wrappers below pass them only
-// lists and tuples.
+// `seq_get_with_size`. Under the stable ABI these functions use `seq[i]` instead of iterating, and
+// pandas interprets i as a label. CMakeLists.txt therefore renames nanobind's versions, and the
+// wrappers below pass them only lists and tuples.
 namespace nanobind::detail {
 
 PyObject** plain_seq_get(PyObject* seq, std::size_t* size, PyObject** temp) noexcept;
@@ -49,8 +49,8 @@ namespace {
 
 bool is_plain(PyObject* seq) { return PyList_CheckExact(seq) != 0 || PyTuple_CheckExact(seq) != 0; }
 
-// A sequence's items in the order of iteration; null for other objects. A mapping would yield its
-// keys, and a frame its columns.
+// Returns a sequence's items in iteration order, or null for other objects. Mappings and frames are
+// excluded, since they would yield their keys or columns.
 object tuple_of(handle source) noexcept {
   try {
     const bool is_mapping = hasattr(source.type(), "keys") &&
@@ -62,7 +62,8 @@ object tuple_of(handle source) noexcept {
   }
 }
 
-// Calls `get` with a tuple of the items, which `temp` keeps alive unless `get` has filled it.
+// Calls `get` with a tuple of the items. Unless `get` sets `*temp` itself, the tuple is stored
+// there to keep it alive.
 template <class Get>
 PyObject** with_tuple(PyObject* seq, PyObject** temp, const Get& get) noexcept {
   *temp = nullptr;

@@ -13,8 +13,8 @@
 /// Whether it is a pandas Series, whose subscript takes labels.
 [[nodiscard]] bool is_series(nb::handle object);
 
-/// Returns what to iterate for a sequence's items: a list for a column of pyarrow, and else the
-/// object. A data frame is a TypeError, since it would yield its columns or their names.
+/// Returns an iterable over a sequence's items: a list for a pyarrow column, and otherwise the
+/// object itself. Raises TypeError for a data frame, which would yield its columns or their names.
 [[nodiscard]] nb::object column_items(const char* op, const char* what, nb::handle object);
 
 /// Returns `len(object)`, or 0 if it has no length.
@@ -28,12 +28,12 @@ enum class Labels : std::uint8_t {
   numbers_or_ascending  ///< `numbers`, or any labels in ascending order
 };
 
-/// Returns the positions of a Series in the order of its labels. Throws `invalid_value` for other
-/// labels than those allowed.
+/// Returns the positions of a Series in the order of its labels. Throws `invalid_value` if the
+/// labels are not of the allowed kind.
 [[nodiscard]] std::vector<std::size_t> label_order(const char* op, const char* what,
                                                    nb::handle series, Labels allowed);
 
-/// An argument whose item i belongs to class or node i. In a Series, the labels give i.
+/// An argument whose item i belongs to class or node i. For a pandas Series, i is the item's label.
 template <class T>
 struct ByLabel {
   nb::object source{};

@@ -140,7 +140,8 @@ SparseMatrix from_hierarchy(const st::Hierarchy& hierarchy, bool directed, bool 
 
 using SparseState = std::tuple<IndexTensor, IndexTensor, Tensor, ShapePair>;
 
-// Values that are a parameter are stored as one, so that a copy shares them with its model.
+// Returns the pickled state. If the values are a Parameter, they are stored as that Parameter, so
+// that a copied matrix shares them with the copied model.
 std::tuple<IndexTensor, IndexTensor, Result<"Tensor">, ShapePair> sparse_state(
     const SparseMatrix& a) {
   const auto parameter = st::nn::Parameter::of(a.values());

@@ -7,8 +7,8 @@
 
 #include "bind.hpp"
 
-/// An argument without a value if the caller left it out. Its default, which `unstated` makes, is
-/// recognised by its identity, so the signature still shows that default.
+/// An argument that is empty if the caller omitted it. The default value comes from `unstated` and
+/// is recognised by object identity, so that the signature can still show it.
 template <class T>
 struct Stated {
   std::optional<T> value{};

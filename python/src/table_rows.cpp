@@ -76,7 +76,7 @@ TypedCell cell_of(const char* op, nb::handle given) {
     if (nb::hasattr(value, "total_seconds")) return real_cell(op, value.attr("total_seconds")());
     if (nb::hasattr(value, "as_integer_ratio")) return real_cell(op, value);
   }
-  std::string text = utf8_of(op, value);  // an enumeration's member may print as its name
+  std::string text = utf8_of(op, value);  // an enum member may print as its name
   const bool digits = text.find_first_not_of("-0123456789") == std::string::npos;
   return {std::move(text), cell.kind() == Kind::integer && digits};
 }

@@ -47,8 +47,8 @@ struct nanobind::detail::type_caster<NewTensor> {
   }
 };
 
-/// Accepts tensors as nanobind does for any class, and also arrays. An unreadable array raises its
-/// own error when the overload is called.
+/// Accepts tensors, like nanobind's default caster, and also arrays. If an array cannot be
+/// converted, its conversion error is raised when the overload is called.
 template <>
 struct nanobind::detail::type_caster<spiraltorch::Tensor> : type_caster_base_tag {
   using Type = spiraltorch::Tensor;
@@ -101,7 +101,7 @@ struct nanobind::detail::type_caster<spiraltorch::Tensor> : type_caster_base_tag
   std::unique_ptr<ImportedTensor> imported_;
 };
 
-/// Accepts arrays for an optional tensor. nanobind's own caster would hide why one is unreadable.
+/// Accepts arrays for an optional tensor. nanobind's own caster would hide the conversion error.
 template <>
 struct nanobind::detail::type_caster<std::optional<spiraltorch::Tensor>> {
   using Type = spiraltorch::Tensor;

@@ -113,7 +113,7 @@ std::optional<std::string> rounded_integer_of(nb::handle source, const st::Tenso
     }
   }
 
-  // Any other object can have lost an integer only if an entry is at least 2^24.
+  // For other objects, rounding can have changed an integer only if an entry is at least 2^24.
   const nb::object type = nb::getattr(source, "dtype", nb::none());
   const bool has_floats = nb::getattr(type, "kind", nb::none()).equal(nb::str("f"));
   if (has_floats || !(tensor.abs().max().item() >= 0x1p24F)) return {};

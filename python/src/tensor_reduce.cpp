@@ -47,8 +47,8 @@ void def_reduction(nb::class_<Tensor>& c, const char* name, Result (*f)(const Te
       "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(), "keepdim"_a = true, doc);
 }
 
-// Binds `max` or `min`. With `dim`, PyTorch also returns the indices, which no caller of NumPy's
-// `axis=` expects. So a positional axis has its own overload.
+// Binds `max` or `min`. PyTorch's `dim` form also returns the indices, but NumPy's `axis=` form
+// does not. A positional axis has its own overload, so that it is treated as `dim`.
 void def_extremum(nb::class_<Tensor>& c, const char* name, Tensor (*f)(const Tensor&, st::Axis),
                   const char* advice, const char* doc) {
   const auto reduce = [ name, f, advice ](const Tensor& t, GivenInteger axis, GivenInteger dim,

@@ -1,5 +1,5 @@
-// Kernels on contiguous tensors of PyTorch, for spiraltorch.torch, which checks the
-// operands and allocates the results. A capsule for each tensor would cost more than most kernels.
+// Kernels that take contiguous PyTorch tensors directly, because a DLPack capsule per tensor would
+// cost more than most kernels. spiraltorch.torch checks the operands and allocates the results.
 #include <memory>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
@@ -34,8 +34,8 @@ class TorchPlace {
     });
   }
 
-  // Views a tensor as a matrix whose columns are its last axis. Only an input may be copied to
-  // align it.
+  // Views a tensor as a matrix whose columns are its last axis. A misaligned tensor may be copied
+  // only if it is an input.
   [[nodiscard]] st::KernelOperand matrix(nb::handle tensor, st::CopyPolicy copy) {
     std::int64_t rows = 1;
     std::int64_t cols = 1;

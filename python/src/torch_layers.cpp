@@ -1,6 +1,7 @@
 // The fused CPU kernels of spiraltorch.torch.nn, which checks the operands and allocates the
-// results. An operand is a tensor of PyTorch with any axes and strides, whose last axis has the
-// columns. A result is contiguous. Each kind of call is a tuple, in the order of its members.
+// results. An operand is a PyTorch tensor of any shape and strides, whose last axis holds the
+// columns. Results are contiguous. Python passes each call struct as a tuple of its members, in
+// order.
 #include "torch_layers.hpp"
 
 #include <algorithm>
@@ -42,8 +43,8 @@ double real(nb::handle x) { return nb::cast<double>(x); }
 std::int64_t integer(nb::handle x) { return nb::cast<std::int64_t>(x); }
 bool flag(nb::handle x) { return nb::cast<bool>(x); }
 
-// Reads the tensors of one call, and keeps the copies of those that a kernel cannot read in place.
-// None gives a null pointer.
+// Reads the tensors of one call. It copies a tensor that a kernel cannot read in place, and keeps
+// the copy alive. None gives a null pointer.
 class Reader {
  public:
   template <class T = float>

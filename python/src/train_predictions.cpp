@@ -165,7 +165,7 @@ Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&&
 }
 
 // Rejects ambiguous numeric targets: with classes "1", "2" and "3", a 2 may be a name or an index.
-// A Tensor, as a loader yields it, always holds indices.
+// A Tensor, such as a loader's targets, is always read as indices.
 void check_meaning(const Prediction& prediction, nb::handle targets) {
   const auto& names = prediction.names();
   if (names.empty() || nb::isinstance<Tensor>(targets)) return;
@@ -253,7 +253,7 @@ void bind_confusion(nb::module_& m) {
         "    The counts, with accuracy, precision and recall.");
 }
 
-// The columns have the names that Keras gives them.
+// Converts a history to a table, with the column names that Keras uses.
 st::ResultTable table_of(const st::History& history) {
   using Type = st::ResultTable::Type;
   st::ResultTable table{{{"epoch", Type::integer}}};

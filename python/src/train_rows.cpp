@@ -63,7 +63,7 @@ Tensor rows_or_column(nb::handle object) {
   if (const Tensor* tensor = tensor_in(object)) return *tensor;  // keeps its manifold
   const bool flat = is_flat(object);
   Tensor out = import_array(object, CopyPolicy::if_needed);
-  // A column of vectors is also one-dimensional, but already has a row for each item.
+  // A column whose items are vectors also looks one-dimensional, but must not be reshaped.
   const bool is_row = flat && out.rows() == 1 && out.cols() > 1 && length_or_zero(object) != 1;
   return is_row ? out.reshape(out.cols(), 1) : out;
 }

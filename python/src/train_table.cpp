@@ -200,7 +200,8 @@ const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& colu
   return nb::cast<const Table&>(retained);
 }
 
-// The default of `test_rows`. It prints as [], but only an empty list of the caller's warns.
+// Returns the default of `test_rows`: an empty list that is recognised by identity, so that only an
+// empty list passed by the caller causes a warning.
 nb::handle unset_test_rows() {
   static const nb::handle unset = nb::list().release();
   return unset;
@@ -250,7 +251,7 @@ bool has_columns(nb::handle rows) {
 }  // namespace
 
 std::optional<st::Tensor> encoded_rows(const st::nn::Module& module, nb::handle object) {
-  // A numeric frame is also an array, which is how modules without a table encoding read it.
+  // A numeric frame is read as a table if the module has a table encoding, otherwise as an array.
   const bool frame = nb::hasattr(object, "columns") && st::detail::has_table_encoding(module);
   if (!frame && !has_columns(object)) return {};
   return encode_table_rows("predict", st::table_encoding_of(module), object, {}, {});

@@ -27,8 +27,8 @@ struct BatchSharding {
 /// one whose next pass still has that sample.
 [[nodiscard]] std::optional<Sample> peek_sample(DataLoader& loader);
 
-/// Returns whether `next` is a different loader whose next epoch repeats the shuffled order that
-/// `earlier` has just used.
+/// Returns whether `next` is a different loader from `earlier`, but is about to repeat the shuffled
+/// order that `earlier` has just used.
 [[nodiscard]] bool repeats_shuffle(const DataLoader& earlier, const DataLoader& next);
 
 }  // namespace spiraltorch::data

@@ -23,9 +23,9 @@ using OpenFiles = std::function<SourcePtr(const std::vector<std::string>& paths)
 /// `source` itself.
 [[nodiscard]] SourcePtr current_version(const SourcePtr& source);
 
-/// Returns the row count on which splits are based, for a source that now has `rows` rows. For a
-/// `follow_files` source the count is fixed at the first call, so that no row moves between splits.
-/// Warns if the source has grown since, and throws if it has shrunk.
+/// Returns the row count on which splits are based, given the source's current count `rows`. For a
+/// `follow_files` source, the count is fixed at the first call, so that no row moves between
+/// splits. Later calls warn if the source has grown, and throw if it has shrunk.
 [[nodiscard]] std::int64_t rows_to_divide(const SampleSource& source, std::int64_t rows);
 
 }  // namespace spiraltorch::data

@@ -85,7 +85,7 @@ std::optional<Classes> classes_of(const std::shared_ptr<const Plan>& plan, const
         Errc::invalid_value, "holdout",
         text("stratify: got ", bad, " in sample ", out.count(), ", expected a class, one integer"));
   }
-  // If many integers occur only once, they are regression targets. A few such values are rare
+  // If many target values occur only once, the task is regression. If few do, they are rare
   // classes.
   const auto unique = std::count(out.sizes.begin(), out.sizes.end(), 1);
   const bool few = 2 * unique <= std::ssize(out.sizes) && 10 * unique <= std::ssize(out.of);
@@ -116,7 +116,7 @@ Numbers held_of_classes(const Numbers& sizes, std::int64_t held) {
   const std::int64_t least = held >= pairs ? 1 : 0;
   const std::int64_t spared = all - held >= pairs ? 1 : 0;
   struct Share {
-    double lacks;  // samples missing from the exact share
+    double lacks;  // the class's exact share of samples minus its current count
     std::size_t one;
     bool operator<(const Share& o) const {
       return lacks != o.lacks ? lacks < o.lacks : one > o.one;

@@ -12,7 +12,7 @@ void Rounding::tell(const std::string& column, double value, float rounded) cons
       text(column, ": ", digits(value), " becomes ", digits(static_cast<double>(rounded)),
            ", for float32 tells integers apart up to 2**24 = 16777216; subtract the first date or "
            "time, or read ids as categories"));
-  told_ = true;  // set after the warning, so that a throwing handler throws in every pass
+  told_ = true;  // set last, so that a warning handler that throws does so in every pass
 }
 
 }  // namespace spiraltorch::data

@@ -77,7 +77,8 @@ std::string digits_of(std::uint64_t high, std::uint64_t low) {
   return std::to_string(low) + last;
 }
 
-// Formats digits · 10^−scale, with an exponent only beyond the type's 38 digits.
+// Formats digits · 10^−scale. It uses an exponent only if more than 38 digits, the precision of a
+// 128-bit decimal, would be needed.
 std::string scaled(std::string digits, std::int64_t scale) {
   constexpr std::int64_t kDigits = 38;
   if (digits == "0") return digits;

@@ -235,8 +235,8 @@ std::string first_bytes(const std::string& path) {
   return start;
 }
 
-// A safetensors file begins with an 8-byte little-endian length, followed by JSON. The length has
-// three NUL bytes that a text file would not have.
+// A safetensors file begins with an 8-byte little-endian length, followed by JSON. The top three
+// bytes of the length are NUL, which rules out a text file.
 bool is_safetensors(const std::string& path) {
   const std::string start = first_bytes(path);
   return start.size() > 8 && start[8] == '{' && start[7] == 0 && start[6] == 0 && start[5] == 0;

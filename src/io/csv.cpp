@@ -54,7 +54,7 @@ CsvTable::CsvTable(LineReader lines, const TableOptions& options)
   read_separator();
   std::string_view first = head();
   quote_ = options.quote ? *options.quote : has_single_quotes(first, end) ? '\'' : '"';
-  std::string requoted;  // the layout is detected in a copy with the usual quotes
+  std::string requoted;  // a copy with double quotes, in which the layout is detected
   if (quote_ != '"') {
     for (const char c : first) requoted += c == quote_ ? '"' : c == '"' ? quote_ : c;
     first = requoted;
@@ -138,7 +138,7 @@ bool CsvTable::is_empty_row(std::string_view line) {
                                                      line.find(layout_.delimiter) != kNone);
   if (of_samples_ && has_cells) return true;
   const bool single = of_samples_ && layout_.width == 1;
-  // Empty lines at the end of a file are more likely left by an editor than missing values.
+  // In a single column, an empty line is a missing value, except at the end of the file.
   if (single && lines_.ahead(kHead).find_first_not_of(" \t\r\n") != kNone) return true;
   if (single && !lines_.at_end()) return true;
   if (begun_ && (has_cells || single)) count_like_row();

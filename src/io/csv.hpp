@@ -21,8 +21,8 @@ class CsvTable final : public Table {
   /// Detects from the first lines whatever the options do not specify, and honours Excel's "sep=;"
   /// line.
   CsvTable(LineReader lines, const TableOptions& options);
-  /// Reuses the layout that `like` detected, to read the same table again or, with `part`, a range
-  /// of its records.
+  /// Reuses the layout that the table `like` detected. It reads the same table again or, if `part`
+  /// is set, a range of its records.
   CsvTable(LineReader lines, const CsvTable& like, bool part);
 
   bool next() override;

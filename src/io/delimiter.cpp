@@ -83,7 +83,8 @@ Fit fit_of(const Records& records, char delimiter) {
   return out;
 }
 
-/// Whether all commas are inside numbers ("0,5"), or inside numbers and prose ("Fish, bony").
+/// Where all of a sample's commas are: inside numbers ("0,5"), inside prose ("Fish, bony"), or
+/// inside either (`in_cells`).
 struct Commas {
   bool in_numbers = true;
   bool in_cells = true;
@@ -114,8 +115,9 @@ bool all_end_in_colons(const Records& records) {
 }
 
 // Detects the layout of a table whose title rows have no delimiter and outnumber its records. The
-// header is recognised by having no delimiter before a space (unlike prose) and no digit (unlike
-// data). A line that recurs in the table is a root node, not a title.
+// header is the first line whose first delimiter is not followed by a space, as it would be in
+// prose, and it must have no digit. If a supposed title recurs in the table, it is a root node, and
+// the result is nullopt.
 std::optional<Layout> layout_below_titles(const Records& records, const Fit& blanks) {
   constexpr std::string_view kDelimiters = "\t,;";
   constexpr std::size_t kFewestRecords = 3;

@@ -79,7 +79,7 @@ bool is_blank_or_comment(const Table& table) {
          (record.starts_with('#') && table.size() == 1);
 }
 
-// Converts a cell to a scalar. The numbers without a digit, "nan" and "inf", count as missing.
+// Converts a cell to a scalar. The numbers "nan" and "inf" count as missing.
 Cell scalar_cell(const Table& record, std::size_t i) {
   if (record.missing(i)) return {};
   if (record[i].kind != Cell::Kind::number) return {trimmed(record.text(i))};
@@ -129,7 +129,8 @@ class LineTable final : public Table {
   }
 
   // Warns of a label that includes the text's first word, as in "__label__sport,goal match". A
-  // label such as "Food,_Drink" is accepted as one name whose space was replaced.
+  // label such as "Food,_Drink" is one name with an underscore for its space, and causes no
+  // warning.
   void warn_of_joined_text(std::string_view word) {
     const std::size_t sign = word.find_first_of(",;");
     if (sign == std::string_view::npos || sign + 1 == word.size()) return;

@@ -66,7 +66,7 @@ constexpr std::string_view kPdf = "%PDF-"sv;
 constexpr std::string_view kNpy = "\x93NUMPY"sv;
 constexpr std::string_view kSafetensors = "{\"__metadata__\""sv;
 
-// bzip2 begins with "BZh9" and the digits of pi, or those of its square root for an empty stream.
+// bzip2 begins with "BZh9" and then the digits of pi, or of the square root of pi if it is empty.
 bool is_bzip2(std::string_view head) {
   constexpr std::size_t kMark = 4;
   if (!head.starts_with("BZh") || head.size() < kMark) return false;
@@ -191,7 +191,7 @@ constexpr std::array kFormats{
     Format{"csv", "a table of text", ".csv .tsv .txt .tab .dmp", true, nullptr, open_csv}};
 
 const Format* by_name(const char* op, std::string_view name) {
-  // These are the names that `write` uses for the two formats.
+  // Accept "tsv" and "skos", the names under which `write` produces CSV and Turtle.
   if (name == "tsv" || name == "skos") name = name == "tsv" ? "csv" : "turtle";
   const auto* found = std::ranges::find_if(
       kFormats, [name](const Format& f) { return f.open != nullptr && f.name == name; });

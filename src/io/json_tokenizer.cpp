@@ -165,7 +165,7 @@ void JsonTokenizer::read_string(std::string& out) {
   const std::string_view raw = std::string_view(buffer_).substr(quote + 1, end - quote - 1);
   check_length(raw.size());
   at_ = end + 1;
-  const auto is_valid = [&] {  // graph readers validate unescaped names themselves
+  const auto is_valid = [&] {  // graph readers validate strings without escapes themselves
     return (!in_record_ && out.size() == raw.size()) ||
            std::ranges::all_of(raw, [](unsigned char c) { return c < 0x80; }) ||
            !find_invalid_utf8(raw);
@@ -302,7 +302,7 @@ bool JsonTokenizer::next_record() {
     at_ = std::exchange(limit_, buffer_.size());
     in_record_ = false;
   }
-  const bool is_line = by_line_;  // the first record determines the mode of later ones
+  const bool is_line = by_line_;  // the first record decides whether the later ones are lines
   if (!find_record()) return false;
   const std::size_t end = is_line ? line_end() : value_end();
   check_length(end - begin_);

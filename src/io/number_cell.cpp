@@ -205,7 +205,7 @@ char DecimalEvidence::likely() const noexcept {
   constexpr std::size_t kEnough = 2;
   if (points_ > 0 || commas_ > 0) return points_ >= commas_ ? '.' : ',';
   if (doubtful_.empty()) return '.';
-  // Amounts of money do not have three decimals.
+  // Money never has three decimals, so the comma in "$1,234" separates thousands.
   if (money_ || (small_ >= kEnough && large_ == 0)) return '.';
   return large_ >= kEnough && small_ == 0 ? ',' : '\0';
 }

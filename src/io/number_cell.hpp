@@ -49,9 +49,9 @@ class DecimalEvidence {
   [[nodiscard]] char sure() const noexcept;
   /// Whether no cell requires one of the two marks.
   [[nodiscard]] bool silent() const noexcept { return points_ == 0 && commas_ == 0; }
-  /// Returns the decimal mark that most cells require. If all marked cells are ambiguous, returns a
-  /// point for money or if the unmarked integers are all below 1000, a comma if they are all
-  /// larger, and 0 otherwise.
+  /// Returns the decimal mark that most cells require. If all cells with a mark are ambiguous, the
+  /// other cells decide: it is a point for money or if all plain integers are below 1000, a comma
+  /// if they are all larger, and otherwise 0.
   [[nodiscard]] char likely() const noexcept;
   /// An ambiguous cell such as "1,234", or an empty text if there was none.
   [[nodiscard]] std::string_view doubtful() const noexcept { return doubtful_; }

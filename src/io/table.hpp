@@ -51,8 +51,8 @@ struct Skipped {
   /// Other content that the format skipped, with its count: "obsolete terms", 2.
   std::vector<std::pair<std::string, std::int64_t>> others{};
   /// The number of skipped CSV lines that may have been meant as rows, and the line number of the
-  /// first. They are comments below the first record, and rulings or empty lines that contain the
-  /// delimiter.
+  /// first. These lines are comments below the first record, and table rulings or empty lines that
+  /// contain the delimiter.
   std::int64_t like_rows = 0;
   std::int64_t first_like_row = 0;
   std::int64_t repeated_paths = 0;  ///< the number of paths that repeat an earlier record's path
@@ -162,14 +162,15 @@ struct TableOptions {
   /// default is UTF-8, unless a byte-order mark indicates another encoding.
   std::optional<std::string> encoding{};
   /// The prefix of CSV comment lines; empty for none. With "#", a line is still a record if no
-  /// space follows and it has as many cells as the others.
+  /// space follows the "#" and the line has as many cells as the others.
   std::string comment = "#";
   /// For numeric tables: a line "# …" with as many cells as the others is always a record, and a
   /// given space delimiter matches runs of white space if the columns are aligned.
   bool of_numbers = false;
-  /// Whether the table holds samples, where skipping a row would shift the later ones. If so, a
-  /// sheet's empty rows are records. In CSV, so are a line "# …" with as many cells as the others,
-  /// a line of only delimiters, and an empty line between the values of a single column.
+  /// Whether the table holds samples, so that skipping a row would shift the later ones. If so,
+  /// these also count as records: a sheet's empty rows and, in CSV, a line "# …" with as many cells
+  /// as the others, a line of only delimiters, and an empty line between the values of a single
+  /// column.
   bool of_samples = false;
   /// Lets the caller correct the CSV layout that was detected.
   std::function<Layout(std::string_view head, char line_end, const Layout& found)> relayout{};

@@ -42,8 +42,8 @@ class MergedEvents final : public XmlEvents {
   std::vector<MergedCells> found;
 };
 
-// Searches the raw bytes for a word, which is faster than parsing the XML. Few sheets have merged
-// cells.
+// Searches a sheet's raw bytes for a word. This avoids parsing the XML for merged cells, which few
+// sheets have.
 bool has_word(ByteSource& bytes, std::string_view word) {
   std::string seen;
   for (std::string_view piece = bytes.next(); !piece.empty(); piece = bytes.next()) {
@@ -299,7 +299,8 @@ std::string_view SheetTable::shared_string() const {
               "the number of one that the workbook holds");
 }
 
-// Limits the empty cells between values, since a few bytes of XML can imply many.
+// Adds a cell to the row. The total number of empty cells between values is limited, since a few
+// bytes of XML can imply very many.
 void SheetTable::add(Cell::Kind kind, std::string_view own, std::string_view shared) {
   constexpr std::uint64_t kMostGaps = std::uint64_t{1} << 28;
   Row& row = rows_[count_];

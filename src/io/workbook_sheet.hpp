@@ -113,7 +113,7 @@ class SheetTable final : public Table, private XmlEvents {
   std::int64_t line_ = 0;  // the number of the row being parsed
   std::size_t column_ = 0;
   std::int64_t errors_ = 0;
-  std::uint64_t gaps_ = 0;  // work spent on empty and merged cells, which is limited
+  std::uint64_t gaps_ = 0;  // empty and merged cells so far; see `kMostGaps` in `add`
   char type_ = 'n';         // the first letter of the cell's type; 'i' for an inline string
   std::size_t style_ = 0;
   std::string value_;

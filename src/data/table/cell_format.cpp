@@ -67,7 +67,7 @@ void CellFormat::set_range(double least, double most) noexcept {
 }
 
 bool CellFormat::is_far(double number) const noexcept {
-  constexpr double kHalfWay = 31.6;  // √1000
+  constexpr double kHalfWay = 31.6;  // √1000, the geometric midpoint of a factor of 1000
   return std::abs(number) > kHalfWay * largest || kHalfWay * std::abs(number) < smallest;
 }
 

@@ -30,7 +30,7 @@ struct CellFormat {
   DateOrder order = DateOrder::day_first;
   bool numeric = false;   ///< the names of the categories are numbers
   bool integers = false;  ///< the category names are plain integers, so "1.00" is read as "1"
-  bool by_value = false;  ///< merges names that are equal as doubles, as format version 1 did
+  bool by_value = false;  ///< names that are equal as doubles are merged, as in format version 1
   bool signs = false;     ///< "-" and "." are ordinary values like "+", not missing values
   bool literal = false;   ///< "NA" and the other standard missing-value markers are ordinary values
   std::vector<std::string> missing_values{};  ///< further markers of missing values

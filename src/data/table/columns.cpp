@@ -31,7 +31,7 @@ class Finder {
         looks_.emplace_back(rows, i, choices, true);
       }
       const ColumnProfile& look = looks_.back();
-      // Codes such as "1,2" or "3.10" are not evidence for the table's decimal mark.
+      // Only amounts are evidence for the decimal mark. Codes such as "1,2" or "3.10" are not.
       const bool amounts = look.mostly_numbers() && (measured || kind == ColumnKind::skip);
       const char mark = amounts ? look.decimal().sure() : '\0';
       points_ = points_ || mark == '.';
@@ -126,7 +126,7 @@ char Finder::decimal_of(const FoundColumn& column) const {
 }
 
 // Treats words such as "unknown" among numbers or dates as missing, but rejects likely typos such
-// as "3o". `is_value` tests whether a text is of the type that `what` names.
+// as "3o". `is_value` tests whether a text is a valid value, and `what` describes one in errors.
 template <class F>
 void Finder::take_words_as_missing(FoundColumn& column, const char* what, F&& is_value) const {
   const auto refuse = [&](std::string_view value, const std::string& way_out) {
@@ -175,7 +175,7 @@ void Finder::settle_date(FoundColumn& column) const {
   if (choices_.dates == "dmy") {
     column.format.order = DateOrder::day_first;
   } else if (choices_.dates) {
-    // A column with dates such as "15.01.2023" is day-first, regardless of the other columns.
+    // If a date such as "15.01.2023" is valid only day-first, read all dotted dates that way.
     const auto& values = looks_[column.place].values();
     const bool dotted_days = std::any_of(values.begin(), values.end(), [](const auto& value) {
       return !read_date(value.first, DateOrder::month_always) &&
@@ -241,7 +241,7 @@ bool names_rows(std::string_view name) {
 void Finder::find_out(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
-  constexpr std::size_t kFewest = 10;  // minimum rows to treat a column of distinct values as ids
+  constexpr std::size_t kFewest = 10;  // rows needed to treat distinct values as ids
   if (look.filled() == 0) {
     column.why =
         rows_.complete() ? "no value" : text("no value in the first ", rows_.seen(), " rows");
@@ -286,7 +286,7 @@ void Finder::find_out_text(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
   const bool mostly_distinct = 2 * different > look.filled();
-  // minimum rows for all-distinct values to rule out categories
+  // With at least this many rows, a column of mostly distinct values is not treated as categorical.
   constexpr std::size_t kFewest = 20;
   if (mostly_distinct && look.filled() >= kFewest) {
     if (different == look.filled() && !look.several_words()) {
@@ -307,7 +307,7 @@ bool Finder::requests_classes(const FoundColumn& column) const {
   const std::size_t different = look.values().size();
   if (!look.numbers()) {
     if (different <= kMostClasses) return true;
-    if (look.mostly_numbers()) return false;  // the few words count as missing, as in input columns
+    if (look.mostly_numbers()) return false;  // the few words among the numbers count as missing
     if (2 * look.number_rows() <= look.filled() || 2 * different <= look.filled()) return true;
     fail(Errc::invalid_value, rows_.op(),
          text("target: got ", look.number_rows(), " numbers and ",

@@ -36,8 +36,8 @@ struct FoundTable {
   bool positional = false;  ///< the columns are unnamed, and are identified by position
 };
 
-/// Finds the header, and infers each column's type. An ambiguous column throws FormatError or
-/// `invalid_value`, which names the option that decides.
+/// Finds the header, and infers each column's type. For an ambiguous column it throws FormatError
+/// or `invalid_value`, with a message that names the option to set.
 [[nodiscard]] FoundTable find_columns(NamedRows& rows, const dataset::Column& target,
                                       const dataset::TableChoices& choices);
 

@@ -30,7 +30,7 @@ struct Moment {
 [[nodiscard]] std::optional<Moment> read_date(std::string_view text, DateOrder order);
 
 /// Converts an elapsed time to the date with the same spreadsheet serial number. Models of format
-/// version 1 were trained on this date for elapsed times of a day or more.
+/// version 1 read elapsed times of a day or more as such dates.
 [[nodiscard]] double as_sheet_date(double elapsed) noexcept;
 
 /// Infers the order of day and month from the cells of a column.

@@ -195,7 +195,7 @@ void Encoder::warn_of_unknown(std::span<const Field> fields) const {
     if (column.format.kind == ColumnKind::date) {
       warn_of_other_zones(column, *std::ranges::find(fields, column.name, &Field::name));
     }
-    // Users expect a model to interpolate between numbers, which it cannot do for categories.
+    // Warn of unseen numeric categories too, since users may expect the model to interpolate.
     const bool counts =
         column.format.numeric && (!column.others || column.categories.size() <= kMostCodes);
     if (column.format.kind != ColumnKind::points && !counts) continue;

@@ -16,8 +16,9 @@
 
 namespace spiraltorch::table {
 
-/// The fitted encoding of one column. A missing number is imputed, and x is standardised to mean 0
-/// and deviation 1. With `spread`, asinh((x − centre)/spread) is standardised instead.
+/// The fitted encoding of one column. A missing number is imputed, and each number x is
+/// standardised to mean 0 and deviation 1. If `spread` is set, asinh((x − centre)/spread) is
+/// standardised instead.
 struct LearntColumn {
   std::string name;
   CellFormat format{};
@@ -25,7 +26,7 @@ struct LearntColumn {
   double centre = 0.0;
   double spread = 0.0;
   double mean = 0.0;
-  double deviation = 0.0;       ///< 0 if the number produces no input column
+  double deviation = 0.0;       ///< 0 if the value itself is not a model input
   bool missing_values = false;  ///< whether an input column marks missing values
   bool years = false;           ///< adds sine and cosine of the day of the year
   bool weeks = false;           ///< adds sine and cosine of the day of the week

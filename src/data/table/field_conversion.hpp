@@ -1,5 +1,6 @@
-// Converts a packed column to another kind, such as numbers to categories. Kinds are inferred from
-// each table's own rows, so those of a new table may differ from those of the training table.
+// Converts a packed column to another kind, such as numbers to categories. This is needed because
+// kinds are inferred from each table's own rows, and may differ between a new table and the
+// training table.
 #pragma once
 
 #include <optional>
@@ -20,8 +21,8 @@ class FieldConversion {
                                                            const CellFormat& format,
                                                            const std::vector<std::string>& known);
 
-  /// Returns the field that describes the converted values. A number's name is added to it when
-  /// that number is converted.
+  /// Returns the field that describes the converted values. When a number is converted to a name,
+  /// the name is added to this field.
   [[nodiscard]] Field& field() noexcept { return to_; }
   /// Converts the field's value in `record`, and writes it at the field's offset in `converted`.
   void convert(const char* record, char* converted);

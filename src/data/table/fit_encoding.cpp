@@ -105,9 +105,9 @@ void accumulate(const Field& field, const char* record, bool sampled, ColumnStat
 }
 
 // Applies an asinh transform to numbers that span several orders of magnitude. A few outliers do
-// not trigger it, since a linear model would lose more than it gains.
+// not trigger it, since the transform would then make a linear model worse.
 void fit_heavy_tail(ColumnStatistics& statistics, LearntColumn& out) {
-  // The spread is 1.5 for normal data, and 4 or 60 for log-normal data with σ = 1 or 2.
+  // deviation / spread is 1.5 for normal data, and 4 or 60 for log-normal data with σ = 1 or 2.
   constexpr double kFar = 8.0;
   std::vector<double> apart;
   for (const double x : statistics.sample) {

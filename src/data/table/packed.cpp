@@ -23,9 +23,9 @@ void store(char* to, T value) {
   std::memcpy(to, &value, sizeof value);
 }
 
-// Parses a number in a new row with the decimal mark stored from training. The other mark is used
-// if only it can parse the cell. It is also used for an ambiguous cell such as "1,143" if the
-// file's delimiter suggests it and only that reading is near the training range.
+// Parses a number in a new row, normally with the decimal mark from training. The other mark is
+// used in two cases: the cell parses only with it, or the cell is ambiguous ("1,143"), the file's
+// delimiter suggests the other mark, and only that reading is near the training range.
 std::optional<double> new_number(Field& field, std::string_view text) {
   const CellFormat& format = field.format;
   const auto own = read_number(text, format.decimal);
@@ -65,7 +65,7 @@ class Joined final : public io::ByteSource {
 
 void pack_text(const NgramEncoder& encoder, std::string_view text, char* to) {
   const auto from = encoder.encode(text).host();
-  // Rows have norm 1; this scale gives their columns the variance of standardised numbers.
+  // Scale the unit-norm vector, so that its entries have the variance of standardised numbers.
   const float scale = std::sqrt(static_cast<float>(kTextWidth));
   for (std::int64_t i = 0; i < kTextWidth; ++i) {
     store(to + i * static_cast<std::ptrdiff_t>(sizeof(float)), scale * from.get()[i]);

@@ -11,11 +11,11 @@ namespace {
 
 constexpr std::int64_t kInspectedRows = 64;
 
-// Standardised numbers have a mean square of 1. These limits are three standard deviations on
-// average, and seven for a single number.
+// Standardised numbers have a mean square of 1. Rows count as raw only beyond these thresholds,
+// which correspond to three standard deviations on average, and seven for a single number.
 constexpr double kLeastMeanSquare = 9.0;
 constexpr double kLeastSumOfSquares = 49.0;
-// The minimum ratio between the sum of squares as given and the sum of squares after standardising.
+// For raw rows, standardising must reduce the sum of squares by at least this factor.
 constexpr double kLeastRatioOfSquares = 4.0;
 
 double standardised(const LearntColumn& column, double raw) {

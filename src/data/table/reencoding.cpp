@@ -201,7 +201,7 @@ bool has_same_task(const DataLoader& loader, const TableEncoding& encoding) {
   const TableEncoding::State& known = encoding.state();
   if (io::trimmed(own.target().name) != io::trimmed(known.target.name)) return false;
 
-  // An encoding omits the names of constant columns, but `table_width` includes them.
+  // An unknown input may have been constant in training: the encoding counts it but omits its name.
   const bool has_new_input = std::ranges::any_of(own.state().learnt, [&](const LearntColumn& one) {
     return column_named(known.learnt, one.name) == nullptr;
   });

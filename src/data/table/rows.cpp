@@ -101,7 +101,8 @@ void take_header(NamedRows& rows, std::size_t record) {
   }
 }
 
-// Without a header, a leading comment is a row if it has a number or a date.
+// Sets up a table without a header. A leading line that looks like a comment is kept as a row if it
+// contains a number or a date.
 void take_no_header(NamedRows& rows) {
   std::size_t first = 0;
   for (std::size_t r = 0; r < rows.top(); ++r) {
@@ -166,8 +167,8 @@ void NamedRows::take_names(std::size_t record) {
   first_ = record + 1;
   head_.rewind(first_);
   names_.clear();
-  // R gives the column of row names no title. An extra last cell that is always empty is only a
-  // trailing delimiter.
+  // R writes no title for its column of row names, so its rows have one cell more than the header.
+  // If the extra last cell is always empty, it is only a trailing delimiter.
   const std::size_t count = cells(record);
   bool one_more = first_ < seen() && cells(first_) == count + 1;
   for (std::size_t r = first_; one_more && seen(r, count).empty();) one_more = ++r < seen();

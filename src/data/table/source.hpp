@@ -27,8 +27,9 @@ struct dataset::Table::State {
   std::vector<std::string> classes{};    // the class names, by class index
   std::vector<std::int32_t> class_of{};  // the class index of each of the target's names
   std::vector<TableColumn> columns{};
-  /// A second copy of input columns, with the cells' original text. A trained model may parse them
-  /// differently than these rows suggest: its category "more" may look like a missing number here.
+  /// A second copy of input columns, with the cells' original text. A trained model may need to
+  /// parse them differently: "more" may be one of its categories, but be read as a missing number
+  /// in this table.
   std::vector<table::Field> as_names{};
 };
 

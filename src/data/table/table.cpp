@@ -180,7 +180,7 @@ bool needs_spellings(const FoundColumn& found, const TableChoices& choices, cons
 
 // Creates the fields for `Table::State::as_names`.
 std::vector<Field> fields_as_names(const Table::State& state, const NamedRows& rows) {
-  constexpr std::size_t kMostSpellings = 1024;  // numbers or dates with more are not categorical
+  constexpr std::size_t kMostSpellings = 1024;  // maximum distinct values for a categorical reading
   std::vector<Field> out;
   for (const FoundColumn& found : state.found.inputs) {
     if (!needs_spellings(found, state.choices, rows)) continue;

@@ -87,13 +87,13 @@ io::Layout by_width(const TableEncoding::State& encoding, std::string_view line,
   const io::Layout own = layout_by(line, encoding.delimiter);
   if (own.width != encoding.table_width && own.width + 1 != encoding.table_width) return found;
   if (own.width > 1) return own;
-  // Commas and spaces occur inside texts and numbers, so these delimiters need more evidence.
+  // Commas and spaces also occur inside texts and numbers, so ignore them as detected delimiters.
   return found.delimiter == ',' || found.delimiter == ' ' ? io::Layout{} : found;
 }
 
-// Returns the CSV dialect of a file of new rows. It is chosen by the header or, without one, by the
-// training file's delimiter, so that commas and spaces within cells do not mislead. If neither
-// fits, returns `found`, the dialect detected from the first lines.
+// Returns the CSV dialect of a file of new rows. It is derived from the header or, without a
+// header, from the training file's delimiter, so that commas and spaces within cells are not taken
+// for delimiters. The fallback is `found`, the dialect detected from the first lines.
 io::Layout layout_of_new_rows(const TableEncoding::State& encoding, std::string_view head,
                               char line_end, const io::Layout& found) {
   const Lines lines = first_lines(head, line_end);
@@ -110,8 +110,8 @@ bool is_foreign(const NamedRows& rows, const TableEncoding::State& encoding, cha
   return rows.delimiter() != encoding.delimiter && rows.delimiter() == (decimal == '.' ? ';' : ',');
 }
 
-// Maps numbers to category names, since a data frame reads "007" in the training file as 7. A
-// number that several categories share is mapped to itself.
+// Maps numbers to category names, since a data frame turns the category "007" into the number 7. If
+// several categories have the same numeric value, that number is mapped to itself.
 std::unordered_map<std::string, std::string> spellings_of(const LearntColumn& column) {
   std::unordered_map<std::string, std::string> out;
   if (column.format.by_value) return out;
@@ -232,7 +232,7 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
 
 Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
                    std::unique_ptr<io::Table> opened, const std::string& path) {
-  // The limit can be high, since columns that are not requested are skipped.
+  // The limit on sparse columns can be high, since columns that are not requested are skipped.
   constexpr std::int64_t kMostColumns = std::int64_t{1} << 20;
   select_columns(*opened, [&](const std::string& name) {
     return std::any_of(encoding->learnt.begin(), encoding->learnt.end(),

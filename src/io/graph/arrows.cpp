@@ -133,8 +133,8 @@ std::string_view behind_colon(std::string_view line) {
 }
 
 // Returns the separator of the children in "animal: mammal, bird", or 0 if the lines are not such
-// lists. Each child must have one parent. If no child is itself a parent, most lines must list
-// several children, so that "Dune: Part Two,Films" is read as a CSV record.
+// lists. Each child must have one parent. If no child is itself a parent, most lines must also list
+// several children. This keeps a CSV record such as "Dune: Part Two,Films" from matching.
 char colon_list_sign(std::string_view head) {
   const TextLines all = first_lines(head), lines = without_remarks(all, ":");
   std::unordered_set<std::string_view> parents, children;
@@ -187,8 +187,9 @@ ArrowDialect arrow_dialect(std::string_view head) {
   return shape.rises() || shape.chained() ? ArrowDialect::angles : ArrowDialect::none;
 }
 
-// Returns whether arrows point to lists, as in "mammal -> dog, cat". Either most arrows must do so,
-// or the list items must be the tails of other arrows. Otherwise "Fish, bony" is one name.
+// Returns whether arrows point to lists, as in "mammal -> dog, cat". This holds if most lines have
+// such a list, or if a list item is the tail of another arrow. Otherwise, a text such as "Fish,
+// bony" is one name.
 bool arrows_lead_to_lists(std::string_view head, char sign) {
   const TextLines lines = without_remarks(first_lines(head), "->");
   std::unordered_set<std::string_view> tails, lists;
@@ -219,8 +220,9 @@ char list_sign(ArrowDialect dialect, std::string_view head) {
   return 0;
 }
 
-// Returns the separator before annotations. It is ": " only if all lines have it and a name before
-// it also begins a line, so that "Star Trek: Voyager" stays one name.
+// Returns the separator before annotations, normally " : ". It is ": " only if every line has that,
+// and some arrow's head is then also the tail of an arrow. This keeps "Star Trek: Voyager" one
+// name.
 std::string_view remark_joint(std::string_view head) {
   constexpr std::string_view kUsual = " : ";
   constexpr std::string_view kClose = ": ";
@@ -346,8 +348,8 @@ class ArrowTable final : public GraphTable {
 
 }  // namespace
 
-// Detects the arrow format. A few lines with the same last name, such as "Hats > Women" and "Shirts
-// > Women", may still be paths, so they are not treated as arrows.
+// Detects the arrow format. A few lines such as "Hats > Women" and "Shirts > Women" are not treated
+// as arrows, since they may be paths that end in the same name.
 bool is_arrows(std::string_view head) {
   constexpr std::size_t kFewLines = 8;
   const ArrowDialect dialect = arrow_dialect(head);

@@ -143,8 +143,8 @@ class DotTable final : public GraphTable {
     end_part();
   }
 
-  // Reads default attributes such as "node [shape=box]". They apply to all following nodes, so a
-  // default node label is ignored.
+  // Reads default attributes such as "node [shape=box]". A default node label is ignored, since it
+  // would give all following nodes the same name.
   void read_defaults() {
     const bool edges = tokens_.is_word("edge");
     go_on();
@@ -251,8 +251,8 @@ class DotTable final : public GraphTable {
     if (attribute == "rankdir") bottom_up_ = tokens_.text() == "BT";
   }
 
-  // Rejects an arrow between large subgraphs, which implies quadratically many edges, and DOID:7 ->
-  // DOID:4, which would be a self-edge with ports.
+  // Rejects two cases: an arrow between large subgraphs, which implies quadratically many edges,
+  // and unquoted ids such as DOID:7 -> DOID:4, which DOT reads as a self-edge between two ports.
   void check_parts(const Part& from, const Part& to) {
     // The limit on implied edges is `kMost`, plus `kEach` for each name in the file.
     constexpr std::size_t kMost = 1'000'000, kEach = 8;

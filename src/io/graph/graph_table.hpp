@@ -66,7 +66,7 @@ class GraphTable : public Table {
   [[nodiscard]] virtual Names node_names() const noexcept { return Names::keys; }
   /// Which end of an edge is the parent; valid once `next` has returned false.
   [[nodiscard]] virtual Ends ends() const noexcept { return Ends::known; }
-  /// Returns whether the file maps each name to a list of names. Such a file could also describe a
+  /// Returns whether the file maps each name to a list of names, which could also be read as a
   /// two-level hierarchy.
   [[nodiscard]] virtual bool is_mapping() const noexcept { return false; }
   /// Returns whether lines that were read as child-to-parent edges could also be paths from the
@@ -75,8 +75,8 @@ class GraphTable : public Table {
   /// Returns a warning about how the file was interpreted, or an empty string. It is valid once
   /// `next` has returned false.
   [[nodiscard]] virtual std::string warning() const { return {}; }
-  /// If lists of named objects were skipped in leaves, returns the children keys that would include
-  /// those objects.
+  /// If a leaf had a list of named objects that was skipped, returns the children keys that the
+  /// user could pass to read those objects as nodes.
   [[nodiscard]] virtual std::vector<std::string> keys_with_lost_children() const { return {}; }
   /// Whether the names are IRIs.
   [[nodiscard]] virtual bool is_rdf() const noexcept { return false; }

@@ -58,8 +58,9 @@ class JsonItem {
     }
   }
 
-  /// The value of the first present key of a space-separated list. The object's own keys take
-  /// precedence over those in "data", "attributes", "metadata" and "properties".
+  /// Returns the value of the first key in the space-separated list `keys` that is present. The
+  /// object's own keys take precedence over keys nested in "data", "attributes", "metadata" and
+  /// "properties".
   [[nodiscard]] const Value* find(std::string_view keys) const {
     const Value* found = nullptr;
     std::size_t best = std::string_view::npos;
@@ -288,7 +289,8 @@ class JsonGraphTable final : public DrawnTable {
               item_.text("weight"));
   }
 
-  // An undirected edge occurs in the rows of both its ends.
+  // Adds the edge to a neighbour. An undirected edge is listed under both of its nodes, but added
+  // once.
   void take_neighbour(std::string_view id, std::string_view weight) {
     if (id.empty()) refuse("a neighbour without an id", "one with 'id'");
     if (!rows_.contains(std::string(id))) draw_edge(ids_[row_ - 1], id, directed_, {}, weight);
@@ -361,7 +363,8 @@ bool holds_json_elements(const Json& list) {
   });
 }
 
-// Whether a value has both nodes and edges. The edges may lie beyond the sampled head.
+// Whether a value looks like a graph with nodes and edges. A list of nodes may be enough, since the
+// edges may lie beyond the sampled beginning of the file.
 bool holds_json_graph(const Json& value) {
   if (value.is_array()) return holds_json_elements(value);
   if (!value.is_object()) return false;

@@ -231,7 +231,8 @@ class JsonLdTable final : public RdfTable {
   std::string vocabulary_, base_, language_;
 };
 
-// A thesaurus lists each term once. Its "narrower" and "broader" objects only refer to other terms.
+// Whether a list is a flat thesaurus, which defines each term once. Its "narrower" and "broader"
+// objects are only references to other terms, not nested definitions.
 bool is_list_of_terms(const Json& list) {
   const auto has_links = [](const Json& term, std::string_view key) {
     const Json* links = term.find(key);

@@ -76,8 +76,8 @@ bool is_no_json_tree(const Json& object) {
   });
 }
 
-// Finds the outermost lists of objects that have a known children key, or whose objects repeat that
-// key.
+// Finds the outermost lists of child objects. A list qualifies if its key is a known children key,
+// or if its objects have the same key again.
 class JsonChildFinder {
  public:
   explicit JsonChildFinder(const std::vector<std::string>& given) : given_(given) {}

@@ -97,8 +97,8 @@ void NestedTable::warn_of_recurring_ids() {
   }
 }
 
-// An unnamed element is a node only if it has children. The children of an unnamed root become
-// roots.
+// Checks for unnamed elements. Those without children are not nodes, and the children of an unnamed
+// root become roots. Other unnamed parents are an error, unless `skips_unnamed_` is set.
 void NestedTable::check_names() {
   for (Node& node : nodes_) {
     if (node.parent == kNoNode) continue;

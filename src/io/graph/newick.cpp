@@ -52,7 +52,8 @@ class NexusCommands {
   }
 
  private:
-  // Trees may refer to taxa by number. A numeric label takes precedence over these numbers.
+  // Reads the taxon labels, to which trees may refer by position. A label that is itself a number
+  // takes precedence over the position with that number.
   Newick read_taxa(NewickTokens& tokens) {
     std::vector<std::string> labels;
     Newick piece = tokens.next_word();
@@ -243,7 +244,8 @@ class NewickTable final : public GraphTable {
     }
   }
 
-  // Numeric labels of inner nodes are names if the leaves are numbers too and all are distinct.
+  // Finishes a tree. Numeric labels of inner nodes count as names, rather than support values, if
+  // the leaves are numbered too and all numbers are distinct.
   void finish_tree() {
     const std::string root = is_support(path_.back().label) ? "" : path_.back().label;
     finish_node();
@@ -261,10 +263,10 @@ class NewickTable final : public GraphTable {
     refuse_alternatives(root);
   }
 
-  // Rejects alternative trees of the same leaves, such as posterior samples, whose roots have no
-  // distinct names.
+  // Rejects a tree that is an alternative to the first one, such as a posterior sample: it shares
+  // most of its leaves with the first tree, and the two roots have no distinct names.
   void refuse_alternatives(const std::string& root) {
-    constexpr std::size_t kFew = 2;  // this few leaves admit only one tree
+    constexpr std::size_t kFew = 2;  // up to two leaves admit only one tree
     if (trees_++ == 0) {
       first_root_ = root;
       std::sort(first_leaves_.begin(), first_leaves_.end());

@@ -43,8 +43,8 @@ void tidy_newick_label(std::string& label) {
   label.resize(size);
 }
 
-// Parses a comment, given without its brackets. Other keys are ignored, and so are unquoted
-// labels, which BEAST and others use for support values.
+// Parses the label and the weight in a comment, given without its brackets. Other keys are ignored.
+// Unquoted labels are ignored too, since BEAST and others use them for support values.
 void add_newick_facts(std::string_view comment, NewickFacts& facts) {
   constexpr std::string_view kLabel = "label=\"", kWeight = "weight=";
   if (!comment.starts_with('&')) return;

@@ -39,8 +39,8 @@ bool goes_deeper(const OutlineLines& lines) {
   return !std::ranges::is_sorted(lines, std::greater(), &OutlineLine::depth);
 }
 
-// Whether box-drawing lines lead to most names and do not continue between texts, as they do in a
-// table and in the output of `pstree`.
+// Whether the lines are a tree drawn with box-drawing characters before most names. A vertical bar
+// between two texts rules this out, since it indicates a table or the output of `pstree`.
 bool is_drawn_tree(const TextLines& lines) {
   const OutlineLines names = read_outline(lines, {.kind = OutlineKind::drawn});
   std::size_t below = 0;
@@ -74,8 +74,8 @@ TextLines without_fences(const TextLines& lines) {
   return out;
 }
 
-// Whether a text has headings of two depths, or only headings and lists. Comments above a table
-// begin with "#" too.
+// Whether a text has headings at two depths, or consists only of headings and lists. This evidence
+// is needed because comments above a table also begin with "#".
 bool has_headings(const TextLines& all, char mark) {
   const TextLines lines = without_fences(all);
   const OutlineDialect dialect{.kind = OutlineKind::headings, .heading = mark, .ordered = true};
@@ -96,8 +96,7 @@ bool has_headings(const TextLines& all, char mark) {
   if (levels.empty()) return false;
   if (mark != '#' && (levels.size() == 1 || (mark != '=' && *levels.begin() != 1))) return false;
   if (text.empty()) return levels.size() > 1 || listed > 0;
-  // One plain line above lines that begin with "*" is the root of a bulleted list, not prose above
-  // headings.
+  // If the only plain line comes first, the "*" lines are bullets below a root, not headings.
   if (mark == '*' && text.size() == 1 && text[0] == lines[0] && text[0][0] != '#') return false;
   const bool table = have_cells(text) || have_equal_words(text);
   return mark != '-' && levels.size() > 1 && !table && (between || listed > 0 || text.size() == 1);
@@ -136,7 +135,7 @@ bool goes_on(const OutlineLine& before, const OutlineLine& line) {
          line.ordinal * before.ordinal == 1;
 }
 
-// Whether the list markers count up, from "1." below each name.
+// Whether the list markers count up, restarting at "1." below each parent.
 bool count_up(const OutlineLines& lines) {
   const auto indent = [](const OutlineLine& line) { return line.depth / kIndentStep; };
   OutlineLines open;
@@ -160,7 +159,7 @@ void find_marks(const TextLines& lines, OutlineDialect& dialect) {
   const OutlineLines all = read_outline(lines, marked);
   const bool every =
       std::all_of(all.begin(), all.end(), [](const OutlineLine& line) { return line.ordinal > 0; });
-  // "A. Smith" has an initial, so letters are markers only together with "1." or "II.".
+  // "A." may be an initial ("A. Smith"), so letters are markers only if "1." or "II." occurs too.
   marked.lettered = every && std::any_of(lines.begin(), lines.end(), [](string_view line) {
                       line = trimmed(line);
                       return number_of(line.substr(0, 1)) || line.find_first_of(".)") > 1;

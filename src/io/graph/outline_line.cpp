@@ -169,7 +169,7 @@ void read_indented(OutlineLine& out, string_view line, const OutlineDialect& dia
   out.listed = marks > 0;
   const bool headings = dialect.kind == OutlineDialect::Kind::headings;
   const bool is_text = !out.listed && (headings || (dialect.listed && out.depth > 0));
-  // List markers add depth, since a list may be below a name without being indented.
+  // List markers add depth, since a list need not be indented below its parent.
   out.depth = kIndentStep * out.depth + marks;
   out.wide_depth = kIndentStep * out.wide_depth + marks;
   out.name = out.listed ? without_markup(line) : line;
@@ -204,7 +204,7 @@ void read_heading(OutlineLine& out, string_view line, std::size_t level, char ma
   out.kind = out.name.empty() ? OutlineLine::Kind::text : OutlineLine::Kind::name;
 }
 
-// "1.1 Dogs", "A.1. Dogs".
+// Parses a numbered line, such as "1.1 Dogs" or "A.1. Dogs".
 void read_numbered(OutlineLine& out, string_view line) {
   line = trimmed(line);
   string_view id = line.substr(0, line.find_first_of(" \t"));
@@ -254,7 +254,7 @@ std::size_t windows_line_size(string_view text) {
   return text.size() == kSize || blank_size(text.substr(kSize)) > 0 ? kSize : 0;
 }
 
-// "│   ├── dog", "|   `-- dog", "+---dog".
+// Parses a line of a drawn tree, such as "│   ├── dog", "|   `-- dog" or "+---dog".
 void read_drawn(OutlineLine& out, string_view line, const OutlineDialect& dialect) {
   constexpr string_view kDashes = "\u2500\u2501\u2550\u2574";
   while (!line.empty()) {

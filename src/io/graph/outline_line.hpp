@@ -20,14 +20,14 @@ struct OutlineDialect {
   bool ordered = false;   ///< list markers such as "1. " and "a) " are stripped
   bool lettered = false;  ///< markers such as "A. " are stripped too
   bool keys = false;      ///< parents' names end in a colon, as in YAML
-  bool listed = false;    ///< names are list items; a line without a marker continues the last one
+  bool listed = false;    ///< names are list items; an unmarked line continues the previous item
   bool mindmap = false;   ///< a Mermaid mind map: "id((Dogs))" is Dogs
   bool hashes = false;    ///< "#dogs" is a name, not a comment
   bool notes = false;     ///< trailing comments are stripped: "dog  # barks"
   std::size_t tab = 0;    ///< the tab width; 0 if it may be 4 or 8
 };
 
-/// The depth that one space of indentation adds. List markers at one indentation add less.
+/// The depth that one space of indentation adds. A list marker adds less than this.
 inline constexpr std::size_t kIndentStep = 32;
 
 struct OutlineLine {

@@ -35,7 +35,7 @@ bool fall_into_cells(const TextLines& lines, char delimiter) {
     const std::size_t cells = count_cells(line, delimiter, false);
     if (cells == 1) continue;
     ++split;
-    // Rows that declare prefixes above the header need not be padded.
+    // Count prefix declarations above the header separately, since they may have fewer cells.
     ++(is_listed("PREFIX @prefix", line.substr(0, line.find(delimiter))) ? prefixes
                                                                          : widths[cells]);
     in_text = in_text && comma_in_text(line);
@@ -218,7 +218,7 @@ bool are_paths(const TextLines& lines, const PathDialect& dialect, PathProof pro
   if (proof == PathProof::arrow) {
     return s.joined == s.lines && s.longest > 2 && s.firsts < s.lasts && 2 * s.again < s.firsts;
   }
-  // Chained lines are edges, except in longer folder paths, where a name may recur at any depth.
+  // Lines that begin where others end are edges, except in long folder paths, where names recur.
   if (s.chained() && (proof != PathProof::branches || s.longest == 2)) return false;
   if (proof == PathProof::itself) return true;
   if (s.lines > 1 && s.firsts + s.lasts == 2) return false;  // all lines are equal, such as "N/A"
@@ -228,8 +228,9 @@ bool are_paths(const TextLines& lines, const PathDialect& dialect, PathProof pro
 }
 
 // Detects colon-separated paths, such as "Assets : Cash" and "Assets:Cash" in charts of accounts.
-// Ids and times have colons too, so some parent path must have its own line or, if the colons have
-// spaces, begin several lines.
+// Ids and times have colons too, so more evidence is required: some line's parent path must be a
+// line itself. If the colons have spaces around them, it is enough that most lines share their
+// first name with another line.
 std::optional<PathDialect> colon_dialect(const TextLines& lines) {
   const std::unordered_set<string_view> all(lines.begin(), lines.end());
   for (const string_view separator : {" : ", ":"}) {

@@ -6,7 +6,8 @@
 
 namespace spiraltorch::io {
 
-// Limits the size of subject and predicate, which one short statement can repeat for many triples.
+// Limits the length of the subject and the predicate, because a short statement can repeat them in
+// many triples.
 void RdfTable::triple(std::string_view subject, std::string_view predicate,
                       const RdfObject& object) {
   constexpr std::size_t kLongest = 10'000;

@@ -16,7 +16,8 @@ namespace spiraltorch::io {
 /// Collects the triples of anonymous classes such as "part of some leg", in any order.
 class RdfClasses {
  public:
-  /// A superclass `of`, or an existential restriction with `relation` and the filler `of`.
+  /// A superclass or an existential restriction. `of` is the superclass, or the filler of a
+  /// restriction on `relation`.
   struct Above {
     std::int32_t relation;  ///< -1 for a plain superclass
     std::int32_t of;

@@ -114,8 +114,8 @@ void RdfGraph::describe_classes() {
   leave_out("descriptions of classes", unsaid);
 }
 
-// Joins two equivalent classes by making one without a superclass a child of the other. This does
-// not add classes of other vocabularies as nodes.
+// If only one of two equivalent classes has a superclass, makes the other class its child. This
+// does not add classes of other vocabularies as nodes.
 void RdfGraph::join_equal(std::int32_t one, std::int32_t other) {
   if (thing(one).has_class_above) std::swap(one, other);
   if (!thing(one).is_class || thing(one).has_class_above || !thing(other).has_class_above) return;

@@ -124,7 +124,7 @@ constexpr std::array kKnownPredicates{
     KnownPredicate{kOboInOwlSpace, "hasRelatedSynonym", {RdfSays::related}},
     KnownPredicate{kOboInOwlSpace, "hasAlternativeId", kSaysSynonym},
     KnownPredicate{kOboInOwlSpace, "id", kSaysSynonym},
-    // The labels of these relations are usually in another file.
+    // These relations are named here, because their labels are usually in another file.
     KnownPredicate{kOboSpace, "BFO_0000050", {RdfSays::above, RdfGroup::things, "part of"}},
     KnownPredicate{kOboSpace, "BFO_0000051", {RdfSays::above, RdfGroup::things, "has part"}},
     KnownPredicate{kOboSpace, "IAO_0000115", {RdfSays::explanation}},

@@ -17,7 +17,7 @@ constexpr std::string_view kXmlSpace = "http://www.w3.org/XML/1998/namespace";
 constexpr std::string_view kRdfXmlRoot = "http://www.w3.org/1999/02/22-rdf-syntax-ns# RDF";
 constexpr std::string_view kOwlXmlRoot = "http://www.w3.org/2002/07/owl# Ontology";
 
-// Early files write RDF's attributes without a namespace.
+// Accepts attributes without a namespace too, since early RDF files write them that way.
 bool is_rdf_attribute(XmlName name) { return name.space == kRdfSpace || name.space.empty(); }
 
 /// Reads RDF/XML, in which resource elements and property elements alternate by depth.

@@ -36,7 +36,8 @@ inline constexpr std::string_view kXmlNotes = "desc description definition";
 
 /// The elements of an XML document that are the nodes of a tree.
 struct XmlTreeDialect {
-  /// the name of the element that nests in itself, and of those around it
+  /// the name of the element that nests in itself, and the names of the named elements that enclose
+  /// it
   std::vector<std::string> nodes;
   std::string naming;         ///< the attribute or child element that names a node
   bool by_attribute = false;  ///< whether `naming` is an attribute
@@ -119,7 +120,7 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
         reader_(o.op, o.path, std::move(bytes), o.options, *this),
         given_id_(json_key(o.options.keys.id)) {
     needs_ids_ = !o.options.keys.id.empty();
-    // A mind map's node may have an image and no text.
+    // Skip unnamed nodes in mind maps, where a node may have an image and no text.
     skips_unnamed_ = dialect_.naming == "text" && !dialect_.is_node("outline");
   }
 
@@ -210,8 +211,8 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
     keep(element.note, kXmlNotes);
   }
 
-  // Sets a node's id and name. A name such as "A00.1" or "IV" that comes with a description is a
-  // code.
+  // Sets a node's id and name. If a name such as "A00.1" or "IV" comes with a description, it is a
+  // code, and is used as the id.
   void tell_names(const Open& element) {
     const std::string& name = element.name.text;
     const bool is_roman = !name.empty() && name.find_first_not_of("IVX") == std::string::npos;

@@ -76,11 +76,12 @@ class YamlConverter : NonCopyable {
   [[nodiscard]] bool is_cut() const {
     return parser_.error != YAML_NO_ERROR && parser_.eof != 0 && parser_.unread <= 1;
   }
-  /// Whether some key has a scalar, so that keys are not just the names of nodes.
+  /// Whether some key has a scalar value, which shows that the keys are not just node names.
   [[nodiscard]] bool has_values() const { return has_values_; }
   /// Whether some scalar without quotes spans several lines.
   [[nodiscard]] bool joins_lines() const { return joins_lines_; }
-  /// Whether keys with scalars recur in nested mappings, or are most of all keys.
+  /// Whether the text looks like records: some key with a scalar value occurs more than once, or
+  /// most keys have scalar values.
   [[nodiscard]] bool has_records() const {
     return fields_ > field_names_.size() || 2 * fields_ > keys_;
   }
@@ -223,8 +224,8 @@ class YamlConverter : NonCopyable {
   bool has_values_ = false, joins_lines_ = false;
 };
 
-// Returns whether to read indented names without values as an outline, because YAML would join
-// their lines or reject their tabs.
+// Returns whether to read the text as an outline instead of YAML. This applies to indented names
+// without values, whose lines YAML would join or whose tabs it would reject.
 bool is_plain_outline(const Opening& o, std::string_view source) {
   if (o.options.format || !o.options.graphs || source.find(": ") != std::string_view::npos)
     return false;
