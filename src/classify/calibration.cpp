@@ -24,8 +24,8 @@ constexpr std::size_t kMostConfusions = 10;
 // A label is suspect if the prediction is more than this many times as likely.
 constexpr float kSuspectOdds = 3.0F;
 constexpr int kBisectionSteps = 9;
-// With a temperature alone, high confidences are mostly too high and low ones too low. Chosen on
-// parts of the training texts of bench/bench_classify.py.
+// Damping corrects what a temperature alone leaves: high confidences that are mostly too high, and
+// low ones that are too low. Chosen on parts of the training texts of bench/bench_classify.py.
 constexpr float kDamping = 0.5F;
 constexpr double kClearEvidence = 2.0;  // the evidence needed to drop damping: odds of e² to 1
 
@@ -147,8 +147,8 @@ PathReport::Suspect make_suspect(const LabelTree& tree, const Record& record, co
           v.guess.confidence};
 }
 
-// Whether confidences exceed the held-out accuracy, on average or among the high ones. The labels'
-// likelihood would be dominated by a few outliers.
+// Whether confidences exceed the held-out accuracy, on average or among the high ones. The test
+// does not use the labels' likelihood, which a few outliers would dominate.
 bool is_overconfident(const Model& model, const Corpus& corpus) {
   constexpr double kHigh = 0.9;
   const LabelTree& tree = model.tree;
@@ -178,7 +178,7 @@ double log_loss(const Model& model, const Corpus& corpus) {
 }
 
 // Whether `texts` held-out texts are enough to replace the model's calibration. An update needs
-// half as many texts as the last calibration had, and half of the classes.
+// half as many texts as the last calibration had, and must cover half of the model's classes.
 bool may_calibrate(const Corpus& corpus, std::size_t texts, const Model& model) {
   const std::size_t classes = corpus.classes().size() - corpus.classes().count(kTop);
   return texts >= std::max(kLeastToCalibrate, model.calibrated_by / 2) &&
@@ -251,7 +251,7 @@ void fit_odds(const std::vector<Candidate>& candidates, LabelOdds& odds) {
     }
     odds.weights[k] -= static_cast<float>(std::clamp(slope / curvature, -0.5, 0.5));
   }
-  // so that confidence increases with the softmax probability
+  // Keep this weight positive, so that confidence increases with the softmax probability.
   odds.weights[0] = std::max(odds.weights[0], 0.1F);
 }
 
@@ -366,8 +366,8 @@ float least_evidence(const Model& model, const Corpus& corpus) {
   std::erase(all, 0.0F);
   if (all.empty()) return model.least_evidence;
   std::ranges::sort(all);
-  // A fraction of the first percentile, smaller for training texts, which have more evidence than
-  // new ones.
+  // The threshold is a fraction of the first percentile of the evidence. The fraction is smaller
+  // for training texts, which have more evidence than new ones.
   return all[all.size() / 100] * (is_held ? 0.75F : 0.25F);
 }
 

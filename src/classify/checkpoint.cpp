@@ -20,7 +20,7 @@ constexpr const char* kCheckpointFormat = "spiraltorch.filing-checkpoint/1";
 std::size_t Checkpoint::resume(Layers& layers) {
   if (!options_.checkpoint) return 0;
   const std::string& path = *options_.checkpoint;
-  // the state from which an update starts
+  // The hash also covers the layers from which an update starts.
   for (const Layer* first : {&layers.inputs, &layers.outputs}) {
     identity_ = checksum_of(std::as_bytes(std::span(first->squares)), identity_);
   }

@@ -9,8 +9,8 @@
 
 namespace spiraltorch::classify {
 
-/// Saves the layers of a running training, if its options name a file. Everything else follows from
-/// the texts and options, whose hash is `identity`.
+/// Saves the layers of a running training, if its options name a file. The rest of the training
+/// state can be recomputed from the texts and options, whose hash is `identity`.
 class Checkpoint {
  public:
   Checkpoint(const char* op, const PathFitOptions& options, std::uint64_t identity)

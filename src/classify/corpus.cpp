@@ -89,7 +89,7 @@ class Corpus::Packer final : public io::ByteSource {
       record_ += cell.substr(0, kLongestText);
     }
     for (const float feature : item_.features) pack(record_, feature);
-    // Class names have features only with an encoder, and are then never held out.
+    // A class name that is used as a text is never held out if an encoder gave it features.
     facts.lot = facts.row < 0 && !item_.features.empty() ? std::numeric_limits<Lot>::max() : lot();
     facts.bytes = record_.size() - sizeof facts;
     std::memcpy(record_.data(), &facts, sizeof facts);
@@ -167,7 +167,7 @@ void Corpus::each(Part part, const Visit& visit, std::optional<std::uint64_t> se
   std::vector<std::size_t> order(runs_.size() - 1);
   std::iota(order.begin(), order.end(), std::size_t{0});
   if (seed) shuffle_by(order, *seed);
-  // The windows have equal sizes, since a small last one would have few classes.
+  // Use shuffle windows of equal size, since a small last window would contain few classes.
   const std::size_t bytes = runs_.back() / (runs_.back() / kWindowBytes + 1) + 1;
   std::string window;
   std::vector<Record> records;

@@ -34,7 +34,7 @@ struct Record {
   void unpack(Item& item) const;
 };
 
-/// Statistics of one class's items. Those with the highest hash (`Lot`) are never held out.
+/// Statistics of one class's items. The items with the class's highest hash are never held out.
 struct ClassTexts {
   Lot lowest = std::numeric_limits<Lot>::max(), highest = 0;
   std::size_t texts = 0;  ///< its real texts, not counting its name
@@ -57,8 +57,8 @@ class Corpus {
   void hold_out_all();
   /// Returns the hashes that fall within the held-out fraction, but whose texts are trained on.
   [[nodiscard]] std::vector<Lot> learnt_lots(double share) const;
-  /// Iterates over a part, some megabytes at a time. With a seed it shuffles short runs from the
-  /// whole corpus, so a table may be sorted by its labels.
+  /// Iterates over a part of the corpus, some megabytes at a time. With a seed it shuffles short
+  /// runs of records from the whole corpus, since the input may be sorted by label.
   void each(Part part, const Visit& visit, std::optional<std::uint64_t> seed = {}) const;
 
   [[nodiscard]] std::size_t size() const { return size_; }

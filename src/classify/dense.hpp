@@ -8,7 +8,8 @@
 #include "backend/cpu/simd/gemm.hpp"
 #include "classify/kernels.hpp"
 
-// The flat head's matrix products: small ones on one thread, by the library's micro-kernel.
+// Matrix products for the flat softmax. They are small, so they run on one thread with the
+// library's GEMM micro-kernel.
 namespace spiraltorch::classify {
 
 /// An allocator that aligns rows to cache lines.

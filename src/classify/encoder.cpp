@@ -14,21 +14,21 @@
 namespace spiraltorch::classify {
 namespace {
 
-// Chosen on the sets of bench/bench_classify.py. Stored models depend on them.
+// Constants tuned on the data sets of bench/bench_classify.py. Stored models depend on them.
 constexpr float kTermsLength = 2.0F;
 constexpr float kLargestMeanSquare = 16.0F;
 constexpr float kBiasInput = 0.5F;
 constexpr double kMostDeviations = 8.0;
 
-// Omitted unknown words weigh as much as this many unknown n-grams, about one word's worth. Chosen
-// on examples/products.csv and Banking77.
+// When unknown words are left out of a text, together they weigh as much as this many unknown
+// n-grams, or about one word. Chosen on examples/products.csv and Banking77.
 constexpr float kLeftOutNgrams = 16;
 constexpr int kDrowningWords = 6;  // the fewest unknown words that can mask a known name
 
 constexpr std::size_t kLeastCounted = 4000000;
 constexpr std::size_t kMostWordBytes = 2000000;  // limit on a column's words with precomputed sums
 constexpr std::size_t kLongestSummedWord = 100;
-// N-grams that occur in one text only are retained if the total is at most this.
+// N-grams that occur in only one text are kept if there are at most this many n-grams in total.
 constexpr std::size_t kFewNgrams = 100000;
 
 // Counts document frequencies in bounded memory. A full table drops its rarer half.
@@ -317,7 +317,7 @@ float Encoder::encode_known_words(const Item& item, std::vector<Term>& terms) {
     }
     if (known.empty()) continue;
 
-    // The omitted words weigh little compared with a name, but much compared with "the" and "of".
+    // The unknown words get one fixed weight: less than a name's, but more than that of "the".
     const std::size_t first = terms.size();
     const float rarest = v.weights[v.ngrams - 1];
     words_.read(known, column);

@@ -49,8 +49,9 @@ struct LabelCells {
     repeating_rows += own.size() < filled ? 1U : 0U;
   }
 
-  /// True if 90% of the cells are indicators. Also true if rows repeat values, unlike label lists,
-  /// and the values are mostly indicators (as in counts) or only two (such as Y and N).
+  /// Whether the cells resemble 0/1 indicators: at least 90% of them are 0 or 1. Rows that repeat a
+  /// value, which label lists do not, also qualify if most values are 0 or 1 (as in counts) or if
+  /// there are only two distinct values (such as Y and N).
   [[nodiscard]] bool resemble_indicators() const {
     if (values == 0) return false;
     if (10 * indicators >= 9 * values) return true;
@@ -115,7 +116,8 @@ class IndicatorReader {
     double weight;
   };
   // Returns whether the first rows are an indicator matrix; `next` rejects invalid cells in later
-  // rows. Rows that only resemble one may be a broken matrix, or ids that are mostly 0 and 1.
+  // rows. Rows that only resemble a matrix may be a malformed one, or class ids that are mostly 0
+  // and 1.
   [[nodiscard]] bool buffer_indicators() {
     LabelCells cells;
     for (Example row; buffered_.size() < kInspectedRows;) {
@@ -308,7 +310,8 @@ class ExampleReader {
     }
   }
 
-  // Large corpora get few epochs, so n-gram models repeat the leaf names, up to 5% of the texts.
+  // Yields the next leaf name as a training text. Large corpora are trained for few epochs, so for
+  // n-gram models the names are repeated, until they make up at most 5% of the texts.
   bool next_leaf(Item& item, Facts& facts) {
     const std::size_t count = leaves_.size(), all = task_.options.encoder ? 0 : at(texts());
     if (count == 0) return false;

@@ -341,8 +341,8 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
   NodeIds order(depths.size());
   std::iota(order.begin(), order.end(), 0);
   std::ranges::stable_sort(order, {}, [&](std::int32_t node) { return depths[at(node)]; });
-  // In a DAG, a node's children may all be placed under other parents. Examples or `inner_nodes`
-  // add it.
+  // In a DAG, all children of a node may be placed under their other parents. Such a node is added
+  // only later, by an example or by `inner_nodes`.
   std::vector<bool> has_leaf(depths.size());
   for (std::size_t i = order.size(); i-- > 0;) {
     const std::int32_t node = order[i], up = graph[node].up;

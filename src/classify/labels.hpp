@@ -88,15 +88,15 @@ class LabelReader {
   std::vector<std::string_view> levels_;
   std::unordered_map<std::string, Node> nodes_;
   std::unordered_map<std::string, Node> resolved_;  // keyed by the label as written
-  // Examples for a warning: a cell that is both an id and a label, and one that is only a label.
+  // Examples for a warning: a cell that is both an id and a label, and a cell that is only a label.
   std::string id_and_label_, label_alone_;
   std::vector<std::string> retired_;     // classes that an update's hierarchy lacks, for messages
   std::vector<std::string> relabelled_;  // classes that an update's hierarchy relabels
 };
 
 /// Maps the rows of the output layer to classes. The flat head has a row for each class, ordered so
-/// that a subtree's rows are adjacent. The tree head (hierarchical softmax) has, for each node, a
-/// row for each branch from it.
+/// that a subtree's rows are adjacent. The tree head (hierarchical softmax) has one row for each
+/// branch of each node.
 struct Head {
   struct Choice {
     Node node;

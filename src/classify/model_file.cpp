@@ -12,11 +12,11 @@ namespace spiraltorch::classify {
 namespace {
 
 constexpr const char* kModelFormat = "spiraltorch.filing/1";
-// For models with an encoder or several labels, which earlier releases would misread.
+// The format tag of models with an encoder or several labels, which earlier releases would misread.
 constexpr const char* kSecondFormat = "spiraltorch.filing/2";
-// For models with an output row for texts without labels.
+// The format tag of models with an output row for texts without labels.
 constexpr const char* kThirdFormat = "spiraltorch.filing/3";
-// For models of long documents, which weight repeated words sublinearly.
+// The format tag of models of long documents, which weight repeated words sublinearly.
 constexpr const char* kFourthFormat = "spiraltorch.filing/4";
 constexpr const char* kAModel = "what PathClassifier.save or `spiraltorch train` wrote";
 

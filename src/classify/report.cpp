@@ -96,8 +96,8 @@ Json listed(const std::vector<T>& all, F&& as_object) {
   return out;
 }
 
-// An orange-to-blue scale, which is safe for red-green colour blindness. Low boxes get no border,
-// which would hide them.
+// Maps accuracy to an orange-to-blue scale, which is safe for red-green colour blindness. Thin
+// boxes get no border, because it would hide their colour.
 std::string fill_of(double accuracy, double height) {
   const Colour wrong{240, 130, 60}, half{245, 240, 225}, right{110, 170, 225};
   const Colour colour =

@@ -12,7 +12,8 @@ namespace spiraltorch::classify {
 namespace {
 
 constexpr std::size_t kMostTriedWords = 256;
-// A multiple of `least_evidence`. Below it, an item is also scored by its known words alone.
+// If an item's evidence is below this multiple of `least_evidence`, the item is also scored by its
+// known words alone.
 constexpr float kWeakEvidence = 2;
 
 }  // namespace
@@ -75,8 +76,9 @@ void Scorer::take(std::span<const Item> items) {
   }
 }
 
-// Unknown n-grams shorten a text's vector. Sentence vectors all have the same length, so the
-// largest logit is used instead (Hendrycks et al. 2022). Numeric features always count as evidence.
+// Measures how familiar an item is. For n-gram models this is the norm of the text's vector, which
+// unknown n-grams reduce. Sentence vectors all have the same norm, so they use the largest logit
+// (Hendrycks et al. 2022). Numeric features always count as evidence.
 float Scorer::evidence_of(const Item& item, std::span<float> vector) {
   if (model_.vocabulary.features() > 0) return 1.0F;
   if (!model_.encoder) return ngram_evidence(item, vector);
@@ -85,9 +87,10 @@ float Scorer::evidence_of(const Item& item, std::span<float> vector) {
   return item.has_text() ? std::max(std::ranges::max(logits), 1e-3F) : 0.0F;
 }
 
-// Scales the vector as if all columns were filled. Returns its original length times only the
-// fourth root of that factor; otherwise an empty column would give any text enough evidence. If
-// unknown words mask the known ones, the vector of the known words alone replaces it.
+// Scales the vector up to compensate for empty columns, and returns the evidence: the original norm
+// times the fourth root of the scale factor. The full factor would give any text with an empty
+// column enough evidence. If unknown words mask the known ones, the vector is replaced by that of
+// the known words alone.
 float Scorer::ngram_evidence(const Item& item, std::span<float> vector) {
   const std::vector<float>& weights = model_.vocabulary.column_weights;
   const float all = std::accumulate(weights.begin(), weights.end(), 0.0F);

@@ -25,8 +25,8 @@ struct NodeScore {
 
 inline constexpr std::size_t kMostLabels = 32;
 
-/// Returns those of a multi-label model's `top` classes that reach the threshold, except ancestors
-/// of other such classes.
+/// Returns the classes in a multi-label model's `top` that reach the threshold. A class is omitted
+/// if one of its descendants is returned.
 [[nodiscard]] std::vector<NodeScore> chosen_labels(const Model& model,
                                                    std::vector<NodeScore> likely, double threshold);
 

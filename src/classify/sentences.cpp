@@ -14,12 +14,13 @@
 namespace spiraltorch::classify {
 namespace {
 
-// Chosen on the validation texts of CLINC150. Stored models depend on the first two.
+// Constants tuned on the validation texts of CLINC150. Stored models depend on the first two.
 constexpr float kSentenceLength = 3.5F;
 constexpr float kSentenceBias = 0.5F;
 constexpr float kPriorSquares = 0.3F;  // Adagrad's first steps must not undo a prototype
 constexpr float kUnlabelledWeight = 4, kAssignmentSharpness = 30;
-// General names resemble many texts, so an inner node must fit clearly better than a leaf.
+// Scales down the prototypes of inner nodes. Their general names resemble many texts, so an inner
+// node must fit clearly better than a leaf.
 constexpr float kInnerDiscount = 0.85F;
 constexpr int kUnlabelledRounds = 3;
 constexpr std::size_t kEncodedTogether = 1024;

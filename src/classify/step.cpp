@@ -79,8 +79,8 @@ void Stepper::step(std::span<const Record> batch, double left, double known, std
                   });
 }
 
-// New classes need negative examples. So the gradient of a known class's text is scaled by at least
-// the fraction of its error that the new classes cause.
+// In an update, texts of known classes are also the negative examples of the new classes. So such a
+// text's gradient is scaled by at least the fraction of its error that the new classes cause.
 float Stepper::share_of(std::size_t text, Head::Range range, const float* scores,
                         std::uint32_t right) const {
   if (before_ == nullptr || model_.is_new(batch_[text].facts.label, *before_)) return 1.0F;

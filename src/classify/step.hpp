@@ -26,7 +26,8 @@ class Stepper {
           const Corpus& corpus, Layers& layers);
   [[nodiscard]] std::size_t batch_size() const { return looks_.size(); }
   /// Trains on one batch, uninterruptibly. `left` scales the learning rate, and falls to 0 during
-  /// training. `known` scales the gradients of texts whose class `before` has.
+  /// training. In an update, `known` scales the gradients of texts whose class the model already
+  /// had.
   void step(std::span<const Record> batch, double left, double known, std::uint64_t seed);
 
  private:

@@ -16,9 +16,9 @@ namespace spiraltorch::classify {
 /// Reads the records of a table with a header as examples.
 class TableReader {
  public:
-  /// How many labels a row has. The columns default to those that `model` was trained on, in the
-  /// same order.
+  /// How many labels a row has.
   enum class Labels : std::uint8_t { none, one, several };
+  /// The columns default to those that `model` was trained on, in the same order.
   TableReader(const char* op, const std::string& path, PathColumns columns, const Model* model,
               Labels labels);
 

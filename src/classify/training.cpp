@@ -34,8 +34,8 @@ constexpr std::size_t kCarefulTexts = 20000;
 // Texts with more words than kDocumentWords are documents. Dropout leaves about half that many
 // words of a document in each pass. Tuned on Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
-// The minimum epochs and weight of known classes in an update. Tuned on the data sets of
-// bench/bench_update.py.
+// Lower bounds on the epochs and the gradient weight that an update gives to classes the model
+// already has. Tuned on the data sets of bench/bench_update.py.
 constexpr double kLeastKnownEpochs = 3, kLeastKnownWeight = 0.1;
 // The weight of the largest softmax value in uncalibrated label odds. With 0, the best labels of
 // all texts would be equally confident.
@@ -145,8 +145,8 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   const PathClassifierOptions options = adapted_options(task, model, corpus);
   const std::size_t texts = corpus.size() - corpus.held();
 
-  // An update lacks the earlier texts, and a few new ones must not override them. So for known
-  // classes, epochs and weight are scaled by the update's fraction of all texts.
+  // An update does not see the earlier texts, and a few new ones must not override them. So known
+  // classes get fewer epochs and less weight, in proportion to the update's fraction of all texts.
   const auto epochs = static_cast<double>(options.epochs.value_or(1));
   const double share = static_cast<double>(texts) / static_cast<double>(model.texts);
   const double known_epochs = std::min(epochs, std::max(kLeastKnownEpochs, share * epochs));
@@ -158,9 +158,9 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   LongCall call(task.op, static_cast<std::int64_t>(resumed), static_cast<std::int64_t>(all));
   Stepper stepper(model, task.before, options, corpus, layers);
 
-  // The tree head takes one step per text, with gradients computed before the batch. Many equal
-  // errors on a new class would displace a trained class, so an update starts with the smallest
-  // batches.
+  // The tree head takes one step per text, but computes all gradients before the batch. In a large
+  // batch, many equal steps towards a new class would displace a trained class. So an update starts
+  // with the smallest batches.
   const std::size_t careful = task.before != nullptr && !model.head.flat ? kCarefulTexts : 0;
   std::size_t looks = resumed / texts * texts;
   bool is_whole = true;

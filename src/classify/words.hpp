@@ -36,7 +36,7 @@ class Words {
   [[nodiscard]] Key key(std::size_t i) const { return static_cast<Key>(hash(i)); }
   /// The key of the row that holds the sum of the word's n-grams.
   [[nodiscard]] Key sum_key(std::size_t i) const { return static_cast<Key>(hash(i) >> 32); }
-  /// Appends the keys of the word and of its character n-grams of length 3 to 5, counting each word
+  /// Appends the keys of word i and of its character n-grams of length 3 to 5, counting each word
   /// boundary as a character.
   void add_parts(std::size_t i, Keys& out) const;
   /// Appends the keys of the word bigrams.

@@ -22,8 +22,9 @@ class FileArguments {
   CLI::Option* inputs(CLI::Option* option) { return add(option, {Use::input, true}); }
   /// An input that the command updates, so its `output` may be the same file.
   CLI::Option* updated(CLI::Option* option) { return add(option, {Use::updated}); }
-  /// The command's result. `extensions` (".html .htm") lists the extensions of its format; those of
-  /// other formats are rejected. If it is empty, the command selects the format itself.
+  /// Registers the file of the command's result. `extensions` (".html .htm") lists the extensions
+  /// of its format; those of other formats are rejected. If the list is empty, the command selects
+  /// the format itself.
   CLI::Option* output(CLI::Option* option, std::string_view extensions = {}) {
     return add(option, {Use::output, false, extensions});
   }

@@ -35,7 +35,7 @@ int write_all(int descriptor, std::string_view text) {
 
 thread_local bool quiet_here = false;
 thread_local bool output_taken_here = false;
-// Serialises `Silence`: a second one would save the null device as the stream to restore.
+// Allows one `Silence` at a time: a second one would save the null device as the stream to restore.
 std::mutex silences;
 
 }  // namespace

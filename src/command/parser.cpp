@@ -52,8 +52,8 @@ std::string_view former_name_of(std::string_view name) {
   return {};
 }
 
-// Returns in which of four rounds an option was added. An abbreviation resolves to the earliest
-// round, so that newer options never change its meaning.
+// Returns an option's generation: options were added to the program in four rounds. An abbreviation
+// resolves to the oldest generation, so that newer options never change its meaning.
 std::size_t round_of(const CLI::Option& option, std::string_view name) {
   constexpr std::string_view kThird = "--distances --goal --lengths --only-parents";
   constexpr std::string_view kFourth =
@@ -68,7 +68,8 @@ std::size_t round_of(const CLI::Option& option, std::string_view name) {
   return group == kReading || group == kShown || name == "--report" ? 1 : 0;
 }
 
-// Finds an option by its full name, or by a prefix that is unique in the earliest matching round.
+// Finds an option by its full name, or by a prefix that is unique among the oldest options that
+// match it (see `round_of`).
 Found find_option(const CLI::App& command, const std::string& name) {
   std::array<std::vector<Found>, 4> rounds;
   std::vector<std::string> known;
@@ -122,7 +123,8 @@ void spell_option(const CLI::App& command, const std::vector<std::string>& argum
   }
 }
 
-// Warns of a repeated list option: only its last value is used, whereas other programs collect all.
+// Warns if a list option is given twice. Only its last value is used here, whereas other programs
+// combine all values.
 void warn_of_repeated_lists(const CLI::App& command) {
   for (const CLI::Option* option : command.get_options()) {
     const std::string name = option->get_name(), value = option->get_type_name();

@@ -70,7 +70,7 @@ Training train(HierarchyEmbedding& embedding, const Hierarchy& hierarchy, bool r
   };
   const auto began = std::chrono::steady_clock::now();
   try {
-    // Ctrl-C waits until a training has points to save. A construction has nothing to save.
+    // Ctrl-C is deferred until training has points to save. An exact construction stops at once.
     const bool may_construct = constructs(embedding.options());
     const InterruptedWhen has_points([&] { return may_construct || embedding.is_fitted(); });
     std::optional<ProgressScope> construction;

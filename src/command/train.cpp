@@ -91,7 +91,8 @@ CLI::Option* add_model_option(CLI::App& c, const detail::EmbeddingOptionField<T>
   }
 }
 
-// Whether a training option was given. The library cannot tell an explicit value from a default.
+// Whether a training option was given. This is checked here because the library cannot distinguish
+// an explicit value from a default.
 bool requests_training(const CLI::App& command) {
   bool out = command.count("--checkpoint-every") > 0;
   detail::for_each_embedding_option([&](const auto& field) {
@@ -182,9 +183,9 @@ Training train_and_save(const EmbedArguments& a, const Hierarchy& hierarchy,
   return out;
 }
 
-// Chooses and prints the smallest dimension that scores nearly as well as the best. A sample needs
-// fewer dimensions than the whole: 3 for 2,000 of WordNet's nouns, and 20 for all. So a large
-// hierarchy only compares the default with a larger dimension.
+// Chooses and prints the smallest dimension that scores nearly as well as the best. A sample would
+// underestimate it: 2,000 of WordNet's nouns need 3 dimensions, but all of them need 20. So for a
+// large hierarchy, only the default and one larger dimension are compared.
 std::int64_t chosen_dim(EmbeddingOptions options, const Hierarchy& hierarchy) {
   if (constructs(options)) {
     const ProgressScope scope(shown_calls());

@@ -76,7 +76,8 @@ struct EdgeEnd {
 [[nodiscard]] std::vector<std::int64_t> longest_paths(const std::vector<std::int32_t>& order,
                                                       const NodeRows& parents);
 
-/// Appends all ancestors of a node. `reached_from` has the last node whose search found each one.
+/// Appends all ancestors of a node. `reached_from[a]` records the last node whose search reached
+/// ancestor a.
 void append_ancestors(const NodeRows& parents, std::int32_t node,
                       std::vector<std::int32_t>& reached_from, std::vector<std::int32_t>& out);
 /// The number of each node's ancestors, without storing them. `order` has parents first.

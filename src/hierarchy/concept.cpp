@@ -30,7 +30,7 @@ class TextChooser {
   /// Returns the label in the best language, or a fact without a value if the node has no label.
   [[nodiscard]] Fact label(StatementRows rows) {
     return best(rows, TextRole::preferred, TextRole::title, [this](const Fact& fact) {
-      // Among the other languages, the file's first one wins, so that all nodes use the same one.
+      // As a fallback, prefer the language that comes first in the file, so that all nodes agree.
       const int rank = language_rank(fact.language(), language_);
       const std::int32_t order = rank < 4 ? 0 : first_use(fact.tag);
       return std::tuple(fact.role, rank, order, fact.property != vocabulary::kProperties[0].iri);
@@ -114,7 +114,7 @@ void keep_one_preferred_label(std::vector<Fact>& facts, std::string_view label) 
   }
 }
 
-// Whether a node without a label is called by a name in words, rather than by an id alone.
+// Whether the name of a node without a label consists of words, rather than being only an id.
 bool is_named_in_words(const NodeNames& names, std::int32_t node) {
   const std::string& name = names[node];
   if (statements_of(names).traits.names_are_iris && !statements_of(names).rows_of(node).empty())

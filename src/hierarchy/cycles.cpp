@@ -34,8 +34,8 @@ std::string describe_merges(const std::vector<std::string>& names, const Ids& re
               count > kShown ? " and others" : "");
 }
 
-// Adds the edges between merged nodes; `ids` maps the old nodes to them. Of parallel edges only the
-// first is added, and they are not reported as duplicates.
+// Adds the edges between merged nodes; `ids` maps each old node to its merged node. Only the first
+// of several parallel edges is added, and the others are not reported as duplicates.
 void add_merged_edges(const Hierarchy& h, const Ids& ids, HierarchyBuilder& to) {
   EdgeTable seen;
   for (const Edge& e : h.edges()) {

@@ -6,8 +6,8 @@
 
 namespace spiraltorch {
 
-/// The role of a statement's value for its node. Queries can name the node by the roles up to
-/// `identifier`. Stored files contain these numbers.
+/// The role that a statement's value has for its node. A query can find the node by any value whose
+/// role is `identifier` or earlier in this list. Stored files contain these numbers.
 enum class TextRole : std::uint8_t {
   preferred,
   title,  ///< a label of last resort

@@ -17,7 +17,7 @@ NodeGraph::NodeGraph(const Hierarchy& hierarchy)
       order(placed_order(parents, children)),
       places_(large_list<Place>(hierarchy.nodes().size())) {
   for (const std::int32_t node : order) hang(node);
-  // `first` is still relative to the parent's interval
+  // Compute subtree sizes bottom-up. For now, `first` is relative to the parent's interval.
   for (std::size_t i = order.size(); i-- > 0;) {
     Place& place = places_[at(order[i])];
     if (place.up < 0) continue;
@@ -90,8 +90,8 @@ std::int32_t NodeGraph::meet_in_forest(std::int32_t a, std::int32_t b) const {
   return a;
 }
 
-// Only a node with several parents leads out of the spanning forest. The deepest comes first, so
-// that its duplicates in the queue are adjacent.
+// The search leaves the spanning forest only at nodes with several parents. It takes the deepest
+// queued node first, so that duplicates in the queue are adjacent.
 bool NodeGraph::is_ancestor(std::int32_t ancestor, std::int32_t node) const {
   if (covers(ancestor, node)) return ancestor != node;
   std::priority_queue<std::pair<std::int32_t, std::int32_t>> waiting;
@@ -128,10 +128,10 @@ void NodeGraph::climb(std::int32_t node, Steps& out) const {
   }
 }
 
-// Adds each node to the counts of its ancestors, lowest first. A node's frontier holds the
-// ancestors to visit next, as descending positions in `order`. Nodes with the same narrow frontier
-// continue together, so the time is linear if diverging paths soon meet again, as in a version
-// history.
+// Counts descendants bottom-up, by adding each node to the counts of its ancestors. A node's
+// frontier holds the ancestors to visit next, as descending positions in `order`. Nodes with the
+// same small frontier are processed as one group, so the time is linear if diverging paths soon
+// meet again, as in a version history.
 const NodeIds& NodeGraph::subtree_sizes() const {
   return subtree_sizes_.get([&] {
     constexpr std::size_t kNarrow = 8;  // bounds the memory of `waiting`

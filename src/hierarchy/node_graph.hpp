@@ -64,8 +64,9 @@ class NodeGraph {
   /// Returns each node's number of descendants plus one.
   [[nodiscard]] const NodeIds& subtree_sizes() const;
 
-  /// Calls `visit(ancestor, edges from a to b through it)` for common ancestors, deepest first, and
-  /// returns the Jaccard index of the two sets of ancestors. Skips some that cannot be the best.
+  /// Calls `visit(ancestor, length of the path from a to b through it)` for the common ancestors,
+  /// deepest first. Ancestors that cannot give the best similarity may be skipped. Returns the
+  /// Jaccard index of the two sets of ancestors.
   template <class Visit>
   double meet(std::int32_t a, std::int32_t b, Visit visit) const {
     const Place &x = (*this)[a], &y = (*this)[b];

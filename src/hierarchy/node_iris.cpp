@@ -72,7 +72,7 @@ void use_paths(const Hierarchy& h, std::string_view base, std::vector<std::strin
     std::unordered_map<std::string, int> uses;
     for (const std::int32_t node : siblings) {
       if (has_id(h, node) || !iris[at(node)].starts_with(base)) continue;
-      // In a list of edges, a node may have an IRI as its name, or a path through another parent.
+      // In a list of edges, keep an IRI that is the node's name or its path through another parent.
       if (!statements_of(h).traits.names_are_paths &&
           iris[at(node)] != text(base, path_segment(h.nodes()[at(node)])))
         continue;

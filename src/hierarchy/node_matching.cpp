@@ -70,9 +70,9 @@ class Matcher {
            composed(older_.nodes()[at(old)]) == composed(newer_.nodes()[at(node)]);
   }
 
-  // Matches nodes by the id column of a table of levels, whose values are aliases of nodes without
-  // an id. Row numbers look like ids but shift between versions, so most pairs must have equal
-  // labels.
+  // Matches nodes without an id by their aliases from the id column of a table of levels. That
+  // column may only hold row numbers, which shift between versions, so it is used only if most of
+  // the resulting pairs have equal labels.
   void match_record_ids() {
     const auto before = HierarchyBuilder::names_of(older_),
                after = HierarchyBuilder::names_of(newer_);
@@ -139,8 +139,8 @@ class Matcher {
     }
   }
 
-  // Matches a renamed node. It must have kept most of its children, and either at least two of them
-  // or its parent.
+  // Matches a renamed node by its children. The node must have kept most of its children. It must
+  // also have kept at least two children, or else its parent.
   void match_by_children(std::int32_t node) {
     if (old_of_[at(node)] >= 0) return;
     const NodeGraph &before = graph_of(older_), &after = graph_of(newer_);

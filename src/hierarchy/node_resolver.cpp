@@ -17,8 +17,8 @@ namespace {
 // Pseudo-parents that specify where a path may begin.
 constexpr std::int32_t kAtRoot = -1, kAtAnyNode = -2;
 
-// The kinds of steps that a path may have. Paths that the library writes have only ids or only
-// labels, so these two take precedence.
+// Whether a path's steps are ids, labels or both. The library writes only the first two kinds of
+// path, so they take precedence over mixed paths.
 enum class StepKinds : std::uint8_t { ids, labels, mixed };
 
 std::span<const std::int32_t> row_of_text(const NameTable& texts, const NodeRows& rows,
@@ -212,7 +212,7 @@ NodeIds nodes_meant(const Hierarchy& hierarchy, std::string_view text,
   NodeIds out;
   const std::vector<NodeMatch> matches = hierarchy.resolve(text);
   for (const NodeMatch& match : matches) {
-    // A node's own label wins over other nodes' synonyms, translations and notations.
+    // A node's label takes precedence over other nodes' synonyms, translations and notations.
     if (match.kind != MatchKind::synonym || matches[0].kind != MatchKind::label)
       out.push_back(match.node);
   }

@@ -7,8 +7,8 @@
 namespace spiraltorch {
 
 std::int64_t RecordTrace::count_used(std::int64_t nodes, const std::vector<Edge>& edges) const {
-  // A node without edges has a record, a root with children may have one, and a child is counted
-  // by its edges.
+  // Find the nodes whose record gave no edge: isolated nodes and explicitly listed roots. The
+  // records of children are already counted through their edges.
   std::vector<bool> is_own_record(at(nodes), true);
   for (const Edge& e : edges) is_own_record[at(e.parent)] = false;
   for (const std::int32_t root : roots) is_own_record[at(root)] = true;

@@ -95,7 +95,7 @@ Scored search_similar(const Measure& measure, std::int32_t node, std::size_t k, 
     const bool is_wanted = !leaves || graph.children.size(other) == 0;
     if (is_wanted && listed.insert(other).second) out.emplace_back(other, score);
     for (const std::int32_t child : graph.children.row(other)) {
-      // A lower ancestor that is equally near has its own search.
+      // Skip a child that is also an ancestor and no farther away: it has its own search.
       const auto lower = edges_up.find(child);
       if (lower == edges_up.end() || lower->second > 1 - minus_edges)
         add(top, child, 1 - minus_edges);

@@ -91,7 +91,8 @@ std::string name_of_property(const Fact& fact) {
               fact.language().empty() ? "" : "@", fact.language());
 }
 
-// Names a scheme's property. A title may be dct:title or skos:prefLabel, so its property is kept.
+// Returns the name of a scheme's property. The exact property is kept, because a title may be
+// either dct:title or skos:prefLabel.
 std::string name_of_scheme_property(const Fact& fact) {
   return text(vocabulary::compact_iri(fact.property), fact.language().empty() ? "" : "@",
               fact.language());
@@ -141,15 +142,16 @@ class StatementComparison {
     return out;
   }
 
-  /// Whether a statement that only one version has is an edit. A table's empty cell may stand for
-  /// its only scheme.
+  /// Whether a statement that only one version has is an edit. A missing skos:inScheme may not be
+  /// one, because a table with a single scheme may leave that cell empty.
   [[nodiscard]] bool counts(const Fact& fact, const Hierarchy& other, std::int32_t node) const {
     return is_rdf_ || fact.property != vocabulary::kInScheme ||
            !statements_of(other).schemes_of(node).empty() || statements_of(other).rows.empty();
   }
 
  private:
-  // Whether a fact is a skos:hasTopConcept whose change would not show as a change of its concept.
+  // Whether a fact is a skos:hasTopConcept that must be reported for the scheme, because the
+  // concept itself would show no change.
   [[nodiscard]] bool is_only_sign_of_top(const Fact& fact, std::string_view scheme) const {
     const auto is_silent = [&](const Hierarchy& h) {
       const std::int32_t node = HierarchyBuilder::names_of(h)->find(fact.value);

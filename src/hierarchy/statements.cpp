@@ -29,7 +29,8 @@ constexpr auto kTraitKeys = std::to_array<std::pair<const char*, bool Statements
     {"aliases_are_ids", &Statements::Traits::aliases_are_ids},
 });
 
-// Returns, for each term, whether only omitted nodes refer to it, as with their SKOS-XL labels.
+// Returns, for each term, whether only omitted nodes refer to it. The SKOS-XL labels of omitted
+// nodes are an example.
 std::vector<bool> find_orphans(const Statements& from, const std::vector<std::int32_t>& ids) {
   std::vector<bool> out(at(from.terms.size()), false);
   for (const bool stays : {false, true}) {

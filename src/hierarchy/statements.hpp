@@ -25,7 +25,7 @@ class Statements {
  public:
   static constexpr std::int32_t kNoNode = -1;
 
-  /// A `Fact` whose texts are positions in `terms`. Without a node, it is about `subject`.
+  /// A `Fact` whose texts are indices into `terms`. A row without a node describes `subject`.
   struct Row {
     std::int32_t node, subject, property, value, tag;
     TextRole role;
@@ -64,7 +64,7 @@ class Statements {
   Traits traits;
   StatementCounts left_out;                     ///< the source's statements that the rows lack
   std::map<std::string, std::string> prefixes;  ///< the IRI of each prefix that the source declares
-  /// the relative IRI of a subtree's root, if nodes are identified by their paths
+  /// The relative IRI of a subtree's root, if nodes are identified by their paths.
   std::string root_path;
 };
 
@@ -73,8 +73,8 @@ class Statements {
 [[nodiscard]] const Statements& statements_of(const Hierarchy& hierarchy);
 /// Sets one of the traits.
 void set_trait(NodeNames& names, bool Statements::Traits::*trait);
-/// Adds the statements of another hierarchy, whose node i has the name `old_names[i]` and is
-/// `ids[i]` here, or -1.
+/// Adds the statements of another hierarchy. Its node i is named `old_names[i]`, and corresponds to
+/// node `ids[i]` here, or to none if that is -1.
 void add_statements(NodeNames& to, const Statements& from,
                     const std::vector<std::string>& old_names,
                     const std::vector<std::int32_t>& ids);
@@ -84,10 +84,11 @@ void add_statements(NodeNames& to, const Statements& from,
 /// Returns a tag's primary language: "de" for "de-AT".
 [[nodiscard]] std::string primary_language(std::string_view tag);
 /// Ranks a language tag; lower is better. Varieties of the requested language get negative ranks,
-/// with its longest prefix first (RFC 4647). Then come English, no tag, and all others.
+/// and the longest prefix of the requested tag ranks best (RFC 4647). English comes next, then
+/// untagged text, then all other languages.
 [[nodiscard]] int language_rank(std::string_view tag, std::string_view wanted);
-/// Derives labels, synonyms and definitions from the statements, after reading. With
-/// `keeps_texts`, a label or a definition that a node has already stays.
+/// Derives labels, synonyms and definitions from the statements, after reading. With `keeps_texts`,
+/// a node keeps any label or definition that it already has.
 void show_statements(NodeNames& names, std::string_view language, bool keeps_texts);
 /// Returns a message that lists the available languages if none is `language` or a variety of it,
 /// and otherwise "".

@@ -1,4 +1,4 @@
-// `Hierarchy::subtree`, and what the statements of a subtree keep, gain and lose.
+// `Hierarchy::subtree`, including the changes to the statements of the subtree.
 #include <algorithm>
 #include <memory>
 #include <set>

@@ -48,7 +48,8 @@ class TypoAutomaton {
 
  private:
   struct State {
-    // Bit i of word d: the text so far is within d typos of the pattern's first i bytes.
+    // Bit i of prefixes[d] is set if the text so far is within d typos of the first i pattern
+    // bytes.
     std::array<std::uint64_t, kMostTypos + 1> prefixes{};
     std::uint64_t mask = 0;  // the mask of the last byte read
     int rank = kInsideWord;

@@ -85,7 +85,8 @@ constexpr PartName kOutput{"output.dense", "ffn.lin2"};
 constexpr PartName kAttentionNorm{"attention.output.LayerNorm", "sa_layer_norm"};
 constexpr PartName kOutputNorm{"output.LayerNorm", "output_layer_norm"};
 
-// A larger table of token vectors stays in the mapped file, from which each batch takes its rows.
+// The most token vectors that are copied into memory. A larger table stays in the memory-mapped
+// file, from which each batch takes its rows.
 constexpr std::int64_t kMostCopiedTokens = 100000;
 
 // Returns rows of an entry as float32 on the host. Its type and shape must already be checked.

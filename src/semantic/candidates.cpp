@@ -81,7 +81,7 @@ NgramQuery::NgramQuery(SparseVector ngrams) : ngrams_(std::move(ngrams)) {
   }
 }
 
-// Has fewer unpredictable branches than a merge of the two lists.
+// Computes the dot product, with fewer unpredictable branches than a merge of the two lists.
 float NgramQuery::dot(const SparseVector& other) const {
   float sum = 0;
   for (const auto& [hash, weight] : other) {
@@ -107,7 +107,7 @@ CandidateIndex::CandidateIndex(const TreeSpace& space, std::vector<Tensor> parts
   set_lists(visitors(parts_, evenly_spaced(1, n, n), 1), at(std::int64_t{2} * n / count));
 }
 
-// Long lists are split, or many equal vectors would make the search quadratic.
+// Splits long lists, since many equal vectors would otherwise make the search quadratic.
 void CandidateIndex::set_lists(const Lists& lists, std::size_t longest) {
   lists_.clear();
   for (const std::vector<std::int32_t>& list : lists) {

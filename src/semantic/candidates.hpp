@@ -53,8 +53,8 @@ class CandidateIndex {
 
  private:
   using Lists = std::vector<std::vector<std::int32_t>>;
-  /// Returns the rows that visit each list. A row visits its nearest lists until they total
-  /// `nodes`.
+  /// Returns, for each list, the query rows that search it. A row searches its nearest lists until
+  /// they hold `nodes` nodes in total.
   [[nodiscard]] Lists visitors(const std::vector<Tensor>& parts, std::span<const std::int32_t> rows,
                                std::size_t nodes) const;
   void set_lists(const Lists& lists, std::size_t longest);

@@ -57,8 +57,9 @@ PlacedDecision placed(MatchDecision d, const HierarchyMapping& mapping, const Tr
   return {std::move(d), v, y};
 }
 
-// The tiers ruled out for a pair, or for a single node (with partner 0). A pair can be close but
-// not exact, so only a denial without a predicate rules out all tiers.
+// The tiers that are ruled out for a pair, or for a single node (with partner 0). A denial with a
+// predicate rules out only that tier, since a pair can be close but not exact. A denial without a
+// predicate rules out all tiers.
 using Denials = std::set<std::tuple<std::int32_t, std::int32_t, Tier>>;
 
 void check_not_denied(const PlacedDecision& one, const Denials& denials) {

@@ -16,8 +16,8 @@
 namespace spiraltorch::semantic {
 namespace {
 
-// Chosen on Conference and Materials of bench/bench_published.py. Each kind of evidence closes this
-// fraction of a score's gap to 1.
+// Each kind of evidence moves a score this fraction of the way towards 1. Chosen on the data sets
+// Conference and Materials of bench/bench_published.py.
 constexpr float kEqualNames = 0.95F;  // below 1, so that context decides between equal names
 constexpr float kSameWords = 0.9F, kAbbreviated = 0.8F, kWithoutCommonWords = 0.4F;
 constexpr float kByModelAlone = 0.5F;  // used before any pair is chosen
@@ -149,7 +149,7 @@ bool are_other_words(const MatchSide& ours, std::int32_t a, const MatchSide& the
 
 /// The best kind of name that two nodes share.
 enum class Shared : std::uint8_t { nothing, other_language, related_synonym, synonym, label };
-/// Why a pair is assigned before all that have a lower precedence.
+/// The reason for which a pair is assigned early. Pairs of higher precedence are assigned first.
 enum class Precedence : std::uint8_t { none, unique_name, unique_label, confirmed };
 
 class Aligner {
@@ -181,7 +181,7 @@ class Aligner {
       for (std::int64_t i = begin; i < end; ++i) compare_names(ours, theirs, pairs_[at(i)]);
     });
 
-    // Pairs that a reviewer excluded still count as rivals, or the next best would replace them.
+    // Excluded pairs still count as rivals, so that excluding one does not promote the next best.
     for (const Pair& pair : pairs_) {
       best_names_[0][at(pair.v)] = std::max(best_names_[0][at(pair.v)], pair.similarity);
       best_names_[1][at(pair.y)] = std::max(best_names_[1][at(pair.y)], pair.similarity);
@@ -305,7 +305,8 @@ class Aligner {
     pair.is_contradicted = is_contradicted;
   }
 
-  // Assigns greedily. If a better pair claimed one of a pair's nodes, its score drops by the gap.
+  // Assigns pairs greedily. If a higher-scoring pair also has one of a pair's nodes, the pair's
+  // score is reduced by the difference between the two scores.
   void select(float least) {
     std::ranges::stable_sort(pairs_, std::greater{},
                              [](const Pair& pair) { return strength(pair); });
@@ -323,14 +324,15 @@ class Aligner {
     }
   }
 
-  // Whether both nodes are below parents that are equivalent to unrelated nodes.
+  // Whether the parents of a pair (`above` in the source, `over` in the target) are both matched,
+  // but to unrelated nodes.
   [[nodiscard]] bool changes_branch(std::int32_t above, std::int32_t over) const {
     const std::int32_t image = chosen_[at(above)].y;
     return image > 0 && partners_[at(over)] > 0 && !target_.in_subtree(image, over) &&
            !target_.in_subtree(over, image);
   }
 
-  // Scores each pair by how well the chosen pairs join its parents, siblings and children.
+  // Scores each pair by how far the chosen pairs also match its parents, siblings and children.
   void add_support() {
     std::map<std::pair<std::int32_t, std::int32_t>, int> children;  // pairs, by their parents
     for (const Pair& pair : chosen_) {
@@ -353,9 +355,9 @@ class Aligner {
     }
   }
 
-  // Context may choose among similar names, but must not create a match: a replaced leaf has the
-  // same context as its successor. So different names must be similar, and about as similar as any
-  // rival's. The more pairs are renamed, as between languages, the lower this requirement.
+  // Removes pairs that only their context supports, since a replaced leaf has the same context as
+  // its successor. Names that differ must be similar, and about as similar as those of any rival
+  // pair. This requirement is lowered when many pairs are renamed, as between languages.
   void remove_unfounded() {
     float pairs = 0, renamed = 0;
     for (const Pair& pair : chosen_) {
@@ -374,7 +376,7 @@ class Aligner {
     }
   }
 
-  // Removes the weaker of two pairs if one is below the other on one side and above on the other.
+  // Removes the weaker of two pairs if their ancestor relation is opposite in the two hierarchies.
   void remove_inversions() {
     for (Pair& pair : chosen_) {
       for (std::int32_t u = source_[pair.v].parent; u > 0 && pair.y > 0; u = source_[u].parent) {
@@ -390,7 +392,8 @@ class Aligner {
     return {pair.precedence, pair.score};
   }
 
-  // Grades a pair. A name that several nodes share is exact only if the context is not against it.
+  // Grades a pair. A match on a name that several nodes share is exact only if the context does not
+  // contradict it.
   [[nodiscard]] Equivalence graded(const Pair& pair) const {
     const auto result = [&](bool is_exact, const char* reason) {
       return Equivalence{target_[pair.y].id, pair.score, is_exact, reason};

@@ -25,7 +25,8 @@ using semantic::TextVectors;
 constexpr std::size_t kMostExamples = 4000;  // the most leaves used to fine-tune the ranker
 constexpr float kSearchNgrams = 0.2F;        // share of n-grams in the similarity of two texts
 constexpr float kSearchPath = 0.2F;          // weight of the path, which disambiguates equal names
-constexpr float kFamilyWeight = 5;  // its weight in the audit score, against a log-probability
+// The weight of the family similarity in the audit score, relative to a log-probability.
+constexpr float kFamilyWeight = 5;
 // Weights of synonyms and definitions. kDefined applies to queries and nodes. kDefinedAlone applies
 // to encoded queries when the nodes have no definitions.
 constexpr semantic::FurtherWeights kDefined{1.2F, 0.8F}, kDefinedAlone{1, 0};

@@ -41,7 +41,7 @@ struct SemanticIndex::State {
                                                         std::int64_t rows, std::size_t k) const;
   /// The shuffled positions of the leaves that can be held out.
   [[nodiscard]] std::vector<std::int32_t> leaves(std::uint64_t seed) const;
-  /// Returns the leaves as queries. Here and below, `defined` makes queries include definitions.
+  /// Returns the leaves as queries. In all methods, `defined` adds definitions to the queries.
   [[nodiscard]] semantic::TextVectors leaf_queries(std::span<const std::int32_t> leaves,
                                                    bool defined) const;
   [[nodiscard]] semantic::Ranker refined_on(std::span<const std::int32_t> leaves,

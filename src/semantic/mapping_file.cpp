@@ -159,7 +159,7 @@ void visit_pairs(const HierarchyMapping& mapping, const ResultTable::Visitor& vi
     visit(row);
   };
 
-  // A node that a reviewer has left without a counterpart gets no second row as unmatched.
+  // A node that a reviewer has left without a counterpart is not listed again as unmatched.
   std::set<std::string_view> listed_sources, listed_targets;
   for (const MatchDecision& d : mapping.exclusions) {
     if (d.target.empty()) listed_sources.insert(d.source);
@@ -216,7 +216,7 @@ class SssomWriter {
     }
     for (const MatchDecision& decision : mapping_.exclusions) put_pair(decision, kReviewed, "", "");
 
-    // An empty curie_map is invalid. Spreadsheets would quote a line with double quotes.
+    // An empty curie_map is invalid. Avoid double quotes, or spreadsheets would quote the line.
     if (bases_.empty()) bases_.emplace(semantic::kBuiltIn.back());
     std::string head = "#curie_map:\n";
     for (const auto& [prefix, base] : bases_)
@@ -261,7 +261,7 @@ class SssomWriter {
               is_negated ? "Not" : "", reason, rank);
   }
 
-  // SSSOM has no column for ranks, but one for further keys and values.
+  // Writes a row. SSSOM has no rank column, so ranks go into its column for other keys and values.
   void put_cells(std::vector<std::string> cells, const std::string& modifier,
                  const std::string& reason, const std::string& rank) {
     if (has_tiers_) cells.insert(cells.begin() + 3, modifier);

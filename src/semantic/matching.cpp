@@ -13,22 +13,22 @@
 #include "spiraltorch/runtime/parallel.hpp"
 
 // Finds the closest counterparts with a hidden Markov model on the source tree, whose states are
-// the target's nodes. Relative to its parent's counterpart, a node stays, steps to a child, moves
-// within the subtree of that counterpart's parent, or jumps anywhere. Each node has a short list of
-// states, so memory is linear. Inference is sum-product (Pearl 1988), and EM estimates the
-// probabilities of the four moves.
+// the target's nodes. There are four transitions from the counterpart of a node's parent: to the
+// same node, to one of its children, to any node below its parent, and to any node at all. Each
+// node has a short list of states, so memory is linear. Inference is sum-product (Pearl 1988), and
+// EM estimates the probabilities of the four transitions ("moves").
 namespace spiraltorch::semantic {
 namespace {
 
 // The constants were chosen on the IAB and Shopify pairs of bench/bench_semantic.py. The
 // translation constants were chosen on German and Japanese in bench/bench_published.py.
 
-// Similarities.
+// Constants for similarities. An anchor is a pair of nodes that are each other's best match.
 constexpr float kNameNgrams = 0.2F;      // share of n-grams in the similarity of names
 constexpr float kAnchorContext = 0.25F;  // share of the surroundings in the search for anchors
 constexpr float kAnchorName = 0.85F;     // the least similarity of an anchor's names
 constexpr float kAnchorBonus = 0.4F;
-// Scores within this margin count as a tie and give no anchor. An equal name also gains this much.
+// Scores within this margin count as a tie and give no anchor. Equal names also get it as a bonus.
 constexpr float kTie = 0.01F;
 
 // The lengths of a node's lists of states.
@@ -38,7 +38,8 @@ constexpr std::int32_t kWidest = 256;  // the children of wider nodes are found 
 
 // The evidence for a state is exp(slope · (similarity − kNeutral)).
 constexpr float kNeutral = 0.3F, kStaySlope = 12, kMoveSlope = 22;
-// The penalty on a target, per unit of similarity by which its best source node leads.
+// A target is penalised if another source node is more similar to it. The penalty is this factor
+// times the difference in similarity.
 constexpr float kTakenPenalty = 1.3F;
 constexpr float kConfirmedOdds = 30;  // the odds of a confirmed counterpart over the runner-up
 constexpr double kLeastShare = 0.01;  // minimum probability of a move, so that EM keeps all
@@ -48,7 +49,8 @@ constexpr int kRounds = 3;
 constexpr float kLeastLogMove = -25;
 constexpr double kLeastLogBelow = -30, kLeastMessage = 1e-30, kLeastBelief = 1e-12;
 
-// A likely translation needs this belief, and this product of belief and similarity.
+// A pair counts as a likely translation if its belief reaches the first value, and its belief times
+// its similarity reaches the second.
 constexpr double kTranslationBelief = 0.5, kTranslationScore = 0.3;
 constexpr float kAlikeSpelling = 0.3F;  // names above this n-gram similarity look alike
 // The sides differ in language if fewer than this fraction of the pairs look alike.
@@ -76,8 +78,9 @@ Tensor surroundings(const TreeSpace& space) {
   return out;
 }
 
-// The similarity of source and target nodes: half their names, half their surroundings. Anchors,
-// which are mutually best and have nearly the same name, get a bonus.
+// The similarity of source and target nodes: the mean of the similarities of their names and of
+// their surroundings. Anchors, which are each other's best match and have nearly the same name, get
+// a bonus.
 class PairSimilarity {
  public:
   PairSimilarity(const MatchSide& from, const MatchSide& to,
@@ -311,7 +314,8 @@ class MatchModel {
     return nodes;
   }
 
-  // Returns a function that weights each move from x to a state, including its subtree's evidence.
+  // Returns a function that gives the weights of the four moves from target node x to a state. The
+  // weights include the evidence from the state's subtree.
   [[nodiscard]] auto moves_from(std::int32_t x) const {
     const std::int32_t above = target_[x].parent, size = target_[above].size;
     const Moves each{shares_[0], shares_[1] / std::max(target_[x].children, 1), shares_[2] / size,
@@ -349,7 +353,8 @@ class MatchModel {
     }
   }
 
-  // Before the first upward pass the parent's belief does not contain this node's message yet.
+  // Updates v's beliefs from its parent's. `after_up` is false before the first upward pass, when
+  // the parent's belief does not yet contain v's message.
   void pass_down(std::int32_t v, bool after_up) {
     check_interrupt();
     LongCall::step();

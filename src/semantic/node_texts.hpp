@@ -30,7 +30,8 @@ struct NameLanguages {
   std::set<std::string> tags{};  ///< empty for a name without a tag
   bool is_shown = true;          ///< whether the node's label has one of these tags
 
-  /// A name without a tag is taken to be in the language that the other hierarchy shows.
+  /// Whether two names share a language. An untagged name is taken to be in the language that the
+  /// other hierarchy displays.
   [[nodiscard]] bool agree(const NameLanguages& other) const;
 };
 /// Returns the languages of the first `count` texts.

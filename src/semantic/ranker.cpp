@@ -82,8 +82,8 @@ class CandidateFinder::Query {
     hidden_ = hidden;
   }
 
-  // Builds the shortlist from the query's products with all nodes, and its predicted route's
-  // products with all routes.
+  // Builds the shortlist by exhaustive search. `dense` holds the query's dot products with all
+  // nodes, and `fit` those of its predicted route (see `TreeSpace::routes`) with all routes.
   [[nodiscard]] Shortlists::Query shortlist_of_all(std::span<float> dense,
                                                    std::span<const float> fit) {
     fit_ = fit;
@@ -98,7 +98,8 @@ class CandidateFinder::Query {
     return shortlist();
   }
 
-  // A hidden node's parent is a candidate only if the similar nodes lead to it.
+  // Builds the shortlist from the part of the tree around the similar `nodes`. The parent of a
+  // held-out node is a candidate only if those nodes lead to it.
   [[nodiscard]] Shortlists::Query shortlist_around(std::vector<std::int32_t> nodes,
                                                    std::span<const float> route) {
     part_ = {};
@@ -147,14 +148,14 @@ class CandidateFinder::Query {
  private:
   static constexpr std::int32_t kMostWords = 8;  // clamps a difference in word count
 
-  // A node's dot products with the query. `children` sums the dense products over all children.
-  // `path` sums the predicted route's products with the nodes on the path, to avoid loading a
-  // route.
+  // A node's dot products with the query. `children` is the sum of the dense products of all its
+  // children. `path` is the sum of the predicted route's products with the nodes on its path, which
+  // avoids loading the node's own route.
   struct Seen {
     float dense, ngrams, children, path;
   };
 
-  // Extends the part of the tree to these nodes, which include the former ones.
+  // Extends the examined part of the tree to these nodes, which include those examined before.
   void look_at(const std::vector<std::int32_t>& positions, std::span<const float> route) {
     const Tree former = std::exchange(part_, whole_.part(positions));
     const std::vector<Seen> known = std::exchange(seen_, {});
@@ -233,7 +234,8 @@ class CandidateFinder::Query {
   [[nodiscard]] std::int32_t children(std::int32_t v) const {
     return tree_[v].children - (is_hidden_below(position(v)) ? 1 : 0);
   }
-  // Estimates the descendants' mean dense similarity from all children of the examined nodes.
+  // Estimates the mean dense similarity of v's descendants, from the children of the examined nodes
+  // in v's subtree.
   [[nodiscard]] double seen_subtree_mean(std::int32_t v) const {
     double sum = 0, count = 0;
     for (std::int32_t u = v; u < v + tree_[v].size; ++u) {
@@ -383,7 +385,8 @@ void CandidateFinder::each_block(const TextVectors& queries, std::span<const std
   }
 }
 
-// Skips examples whose parent had to be added to the list: they would teach that outliers win.
+// Skips examples whose parent was missing from the shortlist and had to be added. They would teach
+// the ranker to prefer outliers.
 void RankerExamples::add(const CandidateFinder& finder, const TextVectors& queries,
                          std::span<const std::int32_t> leaves) {
   finder.each_block(queries, leaves, [&](const Shortlists& block) {

@@ -22,8 +22,9 @@ using semantic::RankedIds;
 
 constexpr float kDuplicateNames = 0.8F;  // the least similarity of the names of duplicates
 
-// Code lists repeat a label down to the level at which records are coded. So a source leaf's score
-// for the top of such a chain moves to the leaf at its end. Equivalences stay one-to-one.
+// Code lists repeat a label down to the level at which records are coded, which gives a chain of
+// equally named nodes. If a source leaf matches the top of such a chain, its score is moved to the
+// leaf at the bottom. Equivalences stay one-to-one.
 void follow_namesakes(const semantic::MatchSide& source, const semantic::MatchSide& target,
                       const semantic::MatchConstraints& given, bool one_to_one,
                       std::vector<RankedIds>& rankings) {
@@ -152,7 +153,7 @@ std::vector<RankedNodes> SemanticIndex::search(List<std::string> texts, std::int
   const semantic::TextVectors queries = s.queries("search", {texts.begin(), texts.end()}, k, true);
   std::vector<RankedIds> found = s.search(queries, s.vectors.size(), at(k));
 
-  // A query that was split like "RedWine" may be one word like "IgA", so search it as typed too.
+  // Splitting at capitals suits "RedWine" but not "IgA", so also search the query as it was typed.
   std::vector<std::string> typed;
   std::vector<std::size_t> positions;
   for (std::size_t i = 0; i < texts.size(); ++i) {
@@ -217,7 +218,7 @@ HierarchyAudit SemanticIndex::audit(std::int64_t k) const {
       with_namesake.insert({v, twin});
     }
     if (similarity < kDuplicateNames || !listed.emplace(first, second).second) return;
-    // Equal names in distant branches are often intended.
+    // Score duplicates lower in distant branches, where equal names are often intended.
     const std::int32_t one = tree[first].parent, other = tree[second].parent;
     const float location = one == other ? 1 : semantic::dot(routes[one], routes[other]);
     out.duplicates.push_back(
@@ -231,7 +232,7 @@ HierarchyAudit SemanticIndex::audit(std::int64_t k) const {
     add_duplicate(a.node, a.twin, a.twin_similarity);
   }
 
-  // Different definitions can make other nodes more similar, but must not hide equal names.
+  // Also report equal names that the similarity search missed because their definitions differ.
   std::unordered_map<std::string_view, std::int32_t> latest;
   for (std::int32_t v = 1; v < tree.size(); ++v) {
     const std::int32_t former = std::exchange(latest[label(v)], v);

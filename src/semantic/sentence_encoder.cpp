@@ -127,7 +127,8 @@ std::string named_prompt(const Prompts& prompts, List<const char*> names, std::s
   return otherwise;
 }
 
-// Technical English also splits into many tokens, but rarely has foreign letters or function words.
+// Whether texts are clearly not English. A high token count is not enough, since technical English
+// has one too, so this also looks for foreign letters and function words.
 bool is_plainly_foreign(List<std::string> texts, std::size_t tokens) {
   constexpr std::string_view kForeign =
       "und der die das dem mit von ich nicht de du des le la les et "
@@ -294,7 +295,7 @@ Tensor SentenceEncoder::Model::encode(List<std::string> texts, const std::string
         call.advance(rows.rows());
       }
     };
-    // Run one batch per thread, so that no thread waits. The last batches each use all threads.
+    // Run one batch per thread, in full rounds. Each remaining batch then uses all threads.
     const std::int64_t count = std::ssize(starts) - 1;
     const std::int64_t apart = is_on_cpu ? (count - 1) / thread_count() * thread_count() : 0;
     parallel_blocks(apart, 1, [&](std::int64_t b, std::int64_t, std::int64_t) { run(b, b + 1); });

@@ -15,7 +15,7 @@ namespace spiraltorch::semantic {
 inline constexpr const char* kSssomBase = "https://w3id.org/sssom/";
 inline constexpr const char* kUriSigns = "%~:/?#@!$&'()*+,;=";  // RFC 3987, section 3.1
 inline constexpr const char* kNoTerm = "sssom:NoTermFound";
-// The prefixes that SSSOM reserves for vocabularies with classes, and their bases.
+// A prefix that SSSOM reserves for a vocabulary with classes, and its base IRI.
 using BuiltIn = std::pair<const char*, std::string_view>;
 inline constexpr std::array<BuiltIn, 4> kBuiltIn{
     {{"owl", "http://www.w3.org/2002/07/owl#"},
@@ -29,8 +29,8 @@ struct Curie {
   [[nodiscard]] std::string id() const { return prefix + ':' + local; }
 };
 
-// OBO ids and IRIs keep their meaning, and a base has the same prefix on both sides. Other names
-// get their side as the prefix.
+// Returns the compact URI of a name. OBO ids and IRIs keep their meaning, and a base IRI gets the
+// same prefix in source and target. Other names get `side` as their prefix.
 [[nodiscard]] Curie curie_of(const std::string& name, const char* side);
 // Returns the compact URI of each node, which expands to the node's IRI in SKOS.
 [[nodiscard]] std::vector<Curie> curies_of(const Hierarchy& hierarchy, const char* side);

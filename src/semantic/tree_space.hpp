@@ -43,7 +43,7 @@ struct Tree {
   std::vector<std::int32_t> position;  ///< indexed by id
 };
 
-/// The weights of a node's synonyms and definitions together, relative to its name. Tuned on
+/// The combined weight of a node's synonyms and definitions, relative to its name. Tuned on
 /// WordNet.
 struct FurtherWeights {
   float dense = 0.6F, sparse = 0.6F;
@@ -58,7 +58,7 @@ struct TreeSpace {
   /// `vectors` has one row for each of `texts`.
   TreeSpace(Tree tree, const NodeTexts& texts, const TextVectors& vectors,
             FurtherWeights weights = {});
-  /// The normalised sum of the vectors on the path to each node.
+  /// Returns each node's route: the normalised sum of the vectors on the path from the root to it.
   [[nodiscard]] Tensor routes() const;
 
   Tree tree;

@@ -32,7 +32,7 @@ using Clock = std::chrono::steady_clock;
 using Seconds = std::chrono::duration<double>;
 
 constexpr int kKeepAliveSeconds = 75;  // above the 60 s for which load balancers reuse a connection
-constexpr double kIdlePoll = 0.1;      // the most seconds until an idle connection yields
+constexpr double kIdlePoll = 0.1;      // seconds between polls of an idle connection
 constexpr std::int64_t kMaxHeaderBytes = 65536;
 constexpr int kMaxHeaders = 100;
 constexpr std::size_t kLargeBody = 1024;
@@ -103,8 +103,8 @@ class ConnectionThreads {
   std::int64_t most_;
 };
 
-// A socket with a deadline and a byte limit for each request. Once either is exceeded, reads report
-// end of stream, and `violation` holds the HTTP status.
+// A socket with a deadline and a byte limit for each request. Once either is exceeded, `read`
+// reports the end of the stream, and `violation` holds the HTTP status.
 class Connection final : public httplib::Stream {
  public:
   Connection(socket_t socket, double timeout) : socket_(socket), timeout_(timeout) {
@@ -141,7 +141,7 @@ class Connection final : public httplib::Stream {
     line_read_ = 0;
     headers_.clear();
   }
-  // Corrects the headers that the library has parsed: some of its versions percent-decode values.
+  // Restores the headers as they were sent, since some versions of cpp-httplib percent-decode them.
   void begin_body(httplib::Request& in) {
     for (const auto& [name, value] : headers_) in.headers.erase(name);
     for (const auto& [name, value] : headers_) in.headers.emplace(name, value);
@@ -164,8 +164,8 @@ class Connection final : public httplib::Stream {
     line_read_ += count;
     return static_cast<ssize_t>(count);
   }
-  // Buffers hide how much a client has read. So the timeout starts when a client reading at
-  // kMinBytesPerSecond would have read everything sent so far.
+  // Socket buffers hide how much a client has read. So the write timeout starts only when a client
+  // that reads at kMinBytesPerSecond would have read everything sent so far.
   ssize_t write(const char* from, size_t size) override {
     all_read_ = std::max<decltype(all_read_)>(all_read_, Clock::now());
     for (size_t sent = 0; sent < size;) {
@@ -231,7 +231,8 @@ class Connection final : public httplib::Stream {
     line_read_ = 0;
     for (char c = 0; !line_.ends_with("\r\n") && read_bytes(&c, 1) > 0;) line_ += c;
   }
-  // Only hexadecimal digits (RFC 9112, section 7.1): some versions of the library also take signs.
+  // Parses a chunk size, accepting only hexadecimal digits (RFC 9112, section 7.1). Some versions
+  // of cpp-httplib also accept signs.
   void read_chunk_size() {
     fill_line();
     std::uint64_t size = 0;
@@ -273,7 +274,8 @@ class Connection final : public httplib::Stream {
 
 thread_local Connection* current = nullptr;  // the library does not pass the stream to handlers
 
-// The library's default, SO_REUSEPORT, would let two servers share a port without an error.
+// Sets the socket options. cpp-httplib's default, SO_REUSEPORT, would let two servers share a port
+// without an error.
 void claim_port(socket_t socket) {
 #ifdef _WIN32
   httplib::set_socket_opt(socket, SOL_SOCKET, SO_EXCLUSIVEADDRUSE, 1);
@@ -476,7 +478,7 @@ class HttpListener final : public Listener, httplib::Server {
   const ServerOptions& options_;
   Callbacks callbacks_;
   Slots connections_{options_.max_connections}, cores_{thread_count()};
-  // Threads beyond the limit answer 503, and connections beyond those are closed.
+  // Up to 256 connections beyond `max_connections` get status 503; any further ones are closed.
   ConnectionThreads threads_{options_.max_connections + 256};
   std::atomic<bool> stopping_{false};
   int port_ = 0;

@@ -141,7 +141,7 @@ NodeIds Taxonomy::nodes_named(std::string_view name) const {
 }
 
 const Hierarchy& Taxonomy::in_language(std::string_view language) const {
-  // Unknown regional variants share one cache entry, so that clients cannot exhaust the memory.
+  // Map unknown regional variants to one tag, so that clients cannot grow the cache without bound.
   std::string tag = small_letters(language);
   const auto& known = languages_.get([this] { return hierarchy.languages(); });
   const auto extends = [&tag](const std::string& one) {
@@ -165,7 +165,7 @@ const SemanticIndex* Taxonomy::index(IndexUse use) const {
     try {
       if (prepared_ == IndexUse::none && !index_) index_.emplace(hierarchy, encoder_);
     } catch (const InvalidArgument& error) {
-      // With an encoder this runs while loading, so warn. Otherwise a request's 404 reports it.
+      // With an encoder the index is built at load time, so warn now. Otherwise requests get a 404.
       if (encoder_)
         warn_data(text("search and suggested parents are not available: ", error.what()));
     }
@@ -191,8 +191,8 @@ std::int32_t Model::node_of(const PathAnswer& answer) const {
   NodeIds nodes;
   if (answer.path.back() == answer.labels.back())
     nodes = nodes_at_path(h, std::vector<std::string_view>(answer.path.begin(), answer.path.end()));
-  // An id still finds a node that was moved or replaced. A label does not: "Tools > Other" is not
-  // "Food > Other".
+  // If the path no longer exists, find the moved or replaced node by its id. A label is not enough:
+  // "Tools > Other" is not "Food > Other".
   if (nodes.empty() && answer.path != answer.labels) {
     for (const auto& [node, kind] : h.resolve(answer.path.back())) {
       if (kind == MatchKind::id) return node;

@@ -28,8 +28,8 @@ class Taxonomy {
       : hierarchy(std::move(nodes)), encoder_(std::move(encoder)), index_(std::move(saved)) {}
 
   /// Returns the index, or null if the names have no letters. Preparing it takes seconds for a
-  /// large hierarchy; the first request for each use does so while others wait. A saved index is
-  /// prepared on loading.
+  /// large hierarchy. The first request for each `use` prepares it while other requests wait. A
+  /// saved index is prepared on loading.
   const SemanticIndex* index(IndexUse use) const;
   [[nodiscard]] IndexUse prepared() const { return prepared_; }
   /// Returns the nodes with this id, label, synonym or path, or else with this label ignoring case.

@@ -163,7 +163,7 @@ struct Server::State {
     using namespace serve;
     check_source(options, in, out, route != nullptr && route->has(kReconciliation));
     const bool is_get = in.method == "GET" || in.method == "HEAD";
-    // The standard makes the manifest public, but wrong credentials are still rejected.
+    // The Reconciliation API requires a public manifest, but wrong credentials are still rejected.
     const bool is_manifest =
         in.path == "/reconcile" && in.query.empty() && in.header("Authorization").empty();
     const bool is_public =

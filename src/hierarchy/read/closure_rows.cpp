@@ -68,8 +68,8 @@ void keep_direct_edges(HierarchyBuilder& builder) {
     const auto is_implied = [&](std::int32_t above) { return implied_for[at(above)] == node; };
     if (stated_parents.size(node) == parents.size(node)) continue;
 
-    // The column may hold levels rather than distances, so check that the edges of distance 1 reach
-    // all ancestors.
+    // The depth column may hold levels rather than distances, so check that the edges of distance 1
+    // reach all ancestors.
     implied.clear();
     append_ancestors(stated_parents, node, implied_for, implied);
     if (std::ranges::all_of(parents.row(node), is_implied)) continue;
@@ -92,7 +92,7 @@ void keep_direct_edges(HierarchyBuilder& builder) {
 }
 
 bool is_transitive_closure(const HierarchyBuilder& builder, std::int64_t fewest) {
-  constexpr std::int64_t kMostSteps = 1'000'000;  // this many steps are enough evidence
+  constexpr std::int64_t kMostSteps = 1'000'000;  // enough steps to decide
   std::vector<bool> has_parent(at(builder.names().size()), false);
   for (const Edge& e : builder.edges()) has_parent[at(e.child)] = true;
   if (std::ranges::count(has_parent, true) == std::ssize(builder.edges())) return false;

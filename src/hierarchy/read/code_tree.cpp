@@ -62,7 +62,7 @@ class CodeTreeFinder {
     } else {
       find_ranges();
       if (out_.is_serial || !link_prefixes(true)) (void)link_prefixes(false);
-      // Row numbers have every length between the shortest and the longest.
+      // Row numbers have every length from the shortest to the longest, so a gap rules them out.
       const bool skips_a_length = !std::ranges::is_sorted(has_length_);
       if (are_codes && skips_a_length && std::ranges::max(out_.parents) == CodeTree::kRoot) {
         (void)link_prefixes(true);
@@ -133,8 +133,8 @@ class CodeTreeFinder {
     }
   }
 
-  // Whether the codes are serial numbers, in which 10 follows 9. A classification that uses all ten
-  // digits is distinguished by its "0" having children.
+  // Whether the codes are serial numbers, in which 10 follows 9. If the code "0" has children, the
+  // codes are instead a classification that uses all ten digits.
   [[nodiscard]] bool is_serial() const {
     const auto has = [this](std::size_t n) { return n < has_length_.size() && has_length_[n]; };
     if (!has(1) && has(2) && !has(3) && has(4)) return false;  // two digits a level: "10", "1009"
@@ -151,8 +151,8 @@ class CodeTreeFinder {
   }
 
   // Links each code to its longest prefix among the codes. With `inside`, the prefix may end within
-  // a run of digits or capitals: "01.1" for "01.11". Returns whether most codes of such lengths
-  // have such a parent.
+  // a run of digits or capitals: "01.1" for "01.11". Returns whether such parents were found for
+  // most codes of the lengths concerned.
   bool link_prefixes(bool inside) {
     std::vector<std::size_t> with(has_length_.size()), without(with);
     for (std::size_t i = 0; i < keys_.size(); ++i) {
@@ -167,7 +167,7 @@ class CodeTreeFinder {
     return found >= missing;
   }
 
-  // Returns whether the parent ends within a run.
+  // Links one code. Returns whether its parent's code ends within a run of digits or capitals.
   bool link_prefix(std::size_t i, bool inside) {
     const string_view key = keys_[i];
     out_.parents[i] = CodeTree::kRoot;
@@ -189,9 +189,9 @@ class CodeTreeFinder {
     return false;
   }
 
-  // Returns, for each length, the length of the longest level that does not exceed it. One digit is
-  // not a level if most two-digit codes lack a one-digit parent: "30000000" is then division 30, a
-  // sibling of 14 and 31.
+  // Infers at which code lengths the levels end. Entry n of the result is the greatest such length
+  // that is at most n. For example, one digit is not a level if most two-digit codes lack a
+  // one-digit parent: "30000000" is then division 30, a sibling of 14 and 31.
   [[nodiscard]] std::vector<std::size_t> find_padded_levels() const {
     std::vector<std::size_t> levels(kLongestPadded + 1, 0);
     for (std::size_t length = 1; length < levels.size(); ++length) {
@@ -237,10 +237,10 @@ class CodeTreeFinder {
     if (!passed.empty()) link_passed(std::move(passed));
   }
 
-  // Relinks codes that skipped a nearer code which ends inside a level, as 1410 skips 1400. The
-  // nearer code becomes the parent, unless the level is numbered consecutively with all its digits:
-  // 1511 follows 1510 and 1509, and 1011 follows a first group 1010. If most such codes are
-  // consecutive, the others are marked as doubtful.
+  // Relinks codes that have a closer candidate parent whose digits end inside a level, such as 1400
+  // for 1410. The candidate becomes the parent, unless the two are only consecutive siblings, as in
+  // 1509, 1510, 1511, or in 1010, 1011 where 1010 is the first group. If most pairs are such
+  // siblings, the remaining codes are marked as doubtful instead.
   void link_passed(std::vector<std::pair<std::size_t, std::int32_t>> passed) {
     const std::unordered_set<std::int32_t> parents(out_.parents.begin(), out_.parents.end());
     const std::size_t counted = std::erase_if(passed, [&](const auto& one) {

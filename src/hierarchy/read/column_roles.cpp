@@ -158,8 +158,9 @@ Role extract_role(Words& words) {
   return Role::none;
 }
 
-// Whether the words are a phrase for a parent, optionally with its kind: "reports to", "belongs to
-// unit", "upper unit". Whatever follows "reports to" is a superior: "reports to senior post".
+// Whether the words are a phrase that means "parent", optionally followed by a noun: "reports to",
+// "belongs to unit", "upper unit". After "reports to", the noun need not be a known one: "reports
+// to senior post".
 bool names_parent(const Words& words) {
   if (words.size() > 1 && is_listed(kAbove, words[0]) && is_entity(words.back())) return true;
   // The minimum length of a phrase that a noun may follow. It excludes "is a".

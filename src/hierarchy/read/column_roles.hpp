@@ -23,7 +23,7 @@ struct ColumnTitle {
   std::string stem;  ///< what remains without the words for role and kind of name
   Role role = Role::none;
   NameKind kind = NameKind::plain;
-  /// Whether the role or form comes from a known word. One such title makes a line a header.
+  /// Whether the title contains a known word. One such title makes a line a header.
   bool known = false;
   /// Whether the title is like "source", "from" or "id1". Tools disagree on which end of an edge
   /// these mean.

@@ -122,7 +122,7 @@ bool ColumnStats::determines(std::size_t column, std::size_t of) const {
     ++other_ones;
     several.insert(v);
   }
-  // from this many values on, one may be a catch-all such as "Other"
+  // With at least this many values, allow one to be a catch-all such as "Other".
   constexpr std::size_t kFewest = 5;
   const std::size_t catch_all = with.size() < kFewest ? 0 : 1;
   return 10 * other_ones <= rows() || several.size() <= with.size() / 10 + catch_all;

@@ -89,8 +89,8 @@ class ColumnStats {
   /// Returns the fraction of the column's distinct values that also appear in `among`. Root marks
   /// are not counted.
   [[nodiscard]] double found(std::size_t column, std::size_t among) const;
-  /// Whether all of the column's values appear in `among`, except for one word in a few records,
-  /// which may mark the roots: "XX", "Board".
+  /// Whether all of the column's values appear in `among`, except for one word that occurs in a few
+  /// records. That word may mark the roots, like "XX" or "Board".
   [[nodiscard]] bool is_found_but_for_mark(std::size_t column, std::size_t among) const;
   [[nodiscard]] bool overlap(std::size_t one, std::size_t other) const {
     return found(one, other) > 0 || found(other, one) > 0;

@@ -109,7 +109,7 @@ bool is_concept_key(std::string_view key) {
 std::vector<std::string> split_items(std::string_view cell, const ConceptColumn& column) {
   const bool by_lines = column.separator != 0 &&
                         (column.property->role < TextRole::definition || column.property->is_link);
-  // `write` puts no white space into a cell of links, whose IRIs may have commas and semicolons.
+  // Commas and semicolons separate links, except in a cell without white space that `write` made.
   const bool by_marks = column.property->is_link &&
                         (!column.is_as_written || cell.find_first_of(" \r\n") != cell.npos);
   std::vector<std::string> out(1);

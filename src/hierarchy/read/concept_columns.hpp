@@ -22,7 +22,7 @@ struct ConceptColumn {
   char separator = '|';             ///< between the items of a cell; 0 if it has one item
   bool has_label_language = false;  ///< whether the column `kLabelLanguage` gives the tag
   bool is_common_word = false;      ///< "note": an ordinary table may have such a title
-  /// "label_fi": the column's position decides whether it is displayed
+  /// For a title such as "label_fi": the column's position decides whether its text is displayed.
   bool is_plain_label = false;
   bool is_as_written = false;  ///< the file may have been made by `write`
   std::size_t column = 0;

@@ -33,7 +33,8 @@ bool holds_ancestors(const Evidence& e, const Link& link, std::size_t column) {
   return further;
 }
 
-// Rejects "name, parent id": without a column of ids, it is unknown which record 1 refers to.
+// Rejects a table such as "name, parent id": it has no id column, so the parent ids cannot be
+// resolved to records.
 void reject_missing_ids(const Evidence& e, const Link& link) {
   const ColumnTitle& child = e.words[link.child];
   if (!e.states(link.parent, Role::parent) || child.role == Role::child || child.is_id() ||
@@ -47,7 +48,7 @@ void reject_missing_ids(const Evidence& e, const Link& link) {
            " to read them as they are (--columns)"));
 }
 
-// Rejects "file, folder, parent folder", whose records are the folders' contents.
+// Rejects a table such as "file, folder, parent folder", whose records describe files, not folders.
 void reject_folder_contents(const Evidence& e, const Link& folders) {
   if (!e.words[folders.child].is_container ||
       10 * e[folders.child].distinct >= 9 * e[folders.child].filled ||
@@ -268,14 +269,14 @@ void add_iris_as_aliases(const Evidence& e, TableLayout& layout) {
 void mark_records(const Evidence& e, TableLayout& layout, bool has_ids) {
   const std::size_t above = layout.parents[0];
   const ColumnTitle &child = e.words[layout.child], &parent = e.words[above];
-  // A weight or a row index does not turn edges between numbered nodes into records.
+  // Numbered nodes with only a weight or a row index beside them are still a list of edges.
   const bool edges = child.role == Role::child && e[layout.child].whole;
   const auto is_index = [](const auto& name) {
     return name.empty() || name == "index" || io::is_frame_index(name);
   };
   const auto further = std::ranges::count_if(e.titles, is_index) + (layout.weight ? 1 : 0);
   const bool wide = std::cmp_greater(e.sample.columns(), 2 + (edges ? further : 0));
-  // Such a table has one record per node, not per edge.
+  // A child column that is titled as an id suggests one record per node, not per edge.
   const bool records = child.is_id() && child.role != Role::child;
   const bool several = records && parent.is_id() &&
                        e.found(above, layout.child) >= 0.5;  // several records share an id
@@ -316,8 +317,8 @@ Match match_untitled_parents(const Evidence& e) {
   return out;
 }
 
-// Matches tables with a titled parent column. "Parent industry, category, subcategory, product" is
-// a path instead, since nothing refers to such a parent.
+// Matches tables in which a title names the parent column. "Parent industry, category, subcategory,
+// product" is left to the rules for levels, since its parents appear in no other column.
 Match match_parent_columns(const Evidence& e) {
   const bool path = e.levels.size() > 2 && !e.parents_refer;
   if (e.parents.size() == 1 && e.words[e.parents[0]].is_leader && !e.parents_refer) {

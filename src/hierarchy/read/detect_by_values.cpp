@@ -49,7 +49,7 @@ void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t secon
   if (e.options.reverse || !e.find_conflict(first, second) || !e.find_conflict(second, first)) {
     return;
   }
-  // A list of pairs without a header has the child first.
+  // A list of pairs without a header is not ambiguous: by convention, the child comes first.
   const auto has_title = [&](std::size_t c) { return e.count(c, e.value(0, c)) == 1; };
   const bool titled = !e.titles.empty() || (has_title(first) && has_title(second));
   if (!titled || e.overlap(first, second)) return;
@@ -261,8 +261,8 @@ Match match_adjacency_lists(const Evidence& e) {
     most = std::max(most, children.size() - before);
   }
 
-  // Find the parents that are children too. Other tables, such as "dog, mammal, a remark" and "id,
-  // name, parent", are linked by one column.
+  // Find the parents that are also children, and the columns in which they are. In other tables,
+  // such as "dog, mammal, a remark" and "id, name, parent", they are all in one column.
   std::unordered_set<std::size_t> columns;
   bool first = false;  // whether a child of the first record is a parent
   bool falls = true;   // whether each node appears as a child before it appears as a parent
@@ -275,7 +275,7 @@ Match match_adjacency_lists(const Evidence& e) {
     first = first || child->second.first == 0;
   }
 
-  // Require a parent with several children, and that most records are linked.
+  // Require that some parent has several children, and that most records are linked.
   if (!first && !children.contains(e.value(0, e.usable[0])) && e.rows() > 2) return {};  // a header
   if (most < 2 || 2 * linked < e.rows() - 1 || (columns.size() < 2 && !falls)) return {};
   return TableLayout{.kind = TableLayout::Kind::children, .child = e.usable[0]};

@@ -72,8 +72,9 @@ bool is_preorder(const std::vector<std::size_t>& depths) {
   return !by_depth && kRecordsPerSkip * skips <= depths.size();
 }
 
-// Finds title rows and a header in any language: leading records that fit no other code. The header
-// is the first of these that has a label, and a code without digits.
+// Finds title rows and a header without relying on known words: they are the leading records whose
+// code is unrelated to all others. The header is the first of them with a label and without digits
+// in its code.
 void find_code_header(const Evidence& e, TableLayout& layout) {
   const std::vector<std::int32_t> doubtful = code_tree_of(e, layout.child).doubtful;
   std::size_t code = 0;
@@ -121,11 +122,11 @@ std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
   for (const std::size_t c : e.compared()) {
     if (2 * e[c].distinct <= e.rows() || e.words[c].is_attribute || e.holds_dates(c)) continue;
     const CodeTree tree = code_tree_of(e, c);
-    // "404" need not be a child of "400", nor 2021 a child of 2020.
+    // Short or few padded codes are weak evidence: 404 need not be below 400, nor 2021 below 2020.
     const bool is_weak =
         tree.is_padded && (e.value(e.rows() - 1, c).size() < kShortestPadded ||
                            std::set(tree.parents.begin(), tree.parents.end()).size() < 3);
-    // Numbers that count from 09 to 10 have no padding, unless points separate their levels.
+    // A counter (09, 10, 11) is not a padded code, unless points separate its levels.
     const bool is_counter =
         tree.is_padded && tree.is_serial && std::ranges::count(e.value(0, c), '.') < 2;
     if (tree.direct <= most || 10 * tree.direct < e[c].distinct || is_counter) continue;
@@ -199,8 +200,8 @@ Match match_indented_cells(const Evidence& e) {
       widths.insert(indents.back() + e.value(r, c).size());
     }
     if (!is_preorder(indents) || is_referred_to(e, c)) continue;
-    // A few stray blanks do not count as indentation. Next to a possible parent column, neither do
-    // single blanks, nor blanks that right-align the names.
+    // A few stray blanks are not indentation. If another column may hold parents, then single
+    // blanks and blanks that right-align the names are not indentation either.
     const auto top = static_cast<std::size_t>(std::ranges::count(indents, indents[0]));
     const bool is_padding = has_other_text(e, c) && !e.options.layout &&
                             (widths.size() == 1 || std::ranges::max(indents) == 1);
@@ -219,7 +220,7 @@ Match match_indented_cells(const Evidence& e) {
 // all empty or all filled.
 Match match_stairs(const Evidence& e) {
   if (e.hides_rows()) return match_stairs(e.with_all_rows());
-  // The steps run from the first column with empty cells to the first column of labels.
+  // The staircase spans from the first column with empty cells to the first column of labels.
   Columns columns = e.compared();
   std::erase_if(columns, [&](std::size_t c) {
     return e.holds_dates(c) || e.words[c].word.ends_with("date");
@@ -250,7 +251,7 @@ Match match_stairs(const Evidence& e) {
     cells += static_cast<std::size_t>(std::ranges::count_if(out.levels, filled));
   }
 
-  // The depths must form a preorder. Names, unlike codes, fill only one step per record.
+  // The depths must form a preorder. A record may hold several codes, but only one name.
   const bool are_codes = 2 * codes > e.rows();
   if (10 * depths.size() < 9 * e.rows() || !is_preorder(depths)) return {};
   if (!are_codes && (cells > depths.size() || !e.levels.empty())) return {};

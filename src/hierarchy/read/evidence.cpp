@@ -91,7 +91,7 @@ std::optional<Link> find_leader_link(const Evidence& e, std::size_t p) {
   const std::size_t c = links[0].child;
   const bool holding =
       e.words[p].has("owner") && (e.words[c].has("company") || e.words[c].has("organi"));
-  // Numbered leaders may equal the records' numbers by chance, but then do not form a tree.
+  // Managers' numbers may match record numbers by chance, so require that they form a tree.
   const bool names_records =
       e[p].numbers ? e.marks_roots(p) && e[p].distinct < e[p].filled && is_certain_link(e, links[0])
                    : e.found(p, c) >= 0.5;
@@ -104,7 +104,7 @@ struct LinkScore {
   bool is_linked;        // most parents are among the children
   bool may_name_nodes;   // the children are neither attributes nor amounts
   bool holds_all_names;  // the children are unique names, and nearly all parents are among them
-  // false for a row index or a measurement, which may contain small numbers by chance
+  // False for a row index or a measurement, whose values may match the parents by chance.
   bool may_be_ids;
   bool has_child_title;
   bool has_same_stem;  // taxid, parent_taxid
@@ -124,9 +124,9 @@ bool identifies_records(const Evidence& e, const Link& l) {
           !e.find_conflict(l.child, l.parent));
 }
 
-// Whether the parents more likely refer to a key with an id's title than to the link's child
-// column, which has no such title. False if that key holds none of the parents, and the child
-// column holds nearly all.
+// Whether another column, which is a key and is titled as an id, is a likelier target of the
+// parents than the link's child column. A non-integer key is not likelier if it contains none of
+// the parents while the child column contains nearly all.
 bool has_likelier_ids(const Evidence& e, const Link& l) {
   constexpr double kNearly = 0.9;
   const bool holds_all =
@@ -147,22 +147,22 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children) 
   const bool same = child.stem == parent.stem && !child.stem.empty();
   const bool unnamed = child.kind == NameKind::plain && !child.known && !same;
 
-  // Small numbers appear in any column. A title such as "component id" identifies the children, and
-  // any id column implies that a numeric column with an unknown title holds amounts.
+  // Small integers match in any column by chance. So discount an integer column if another is
+  // titled as the children ("component id"), or if its title is unknown and an id column exists.
   const bool named = children.size() == 1 && !e.words[children[0]].is_edge_end;
   const bool other =
       e[l.child].whole &&
       ((child.role != Role::child && named && e.words[children[0]].kind == parent.kind) ||
        (unnamed && has_likelier_ids(e, l)));
 
-  // Histories and translations have several records per id.
+  // Ids may repeat, since history and translation tables have several records per id.
   const bool is_titled = child.is_id() && parent.role == Role::parent;
   const bool is_amount = e[l.child].whole || e.is_measurement(l.child);
   const bool linked =
       found >= 0.5 && !other && (!is_amount || is_titled || identifies_records(e, l));
 
-  // A parent column of no stated kind usually holds ids, while small numbers occur among prices
-  // too.
+  // A parent column whose title specifies neither id nor label usually holds ids. Numbers under an
+  // unknown title are taken for amounts, such as prices, unless they link the records.
   const bool fits = parent.kind == NameKind::plain ? child.is_id() : child.kind == parent.kind;
   const bool amount = !linked && e[l.child].numbers && unnamed;
   return {.is_linked = linked,
@@ -203,8 +203,8 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
     if (best) out.push_back(*best);
   }
   const auto order = [&](const Link& l) {
-    // If another column holds the parents' ids, the parents' labels rank first only with an exact
-    // key.
+    // If the parents are given both by id and by label, the label column ranks first only if the
+    // column that it refers to is an exact key.
     const bool is_second =
         std::ranges::any_of(parents, [&](std::size_t p) { return e.find_label(p) == l.parent; });
     const LinkScore own = score(l);
@@ -246,7 +246,7 @@ Evidence::Evidence(io::TableHead& head, const ReadOptions& given, const TableVie
   }
   parents = with_role(Role::parent);
   if (std::ranges::any_of(words, [](const ColumnTitle& w) { return w.word == "ppid"; })) {
-    // "pid" means a process id here
+    // In such a table, "pid" means a process id, not a parent id.
     std::erase_if(parents, [this](std::size_t c) { return words[c].word == "pid"; });
   }
   parents_refer = std::ranges::any_of(parents, [this](std::size_t p) {

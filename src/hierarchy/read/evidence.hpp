@@ -87,9 +87,9 @@ struct Evidence : Header, ColumnStats {
   [[nodiscard]] std::string describe_columns() const;
 };
 
-/// Whether a link connects the records themselves: its children are nearly a key, and most
-/// parents are among them. A staff table may also contain the departments' tree, which is not such
-/// a link.
+/// Whether a link connects the records themselves: its child column is nearly a key, and contains
+/// most of the parents. For example, the tree of departments within a staff table is not such a
+/// link.
 [[nodiscard]] inline bool links_records(const Evidence& e, const Link& link) {
   return e.found(link.parent, link.child) >= 0.5 && e.is_nearly_key(link.child);
 }

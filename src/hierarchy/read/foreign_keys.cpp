@@ -22,8 +22,8 @@ bool may_refer(const Evidence& e, std::size_t column) {
   return !e.words[column].is_attribute && (e.titles.empty() || e.marks_roots(column));
 }
 
-// Whether each value's own record has that same value, as with "accepted name" or "capital", so
-// that no chain leads further up.
+// Whether every record that is referred to refers to itself, as in a column "accepted name" or
+// "capital". Such a column gives no chain of ancestors.
 bool refers_to_itself(const Evidence& e, const Link& link) {
   std::unordered_set<std::string_view> ends;
   std::size_t own = 0;
@@ -123,8 +123,8 @@ bool are_levels_of_a_path(const Evidence& e, const Link& link) {
 
 }  // namespace
 
-// Finds the columns that refer to a key. One with a level's title counts only if no other column
-// refers to a key: "company, country, group".
+// Finds the columns that refer to a key. A column that is titled as a level, as in "company,
+// country, group", counts only if no other column refers to a key.
 Columns find_referring_columns(const Evidence& e) {
   constexpr double kNearly = 0.9;
   Columns keys = e.compared(), out, levels;
@@ -155,8 +155,8 @@ Columns find_referring_columns(const Evidence& e) {
   return out.empty() && one ? levels : out;
 }
 
-// Whether a numeric column certainly refers to the ids. Prices and counts also occur among the ids
-// 1, 2, 3 …, but do not always point to an earlier record and end at a root.
+// Whether a numeric column certainly refers to the ids. Prices and counts may also match the ids 1,
+// 2, 3 …, but unlike parents they do not always point to an earlier record and lead to a root.
 bool is_certain_link(const Evidence& e, const Link& link) {
   constexpr std::size_t kFewestParents = 3, kSparse = 5;
   const bool has_word = e.found(link.parent, link.child) < 1;

@@ -184,8 +184,8 @@ void check_columns(const Evidence& e, const NamedLayout& named, Columns columns,
   }
 }
 
-// Enables root marks as in a detected table. The exception is numbered nodes with only a weight or
-// a relation beside them: that is a list of edges, in which 0 is a node.
+// Enables root markers such as 0, as for a detected layout. They stay disabled if the table has
+// only numbered nodes and a weight or a relation: that is a list of edges, in which 0 is a node.
 void mark_given_records(const Evidence& e, TableLayout& layout) {
   const bool is_list = e.sample.columns() == 3 && layout.parents.size() == 1 &&
                        (layout.weight || layout.relation || (e.titles.empty() && e[2].numbers));
@@ -194,7 +194,7 @@ void mark_given_records(const Evidence& e, TableLayout& layout) {
     return;
   }
 
-  // A column of weights is no further column, whether it is read or not.
+  // A weight column is no evidence of one record per node, even if it is not read.
   TableLayout whole = layout;
   for (std::size_t c = 0; c < e.words.size() && e.count(layout.parents[0], "NA") == 0; ++c) {
     if (e.words[c].role == Role::weight && e[c].numbers) whole.weight = c;
@@ -240,8 +240,9 @@ void apply_id(const Evidence& e, std::size_t id, bool no_label, TableLayout& lay
   mark_records(e, layout, true);
 }
 
-// Finds the columns that may hold a record's child if the layout's child column is empty: columns
-// with a child's title, and unused ones that are filled only in such records and are not remarks.
+// Finds the columns that may hold a record's child when its cell in the child column is empty.
+// These are columns titled as children, and unused columns (other than remarks) that are filled
+// only in such records.
 Columns find_other_children(const Evidence& e, const TableLayout& layout) {
   if (layout.kind != LayoutKind::pairs || layout.has_children || e.titles.empty()) return {};
   return e.select_columns([&](std::size_t c) {

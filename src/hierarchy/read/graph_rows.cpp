@@ -211,8 +211,9 @@ class GraphRows {
     builder_.add_skipped("other relations", static_cast<std::int64_t>(left_out));
   }
 
-  // Edges of a drawn graph may point up or down. A relation such as "is a" decides; otherwise the
-  // side with more distinct nodes is the children.
+  // Decides the direction of the edges, which in a drawn graph may point up or down. A relation
+  // such as "is a" determines it; otherwise the end with more distinct nodes is taken for the
+  // child.
   void orient_edges(const GraphTable& table, bool reverse) {
     // Some formats define which end is the parent. Their edges are reversed later, after naming.
     if (table.ends() == GraphTable::Ends::known) return;
@@ -283,8 +284,8 @@ class GraphRows {
     }
     const NodeRows incident = rows_by(std::ssize(nodes_), ends, &EdgeEnd::node, &EdgeEnd::edge);
 
-    // Search depth first from each root: first from nodes without `parents`, then from any that is
-    // left.
+    // Search depth first from each root. Nodes without `parents` are tried as roots first, and then
+    // any node that is still unvisited.
     std::vector<std::int32_t> above(count, kUnvisited), open;
     for (std::size_t turn = 0; turn < 2 * count; ++turn) {
       check_interrupt();

@@ -184,7 +184,7 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   if (!sample.names().empty()) return {.titles = sample.names()};
   if (options.header == false) return {};
 
-  // The level and path titles that `write` makes are a header, even if nodes have these names.
+  // Recognise the headers that `write` gives to levels and paths, even if nodes have these names.
   const io::Titles first = sample.rows() > 0 ? sample.values(0) : io::Titles();
   if (first.size() > 1 && first[0] == "id" && (first.back() == "path" || first.back() == "is_leaf"))
     return make_header(sample, 0);
@@ -205,7 +205,7 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   const auto skos = io::find_header(cells_of(sample), has_skos_titles);
   if (skos && io::has_titles(sample.values(*skos), wanted)) return make_header(sample, *skos);
   auto row = find_header_row(sample, [&](std::size_t r) {
-    // A title row may contain the only name in `columns`, but lacks cells for the other columns.
+    // A caption above the header may match a column name too, so require enough filled cells.
     const io::Titles cells = sample.values(r);
     const auto filled = std::ssize(cells) - std::ranges::count(cells, "");
     return !wanted.empty() && filled >= std::ssize(options.columns) &&
@@ -222,7 +222,8 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   return {.maybe_header = sample.rows() > 2};
 }
 
-// Marks PLINK's columns for father and mother. Either title alone means a process or a material.
+// Marks PLINK's titles for the father's and the mother's id. Both must be present, since either
+// title alone means a process or a material.
 void mark_pedigree(std::vector<ColumnTitle>& words) {
   const auto named = [&](std::string_view word) {
     return std::ranges::find(words, word, &ColumnTitle::word);

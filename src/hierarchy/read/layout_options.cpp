@@ -60,7 +60,7 @@ ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
   // Set the layout and its columns. The option `parents` replaces the parent column.
   ReadOptions out = e.options;
   const auto [name, columns] = name_layout(layout);
-  // Given levels continue into further columns only if `layout="levels"` is given too.
+  // Omit `layout="levels"` where it would make the levels continue into further columns.
   if (!layout.is_closed || has_titles || name != std::string_view("levels")) out.layout = name;
   out.reverse = layout.is_turned;
   out.columns.clear();

@@ -107,13 +107,13 @@ Rule match_depth_column, match_stairs, match_codes, match_indented_cells;
 Rule match_level_chain;
 /// Adds the records, their ids and labels, and optional levels to the levels that a rule found.
 void complete_levels(const Evidence& e, TableLayout& layout);
-/// With one record for each path, makes a column of ids the aliases of the paths' last nodes.
+/// If each path has one record, uses a column of ids as aliases for the paths' last nodes.
 void add_record_ids(const Evidence& e, TableLayout& layout);
 /// The marker, such as NA, that stands for the levels that a path lacks; empty if there is none.
 [[nodiscard]] std::string find_missing_level(const Evidence& e, const TableLayout& layout);
 /// Returns the longest sequence of columns in which each subdivides the one before, down to the
-/// records. With `titled`, the titles must name a kind of group ("GICS Sector"), or the values must
-/// be codes.
+/// records. With `titled`, each column must also have a title that names a kind of group ("GICS
+/// Sector"), or hold codes.
 [[nodiscard]] Columns find_level_chain(const Evidence& e, bool titled);
 /// Returns three levels if another column groups the parents of a link: region, province, town.
 [[nodiscard]] Match find_levels_above(const Evidence& e, const Link& link);
@@ -124,8 +124,8 @@ Rule reject_non_tabular;
 // detect_by_names.cpp
 Rule match_untitled_parents, match_parent_columns, match_children_column, match_assemblies,
     match_one_level;
-/// Makes a thesaurus's IRIs under a title such as "ID" other names of its concepts. They do not
-/// name the nodes, because stored embeddings know the labels.
+/// Adds the IRIs in a column such as "ID" as aliases of a thesaurus's concepts. The IRIs do not
+/// become the node names, because stored embeddings identify the nodes by label.
 void add_iris_as_aliases(const Evidence& e, TableLayout& layout);
 /// Sets whether the children are records to which the parents refer. `has_ids` marks the child
 /// column as a column of ids.
@@ -163,7 +163,7 @@ Rule match_foreign_key;
 [[nodiscard]] Columns find_referring_columns(const Evidence& e);
 /// Returns the best link between two columns that would be a foreign key except for a cycle.
 [[nodiscard]] std::optional<Link> find_cyclic_key(const Evidence& e);
-/// The columns whose values name other records of `child`, each with parents of its own.
+/// Returns the columns that may hold parents: their values repeat, and mostly occur in `child`.
 [[nodiscard]] Columns find_parent_columns(const Evidence& e, std::size_t child);
 /// A column of numbers, other than `except`, that could hold parents or could hold prices.
 [[nodiscard]] std::optional<Link> find_doubtful_link(const Evidence& e,

@@ -77,7 +77,7 @@ void add_records(const Evidence& e, TableLayout& layout) {
   }
   const bool are_named = name && (id || e.is_key(*name)) && !layout.fill_down &&
                          (e.words[*name].is_name() || e.words[*name].has("title"));
-  // "Account code, account name" are not the last level, even with one record per level value.
+  // A pair like "account code, account name" forms its own level, even if all paths are distinct.
   const auto is_level_name = [&](std::size_t r) {
     return e.value(r, *name) == e.value(r, last.id);
   };
@@ -107,8 +107,8 @@ void add_optional_levels(const Evidence& e, TableLayout& layout) {
   }
 }
 
-// The columns that may be levels, from the fewest distinct values to the most. A column that only
-// repeats an id column to its left is no level of its own.
+// Returns the columns that may be levels, from the fewest distinct values to the most. A column
+// that only repeats an id column to its left is not a separate level.
 Columns find_level_candidates(const Evidence& e) {
   const Columns ids = e.select_columns([&](std::size_t c) { return e.words[c].is_id(); });
   Columns columns = e.compared();
@@ -135,7 +135,8 @@ bool is_finer(const Evidence& e, std::size_t low, std::size_t high, bool titled)
   return divides || extends_codes(e, low, high);
 }
 
-// The first longest sequence of candidates in which each is a level below the one before.
+// Returns the longest sequence of candidates in which each is one level below the one before. Of
+// equally long sequences, the first is returned.
 Columns find_longest_chain(const Evidence& e, const Columns& candidates, bool titled) {
   std::vector<Columns> chains;  // the longest chain that ends in each column
   for (const std::size_t low : candidates) {

@@ -44,7 +44,7 @@ Match match_indented_levels(const Evidence& e) {
     return !e[c].numbers && !e.words[c].is_attribute && !e.holds_dates(c);
   });
   if (e.rows() < 2 || columns.size() < 2 || e.words[columns[0]].kind != NameKind::plain) return {};
-  // `above` is the column of the previous record's last name
+  // `above` is the column in which the previous record ends.
   std::size_t above = 0, indented = 0, single = 0;
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const auto filled = [&](std::size_t c) { return !e.value(r, c).empty(); };
@@ -98,7 +98,7 @@ Match match_nested_levels(const Evidence& e) {
 Match find_nested_levels(const Evidence& e) {
   Columns names = select_text_columns(e);
   if (Match layout = find_nested_levels(e, names)) return layout;
-  // generalisation tables put the most specific column first
+  // Reverse the columns, since generalisation tables put the most specific one first.
   std::reverse(names.begin(), names.end());
   if (e.titles.empty() && e[e.usable[0]].numbers) names.push_back(e.usable[0]);
   Match out = find_nested_levels(e, names);

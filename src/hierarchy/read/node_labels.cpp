@@ -45,8 +45,8 @@ bool have_labels(const ColumnStats& data, std::size_t id, const NodeNames& nodes
   return 2 * labelled > known;
 }
 
-// Rejects a table whose labels contradict all existing ones. Its ids then number other things, as
-// categories and products both count from 1.
+// Rejects a table whose labels contradict all existing ones. Its ids then belong to other things,
+// as when categories and products are both numbered from 1.
 void reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& data,
                                const LabelColumns& columns, const NodeNames& nodes) {
   std::string example;

@@ -23,7 +23,7 @@ enum class LabelKind : std::uint8_t {
 struct LabelColumns {
   std::size_t id = 0;
   std::size_t label = 0;
-  /// a name is the label where this column has "scientific name"
+  /// The column that gives each name's kind. A name of the kind "scientific name" is the label.
   std::optional<std::size_t> kind{};
   LabelKind naming = LabelKind::name;
   std::size_t skip = 0;  ///< records before the first name

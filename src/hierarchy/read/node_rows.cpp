@@ -186,7 +186,7 @@ std::int32_t LevelRows::follow_parent_path(std::string_view name) {
   const std::int32_t node = nodes_.path(parent, name);
   if (name.find(layout_.dialect.separator) == std::string_view::npos) return node;
 
-  // Earlier records may have split this name, or may use it for two nodes.
+  // If the name contains the separator, compare it with the paths of earlier records.
   io::split_path(name, layout_.dialect, name_parts_);
   if (name_parts_.size() < 2) return node;
   std::string parts;
@@ -220,8 +220,8 @@ std::string_view LevelRows::level_name(const io::Table& record, std::size_t leve
   return names_(record, layout_.levels[known].id + level - known);
 }
 
-// Whether `name`, the cell of `level`, marks a missing level. An NA that is followed by a name is
-// North America if it is the top level, or if the table uses another marker.
+// Whether `name`, the cell of `level`, marks a missing level. If a name follows it, "NA" is read as
+// a real name (North America) at the top level, or when the table uses another marker.
 bool LevelRows::is_marker(const io::Table& record, std::size_t level, std::string_view name) {
   if (layout_.missing_level.empty() || !is_missing_level(name)) return false;
   return level + 1 == count_levels(record) || (level > 0 && name == layout_.missing_level) ||

@@ -91,7 +91,8 @@ class NodeNormalizer {
     builder_.trace().removed += records;
   }
 
-  // Handles a header without known words: a first record that alone is not linked to any other.
+  // Detects a header that has no known words: the first record is one if it is the only record that
+  // is linked to no other.
   void find_header() {
     check_interrupt();
     const std::vector<Edge>& edges = builder_.edges();
@@ -140,7 +141,7 @@ class NodeNormalizer {
     }
   }
 
-  // With several columns of parents, founders often have no record.
+  // Whether there are several parent columns. In such a pedigree, founders often have no record.
   [[nodiscard]] bool is_pedigree() const { return layout_.parents.size() > 1; }
 
   // Whether a node is a parent such as "2.0" whose record is "2".
@@ -235,7 +236,7 @@ class NodeNormalizer {
       unclear += record == NodeNames::kSeveral ? 1 : 0;
     }
 
-    // A label such as "None" marks no root, unless its own record lies below that parent.
+    // A label such as "None" is a real parent, unless the record with that label lies below it.
     for (std::int32_t i = 0; i < count() && !into_.empty(); ++i) {
       const bool is_mark = is_missing_value(name(i)) || name(i) == "NA";
       if (is_mark && into_[at(i)] != i && !is_gone(i) && !is_above_its_record(i))
@@ -278,7 +279,7 @@ class NodeNormalizer {
     for (std::int32_t i = 0; i < count() && levels; ++i) {
       const std::string& label = names.label(i);
       const bool is_subtotal = (sides_[at(i)] & kParent) == 0 && adds_up(label);
-      // A single "Total" that is not a shared label may be a company's name.
+      // A lone "Total" may be a company's name, so it counts only as a subtotal or as a label.
       if (is_subtotal || (names.has_labels() && label != name(i) && means_total(label)))
         totals.push_back(i);
     }
@@ -364,8 +365,9 @@ class NodeNormalizer {
     }
   }
 
-  // Splits lists in the cells of one side. For '|' and ';', one part that is known from the other
-  // side suffices. Names contain commas too, so for these all parts must be known.
+  // Splits the lists in the child cells or in the parent cells. A cell with '|' or ';' is a list if
+  // one of its parts occurs on the other side. Names may contain commas, so a cell with commas is a
+  // list only if all its parts do.
   void split_lists(unsigned char side) {
     std::unordered_map<std::int32_t, std::vector<std::string>> found;
     bool known_bars = side == kChild || layout_.has_children;  // the column's title is a plural

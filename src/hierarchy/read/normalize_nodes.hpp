@@ -14,13 +14,13 @@ namespace spiraltorch::read {
 [[nodiscard]] HierarchyBuilder normalize_nodes(HierarchyBuilder builder, const TableLayout& layout,
                                                std::vector<std::string>* root_marks = nullptr);
 
-/// An example of a parent that seems to be spelled differently from the records, or empty. That is
-/// the case if no parent is also a child, although some children are roots or most parents end in a
-/// child's number.
+/// Returns a parent that seems to be spelled differently from its record, or "". This is suspected
+/// if no parent is also a child, and yet some children are roots or most parents end in a child's
+/// number.
 [[nodiscard]] std::string parent_without_record(const HierarchyBuilder& builder);
 
-/// For a table with a row for each node: warns of relatives that have none, as after a typo or the
-/// deletion of a row.
+/// Warns of parents or children that lack a row, in a table with one row per node. This happens
+/// after a typo or the deletion of a row.
 void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout);
 
 /// Whether the first edge shares a node with another edge, and if not, whether it is the only
@@ -48,16 +48,17 @@ struct Shape {
 /// For edges that were taken from two columns without evidence: warns of a flat forest of pairs,
 /// and of measurements.
 void warn_of_unrelated_columns(HierarchyBuilder& builder);
-/// For outlines and paths: warns if the first name alone has no edge, as a header would.
+/// Warns if, in an outline or a list of paths, only the first name has no edge. It may be a header.
 void warn_of_stray_root(HierarchyBuilder& builder);
-/// For a mapping of lists: warns if it has two levels but for a few keys that are items too.
+/// Warns if a mapping from keys to lists would have two levels, except that a few keys are also
+/// list items.
 void warn_of_keys_among_items(HierarchyBuilder& builder);
 /// For staircases: warns of roots without children, since the first column may hold both sections
 /// and divisions.
 void warn_of_childless_roots(HierarchyBuilder& builder);
 
-/// For paths: warns if each has a root of its own and they share their ends, as "dog > mammal" and
-/// "cat > mammal" do.
+/// Warns if paths seem to run from leaf to root: their first steps all differ and their last steps
+/// are shared, as in "dog > mammal" and "cat > mammal".
 void warn_of_rising_paths(HierarchyBuilder& builder);
 
 /// The weight of an edge of a closure that is not known to be direct.

@@ -1,5 +1,5 @@
-// Offers other readings if the present one omits columns or rows. Levels are found by their values
-// and by the order of the columns, never by titles.
+// Suggests other ways to read a table if the present one omits columns or rows. Levels are found by
+// their values and by the order of the columns, never by titles.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -14,7 +14,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// each record's value as an integer code, or -1 if it has none
+// Each record's value as an integer code, or -1 if it has none.
 using Keys = std::vector<std::int32_t>;
 
 // How far the values of one column determine those of another.
@@ -157,8 +157,8 @@ class LevelSearch {
                      : std::pair(label, label);
   }
 
-  // Whether a column is where a table would have this level: between its neighbours, or next to the
-  // first or the last level on the side that the others leave free.
+  // Whether column `c` is where a table would normally have the level at `position`: between the
+  // columns of the neighbouring levels or, for a new top or bottom level, directly beside them.
   [[nodiscard]] bool is_in_place(std::size_t c, std::size_t position) const {
     if (position > 0 && position < levels_.size()) {
       const std::size_t one = extent(levels_[position - 1]).first,
@@ -217,13 +217,13 @@ class LevelSearch {
     if (up.holds(20) && has_inner_rows(own, leaves)) return true;
     if (sideways.conflicts == 0) return false;
     if (in_place) return up.holds(20) && 10 * sideways.conflicts >= sideways.values;
-    // Elsewhere, a column without repetitions names the records, which may be mere observations.
+    // A column in an unusual place must repeat its values, or it may only name observations.
     return up.holds(5) && 2 * sideways.conflicts >= sideways.values &&
            up.repeats >= kFewestRepeats && up.repeats >= up.values;
   }
 
-  // Whether nearly every leaf has one record without this column, as an inner node has, and others
-  // with it.
+  // Whether the column looks like a further level: nearly every leaf has one record in which it is
+  // empty (the row of an inner node), and other records in which it is filled.
   [[nodiscard]] static bool has_inner_rows(const Keys& own, const Keys& leaves) {
     std::map<std::int32_t, std::pair<int, int>> records;  // by leaf: without and with a value
     for (std::size_t r = 0; r < own.size(); ++r) {
@@ -240,7 +240,7 @@ class LevelSearch {
     const bool is_inner = position > 0 && position < levels_.size();
     if (e_[c].numbers) return in_place && is_inner && e_[levels_[position - 1]].numbers;
     if (position < levels_.size()) return in_place || 2 * e_[c].filled > e_.rows();
-    // Below a level that was itself omitted, only the next column counts.
+    // Below a level that the reading also omits, accept only the adjacent column.
     return !has_paths() && (in_place || layout_.uses(levels_.back()));
   }
 
@@ -314,7 +314,7 @@ bool offer_levels(ReadingSearch& search, const Columns& read) {
                                     ". To include ", them, ", pass "));
 }
 
-// Offers a column as the leaves, if it was omitted only because some of its values repeat.
+// Suggests a column as the leaves, if it was omitted only because some of its values repeat.
 bool offer_leaves(ReadingSearch& search, std::size_t c) try {
   const Evidence& e = search.e;
   if (!e.is_nearly_key(c) || e.is_key(c) || e[c].numbers || e.holds_dates(c)) return false;
@@ -327,8 +327,8 @@ bool offer_leaves(ReadingSearch& search, std::size_t c) try {
   return false;
 }
 
-// Offers a column that links the records as the parents. Small numbers and "10,400" may be amounts,
-// so the rules do not choose such a column unless its title means parents.
+// Suggests reading a column that links the records as the parents. Detection skips such a column
+// unless its title means parents, because small numbers and "10,400" may be amounts.
 bool offer_parents(ReadingSearch& search, std::size_t parent) {
   const Evidence& e = search.e;
   return std::ranges::any_of(e.compared(), [&](std::size_t child) {
@@ -339,7 +339,7 @@ bool offer_parents(ReadingSearch& search, std::size_t parent) {
   });
 }
 
-// Offers to read all relations, if no title or option names them and most values do not look like
+// Suggests reading all relations, if no title or option names them and most values do not look like
 // relations, such as "p30" next to "p31".
 void offer_all_relations(ReadingSearch& search) {
   const Evidence& e = search.e;

@@ -139,8 +139,8 @@ void PairRows::refuse_nameless(const io::Table& record) const {
   record.refuse(Errc::invalid_value, kGot, expected, layout_.child);
 }
 
-// Handles a record without a child. If parents come first, a childless parent may be alone in its
-// record. If that parent also has an edge, the record adds nothing.
+// Handles a record without a child. If the parent column comes first, the record may declare a
+// parent that has no children. If that parent also has an edge, the record adds nothing.
 void PairRows::without_child(const io::Table& record) {
   builder_.trace().source = RecordTrace::Source::implied;
   for (const std::size_t parent : layout_.parents) {
@@ -300,8 +300,9 @@ void PairRows::describe(std::int32_t node, const io::Table& record) {
   if (layout_.has_statements() || (layout_.label && has_ids)) check_texts(node, record);
 }
 
-// Checks that the records of one node agree. Each may add a synonym or a language. But a node has
-// one label, and a record for another parent repeats all texts, so an edit must change every copy.
+// Checks that the records of one node agree. A further record may add a synonym or a language, but
+// not another label. A record for a further parent repeats all of the node's texts, so an edit must
+// be made in every copy.
 void PairRows::check_texts(std::int32_t node, const io::Table& record) {
   const std::string& name = builder_.names()[node];
   if (layout_.label_language && !label(record).empty() &&

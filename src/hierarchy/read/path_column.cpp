@@ -32,8 +32,8 @@ std::string column_as_lines(const Evidence& e, std::size_t column) {
   return lines;
 }
 
-// Detects a column of paths by its title, which may be in the first record. Rank prefixes need no
-// title, and neither does " > " in a table without a header.
+// Detects a column of paths by its title, which may be in the first record. No title is needed for
+// paths with rank prefixes ("d__Bacteria"), or for paths with " > " in a table without a header.
 std::optional<io::PathDialect> detect_path_dialect(const Evidence& e, std::size_t column,
                                                    bool stated) {
   const std::string lines = column_as_lines(e, column);

@@ -92,8 +92,9 @@ void refuse_unknown_parents(const io::TableHead& sample, const TableLayout& layo
                           " to read them as they are"));
 }
 
-// Rejects a direction that rests only on the column order, if the opposite direction gives nearly a
-// tree of several levels. Items with many parents each, such as tags, only cause a warning.
+// Rejects edges whose direction was inferred only from the column order, if the opposite direction
+// gives nearly a tree of several levels. Items with many parents each, such as tags, only cause a
+// warning.
 void refuse_inverted(const io::TableHead& sample, const TableLayout& layout,
                      const HierarchyBuilder& builder) {
   const read::Shape shape = read::shape_of(builder);

@@ -1,6 +1,6 @@
-/// Searches for another reading of a table. Several sources offer candidate options. The search
-/// reads the first records with each, and keeps the advice of those that explain more of the table.
-/// That advice goes into a warning or an error; the reading itself never changes.
+/// Searches for a better way to read a table. Several functions propose candidate options. The
+/// search reads the first records with each candidate, and recommends those that explain more of
+/// the table. The recommendation goes into a warning or an error; the reading itself never changes.
 #pragma once
 
 #include <string>
@@ -17,22 +17,24 @@ struct ReadingSearch {
   HierarchyBuilder* result = nullptr;
   std::vector<std::string> advice{};
 
-  /// Tries the options. If they give an edge that the present reading lacks, adds them to the
-  /// advice, between `before` and `after`, and returns true. For a rejected table they must pass
-  /// the vetoes, and a layout must link most nodes.
+  /// Tries reading with these options. If they give an edge that the present reading lacks, adds
+  /// them to the advice, between `before` and `after`, and returns true. If the table was rejected,
+  /// the result must also pass the checks of veto.cpp, and a layout must link most nodes.
   bool offer(const ReadOptions& options, std::string_view before = {}, std::string_view after = {});
   /// Tries the option `columns` with the link's child and parent, like the overload above.
   bool offer(const Link& link, std::string_view before = {}, std::string_view after = {});
 };
 
-// The sources of candidates.
+// The following functions propose the candidate options.
 
-/// refused_tables.cpp: the keys of children in JSON, paths, codes, depths, edges and levels.
+/// Proposes JSON keys of children, paths, codes, depths, edges and levels (refused_tables.cpp).
 void offer_layouts(ReadingSearch& search);
-/// rival_layouts.cpp: offers the reading that the other columns' titles give, if only a title or
-/// only values support the parent column. Returns whether there is such a reading.
+/// Proposes the reading that the other columns' titles give, if the parent column is supported by
+/// its title or by its values but not by both. Returns whether there is such a reading
+/// (rival_layouts.cpp).
 bool offer_rival(ReadingSearch& search);
-/// omitted_columns.cpp: unused columns as levels, labels, leaves or parents, and skipped relations.
+/// Proposes unused columns as levels, labels, leaves or parents, and proposes skipped relations
+/// (omitted_columns.cpp).
 void offer_omitted_columns(ReadingSearch& search);
 
 }  // namespace spiraltorch::read

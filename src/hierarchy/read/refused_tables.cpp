@@ -27,8 +27,8 @@ void offer_children(ReadingSearch& search) try {
   return;  // a line of JSON need not be a whole record
 }
 
-// Offers two columns that share names and both repeat them, like assemblies and their parts. Such
-// lists are grouped by parent, so the column that changes less often comes second.
+// Suggests two columns that share names and both repeat them, like assemblies and their parts. Such
+// lists are grouped by parent, so the column that changes less often is taken for the parent.
 bool offer_shared_parts(ReadingSearch& search) {
   const Evidence& e = search.e;
   Columns columns = e.compared();
@@ -54,7 +54,7 @@ bool offer_shared_parts(ReadingSearch& search) {
   return false;
 }
 
-// Offers to read a pedigree, whose records name other records in several columns.
+// Suggests reading a pedigree, whose records name other records in several columns.
 bool offer_several_parents(ReadingSearch& search) {
   const Evidence& e = search.e;
   Columns children = e.compared();

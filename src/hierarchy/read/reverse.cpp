@@ -1,6 +1,6 @@
-// Implements the option `reverse`, which reverses a table's edges. If the parent column already
-// precedes the child column, it keeps its original meaning, "the parent comes first", and changes
-// nothing.
+// Implements the option `reverse`, which reverses a table's edges. The option originally meant "the
+// parent comes first", so it changes nothing if the parent column already precedes the child
+// column.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -48,7 +48,7 @@ bool needs_turning(const Evidence& e, const TableLayout& layout) {
     if (layout.has_children || layout.is_closure || means_children(e.title(layout.child)))
       return true;
     if (e.options.id) return layout.child != layout.parents[0];
-    // The child column is meant to hold the parents.
+    // Lists or root marks in the child column show that it holds the parents, so swap the columns.
     if (has_lists_or_marks(e, layout.child)) return false;
     return has_lists_or_marks(e, layout.parents[0]) || e.is_key(layout.child) ||
            layout.own_records || layout.parents.size() > 1 || layout.by_label ||
@@ -77,7 +77,7 @@ std::string describe_reversal(const Evidence& e, const TableLayout& plain,
                                std::ranges::any_of(e.words, &ColumnTitle::known);
   if (plain.given || (!keeps_direction && !are_reordered(plain, reversed))) return {};
 
-  // No option reverses levels that do not nest.
+  // Find the options that do reverse the edges. Levels that do not nest have none.
   TableLayout turned = plain;
   turned.is_turned = true;
   const ReadOptions options = repeating_options(e, turned);

@@ -1,5 +1,5 @@
-// Offers a rival reading if only a title or only values support the parent column. The rival is the
-// hierarchy that the titles of the other columns give.
+// Suggests an alternative reading if the parent column is supported by its title or by its values,
+// but not by both. The alternative is the hierarchy that the titles of the other columns give.
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -43,8 +43,8 @@ bool is_address_of_parent(const ColumnTitle& title) {
          parse_title(word.substr(0, word.size() - kAddress.size())).role == Role::parent;
 }
 
-// Whether titles support a layout. Yes and No are never parents, whatever their title, and codes
-// under a title such as "source" are one end of an edge.
+// Whether the column titles support a layout. A column of Yes and No never holds parents, whatever
+// its title. Codes under a title such as "source" are one end of an edge.
 bool is_titled(const Evidence& e, const TableLayout& layout) {
   if (layout.kind == TableLayout::Kind::codes) return e.words[layout.child].role != Role::child;
   if (layout.kind != TableLayout::Kind::pairs) {
@@ -68,15 +68,16 @@ Match detect_without_parents(const Evidence& e, TableLayout layout) try {
     }
     layout = detect_layout(Evidence(e.sample, e.options, {.hidden = hidden}));
   } while (layout.kind == TableLayout::Kind::pairs && !is_titled(e, layout));
-  // Reading the detected layout rejects more tables than explicit options would.
+  // Read the sample as a test, since a detected layout is checked more strictly than a given one.
   (void)read_rows(e.sample, e.sample, layout);
   return is_titled(e, layout) ? Match(layout) : Match();
 } catch (const Error&) {
   return {};
 }
 
-// Padding is inferred from values alone: "1100 Debtors" need not be a kind of "1000 Cash". Returns
-// the records below the groups of columns such as "account type", if there are any.
+// Returns a layout that groups padded codes by columns such as "account type", if there are any.
+// Such groups are an alternative because padding is inferred from values alone: "1100 Debtors" need
+// not be a kind of "1000 Cash".
 Match find_groups_of_codes(const Evidence& e, const TableLayout& layout) {
   Columns groups = e.select_columns([&](std::size_t c) {
     const auto is_title = [&](const char* end) { return e.words[c].word.ends_with(end); };

@@ -17,8 +17,8 @@
 
 namespace spiraltorch::read {
 
-/// The numbers of skipped records and cells, by reason. Records that give nothing for another
-/// reason need no count here: `RecordTrace` finds them.
+/// The numbers of skipped records and cells, by reason. Records that are unused for any other
+/// reason are counted by `RecordTrace`.
 struct LeftOut {
   std::int64_t headers = 0;    ///< repeated headers within the data
   std::int64_t titles = 0;     ///< a title above a column of paths

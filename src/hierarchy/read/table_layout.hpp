@@ -47,7 +47,7 @@ struct TableLayout {
   std::optional<std::size_t> depth{};  ///< without it, the indent of `child` is the depth
   std::vector<Level> levels{};         ///< from the root down
   std::vector<std::size_t> more_labels{};  ///< further columns that are joined to `label`
-  /// the explicit name of a node that is otherwise identified by its position
+  /// The column of explicit names, for nodes that are otherwise identified by their position.
   std::optional<std::size_t> id{};
   std::optional<std::size_t> given_definition{};
   io::PathDialect dialect{};

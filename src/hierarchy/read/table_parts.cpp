@@ -83,7 +83,7 @@ std::unique_ptr<io::TableHead> prepend_header(const std::string& first, const io
   return detect_layout(*out, options).titles.empty() ? nullptr : std::move(out);
 }
 
-// Gives a sample without titles the titles of the first comment that has some.
+// If a sample has no column titles, takes them from the first comment that contains titles.
 bool prepend_comment(const std::vector<std::string>& comments, io::TableHead& sample,
                      const ReadOptions& options) {
   const auto has_titles = [&] { return !detect_titles(sample, options.header).titles.empty(); };
@@ -168,8 +168,8 @@ bool adopt_comment(const io::Table& table, const PartLayout& layout, TableLayout
   return fits && has_edge_columns(found);
 }
 
-// A file that is too short to show the layout may still have the first header. Columns that are
-// given by number refer to that header.
+// Takes the header from a file that is too short to show the layout. Columns that are given by
+// number refer to this first header.
 bool adopt_first_header(const std::string& path, const ReadOptions& options, PartLayout& layout) {
   const auto table = open_part(path, options, layout.delimiter, layout.width);
   TableLayout own = layout.table;

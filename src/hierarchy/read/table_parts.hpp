@@ -19,7 +19,7 @@ struct PartLayout {
   std::size_t width = 0;               ///< the number of columns of a table without a header
   char delimiter = 0;
   bool has_keys = false;
-  /// row names are in a first column without a title, as R writes them
+  /// Whether the first column has no title and holds row names, as R writes them.
   bool has_row_names = false;
 
   /// Calls `f` with all fields that `read_part` uses, to send them to another process.

@@ -82,7 +82,7 @@ void warn_of_table(const Evidence& e, const TableLayout& layout, HierarchyBuilde
   warn_of_rows_without_id(e, layout, result);
   warn_of_unsplit_lists(e, layout, result);
 
-  // In a list of parents, one redundant parent is no evidence of a closure.
+  // Warn if the edges form a transitive closure. With one record per node, require several cases.
   if (layout.kind != TableLayout::Kind::pairs || layout.is_closure) return;
   if (!is_transitive_closure(result, e.is_key(layout.child) ? 3 : 1)) return;
   const Header header = layout.header();

@@ -117,7 +117,7 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
     ++pair_uses[at(pair)];
   }
 
-  // Name each node by its text, or else with its parent, or else by its whole path.
+  // Name each node by the first unique choice: its text, its parent and text, or its whole path.
   std::vector<std::int32_t> ids(nodes_.size(), -1);
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     const Node& n = nodes_[i];

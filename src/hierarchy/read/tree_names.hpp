@@ -29,8 +29,8 @@ class TreeNames {
   void set_label(std::int32_t node, std::string_view label) {
     nodes_[static_cast<std::size_t>(node)].label = texts_.intern(label);
   }
-  /// Makes an id a node's name, and its text the label unless it has one. Nodes with the same id
-  /// become one node. Returns false if the node has another id, or the id another label.
+  /// Uses an id as a node's name. The node's text becomes its label, unless it has one. Nodes with
+  /// the same id are merged. Returns false if the node has another id, or the id has another label.
   [[nodiscard]] bool set_id(std::int32_t node, std::string_view id);
   /// Notes that a record ends at this node, rather than only passing it.
   void mark_record(std::int32_t node) { nodes_[static_cast<std::size_t>(node)].has_record = true; }
@@ -63,8 +63,9 @@ class TreeNames {
   std::unordered_map<std::string, std::int64_t> repeats_;  // number of collisions of each name
 };
 
-/// Marks the names that a file gives beside labels as ids. If all of them look like names that
-/// `TreeNames` derives, they are not marked, since the file is a copy of a hierarchy without ids.
+/// Marks the node names as ids, for a file that has both names and labels. They are not marked if
+/// all look like names that `TreeNames` derives, since the file is then a copy of a hierarchy
+/// without ids.
 void record_ids(HierarchyBuilder& builder);
 
 }  // namespace spiraltorch::read

@@ -102,7 +102,7 @@ std::string find_type_fault(const Evidence& e, const TableLayout& layout) {
 
 std::string find_shape_fault(const Evidence& e, const TableLayout& layout,
                              const Hierarchy& result) {
-  // A bare list of edges, perhaps with weights or relations, can be nothing else.
+  // Skip the check for a bare list of edges (weights and relations allowed), which is unambiguous.
   const bool is_edge_list = e.titles.empty() && e.sample.columns() <= 3;
   if (layout.kind != TableLayout::Kind::pairs || is_edge_list || layout.relations != 0 ||
       has_parent_title(e, layout) || e.words[layout.child].role == Role::child) {

@@ -201,7 +201,7 @@ std::string parent_without_record(const HierarchyBuilder& builder) {
 }
 
 void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout) {
-  // A list of edges needs no row for a root, and an export may refer to records that it lacks.
+  // Missing rows are normal for roots in a list of edges, and for references in an export.
   const bool is_written = layout.label && layout.header().title(*layout.label) == "label";
   const bool lists_roots = (is_written || layout.has_children) && !builder.roots().empty();
   if (layout.parent_label || layout.relation || !(lists_roots || layout.has_statements())) return;

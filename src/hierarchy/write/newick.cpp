@@ -14,8 +14,8 @@
 namespace spiraltorch::write {
 namespace {
 
-// Whether a name has a Unicode space, at which some readers split it. The second prefix matches
-// dashes and quotation marks too, where quoting does no harm.
+// Whether a name has a Unicode space, at which some readers split it. The byte prefix E2 80 also
+// matches dashes and quotation marks, but quoting such names does no harm.
 bool has_white_space(std::string_view name) {
   constexpr std::array kSpaces{"\xC2\xA0", "\xE2\x80", "\xE2\x81\x9F", "\xE3\x80\x80"};
   return std::ranges::any_of(kSpaces, [&](const char* s) { return name.find(s) != name.npos; });
@@ -51,8 +51,8 @@ bool is_numbers(std::string text) {
   }
 }
 
-// Rejects hierarchies that would be misread because Newick readers take a number after ')' for a
-// support value, unless all names are numbers.
+// Rejects hierarchies whose inner nodes have numeric names, unless all names are numeric. Newick
+// readers would take a number after ')' for a support value.
 void check_numbers(const Hierarchy& h, const NodeRows& children) {
   const auto counts = [](const std::string& name) {
     return name.find_first_not_of("0123456789") == std::string::npos;
@@ -93,7 +93,7 @@ std::string newick_text(const Hierarchy& h) {
   }
   const NodeRows children = rows_of_children(h);
   check_numbers(h, children);
-  // the weight of the edge to each node's parent
+  // The weight of the edge to each node's parent.
   std::vector<double> weights(h.nodes().size(), 1.0);
   std::vector<bool> is_root(h.nodes().size(), true);
   for (const Edge& e : h.edges()) {

@@ -43,10 +43,10 @@ class NoteCollector {
   void add(std::int32_t node) {
     std::vector<Fact> facts = begin(node);
 
-    // The label and the definition have plain columns, and their language tags separate ones.
+    // The label and the definition go into plain columns, and their language tags into extra ones.
     const std::string& label = h_.label(node);
     const bool has_label = label != h_.nodes()[at(node)];
-    // Next to translations, readers take a name for an id, so it stays among the preferred labels.
+    // A translated name is written as a preferred label, or readers would take it for an id.
     const bool is_translated_name = !has_label && std::ranges::any_of(facts, [](const Fact& fact) {
       return fact.role == TextRole::preferred && !fact.language().empty();
     });
@@ -84,8 +84,8 @@ class NoteCollector {
     return facts;
   }
 
-  // Removes the fact that a plain column holds, and returns its language. For a text that several
-  // languages share, that is the language which the hierarchy displays.
+  // Removes from `facts` the fact that a plain column holds, and returns its language. If several
+  // languages have the same text, returns the language that the hierarchy displays.
   std::string_view take_view(std::vector<Fact>& facts, TextRole role, std::string_view value,
                              bool has_column, std::string_view title) {
     const auto is_it = [&](const Fact& fact) {
@@ -104,7 +104,7 @@ class NoteCollector {
     return fact.language();
   }
 
-  // Adds a fact to its column. Without `label_language`, synonyms have no plain column, and all
+  // Adds a fact to its column. If `label_language` is absent, synonyms get no plain column, and all
   // schemes share one column.
   void add_fact(const Fact& fact, std::optional<std::string_view> label_language) {
     const vocabulary::Property* property = column_property(fact);
@@ -186,7 +186,7 @@ NodeNotes concept_columns_of(const Hierarchy& h) {
   }
   NodeNotes out = collector.finish();
 
-  // Keep the order of the languages: a node without the requested one shows the first other one.
+  // Keep the order of the languages, since it selects the fallback when a translation is missing.
   constexpr std::string_view kLabel = "prefLabel@";
   const auto is_label = [&](const auto& column) { return column.title.starts_with(kLabel); };
   const auto first = std::ranges::find_if(out, is_label);
@@ -220,7 +220,7 @@ void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_ou
       if ((vocabulary::is_structural(fact) && is_edge) || (has_notes && fact.is_implied)) continue;
       const bool is_label =
           fact.role == TextRole::preferred && read::stripped(fact.value) == h.label(node);
-      // A table of a thesaurus would turn rdfs:label into skos:prefLabel.
+      // A thesaurus's rdfs:label counts as lost, since a table would turn it into skos:prefLabel.
       const bool is_changed = statements.traits.is_verbatim && !fact.property.empty() &&
                               fact.property != vocabulary::skos_property(fact);
       if (has_notes ? column_property(fact) == nullptr || is_changed : !is_label) {

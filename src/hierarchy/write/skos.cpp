@@ -109,7 +109,7 @@ class SkosWriter {
     if (has_default_base_ && !options.iris && statements_.traits.aliases_are_ids) {
       use_iris_among_ids();
     }
-    // Concepts that get their IRIs here get a scheme too, unless the source names one.
+    // Create a scheme if this writer generates IRIs for concepts, unless the source names a scheme.
     const auto is_new = [this](const std::string& iri) { return iri.starts_with(base_); };
     has_own_scheme_ = !is_verbatim_ && (options.base_iri || std::ranges::any_of(iris_, is_new)) &&
                       statements_.terms.find(vocabulary::kInScheme) < 0 &&
@@ -173,7 +173,7 @@ class SkosWriter {
   }
 
   // Returns a link's target, or "" if it is neither a node nor an IRI. A table may refer to a node
-  // by any of its names, except to the node with the IRI `excluded`.
+  // by any of its names. The node with the IRI `excluded` is never matched.
   std::string resource(std::string_view value, std::string_view excluded = {}) {
     if (is_verbatim_ && value.starts_with(io::kRdfBlank))
       return text("_:b", blanks_.try_emplace(value, blanks_.size()).first->second);
@@ -216,7 +216,7 @@ class SkosWriter {
     if (is_verbatim_ && fact.is_implied) return;
     const std::string_view property =
         is_verbatim_ && !fact.property.empty() ? fact.property : vocabulary::skos_property(fact);
-    // A mapping that repeats its row's own name means a concept of another vocabulary.
+    // A mapping whose target has the row's own name refers to a concept of another vocabulary.
     const bool is_mapping = !is_verbatim_ && property.ends_with("Match");
     const std::string object = fact.kind == ValueKind::resource
                                    ? resource(fact.value, is_mapping ? subject_ : "")
@@ -377,8 +377,8 @@ class SkosWriter {
     }
   }
 
-  // Warns if a hierarchy with IRIs also gets placeholders. One without any IRI is expected to get
-  // the default base.
+  // Warns if only some nodes get placeholder IRIs. If no node has an IRI, the default base is
+  // expected and causes no warning.
   void warn_of_placeholders() const {
     std::set<std::string> invented;
     bool has_iris = false;

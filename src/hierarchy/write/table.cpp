@@ -53,8 +53,8 @@ ResultTable edge_table(const Hierarchy& h) {
   constexpr std::int32_t kNone = -1;
   std::vector<Edge> edges = h.edges();
   for (const std::int32_t root : h.indices(h.roots())) edges.push_back({root, kNone});
-  // A labelled row comes first, and a name is not repeated as its label, so that readers detect the
-  // label column.
+  // Put a row with a label first, and leave a label empty if it equals the name. Both help readers
+  // to detect the label column.
   const auto labelled = std::ranges::find_if(
       edges, [&h](const Edge& e) { return h.label(e.child) != h.nodes()[at(e.child)]; });
   const bool has_labels = labelled != edges.end(), has_weights = is_weighted(h);
@@ -104,7 +104,7 @@ struct RootPaths {
       rows += counts[at(node)];
     }
     check_table_size(rows * static_cast<double>(levels), "cells (paths times levels)");
-    // Readers look at the first rows, where isolated nodes would hide the layout.
+    // Put isolated nodes last, since readers detect the layout from the first rows.
     std::stable_partition(roots.begin(), roots.end(),
                           [&](auto root) { return children.size(root) > 0; });
     steps.resize(order.size());
@@ -129,7 +129,7 @@ struct RootPaths {
     has_other_steps = has_other_steps || step.data() != h.label(node).data();
   }
 
-  // Appends their ids to siblings with the same label, so that a path identifies one node.
+  // Appends the id to each sibling whose label is not unique, so that a path identifies one node.
   void distinguish(std::span<const std::int32_t> siblings, const std::vector<std::size_t>& hashes) {
     if (siblings.size() < 2) return;
     std::vector<std::pair<std::size_t, std::int32_t>> sorted;
@@ -153,7 +153,7 @@ struct RootPaths {
                                            : unique.push_back(sorted[i].second);
     }
 
-    // A label may equal a new step, and its own new step a longer label, so go from short to long.
+    // A step with an appended id may collide with a longer label, so process short labels first.
     std::ranges::sort(unique, {}, [this](std::int32_t node) { return steps[at(node)].size(); });
     for (const std::int32_t node : unique) {
       if (new_steps.contains(steps[at(node)])) add_id(node);
