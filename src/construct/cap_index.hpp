@@ -1,6 +1,6 @@
-// The spatial index of the construction's spherical caps, by scaffold row. It is a bounding-volume
-// hierarchy whose shape is known in advance. A row that indexes other rows has an extent: the chord
-// from its centre within which all caps below it lie.
+// A spatial index of the construction's spherical caps, with one entry per row of the `Scaffold`.
+// It is a bounding-volume hierarchy whose shape is known in advance. Each inner row has an extent:
+// the chord length around its centre that covers all caps below it.
 #pragma once
 
 #include <cstdint>
@@ -15,14 +15,15 @@ namespace spiraltorch::construct {
 
 class CapIndex {
  public:
-  /// Rows with their new extents. Threads collect them while the index is only read.
+  /// Pairs of a row and its new extent. Threads collect them in parallel, without writing to the
+  /// index.
   using Extents = std::vector<std::pair<std::int32_t, float>>;
 
   CapIndex(const Scaffold& scaffold, std::int64_t dim);
 
-  /// Removes all caps. Centres stay.
+  /// Removes all caps, but keeps their centres.
   void clear();
-  /// Stores a row's cap. Searches find it once its extents are applied.
+  /// Stores a row's cap. Searches find the cap only after the resulting extents have been applied.
   void set(std::int64_t row, const float* centre, float size);
   void collect_extents(std::int64_t row, const float* centre, float size, Extents& out) const;
   void apply(const Extents& extents);
@@ -50,7 +51,7 @@ class CapIndex {
   }
 
   const Scaffold& scaffold;
-  CapBlocks caps;             ///< by row; the inner threshold is the size, the outer the extent
+  CapBlocks caps;             ///< by row; the two thresholds are the cap's size and the extent
   std::vector<double> norms;  ///< by row
 };
 

@@ -11,9 +11,9 @@
 #include "base/non_copyable.hpp"
 #include "construct/kernels.hpp"
 
-// The geometry of the construction. A point v of the unit ball is no farther from u than the
-// origin is if 2⟨u, v⟩ ≥ |v|²(1 + |u|²). The directions of such points u form a spherical cap
-// around v's. An embedding is exact if each node's cap holds its descendants and nothing else.
+// The geometry of the construction. A point v of the unit ball is no farther from u than the origin
+// is if 2⟨u, v⟩ ≥ |v|²(1 + |u|²). The directions of such points u form a spherical cap around the
+// direction of v. An embedding is exact if each node's cap holds its descendants and nothing else.
 // Distances between directions are chords; a cap's size is the chord from its centre to its edge.
 namespace spiraltorch::construct {
 
@@ -31,7 +31,8 @@ namespace spiraltorch::construct {
   return static_cast<float>(std::sqrt(std::max(0.0, 2 * (1 - cap) - inset)));
 }
 
-/// Whether v's cap holds u: the inequality above, in a form without cancellation.
+/// Returns whether u lies in the cap of v. It evaluates 2⟨u, v⟩ ≥ |v|²(1 + |u|²) in a form without
+/// cancellation.
 template <class T>
 [[nodiscard]] bool is_in_cap(const T* u, const T* v, std::int64_t dim) {
   double apart = 0, uu = 0, vv = 0;
@@ -77,7 +78,8 @@ void for_each_lane(std::uint32_t mask, std::int64_t first, const F& visit) {
   for (; mask != 0; mask &= mask - 1) visit(first + std::countr_zero(mask));
 }
 
-/// Directions with two thresholds each, in the blocks that `Kernels::compare` reads.
+/// Unit vectors with two chord thresholds each, stored in the SIMD blocks that `Kernels::compare`
+/// reads.
 class CapBlocks : NonCopyable {
  public:
   static constexpr float kNever = -9;  ///< a threshold that no chord is below, whatever the slack
@@ -94,7 +96,8 @@ class CapBlocks : NonCopyable {
   [[nodiscard]] float& inner(std::int64_t i) const { return centre(i)[dim_ * kLanes]; }
   [[nodiscard]] float& outer(std::int64_t i) const { return centre(i)[(dim_ + 1) * kLanes]; }
 
-  /// `step` is 1 for a plain vector, and `kLanes` for a centre in a block.
+  /// Sets entry i's centre. The stride `step` of x is 1 for a plain vector, and `kLanes` for a
+  /// centre in a block.
   void set_centre(std::int64_t i, const float* x, std::int64_t step = 1) {
     float* into = centre(i);
     for (std::int64_t k = 0; k < dim_; ++k) into[k * kLanes] = x[k * step];
@@ -123,7 +126,7 @@ class CapBlocks : NonCopyable {
   }
 
   /// Calls `visit(first, masks, valid)` for each block with entries in [begin, end). Bit j of
-  /// `valid` says whether entry `first + j` is one of them.
+  /// `valid` is set if entry `first + j` is in that range.
   template <class F>
   void compare(std::int64_t begin, std::int64_t end, const float* x, std::pair<float, float> slack,
                const F& visit) const {

@@ -18,7 +18,7 @@ class NodeCheck {
   NodeCheck(const T* points, const CapIndex& index, const SpanningTree& tree, float slack)
       : points_(points), index_(index), tree_(tree), slack_(slack), x_(at(dim_)) {}
 
-  // Whether the row's node is exact.
+  // Returns whether the caps that contain the row's node are exactly those of its ancestors.
   bool run(std::int64_t row) {
     node_ = index_.scaffold.rows[at(row)].node;
     index_.caps.get_centre(row, x_.data());
@@ -31,7 +31,7 @@ class NodeCheck {
     check(0);
     (void)index_.find(0, x_.data(), slack_, stack_, check);
     tree_.ancestors(node_, ancestors_);
-    // On a path, the search meets the ancestors from the root down.
+    // Fast path: if the ancestors form one chain, the search has found them from the root down.
     if (std::equal(holders_.rbegin(), holders_.rend(), ancestors_.begin(), ancestors_.end())) {
       return true;
     }
@@ -77,7 +77,7 @@ class NodeCheck {
 
 }  // namespace
 
-// A node at the origin is exact: no other cap holds it.
+// Checks all nodes in parallel. A node at the origin is exact, because no other cap contains it.
 template <class T>
 Certificate certify(const T* points, const CapIndex& index, const SpanningTree& tree,
                     Precision precision) {

@@ -9,9 +9,11 @@ namespace {
 
 constexpr int kMarginSweeps = 8;  // sweeps over which the margin falls to 0
 constexpr int kSweeps = 24;
-constexpr float kUnderRelaxation = 0.7F;  // with a margin: settles between conflicting ranges
-constexpr float kOverRelaxation = 1.2F;   // without a margin: ends in finitely many steps
-constexpr float kRelativeError = 1e-6F;   // of a chord in float32
+// step factor with a margin, which damps oscillation between conflicting ranges
+constexpr float kUnderRelaxation = 0.7F;
+// step factor without a margin, which converges in finitely many steps
+constexpr float kOverRelaxation = 1.2F;
+constexpr float kRelativeError = 1e-6F;  // relative rounding error of a chord in float32
 constexpr std::uint64_t kDirectionBlocks = std::uint64_t{7} << 60;
 
 }  // namespace
@@ -83,7 +85,7 @@ float Constraints::project(std::span<float> x, float margin) {
   return violation;
 }
 
-// Each coordinate's noise is a sum of four random bytes: nearly normal.
+// Each coordinate's noise is the sum of four random bytes, which is nearly normally distributed.
 void draw_direction(std::span<float> x, const float* centre, float spread, std::uint64_t seed,
                     std::int64_t row, int attempt) {
   constexpr float kMean = 510, kDeviation = 147.8F;

@@ -51,8 +51,8 @@ class Constraints {
   float gap_ = 0;  // the margin to each border, which absorbs rounding
 };
 
-/// Sets `x` to a direction about `spread` away from `centre`, which lies in a block. The noise
-/// depends on the seed, the row and the attempt alone.
+/// Sets `x` to a random direction about `spread` away from `centre`, which points into a
+/// `CapBlocks` block. The noise depends only on the seed, the row and the attempt.
 void draw_direction(std::span<float> x, const float* centre, float spread, std::uint64_t seed,
                     std::int64_t row, int attempt);
 

@@ -18,9 +18,11 @@ namespace {
 // lists all caps near a point.
 
 constexpr int kSteps = 300;
-constexpr float kRate = 0.3F;                   // the learning rate, in units of the cap's size
-constexpr float kTravelBetweenSearches = 3.5F;  // as a sum of the steps' learning rates
-constexpr float kFirstMargin = 0.15F;           // in ln(chord), falling geometrically
+constexpr float kRate = 0.3F;  // the learning rate, in units of the cap's size
+// the sum of the steps' learning rates between two range searches
+constexpr float kTravelBetweenSearches = 3.5F;
+// the hinge's initial margin in ln(chord); it decays geometrically
+constexpr float kFirstMargin = 0.15F;
 constexpr float kLastMargin = 0.03F;
 // extra search range, for caps that may come near before the next search
 constexpr float kSkin = 0.08F;
@@ -63,8 +65,9 @@ class Core {
     }
   }
 
-  // Optimises the core's rows, starting from their positions in the index. Anchors keep their
-  // norms. Afterwards the index holds the core's caps, anchors included.
+  // Optimises the core's rows, starting from their positions in the index. Anchors (placeholders
+  // for the trees below the core) keep their norms. Afterwards the index holds the caps of all
+  // these rows.
   void fit() {
     float travelled = kTravelBetweenSearches;
     for (int step = 0; step < kSteps; ++step) {
@@ -129,7 +132,7 @@ class Core {
     }
     std::ranges::reverse(core_rows_);
 
-    // List each point's ancestors. An anchor's are its parent node and that node's ancestors.
+    // List each point's ancestors. For an anchor, these are its parent and the parent's ancestors.
     for (std::int32_t i = 0; i < std::ssize(rows_); ++i) {
       std::int32_t row = rows_[at(i)];
       while (row > 0 && scaffold_.rows[at(row)].node < 0) row = scaffold_.rows[at(row)].parent;
@@ -146,7 +149,8 @@ class Core {
     }
   }
 
-  // An extra row takes the direction of its first child, and has no cap.
+  // Writes the points to the index. An extra row, which only groups siblings, gets the direction of
+  // its first child and no cap.
   void update_index(float widening, bool with_anchors) {
     Points caps;
     for (const std::int32_t row : core_rows_) {
@@ -234,7 +238,7 @@ class Core {
   Points core_rows_;     // including extra rows, children before parents
   Points rows_;          // by point: the core's nodes and anchors
   Points point_of_row_;  // a row outside the core maps to its anchor
-  Points step_scales_;   // by point: the point whose cap is the unit of its steps
+  Points step_scales_;   // by point: the point whose cap size scales its steps
   NodeRows ancestors_{{0}, {}};
   Aligned<float> memory_;
   float* directions_ = nullptr;
@@ -242,13 +246,14 @@ class Core {
   std::vector<Shard> shards_;
 };
 
-// Thresholds on (the root's level) / (the root's need), which predicts whether the construction
-// succeeds.
+// Thresholds on the ratio of the root's available log cap size (its level) to the size that the
+// tree requires (its need). This ratio predicts whether the construction succeeds.
 constexpr double kSafeRate = 0.8;
 constexpr double kHopelessRate = 0.45;
 constexpr double kLeastCoreRate = 0.6;
 // The number of ancestors outside the spanning tree, per node and dimension, above which training
-// is as good. On dependency and citation graphs the construction won at 4 and at 7, and tied at 34.
+// is as good as the construction. On dependency and citation graphs the construction won at values
+// of 4 and 7, and tied at 34.
 constexpr std::int64_t kMostExtraAncestors = 10;
 constexpr std::int64_t kMostAdvisedDims = 64;
 constexpr double kStartRim = 5;   // the core's outer radius before the descent
@@ -362,7 +367,7 @@ bool is_too_dense(const SpanningTree& tree, std::int64_t dim) {
   return tree.is_dense() || tree.extra() > kMostExtraAncestors * tree.size() * dim;
 }
 
-// Whether a graph with joins is worth constructing.
+// Returns whether a graph that has nodes with several parents is worth constructing.
 bool accepts(const SpanningTree& tree, const Options& options) {
   if (options.dim < 4 || is_too_dense(tree, options.dim)) return false;
   const Precision precision = Precision::of(options.dtype == "float64");
@@ -370,8 +375,8 @@ bool accepts(const SpanningTree& tree, const Options& options) {
   return graph_scale(scaffold, precision).of_root() / scaffold.need[0] >= kLeastCoreRate;
 }
 
-// Explains why the graph is not worth constructing, and gives the smallest dimension in which it
-// is.
+// Explains why the graph is not worth constructing, and names the smallest dimension in which it
+// would be.
 std::string describe_obstacle(const SpanningTree& tree, const Options& options) {
   const auto is_refused = [&](std::int64_t dim) {
     return !accepts(tree, {dim, options.dtype, options.seed});

@@ -1,6 +1,7 @@
 // Exact embeddings by construction: every node's cap holds its descendants and nothing else (see
-// caps.hpp). Trees are placed by rule, the core of a graph with joins by gradient descent, and the
-// result is certified. The points depend on the hierarchy, dim, dtype and seed, not on threads.
+// caps.hpp). Trees are placed by rule. In a graph, the nodes with several parents and their
+// ancestors (the core) are placed by gradient descent. The result is certified. The points depend
+// on the hierarchy, dim, dtype and seed, not on threads.
 #pragma once
 
 #include <cstdint>
@@ -32,14 +33,14 @@ struct Construction {
   std::vector<float> narrow{};
   std::vector<double> wide{};
   Certificate certificate{};
-  std::string obstacle{};  ///< a clause such as "the hierarchy is too deep"; empty with points
+  std::string obstacle{};  ///< a clause such as "the hierarchy is too deep"; empty on success
 
   [[nodiscard]] bool has_points() const { return !narrow.empty() || !wide.empty(); }
   /// Returns whether training is not expected to score more than 0.002 MAP higher.
   [[nodiscard]] bool beats_training(std::int64_t nodes) const;
 };
 
-/// `order` has parents before children.
+/// Constructs the points of a hierarchy. `order` lists parents before children.
 [[nodiscard]] Construction construct(NodeRows parents, std::vector<std::int32_t> order,
                                      const Options& options, Effort effort);
 

@@ -21,7 +21,8 @@ namespace hn = hwy::HWY_NAMESPACE;
 using Tag = hn::CappedTag<float, kLanes>;
 constexpr auto kWidth = static_cast<std::int64_t>(hn::MaxLanes(Tag()));
 
-// No chord is below a negative threshold.
+// Returns the mask of lanes whose chord is below their threshold. A negative threshold never
+// passes.
 std::uint32_t lanes_below(hn::Vec<Tag> squares, const float* thresholds, float slack) {
   const Tag d;
   const auto limit = hn::Add(hn::Load(d, thresholds), hn::Set(d, slack));
@@ -46,12 +47,14 @@ LaneMasks compare(const float* block, std::int64_t dim, const float* x, float in
   return out;
 }
 
-// A point is in a cap if q < area. The loss is a hinge in z = ½ ln(q / area), smoothed over the
-// margin, with z approximated by tanh z = (q − area) / (q + area).
+// One cap's term of a point's loss. `q` is the squared chord to the cap's centre plus a correction
+// for the point's radius, and `area` is the cap's squared size. The point is in the cap if q <
+// area. The loss is a hinge in z = ½ ln(q / area), smoothed over the margin, with z approximated by
+// tanh z = (q − area) / (q + area).
 struct Term {
   std::int32_t cap;
   float q;
-  float rise;  // the slope times q + area
+  float rise;  // the hinge's slope times (q + area)
 };
 
 // Writes the terms with a non-zero slope, without branching, and returns their number.

@@ -14,21 +14,21 @@ namespace {
 
 constexpr std::int64_t kTaskRows = 64;
 constexpr std::int64_t kRoundTasks = 64;
-constexpr float kClassWidth = 0.05F;  // levels this close count as equal
+constexpr float kClassWidth = 0.05F;  // log cap sizes this close count as equal
 constexpr std::int64_t kMostConstraints = 2048;
 constexpr int kAttempts = 8;
 constexpr int kSearches = 4;                // range searches per attempt
 constexpr std::int64_t kMostWork = 20'000;  // comparisons for each row, on average
 constexpr float kSpread = 0.8F;             // spread of initial directions, in parent cap sizes
-// In units of the cap's size:
+// These lengths are multiples of the cap's size.
 constexpr float kInnerMargin = 0.6F;  // room around an inner node, for its descendants
 constexpr float kLeafMargin = 0.1F;
-constexpr float kSearchSlack = 0.2F;  // how far a point may move within what a search found
+constexpr float kSearchSlack = 0.2F;  // how far a point may move without a new range search
 constexpr float kSizeSpread = 0.06F;  // how much smaller an earlier cap may be
 
 using Rows = std::vector<std::int32_t>;
 
-// A task that places consecutive rows of one level class, in order.
+// A task that places consecutive rows of nearly equal cap size (one level class), in order.
 class PlacementTask {
  public:
   PlacementTask(CapIndex& index, const PlacementOptions& options)
@@ -189,7 +189,8 @@ class PlacementTask {
   std::vector<float> x_, best_, searched_at_;
 };
 
-// Groups rows into classes by decreasing level. A child's class comes after its parent's.
+// Groups rows into classes of nearly equal level (log cap size), largest first. A child's class
+// comes after its parent's.
 std::vector<Rows> classes_of(const Scaffold& scaffold, const std::vector<float>& levels,
                              bool of_core) {
   std::vector<Rows> out;
@@ -210,7 +211,8 @@ class Placement {
   Placement(CapIndex& index, const PlacementOptions& options)
       : index_(index), options_(options), bounds_(index.caps.dim(), kRoundTasks) {}
 
-  // A round's tasks lie far apart in the tree, so that few collide.
+  // Places one class of rows in rounds of parallel tasks. The tasks of a round lie far apart in the
+  // tree, so that few of their caps collide.
   bool place_class(Rows rows) {
     while (!rows.empty()) {
       const std::int64_t runs = (std::ssize(rows) + kTaskRows - 1) / kTaskRows;

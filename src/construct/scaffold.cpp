@@ -13,10 +13,13 @@ namespace spiraltorch::construct {
 namespace {
 
 constexpr std::size_t kLargestFamily = 32;
-constexpr double kLeastRate = 0.75;  // the level per unit of need that a subtree is entitled to
-constexpr double kParentStep = 0.6;  // need that a parent adds, times `power_`
-constexpr int kFewestIndexed = 8;    // the fewest rows below a row that justify an index node
-constexpr double kLargestHanging = 0.05;  // cap size up to which an anchor acts like a point
+// the least ratio of a subtree's level (log cap size) to its required log cap size
+constexpr double kLeastRate = 0.75;
+// a parent adds kParentStep / `power_` to the required log cap size
+constexpr double kParentStep = 0.6;
+constexpr int kFewestIndexed = 8;  // the fewest rows below a row that justify an index node
+// the largest cap size at which an anchor acts like a point
+constexpr double kLargestHanging = 0.05;
 
 using Nodes = std::vector<std::int32_t>;
 
@@ -58,8 +61,8 @@ class ScaffoldBuilder {
     if (root_ == tree.size()) visit(root_, children);
   }
 
-  // Writes the rows. An indexing row's range holds all rows below it, down to the next indexing
-  // rows.
+  // Writes the rows. An inner row of the spatial index gets a contiguous range with all rows below
+  // it, down to the next inner rows.
   void lay_out(Scaffold& out) {
     NodeRows children = children_of(parent_);
     reserve_large(out.rows, parent_.size());
@@ -100,7 +103,7 @@ class ScaffoldBuilder {
  private:
   struct Facts {
     float need = 0;
-    std::uint8_t unindexed = 0;  // descendant rows that no lower row indexes
+    std::uint8_t unindexed = 0;  // descendant rows that no lower index node covers
     bool indexes = false;
     bool in_core = false;
     bool is_anchor = false;
@@ -153,8 +156,8 @@ class ScaffoldBuilder {
     anchor = {.need = anchor.need, .indexes = true, .in_core = true, .is_anchor = true};
   }
 
-  // Returns a parent's need. The children's caps add up like volumes in `power_` dimensions, and
-  // the parent's cap is larger by a fixed factor.
+  // Returns the log cap size that a parent requires. The children's caps add up like volumes in
+  // `power_` dimensions, and the parent's cap is larger by a fixed factor.
   [[nodiscard]] float need_of(const Nodes& family) const {
     const float most = facts_[at(std::ranges::min(family, NeedsMore{facts_}))].need;
     double sum = 0;
@@ -212,8 +215,8 @@ double Levels::norm(double level) const {
   return 1 / std::sqrt(1 + inverse * inverse);
 }
 
-// A small subtree gets at least `kLeastRate` per unit of need, capped at the level of its largest
-// sibling, so that one deep branch does not leave the others too little room.
+// A small subtree's level is at least `kLeastRate` times its required log cap size (`need`), but at
+// most the level of its largest sibling. One deep branch thus leaves enough room for the others.
 std::vector<float> Levels::assign(const Scaffold& scaffold) const {
   std::vector<float> level = large_list(scaffold.rows.size(), static_cast<float>(of_root()));
   double most = 0;

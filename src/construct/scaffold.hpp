@@ -16,7 +16,7 @@ struct Scaffold {
   struct Row {
     std::int32_t node;    ///< the hierarchy's node, or kExtra or kAnchor
     std::int32_t parent;  ///< a row; −1 for row 0, which lies at the origin
-    std::int32_t first;   ///< the rows that this one indexes are [first, first + count)
+    std::int32_t first;   ///< in the spatial index, this row covers the rows [first, first + count)
     std::uint16_t count;
     /// Whether the row belongs to the core of a DAG: a node with several parents, an anchor, a
     /// large subtree, or an ancestor of these.
@@ -31,17 +31,20 @@ struct Scaffold {
   [[nodiscard]] std::int64_t size() const { return std::ssize(rows); }
 };
 
-/// Returns the level per unit of need for a tree that is attached below the core.
+/// Returns the ratio of the level (log cap size) to `Scaffold::need` for a tree that is attached
+/// below the core.
 [[nodiscard]] constexpr double hanging_rate(std::int64_t dim) { return dim < 8 ? 1.15 : 0.8; }
 
-/// The scale of levels: a cap at level L is about e^L times as large as a leaf's.
+/// Converts between levels and norms. A level is a log cap size: a cap at level L is about e^L
+/// times as large as a leaf's.
 struct Levels {
   double rim;  ///< the leaves' distance from the origin
   double top;  ///< the root counts as a point with 1/sinh(radius/2) = top
 
   [[nodiscard]] double of_root() const;
   [[nodiscard]] double norm(double level) const;
-  /// The level of each row. The root's level is divided in proportion to `need`.
+  /// Returns the level of each row. The root's level is scaled down in proportion to each row's
+  /// `need`.
   [[nodiscard]] std::vector<float> assign(const Scaffold& scaffold) const;
 };
 

@@ -22,9 +22,11 @@ class SpanningTree {
 
   [[nodiscard]] std::int64_t size() const { return std::ssize(parent_); }
   [[nodiscard]] const std::vector<std::int32_t>& order() const { return order_; }
-  /// By node, the first parent that has most ancestors; −1 for a root.
+  /// Returns each node's parent in the forest: the first of its parents with the most ancestors, or
+  /// −1 for a root.
   [[nodiscard]] const std::vector<std::int32_t>& parent() const { return parent_; }
-  /// The nodes with a further parent that is not an ancestor of their parent in the forest.
+  /// Returns the join nodes: those with a second parent that is not an ancestor of their parent in
+  /// the forest.
   [[nodiscard]] const std::vector<std::int32_t>& joins() const { return joins_; }
   [[nodiscard]] bool is_dense() const { return is_dense_; }
   /// The number of (node, ancestor) pairs that are missing from the forest.

@@ -39,7 +39,7 @@ void Control::run() {
     {
       const std::scoped_lock lock(mutex_);
       const double now = seconds_now();
-      // Time in which this process was suspended does not count: the whole job may have been.
+      // Ignore time in which this process was suspended, since the other ranks may have been too.
       const double passed = std::min(now - std::exchange(last, now), 2 * kBeat);
       for (Peer& peer : peers_) listen(peer, passed);
       if (std::exchange(has_news_, false) || now - reported >= kBeat) {

@@ -55,7 +55,7 @@ class Control : NonCopyable {
   };
 
   void run();
-  // The caller of the following functions must hold the lock.
+  // The following functions must be called with the lock held.
   void listen(Peer& peer, double seconds);
   void note(const std::string& why);
   void tell();

@@ -47,8 +47,8 @@ class Model {
   }
   [[nodiscard]] double pass(double bytes) const { return bytes / c_.memory_bandwidth; }
   [[nodiscard]] double host_pass(double bytes) const { return bytes / c_.host_bandwidth; }
-  // Returns the cost of a point relative to 10 dimensions of float32. `fixed` is the part of the
-  // cost, counted in dimensions, that does not grow with the dimension.
+  // Returns the cost of one point, relative to a point with 10 float32 coordinates. `fixed` is the
+  // overhead that does not grow with the dimension, expressed as a number of coordinates.
   [[nodiscard]] double width(double fixed) const {
     return (real(w_.dim) + fixed) / (10 + fixed) * number_ / 4;
   }

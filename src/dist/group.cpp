@@ -76,7 +76,7 @@ void Group::close() {
 void Group::end() {
   const auto alone = door_.enter("close", "communicator");
   if (control_->is_over()) control_->stop();
-  // MPI treats an abort as a failure of the whole job.
+  // Do not abort a healthy MPI group: MPI would treat that as a failure of the whole job.
   if (transport_ && (has_failed() || !memory().is_cpu())) transport_->abort();
 }
 
@@ -116,8 +116,9 @@ void Group::together(std::string_view op, std::string_view facts,
   op_ = outer;
 }
 
-// Uses one reduction of a fixed size, which matches whatever operation another rank has called. The
-// checksums are equal on all ranks if the maxima of each part and of its negative agree.
+// Uses one reduction of a fixed size, so it cannot mismatch even if another rank called a different
+// operation. A checksum is equal on all ranks if each part's maximum equals its minimum, which is
+// found as the maximum of the negated part.
 bool Group::agree(std::string_view facts, bool flag) {
   check_sound();
   if (ranks() == 1) return flag;
@@ -214,7 +215,7 @@ void Group::transfer(const std::vector<Words>& buffers, std::size_t sent,
     (void)wait_for(
         member_.timeout, [&] { return (is_done = transport_->is_done()) || has_failed(); }, bytes);
   } catch (const DeviceError& error) {
-    // The library may detect a dead rank just before Control does. Wait, as Control names the rank.
+    // The library may detect a dead rank first. Wait for Control, whose error names that rank.
     const NoInterrupt moment;
     (void)wait_for(ranks() > 1 ? 0.3 : 0, [&] { return has_failed(); });
     give_up(text("rank ", rank(), ": ", error.what()));

@@ -28,7 +28,7 @@ struct Membership {
   double timeout = InitOptions().timeout;
 };
 
-/// The ranks behind a Communicator, for the layers that work on several of them.
+/// The ranks behind a Communicator, as used by the library's distributed algorithms.
 ///
 /// Every collective operation runs inside `together`. The transfers within it are not compared
 /// across ranks, so every rank must make the same ones. A failed transfer throws DeviceError, and
@@ -66,13 +66,15 @@ class Group : NonCopyable {
   /// Runs local `work`. If it throws an Error on any rank, every rank throws the error of the
   /// lowest such rank.
   void alike(const std::function<void()>& work);
-  /// Like `alike`, and then gathers the packet that each rank's `work` has filled.
+  /// Runs `work` and propagates its errors as `alike` does, then gathers the packet that each
+  /// rank's `work` has filled.
   [[nodiscard]] Packets gather_results(const std::function<void(Packet&)>& work);
-  /// Runs `work` that is identical on all ranks, so that its InvalidArgument does not abort the
-  /// group.
+  /// Runs `work` that is identical on all ranks. An InvalidArgument from it is thrown on every
+  /// rank, so it does not abort the group.
   void same(const std::function<void()>& work);
 
-  // A transfer buffer. Counts are in 32-bit words. After a failure the library may still write it.
+  // A transfer buffer, whose size is counted in 32-bit words. MPI or NCCL may still write to it
+  // after a failure.
   using Words = std::shared_ptr<Buffer>;
   void reduce(const Words& values, std::size_t count, Fold fold);
   void reduce_scatter(const Words& from, const Words& to, std::size_t each, Fold fold);
@@ -90,7 +92,7 @@ class Group : NonCopyable {
   }
   [[nodiscard]] Packets empty_packets() const { return Packets(static_cast<std::size_t>(ranks())); }
 
-  /// Waits until a new transport has joined its ranks.
+  /// Waits until a new transport has connected all ranks.
   void await_start();
   /// Aborts the group. Any thread may call it.
   void abort(std::string_view why);
@@ -121,8 +123,8 @@ class Group : NonCopyable {
 
 /// Returns the group that training uses by default, or null in a single process.
 [[nodiscard]] std::shared_ptr<Group> current_group();
-/// Returns a line for `facts` that identifies the device's arithmetic, since only equal devices
-/// give bit-identical results.
+/// Returns a line for the `facts` of `together` that identifies the device's arithmetic. Ranks
+/// compare it, because only equal devices give bit-identical results.
 [[nodiscard]] std::string arithmetic_of(DeviceId device);
 
 }  // namespace spiraltorch::distributed

@@ -95,7 +95,7 @@ class Mpi final : public Transport {
 
   void abort() noexcept override {
     mpi_was_aborted = true;
-    if (is_made_) mpi().is_broken = true;  // its thread may hold the lock for ever
+    if (is_made_) mpi().is_broken = true;  // an MPI call may hold the lock for ever
   }
 
  private:

@@ -16,11 +16,11 @@ namespace {
 // These values are those of nccl.h.
 constexpr int kInProgress = 7;
 constexpr int kUint8 = 1, kUint32 = 3, kFloat32 = 7;
-// Earlier versions keep a pending call in the memory of the calling thread, which may exit before
-// the next call.
+// The oldest supported NCCL version. Earlier ones keep a pending call in the memory of the calling
+// thread, which may exit before the next call.
 constexpr int kOldestNccl = 22700;
 using NcclId = std::array<char, 128>;
-struct NcclConfig {  // later versions use defaults for the fields after these
+struct NcclConfig {  // newer NCCL versions use defaults for fields omitted here
   std::size_t size = sizeof(NcclConfig);
   unsigned magic = 0xcafebeef;
   unsigned version = 21400;
@@ -109,8 +109,8 @@ class Nccl final : public Transport {
     });
   }
 
-  // Work reaches the stream only once the library has no call in progress. The stream also becomes
-  // idle after a failure, so the library is checked again.
+  // NCCL puts work on the stream only once it has no call in progress, so check NCCL first. The
+  // stream also becomes idle after a failure, so check NCCL again afterwards.
   bool is_done() override { return is_enqueued() && stream_->is_idle() && is_enqueued(); }
 
   void abort() noexcept override {

@@ -40,8 +40,8 @@ struct Rendezvous {
 
   /// On rank 0, waits until all other ranks have connected.
   void host(const system::Socket& listener, const std::string& token);
-  /// On the other ranks, retries until rank 0 accepts the connection. `endpoint` is called before
-  /// each attempt. `reason` goes into the error if it never returns an endpoint.
+  /// On ranks other than 0, retries until rank 0 accepts the connection. `endpoint` is called
+  /// before each attempt. If it never returns an endpoint, the error includes `reason`.
   void join(const std::function<std::optional<Endpoint>()>& endpoint,
             std::string reason = kNoAddress);
 };

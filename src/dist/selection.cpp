@@ -186,7 +186,8 @@ class Walk {
 };
 
 Packet candidates_of(Group& group, const Shard& s) {
-  // From this count on, a row's candidates take more bytes than its histograms.
+  // From this number of candidates per row on, exchanging histograms takes fewer bytes than
+  // exchanging the candidates.
   constexpr std::int64_t kMany = 4096;
   constexpr std::int64_t kRowsAtOnce = 2048;
   if (s.k == 0) return {};
@@ -201,8 +202,8 @@ Packet candidates_of(Group& group, const Shard& s) {
   return out;
 }
 
-// Selects among all ranks' candidates. A row has too few only if NaNs are excluded from the
-// selection, so NaN can serve as padding.
+// Selects among all ranks' candidates. Short rows are padded with NaN. That is safe, because a row
+// can be short only if the selection excludes NaNs.
 RankResult select_among(Packets all, const Shard& s, bool sorted, DeviceId device) {
   std::erase_if(all, std::mem_fn(&Packet::is_read));
   const auto rows = static_cast<std::size_t>(s.rows), k = static_cast<std::size_t>(s.k);

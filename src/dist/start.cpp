@@ -45,9 +45,9 @@ Groups& groups() { return PerProcess<Groups>::get(); }
 
 SharedGroup& in_scope() { return per_thread<SharedGroup, Scope>(); }
 
-// Launchers kill all ranks when one exits with an error, as every rank does after a failure. A rank
-// therefore waits for the live ones. After abandoning the job it waits only briefly, so that the
-// others can raise their errors too.
+// Waits for the live ranks at exit. Launchers kill all ranks as soon as one exits with an error,
+// which every rank does after a failure. A rank that has aborted the job waits only briefly, just
+// long enough for the others to raise their errors too.
 void end_process() {
   constexpr double kAfterFailure = 2;
   if (!groups().ends_at_exit) return;  // a forked child
@@ -109,7 +109,8 @@ Rendezvous make_rendezvous(const Membership& member, std::string_view backend) {
   return out;
 }
 
-// The endpoint is sent through an existing group, in which the new rank 0 is `host`.
+// Connects a new group by sending its endpoint through the existing `group`. `host` is the rank in
+// `group` that becomes the new rank 0.
 void connect_through_group(Group& group, int host, Rendezvous& rendezvous) {
   Endpoint own = own_endpoint();
   Packet packet;
@@ -141,8 +142,9 @@ std::optional<Endpoint> read_endpoint(const std::string& path) {
   return Endpoint::of({line.data(), static_cast<std::size_t>(file.gcount())});
 }
 
-// The file holds the token, so only its owner may read it. A file left by a killed job is replaced.
-// `reason` goes into the other ranks' error if the file never appears.
+// Connects the ranks through a file that holds the token, so only its owner may read it. A file
+// left by a killed job is replaced. If the file never appears, the other ranks' error includes
+// `reason`.
 void connect_by_file(const std::string& path, Endpoint own, Rendezvous& rendezvous,
                      const std::string& reason = Rendezvous::kNoAddress) {
   if (rendezvous.seat.rank > 0) return rendezvous.join([&] { return read_endpoint(path); }, reason);

@@ -51,7 +51,8 @@ struct Seat {
 [[nodiscard]] Seat start_mpi(const std::string& flavor, double timeout);
 /// Returns a transport among the ranks that pass the same color. A null parent means the whole job.
 [[nodiscard]] std::unique_ptr<Transport> mpi_transport(Transport* parent, int color);
-/// Finalises MPI at the end of the process, unless it was aborted: that would hang.
+/// Finalises MPI at the end of the process. It does nothing after an abort, when finalising would
+/// hang.
 void finish_mpi() noexcept;
 
 /// Returns why NCCL (for cuda) or RCCL (for hip) cannot be used, or an empty string if it can.

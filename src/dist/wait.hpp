@@ -1,4 +1,4 @@
-// Polling with timeouts for the ends of transfers.
+// Waits for transfers to finish, by polling with a timeout.
 #pragma once
 
 #include <cstddef>
@@ -9,8 +9,9 @@ namespace spiraltorch::distributed {
 /// The time of a steady clock, in seconds.
 [[nodiscard]] double seconds_now();
 
-/// Polls `is_done` until it is true; returns false after the timeout. It can be interrupted. The
-/// libraries make progress only while polled, so it spins for as long as `bytes` may take.
+/// Polls `is_done` until it is true; returns false after the timeout. It can be interrupted. MPI
+/// and NCCL make progress only while polled, so it busy-waits for as long as a transfer of `bytes`
+/// may take.
 [[nodiscard]] bool wait_for(double seconds, const std::function<bool()>& is_done,
                             std::size_t bytes = 0);
 

@@ -39,8 +39,8 @@ void fill_with_normals(std::span<double> v, const Block& block_of) {
   }
 }
 
-/// The unit vector at x that points to y, the direction of (−x)⊕y. With d = y − x it is (1−|x|²)·d
-/// − |d|²·x, normalised; zero if the points coincide.
+/// Writes the unit vector at x that points to y, the direction of (−x)⊕y. With d = y − x it is
+/// (1−|x|²)·d − |d|²·x, normalised. It is zero if the points coincide.
 inline void towards(std::span<const double> x, std::span<const double> y, std::span<double> out) {
   double apart = 0.0;
   for (std::size_t k = 0; k < x.size(); ++k) {

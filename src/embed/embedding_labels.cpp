@@ -37,7 +37,7 @@ EmbeddedNodes::EmbeddedNodes(const std::vector<std::string>& all)
 
 EmbeddedNodes::EmbeddedNodes(const EmbeddedNodes& former, std::shared_ptr<const NameTable> all)
     : table(std::move(all)), names(table->names()), labels(former.labels), others(former.others) {
-  others.erase(names.back());  // it may have been another node's label
+  others.erase(names.back());  // the new name may have been another node's label
   if (!labels.empty()) labels.push_back(names.back());
 }
 

@@ -18,7 +18,7 @@ void choose_for_links(EmbeddingOptions& o) {
   const bool few = o.dim <= kFewDims;
   o.objective = "focused";
   choose(o.negatives, 100);
-  // The CPU scores higher with half the local negatives.
+  // On the CPU, half as many local negatives give better scores.
   const bool on_cpu =
       o.device == "cpu" || (o.device == "auto" && resolve_device("fit", o.device).is_cpu());
   const bool is_halved = on_cpu && o.mode != "tiles";

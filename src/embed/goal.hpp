@@ -7,9 +7,9 @@
 
 namespace spiraltorch {
 
-/// The options with the goal's defaults filled in. `objective` has no unset state, so the goals
-/// "parent" and "links" always override it; `loss_power` and `local_negatives` can still set its
-/// parts.
+/// Returns the options with the goal's defaults filled in. `objective` has no unset state, so the
+/// goals "parent" and "links" always override it. Callers can still adjust the loss through
+/// `loss_power` and `local_negatives`.
 [[nodiscard]] EmbeddingOptions with_goal(EmbeddingOptions options);
 
 /// Whether the construction can serve the goal, manifold and `closure`.
@@ -17,7 +17,7 @@ namespace spiraltorch {
 /// Whether a fit begins with the construction.
 [[nodiscard]] bool constructs(const EmbeddingOptions& options);
 
-/// Whether a node's direct parents come before its other ancestors.
+/// Returns whether a node's direct parents should be nearer to it than its other ancestors.
 [[nodiscard]] inline bool puts_parents_first(const EmbeddingOptions& options) {
   return options.closure && options.goal == EmbeddingGoal::parent;
 }

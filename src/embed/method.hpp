@@ -40,9 +40,9 @@ inline constexpr std::int64_t kComparedNodes = 5000;
 [[nodiscard]] bool training_wins(double trained, double constructed,
                                  const EmbeddingOptions& options);
 
-/// Returns the constructed state, or nullopt if the trained state is kept. `train` trains the
-/// embedding and returns whether it finished. The method "train" chooses as "auto" does, but
-/// without a warning.
+/// Returns the constructed state, or nullopt if the trained state is kept. The callback `train`
+/// trains the embedding and returns whether it finished. If the method is "train", the choice is
+/// made as for "auto", but without a warning.
 [[nodiscard]] std::optional<EmbeddingState> construct_or_train(const HierarchyEmbedding& embedding,
                                                                const Hierarchy& hierarchy,
                                                                const std::function<bool()>& train);

@@ -34,12 +34,13 @@ struct PredictionCache {
     /// The next node on the predicted path to the root.
     std::atomic<std::int32_t> step{kUnknown};
     std::atomic<std::int32_t> parent{kUnknown};  ///< the lowest ancestor
-    /// The distance within which inner nodes are ancestors.
+    /// Any node within this distance that is nearer the origin counts as an ancestor.
     std::atomic<double> reach{kUnknown};
   };
   struct Nodes {
-    std::vector<double> radii;   ///< distances from the origin, where curvature is −1
-    std::vector<double> limits;  ///< the range of each node's children, for `PointTable::within`
+    std::vector<double> radii;  ///< distances from the origin, where curvature is −1
+    /// the search limits for each node's children, as `PointTable::within` takes them
+    std::vector<double> limits;
     std::unique_ptr<Entry[]> entries = std::make_unique<Entry[]>(radii.size());
   };
 
@@ -76,8 +77,8 @@ struct EmbeddedNodes {
   }
 };
 
-/// The number k of each node's ancestors, by row. They lie within the distance of the k-th nearest
-/// inner node, which is searched for only at query time. Rows beyond the end have no count.
+/// The number k of each node's ancestors, by row. A query predicts as ancestors the k nearest of
+/// the nodes that are closer to the origin. Rows beyond the end have no count.
 using AncestorCounts = std::shared_ptr<const std::vector<std::int32_t>>;
 /// Counts each node's ancestors. Returns null if training with these options does not pull all
 /// ancestors towards a node.
@@ -98,8 +99,9 @@ struct EmbeddingState {
   std::string stored_checksum{};  ///< the edge checksum that was read from the file
   /// For a constructed embedding, an upper bound on the number of nodes that are not exact.
   std::optional<std::int64_t> inexact_nodes{};
-  /// Whether the table was trained in tiles although the mode is not "tiles". GPUs and earlier
-  /// releases give a different geometry, for which parents are predicted by another rule.
+  /// Whether the table was trained in tiles although the mode is not "tiles". With such a mode,
+  /// GPUs and earlier releases give a different geometry, which needs another rule to predict
+  /// parents.
   bool by_tiles = false;
   std::int64_t epochs_planned = 0;  ///< the planned number of epochs; 0 if unknown
   /// The ancestor counts. Null for exact constructions, imported points and files that lack them.

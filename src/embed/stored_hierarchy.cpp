@@ -26,7 +26,7 @@ HierarchyEmbedding HierarchyEmbedding::without_hierarchy() const {
   const State now = current_.get();
   if (!now) return *this;
   EmbeddingState state = *now;
-  state.stored_checksum = now->edges_checksum(options_);  // `resume` still refuses other edges
+  state.stored_checksum = now->edges_checksum(options_);  // so `resume` can check its edges
   state.hierarchy = nullptr;
   return EmbeddingState::embedding(options_, std::move(state));
 }

@@ -10,7 +10,8 @@
 
 // Splits are chosen by the least expected cost: the number of points times the volume from which
 // queries reach them, like the surface area heuristic of ray tracing. A typical query reaches
-// √(order·(1−|v|²)) beyond a box.
+// √(t·(1−|v|²)) beyond a box with points v, where t is the distance key of its k-th neighbour (see
+// tree.hpp).
 namespace spiraltorch::search {
 namespace {
 
@@ -116,7 +117,7 @@ class Cutter {
     cuts_.push_back(taken_);
   }
 
-  // The coordinates along which the sample spreads most, and the depth.
+  // Returns the axes to try: the sample's widest coordinates, and the depth axis.
   [[nodiscard]] std::vector<std::size_t> widest_axes() const {
     std::vector<std::pair<float, std::size_t>> spreads;
     for (std::size_t j = 0; j < dim_; ++j) {
@@ -214,7 +215,7 @@ class Cutter {
   std::vector<double> costs_;
 };
 
-// Estimates the order of a typical row's k-th neighbour.
+// Estimates the distance key (`order`) of a typical row's k-th neighbour.
 float typical_order(const TreePoints& x, const std::vector<float>& inverses) {
   const std::int64_t k = std::min(kTypical, x.count - 1);
   const std::int64_t queries = std::min(kTypicalQueries, x.count);
@@ -236,7 +237,7 @@ float typical_order(const TreePoints& x, const std::vector<float>& inverses) {
   return *middle;
 }
 
-// Each row's 1/(1−|v|²).
+// Returns 1/(1−|v|²) for each point v.
 std::vector<float> inverses_of(const TreePoints& x) {
   std::vector<float> out(static_cast<std::size_t>(x.count), 1.0F);
   if (x.flat) return out;

@@ -144,7 +144,8 @@ Index::Found found(const IndexParts& parts, const IndexState& state, const Query
   return out;
 }
 
-// An upper bound on the order of points within a distance. The exact distances decide afterwards.
+// Returns an upper bound on the distance key of points within `distance`. The caller then filters
+// by exact distances.
 double limit_of(const SegmentedTree& segments, const double* point, double distance) {
   if (segments.flat) return distance * distance * (1 + 1e-12);
   const double half = std::sinh(distance / 2);

@@ -46,8 +46,8 @@ class ListedNames : public RowNames {
   std::unordered_map<std::string_view, std::int64_t> rows_;
 };
 
-/// The distance that `Neighbours` reports. `order` is a hit's order divided by the query's 1 −
-/// |u|².
+/// Returns the distance that `Neighbours` reports. `order` is `Hit::order` divided by 1 − |u|²,
+/// where u is the query point.
 [[nodiscard]] float rounded_distance(const SegmentedTree& segments, double radius, double order);
 
 struct IndexState {

@@ -7,11 +7,11 @@
 #include "search/walk.hpp"
 
 // The candidates of the SIMD traversal are checked here, in double and without fused operations.
-// The traversal reads rounded points u' and v'. With e ≥ |u−u'| + |v−v'| and any s > 0,
-// |u'−v'|² ≤ (1+s)|u−v|² + (1+1/s)e², and likewise with the pairs exchanged.
-// Sums of squares that start from −(1+1/s)e² therefore give at most (1+s)f, where f is the exact
-// order, and they also give a bound on f. If nothing was rounded, e is 0. A float32 sum of n terms
-// is off by at most n·2⁻²⁴.
+// The traversal reads the query u and a point v rounded to u' and v'. With e ≥ |u−u'| + |v−v'| and
+// any s > 0, |u'−v'|² ≤ (1+s)|u−v|² + (1+1/s)e², and likewise with the pairs exchanged. Sums of
+// squares that start from −(1+1/s)e² therefore give at most (1+s)f, where f = |u−v|²/(1−|v|²) is
+// the exact distance key, and they also give a bound on f. If nothing was rounded, e is 0. A
+// float32 sum of n terms is off by at most n·2⁻²⁴.
 namespace spiraltorch::search {
 namespace {
 
@@ -88,7 +88,7 @@ void set_rounding(const Tree& tree, const double* point, Scratch& s, Walk& w) {
   w.up = static_cast<float>((1 + spread) * (1 + 2 * margin));
   w.more = static_cast<float>((2 + spread) * square * (1 + 2 * margin));
   w.reach = w.up;
-  // Allows for squares that underflow float32. 1/(1−|v|²) is at most 2⁵³.
+  // Allow for squares that underflow float32. They are multiplied by 1/(1−|v|²), at most 2⁵³.
   w.least = static_cast<float>(static_cast<double>(tree.dim + 2) * 0x1p-149 * 0x1p54);
 }
 
@@ -103,8 +103,8 @@ void set_inner(const Tree& tree, Asked& asked, Walk& w) {
   w.asked = &asked;
 }
 
-// An initial limit that the k-th neighbour's order rarely exceeds. It is larger if a filter admits
-// only some rows.
+// Returns an initial search limit that the k-th neighbour's distance key rarely exceeds. It is
+// larger if a filter admits only some rows.
 double first_limit(const Tree& tree, const Query& q) {
   double k = static_cast<double>(q.k);
   if (q.inner) k *= 4.0;
@@ -118,7 +118,7 @@ double first_limit(const Tree& tree, const Query& q) {
   return kMost;
 }
 
-// Traverses the tree until the k smallest orders are certain.
+// Traverses the tree until the k nearest points are certain.
 void find(const Tree& tree, const Query& q, Scratch& s, Walk& w) {
   constexpr double kNone = kMost;
   double wanted = std::min(q.limit, q.k > 0 ? first_limit(tree, q) : kNone);

@@ -9,8 +9,8 @@
 
 namespace spiraltorch::search {
 
-/// A result. Its `order`, |u−v|²/(1−|v|²), grows with the distance, and is computed exactly as in
-/// the ranking metrics.
+/// A point v found for the query u. `order` is its distance key |u−v|²/(1−|v|²), which grows with
+/// the distance. It is computed exactly as in the ranking metrics.
 struct Hit {
   double order;
   std::int64_t row;
@@ -25,24 +25,25 @@ struct RowSet {
   std::vector<std::uint64_t> bits;
 };
 
-/// One query. Its rows are global: the tree's own rows begin at `first`.
+/// One query. Its row numbers refer to the whole index, in which this tree's rows begin at `first`.
 struct Query {
   const double* point = nullptr;  ///< in the unit ball, or in Euclidean space
-  /// The number of neighbours. If 0, all points within the limit are returned.
+  /// The number of neighbours. If 0, all points within `limit` are returned.
   std::int64_t k = 0;
-  double limit = std::numeric_limits<double>::infinity();  ///< the largest order to return
+  double limit = std::numeric_limits<double>::infinity();  ///< the largest `Hit::order` to return
   std::int64_t skip = -1;                                  ///< a row that is left out
   bool inner = false;             ///< if set, only points nearer the origin than the query
   const RowSet* among = nullptr;  ///< null: all rows
   std::int64_t first = 0;         ///< the number of the tree's first row
-  /// Also returns points whose order exceeds the k-th by at most this fraction.
+  /// Points are also returned if their distance key exceeds the k-th smallest by at most this
+  /// fraction.
   double slack = 0;
 };
 
-/// Truncates sorted hits to the first k and those within the slack.
+/// Truncates sorted hits to the first k, plus those within `query.slack` of the k-th.
 void keep_nearest(const Query& query, std::vector<Hit>& hits);
 
-/// Finds the nearest points, sorted by order and then by row. The result equals that of a
+/// Finds the nearest points, sorted by distance key and then by row. The result equals that of a
 /// brute-force scan in double.
 void search_tree(const Tree& tree, const Query& query, std::vector<Hit>& out);
 

@@ -14,7 +14,7 @@ struct Rows {
   std::vector<double> wide;
 };
 
-// Builds one tree of the parts from `first` on and the new points.
+// Builds one tree from the new points and from all parts from index `first` on.
 std::shared_ptr<const Tree> join(const SegmentedTree& segments, std::size_t first,
                                  const std::vector<double>& more) {
   std::vector<double> all;

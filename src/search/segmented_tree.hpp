@@ -55,8 +55,8 @@ void search_segments(const SegmentedTree& segments, const Query& query, std::vec
                              std::int64_t count);
 
 /// Runs queries in parallel. `point_of(q, buffer, skip)` returns the point of query q, and may set
-/// a row to exclude. `take(q · k + i, hit, order)` receives hit i, with `order` as
-/// `rounded_distance` takes it. `like` must have k ≥ 1 and no slack.
+/// a row to exclude. `take(q · k + i, hit, order)` receives hit i, and `order` can be passed to
+/// `rounded_distance`. `like` holds the settings of all queries, and must have k ≥ 1 and no slack.
 template <class PointOf, class Take>
 void search_many(const SegmentedTree& segments, std::int64_t queries, const Query& like,
                  const PointOf& point_of, const Take& take) {
@@ -75,7 +75,7 @@ void search_many(const SegmentedTree& segments, std::int64_t queries, const Quer
   });
 }
 
-/// A `point_of` for points that are stored row by row.
+/// Returns a `point_of` callback for `search_many` that reads row-major points.
 inline auto each_row_of(std::span<const double> points, std::int64_t dim) {
   return [=](std::int64_t q, std::vector<double>&, std::int64_t&) { return &points[at(q * dim)]; };
 }

@@ -15,7 +15,8 @@
 namespace spiraltorch::distributed {
 namespace {
 
-// Ranks exchange orders too, since float32 distances have ties that orders do not.
+// A hit and its distance. Ranks exchange both, because float32 distances have ties that the hit's
+// exact distance key breaks.
 struct Neighbour {
   search::Hit hit;
   float distance;

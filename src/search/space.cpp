@@ -12,12 +12,13 @@ namespace spiraltorch::search {
 namespace {
 
 constexpr double kOffSheet = 1e-3;  // relative tolerance for the time coordinate
-constexpr double kLastTime = 1e15;  // beyond this time, ball coordinates round to the boundary
+// beyond this time coordinate, points round to the ball's boundary
+constexpr double kLastTime = 1e15;
 
 bool is_inside(const double* point, std::int64_t dim) { return square_of(point, dim) < 1.0; }
 
-// Maps a point of the hyperboloid to the unit ball. Its time is recomputed from the other
-// coordinates.
+// Maps a point of the hyperboloid to the unit ball. The time coordinate is recomputed from the
+// other coordinates.
 bool place_hyperboloid(const double* from, std::int64_t dim, double radius, double* to) {
   double square = radius * radius;
   for (std::int64_t j = 1; j <= dim; ++j) square += from[j] * from[j];

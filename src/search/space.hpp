@@ -14,7 +14,7 @@ enum class Model : std::uint8_t { ball, hyperboloid, flat };
 struct Space {
   Model model = Model::ball;
   double curvature = -1.0;
-  double radius = 1.0;  ///< the factor from the tree's distances to the space's
+  double radius = 1.0;  ///< converts the tree's distances to distances in this space
   std::int64_t dim = 0;
 
   [[nodiscard]] std::int64_t width() const noexcept {

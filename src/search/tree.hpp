@@ -1,7 +1,8 @@
-// A k-d tree over points of the unit ball. For a fixed u, the distance to v grows with the order
-// f(v) = |u−v|²/(1−|v|²), so a hyperbolic ball is a Euclidean ball with another centre. Boxes in
-// ball coordinates bound the order well: |u−box|² divided by the largest 1−|v|² in the box. Metric
-// trees would prune nothing here. The tree can also split on depth, as an extra axis.
+// A k-d tree over points of the unit ball. For a fixed u, the distance to v grows with the distance
+// key f(v) = |u−v|²/(1−|v|²), which the code calls `order`. A hyperbolic ball is thus a Euclidean
+// ball with another centre. Boxes in ball coordinates give a good lower bound on the key: |u−box|²
+// divided by the largest 1−|v|² in the box. Metric trees would prune nothing here. The tree can
+// also split on depth, as an extra axis.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +18,8 @@
 namespace spiraltorch::search {
 
 inline constexpr std::int64_t kGroup = 16;  ///< points, or boxes, per SIMD group
-/// A leaf's code has its number of groups in this many bits, and its first group in the others.
+/// A leaf's code stores the leaf's number of groups in this many bits, and the index of its first
+/// group in the remaining bits.
 inline constexpr int kLeafBits = 6;
 inline constexpr std::int64_t kMostGroups = std::int64_t{1} << kLeafBits;
 inline constexpr std::int64_t kMostPoints = std::int64_t{1} << 28;  ///< per tree
@@ -32,16 +34,16 @@ struct TreePoints {
 
 /// The immutable arrays of a tree, in memory or in a mapped file.
 struct Tree {
-  /// The 90th percentiles of the orders of the 1st, 4th, 16th … neighbour, for initial search
-  /// limits.
+  /// `reaches` holds the 90th percentiles of the distance keys of the 1st, 4th, 16th … neighbour.
+  /// They set the initial search limits.
   static constexpr std::size_t kReaches = 6;
 
   std::int64_t count = 0, dim = 0;
   std::int32_t root = 0;  ///< a node's index, or the bitwise complement of a leaf's code
   bool flat = false;
   std::array<float, kReaches> reaches{};
-  /// For each node: the lower and upper bounds of its 16 boxes in each coordinate, then their
-  /// smallest 1/(1−|v|²).
+  /// For each node: the lower and upper bounds of its 16 boxes in each coordinate, then the
+  /// smallest 1/(1−|v|²) over each box's points v.
   std::span<const float> boxes;
   std::span<const std::int32_t> children;  ///< 16 per node
   /// For each group of 16 points, contiguously: their coordinates by axis, their 1/(1−|v|²), and

@@ -15,7 +15,7 @@ constexpr const char* kNumbers = "search";  // the metadata key
 constexpr std::array<const char*, 3> kModels{"ball", "hyperboloid", "flat"};
 
 // Validates a stored tree: nodes must be numbered in the order of their references, and each group
-// must be in exactly one leaf. A search then ends, and finds no point twice.
+// must be in exactly one leaf. This guarantees that a search terminates and finds no point twice.
 class Children {
  public:
   explicit Children(std::int64_t groups) : seen_(at(groups)) {}

@@ -25,8 +25,8 @@ using Vector = hn::Vec<Floats>;
 constexpr std::int64_t kWidth = hn::MaxLanes(Floats());
 constexpr std::int64_t kParts = kGroup / kWidth;
 
-// Pushes a child onto the min-heap. Bounds are non-negative, so their bit patterns have the same
-// order.
+// Pushes a child onto the min-heap. Bounds are non-negative, so comparing their bit patterns
+// compares their values.
 HWY_INLINE void push(Walk& w, float bound, std::int32_t child) {
   std::uint32_t bits = 0;
   std::memcpy(&bits, &bound, sizeof bits);
@@ -58,7 +58,7 @@ HWY_INLINE void pop(Walk& w) {
   heap[at] = item;
 }
 
-// The orders of a group of points or of boxes, and which of them pass the limit.
+// The distance keys of a group of points or boxes, and which of them are within `Walk::limit`.
 struct Orders {
   alignas(64) float values[kGroup];
   std::uint32_t passed;
@@ -81,7 +81,8 @@ HWY_INLINE void finish(const Walk& w, const Vector (&sums)[kParts], const float*
   }
 }
 
-// Add one coordinate's terms to the squared distances from 16 boxes, and from 16 points.
+// These two functions add one coordinate's terms to the squared distances from 16 boxes or from 16
+// points.
 HWY_INLINE void add_boxes(const float* at, float x, Vector* sums) {
   const Floats d;
   const auto mine = hn::Set(d, x);
@@ -101,8 +102,8 @@ HWY_INLINE void add_points(const float* at, float x, Vector* sums) {
   }
 }
 
-// Sums over all coordinates in two independent accumulators. Boxes and points use the same order,
-// so that a box's order never exceeds that of a point in it.
+// Adds up all coordinates in two independent accumulators. Boxes and points are summed in the same
+// sequence, so that a box's distance key never exceeds the key of a point in it.
 template <std::int64_t kStep, void (*kAdd)(const float*, float, Vector*)>
 HWY_INLINE void add_all(const Walk& w, const float* at, Vector* sums) {
   const Floats d;
@@ -134,10 +135,10 @@ HWY_INLINE void open(Walk& w, std::int32_t node) {
   }
 }
 
-// Inserts a bound among the k smallest.
+// Inserts an upper bound into `Walk::best`, which keeps the k smallest.
 HWY_INLINE void keep(Walk& w, float bound) {
   float* best = w.best;
-  if (kParts == 1 && w.k <= kGroup) {  // one vector: no branch depends on the bound
+  if (kParts == 1 && w.k <= kGroup) {  // one SIMD vector: insert without branching
     const Floats d;
     alignas(64) static constexpr std::int32_t kBefore[kGroup] = {0, 0, 1, 2,  3,  4,  5,  6,
                                                                  7, 8, 9, 10, 11, 12, 13, 14};

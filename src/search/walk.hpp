@@ -6,7 +6,7 @@
 // but never too few.
 namespace spiraltorch::search {
 
-/// A candidate: its order in float32, and its position in the tree's groups.
+/// A candidate: its distance key in float32, and its position in the tree's groups.
 struct Seen {
   float order;
   std::int32_t position;
@@ -23,21 +23,22 @@ struct Walk {
   const float* point = nullptr;  ///< the query, rounded to float32
   /// The initial value of the sums of squares: the negated bound on the rounding error.
   float start = 0;
-  float limit = 0;         ///< candidates have at most this order
+  float limit = 0;         ///< the largest distance key of a candidate
   std::int32_t skip = -1;  ///< a row that is left out
   /// A bitmap of rows, from `allowed_from` on; null allows all.
   const std::uint64_t* allowed = nullptr;
   std::int64_t allowed_from = 0;
 
-  /// Bounds on 1/(1−|v|²): points above `most_inverse` are rejected, and `admits` decides on those
-  /// from `doubtful` on.
+  /// Bounds on a point's 1/(1−|v|²). A point above `most_inverse` is rejected. For a point between
+  /// `doubtful` and `most_inverse`, the callback `admits` decides.
   float most_inverse = 0, doubtful = 0;
   bool (*admits)(const Walk& walk, std::int32_t position) = nullptr;
   const void* asked = nullptr;  ///< the context of `admits`
 
-  /// `best` has upper bounds of the k smallest orders so far, and space for at least 16. It is
-  /// sorted up to kSorted entries and a heap beyond, and null for a radius query. A point's bound
-  /// is order·up + inverse·more, and the k-th bound sets the limit to bound·reach + least.
+  /// `best` holds upper bounds on the k smallest distance keys so far, and has space for at least
+  /// 16. It is a sorted array up to kSorted entries, a heap beyond that, and null for a radius
+  /// query. A point v's bound is key·up + more/(1−|v|²). The k-th bound sets `limit` to bound·reach
+  /// + least.
   static constexpr std::int64_t kSorted = 32;
   float* best = nullptr;
   std::int64_t k = 0;

@@ -64,8 +64,8 @@ ShardPoints scatter_points(const ShardedEmbedding::State& state,
   return own;
 }
 
-// A collective call. Returns nothing, with a warning, if the method "auto" cannot construct
-// points.
+// Constructs the points; every rank must call it. Returns nothing, with a warning, if the method
+// "auto" cannot construct points.
 std::optional<ConstructedShard> construct_shards(const ShardedEmbedding::State& state) {
   const NodeRows& parents = state.tree->skeleton.parents;
   construct::Construction built;
@@ -120,7 +120,8 @@ Cost epoch_cost(const State& state, const Schedule& schedule, const Cluster& clu
   return out;
 }
 
-// The ranks of one host share its memory, but a cgroup limit may apply to a single rank.
+// Checks that the planned memory fits. The ranks of one host share its memory, but a cgroup limit
+// may apply to a single rank.
 void check_host_memory(Group& group, std::string_view op, double bytes) {
   const std::string host = system::process_space();
   Packet own;

@@ -40,7 +40,8 @@ struct Manifest {
   std::int64_t epochs_done = 0;
   std::string hierarchy{};
   std::vector<ShardFile> files{};
-  /// False if the saved hierarchy was read with root marks as nodes and duplicate records counted.
+  /// False if the saved hierarchy was read with root placeholders such as NULL as nodes, and with
+  /// duplicate records counted.
   bool is_normalized = true;
   std::optional<std::int64_t> inexact_nodes{};
 
@@ -100,8 +101,8 @@ struct Manifest {
   }
 };
 
-// Writes this rank's rows to as many files as their names need. Names are stored in the header,
-// which readers of safetensors limit to 100 MB.
+// Writes this rank's rows, split over several files if the names are too large for one. Names are
+// stored in the header, which readers of safetensors limit to 100 MB.
 std::vector<ShardFile> write_local_shards(const State& state, const Manifest& to) {
   constexpr std::size_t kNameBytes = std::size_t{1} << 22, kBesideName = 5;
   const NodeNames& all = state.tree->names;
@@ -224,8 +225,7 @@ class ShardLoader {
   const Manifest& from_;
   Group& group_ = state_.group();
   const ShardedHierarchy::Parts& tree_ = *state_.tree;
-  const bool by_name_ =
-      from_.hierarchy != tree_.checksum;  // owners unknown: all ranks get each row
+  const bool by_name_ = from_.hierarchy != tree_.checksum;  // if so, every rank gets every row
   const std::vector<std::uint16_t> owners_ = tree_.skeleton.owners(tiles::partition_of(group_));
   ShardPoints points_{state_.options, std::ssize(tree_.nodes)};
   std::vector<bool> is_loaded_ = std::vector<bool>(tree_.nodes.size());
@@ -234,8 +234,8 @@ class ShardLoader {
   std::vector<std::int32_t> nodes_;  // the nodes of rank `writer_`
 };
 
-// The checksum of a save that is not normalized may differ for the same files. Its rows are then
-// matched by name, and a few may be left over: those of root marks such as NULL.
+// A save that is not normalized may have another checksum for the same input files. Its rows are
+// then matched by name. A few may stay unmatched: those of root placeholders such as NULL.
 void check_unnormalized_save(const Manifest& from, std::int64_t nodes) {
   constexpr std::int64_t kMostMarks = 16;
   std::int64_t extra = -nodes;
@@ -258,7 +258,7 @@ void ShardedEmbedding::save(const std::string& folder) const {
   state_->together("save", text("the folder '", folder, '\''), [&] {
     Manifest former{folder};
     Packets found = group.gather_results([&](Packet& own) {
-      std::error_code ignored;  // an error shows when the first file is opened
+      std::error_code ignored;  // any failure is reported when the first file is opened
       std::filesystem::create_directories(system::path_of(folder), ignored);
       if (group.rank() == 0 && system::facts_of(former.path())) former.read("save");
       own.put(former.save);

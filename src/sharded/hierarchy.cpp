@@ -79,8 +79,8 @@ struct DoubtedEdge {
   bool is_respelt = false;
 };
 
-// Reports first records that may be headers: their names are linked only to other such names. A
-// forest's smallest tree can look the same, so most cases are only warnings.
+// Reports first records that may be headers, because their names are linked only to names of other
+// first records. A forest's smallest tree can look the same, so most cases are only warnings.
 void check_doubted(const std::vector<DoubtedEdge>& doubted, const std::vector<BareEdge>& edges) {
   if (doubted.empty()) return;
   std::unordered_map<std::int32_t, bool> is_linked;
@@ -206,7 +206,7 @@ ShardedHierarchy ShardedHierarchy::read(const std::vector<std::string>& paths,
               "no edges: a hierarchy needs at least one edge between two nodes");
     });
 
-    // Build the skeleton, which decides who owns a node, and send each name to its owner.
+    // Build the skeleton, which determines each node's rank, and send each name to that rank.
     const std::uint64_t sum = checksum_of(std::as_bytes(std::span(edges)), 0);
     const auto repeat = [&](const BareEdge& e) {
       if (e.child % group.ranks() == group.rank()) weights.push_back({e.child, e.parent, 0});

@@ -21,7 +21,8 @@ class NameDirectory {
 
   /// Each rank passes one file, and lower ranks have earlier files. Returns the ids of its nodes.
   [[nodiscard]] std::vector<std::int32_t> assign_ids(const read::TablePart& file);
-  /// Removes the names that mark roots and have no record in any file. Returns their former ids.
+  /// Removes root placeholders such as NULL that have no record of their own in any file. Returns
+  /// their former ids.
   [[nodiscard]] std::vector<std::int32_t> remove_root_marks();
   void refuse_cycle(std::int32_t node) const;
   /// Sends names and labels to the owners of their nodes. Returns a checksum of all names.
@@ -42,7 +43,8 @@ class NameDirectory {
   std::int64_t count_ = 0;  // number of names on all ranks
 };
 
-/// Returns the id of a node after the `removed` ids (ascending) are taken out; −1 for one of these.
+/// Returns a node's id after the `removed` ids (ascending) are taken out, or −1 if the node itself
+/// was removed.
 [[nodiscard]] std::int32_t renumbered(std::int32_t node, const std::vector<std::int32_t>& removed);
 
 }  // namespace spiraltorch::distributed

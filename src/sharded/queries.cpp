@@ -28,7 +28,8 @@ void sort_distinct(Ids& ids) {
   ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
 }
 
-// Gathers on every rank the points and names of the local `rows` of all ranks. −1 is skipped.
+// Gathers the points and names that each rank lists in its local `rows`, and returns them on every
+// rank. Entries of −1 are skipped.
 GatheredPoints gather_points(const State& state, Ids rows) {
   std::erase(rows, -1);
   sort_distinct(rows);
@@ -70,7 +71,7 @@ std::string describe_names(List<std::string> names) {
 // Returns the node for each name. A label is accepted too, if only one node has it.
 Ids find_nodes(const State& state, std::string_view op, List<std::string> names) {
   const NodeNames& known = state.tree->names;
-  std::vector<std::uint32_t> sums;  // per name: (count, id) by name, then (count, id) by label
+  std::vector<std::uint32_t> sums;  // 4 per name: (count, id) of name and label matches
   for (const std::string& name : names) {
     const std::string whole = composed(name);
     const std::int32_t row = known.find_any(name);
@@ -119,9 +120,9 @@ std::vector<std::uint32_t> count_nearer_rows(const KernelOperand& table, NodeRow
   return {first, first + pairs.cols};
 }
 
-// Ranks the ancestors of some nodes. Each rank counts nearer points in a table of the gathered
-// nodes and its remaining rows. All ranks but the first then subtract the gathered nodes, so that
-// each node counts once.
+// Computes the ranking positions of some nodes' ancestors. Each process counts the nearer points in
+// a table of the gathered nodes and its own remaining rows. All processes but the first then
+// subtract the gathered nodes, so that each node counts once.
 class AncestorRanking {
  public:
   explicit AncestorRanking(const State& state)
@@ -288,7 +289,7 @@ HierarchyEmbedding ShardedEmbedding::gather(
     nodes = std::move(gathered.nodes);
   });
 
-  // `extend` finds moved nodes by the hierarchy, and `ancestors` needs the counts.
+  // Attach the hierarchy, which `extend` needs, or the ancestor counts, which `ancestors` needs.
   EmbeddingState out = *EmbeddingState::of(points, "gather");
   if (std::ssize(nodes) == state_->tree->skeleton.size()) {
     out.hierarchy = std::make_shared<const Hierarchy>(ShardedHierarchy(state_->tree).gather());

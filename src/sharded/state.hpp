@@ -54,7 +54,7 @@ struct Skeleton {
 /// Lists a node's ancestors without duplicates, its parents first.
 void find_ancestors(const NodeRows& parents, std::int32_t node, std::vector<std::int32_t>& out);
 
-/// For each of the ascending `nodes`, the number of its ancestors that are among them.
+/// Returns, for each of `nodes` (ascending), how many of its ancestors are also in `nodes`.
 [[nodiscard]] AncestorCounts count_ancestors_among(const NodeRows& parents,
                                                    std::span<const std::int32_t> nodes);
 
@@ -76,8 +76,8 @@ struct ShardedHierarchy::Parts {
   std::string checksum{};             ///< checksum of all edges and names
   /// Bytes of this rank's labels, and of its names that exceed 15 bytes.
   std::int64_t long_name_bytes = 0;
-  /// Edges of this rank's files whose weight is not 1. Weight 0 records that a further file has the
-  /// edge.
+  /// The edges of this rank's files whose weight is not 1. An entry of weight 0 records that the
+  /// edge occurs in one more file.
   std::vector<Edge> weights{};
 
   /// Returns a node's row, or −1 if another rank owns the node.
@@ -125,8 +125,8 @@ struct ShardedEmbedding::State {
   /// Replaces the points, and resets the training to epoch 0.
   void restart(ShardPoints start, std::optional<std::int64_t> inexact);
   [[nodiscard]] Group& group() const { return *tree->group; }
-  /// `Group::together`, which also checks that all ranks have this embedding at the same epoch.
-  /// Throws `empty_input` without points.
+  /// Calls `Group::together`, and also checks that all ranks have this embedding at the same epoch.
+  /// Throws `empty_input` if there are no points.
   void together(std::string_view op, const std::string& facts,
                 const std::function<void()>& work) const;
   [[nodiscard]] HierarchyEmbedding embedding_of(const std::vector<NodeText>& names,

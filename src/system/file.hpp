@@ -20,8 +20,8 @@ inline constexpr int kInput = 0, kOutput = 1, kError = 2;  ///< the standard str
 [[nodiscard]] int open_to_read(const std::string& path);
 /// Opens a file for writing without truncating it.
 [[nodiscard]] int open_to_write(const std::string& path);
-/// Creates a file, or fails with EEXIST. Only the owner can access a private one, until
-/// `give_rights`.
+/// Creates a file, or fails with EEXIST. With `is_private`, only the owner can access the file
+/// until `give_rights` is called.
 [[nodiscard]] int create(const std::string& path, bool is_private);
 /// Creates a temporary file with this path prefix, which is deleted when it is closed.
 [[nodiscard]] int create_nameless(const std::string& beginning);

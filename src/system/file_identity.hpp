@@ -11,8 +11,8 @@ namespace spiraltorch::system {
 /// modification time. Returns zeros if the file cannot be found.
 [[nodiscard]] std::array<std::uint64_t, 2> identity_of(const std::string& path);
 
-/// File metadata that every write changes, unless it falls in the same tick of the file system's
-/// clock as the previous write.
+/// File metadata that changes with every write, except for two writes within the same tick of the
+/// file system's clock.
 struct FileStamp {
   std::uint64_t device = 0, inode = 0, size = 0;
   std::int64_t changed = 0;   ///< last status change (ns since 1970); programs cannot set it

@@ -21,7 +21,8 @@ namespace spiraltorch::system {
 /// it.
 [[nodiscard]] void* allocate(std::size_t align, std::size_t bytes) noexcept;
 void release(void* memory) noexcept;
-/// Returns the heap's free pages to the system, where the allocator keeps them by itself.
+/// Returns the heap's free pages to the system, on platforms whose allocator would otherwise keep
+/// them.
 void trim_heap() noexcept;
 /// Requests huge pages where the system has them, which reduces TLB misses.
 void prefer_large_pages(void* memory, std::size_t bytes) noexcept;

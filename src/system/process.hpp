@@ -10,7 +10,8 @@ namespace spiraltorch::system {
 [[nodiscard]] int process_id() noexcept;
 /// Whether a process with this id exists on this machine, whoever owns it.
 [[nodiscard]] bool is_alive(int process) noexcept;
-/// Identifies this boot and PID namespace. Process ids are comparable only if it is equal.
+/// Returns an identifier of this boot and PID namespace. Two process ids are comparable only if
+/// their identifiers are equal.
 [[nodiscard]] std::string process_space();
 
 /// Registers fork handlers, as `pthread_atfork` does. Each may be null. On systems without fork,

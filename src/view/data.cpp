@@ -59,7 +59,7 @@ void put_edges(Json& data, const Hierarchy& hierarchy, const std::vector<std::ui
   for (const Edge& e : hierarchy.edges()) {
     const std::uint32_t child = row_of[static_cast<std::size_t>(e.child)];
     const std::uint32_t parent = row_of[static_cast<std::size_t>(e.parent)];
-    if (up[child] == child) {  // also if the embedding merged the child with a parent
+    if (up[child] == child) {  // also true if the child was merged with a parent
       up[child] = parent;
     } else if (child != parent) {
       further.put(child);
@@ -228,7 +228,7 @@ Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options) 
             {"from", from},
             {"names", labels_of(embedding, translated ? &*translated : hierarchy)}};
   if (hierarchy != nullptr) put_edges(data, *hierarchy, rows, embedding.names().size());
-  if (laid_out && embedding.exact_nodes()) {  // small caps would crowd the boundary
+  if (laid_out && embedding.exact_nodes()) {  // true radii would crowd the boundary
     data.set("schematic", true);
     data.set("note",
              text("A constructed embedding in ", dim, " dimensions, laid out by its hierarchy. ",

@@ -11,7 +11,8 @@ namespace spiraltorch::detail {
 [[nodiscard]] Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options);
 [[nodiscard]] Json view_data(const Hierarchy& hierarchy, const ViewOptions& options);
 
-/// The embedding's own hierarchy; null if it has none, or one with a cycle, which has no layout.
+/// Returns the embedding's own hierarchy. Returns null if there is none, or if it has a cycle and
+/// so cannot be laid out.
 [[nodiscard]] std::shared_ptr<const Hierarchy> default_hierarchy(
     const HierarchyEmbedding& embedding);
 

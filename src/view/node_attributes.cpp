@@ -33,8 +33,8 @@ namespace {
 // Joins a table of attributes to a view's nodes: detects the column that identifies the node of
 // each record, and resolves its cells to rows.
 
-// Resolves a record's cell to a node. If several nodes are called "Other", their names are like
-// "Japan/Other", and the cells to the left complete the name.
+// Resolves a record's cell to a node. Nodes that share a label such as "Other" have names such as
+// "Japan/Other", so the cells to the left are used to complete the name.
 class CellNodes {
  public:
   // `names` and `find` must outlive this object.
@@ -70,8 +70,8 @@ class CellNodes {
   std::unordered_set<std::string_view> ends_;  // what follows each '/' of the names
 };
 
-// Row numbers, ranks and counts may all look like node ids, so matching many nodes does not
-// identify the column.
+// Chooses the column that identifies each record's node. Counting matches is not enough, because
+// row numbers, ranks and counts may all look like node ids.
 
 class KeyChooser {
  public:
@@ -173,8 +173,9 @@ class KeyChooser {
     return {is_end, names_nodes, columns_[c].distinct, has_title(c)};
   }
 
-  // Follows edges from a column down to the lowest child column. A record with a child and its
-  // parent describes the child, and a third column may hold that child's children.
+  // Returns the lowest child column that is reachable from `column` through pairs of columns that
+  // hold edges. A record with a child and its parent describes the child, and a third column may
+  // hold that child's children.
   [[nodiscard]] std::size_t find_child_column(std::size_t column) const {
     for (std::size_t moves = 0, other = 0; moves < columns_.size(); ++moves, other = 0) {
       check_interrupt();

@@ -14,7 +14,7 @@
 
 namespace spiraltorch::detail {
 
-// The row of the node that a text names, or -1.
+// Returns the row of the node with the given name, or -1.
 using FindNode = std::function<std::int64_t(std::string_view)>;
 
 // The shown columns, each with one value per node: {"link": ["", "https://…"]}. The object is empty

@@ -17,7 +17,8 @@ KernelOperand repeated(KernelOperand row, std::int64_t rows) {
   return row;
 }
 
-// Returns the type of intermediate rows: float32 pairs, or float32 if pairs exceed a binding.
+// Returns the element type of intermediate rows: float32 pairs, or plain float32 if the pairs would
+// exceed the largest GPU binding.
 ElementType between(const KernelArgs& args, const KernelOperand& rows) {
   KernelOperand pairs = rows;
   pairs.type = ElementType::f64;

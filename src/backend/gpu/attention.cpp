@@ -30,7 +30,7 @@ void check_addressable(const KernelOperand& q, const KernelOperand& kv) {
           "q, k and v together have more than 2^32 elements; divide the batch");
 }
 
-// `operands` are the shader's bindings from `out` to `by_qkv`.
+// Dispatches one attention pass. `operands` are the shader's bindings from `out` to `by_qkv`.
 void attention_pass(const KernelArgs& args, AttentionPass pass,
                     std::initializer_list<KernelOperand> operands) {
   const auto call = read_call<AttentionCall>(args);

@@ -129,7 +129,7 @@ void dist_matrix(const KernelArgs& args) {
   constexpr BallLayout kTile{.threads = 128, .lanes = 4};
   constexpr std::int64_t kLongest = 2048;  // most columns that one thread sums
   const KernelOperand& out = args.out[0];
-  // Use the row-wise kernel if tiles would be half empty, or too few for such long rows.
+  // Use the row-wise kernel if tiles would be half empty, or if there are few pairs of long rows.
   if (2 * std::min(out.rows, out.cols) < kTile.rows() ||
       params.cols > std::min(kLongest, params.rows / 64)) {
     return run_ball(BallOp::dist, operands, args, params);

@@ -34,7 +34,8 @@ struct Params {
   std::int64_t wanted = 0;
 };
 
-// Gives a workgroup as many rows as fit in 16 KiB of workgroup memory. One thread evaluates each.
+// Gives a workgroup as many rows as fit in 16 KiB of workgroup memory. One thread evaluates each
+// row's formula.
 BallLayout layout_of(std::int64_t cols) {
   const std::int64_t lanes = ball_lanes(cols);
   return {lanes == 1 ? 64 : 128, lanes};

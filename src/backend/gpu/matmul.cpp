@@ -1,4 +1,4 @@
-// The portable GPU matrix product, and the linear layer that is made of it.
+// The portable GPU matrix product, and the linear layer that is built on it.
 #include "runtime/calls/matmul.hpp"
 
 #include <algorithm>
@@ -30,7 +30,8 @@ const Shader kDotSubgroup{
     "matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::total_subgroup, wgsl::matmul_dot}};
 const Shader kJoinPieces{"matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::matmul_join}};
 
-// Each operand is loaded as vec4 if its number of columns allows it.
+// Selects the tiled shader. It loads an operand as vec4 if the operand's number of columns allows
+// it.
 const Shader& tiled_shader(const KernelArgs& args, std::int64_t first_col, bool large) {
   static const std::array<Shader, 16> shaders = [] {
     std::array<Shader, 16> all;

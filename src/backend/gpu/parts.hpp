@@ -90,8 +90,8 @@ void in_runs(const Device& device, std::int64_t all, std::int64_t bytes, const R
 }
 
 /// Splits the rows into as few ranges as the binding size allows, and calls run(first, rows) for
-/// each. `row_bytes` is the size of the longest operand row. A row over the limit gets a range of
-/// its own, whose dispatch rejects it.
+/// each. `row_bytes` is the size of the longest operand row. A row that exceeds the binding size
+/// gets a range of its own, and its dispatch then rejects it.
 template <class Run>
 void in_row_ranges(const Device& device, std::int64_t rows, std::int64_t row_bytes,
                    const Run& run) {

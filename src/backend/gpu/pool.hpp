@@ -29,11 +29,12 @@ class Pool {
   void release(Block* block) noexcept;
   /// Returns the total size of all slabs in bytes.
   [[nodiscard]] std::uint64_t held() const noexcept { return held_; }
-  /// The bytes that may stay cached: 1.5 times the peak use. A loop that allocates the same sizes
-  /// each time stays below it.
+  /// Returns the bytes that may stay cached: 1.5 times the peak use. A loop that allocates the same
+  /// sizes in each iteration stays below this amount.
   [[nodiscard]] std::uint64_t allowed() const noexcept;
   /// Evicts slabs without live blocks, least recently used first, until at most `most` bytes are
-  /// held. Slabs that a batch after `ended` uses stay. The caller frees the returned memory.
+  /// held. A slab stays if a command batch later than `ended` uses it. The caller frees the
+  /// returned memory.
   [[nodiscard]] std::vector<void*> shed(std::uint64_t most, std::uint64_t ended);
 
  private:

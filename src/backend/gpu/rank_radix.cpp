@@ -6,7 +6,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// The launches of `dispatch_radix`.
+// The kernel launches of the radix top-k selection (`dispatch_radix`).
 namespace spiraltorch::gpu {
 
 using Reads = RankShaders::Reads;

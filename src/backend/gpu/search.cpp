@@ -77,7 +77,7 @@ float leading_half(double v) {
 }
 
 void all_close(const KernelArgs& args) {
-  constexpr double kWide = 0x1p66;  // above any scaled difference
+  constexpr double kWide = 0x1p66;  // exceeds any scaled difference of two elements
   Device& device = device_of(args);
   const auto call = read_call<AllCloseCall>(args);
   const bool unordered = std::isnan(call.rtol) || std::isnan(call.atol);

@@ -23,7 +23,8 @@ namespace spiraltorch {
 namespace {
 
 constexpr const char* kCompare = "compare_settings";
-constexpr std::uint64_t kSampleBlocks = std::uint64_t{3} << 60;  // evaluate draws from 2 << 60 on
+// The first Philox block of the sample's random stream. The stream of `evaluate` begins at 2 << 60.
+constexpr std::uint64_t kSampleBlocks = std::uint64_t{3} << 60;
 
 // Samples random non-root nodes with all their ancestors, up to `most` nodes. Sampling stops at the
 // first node that does not fit, unless the sample is still half empty.
@@ -146,7 +147,8 @@ bool has_alternatives(const HierarchyEmbedding& embedding) {
   return compares_settings(embedding.options()) && embedding.exact_nodes() != embedding.size();
 }
 
-// A part of a graph is much easier to construct than the whole, so the sample must be large.
+// A sample of a graph is much easier to construct than the whole graph, so comparing constructions
+// needs a larger sample than comparing trainings.
 std::int64_t compared_nodes(const EmbeddingOptions& model) {
   return constructs(model) ? 30'000 : 2000;
 }

@@ -31,8 +31,10 @@ namespace {
 
 // The most pairs held in memory and evaluated by default: all pairs of 6,325 nodes.
 constexpr std::int64_t kMaxPairs = 20'000'000;
-constexpr std::uint64_t kBlocks = std::uint64_t{7} << 60;  // refinement.cpp draws from 6 << 60 on
-constexpr float kNone = -1.0F;                             // marks a pair without a path
+// The first Philox block of this file's random stream. The stream of training for the goal
+// "distances" begins at 6 << 60.
+constexpr std::uint64_t kBlocks = std::uint64_t{7} << 60;
+constexpr float kNone = -1.0F;  // marks a pair without a path
 
 // Returns all nodes, with a random sample of size `sample` first.
 std::vector<std::int32_t> shuffle_prefix(std::int64_t nodes, std::int64_t sample,
@@ -43,8 +45,8 @@ std::vector<std::int32_t> shuffle_prefix(std::int64_t nodes, std::int64_t sample
   return out;
 }
 
-// The ratios of distance to path length, for the pairs of each of the first `from` nodes with the
-// later ones. Only one batch is held in memory, so each pass recomputes the others.
+// The ratios of embedded distance to path length, for all pairs (i, j) with i < `from` and i < j.
+// Only one batch of nodes is held in memory, so each pass recomputes the other batches.
 class Ratios {
  public:
   Ratios(const PointTable& table, std::span<const std::int64_t> rows, const PathLengths& paths,
@@ -100,8 +102,8 @@ class Ratios {
   std::vector<float> batch_;
 };
 
-// A histogram bin of ratios that share 16 bits. Positive floats are ordered like their bit
-// patterns.
+// A histogram bin of ratios that share 16 bits. Sorting positive floats by their bit patterns sorts
+// them by value.
 struct Bin {
   std::int64_t count = 0;
   double sum = 0.0;
@@ -126,7 +128,7 @@ std::uint32_t find_median_bin(std::span<const Bin> bins, double& rest) {
   return found;
 }
 
-// Σ|ratio/scale − 1|, where no bin has ratios on both sides of the scale.
+// Returns Σ|ratio/scale − 1|. No bin may have ratios on both sides of the scale.
 double deviation(std::span<const Bin> bins, double scale) {
   double sum = 0.0;
   for (const Bin& bin : bins) sum += std::abs(bin.sum / scale - static_cast<double>(bin.count));

@@ -22,13 +22,13 @@ namespace {
 constexpr const char* kReport = "embedding_report";
 constexpr std::int64_t kExactNodes = 100'000;
 
-// The sample size that takes as long as evaluating kExactNodes exactly.
+// Returns the sample size whose evaluation takes as long as a full evaluation of kExactNodes nodes.
 std::int64_t default_sample(std::int64_t nodes) {
   constexpr std::int64_t kLeast = 1000;
   return nodes <= kExactNodes ? nodes : std::max(kLeast, kExactNodes * kExactNodes / nodes);
 }
 
-// Keeps the `most` items with the least keys, in their order.
+// Keeps the `most` items with the smallest keys, sorted by key.
 template <class Item, class Key>
 void keep_least(std::vector<Item>& items, std::int64_t most, const Key& key) {
   const auto last = items.begin() + std::min<std::int64_t>(most, std::ssize(items));

@@ -80,7 +80,7 @@ NodeRanks rank(const KernelOperand& table, NodeRows links, const NodeRows* known
   return ranked;
 }
 
-// Distributes the nodes to the peers in round-robin order.
+// Like `rank`, but divides the nodes among the peers in round-robin order.
 NodeRanks rank_among(const Peers& peers, const KernelOperand& table, NodeRows links,
                      std::vector<std::int64_t> depths) {
   const std::vector<std::int32_t> nodes = linked_nodes(links);
@@ -346,7 +346,7 @@ EmbeddingEvaluation HierarchyEmbedding::evaluate_links(const Hierarchy& train,
         "them by the other pairs. Training with the goal 'links' gives those a better mean rank");
   }
   EmbeddingEvaluation result = links_evaluated(places(now, false), *now->nodes, train, test);
-  // Edges that `test` shares with `train` itself have already been rejected.
+  // Warn of leakage from the fitted hierarchy. Edges shared with `train` were rejected earlier.
   if (now->hierarchy && now->hierarchy.get() != &train)
     warn_of_leakage(*now->nodes, *now->hierarchy, test);
   return result;

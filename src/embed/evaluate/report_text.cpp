@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::size_t kMaxDepths = 20;  // depths that the text shows
 constexpr double kNotableMap = 0.005;   // the smallest MAP gain that is mentioned
-constexpr double kNotableRank = 0.9;    // a mean rank is mentioned if it is a tenth lower
+constexpr double kNotableRank = 0.9;    // a mean rank is mentioned if it is at least 10% lower
 
 std::string align_right(const std::string& cell, std::size_t width) {
   return std::string(width - std::min(width, cell.size()), ' ') + cell;
@@ -78,7 +78,7 @@ std::optional<std::string> describe_dim_gain(std::span<const ComparedSetting> se
   return text(fewest->dim, " dimensions ", describe_gain(first, *fewest));
 }
 
-// The first setting that differs in the objective alone.
+// Returns the first setting that differs from the baseline only in its objective.
 const ComparedSetting* other_objective(std::span<const ComparedSetting> settings) {
   const ComparedSetting& first = settings.front();
   for (const ComparedSetting& s : settings) {

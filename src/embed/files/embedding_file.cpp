@@ -32,7 +32,7 @@ constexpr const char* kByTiles = "by_tiles";
 constexpr const char* kInexactNodes = "inexact_nodes";  // stored only for constructed points
 constexpr const char* kCounts = "ancestor_counts";      // not stored for exact constructions
 
-// Whether the tensor "vectors" is the table in the unit ball itself.
+// Returns whether the stored tensor "vectors" already has unit-ball coordinates, without scaling.
 bool is_unit(const EmbeddingOptions& o) { return o.manifold == "poincare" && o.curvature == -1.0; }
 
 // Rejects points outside the unit ball. Non-finite coordinates are reported where they are used.
@@ -121,7 +121,7 @@ HierarchyEmbedding::Contents HierarchyEmbedding::contents(const State& state) co
   const auto& [unit, wide] = state->table;
   if (options_.manifold == "lorentz") check_finite("save", *state);
   out.put("vectors", vectors_of(unit));
-  // Training resumes in the unit ball, and scaling the vectors back would round them.
+  // Store the unit-ball table too: training resumes from it, and rescaling would round it.
   if (!is_unit(options_)) out.put("unit_vectors", unit);
   if (!wide.empty()) out.entries.push_back(entry_of("wide_vectors", wide.values(), unit.cols()));
   out.metadata = {{"format", kFormat},
@@ -207,7 +207,7 @@ HierarchyEmbedding HierarchyEmbedding::from_bytes(std::span<const std::byte> byt
   if (const std::string method = stored.note("method"); !method.empty()) options.method = method;
   if (const std::string mode = stored.note("mode"); !mode.empty()) {
     const std::string began_by = std::exchange(options.mode, mode);
-    // A training resumes in its original mode, even if "auto" now means a newer one.
+    // Training resumes in its original mode, even if "auto" now selects a newer mode.
     const TrainingMode now = mode_of(options);
     const bool differs = (began_by == "batch" && now != TrainingMode::batch) ||
                          (began_by == "pools" && now == TrainingMode::tiles);

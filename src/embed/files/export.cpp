@@ -45,8 +45,8 @@ std::string replace_white_space(std::string_view name, const std::string& space)
   return out;
 }
 
-// Formats coordinates in their stored precision. Certified points need all digits, since a reader
-// in double would misread float32's shortest form.
+// Formats coordinates in their stored precision. The points of an exact construction get all
+// digits, because the shortest float32 form would give other values when parsed as double.
 class CoordinateText {
  public:
   CoordinateText(const char* op, const HierarchyEmbedding& e) {
@@ -91,8 +91,8 @@ void write_lines(const char* op, const std::string& path, const CoordinateText& 
   });
 }
 
-// A name as a cell. It is also quoted if readers would take it for a coordinate, a byte-order mark
-// or a missing cell.
+// Formats a name as a cell. It is also quoted if readers would take it for a coordinate, a
+// byte-order mark or a missing cell.
 std::string cell_of_name(const std::string& name, bool guard_formulas) {
   check_interrupt();
   std::string cell = guard_formulas ? io::without_formula(name) : name;
@@ -126,7 +126,8 @@ std::string table_format(const std::string& path, const std::optional<std::strin
   return io::is_listed(".tsv .tab", suffix) ? "tsv" : "csv";
 }
 
-// Readers choose a format and a decompressor by the extension.
+// Warns if the path's extension does not match the format, because readers choose a format and a
+// decompressor by the extension.
 void warn_of_other_extension(const std::string& path, const std::string& form, bool is_stated) {
   const std::string suffix = io::suffix_of(path);
   const bool names_compression = io::is_listed(".gz .bz2 .xz .zst .zip", suffix);

@@ -1,8 +1,8 @@
 // Exports points for vector databases. A hyperbolic ball about u is a Euclidean ball about u/(1+t),
-// where t is the order |u−v|²/(1−|v|²) on its surface. With t set to the typical order of the k-th
-// neighbour, L2 distance therefore ranks the neighbours first. If all points have similar radii,
-// that order varies, and inner products on the hyperboloid (−cosh of the distance) do better. They
-// lose precision only far from the origin.
+// where t = |u−v|²/(1−|v|²) for any v on its surface. If t is set to its typical value for the k-th
+// neighbour, L2 distance from u/(1+t) therefore ranks the neighbours first. If all points have
+// similar radii, t varies between queries, and inner products on the hyperboloid (−cosh of the
+// distance) do better. They lose precision only far from the origin.
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -134,9 +134,9 @@ double measure_recall(const VectorGuide& guide, const UnitPoints& unit,
   return static_cast<double>(sum) / static_cast<double>(k * std::ssize(sample.rows));
 }
 
-// Tunes the query transformation, and measures its recall. Queries are scaled by the typical order
-// of the last neighbour: too large a value wastes candidates, and too small a one misses
-// neighbours.
+// Tunes the query transformation u/(1+t), and measures its recall. t is the typical value of
+// |u−v|²/(1−|v|²) for the last neighbour v. Too large a t wastes candidates, and too small a t
+// misses neighbours.
 void tune_queries(const HierarchyEmbedding& embedding, const UnitPoints& unit,
                   const std::vector<float>& all, VectorGuide& guide) {
   const Sample sample = sample_queries(embedding, unit);
@@ -275,7 +275,7 @@ VectorGuide export_vectors(const HierarchyEmbedding& embedding, const std::strin
         "[export_vectors] float32 vectors cannot hold the exact caps of a float64 embedding: "
         "construct it in float32, or use export_table");
   }
-  // The ancestor test needs coordinates in the ball.
+  // Exact embeddings are exported as ball coordinates, which their ancestor test needs.
   const bool inner = !now.exact_nodes() && is_one_shell(unit);
   VectorGuide guide{.engine = engine,
                     .metric = inner ? "ip" : "l2",

@@ -59,8 +59,9 @@ std::vector<double> numbers_of(const SafetensorsEntry& entry) {
   return out;
 }
 
-// Infers the space of a matrix that has no recorded space from the curvature stored beside it. The
-// PyTorch layers do not store the model, but no point of the hyperboloid lies inside the ball.
+// Infers the space of a matrix that has no recorded space, using the curvature stored beside it.
+// PyTorch layers do not record whether they use the ball or the hyperboloid. The points decide
+// this, since no point of the hyperboloid lies inside the ball.
 detail::KnownSpace space_beside(const SafetensorsFile& file, const std::string& name,
                                 double first_coordinate, bool is_stated) {
   const std::string own = name.substr(0, name.rfind('.') + 1) + "manifold.";
@@ -227,7 +228,8 @@ void warn_of_numbered_header(const io::Table& table) {
                  "a header, leave it out or give the columns names"));
 }
 
-// Reads what `export_csv` and `export_table` write. pandas gives the names an empty title.
+// Reads the tables that `export_csv` and `export_table` write. In a file from pandas, the column of
+// names has an empty title.
 NamedRows read_table(const std::string& path, char delimiter) {
   io::TableOptions options;
   options.delimiter = delimiter;
@@ -268,7 +270,7 @@ char delimiter_of(std::string_view head, const std::string& path) {
   return follows_blank || line.find_first_of(",\"") == std::string_view::npos ? '\0' : ',';
 }
 
-// Whether points with the first column as a coordinate lie in a hyperbolic space.
+// Returns whether the points lie in a hyperbolic space if the first column is read as a coordinate.
 bool fit_in_space(const search::PointRows& points, const PointSpace& space) {
   if (space.manifold == "euclidean") return false;
   const std::int64_t dim = points.cols() - (space.manifold == "lorentz" ? 1 : 0);
@@ -314,7 +316,7 @@ void detect_first_column(NamedRows& read, bool has_names, const PointSpace& spac
   read.names.clear();
 }
 
-// Safetensors begins with an 8-byte length and a JSON object.
+// Detects a safetensors file, which begins with an 8-byte length and a JSON object.
 bool holds_tensors(std::string_view head) {
   return head.size() > 8 && head[8] == '{' && head[7] == 0;
 }

@@ -38,7 +38,8 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kMaxSampled = 2048;  // each from the moving nodes and from all nodes
+// the largest sample of the moving nodes, and likewise of all nodes
+constexpr std::int64_t kMaxSampled = 2048;
 
 // Adds an evenly spaced sample of at most kMaxSampled nodes.
 void add_sample(const std::vector<std::int32_t>& nodes, std::set<std::int32_t>& chosen) {
@@ -141,7 +142,7 @@ void check_new_name(std::string_view op, const EmbeddedNodes& nodes, const std::
 std::vector<std::int32_t> find_relinked_nodes(const Hierarchy& former, const NodeRows& are,
                                               const Ids& before, bool closure) {
   const NodeRows were = links_of("extend", former, closure);
-  std::vector<std::int32_t> now(former.nodes().size(), -1);  // by former row
+  std::vector<std::int32_t> now(former.nodes().size(), -1);  // the new row of each former row
   for (std::size_t i = 0; i < before.size(); ++i) {
     if (before[i] >= 0) now[at(before[i])] = static_cast<std::int32_t>(i);
   }
@@ -195,8 +196,9 @@ std::vector<std::int32_t> improve(grow::GrowingTable& rows,
   return moved;
 }
 
-// Refines the table, and returns it as of the last pass that improved its score. A pass can do harm
-// because moves rely on an estimate of other nodes' losses, which fails if most ranks are bad.
+// Refines the table, and returns the result of the last pass that improved its score. A pass can
+// lower the score, because each move only estimates its effect on other nodes, and that estimate
+// fails if most ranks are bad.
 EmbeddingTable refine_table(grow::GrowingTable& rows, const std::vector<std::int32_t>& nodes,
                             std::int64_t passes, const Precision& precision) {
   EmbeddingTable best = rows.table();
@@ -232,7 +234,7 @@ EmbeddingGrowth diff_states(const EmbeddingState& former, const EmbeddingState& 
   return out;
 }
 
-// Reuses the search index if the former rows come first, in their order.
+// Reuses the former search index if the former rows are a prefix of the new table.
 void reuse_index(const EmbeddingState& former, const Ids& before, EmbeddingState& next) {
   const auto count = std::ssize(former.nodes->names);
   if (std::ssize(before) < count) return;

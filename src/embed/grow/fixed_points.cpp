@@ -16,7 +16,7 @@ constexpr std::int32_t kTrees = 14;      // one tree per factor of 8 in 1 − |x
 constexpr std::size_t kLeafNodes = 16;   // the most nodes in a newly built leaf
 constexpr double kRounding = 1 + 1e-12;  // so that rounding never excludes a node
 
-constexpr std::int64_t kTile = 16;  // a loop of fixed length is vectorised
+constexpr std::int64_t kTile = 16;  // a fixed tile length lets the compiler vectorise loops
 constexpr double kOutside = 1e30;   // coordinates of an unused slot
 
 void put_in_tiles(std::vector<double>& tiles, std::int64_t position, std::span<const double> x) {
@@ -278,7 +278,7 @@ Point FixedPoints::exp_map(const Point& from, std::span<const double> along, dou
     return make_point(std::move(out));
   }
   const double t = std::tanh(0.5 * length);
-  // Use x + y, since the usual denominator cancels to 0 for a long step inwards from the boundary.
+  // Compute via x + y (y = t·along): the usual denominator cancels to 0 on a long step inwards.
   for (std::size_t j = 0; j < out.size(); ++j) out[j] += t * along[j];
   const double square = ball::square(out), below = square + from.gap * (1.0 - t * t);
   for (std::size_t j = 0; j < out.size(); ++j) {

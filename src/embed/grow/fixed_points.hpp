@@ -20,10 +20,11 @@ namespace spiraltorch::grow {
 
 /// k-d trees over the fixed points of the ball, updated as points are added and moved.
 ///
-/// With gap(x) = 1 − |x|², the order of v from x is below t if |x−v|² < gap(x)·t·gap(v). Each box
-/// stores the largest gap(v) and reach(v)·gap(v) of its points, so it can be pruned for both
-/// conditions of `FixedPoints::find_within`. Points with gaps of similar magnitude share a tree,
-/// because one node near the origin would loosen the bounds of a box of leaves.
+/// Let gap(x) = 1 − |x|². The distance key of x and v (see `FixedPoints`) is below t if |x−v|² <
+/// gap(x)·t·gap(v). Each box stores the largest gap(v) and reach(v)·gap(v) of its points, so it can
+/// be pruned for both conditions of `FixedPoints::find_within`. Points with gaps of similar
+/// magnitude share a tree, because one node near the origin would loosen the bounds of a box of
+/// leaves.
 class RangeIndex {
  public:
   /// The owner's arrays, by node. Their values change, their addresses do not.
@@ -36,7 +37,7 @@ class RangeIndex {
 
   /// Inserts a node, or moves it after its point has changed.
   void put(std::int32_t node);
-  /// Updates the bounds after a node's reach has changed. Bounds only grow.
+  /// Updates the bounds after a node's `FixedPoints::reach` has changed. Bounds only grow.
   void widen(std::int32_t node);
   /// Appends a superset of the result of `FixedPoints::find_within`. It may include nodes without a
   /// point.
@@ -45,7 +46,7 @@ class RangeIndex {
 
  private:
   struct Box {
-    double gap = 0.0, range = 0.0;  // the largest gap, and reach times gap
+    double gap = 0.0, range = 0.0;  // the largest gap(v) and reach(v)·gap(v) in the box
     std::int32_t parent = -1;
     std::int32_t low = -1;  // the first of two children; -1 for a leaf
     std::size_t axis = 0;
@@ -74,11 +75,12 @@ struct Point {
   double gap = 1.0;
 };
 
-/// The points that stay fixed while another node is placed. The "order" of two points, q =
-/// |u−v|²/(gap(u)·gap(v)), is a monotone proxy for their distance, which in the ball is 2 asinh √q.
+/// The points that stay fixed while another node is placed. Distances are compared by the distance
+/// key q = |u−v|²/(gap(u)·gap(v)), with gap(x) = 1 − |x|², which the code calls `order`. It grows
+/// with the distance, which in the ball is 2 asinh √q.
 class FixedPoints : NonCopyable {  // its index holds pointers into it
  public:
-  /// Larger than the order of any two points.
+  /// Larger than the distance key of any two points.
   static constexpr double kInfiniteOrder = 1e150;
 
   /// Copies of some nodes' points, laid out for vector code.
@@ -102,13 +104,14 @@ class FixedPoints : NonCopyable {  // its index holds pointers into it
   void remove(std::int64_t node);
   /// Computes every node's `reach`. Call it after the first points are put.
   void update_reaches();
-  /// Updates the reach of these nodes, whose ancestors were added or moved.
+  /// Recomputes `reach` for these nodes, whose ancestors were added or moved.
   void update_reaches(std::span<const std::int32_t> nodes);
 
   [[nodiscard]] Point point(std::int64_t node) const;
   [[nodiscard]] Point make_point(std::vector<double> x) const;
-  /// Finds the nodes whose order from a point is below `limit`, or below `reaches` times their
-  /// reach, in ascending order. Sets their entries of `orders`, which is indexed by node.
+  /// Finds the nodes whose distance key from a point is below `limit`, or below `reaches` times
+  /// their `reach`, and lists them in ascending order. Writes their keys to `orders`, which is
+  /// indexed by node.
   void find_within(const Point& from, double limit, double reaches,
                    std::vector<std::int32_t>& nodes, std::vector<double>& orders) const;
   /// Builds a spatial index, so that `find_within` no longer scans all nodes. Its results are
@@ -117,7 +120,8 @@ class FixedPoints : NonCopyable {  // its index holds pointers into it
   void build_index() {
     if (!flat_) index_.emplace(RangeIndex::Points{rows_, inverse_, reaches_, is_placed_}, at(dim_));
   }
-  /// The order between a point and a node, bit-identical to that of `find_within`.
+  /// Returns the distance key between a point and a node, bit-identical to the key that
+  /// `find_within` computes.
   [[nodiscard]] double order_from(const Point& from, std::int64_t node) const;
   [[nodiscard]] double order(std::int64_t a, std::int64_t b) const;
   [[nodiscard]] double order(const Point& a, std::int64_t b) const;
@@ -128,11 +132,11 @@ class FixedPoints : NonCopyable {  // its index holds pointers into it
     return {rows_.data() + node * dim_, at(dim_)};
   }
   [[nodiscard]] double inverse_gap(std::int64_t node) const noexcept { return inverse_[at(node)]; }
-  /// The order of a node's farthest ancestor, 0 without one. Any other node that is nearer lowers
-  /// its precision.
+  /// Returns the distance key of a node's farthest ancestor, or 0 if it has none. Any unrelated
+  /// node that is nearer than this lowers the node's average precision.
   [[nodiscard]] double reach(std::int64_t node) const noexcept { return reaches_[at(node)]; }
 
-  /// Converts an order to a distance, hyperbolic or Euclidean.
+  /// Converts a distance key to a distance, hyperbolic or Euclidean.
   [[nodiscard]] double to_distance(double order) const {
     return flat_ ? std::sqrt(order) : 2.0 * std::asinh(std::sqrt(order));
   }
@@ -151,7 +155,7 @@ class FixedPoints : NonCopyable {  // its index holds pointers into it
   double max_norm_;
   std::vector<double> rows_;     // coordinates, row-major
   std::vector<double> tiles_;    // coordinates, column-major in tiles of kTile nodes
-  std::vector<double> inverse_;  // 1/gap by node; huge without a point
+  std::vector<double> inverse_;  // 1/gap by node; huge for a node that has no point
   std::vector<double> reaches_;
   std::vector<char> is_placed_;
   std::optional<RangeIndex> index_{};

@@ -22,8 +22,8 @@ double max_norm_of(const EmbeddingOptions& options) {
 
 double norm_of(std::span<const double> x) { return std::sqrt(ball::square(x)); }
 
-// The unit of a Euclidean table, whose points may have any scale. In this unit most are a few steps
-// from the origin.
+// Returns a length unit for a Euclidean table, whose points may have any scale. In this unit, the
+// points' root-mean-square distance from the origin is `kSteps`.
 double flat_unit(const EmbeddingTable& table) {
   constexpr double kSteps = 4.0;
   const Tensor here = table.narrow.to({});
@@ -112,7 +112,8 @@ void GrowingTable::measure_sizes() {
   }
 }
 
-// Builds the index after a few searches, which take about as long as building it.
+// Counts a search, and builds the index once the linear scans have taken about as long as building
+// it.
 void GrowingTable::count_search() {
   constexpr std::int64_t kSearchesBeforeIndex = 8;
   if (++searches_ == kSearchesBeforeIndex) fixed_.build_index();

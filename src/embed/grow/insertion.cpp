@@ -13,16 +13,17 @@
 namespace spiraltorch::construct {
 namespace {
 
-// The radii to try, as fractions of the free range. `kOutwards` is for a node without old
-// descendants, whose cap should be as large as fits. `kBetween` is for an ancestor of old nodes.
+// The radii to try, as fractions of the allowed range. `kOutwards` is for a node without old
+// descendants, whose cap should be as large as possible. `kBetween` is for an ancestor of old
+// nodes.
 constexpr std::array kOutwards{0.0, 0.0, 0.1, 0.2, 0.35, 0.5, 0.7, 0.9};
 constexpr std::array kBetween{0.5, 0.25, 0.75, 0.1, 0.9, 0.03};
-constexpr int kScans = 4;                 // per radius
+constexpr int kScans = 4;                 // scans of all caps per radius
 constexpr std::int64_t kMostNear = 4096;  // the most unrelated caps that constrain a node
 
 enum class Relation : std::uint8_t { none, ancestor, descendant, self };
 
-// All caps in the order of the rows, and the relatives of one node at a time.
+// The caps of all rows, and the relatives of the node that is being placed.
 class GrowingCaps {
  public:
   GrowingCaps(const EmbeddingTable& former, const std::vector<std::int64_t>& before,
@@ -46,8 +47,8 @@ class GrowingCaps {
     }
   }
 
-  // Places a node, and returns whether all constraints hold. Otherwise the point violates them
-  // least.
+  // Places a node, and returns whether all constraints hold. If they do not, the node gets the
+  // point with the smallest violation.
   bool place(std::int32_t node) {
     relate(node);
     double inner = 0, outer = precision_.limit;
@@ -111,7 +112,7 @@ class GrowingCaps {
     return is_in_cap(point(row), point(cap), dim_);
   }
 
-  // A point at the origin has no direction, and its cap holds everything.
+  // Stores a row's cap. A point at the origin has no direction, and its cap contains everything.
   void add_cap(std::int64_t row) {
     const double* p = point(row);
     const double norm = norms_[at(row)] = std::sqrt(std::inner_product(p, p + dim_, p, 0.0));
@@ -131,7 +132,7 @@ class GrowingCaps {
     add_cap(row);
   }
 
-  // The rows whose caps may hold this one, or lie in its cap.
+  // Visits the rows whose caps may contain this row's point, or whose points may lie in its cap.
   template <class F>
   void for_each_near(std::int64_t row, const F& visit) {
     caps_.get_centre(row, x_.data());
@@ -211,8 +212,8 @@ EmbeddingTable insert_nodes(GrowingCaps caps, std::span<const std::int32_t> node
   return caps.table();
 }
 
-// Counts the nodes whose membership in a cap contradicts the hierarchy, where the node or the cap
-// is new. It checks the stored coordinates.
+// Counts the nodes that are inside or outside a cap contrary to the hierarchy, considering only
+// pairs in which the node or the cap is new. It checks the stored coordinates.
 std::int64_t count_inexact(GrowingCaps caps, std::span<const std::int32_t> nodes,
                            std::size_t rows) {
   std::vector<bool> inexact(rows, false);

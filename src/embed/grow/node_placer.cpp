@@ -25,7 +25,8 @@ constexpr double kStartNoise = 4.0;
 constexpr double kDescendantFraction = 0.65;  // how far a start lies towards a descendant
 constexpr std::size_t kDescendantNegatives = 8;
 constexpr std::size_t kMaxDescendants = 12, kMaxDescendantsThorough = 64;
-constexpr double kDescendantBudget = 4e6;  // coordinates that may be read to describe descendants
+// the most coordinates that may be read to find the descendants' neighbours
+constexpr double kDescendantBudget = 4e6;
 
 // A node's relation to the one that is being placed.
 enum Role : char { kUnrelated = 0, kAncestor = 1, kDescendant = 2 };
@@ -33,7 +34,8 @@ enum Stream : std::uint64_t { kStartStream = 60, kRandomSearchStream = 61 };
 
 constexpr std::size_t kMaxNear = 100,
                       kMaxNearThorough = 300;  // nodes of each kind that a descent considers
-constexpr double kNear = 8.0;  // a factor on the order: e² times as far in the ball
+// a factor on the distance key; about e² on exp(distance) in the ball
+constexpr double kNear = 8.0;
 constexpr double kNearAnyway = 2000.0;
 constexpr double kAffectedWeight = 12.0;
 constexpr double kDescendantWeight = 2.0;
@@ -55,8 +57,8 @@ void keep_smallest(std::vector<T>& all, std::size_t most, Key key) {
   all.resize(most);
 }
 
-// Retains the few smallest orders, sorted: those of a descendant's nearest negatives or
-// competitors.
+// Keeps only the few smallest distance keys, sorted. They belong to a descendant's nearest
+// negatives or competitors.
 void keep_nearest(std::vector<double>& orders) {
   const auto last =
       orders.begin() + std::min<std::ptrdiff_t>(kDescendantNegatives, std::ssize(orders));
@@ -64,12 +66,13 @@ void keep_nearest(std::vector<double>& orders) {
   orders.erase(last, orders.end());
 }
 
-// Converts an order to a value that grows as exp(distance).
+// Converts a distance key (`order`) to a value that grows as exp(distance).
 double to_exp_distance(double order, bool flat) {
   return flat ? 1.0 + order : 1.0 + 2.0 * order + 2.0 * std::sqrt(order * (order + 1.0));
 }
 
-// Adds the precision that node u loses among its links if another node is at this order from it.
+// Adds to `sum` the average precision that node u loses on its links if an unrelated node lies at
+// the distance key `order` from u.
 void add_lost_precision(const FixedPoints& fixed, std::int32_t u,
                         std::span<const std::int32_t> links, double order, double& sum) {
   int count = 0, behind = 0;
@@ -98,9 +101,10 @@ std::vector<double> NodePlacer::random_direction(std::uint64_t stream, int numbe
   return out;
 }
 
-// The search widens until it has enough nodes besides the descendant and its ancestors.
+// Finds a descendant's nearest negatives. The search widens until it has enough nodes besides the
+// descendant and its ancestors.
 NodePlacer::Descendant NodePlacer::describe_descendant(std::int64_t node) {
-  constexpr double kWider = 16.0, kWidest = 1e30;  // orders are at most 4e24
+  constexpr double kWider = 16.0, kWidest = 1e30;  // distance keys are at most 4e24
   const Point x = fixed_.point(node);
   const auto above = fixed_.ancestors(node);
   double limit = std::max(1.0, fixed_.reach(node));
@@ -157,8 +161,8 @@ Point NodePlacer::anchor_point() const {
                       : fixed_.make_point(std::vector<double>(at(fixed_.dim()), 0.0));
 }
 
-// Returns a starting point: either between the parent and a descendant, or beyond the parent and
-// farther from the parent than the parent's ancestors are.
+// Returns a starting point. It lies either between the parent and a descendant, or outwards from
+// the parent, at a greater distance from it than the parent's own ancestors.
 Point NodePlacer::make_start(int number) const {
   const Point from = anchor_point();
   if (!descendants_.empty() && number % 3 == 0) {
@@ -281,7 +285,7 @@ NodePlacer::PairDistance NodePlacer::measure_pair(const Point& x, std::int64_t n
   return {order, to_exp_distance(order, fixed_.is_flat())};
 }
 
-// Adds the gradient of a node's distance times the force.
+// Adds the gradient of the distance from x to one node, weighted by `force`.
 void NodePlacer::add_gradient(const Point& x, const Force& force, LossGradient& out) const {
   constexpr double kLeast = 1e-12;  // the distance has no gradient where points coincide
   const double order = force.order;
@@ -352,7 +356,7 @@ NodePlacer::LossGradient NodePlacer::evaluate_loss(const Point& x, double bound)
   return out;
 }
 
-// Sets the ancestors' orders, and returns the largest.
+// Computes the distance keys from x to the node's ancestors, and returns the largest.
 double NodePlacer::measure_ancestors(const Point& x) {
   orders_.resize(std::max(orders_.size(), at(fixed_.size())));
   double farthest = 0.0;
@@ -388,7 +392,7 @@ void NodePlacer::collect_neighbours(const Point& x) {
 
 // The exact cost of a point: the average precision that all nodes lose because of it.
 
-// The node's own loss of precision.
+// Returns the average precision that the placed node itself loses.
 double NodePlacer::own_cost(std::span<const std::int32_t> nodes) const {
   if (ancestors_.empty()) return 0.0;
   std::vector<double> mine, before;
@@ -407,7 +411,8 @@ double NodePlacer::own_cost(std::span<const std::int32_t> nodes) const {
   return lacking / static_cast<double>(mine.size());
 }
 
-// The loss of unrelated nodes that rank the point before some of their ancestors.
+// Returns the average precision lost by unrelated nodes that rank the point before some of their
+// ancestors.
 double NodePlacer::cost_to_others(std::span<const std::int32_t> nodes) const {
   double sum = 0.0;
   for (const std::int32_t u : nodes) {
@@ -418,7 +423,7 @@ double NodePlacer::cost_to_others(std::span<const std::int32_t> nodes) const {
   return sum;
 }
 
-// The loss of descendants that rank negatives before the point.
+// Returns the average precision lost by descendants that rank negatives before the point.
 double NodePlacer::cost_to_descendants() const {
   double sum = 0.0;
   for (const Descendant& descendant : descendants_) {
@@ -456,14 +461,15 @@ double NodePlacer::cost_nearby(const Point& x) {
          parents_cost_to_others(ancestors_) + parents_cost_to_children();
 }
 
-// The cost for the goal "parent": the lost average precision of direct parents, against all other
-// nodes and further ancestors.
+// The cost for the goal "parent": the average precision that is lost when direct parents are ranked
+// against all other nodes, including more distant ancestors.
 
 bool NodePlacer::is_child(std::int64_t node) const {
   return parents_ != nullptr && is_in(parents_->row(static_cast<std::int32_t>(node)), node_);
 }
 
-// `found_` and `orders_` must describe the child.
+// Returns the distance keys of the nodes that compete with a child's parents. `found_` and
+// `orders_` must hold the result of a search from the child.
 std::vector<double> NodePlacer::find_competitors(std::int64_t child) {
   const auto parents = parents_->row(static_cast<std::int32_t>(child));
   std::vector<double> out;

@@ -11,12 +11,12 @@
 
 namespace spiraltorch::grow {
 
-/// Finds a point for one node while all others are fixed. The node's ancestors should be nearer to
-/// it than all other nodes, it should be nearer to its descendants than their negatives are, and
-/// farther from all other nodes than their ancestors. Steepest descent minimises the sum of log(1 +
-/// r^8) over these pairs, where r = exp(d₁ − d₂) for the two distances. It begins at the best of
-/// many starts. The lost average precision chooses among the results, and guides a random local
-/// search from the best.
+/// Finds a point for one node while all others are fixed. It has three aims. The node's ancestors
+/// should be its nearest neighbours. Each descendant should be nearer to the node than to its own
+/// negatives. Every unrelated node should be nearer to its own ancestors than to the node.
+/// Steepest descent, from the best of many starts, minimises the sum of log(1 + r^8) over these
+/// comparisons, where r = exp(d₁ − d₂) and d₁ is the distance that should be smaller. The result
+/// that loses the least average precision is then improved by a random local search.
 class NodePlacer {
  public:
   /// The random starting points depend on `seed` and on the node's index.
@@ -38,13 +38,13 @@ class NodePlacer {
     double exp_distance;
     double weight;
   };
-  // A descendant, and the orders of the negatives that are nearest to it.
+  // A descendant, and the distance keys of its nearest negatives.
   struct Descendant {
     std::int64_t node;
     double ancestors;  // its number of ancestors, with the new node
     std::vector<double> negatives;
-    // For a child: the orders of the nearest nodes that compete with its parents, including its
-    // other ancestors.
+    // For a child of the new node: the distance keys of the nearest nodes that compete with its
+    // parents, including its other ancestors.
     std::vector<double> competitors{};
   };
   struct LossGradient {
@@ -57,7 +57,8 @@ class NodePlacer {
     std::int64_t node;
     double order, size;
   };
-  // A node's order and e^distance and, for a negative, its term of the softmax normaliser.
+  // A node's distance key and exp(distance). A negative also has its term of the softmax
+  // normaliser.
   struct PairDistance {
     double order, exp_distance, part = 0.0;
   };
@@ -82,14 +83,15 @@ class NodePlacer {
   [[nodiscard]] PairDistance measure_pair(const Point& x, std::int64_t node) const;
   void add_gradient(const Point& x, const Force& force, LossGradient& out) const;
 
-  // The average precision that a point costs.
+  // Returns the average precision that all nodes lose if the new node is at x.
   [[nodiscard]] double cost(const Point& x);
   [[nodiscard]] double cost_nearby(const Point& x);
   [[nodiscard]] double own_cost(std::span<const std::int32_t> nodes) const;
   [[nodiscard]] double cost_to_others(std::span<const std::int32_t> nodes) const;
   [[nodiscard]] double cost_to_descendants() const;
 
-  // The cost in average precision of direct parents, used after `set_parents`.
+  // The following functions compute the lost average precision of direct parents, after
+  // `set_parents`.
   [[nodiscard]] bool is_child(std::int64_t node) const;
   [[nodiscard]] std::vector<double> find_competitors(std::int64_t child);
   [[nodiscard]] double parents_cost(std::span<const std::int32_t> nodes) const;
@@ -112,7 +114,7 @@ class NodePlacer {
   std::vector<std::int32_t> affected_ids_;  // the node ids of `affected_`
   std::vector<std::int32_t> nearby_;        // negatives and ancestors
   std::vector<AffectedNode> affected_;
-  std::vector<double> orders_;  // orders from the point that was evaluated last
+  std::vector<double> orders_;  // distance keys from the last evaluated point
   std::vector<PairDistance> pair_distances_;
   std::vector<Force> forces_;
   FixedPoints::Tiles negative_tiles_;

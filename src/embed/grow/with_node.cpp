@@ -33,7 +33,7 @@ std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hi
     const auto parent = static_cast<std::int32_t>(rows[at(graph[i].up)]);
     const bool uses_ids =
         rows[at(i)] >= 0 || known.nodes()[at(parent)] == more.nodes()[at(graph[i].up)];
-    // A file without its hierarchy has only the derived name: "Drinks/Other".
+    // A file without its hierarchy has only the derived name, such as "Drinks/Other".
     const std::string derived = text(known.label(parent), '/', more.label(i));
     for (const auto& [node, kind] : known.resolve(short_label(more, i))) {
       const bool is_child = known.edges().empty()
@@ -47,7 +47,7 @@ std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hi
   return rows;
 }
 
-// Warns if the new edges give a known id a label that its node does not have.
+// Warns if the new edges give an existing id a different label from the one that its node has.
 void warn_of_other_labels(std::string_view op, const Hierarchy& known, const Hierarchy& more,
                           std::span<const std::int64_t> rows) {
   std::int64_t count = 0;

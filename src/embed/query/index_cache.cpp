@@ -57,7 +57,7 @@ IndexCache::Pointer IndexCache::get(const EmbeddingTable& table, bool flat) {
 IndexCache::Pointer IndexCache::for_queries(std::int64_t queries, const EmbeddingTable& table,
                                             bool flat) {
   if (const Pointer* tree = index_.find()) return *tree;
-  const bool is_small = table.narrow.rows() < kNodes;  // then only a large batch justifies a tree
+  const bool is_small = table.narrow.rows() < kNodes;  // if so, only a large batch builds a tree
   if ((is_small ? queries : queries_.fetch_add(queries) + queries) < kPays) return nullptr;
   if (is_building_.exchange(true)) return nullptr;  // other threads scan meanwhile
   try {

@@ -13,7 +13,7 @@ namespace spiraltorch {
 namespace {
 
 constexpr std::int64_t kQueryGrain = 16;  // the fewest queries per thread
-constexpr double kSlack = 0x1p-40;        // orders this close may swap when distances are rounded
+constexpr double kSlack = 0x1p-40;  // distance keys this close may swap when distances are rounded
 
 // The names of an embedding's nodes, and their labels.
 class EmbeddedNames : public search::RowNames {

@@ -21,8 +21,8 @@ namespace spiraltorch {
 namespace {
 
 // Returns a scale that brings Euclidean points so near the origin that 1 − |x|² rounds to 1, while
-// squares still fit float32. Trained tables lie within 2⁻¹⁰ of the origin (kEuclideanUnit), and
-// others within 1.
+// their squares still fit float32. Trained tables lie within 2⁻¹⁰ of the origin (see
+// kEuclideanUnit), and other tables within 1.
 double choose_flat_scale(const Tensor& x) {
   const double most = std::max(ops::max(x).item(), -ops::min(x).item());
   return static_cast<double>(x.cols()) * most * most <= 0x1p-20 ? 0x1p-17 : 0x1p-27;
@@ -38,7 +38,7 @@ auto with_rows(const KernelOperand& table, F f) {
                                         : f(static_cast<const float*>(rows));
 }
 
-// |x−y|²
+// Returns the squared Euclidean distance |x−y|².
 template <class X, class Y>
 double squared_distance(const X* x, const Y* y, std::int64_t dim) {
   double sum = 0.0;

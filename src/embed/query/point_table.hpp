@@ -38,8 +38,8 @@ class PointTable {
   [[nodiscard]] double distance_from(std::vector<double> point, std::int64_t node) const;
   /// A node's Euclidean norm in the unit ball.
   [[nodiscard]] double norm(std::int64_t node) const;
-  /// Whether `node` lies in the cap of the node `cap`: `cap` is no farther from it than the origin
-  /// is.
+  /// Returns whether `node` lies in the cap of the node `cap`, that is, whether d(node, cap) ≤
+  /// d(node, origin).
   [[nodiscard]] bool is_in_cap(std::int64_t node, std::int64_t cap) const;
   /// Distances of all nodes from the origin of the unit ball, where curvature is −1.
   [[nodiscard]] std::vector<double> radii() const;
@@ -48,7 +48,7 @@ class PointTable {
   /// Answers a query by a linear scan, with the same result as the search tree. It ignores `among`
   /// and `first`, and a Euclidean table does not support `limit`.
   [[nodiscard]] std::vector<search::Hit> scan(const search::Query& query) const;
-  /// Nodes v with |u−v|² ≤ (1−|u|²)·limits[v], in the unit ball.
+  /// Returns the nodes v with |u−v|² ≤ (1−|u|²)·limits[v], in unit-ball coordinates.
   [[nodiscard]] std::vector<std::int64_t> within(std::int64_t u,
                                                  const std::vector<double>& limits) const;
   /// Returns the neighbours in the shape (queries, k), nearest first, with ties broken by index and

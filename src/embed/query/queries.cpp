@@ -62,8 +62,9 @@ Found found_from(const EmbeddingState& state, const PointTable& places, bool fla
   return out;
 }
 
-// The GPU kernel scans all nodes with one thread per query, and sorts by insertion. It is faster
-// for many queries and small k, unless the table is so large that the host's tree wins.
+// Returns whether the GPU is faster for these queries. Its kernel scans all nodes with one thread
+// per query, and sorts by insertion. It wins for many queries and small k, unless the table is so
+// large that the host's k-d tree is faster.
 bool pays_on_gpu(const Tensor& table, std::int64_t queries, std::int64_t k) {
   constexpr std::int64_t kMostNodes = 1 << 17, kMostNeighbours = 32, kNodesAQuery = 2;
   return is_ranked_on_gpu(table) && table.rows() <= kMostNodes && k <= kMostNeighbours &&

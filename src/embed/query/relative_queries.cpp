@@ -22,8 +22,8 @@ namespace {
 
 using Truth = std::vector<std::string> (Hierarchy::*)(std::string_view) const;
 
-// Adds the hierarchy's true result to a prediction. A null `query` means the lowest common
-// ancestors, which `Hierarchy` would reject for a graph with a cycle.
+// Adds the hierarchy's true result to a prediction. A null `query` asks for the lowest common
+// ancestors, which `Hierarchy`'s own method would refuse to compute in a graph with a cycle.
 void compare_with_truth(EmbeddingGuess& guess, const char* function, const Hierarchy& hierarchy,
                         Truth query) {
   for (const std::string& name : guess.of) {
@@ -50,7 +50,7 @@ void compare_with_truth(EmbeddingGuess& guess, const char* function, const Hiera
   }
 }
 
-// The prediction of a query about one node.
+// Wraps a method of `Relatives` as the prediction function of a query about one node.
 auto of_one(Relatives::Rows (Relatives::*query)(std::int64_t) const) {
   return
       [query](const Relatives& all, const Relatives::Rows& of) { return (all.*query)(of.front()); };

@@ -21,17 +21,19 @@
 namespace spiraltorch {
 namespace {
 
-// The search radius for ancestors, as a multiple of the node's radius. Small trees need a larger
-// one, and large trees would be slow with it.
+// The search radius for ancestors, as a multiple of the node's distance from the origin. Small
+// trees need a larger multiple, which would be too slow for large trees.
 constexpr double kFarInSmall = 1.4;
 constexpr double kFarInLarge = 1.25;
 constexpr double kFarInCaps = 1.001;
-// If a node has this many ancestors, they surround the origin, so the search extends to the largest
-// distance that an inner node can have.
+// If a node has more ancestors than this, they surround the origin. The search then covers all
+// nodes that are nearer the origin than the node.
 constexpr std::int64_t kManyAncestors = 20;
 constexpr double kFarthest = 2;
-constexpr double kGapWeight = 3.0;      // the weight of a gap, relative to agreement with the path
-constexpr double kMaxGap = 0.1;         // the cap on a gap's width, as a fraction of the radius
+// the weight of a gap in the sorted distances, relative to agreement with the predicted path to the
+// root
+constexpr double kGapWeight = 3.0;
+constexpr double kMaxGap = 0.1;  // the largest counted gap, as a fraction of the node's radius
 constexpr double kRounding = 0x1p-30;   // tolerance for comparisons of squares
 constexpr std::int64_t kNodeGrain = 8;  // the fewest nodes per thread
 
@@ -241,8 +243,8 @@ Relatives::Rows Relatives::parents(std::int64_t node, std::int64_t k) const {
       one.distance = parent_score(one.distance, radius_of(one.row), radius, rule_.pull);
     }
     std::sort(near.begin(), near.end());
-    // Nodes beyond `most` score above `most` − pull·radius. No inner node is farther than 2·radius,
-    // the length of the path through the origin.
+    // Nodes beyond `most` score above `most` − pull·radius. Every candidate is within 2·radius, the
+    // length of the path through the origin.
     const bool is_certain =
         std::ssize(near) >= more && near[at(more - 1)].distance < most - rule_.pull * radius;
     if (!is_certain && most < 2 * radius) continue;

@@ -1,5 +1,6 @@
-// Predicts parents, ancestors, children, descendants and common ancestors from an embedding's
-// points and their radii for ancestors, without its hierarchy. relatives.cpp explains the rules.
+// Predicts parents, ancestors, children, descendants and common ancestors without the hierarchy,
+// from an embedding's points and the distance within which each node's ancestors lie. relatives.cpp
+// explains the rules.
 #pragma once
 
 #include <cstdint>
@@ -14,15 +15,16 @@
 
 namespace spiraltorch {
 
-/// The weight of a candidate's radius, which is subtracted from its distance, after training on
-/// ancestors.
+/// The weight of a candidate parent's radius in `parent_score`, for an embedding that was trained
+/// on all ancestors. The weighted radius is subtracted from the candidate's distance.
 inline constexpr double kParentPull = 0.6;
-/// The weight after training in tiles, which converges further, so that all ancestors are about
-/// equally far.
+/// The weight of a candidate parent's radius after training in tiles. That training converges
+/// further, so all of a node's ancestors end up about equally far from it.
 inline constexpr double kParentPullOfTiles = 0.8;
 
-/// The weight for an embedding's options. The goal "parent" already draws the parent near, and
-/// training on the edges alone has no other ancestors.
+/// Returns the weight of a candidate parent's radius for these options. It is lower for the goal
+/// "parent", which already draws the parent near. It is 0 after training on the edges alone, which
+/// draws no other ancestor near.
 [[nodiscard]] inline double parent_pull(const EmbeddingOptions& options, bool in_tiles = false) {
   if (!options.closure || options.goal == "distances") return 0.0;
   if (options.goal == "parent") return 0.3;
@@ -89,11 +91,13 @@ class Relatives {
   [[nodiscard]] bool is_by_caps(std::int64_t node) const {
     return rule_.by_caps && !count_of(node);
   }
-  // Whether `inner`, which is nearer the origin, is a predicted ancestor of `node`.
+  // Returns whether the node `inner`, which is nearer the origin than `node`, is a predicted
+  // ancestor of it.
   [[nodiscard]] bool reaches(std::int64_t node, std::int64_t inner) const;
   // The search radius for the node's ancestors, as a multiple of the node's radius.
   [[nodiscard]] double far_of(std::int64_t node) const;
-  // Inner nodes up to this distance, nearest first: at most k, or all for k = 0.
+  // Returns the nodes within the distance `most` that are nearer the origin than `node`, nearest
+  // first. It returns at most k, or all for k = 0.
   [[nodiscard]] std::vector<Candidate> find_inner(std::int64_t node, double most,
                                                   std::int64_t k = 0) const;
   [[nodiscard]] std::int64_t choose_step(std::int64_t node,

@@ -67,7 +67,7 @@ Forest::Forest(const NodeRows& links, const std::vector<std::int32_t>& order,
     }
     before[at(node)] = true;
   }
-  // first a subtree's size, then its next child's position
+  // holds each subtree's size at first, and later the position of its next child
   auto counts = large_list(order.size(), 1);
   for (auto node = order.rbegin(); node != order.rend(); ++node) {
     check_interrupt();

@@ -21,7 +21,7 @@ constexpr const char* kName = "HierarchyEmbedding";
 // Below this number of nodes, the settings for small hierarchies apply.
 constexpr std::int64_t kLargeHierarchy = 5000;
 constexpr std::int64_t kMostGpuDims = 1024;  // the limit of embed_pools on a GPU
-constexpr std::int64_t kPoolNodes = 20480;   // from this size on, the focused rate is constant
+constexpr std::int64_t kPoolNodes = 20480;   // from this size on, `focused_rate` is constant
 constexpr double kUsualRun = 150;            // the usual number of epochs in the mode "tiles"
 
 void check_choice(std::string_view what, const std::string& got,
@@ -77,12 +77,14 @@ std::string device_of(const EmbeddingOptions& o) {
                                                : o.device;
 }
 
-// CUDA and HIP have a kernel for pools, WebGPU has none.
+// Returns whether the device is CUDA or HIP, which have a kernel for the mode "pools". WebGPU has
+// none.
 bool is_pool_gpu(const std::string& device) {
   return device.starts_with("cuda") || device.starts_with("hip");
 }
 
-// Whether the device supports pools: the CPU does, and CUDA and HIP if a row fits a workgroup.
+// Returns whether the device supports the mode "pools". The CPU always does; CUDA and HIP do if a
+// row fits a workgroup.
 bool has_pools(const EmbeddingOptions& o) {
   const std::string device = device_of(o);
   return device == "cpu" || (is_pool_gpu(device) && o.dim <= kMostGpuDims);
@@ -93,15 +95,16 @@ bool changes_loss(const EmbeddingOptions& o) {
          o.local_negatives.value_or(0) > 0;
 }
 
-// Whether the shorter default schedule applies. It does not if the caller tunes the schedule, since
-// such programs rely on the former epochs and units of the learning rate.
+// Returns whether the shorter default schedule applies. It does not if the caller sets a schedule
+// option, because such programs rely on the former number of epochs and unit of the learning rate.
 bool has_short_schedule(const EmbeddingOptions& o) {
   const bool is_tuned = o.lr || o.burn_in_factor || o.local_negatives || o.local_from;
   return o.goal == "ancestors" && o.dim >= 3 && o.closure && o.init == "tree" && !is_tuned &&
          o.grouped && o.manifold != "euclidean" && o.sampling_power == 0 && device_of(o) == "cpu";
 }
 
-// Dimensions beyond the limit of GPU pools need the mode "batch", and options that it supports.
+// Checks the options of a dimension that is too large for the GPU kernel of the mode "pools". It
+// requires the mode "batch", and options that this mode supports.
 void check_gpu_dims(const EmbeddingOptions& o) {
   const bool batches_do = o.goal == "ancestors" && o.manifold != "euclidean" &&
                           o.dtype == "float32" && !changes_loss(o);
@@ -139,7 +142,7 @@ void check_together(const EmbeddingOptions& o) {
 void check_goal(const EmbeddingOptions& o) {
   if (o.goal == "ancestors") return;
   (void)parse_device(kName, o.device);
-  if (o.goal == "distances") {  // it has its own trainer, without modes
+  if (o.goal == "distances") {  // this goal has its own trainer, without modes
     return require(
         o.manifold != "euclidean", Errc::unsupported, kName,
         "manifold: got 'euclidean' with the goal 'distances', expected 'poincare' or 'lorentz'");
@@ -152,8 +155,9 @@ void check_goal(const EmbeddingOptions& o) {
 
 bool is_plane(const EmbeddingOptions& o) { return o.dim == 2 && o.manifold != "euclidean"; }
 
-// The initial radius in 2 dimensions: about log(nodes), so that each leaf has an arc of length π,
-// within float32's range. In tiles, nodes with parents in two branches need a larger one.
+// Returns the initial radius in 2 dimensions: about log(nodes), so that each leaf has an arc of
+// length π, limited to float32's range. Training in tiles needs a larger radius, for nodes with
+// parents in two branches.
 double plane_radius(const EmbeddingOptions& o, std::int64_t nodes) {
   const bool in_tiles = trains_in_tiles(o), wide = in_tiles && o.dtype == "float64";
   const double factor = wide ? 1.5 : in_tiles && nodes > kLargeHierarchy ? 1.3 : 1.0;
@@ -161,16 +165,16 @@ double plane_radius(const EmbeddingOptions& o, std::int64_t nodes) {
   return std::tanh(std::min(radius, wide ? 18.0 : 12.0) / 2);
 }
 
-// The learning rate of the focused loss. Its gradient shrinks with the fraction of nodes that are
-// sampled, so the rate grows.
+// Returns the learning rate of the objective "focused". Its gradient shrinks when a smaller
+// fraction of the nodes is sampled as negatives, so the rate grows with nodes / negatives.
 double focused_rate(std::int64_t nodes, std::int64_t negatives) {
   const auto pool = static_cast<double>(std::min(nodes, kPoolNodes));
   const double strangers = std::max(1.0, pool / static_cast<double>(negatives));
   return 0.0083 * std::pow(strangers, 0.7);
 }
 
-// The weight of the parent term. It competes only with a node's few ancestors, so it must not grow
-// with the focused rate.
+// Returns the weight of the loss term for direct parents. In that term a parent competes only with
+// the node's few ancestors, so the weight must offset the growth of `focused_rate`.
 double parent_weight(std::int64_t nodes, std::int64_t negatives) {
   return std::min(3.0, 0.26 / focused_rate(nodes, negatives));
 }
@@ -239,7 +243,7 @@ void schedule_pools(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) 
   set_epochs(o, 300, 50, s);
   s.batch = o.batch.value_or(1);
   s.lr = o.lr.value_or(pool_rate(o, nodes, s.negatives));
-  // At the start the focused loss is large whatever the number of nodes.
+  // Cancel `focused_rate` during burn-in: the initial loss is large for any number of nodes.
   s.burn_in_factor = o.burn_in_factor.value_or(
       o.objective == "focused" ? 0.005 / focused_rate(nodes, s.negatives) : 0.02);
   s.tail = 0.7;
@@ -252,13 +256,13 @@ void schedule_tiles(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) 
   set_epochs(o, as_pools || o.dim < 5 ? 300 : 100, 50, s);
   s.batch = o.batch.value_or(1);
 
-  // `reach` limits the first and last steps, so the rate can be high and constant.
+  // `Schedule::reach` limits the first and last steps, so the rate can be high and constant.
   s.lr = o.lr.value_or(pool_rate(o, nodes, s.negatives));
   s.burn_in_factor = o.burn_in_factor.value_or(1.0);
   s.tail = 0.0;
 
-  // The sum of the rates determines the final radii. In the mode "tiles", an explicit `lr` is used
-  // as it is.
+  // Long runs get a lower rate, since the sum of the rates determines the final radii. In the mode
+  // "tiles", an explicit `lr` is used unchanged.
   const double shortening = std::min(1.0, kUsualRun / static_cast<double>(s.total()));
   if (as_pools || !o.lr) s.lr *= (o.objective == "focused" ? 20 : 6) * shortening;
   if (as_pools || o.manifold == "euclidean") s.lr *= adapt_to_tiles(o, s);
@@ -356,7 +360,7 @@ EmbeddingOptions checked_with_fallback(EmbeddingOptions options) {
   } catch (const Error& e) {
     if (e.code() != Errc::unsupported || is_strict()) throw;
     if (!constructs(options) && options.method == EmbeddingMethod::automatic) {
-      options.method = EmbeddingMethod::train;  // requesting a GPU had implied this method
+      options.method = EmbeddingMethod::train;  // "auto" on a GPU meant training
     }
     const std::string device = std::exchange(options.device, "cpu");
     check_embedding_options(options);

@@ -25,9 +25,10 @@ enum class TrainingMode : std::uint8_t { tiles, pools, batch };
 /// reach rises from `first` to `longest`, and then falls to 0.
 struct StepLimits {
   double first = 0.025, longest = 1.4;
-  double peak = 0.75;    ///< the fraction of the run in which the reach rises
-  double rise = 3;       ///< the exponent of the rising curve
-  double subtree = 1;    ///< the root of n nodes has n^(0.05·subtree) times a leaf's reach
+  double peak = 0.75;  ///< the fraction of the run in which the reach rises
+  double rise = 3;     ///< the exponent of the rising curve
+  /// the root of a subtree of n nodes may move n^(0.05·subtree) times as far as a leaf
+  double subtree = 1;
   double damping = 0.5;  ///< the damping of radial steps at the boundary
 };
 
@@ -45,8 +46,8 @@ struct Schedule {
   double init_radius;
   double loss_power;
   double local_from;
-  double parent;  ///< the weight of the loss term for direct parents; 0 disables it
-  double tail;    ///< the final fraction of the epochs after burn-in, in which the rate falls to 0
+  double parent;      ///< the weight of the loss term for direct parents; 0 disables it
+  double tail;        ///< the rate falls to 0 during this last fraction of the epochs after burn-in
   StepLimits limits;  ///< used only for training in tiles
 
   Schedule(const EmbeddingOptions& o, std::int64_t nodes);
@@ -55,8 +56,8 @@ struct Schedule {
   [[nodiscard]] double rate(std::int64_t epoch) const;
   /// Returns a leaf's step limit for training in tiles. It stays at its maximum after the peak.
   [[nodiscard]] double reach(std::int64_t epoch) const;
-  /// Returns a factor for training in tiles: 1 up to the peak, then falling linearly to 0 at the
-  /// end.
+  /// Returns the decay factor of the step limit for training in tiles. It is 1 up to the peak, and
+  /// then falls linearly to 0 at the end.
   [[nodiscard]] double remaining(std::int64_t epoch) const;
   /// Returns the number of local negatives in an epoch.
   [[nodiscard]] std::int64_t local(std::int64_t epoch) const;
@@ -75,8 +76,9 @@ struct Forest {
   std::vector<std::int32_t> preorder;  ///< depth first, parents before children
   std::vector<std::int32_t> sizes;  ///< the size of the subtree of preorder[i], including its root
 
-  /// `order` has parents before children, and links to later nodes are ignored. If `ancestors`
-  /// gives each node's number of ancestors, links to parents suffice to build the closure's forest.
+  /// Builds the forest. `order` lists parents before children, and links to later nodes are
+  /// ignored. If `ancestors` gives each node's number of ancestors, `links` may hold only parents,
+  /// and the result is still the forest of the transitive closure.
   Forest(const NodeRows& links, const std::vector<std::int32_t>& order,
          std::span<const std::int32_t> ancestors = {});
 };

@@ -37,7 +37,7 @@ class EpochTraining : NonCopyable {
 
   [[nodiscard]] virtual DeviceId device() const = 0;  ///< the device that holds the table
   [[nodiscard]] virtual std::int64_t epochs() const = 0;
-  [[nodiscard]] virtual std::int64_t pairs() const = 0;  ///< pairs per epoch, for the speed
+  [[nodiscard]] virtual std::int64_t pairs() const = 0;  ///< pairs per epoch, to report throughput
   [[nodiscard]] virtual EmbeddingTable start(std::string_view op) const = 0;
   /// Runs the given epoch (counted from 0) in place, and returns the mean loss per pair.
   [[nodiscard]] virtual double epoch(EmbeddingTable& table, std::int64_t epoch) const = 0;

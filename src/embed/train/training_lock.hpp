@@ -11,8 +11,8 @@
 
 namespace spiraltorch {
 
-/// Allows one change of an embedding at a time, since a second would start from a half-finished
-/// one.
+/// Allows one change of an embedding at a time, since a second change would start from the
+/// unfinished result of the first.
 class TrainingLock : NonCopyable {
  public:
   TrainingLock(std::atomic<bool>& taken, std::string_view op) : taken_(taken) {

@@ -105,7 +105,7 @@ void give_rights(int file, const std::string& former_path, const FileFacts& form
   (void)::fchmod(file, mode);
   const bool same_users = copy_access_list(former_path.c_str(), file);
   if (own.st_uid != former.user) mode &= ~static_cast<mode_t>(S_ISUID);
-  // If the group or ACL differs, limit the group's permissions to those that everyone has.
+  // If the group or ACL differs, give the group no more permissions than all other users have.
   if (own.st_gid != former.group || !same_users) {
     const auto of_all = static_cast<mode_t>((mode & S_IRWXO) << 3);
     mode &= ~static_cast<mode_t>(S_ISGID | S_IRWXG) | of_all;
@@ -117,7 +117,7 @@ bool make_room(int file, std::uint64_t bytes) {
   const auto former = facts_of(file);
   if (!former || bytes <= former->size) return true;
   const int error = extend(file, bytes);
-  if (error != ENOSPC && error != EFBIG && error != EDQUOT) return true;  // left to the write
+  if (error != ENOSPC && error != EFBIG && error != EDQUOT) return true;  // write reports others
   (void)cut(file, former->size);
   errno = error;
   return false;

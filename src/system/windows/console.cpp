@@ -11,7 +11,8 @@ namespace {
 
 constexpr std::size_t kMostUnits = 8192;  // older consoles take no more than 64 KiB at once
 
-// Returns the number of bytes before a truncated last character, or all bytes if none precede it.
+// Returns the length of the text without a truncated last character. If that character is the whole
+// text, it returns the full length.
 std::size_t whole_characters(std::string_view utf8) {
   std::size_t last = utf8.size();
   while (last > 0 && utf8.size() - last < 3 && (utf8[last - 1] & 0xC0) == 0x80) --last;

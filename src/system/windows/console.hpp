@@ -7,7 +7,8 @@
 #include <cstdint>
 #include <string_view>
 
-// Whether a handle is a console. Its byte functions use a code page, which is rarely UTF-8.
+// Returns whether a handle is a console. Byte I/O on a console uses a code page, which is rarely
+// UTF-8.
 namespace spiraltorch::system {
 
 [[nodiscard]] bool is_console(HANDLE file) noexcept;

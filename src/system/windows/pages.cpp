@@ -33,7 +33,8 @@ void* map_pages(std::size_t bytes, std::size_t /*align*/) noexcept {
   return ::VirtualAlloc(nullptr, bytes, MEM_RESERVE | MEM_COMMIT, PAGE_READWRITE);
 }
 
-// A reservation can only be released whole, so its pages are decommitted until none is left.
+// Windows can only release a whole reservation, so this decommits the pages, and releases the
+// reservation once none is committed.
 bool unmap_pages(void* memory, std::size_t bytes) noexcept {
   auto* at = static_cast<std::byte*>(memory);
   MEMORY_BASIC_INFORMATION region{};

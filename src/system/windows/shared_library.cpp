@@ -23,7 +23,8 @@ std::string last_error() {
   return text.empty() ? "cannot be opened" : narrow(text);
 }
 
-// Given an absolute path, Windows also searches the library's folder for its dependencies.
+// Loads a library. Given an absolute path, Windows also searches the library's folder for its
+// dependencies.
 HMODULE open_file(const std::filesystem::path& file) {
   std::error_code error;
   const auto whole = std::filesystem::absolute(file, error).make_preferred();

@@ -1,6 +1,7 @@
 #include "system/socket.hpp"
 
-// Sockets are needed only by groups of several ranks, whose libraries do not exist for Windows.
+// Only groups of several ranks need sockets, and their communication libraries do not exist for
+// Windows.
 namespace spiraltorch::system {
 
 Socket::~Socket() = default;

@@ -40,7 +40,8 @@ var<workgroup> found_keys: vec4<u32>;
 struct Place {
   start: u32, length: u32, key_start: u32, keys: u32, own: u32, head: u32, key_head: u32, x: u32, y: u32,
 }
-// Four vectors: one for each of the other tokens x + SIDE·i, or of the columns 4x + i.
+// Four vectors. Vector i belongs to the other tile's token x + SIDE·i, or to column 4x + i, where x
+// is the thread's first coordinate.
 struct Block { a: vec4<f32>, b: vec4<f32>, c: vec4<f32>, d: vec4<f32> }
 
 fn filled(v: vec4<f32>) -> Block { return Block(v, v, v, v); }
@@ -101,7 +102,8 @@ fn dots_onto(sum: vec4<f32>, u: Block, v: vec4<f32>) -> vec4<f32> {
                    dot_onto(sum.w, u.d, v));
 }
 
-// Returns the inner products of the own tokens' rows in `mine` with the other tokens' in `theirs`.
+// Returns the inner products between this tile's rows of `mine` and the other tile's rows of
+// `theirs`.
 fn products(at: Place, mine: u32, theirs: u32, other: u32) -> Block {
   var s = filled(vec4<f32>());
   for (var col = 0u; col < WIDTH; col += TILE) {
@@ -129,7 +131,7 @@ fn weighted(at: Place, sum: Block, weights: Block, source: u32, other: u32, col:
   return s;
 }
 
-// Reduces v by maximum or sum over the threads that hold the same own tokens.
+// Returns the maximum or the sum of v over the threads that compute the same result tokens.
 fn across(at: Place, v: vec4<f32>, is_max: bool) -> vec4<f32> {
   workgroupBarrier();
   exchange[at.x * SIDE + at.y] = v;
@@ -199,7 +201,7 @@ fn weights_of(s: Block, top: Block) -> Block {
   return Block(exps(s.a - top.a), exps(s.b - top.b), exps(s.c - top.c), exps(s.d - top.d));
 }
 
-// Returns the number of keys that at least one query of the own tile attends to.
+// Returns the number of keys that at least one query of this workgroup's tile attends to.
 fn seen_keys(at: Place) -> u32 {
   return select(at.keys, min(at.keys, at.own + TILE + at.keys - at.length), p.causal == 1u);
 }
@@ -244,8 +246,8 @@ fn add_gradient(at: Place, before: Block, part: u32, col: u32) -> Block {
   return result;
 }
 
-// Writes the gradient with respect to q, k or v. Among heads that share keys and values, the first
-// sums the gradients of all.
+// Writes the gradient with respect to q, k or v. If several heads share keys and values, the first
+// of these heads sums the gradients of all of them.
 fn backward(at: Place, part: u32, col: u32) {
   let heads = select(p.heads / p.key_heads, 1u, part == Q);
   if (at.head % heads != 0u) { return; }
@@ -258,8 +260,9 @@ fn backward(at: Place, part: u32, col: u32) {
   put_block(at, part, col, times(result, vec4<f32>(select(p.scale, 1.0, part == V))));
 }
 
-// Finds the sequence of a tile. Sequence s has the tiles from (its first row)/TILE + s on, and the
-// last may be empty. The tiles cover keys instead of queries if `first_part` is k or v.
+// Finds the sequence that a tile belongs to. The tiles of sequence s begin at index (first row of
+// s)/TILE + s, and its last tile may be empty. The tiles cover keys instead of queries if
+// `first_part` is k or v.
 fn find(tile: u32) {
   let starts = select(0u, p.key_starts, is_key(p.first_part));
   var low = 0u;

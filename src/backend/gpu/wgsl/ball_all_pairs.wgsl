@@ -5,7 +5,8 @@
 const OWN_ROWS: u32 = ROWS / LANES;
 const CHUNK: u32 = 16u;  // columns in workgroup memory at once
 const PITCH: u32 = CHUNK + 1u;  // odd, so that rows lie in different banks
-// Differences within the ball are at most 2. Scaled by this, their squares stay within float32.
+// Coordinate differences within the ball are at most 2, so their squares fit float32 even after
+// scaling by this factor.
 const GROWTH: f32 = 0x1p60f;
 const SHRINKING: f32 = 0x1p-60f;
 
@@ -23,7 +24,8 @@ var<private> first_a: u32;
 var<private> first_b: u32;
 var<private> count_a: u32;
 
-// Row indices are clamped to the last row.
+// Points this thread at row `local` of both tiles. Indices past the end are clamped to the last
+// row.
 fn to_rows(local: u32) {
   base_a = min(first_a + local, count_a - 1u) * p.cols;
   base_b = min(first_b + local, p.a_divisor - 1u) * p.cols;

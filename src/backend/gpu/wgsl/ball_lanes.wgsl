@@ -19,8 +19,9 @@ fn scale_row(local: u32) {
   set_scales(top);
 }
 
-// Sums the inner products of each row. Every thread must call it, positioned at row tid / LANES,
-// and reads from its first `cols` columns. Thread i < ROWS gets the sums and the scales of row i.
+// Sums the inner products of each row. Every thread must call it with row tid / LANES as its
+// current row, of which it reads the first `cols` columns. Thread i < ROWS gets the sums and the
+// scales of row i.
 fn sum_rows(tid: u32, cols: u32) -> Sums {
   var top = first_tops();
   for (var j = tid % LANES; j < cols; j = j + LANES) { top = tops_with(top, column(j)); }

@@ -29,10 +29,10 @@ struct Params {
   number_low: f32,
   g_number: f32,    // OP_WEIGHTED: gradient with respect to the scalar result
   g_number_low: f32,
-  blocks: u32,      // ball_sum.wgsl: blocks of the rows that are summed for one row of a
+  blocks: u32,  // ball_sum.wgsl: the number of row blocks summed for one row of a
   block_rows: u32,
   first: u32,       // row of a that the first sum belongs to
-  zero: u32,        // always 0, which the compiler cannot know
+  zero: u32,  // always 0, but opaque to the compiler's optimiser
   rim: f32,         // √κ|x| of a point after it is clamped to the ball
   rim_low: f32,
   edge: f32,        // largest √κ|x| that is not clamped
@@ -66,7 +66,7 @@ const ONLY_NUMBER: bool = OP == OP_DIST || OP == OP_SQUARED_DIST || OP == OP_CON
                           L_NUMBER;
 // Whether the result's rows begin with a time coordinate.
 const TIMED_OUT: bool = OP == OP_TO_LORENTZ || (IS_LORENTZ && !L_NUMBER && OP != OP_L_TO_POINCARE);
-// The result is linear in v, and scaled as v is.
+// Whether the result is linear in the operand v, and so has the same scale as v.
 const LINEAR: bool = OP == OP_GYRATION || OP == OP_TRANSPORT || OP == OP_EGRAD2RGRAD ||
                      OP == OP_L_FROM_TANGENT;
 const CAN_MEET_ALL: bool = OP == OP_DIST && !HAS_G && TILED == 0u;
@@ -76,7 +76,8 @@ const OFFSET: u32 = select(0u, 1u, TIMED_IN);
 const TOPS: u32 = 4u + GRADIENT;
 const OF_B: u32 = select(0u, 1u, HAS_B);
 const OF_V: u32 = select(0u, 1u, HAS_V);
-// Indices of the inner products in Sums. If there is an operand b, slot VV holds ⟨s, v⟩, not |v|².
+// Indices of the inner products in Sums, with s = a + b. If there is an operand b, slot VV holds
+// ⟨s, v⟩, not |v|².
 const AA: u32 = 0u;
 const BB: u32 = 1u;
 const SS: u32 = 2u;
@@ -86,7 +87,7 @@ const GA: u32 = VV + 2u * OF_V;
 const GS: u32 = GA + 1u;
 const GV: u32 = GA + 1u + OF_B;
 const SUMS: u32 = GA + GRADIENT * (1u + OF_B + OF_V);
-alias Tops = array<u32, TOPS>;  // bits of the largest entries of a, b, v, s and g
+alias Tops = array<u32, TOPS>;  // bits of the largest entries of a, b, v, s = a + b and g
 alias Sums = array<Pair, 9>;
 
 // The current row of this thread: the offsets of its operands, and their scales.
@@ -118,7 +119,8 @@ fn to_row(row: u32) {
   index_t = row * p.t_stride;
 }
 
-// Entries are at most 2^30. On the hyperboloid the limit is 2^57, which is beyond its margin.
+// The biased float32 exponent to which entries are scaled down: 2^30 in the ball, and 2^57 on the
+// hyperboloid, which is beyond its largest allowed radius.
 const MOST_BITS: i32 = select(157, 184, IS_LORENTZ);
 fn excess(top: u32, shift: i32) -> i32 { return max(0, i32(top >> 23u) - MOST_BITS + shift); }
 
@@ -178,7 +180,7 @@ fn entry_s(a: Pair, b: f32) -> Pair {
   return p_of(a.x + b);
 }
 
-// fa·a + fb·b.
+// Returns fa·a + fb·b, the sum of two entries after their rows are clamped to the ball.
 fn clamped_s(a: Pair, b: f32, fa: Pair, fb: Pair) -> Pair {
   return p_add(p_mul(fa, a), p_mul_f(fb, b));
 }
@@ -190,7 +192,8 @@ fn accumulate(sum: Pair, a: Pair, b: Pair) -> Pair {
 
 fn magnitude(bits: u32) -> u32 { return bits & 0x7fffffffu; }
 
-// Step 1 finds the largest entries. It starts from the gradient of the scalar result, if any.
+// Step 1 finds each row's largest entry. This function returns the initial maxima, which include
+// the gradient of a scalar result.
 fn first_tops() -> Tops {
   var top: Tops;
   if (HAS_G) { top[TOPS - 1u] = magnitude(bitcast<u32>(raw_g_number())); }
@@ -239,7 +242,7 @@ fn sums_with(before: Sums, c: Column) -> Sums {
 
 const IMPORT_RADIUS = Pair(1.000100016593933, -1.6593933116482162e-8);
 
-// Returns the factor that clamps a row of squared length n to the ball, which is 1 inside it.
+// Returns the factor that clamps a row of squared length n to the ball. It is 1 for a row inside.
 fn clamp_factor(n: Pair) -> Pair {
   if (!TIMED_IN && n.x < 0.999999 * (p.edge * p.edge)) { return p_of(1.0); }  // avoids the sqrt
   let root = p_sqrt(n);
@@ -271,7 +274,8 @@ struct Gram {
   factor_b: Pair,
 }
 
-// Recomputes |s|², ⟨s, v⟩ and ⟨g, s⟩ from the coordinates, for rows that were clamped to the ball.
+// Recomputes |s|², ⟨s, v⟩ and ⟨g, s⟩, where s = a + b, from the coordinates of rows that were
+// clamped to the ball.
 fn sum_again(gram: Gram) -> Gram {
   var out = gram;
   var ss = Pair(0.0, 0.0);

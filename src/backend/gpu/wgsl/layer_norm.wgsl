@@ -40,9 +40,11 @@ const SHRINK: f32 = 0x1p-80f;
 // A thread's position: the index and first element of its row, and its range of columns.
 struct Place { row: u32, first: u32, begin: u32, end: u32, lane: u32 }
 struct Slot { number: u32, x: vec4<f32>, g: vec4<f32> }
-// `damping` scales large deviations to about 1, so that their products with g stay within float32.
+// The scale and mean of a row. `damping` scales large deviations to about 1, so that their products
+// with the incoming gradient g stay within float32.
 struct Centre { scale: f32, mean: f32, damping: f32 }
-// `rest` is the rounding error of the mean. With h = g⊙w, `lift` is mean h and `tilt` mean(h⊙x̂).
+// `rest` is the rounding error of the mean. With h = g⊙w (incoming gradient times weight) and the
+// normalised row x̂, `lift` is mean(h) and `tilt` is mean(h⊙x̂).
 struct Moments { rest: f32, inverse: f32, slope: f32, lift: f32, tilt: f32 }
 
 fn unit_of(source: u32, i: u32) -> Unit {
@@ -77,7 +79,8 @@ fn weighted(at: Place, s: Slot, v: vec4<f32>) -> vec4<f32> {
 
 var<workgroup> exchange: array<vec4<f32>, WG>;
 
-// Every thread gets its team's sums, added in a fixed order. GATHER threads add one part each.
+// team_sums returns the team's sums to every thread, added in a fixed order. GATHER is the number
+// of threads that each add one part of them.
 const GATHER: u32 = select(select(1u, 4u, TEAM > 8u), 16u, TEAM > 64u);
 fn team_sums(own: vec4<f32>, lid: u32) -> vec4<f32> {
   if (TEAM == 1u) { return own; }
@@ -107,8 +110,9 @@ fn deviations(at: Place, s: Slot, c: Centre) -> vec4<f32> {
   return select(vec4<f32>(), s.x * c.scale - c.mean, inside(at, s.number));
 }
 
-// Round 1 sums the deviations from the row's first element, unscaled and times SHRINK, so that a
-// constant row gets its exact mean. It also counts elements above VAST and sums |scaled deviation|.
+// Round 1 sums the deviations from the row's first element, so that a constant row gets its exact
+// mean. It sums them both unscaled and multiplied by SHRINK. It also counts the elements above
+// VAST, and sums the absolute values of the scaled deviations.
 fn levels_of(at: Place, s: Slot, pivot: f32) -> vec4<f32> {
   if (s.number >= PER) { return vec4<f32>(); }
   // The XOR with p.zero (always 0) stops drivers from subtracting first, which may overflow.
@@ -128,7 +132,8 @@ fn centre_of(levels: vec4<f32>, pivot: f32) -> Centre {
   return Centre(1.0, pivot + levels.x / cols, damping);
 }
 
-// Round 2 computes Σd, Σd², Σh and the damped Σh⊙d, where d are the deviations from the mean.
+// Round 2 computes Σd, Σd², Σh and the damped Σh⊙d, where d are the deviations from the mean and h
+// is the incoming gradient times the weight.
 fn spreads_of(at: Place, s: Slot, c: Centre) -> vec4<f32> {
   if (s.number >= PER) { return vec4<f32>(); }
   let d = deviations(at, s, c);
@@ -140,7 +145,7 @@ fn spreads_of(at: Place, s: Slot, c: Centre) -> vec4<f32> {
 fn moments_of(spreads: vec4<f32>, c: Centre) -> Moments {
   let means = spreads / f32(p.cols);
   let variance = means.y - means.x * means.x;
-  // In a constant row of huge numbers the variance is only eps, which the scale has flushed to 0.
+  // A constant row of huge numbers has variance 0, and its scaled eps has underflowed to 0 too.
   let is_flat = c.scale != 1.0 && !is_nan(variance) && variance <= 0.0;
   let inverse = select(1.0 / sqrt(variance + p.eps * c.scale * c.scale), 0.0, is_flat);
   let slope = select(inverse * c.scale, 1.0 / sqrt(p.eps), is_flat);

@@ -97,7 +97,7 @@ fn frames_apart(x: Radius, y: Radius, ray: Angle) -> Angle {
                2.0 * p_mul(unit.along, unit.across));
 }
 
-// cosh n - 1 and sinh n, |n| <= 85.
+// Return cosh(n) - 1 and sinh(n) for |n| <= 85.
 fn p_cosh_less(n: Pair) -> Pair {
   let e = p_expm1(select(n, -n, n.x < 0.0));
   return p_mul(0.5 * e, p_div(e, p_add_f(e, 1.0)));
@@ -108,7 +108,7 @@ fn p_sinh(n: Pair) -> Pair {
   return select(s, -s, n.x < 0.0);
 }
 
-// sinh(n)/n - 1.
+// Returns sinh(n)/n - 1.
 fn sinh_excess(n: Pair) -> Pair {
   let s = p_square(n);
   if (s.x < SERIES_END) {
@@ -157,14 +157,16 @@ fn segment_of(i: Inputs) -> Segment {
                  p_div(p_div(ONE, c), p_add(c, s)), flat_unit(at_x, sinh), flat_unit(at_y, sinh));
 }
 
-// Returns 1 - tanh(d/2)·cos θ, where θ is the angle between a ray and the geodesic's direction.
+// Returns 1 - tanh(d/2)·cos θ, where d is the geodesic's length, and θ is the angle between a ray
+// from the origin and the geodesic's direction.
 fn less_than_one(line: Segment, to: Flat) -> Pair {
   if (to.along.x <= 0.0) { return p_add_f(-p_mul(line.half_tanh, to.along), 1.0); }
   let rest = p_div(p_mul(line.half_tanh, p_square(to.across)), p_add_f(to.along, 1.0));
   return p_add(line.from_one, rest);
 }
 
-// Returns the length n of a geodesic step from x, clamped where the step passes the margin.
+// Returns the length n of a geodesic step, clamped to a length that already ends beyond the largest
+// allowed radius.
 fn followed(to_along: f32, n: Pair) -> Pair {
   let most = select(85.0, 48.0, to_along >= 0.0);
   if (n.x > most) { return p_of(most); }
@@ -177,7 +179,7 @@ struct Reached {
   scale: Pair,
 }
 
-const FAR: f32 = 1152921504606846976.0;  // 2^60, beyond the margin
+const FAR: f32 = 1152921504606846976.0;  // 2^60, beyond the largest allowed radius
 
 fn reached(x: Radius, to: Flat, n: Pair) -> Reached {
   let sinh = p_sinh(n);
@@ -203,8 +205,8 @@ fn reached(x: Radius, to: Flat, n: Pair) -> Reached {
 }
 
 struct Place {
-  at: Flat,       // clamped to the margin
-  radius: Radius,  // before clamping, which the gradient needs
+  at: Flat,  // clamped to the largest allowed radius
+  radius: Radius,  // the radius before clamping, for the gradient
   ray: Angle,
 }
 
@@ -278,8 +280,8 @@ fn between(i: Inputs) -> Between {
   return Between(line, n, on_x, on_y, inside, place_of(Reached(at, ONE)));
 }
 
-// Holds H + <X,H>X for H = (-t, v), and the product <X,H>. This projection also turns a gradient
-// into a tangent vector.
+// The projection H + <X,H>X of a vector H = (-time, space) onto the tangent space at the point X,
+// and the Lorentz product <X,H>. This projection also turns a gradient into a tangent vector.
 struct Covector {
   both: Pair,  // time component plus the space component along the ray
   rest: Pair,

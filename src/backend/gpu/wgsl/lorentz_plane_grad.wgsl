@@ -1,5 +1,5 @@
 // Gradients of the operations in lorentz_plane.wgsl with respect to each operand's space
-// coordinates, to a time coordinate where one is read, and to t.
+// coordinates, to a time coordinate if the operation reads one, and to the parameter t.
 
 struct Gradients {
   x: Mix,
@@ -25,7 +25,7 @@ fn by_other(i: Inputs, c: Flat, g: Pair, v: Pair) -> Mix {
   return Mix(here.along, here.across, ZERO, row.v, row.g);
 }
 
-// The gradient with respect to an end point, as a tangent vector there.
+// Returns the gradient with respect to a geodesic's end point, as a tangent vector at that point.
 fn arriving(end: Place, time: Pair, space: Flat) -> Flat {
   let here = turned(space, end.ray);
   if (is_clamped(end)) { return Flat(ZERO, p_mul(end.radius.clamp, here.across)); }
@@ -86,7 +86,7 @@ fn geodesic_gradients(i: Inputs, time: Pair, space: Flat) -> Gradients {
   var more_x = b.on_x;
   var more_y = b.on_y;
   var by_t = ZERO;
-  if (b.inside || abs(way.x) <= abs(b.n.x)) {  // not beyond the margin
+  if (b.inside || abs(way.x) <= abs(b.n.x)) {  // within the largest allowed radius
     let whole = sinh_excess(b.line.length);
     rest = p_add_f(-i.t, 1.0);
     t = i.t;

@@ -5,14 +5,16 @@
 @group(0) @binding(6) var<storage, read_write> out_other: array<u32>;
 @group(0) @binding(7) var<storage, read_write> out_third: array<u32>;
 
-// raw_g reads the incoming gradient of space column j; raw_g_time that of the time or a scalar.
+// raw_g reads the incoming gradient of space column j. raw_g_time reads the incoming gradient of
+// the time coordinate, or of a scalar result.
 fn raw_g(j: u32) -> f32 { return bitcast<f32>(rows_g[base_g + j + select(0u, 1u, TIMED_OUT)]); }
 fn raw_g_time() -> f32 {
   if (!TIMED_OUT && !ONLY_NUMBER) { return 0.0; }
   return bitcast<f32>(rows_g[base_g]);
 }
 
-// The binary exponent of a point's gradient: the margin's clamping plus the vector's scale.
+// Returns the binary exponent that rescales a point's gradient. It accounts for clamping the point
+// to the largest allowed radius, and for the scale of the vector operand.
 fn power_by_point(k: i32) -> i32 {
   var sum = power[3] - max(0, k + p.shift - MOST_POWER);
   if (LINEAR) { sum = sum + p.shift + power[select(1, 2, HAS_THIRD)]; }

@@ -19,7 +19,7 @@ struct Params {
   shift: i32,   // √κ = root·2^shift
   root: f32,
   root_low: f32,
-  zero: u32,  // always 0, which the compiler cannot know
+  zero: u32,  // always 0, but opaque to the compiler's optimiser
 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(1) var<storage, read_write> rows_x: array<u32>;
@@ -30,7 +30,7 @@ const ONLY_NUMBER: bool = OP == OP_DIST || OP == OP_SQUARED_DIST;
 const TWO_POINTS: bool = ONLY_NUMBER || OP == OP_LOGMAP || OP == OP_TRANSPORT || OP == OP_GEODESIC;
 const HAS_THIRD: bool = OP == OP_TRANSPORT;
 const TIMED_OUT: bool = OP == OP_EXPMAP || OP == OP_EGRAD2RGRAD || (TWO_POINTS && !ONLY_NUMBER);
-// The result is linear in v, and scaled as v is.
+// Whether the result is linear in the operand v, and so has the same scale as v.
 const LINEAR: bool = (!TWO_POINTS && OP != OP_EXPMAP) || OP == OP_TRANSPORT;
 
 const ROWS: u32 = WG / LANES;
@@ -38,8 +38,8 @@ const TOPS: u32 = 4u;  // x, the second and third operands, and the incoming gra
 var<workgroup> tops: array<u32, WG * TOPS>;
 var<workgroup> pivots: array<u32, WG>;
 
-// Indices of the sums: x·x, then r·x, q·x and q·q' for each other row r, where q are the minors of
-// r, and q' the minors of the second row.
+// Indices of the sums. The first is x·x. Each other row r then has r·x, q·x and q·q', where q is
+// the vector of r's minors (see the top of this file), and q' is that of the second row.
 const XX: u32 = 0u;
 const MORE: u32 = 1u;  // |y|² - |x|²
 const OTHER: u32 = select(1u, 2u, TWO_POINTS);
@@ -164,8 +164,9 @@ fn row_sum(local: u32, k: u32) -> Pair {
   return total;
 }
 
-// A scaled row decomposed relative to x: its component along x, the component of its minors along x
-// (`lean`, in multiples of x), and its component across x towards the second row.
+// A scaled row, decomposed relative to the point x. It holds the row's component along x, the
+// component of its minors along x (`lean`, in multiples of x), and its component orthogonal to x in
+// the direction of the second row.
 struct Part {
   along: Pair,
   lean: Pair,
@@ -174,7 +175,7 @@ struct Part {
 
 struct Frame {
   length: Pair,  // |x|, scaled; 1 for a row of zeros
-  size: Pair,    // the norm of the second row's minors across x
+  size: Pair,  // the norm of the second row's minors, orthogonal to x
   other: Part,
   third: Part,
   arriving: Part,
@@ -205,7 +206,7 @@ fn frame_of(local: u32) -> Frame {
 
 fn root_kappa() -> Pair { return Pair(p.root, p.root_low); }
 
-const MOST_POWER: i32 = 60;  // beyond the margin
+const MOST_POWER: i32 = 60;  // 2^60 is beyond the largest allowed radius
 fn in_range(k: i32) -> i32 { return min(k + p.shift, MOST_POWER); }
 
 // Returns the radius of a point whose entries, scaled by 2^-k, have the norm `length`.
@@ -238,7 +239,7 @@ fn inputs_of(local: u32, f: Frame) -> Inputs {
     return i;
   }
   i.v = flat_scale(root_kappa(), Flat(f.other.along, f.other.across));
-  if (OP == OP_EXPMAP) {  // 2^100 is beyond the margin
+  if (OP == OP_EXPMAP) {  // 2^100 is beyond the largest allowed radius
     let size = p_power_of_two(min(power[1] + p.shift, 100));
     i.v = Flat(size * i.v.along, size * i.v.across);
   }
@@ -248,7 +249,8 @@ fn inputs_of(local: u32, f: Frame) -> Inputs {
   return i;
 }
 
-// The difference of the two radii, computed from the difference of the rows to avoid cancellation.
+// Returns exp(radius of y) - exp(radius of x), computed from the difference of the rows to avoid
+// cancellation.
 fn growth_of(i: Inputs, more: Pair) -> Pair {
   let both = p_add(i.x.sinh, i.y.sinh);
   if (!(both.x > 0.0)) { return ZERO; }

@@ -1,7 +1,8 @@
-// Cross-entropy. Sums the terms −t·log softmax and, with GRAD, writes the gradient softmax·Σt − t,
-// both divided by the number of rows. This file is appended to the source of log_softmax, whose x
-// and out are the prediction and the gradient. The result is NaN if a target is not a valid class
-// (with CLASSES) or valid probabilities. The columns of a slot are STEP apart.
+// Cross-entropy with targets t. It sums the terms −t·log softmax and, with GRAD, writes the
+// gradient softmax·Σt − t, both divided by the number of rows. This file is appended to the source
+// of log_softmax, whose x and out are the prediction and the gradient. The result is NaN if a
+// target is not a valid class (with CLASSES) or valid probabilities. The columns of a slot are STEP
+// apart.
 @group(0) @binding(3) var<storage, read_write> goal: array<f32>;
 // The partial sums of the loss: one per row with CLASSES, otherwise one per piece.
 @group(0) @binding(4) var<storage, read_write> terms: array<f32>;
@@ -9,7 +10,8 @@
 @group(0) @binding(5) var<storage, read_write> whole: array<Stats>;
 @group(0) @binding(6) var<storage, read_write> masses: array<f32>;
 
-// The values that all elements of a row share. `mass` is Σt, or NaN if the row's loss is undefined.
+// The values that all elements of a row share. `mass` is the sum of the row's targets, or NaN if
+// the row's loss is undefined.
 struct Common { row: Row, inverse: f32, mass: f32, label: u32, scale: f32 }
 
 fn probability_at(at: Place, col: u32) -> f32 {

@@ -1,4 +1,5 @@
-// (p − t)² and its derivative, divided by the count before squaring to avoid overflow.
+// Returns the squared error (x − t)² and its derivative. The division by the count comes before
+// squaring, to avoid overflow.
 fn evaluate(x: f32, t: f32) -> vec2<f32> {
   let d = x - t;
   let share = select(2.0 * ((0.5 * x - 0.5 * t) * p.scale), d * p.scale, is_finite(d));

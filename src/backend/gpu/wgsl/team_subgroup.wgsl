@@ -15,7 +15,7 @@ fn number_of(thread: Thread) -> u32 {
   return thread.subgroup * thread.size + thread.lane;
 }
 
-var<workgroup> exchange_keys: array<u32, (WG + 3u) / 4u>;  // 4: the smallest subgroup
+var<workgroup> exchange_keys: array<u32, (WG + 3u) / 4u>;  // a subgroup has at least 4 lanes
 var<workgroup> exchange_sums: array<vec2<f32>, (WG + 3u) / 4u>;
 
 fn team_max(key: u32, lid: u32) -> u32 {

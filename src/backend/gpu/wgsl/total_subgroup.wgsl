@@ -14,7 +14,7 @@ fn number_of(thread: Thread) -> u32 {
   return thread.subgroup * thread.size + thread.lane;
 }
 
-var<workgroup> parts: array<f32, (WG + 3u) / 4u>;  // 4: the smallest subgroup
+var<workgroup> parts: array<f32, (WG + 3u) / 4u>;  // a subgroup has at least 4 lanes
 
 fn total(x: f32, number: u32) -> f32 {
   workgroupBarrier();  // reconverges a subgroup's lanes, which drivers may leave diverged

@@ -15,8 +15,8 @@ namespace spiraltorch {
 namespace {
 
 constexpr std::uint64_t kDirectionBlocks = std::uint64_t{5}
-                                           << 60;  // start.cpp draws from 1 << 63 on
-// the budget of pairwise coordinate operations for one set
+                                           << 60;  // a Philox block range; start.cpp uses 1 << 63
+// the most pairwise coordinate operations spent on spreading one set of directions
 constexpr double kWork = 3e7;
 constexpr std::size_t kRounds = 100;
 
@@ -126,7 +126,7 @@ std::vector<double> TreeConstruction::points(double radius) const {
     check_interrupt();
     const std::int32_t parent = tree.parent[at(i)];
     if (parent < 0) continue;
-    // The first direction of a set points to the parent, except at the root.
+    // Direction 0 of a vertex's set is reserved for the edge to its parent, except at the root.
     const std::int32_t above = tree.parent[at(parent)];
     const std::span all(sets_.at(neighbours_[at(parent)]));
     const std::size_t mine = at(placed[at(parent)]++) + (above >= 0 ? 1 : 0);

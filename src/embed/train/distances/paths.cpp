@@ -13,7 +13,7 @@ namespace spiraltorch {
 namespace {
 
 constexpr double kFar = std::numeric_limits<double>::infinity();
-constexpr double kMinWeight = 1e-300;  // smaller weights mean branches of length 0
+constexpr double kMinWeight = 1e-300;  // edges with smaller weights get the length 0
 constexpr double kMinLength = 1e-30;   // relative to the mean edge length, which is about 1
 
 // Union-find, for the connected components of a hierarchy.
@@ -74,7 +74,7 @@ void PathLengths::join(const Hierarchy& hierarchy) {
   mean_edge_ = std::ldexp(mean, -exponent_);
   std::vector<Edge> all(given);
   for (Edge& e : all) e.weight = length_of(e.weight);
-  // A component's top is its first root, or its first node if it has no root.
+  // Each component is represented by its first root, or by its first node if it has no root.
   std::vector<std::int32_t> tops(at(nodes_), -1);
   for (const bool rounds : {false, true}) {
     for (std::int32_t i = 0; i < nodes_; ++i) {
@@ -158,7 +158,7 @@ void PathLengths::run_dijkstra(std::int32_t vertex, std::span<double> lengths,
   }
 }
 
-// Gives Dijkstra's lengths without a heap, if all edges are equally long.
+// Computes the same lengths as Dijkstra's algorithm without a heap. All edges must be equally long.
 void PathLengths::run_breadth_first(std::int32_t vertex, std::span<double> lengths) const {
   std::ranges::fill(lengths, kFar);
   lengths[at(vertex)] = 0.0;
@@ -233,7 +233,7 @@ std::vector<PathLengths::Neighbour> PathLengths::find_nearest(std::int32_t verte
   struct Step {
     double length;
     std::int32_t vertex;
-    std::int32_t from;  // the index in `out` of the vertex whose edge `edge` leads here
+    std::int32_t from;  // the index in `out` of the vertex at which `edge` begins
     std::size_t edge;
     bool operator>(const Step& other) const {
       return std::pair(length, vertex) > std::pair(other.length, other.vertex);
@@ -245,7 +245,7 @@ std::vector<PathLengths::Neighbour> PathLengths::find_nearest(std::int32_t verte
     const auto [last, length] = out[at(from)];
     const auto edges = edges_of(last);
     if (edge >= edges.size()) return;
-    // Rotate equally long edges by vertex, or all siblings would get the same neighbours.
+    // Start among equally long edges at an offset per vertex, so siblings get other neighbours.
     const auto [first, end] = std::equal_range(
         edges.begin(), edges.end(), edges[edge],
         [](const Neighbour& a, const Neighbour& b) { return a.length < b.length; });

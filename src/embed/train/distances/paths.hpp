@@ -16,8 +16,8 @@ namespace spiraltorch {
 /// weights are lengths. If the hierarchy has several components, a virtual vertex joins their top
 /// nodes by edges of the mean length.
 ///
-/// Lengths are multiples of `unit`, so that float32 holds them and their squares whatever the
-/// weights are. Edges far shorter than the mean have the length 0: their ends are one vertex.
+/// Lengths are measured in units of `unit`, so that float32 holds them and their squares whatever
+/// the weights are. Edges far shorter than the mean get the length 0, so their two ends coincide.
 class PathLengths {
  public:
   /// A vertex and its distance.

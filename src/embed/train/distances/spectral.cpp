@@ -14,9 +14,10 @@
 namespace spiraltorch {
 namespace {
 
-constexpr int kPowerRounds = 30;       // more rounds did not lower the distortion after training
-constexpr double kNegligible = 1e-12;  // an eigenvalue, relative to the positive one
-constexpr double kJitter = 0.01;       // the distance that separates nodes with equal projections
+constexpr int kPowerRounds = 30;  // more rounds did not lower the distortion after training
+// eigenvalues below this fraction of the positive one are ignored
+constexpr double kNegligible = 1e-12;
+constexpr double kJitter = 0.01;  // the distance that separates nodes with equal projections
 constexpr std::int64_t kNodeGrain = 256;
 
 using Column = std::vector<double>;  // one value for each landmark
@@ -34,8 +35,8 @@ void add_multiple(Column& sum, double factor, const Column& term) {
   for (std::size_t i = 0; i < sum.size(); ++i) sum[i] += factor * term[i];
 }
 
-// Power iteration orthogonal to the pairs `found`. A shift favours the largest eigenvalue for the
-// first pair, and the most negative one for the others.
+// Finds an eigenpair by power iteration, orthogonal to the pairs in `found`. A spectral shift
+// selects the largest eigenvalue for the first pair, and the most negative one for later pairs.
 Eigenpair next_eigenpair(const std::vector<Column>& matrix, const std::vector<Eigenpair>& found,
                          std::uint64_t seed) {
   Eigenpair out{.vector = Column(matrix.size(), 1.0)};

@@ -15,9 +15,9 @@ namespace spiraltorch {
 /// longest is twice the `radius`.
 ///
 /// On the hyperboloid, cosh of a distance is the Lorentz product of two points. The matrix of these
-/// products therefore has one positive eigenvalue, whose vector holds the times, and `dim` negative
-/// ones for the other coordinates (Keller-Ressel & Nargang, 2020). All nodes are projected on the
-/// eigenvectors of the landmarks.
+/// products therefore has one positive eigenvalue, whose eigenvector holds the time coordinates,
+/// and `dim` negative ones for the other coordinates (Keller-Ressel & Nargang, 2020). All nodes are
+/// projected on the eigenvectors of the landmarks.
 [[nodiscard]] std::vector<double> spectral_points(std::span<const std::int32_t> landmarks,
                                                   std::span<const float> lengths, std::size_t dim,
                                                   double radius, std::uint64_t seed);

@@ -30,10 +30,12 @@ namespace {
 // The epochs of the goal "distances": sparse stress minimisation with random pivots, on the host or
 // on a GPU.
 
-constexpr std::int64_t kPivots = 64;                       // pivots per epoch
-constexpr std::size_t kNear = 32;                          // neighbours per node
-constexpr std::uint64_t kBlocks = std::uint64_t{6} << 60;  // random_direction draws from 5 << 60
-constexpr std::int64_t kGrain = 64;                        // the fewest steps per thread
+constexpr std::int64_t kPivots = 64;  // pivots per epoch
+constexpr std::size_t kNear = 32;     // neighbours per node
+// The first Philox block of the pivots' random stream. The stream of random_direction begins at 5
+// << 60.
+constexpr std::uint64_t kBlocks = std::uint64_t{6} << 60;
+constexpr std::int64_t kGrain = 64;  // the fewest steps per thread
 // nodes per block of the deterministic sum
 constexpr std::int64_t kBlock = 256;
 // Levenberg damping, relative to the sum of the pairs' weights
@@ -41,7 +43,7 @@ constexpr double kDamping = 0.03;
 constexpr double kSmall = 1e-3;       // above this, log is as accurate as log1p, and faster
 constexpr double kLongestStep = 1.0;  // in hyperbolic distance
 
-// Some 512 nodes are enough to find the scale.
+// Returns a stride that samples about 512 nodes, which are enough to estimate the scale.
 std::int64_t scale_stride(std::int64_t nodes) { return std::max<std::int64_t>(1, nodes / 512); }
 
 // An epoch's pivots and their path lengths.
@@ -80,7 +82,7 @@ class GaussNewtonStep {
     }
     if (!(apart > 0)) return 0.0;  // coinciding points give no direction
     const double gaps = gap_ * (1.0 - square);
-    // With t = apart / gaps, 2·asinh(√t) = log(1 + 2t + 2√(t(1+t))). The root also gives `by`.
+    // The distance is 2·asinh(√t) = log(1 + 2t + 2√(t(1+t))), with t = apart / gaps.
     const double root = std::sqrt(apart * (apart + gaps));
     const double over = 2.0 * (apart + root) / gaps;
     const double distance = over > kSmall ? std::log(1.0 + over) : std::log1p(over);
@@ -133,7 +135,7 @@ class GaussNewtonStep {
   double weights_ = 0.0;
 };
 
-/// Moves points of the unit ball until their distances are the paths' lengths times one scale.
+/// Moves points of the unit ball until their distances are proportional to the path lengths.
 ///
 /// An epoch samples pivot vertices and finds the paths from them to all others. Each point then
 /// takes a damped Gauss-Newton step on the relative stress Σ ((d − scale·length) / length)², summed
@@ -192,7 +194,7 @@ class DistanceRefinement {
         };
         one.begin(at(i));
         for (const auto& [other, length] : near) add(other, length, 1.0);
-        // The pivots represent all nodes that are not neighbours.
+        // Pairs with the pivots approximate the pairs with all nodes that are not neighbours.
         std::array<std::size_t, kPivots> far{};
         std::size_t others = 0;
         for (std::size_t d = 0; d < drawn.vertices.size(); ++d) {
@@ -342,8 +344,9 @@ constexpr std::int64_t kTrials = 20;  // trial epochs for each start
 // eigenvectors.
 constexpr std::array kSpectralRadii{8.0, 4.0, 2.0, 1.0, 0.5};
 constexpr std::int64_t kSpectralTrials = 4;  // trial epochs for each of these radii
-constexpr double kClearLead = 0.8;           // the ratio of the losses after the trial epochs
-constexpr std::int64_t kLandmarks = 128;     // more did not lower the distortion after training
+// above 3 dimensions, the spectral start must lower the loss by this factor to be chosen
+constexpr double kClearLead = 0.8;
+constexpr std::int64_t kLandmarks = 128;  // more did not lower the distortion after training
 
 // The requested GPU if it can run this training, else the CPU.
 DeviceId device_for(const EmbeddingOptions& o, std::int64_t nodes) {
@@ -392,9 +395,9 @@ class DistanceTraining final : public EpochTraining {
       keep_better(best, constructed(radius), 0, kTrials);
     }
 
-    // In up to three dimensions, branches cannot pass each other, so a wrong arrangement from one
-    // spanning tree may persist, whereas eigenvectors reflect all paths. In more dimensions the
-    // tree start makes up a small deficit, so the spectral start must win clearly.
+    // Up to three dimensions, branches cannot pass each other, so a tree start's wrong layout may
+    // persist; the spectral start reflects all paths. In more dimensions the tree start catches up
+    // during training, so the spectral start must win clearly.
     if (dim_ > 3) best.loss *= kClearLead;
     keep_better(best, spectral_start().values(), kSpectralTrials, kTrials);
     return table_of(best.points.values(), is_wide_);

@@ -50,7 +50,8 @@ void for_each_run(std::span<Run> runs, Work work) {
 
 }  // namespace
 
-// Each rank owns kParts of every kParts·ranks consecutive runs.
+// A wave's length is a multiple of kParts·ranks runs, because each rank owns exactly kParts of that
+// many consecutive runs.
 template <class T>
 DistributedEngine<T>::DistributedEngine(distributed::Group& group, Plan plan, const Forest& forest,
                                         std::span<const std::int32_t> rows, std::int64_t dim)
@@ -116,7 +117,8 @@ void DistributedEngine<T>::move(T* table, const Epoch& epoch) const {
   });
 }
 
-// Until `send_requests` computes the packet index, an address holds the local position.
+// Samples the candidates of a run's tiles. Each address holds the candidate's position within its
+// owner's rows, until `send_requests` replaces that by its index in the packet.
 template <class T>
 void DistributedEngine<T>::draw(Run& run, const Epoch& epoch) const {
   const std::int64_t end = std::min(run.first + kRun, plan_.tiles());
@@ -233,7 +235,7 @@ void DistributedEngine<T>::add(std::span<const std::int64_t> wave, std::int64_t 
         {request.take_list<std::uint32_t>().data(), request.take_list<std::uint32_t>()});
   }
   const Rows<T> sums = points_.sums();
-  std::vector<std::uint32_t> mine;  // the forces of a run that act on this thread's rows
+  std::vector<std::uint32_t> mine;  // a run's gradients for this thread's rows
   for (const std::int64_t first : wave) {
     const std::uint32_t rank = partition_.owner(first * kTile);
     Sender& from = senders[rank];

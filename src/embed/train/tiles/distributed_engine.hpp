@@ -17,9 +17,9 @@ namespace spiraltorch::tiles {
   return {static_cast<std::uint32_t>(group.rank()), static_cast<std::uint32_t>(group.ranks())};
 }
 
-/// Runs epochs in tiles on several ranks. A rank computes the tiles of its own positions, and sends
-/// each force to the owner of its point. Owners sum in the same order as `Engine`, so the results
-/// are bit-identical.
+/// Runs epochs in tiles on several ranks. A rank computes the tiles of its own nodes, and sends
+/// each gradient (force) to the rank that owns its point. Owners sum in the same order as `Engine`,
+/// so the results are bit-identical.
 template <class T>
 class DistributedEngine {
  public:
@@ -27,27 +27,27 @@ class DistributedEngine {
   DistributedEngine(distributed::Group& group, Plan plan, const Forest& forest,
                     std::span<const std::int32_t> rows, std::int64_t dim);
 
-  /// Computes the forces on this rank's points, and returns the loss summed over all ranks. Points
-  /// of other ranks are fetched, unless `whole` has all points by position.
+  /// Computes the gradients (forces) of this rank's points, and returns the loss summed over all
+  /// ranks. Points of other ranks are fetched, unless `whole` has all points by preorder position.
   [[nodiscard]] double find_forces(const T* table, const Epoch& epoch,
                                    const Rows<T>* whole = nullptr);
   [[nodiscard]] bool are_finite() const;
-  /// Moves this rank's rows by these forces.
+  /// Takes a step on this rank's rows, with the gradients from `find_forces`.
   void move(T* table, const Epoch& epoch) const;
 
  private:
-  // A candidate's owner, and its index in that rank's packet of a wave.
+  // The rank that owns a candidate, and the candidate's index in the current packet for that rank.
   struct Address {
     std::uint32_t rank, index;
   };
-  // One of this rank's runs in the present wave.
+  // A run of consecutive tiles that this rank computes between two exchanges.
   struct Run {
     std::int64_t first = 0;  // the run's first tile
     std::vector<Candidates> tiles;
     std::vector<std::int32_t> positions, layers;
     std::vector<float> weights;
     std::vector<Address> addresses;     // the addresses of the tiles' candidates, contiguous
-    std::vector<std::uint32_t> counts;  // candidates by owner, then the next free index
+    std::vector<std::uint32_t> counts;  // candidates per owner, then its next packet index
     double loss = 0;
   };
 
@@ -65,7 +65,7 @@ class DistributedEngine {
   Plan plan_;
   Points<T> points_;
   std::vector<std::int64_t> order_;  // the first tiles of all ranks' runs
-  std::size_t wave_ = 0;             // the number of runs of all ranks between two exchanges
+  std::size_t wave_ = 0;             // runs between two exchanges, summed over all ranks
   std::vector<Run> runs_;
   // Packets by rank. A request has the number of candidates of each run, and then their local
   // positions.

@@ -9,7 +9,7 @@ namespace spiraltorch::tiles {
 namespace {
 
 constexpr std::int64_t kTask = 2;             // tiles that a thread claims at once
-constexpr std::int64_t kWaveBytes = 1 << 19;  // bytes of forces per thread
+constexpr std::int64_t kWaveBytes = 1 << 19;  // bytes of buffered gradients per thread
 
 }  // namespace
 
@@ -80,7 +80,8 @@ void Engine<T>::compute(Wave& wave, Slot& slot, const Epoch& epoch) const {
   slot.count = candidates.count;
 }
 
-// A tile's relatives are sorted, and so are its sampled candidates.
+// Adds a wave's gradients to the positions [begin, end). It relies on a tile's relatives and its
+// sampled candidates each being sorted by position.
 template <class T>
 void Engine<T>::add(const Wave& wave, std::int64_t begin, std::int64_t end) const {
   const std::int32_t* positions = wave.positions.data();

@@ -16,25 +16,26 @@
 
 namespace spiraltorch::tiles {
 
-/// Runs epochs in tiles. All forces are computed from the table as it was, and then each point
-/// takes one step. Forces are summed in a fixed order, so the result is deterministic for any
-/// number of threads.
+/// Runs epochs in tiles. All gradients (forces) are computed from the table at the start of the
+/// epoch, and then each point takes one step. Gradients are summed in a fixed order, so the result
+/// is deterministic for any number of threads.
 template <class T>
 class Engine : NonCopyable {
  public:
   Engine(const TrainingLinks& links, std::int64_t dim, std::int64_t draws);
 
-  /// Changes a (nodes, dim) table in place; returns the sum of ℓ over all pairs.
+  /// Runs one epoch on a (nodes, dim) table in place, and returns the loss summed over all pairs.
   [[nodiscard]] double run(T* table, const Epoch& epoch);
 
  private:
-  // The buffer slot that holds a tile's forces until they are summed.
+  // The buffer slot that holds a tile's gradients until they are summed.
   struct Slot {
     std::int64_t tile = 0, first = 0;
     std::int64_t relative_count = 0, count = 0;
     double loss = 0;
   };
-  // A batch of tiles that threads compute in parallel, while they sum the previous wave's forces.
+  // A batch of tiles that threads compute in parallel, while they sum the previous batch's
+  // gradients.
   struct Wave {
     std::vector<Slot> slots;
     std::vector<std::int32_t> positions;

@@ -21,17 +21,21 @@ struct Relative {
   std::uint16_t direct;   ///< the tile's nodes whose direct parent it is
 };
 
-/// One tile's candidates: its relatives, then negatives that were drawn. The arrays are padded to
-/// a multiple of kUnroll, with any position, no layer and a weight of 0.
+/// The candidates that one tile's nodes are compared with: its relatives, then the sampled
+/// negatives. The arrays are padded to a multiple of kUnroll with entries that have an arbitrary
+/// position, no layer and a weight of 0.
 struct Candidates {
   std::int32_t first = 0;               ///< position of the tile's first node
   std::span<const Relative> relatives;  ///< sorted by position
   std::int64_t count = 0;
   const std::int32_t* positions = nullptr;
   const std::int32_t* layers =
-      nullptr;                     ///< the nearest relative at or above each, as `Relative::above`
+      /// each candidate's nearest relative at or above it in the forest, indexed like
+      /// `Relative::above`
+      nullptr;
   const float* weights = nullptr;  ///< the inverse of each candidate's sampling probability
-  /// The rows that hold the tile's first node and the candidates; by default their positions.
+  /// The table rows of the tile's first node and of the candidates. By default they equal the
+  /// preorder positions.
   std::int32_t first_row = first;
   const std::int32_t* rows = positions;
 };
@@ -39,16 +43,16 @@ struct Candidates {
 /// The objective of docs/internals/embedding-algorithm.md.
 struct Objective {
   double negatives = 1, local = 0;
-  double scale = 1;  ///< 1/√κ
+  double scale = 1;  ///< the ball's radius, 1/√|curvature|
   double power = 1;
   double parent = 0;       ///< the weight of the loss term for direct parents
-  bool euclidean = false;  ///< d = |x − u|²
+  bool euclidean = false;  ///< if set, the loss uses squared Euclidean distances
   /// Each node's weight as a negative, by position, with mean 1. If empty, all weights are equal.
   std::span<const float> emphasis{};
 };
 
-/// Points by position, `stride` numbers apart. A row holds `dim` coordinates, then 1 − |x|² (1 in
-/// Euclidean space), then zeros.
+/// Points by preorder position, with a row stride of `stride`. A row holds `dim` coordinates, then
+/// 1 − |x|² (1 in Euclidean space), then zeros.
 template <class T>
 struct Rows {
   T* first = nullptr;
@@ -57,12 +61,13 @@ struct Rows {
   [[nodiscard]] T* operator[](std::int64_t position) const { return first + position * stride; }
 };
 
-/// The kernels of one instruction set. A force is a row like a point: the negative gradient of the
-/// loss, divided by 1 − |x|² and by the scale. The entries after its coordinates are undefined.
+/// The kernels of one instruction set. A "force" is the negative gradient of the loss at a point x,
+/// divided by 1 − |x|² and by the scale. It has the row layout of a point, but the entries after
+/// its coordinates are undefined.
 template <class T>
 struct Kernels {
   std::int64_t lanes;  ///< the SIMD width; a stride is a multiple of it and of kUnroll
-  /// Writes the force on each candidate, and returns the sum of ℓ over the tile's pairs.
+  /// Writes the force on each candidate, and returns the loss summed over the tile's pairs.
   double (*forces)(const Rows<T>& points, const Candidates& tile, const Objective& objective,
                    T* forces);
   /// sums[positions[i]] += forces[i]

@@ -34,12 +34,12 @@ class Loss {
         relative_count_(std::ssize(pairs.tile.relatives)),
         lane_(lane) {}
 
-  // Returns the sum of ℓ.
+  // Computes the derivatives, and returns the loss summed over the pairs.
   HWY_INLINE double derive() {
     weigh_layers();
     if (objective_.scale != 1 || objective_.euclidean) rescale();
     const V negatives = sum_negatives();
-    // A node's force is a sum over its ancestors, so divide it by the square root of their number.
+    // A node's gradient sums over its ancestors, so divide it by the square root of their number.
     const V part = hn::Sqrt(hn::Div(all(kUsualLinks), hn::Max(links_, all(1))));
     V losses = all(0), down = all(0);
     for (std::int64_t k = 0; k < relative_count_; ++k) {
@@ -79,10 +79,10 @@ class Loss {
     return lanes_of(relative(k).linked | bits_of(relative(k).position, 1));
   }
 
-  // Computes a negative's weight in each layer of the tree: a uniform part, plus an equal share of
-  // the local negatives for each layer.
+  // Computes a negative's weight in each layer (an ancestor's subtree minus the next lower
+  // ancestor's): a uniform part, plus an equal share of the local negatives for each layer.
   HWY_INLINE void weigh_layers() {
-    auto inner = hn::Zero(Ints());  // nodes below the last layer's top
+    auto inner = hn::Zero(Ints());  // the size of the previous layer's subtree
     V layers = all(0);
     for (std::int64_t k = relative_count_ - 1; k >= -1; --k) {
       const auto whole =
@@ -132,7 +132,7 @@ class Loss {
     return hn::Set(D(), emphasis == nullptr ? drawn : drawn * emphasis[p_.tile.positions[c]]);
   }
 
-  // The softmax denominator S over the negatives. Its terms are stored in `pulls`.
+  // Returns the softmax denominator over the negatives, and stores its terms in `pulls`.
   [[nodiscard]] HWY_INLINE V sum_negatives() const {
     V sum = all(0);
     for (std::int64_t k = 0; k < relative_count_; ++k) {
@@ -150,15 +150,16 @@ class Loss {
     return sum;
   }
 
-  // ℓ^(power−1)
+  // Returns loss^(power−1), the derivative of loss^power / power.
   [[nodiscard]] HWY_INLINE V loss_weight(V loss) const {
     if (objective_.power == 1) return all(1);
     if (objective_.power == 2.5) return hn::Mul(loss, hn::Sqrt(loss));
     return hn::Exp(D(), hn::Mul(all(objective_.power - 1), hn::Log(D(), loss)));
   }
 
-  // Computes the derivative with respect to a relative's distance, for the nodes that have it as a
-  // positive. Subtracts the derivative with respect to the competitors' sum from `down`. Returns ℓ.
+  // Computes the derivative with respect to relative k's distance, for the nodes that have it as a
+  // positive. Subtracts the derivative with respect to the competitors' sum from `down`. Returns
+  // the loss of these pairs.
   HWY_INLINE V derive_positive(std::int64_t k, unsigned bits, V competitors, V part,
                                V& down) const {
     const auto counts = hn::And(lanes_of(bits), hn::Gt(competitors, all(0)));

@@ -17,11 +17,11 @@
 #include "hwy/cache_control.h"
 #include "hwy/highway.h"
 
-// With n = |x − u|², α = 1 − |x|², β = 1 − |u|² and r = √(n(n + αβ)):
-//   e^{−d} = αβ/(αβ + 2n + 2r),  tanh(d/2) = n/r,
-// and the unit vector at u towards x is β·(x − (1 + n/β)·u)/r. So the forces on both sides are
-// products of one matrix, derivative/r, with the coordinates of the other side.
-// In Euclidean space d = n, and the same products hold with 0 for n, and 2 for 1/r.
+// For a candidate x and a tile node u at distance d, let n = |x − u|², α = 1 − |x|², β = 1 − |u|²
+// and r = √(n(n + αβ)). Then e^{−d} = αβ/(αβ + 2n + 2r), tanh(d/2) = n/r, and the unit vector at u
+// towards x is β·(x − (1 + n/β)·u)/r. The gradients on both sides are therefore products of one
+// matrix, derivative/r, with the coordinates of the other side. In Euclidean space d = n, and the
+// same products hold with 0 for n, and 2 for 1/r.
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::tiles::HWY_NAMESPACE {
 
@@ -33,11 +33,11 @@ struct Pairs {
   Rows<T> points;
   Candidates tile;
   std::int64_t padded;  // the number of candidates, padded to kUnroll
-  // The following tables have one row for each candidate.
-  T* squares;   // n
+  // These tables have one row per candidate. The top of this file defines n, r and β.
+  T* squares;   // n, the squared Euclidean distance
   T* inverses;  // 1/r; 0 where the points coincide
-  T* decays;    // e^{−d}; Euclidean: −d, until the loss rescales it
-  T* pulls;     // the loss's derivative with respect to d, divided by r
+  T* decays;    // e^{−distance}; in Euclidean space −distance, until the loss rescales it
+  T* pulls;     // the loss's derivative with respect to the distance, divided by r
   T* slopes;    // for relatives, the derivative as a positive
   T* counts;    // one row for each layer: a negative's weight
   T* own;       // the tile's points, transposed
@@ -63,8 +63,8 @@ template <class T>
 using Tag = hn::CappedTag<T, kTile>;
 template <class T>
 constexpr auto kLanes = static_cast<std::int64_t>(hn::MaxLanes(Tag<T>()));
-// The number of a tile's vectors that are processed together. Times kUnroll, they fill half of 16
-// registers.
+// The number of a tile's SIMD vectors that are processed together. With kUnroll candidates, their
+// sums fill half of 16 registers.
 template <class T>
 constexpr std::int64_t kVectorsPerStep = std::min<std::int64_t>(2, kTile / kLanes<T>);
 
@@ -80,7 +80,7 @@ struct Sums {
       for (std::int64_t v = 0; v < kWide; ++v) at[i][v] = hn::Zero(Tag<T>());
     }
   }
-  // Adds numbers[i·apart] times the vectors to row i.
+  // Adds `vectors`, multiplied by numbers[i·apart], to row i of the sums.
   HWY_INLINE void add(const T* numbers, std::int64_t apart, const T* vectors) {
     const Tag<T> d;
     HWY_UNROLL(4)
@@ -94,7 +94,8 @@ struct Sums {
   }
 };
 
-// Computes n from differences, because |x|² + |u|² − 2x·u cancels near the boundary.
+// Computes squared distances from coordinate differences, because |x|² + |u|² − 2x·u cancels near
+// the boundary.
 template <bool kEuclidean, class T>
 HWY_INLINE void measure_some(const Pairs<T>& p, std::int64_t first, std::int64_t lane) {
   const Tag<T> d;
@@ -152,7 +153,7 @@ HWY_NOINLINE void measure(const Pairs<T> p) {
   }
 }
 
-// Computes kWide vectors of the forces on each of kUnroll candidates.
+// Computes kWide SIMD vectors of the gradient of each of kUnroll candidates.
 template <std::int64_t kWide, class T>
 HWY_INLINE void push_some(const Pairs<T>& p, std::int64_t first, std::int64_t column,
                           const T* totals, T* forces) {
@@ -198,7 +199,7 @@ HWY_NOINLINE void push_candidates(const Pairs<T> p, T* forces) {
   }
 }
 
-// Adds the forces on the tile's own nodes to their rows among the relatives.
+// Adds the gradients of the tile's own nodes to their rows among the relatives.
 template <class T>
 HWY_NOINLINE void push_own(const Pairs<T> p, T* forces) {
   const Tag<T> d;

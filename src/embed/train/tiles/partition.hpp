@@ -10,11 +10,12 @@
 
 namespace spiraltorch::tiles {
 
-inline constexpr std::int64_t kRun = 16;    ///< consecutive tiles that stay together in every order
+/// tiles per run; a run's tiles are always processed consecutively
+inline constexpr std::int64_t kRun = 16;
 inline constexpr std::int64_t kParts = 32;  ///< parts of the preorder whose runs are interleaved
 
-/// Assigns runs of the preorder to the ranks in round-robin order. Stored shards depend on this
-/// assignment.
+/// Assigns runs of consecutive tiles to the ranks in round-robin order. Stored shards depend on
+/// this assignment.
 struct Partition {
   static constexpr std::uint32_t kPositions = kRun * kTile;
   std::uint32_t rank = 0, ranks = 1;

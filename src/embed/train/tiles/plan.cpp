@@ -11,7 +11,8 @@
 namespace spiraltorch::tiles {
 namespace {
 
-constexpr int kMaxLayers = 64;  // the most ancestors of a tile that get their own layer
+// the most ancestors of a tile whose subtrees are separate sampling strata (layers)
+constexpr int kMaxLayers = 64;
 
 // Returns a node's sampling weight. It grows with the subtree's size, since the root of a large
 // subtree is nearer the origin, and so nearer to every negative.
@@ -19,7 +20,7 @@ std::int64_t tickets_of(std::int32_t size) {
   return std::lround(std::min(std::pow(size, 0.3), 64.0));
 }
 
-// The relatives of some positions, possibly with duplicates.
+// Collects the relatives of a range of preorder positions, possibly with duplicates.
 std::vector<Relative> collect_relatives(const Forest& forest, const LinksOf& links,
                                         std::span<const std::int32_t> positions,
                                         std::int64_t first) {
@@ -39,7 +40,7 @@ std::vector<Relative> collect_relatives(const Forest& forest, const LinksOf& lin
     for (const Link link : own)
       add(link.node, static_cast<std::uint16_t>(1U << lane), link.is_direct);
   }
-  // An ancestor of a later node that lies outside the tile is also an ancestor of its first node.
+  // Only the first node's ancestors are needed: they include all ancestors outside the tile.
   std::int32_t above = forest.parent[at(forest.preorder[at(first)])];
   for (int i = 0; i < kMaxLayers && above >= 0; ++i, above = forest.parent[at(above)]) {
     add(above, 0, false);
@@ -99,8 +100,8 @@ Plan::Plan(const Forest& forest, const LinksOf& links, std::int64_t draws, Parti
   });
 }
 
-// The order of tiles. Short runs stay together for the cache, and consecutive runs are far apart,
-// so that a wave's forces spread over all threads.
+// Returns the processing order of tiles. Short runs of tiles stay together for cache locality.
+// Consecutive runs are far apart, so that the gradients of a batch spread over all threads' rows.
 std::vector<std::int64_t> Plan::runs() const {
   const std::int64_t part = (count_ / (kRun * kParts) + 1) * kRun;
   std::vector<std::int64_t> out;
@@ -140,8 +141,8 @@ void Plan::find_ranges(Tile& tile, std::span<const std::int64_t> first_tickets) 
   tile.ranges.shrink_to_fit();
 }
 
-// Allocates the negative samples: a part uniformly over all tickets, and the rest equally among the
-// layers.
+// Divides a tile's negative samples: one part is spread over all nodes by sampling weight, and the
+// rest equally among the strata (layers).
 void Plan::allocate_draws(Tile& tile, std::int64_t nodes, std::int64_t draws) {
   constexpr double kNearby = 0.4;
   std::vector<double> sizes(tile.relatives.size() + 1, 0.0);
@@ -150,7 +151,7 @@ void Plan::allocate_draws(Tile& tile, std::int64_t nodes, std::int64_t draws) {
   const double all = std::accumulate(sizes.begin(), sizes.end(), 0.0);
   const auto layers = static_cast<double>(std::ssize(sizes) - std::ranges::count(sizes, 0.0));
   const bool takes_all = nodes - std::ssize(tile.relatives) <= draws;
-  double samples = 2;  // one for the offset, one for rounding
+  double samples = 2;  // two spare: for the random offset and for rounding
   for (TicketRange& s : tile.ranges) {
     const double share = (1 - kNearby) / all + kNearby / (layers * sizes[at(s.layer)]);
     const double apart = 1 / (static_cast<double>(draws) * share);
@@ -161,8 +162,9 @@ void Plan::allocate_draws(Tile& tile, std::int64_t nodes, std::int64_t draws) {
                   kUnroll * kUnroll;
 }
 
-// Tickets are drawn at equal steps from a random offset (systematic sampling; Madow 1949). A node
-// is weighted by its inverse probability, which keeps sums unbiased (Horvitz & Thompson 1952).
+// Tickets (units of sampling weight) are drawn at equal steps from a random offset (systematic
+// sampling; Madow 1949). A node is weighted by its inverse probability, which keeps sums unbiased
+// (Horvitz & Thompson 1952).
 Candidates Plan::draw(std::int64_t tile, std::uint32_t word, std::int32_t* positions,
                       std::int32_t* layers, float* weights) const {
   const Tile& own = find(tile);
@@ -187,7 +189,7 @@ Candidates Plan::draw(std::int64_t tile, std::uint32_t word, std::int32_t* posit
     }
     ahead = (cursor - length) / s.apart;
   }
-  // Duplicates are merged in a separate pass, so that the ticket reads above are independent.
+  // Merge duplicates in a separate pass, so that the loads of the loop above are independent.
   for (std::int64_t i = count, last = -1; i < samples; ++i) {
     const std::int32_t position = positions[i];
     put(count, position, layers[i], weights[i]);

@@ -31,7 +31,8 @@ class Plan {
   Plan(const TrainingLinks& links, std::int64_t draws, Partition partition = {});
 
   [[nodiscard]] std::int64_t tiles() const { return count_; }
-  /// The first tile of each run, in the order in which forces are summed.
+  /// Returns the first tile of each run of consecutive tiles, in the order in which their gradients
+  /// are summed.
   [[nodiscard]] std::vector<std::int64_t> runs() const;
   /// The most candidates of a tile, as a multiple of kUnroll.
   [[nodiscard]] std::int64_t capacity(std::int64_t tile) const { return find(tile).capacity; }
@@ -47,7 +48,7 @@ class Plan {
     std::int32_t position;
     float part;  // this ticket's fraction of its node's tickets
   };
-  // A range of tickets between relatives, all in the same layer.
+  // A range of tickets that lies between two relatives, and so within one sampling stratum (layer).
   struct TicketRange {
     std::int64_t begin, end;
     std::int32_t layer;

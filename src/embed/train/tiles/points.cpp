@@ -13,15 +13,18 @@ namespace spiraltorch::tiles {
 namespace {
 
 constexpr std::int64_t kPrefetchDistance = 16;  // in rows
-constexpr double kMaxRate = 1e30;               // its product with any force is finite
-constexpr double kLongestStep = 2;              // up to here the rational form of tanh holds
-// The bound on Euclidean points, within which the table's ball is flat.
+constexpr double kMaxRate = 1e30;               // so that rate times gradient stays finite
+// the rational approximation of tanh is accurate up to this step length
+constexpr double kLongestStep = 2;
+// The largest norm of a Euclidean point. Within it, the ball in which the table stores the points
+// is still flat.
 constexpr double kEuclideanRadius = 1024;
 // The step limit of a subtree's root grows with this power of the subtree's size. It was tuned on
 // the hierarchies of docs/benchmarks/embeddings.md.
 constexpr double kReachPower = 0.05;
 
-constexpr std::size_t kLevels = 64;     // levels that settle one after the other
+// depth levels; the step limit of a shallower level decays sooner
+constexpr std::size_t kLevels = 64;
 constexpr std::size_t kDeepLevel = 32;  // the mean level from which a forest counts as deep
 
 // Each position's level, from 1 for a root to at most kLevels. Empty unless the forest is deep.
@@ -43,9 +46,9 @@ struct StepRule {
   double rate, reach, gap, damping;  // as in `Epoch`
 };
 
-// Takes a step as a Möbius translation along the force. The length is the harmonic sum of
-// rate·strength and the reach. The radial part is damped, since a point far from the origin can
-// hardly change its direction.
+// Takes a step as a Möbius translation along the negative gradient `force`. Its length is 1/(1/a +
+// 1/reach), where a is the rate times the gradient's norm. The radial part is damped, since a point
+// far from the origin can hardly change its direction.
 template <class T>
 void step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   const auto [rate, reach, gap, damping] = rule;
@@ -66,7 +69,8 @@ void step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   for (std::int64_t j = 0; j < dim; ++j) out[j] = static_cast<T>(on_x * x[j] + on_force * force[j]);
 }
 
-// Takes a straight step of the same length as `step`. `out` is in the unit of a Euclidean table.
+// Takes a straight step, with the same length rule as `step`. `out` is scaled like a Euclidean
+// table.
 template <class T>
 void euclidean_step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   double square = 0, norm = 0;
@@ -104,8 +108,9 @@ Points<T>::Points(std::span<const std::int32_t> rows, std::int64_t dim,
   }
 }
 
-// The loss draws the top of a long chain into one point, around which its nodes jitter by their
-// reach. They rank each other correctly only if the jitter grows with the level.
+// Returns a node's step limit. The loss draws the top of a long chain into one point, around which
+// its nodes jitter by their step limit. They rank each other correctly only if that jitter grows
+// with the depth.
 template <class T>
 double Points<T>::reach_of(std::size_t position, const Epoch& epoch) const {
   double decay = epoch.remaining * epoch.remaining;

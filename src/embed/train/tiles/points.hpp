@@ -19,10 +19,10 @@ inline constexpr std::int64_t kRowsOfThread = 128;  ///< the least number of row
 /// The parameters of one epoch.
 struct Epoch {
   Objective objective;
-  double rate = 0;       ///< the learning rate: the step per unit of force, for weak forces
-  double reach = 0;      ///< the longest step of a leaf, for strong forces
+  double rate = 0;       ///< the learning rate, which sets the step if the gradient is small
+  double reach = 0;      ///< a leaf's step limit, which sets the step if the gradient is large
   double gap = 0;        ///< the least 1 − |x|², if larger than the dtype's own minimum
-  double remaining = 1;  ///< a factor on the reach, which falls to 0 at the end of a run
+  double remaining = 1;  ///< a factor on the step limit, which falls to 0 at the end of training
   double subtree = 1, damping = 0.5;  ///< as in `StepLimits`
   std::uint64_t seed = 0;
   std::int64_t number = 0;
@@ -31,7 +31,7 @@ struct Epoch {
   [[nodiscard]] std::uint32_t random_word(std::int64_t tile) const;
 };
 
-/// A table's rows by position, as kernels read them, and the sums of their forces.
+/// A table's rows by preorder position, as kernels read them, and the sums of their gradients.
 template <class T>
 class Points : NonCopyable {
  public:

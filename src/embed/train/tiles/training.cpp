@@ -14,8 +14,9 @@
 namespace spiraltorch::tiles {
 namespace {
 
-// Returns the smallest allowed 1 − |x|². If the hierarchy fits, points stay inside the boundary of
-// a default PoincareBall, whose functions then give the embedding's own distances.
+// Returns the smallest allowed 1 − |x|². For a small and shallow hierarchy it keeps the points
+// inside the boundary of a default PoincareBall, so that the ball's functions give the same
+// distances as the embedding.
 double gap_of(const EmbeddingOptions& o, std::int64_t nodes, std::int64_t pairs) {
   constexpr std::int64_t kCrowded = 20'000, kDeep = 16;
   const bool has_room = o.dim >= 3 && nodes < kCrowded && pairs <= kDeep * nodes;
@@ -150,8 +151,9 @@ class TileTraining final : public EpochTraining {
 
 }  // namespace
 
-// The negatives per tile. Its nodes share them, so too few would leave most points unrepelled in an
-// epoch. Low dimensions need more, since distant branches become neighbours.
+// Returns the number of negatives per tile. The tile's nodes share them, so with too few, most
+// points would not be repelled in an epoch. Low dimensions need more, since distant branches become
+// neighbours.
 std::int64_t draws_of(const Schedule& schedule, std::int64_t dim) {
   constexpr std::int64_t kFewest = 100, kAll = std::int64_t{1} << 31;
   return std::clamp(schedule.negatives, kFewest, kAll) * (dim < 5 ? 3 : 1);
