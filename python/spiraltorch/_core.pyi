@@ -136,7 +136,7 @@ class CallProgress:
 
 class ProgressScope:
     """
-    Within `with`, `report` hears every `every` seconds how far this thread's long call is, as a CallProgress. What it raises ends the call.
+    Within `with`, `report` is called every `every` seconds with the CallProgress of this thread's long call. An exception from `report` ends the call.
 
         with ProgressScope(lambda p: print(p.call, p.done, p.total)):
             embedding.evaluate(tree)
@@ -145,7 +145,7 @@ class ProgressScope:
     def __init__(self, report: Callable[[CallProgress], Any], every: float = 0.1) -> None: ...
 
     def __enter__(self) -> ProgressScope:
-        """Watches the calls of this thread."""
+        """Starts reporting the progress of this thread's calls."""
 
     def __exit__(self, *args: Any) -> None:
         """Restores the outer scope, if there is one."""
@@ -721,7 +721,9 @@ class Tensor:
 
     @overload
     def gather(self, index: Tensor | spiraltorch.typing.RowNumbers, *, axis: int) -> Tensor:
-        """The same for `index`, with NumPy's word `axis`."""
+        """
+        Gathers the elements at `index` along `axis`, which is NumPy's name for `dim`.
+        """
 
     def multinomial(self, num_samples: int = 1, replacement: bool = False, *, seed: int | None = None) -> IndexTensor:
         """
@@ -747,7 +749,7 @@ class Tensor:
     def eq(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
         """
         The Mask of the elements that equal `other`, which is a tensor, an array or a
-        number. == checks whether two names are one tensor.
+        number. The operator == tests tensor identity instead.
         """
 
     def ne(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
@@ -830,7 +832,7 @@ class Tensor:
 
 class Mask:
     """
-    A two-dimensional matrix of truth values: what a comparison of tensors finds.
+    A two-dimensional Boolean matrix, the result of comparing tensors.
 
     >>> x = Tensor(1, 3, [1.0, -2.0, 3.0])
     >>> x[x > 0].tolist()
@@ -843,7 +845,7 @@ class Mask:
 
     @overload
     def any(self) -> bool:
-        """Whether one is true."""
+        """Whether any element is true."""
 
     @overload
     def any(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
@@ -854,7 +856,7 @@ class Mask:
 
     @overload
     def all(self) -> bool:
-        """Whether all are true."""
+        """Whether all elements are true."""
 
     @overload
     def all(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
@@ -865,7 +867,7 @@ class Mask:
 
     @overload
     def sum(self) -> int:
-        """How many are true."""
+        """The number of true elements."""
 
     @overload
     def sum(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
@@ -875,7 +877,7 @@ class Mask:
         """
 
     def count(self) -> int:
-        """How many are true."""
+        """The number of true elements."""
 
     def tolist(self) -> list[list[bool]]:
         """List of rows."""
@@ -952,7 +954,7 @@ def where(mask: Mask | spiraltorch.typing.ListLike[bool], a: spiraltorch.typing.
     Returns
     -------
     Tensor
-        Of the shape to which the three broadcast.
+        The result, with the broadcast shape of `mask`, `a` and `b`.
     """
 
 class ComplexTensor:
@@ -1253,7 +1255,7 @@ class PoincareBall:
         x : Tensor
             Points, one in each row.
         g : Tensor
-            The gradients by their coordinates, such as `x.grad`.
+            The gradients with respect to the coordinates of `x`, such as `x.grad`.
 
         Returns
         -------
@@ -1317,7 +1319,9 @@ class PoincareBall:
         """
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """Returns the rows of `x`, with those beyond the rim scaled back to it."""
+        """
+        Returns `x`, with each row that lies beyond `rim` scaled back to that radius.
+        """
 
     def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
         """
@@ -1494,7 +1498,7 @@ class Lorentz:
         Parameters
         ----------
         v : Tensor of shape (r, c + 1)
-            Tangent vectors at the origin. `lift` makes them of ordinary features.
+            Tangent vectors at the origin. `lift` creates them from ordinary features.
 
         Returns
         -------
@@ -1626,7 +1630,7 @@ class Lorentz:
         x : Tensor
             Points, one in each row.
         g : Tensor
-            The gradients by their coordinates, such as `x.grad`.
+            The gradients with respect to the coordinates of `x`, such as `x.grad`.
 
         Returns
         -------
@@ -1691,8 +1695,8 @@ class Lorentz:
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """
-        Returns `x` with its time recomputed, and scaled back from beyond the radius
-        40/√κ.
+        Returns `x` with its time coordinate recomputed. Points beyond the radius 40/√κ
+        are scaled back.
         """
 
     def lift(self, t: spiraltorch.typing.TensorLike) -> Tensor:
@@ -1701,7 +1705,7 @@ class Lorentz:
         """
 
     def drop(self, t: spiraltorch.typing.TensorLike) -> Tensor:
-        """Returns `t` without its time, which is column 0."""
+        """Returns `t` without its time coordinate, which is column 0."""
 
     def from_poincare(self, p: spiraltorch.typing.TensorLike) -> Tensor:
         """
@@ -1986,7 +1990,7 @@ class ZSpaceBarycenter:
 
     @property
     def weights(self) -> list[float]:
-        """Of the densities, after reweighting."""
+        """The weights of the densities, after reweighting."""
 
     def intermediates(self) -> list[BarycenterIntermediate]:
         """
@@ -1994,11 +1998,11 @@ class ZSpaceBarycenter:
         """
 
     def as_dict(self) -> dict[str, Any]:
-        """Everything by name."""
+        """Returns all fields as a dict."""
 
     def view(self, path: spiraltorch.typing.AnyPath, colors: spiraltorch.typing.TensorLike | None = None) -> None:
         """
-        Draws the stages into the SVG file at `path`, as curves or heat maps. With `colors`, an RGB row for each cell, they are bars of these.
+        Draws the stages into the SVG file at `path`, as curves or heat maps. With `colors`, an RGB row for each cell, they are drawn as colour bars.
         """
 
     def __repr__(self) -> str: ...
@@ -2225,12 +2229,14 @@ class DifferentialResonance:
 
 class SpiralDifferentialTrace:
     """
-    Evaluates a model along a path, to attribute its output at the seed to the inputs (integrated gradients). Setters return the trace.
+    Evaluates a model along a path, to attribute its output at the seed to the inputs (integrated gradients). Setters return the trace, so branch it with copy.copy.
     """
+
+    def __copy__(self) -> SpiralDifferentialTrace: ...
 
     def deform(self, generator: spiraltorch.typing.TensorLike, direction: spiraltorch.typing.TensorLike) -> SpiralDifferentialTrace:
         """
-        Extends the path by a geodesic of the ball, whose initial velocity is the elementwise product generator * direction. The input and the baseline must lie inside the ball; otherwise resonate projects them and warns.
+        Extends the path by a geodesic of the ball, whose initial velocity is the elementwise product generator * direction. The input and the baseline must lie inside the ball; otherwise they are read as tangent vectors, with a warning.
         """
 
     @overload
@@ -2791,11 +2797,11 @@ def save_safetensors(tensors: Mapping[str, spiraltorch.typing.TensorLike], path:
     """
 
 class SafetensorsHeader:
-    """What a safetensors file says about its tensors."""
+    """The shapes, types and metadata in the header of a safetensors file."""
 
     @property
     def shapes(self) -> dict[str, list[int]]:
-        """The axes of each tensor, by name."""
+        """The shape of each tensor, by name."""
 
     @property
     def dtypes(self) -> dict[str, str]:
@@ -2803,7 +2809,7 @@ class SafetensorsHeader:
 
     @property
     def metadata(self) -> dict[str, str]:
-        """The file's texts, by key."""
+        """The file's metadata strings, by key."""
 
     def __repr__(self) -> str: ...
 
@@ -2880,7 +2886,8 @@ class SparseMatrix:
         self_loops : bool, default False
             Whether a node without a loop gets one of weight 1.
         normalize : {'row', 'symmetric'}, optional
-            Divides by the target's in-degree, or by the roots of those of both ends, as GCNConv does.
+            Divides by the target's in-degree, or by the square roots of both ends' in-degrees,
+            as GCNConv does.
 
         Returns
         -------
@@ -2949,7 +2956,7 @@ class SparseMatrix:
     def matmul(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """
         The (rows, k) product with the dense (cols, k) tensor `x`, also written `a @ x`.
-        It is differentiable by `x` and by the values.
+        It is differentiable with respect to `x` and the values.
         """
 
     def __matmul__(self, x: spiraltorch.typing.TensorLike) -> Tensor: ...
@@ -2958,7 +2965,7 @@ class SparseMatrix:
 
     def with_values(self, values: spiraltorch.typing.TensorLike) -> SparseMatrix:
         """
-        The same positions with other (nnz, 1) values, such as attention scores.
+        A matrix with this sparsity pattern and new (nnz, 1) values, such as attention scores.
         """
 
     def with_self_loops(self) -> SparseMatrix:
@@ -3000,10 +3007,11 @@ class SparseMatrix:
         Returns
         -------
         IndexTensor of shape (count, 2)
-            The row and column of each.
+            The row and column of each. For a matrix of `from_edge_index` that is (target,
+            source), the reverse of PyG's order.
         """
 
-    def sample_neighbors(self, targets: spiraltorch.typing.Indices, fanouts: Sequence[int], seed: int | None = None) -> tuple[IndexTensor, list[SparseMatrix]]:
+    def sample_neighbors(self, targets: spiraltorch.typing.Indices | Mask, fanouts: Sequence[int], seed: int | None = None) -> tuple[IndexTensor, list[SparseMatrix]]:
         """
         Samples the part of the graph that layers need for a batch of nodes.
 
@@ -3011,10 +3019,10 @@ class SparseMatrix:
 
         Parameters
         ----------
-        targets : integers
-            The nodes of the batch. They may repeat.
+        targets : integers or mask
+            The nodes of the batch, which may repeat, or a Boolean for each node.
         fanouts : list of int
-            For each layer, from the first, the most neighbours of a node; -1 for all.
+            For each layer, from the first, the neighbour limit per node; -1 for all.
         seed : int, optional
             By default the process-wide generator is used.
 
@@ -3049,7 +3057,7 @@ class SparseMatrix:
 
     @property
     def device(self) -> str:
-        """Where the matrix lives."""
+        """The device that holds the matrix."""
 
     def values(self) -> Tensor:
         """The (nnz, 1) values, sorted by row and then by column."""
@@ -3063,12 +3071,14 @@ class SparseMatrix:
     def __repr__(self) -> str: ...
 
     def to(self, device: str) -> SparseMatrix:
-        """The matrix itself if it is there already, else a copy on the device."""
-
-    def index_select(self, rows: spiraltorch.typing.Indices) -> SparseMatrix:
         """
-        The matrix of the `rows` that an IndexTensor or a list names, such as a batch's features.
-        They may repeat. It is differentiable by the values.
+        Returns a copy on the device, or the matrix itself if it is already there.
+        """
+
+    def index_select(self, rows: spiraltorch.typing.Indices | Mask) -> SparseMatrix:
+        """
+        The matrix of the `rows` that an IndexTensor, a list or a mask names, such as a batch's features.
+        They may repeat. It is differentiable with respect to the values.
         """
 
     def to_dense(self) -> Tensor:
@@ -3098,15 +3108,15 @@ class EdgeSplit:
 
     @property
     def validation_negatives(self) -> IndexTensor:
-        """As many pairs without an edge."""
+        """Node pairs without an edge, as many as there are validation edges."""
 
     @property
     def test_negatives(self) -> IndexTensor:
-        """As many other pairs without an edge."""
+        """Further node pairs without an edge, as many as there are test edges."""
 
     @property
     def nodes(self) -> int:
-        """The number of nodes, of both kinds if there are two."""
+        """The number of nodes, on both sides if the graph is bipartite."""
 
     @property
     def isolated(self) -> int:
@@ -3652,9 +3662,9 @@ class LearnableBall(Module):
     """
     A Poincaré ball whose curvature is trained.
 
-    It has the operations of `PoincareBall`, with gradients by the curvature too.
-    Called as a layer, it is `expmap0`. `from_unit(layer(to_unit(x)))` runs a layer of
-    curvature -1 in this ball.
+    It has the operations of `PoincareBall`, with gradients with respect to the
+    curvature too. Called as a layer, it is `expmap0`. `from_unit(layer(to_unit(x)))`
+    runs a layer of curvature -1 in this ball.
 
     Parameters
     ----------
@@ -3840,7 +3850,7 @@ class LearnableBall(Module):
         x : Tensor
             Points, one in each row.
         g : Tensor
-            The gradients by their coordinates, such as `x.grad`.
+            The gradients with respect to the coordinates of `x`, such as `x.grad`.
 
         Returns
         -------
@@ -3904,7 +3914,9 @@ class LearnableBall(Module):
         """
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """Returns the rows of `x`, with those beyond the rim scaled back to it."""
+        """
+        Returns `x`, with each row that lies beyond `rim` scaled back to that radius.
+        """
 
     def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
         """
@@ -4036,7 +4048,7 @@ class PoincareFC(Module):
     def __init__(self, input_dim: int, output_dim: int, curvature: float = -1.0, name: str = 'poincare_fc', *, gain: float = 1.0, rim: float = 0.99999) -> None: ...
 
     def curvature(self) -> float:
-        """That of the ball."""
+        """The curvature of the ball."""
 
     @property
     def weight(self) -> Parameter: ...
@@ -4073,7 +4085,7 @@ class PoincareBatchNorm(Module):
     def __init__(self, dim: int, curvature: float = -1.0, name: str = 'poincare_batch_norm', *, eps: float = 1e-05, momentum: float = 0.1, rim: float = 0.99999) -> None: ...
 
     def curvature(self) -> float:
-        """That of the ball."""
+        """The curvature of the ball."""
 
     @property
     def weight(self) -> Parameter: ...
@@ -4094,7 +4106,7 @@ class KVCache:
     The keys and values of the tokens that a model has seen, so that it needs only the new ones.
 
     Pass it to any module as `model(tokens, cache=cache)`. Every causal self-attention in the
-    model then appends to it and attends to all of it, and position layers continue behind it.
+    model then appends to it and attends to all of it, and position layers continue after its tokens.
     No gradients are recorded. After an exception the cache is as it was before the call.
 
     A cache serves one module and one number of sequences, until `reset` or `select`. In a module
@@ -4105,8 +4117,8 @@ class KVCache:
     Parameters
     ----------
     capacity : int, default 0
-        Reserves room for this many tokens of each sequence. A full cache moves once, to twice
-        the room that it needs.
+        Reserves room for this many tokens of each sequence. A full cache is reallocated once,
+        with twice the room that it needs.
 
     Examples
     --------
@@ -4122,11 +4134,11 @@ class KVCache:
     @property
     def lengths(self) -> list[int]:
         """
-        The number of tokens of each sequence, without those of a call under way.
+        The number of tokens of each sequence, excluding those of a call in progress.
         """
 
     def reset(self) -> None:
-        """Forgets all tokens, and the module."""
+        """Clears all tokens, and detaches the cache from its module."""
 
     def copy(self) -> KVCache:
         """Returns a cache with the same tokens, for the same module."""
@@ -4137,12 +4149,12 @@ class KVCache:
 
     def truncate(self, lengths: Iterable[int] | int) -> None:
         """
-        Keeps only the first tokens of each sequence. `lengths` has a number for each sequence, or is the most that any keeps.
+        Keeps only the first tokens of each sequence. `lengths` is a number for each sequence, or one limit for all.
         """
 
     def select(self, indices: spiraltorch.typing.RowNumbers | Mask) -> None:
         """
-        Keeps the sequences that `indices` lists, in that order. A repeated index forks its sequence, and one that is left out ends it. Booleans are a mask.
+        Keeps the sequences that `indices` lists, in that order. A repeated index forks its sequence, and a sequence that is left out is dropped. Booleans are read as a mask.
         """
 
     def __repr__(self) -> str: ...
@@ -4154,7 +4166,7 @@ def attention(q: spiraltorch.typing.TensorLike, k: spiraltorch.typing.TensorLike
     Parameters
     ----------
     q, k, v : Tensor of shape (tokens, D)
-        The queries, keys and values of all sequences, below each other. There may be
+        The queries, keys and values of all sequences, stacked by rows. There may be
         more or fewer queries than keys.
     heads : int, default 1
         The number of heads, each with d = D/heads columns.
@@ -4193,7 +4205,7 @@ class MultiheadAttention(Module):
     bias : bool, default True
         Whether both projections have biases.
     kv_heads : int, optional
-        The heads of keys and values, which must divide `heads` and are as many by default.
+        The heads of keys and values, which must divide `heads`; by default `heads`.
     rotary_base : float, optional
         If given, queries and keys get `RotaryPositions` of this base, such as 10000.
     """
@@ -4209,7 +4221,7 @@ class MultiheadAttention(Module):
     @overload
     def forward(self, query: spiraltorch.typing.TensorLike, key: spiraltorch.typing.TensorLike, value: spiraltorch.typing.TensorLike, *, lengths: Iterable[int] | int | None = None, key_lengths: Iterable[int] | int | None = None) -> Tensor:
         """
-        Attends from `query` to `key` and `value`, such as an encoder's output. For several sequences, `lengths` divides the rows of the first, and `key_lengths` those of the others.
+        Attends from `query` to `key` and `value`, such as an encoder's output. For several sequences, `lengths` splits the rows of `query`, and `key_lengths` those of `key` and `value`.
         """
 
 class GatedFeedForward(Module):
@@ -4337,13 +4349,13 @@ class LearnedPositions(Module):
     Parameters
     ----------
     max_len : int
-        The most tokens of a sequence.
+        The maximum number of tokens in a sequence.
     dim : int
         The columns of a token.
     name : str
         The prefix of the parameters' names in `state_dict`.
     std : float, default 1.0
-        The standard deviation of the first values. Give it that of the tokens' `Embedding`.
+        The standard deviation of the initial values. Match it to the tokens' `Embedding`.
     """
 
     def __init__(self, max_len: int, dim: int, name: str = 'positions', *, std: float = 1.0) -> None: ...
@@ -4363,7 +4375,7 @@ class SinusoidalPositions(Module):
     Parameters
     ----------
     max_len : int
-        The most tokens of a sequence.
+        The maximum number of tokens in a sequence.
     dim : int
         The columns of a token.
     """
@@ -4401,7 +4413,7 @@ def positions(tokens: spiraltorch.typing.TensorLike, lengths: Iterable[int] | in
     """
     Returns the position of each token in its sequence.
 
-    With a `KVCache`, positions continue behind its tokens. So a module that takes its positions
+    With a `KVCache`, positions continue after its tokens. So a module that takes its positions
     from here gives the same results with a cache and without, at any depth of a model.
 
     Parameters
@@ -4533,9 +4545,9 @@ class LearnableLorentz(Module):
     """
     A hyperboloid whose curvature is trained.
 
-    It has the operations of `Lorentz`, with gradients by the curvature too. Called as
-    a layer, it is `expmap0(lift(x))`. `from_unit(layer(to_unit(x)))` runs a layer of
-    curvature -1 on this hyperboloid.
+    It has the operations of `Lorentz`, with gradients with respect to the curvature
+    too. Called as a layer, it is `expmap0(lift(x))`. `from_unit(layer(to_unit(x)))`
+    runs a layer of curvature -1 on this hyperboloid.
 
     Parameters
     ----------
@@ -4577,7 +4589,7 @@ class LearnableLorentz(Module):
         Parameters
         ----------
         v : Tensor of shape (r, c + 1)
-            Tangent vectors at the origin. `lift` makes them of ordinary features.
+            Tangent vectors at the origin. `lift` creates them from ordinary features.
 
         Returns
         -------
@@ -4709,7 +4721,7 @@ class LearnableLorentz(Module):
         x : Tensor
             Points, one in each row.
         g : Tensor
-            The gradients by their coordinates, such as `x.grad`.
+            The gradients with respect to the coordinates of `x`, such as `x.grad`.
 
         Returns
         -------
@@ -4774,8 +4786,8 @@ class LearnableLorentz(Module):
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """
-        Returns `x` with its time recomputed, and scaled back from beyond the radius
-        40/√κ.
+        Returns `x` with its time coordinate recomputed. Points beyond the radius 40/√κ
+        are scaled back.
         """
 
     def lift(self, t: spiraltorch.typing.TensorLike) -> Tensor:
@@ -4784,7 +4796,7 @@ class LearnableLorentz(Module):
         """
 
     def drop(self, t: spiraltorch.typing.TensorLike) -> Tensor:
-        """Returns `t` without its time, which is column 0."""
+        """Returns `t` without its time coordinate, which is column 0."""
 
     def from_poincare(self, p: spiraltorch.typing.TensorLike) -> Tensor:
         """
@@ -4862,7 +4874,7 @@ class LorentzLinear(Module):
     name : str
         The prefix of the parameters' names in `state_dict`.
     bias : bool, default True
-        Whether there is a b.
+        Whether the bias b is added.
     gain : float, default 1.0
         Scales the initial weights.
 
@@ -5196,7 +5208,7 @@ def entailment_energy(parent: spiraltorch.typing.TensorLike, child: spiraltorch.
     parent, child : Tensor of shape (r, c)
         Points. A cone opens away from the origin.
     ball : PoincareBall or LearnableBall, optional
-        Their ball, with curvature -1 by default.
+        The ball of the points, with curvature -1 by default.
     aperture : float, default 0.1
         The constant K of the half aperture asin(K(1 - κ‖x‖²)/(√κ‖x‖)).
 
@@ -5261,7 +5273,7 @@ class ManifoldMap(Module):
 
     @property
     def method(self) -> str:
-        """The name of that method."""
+        """The name of the manifold's method."""
 
 def sampled_products(queries: spiraltorch.typing.TensorLike, table: spiraltorch.typing.TensorLike, rows: spiraltorch.typing.RowNumbers | Tensor) -> tuple[Tensor, Tensor]:
     """
@@ -5274,7 +5286,7 @@ def sampled_products(queries: spiraltorch.typing.TensorLike, table: spiraltorch.
     queries : Tensor of shape (n, c)
     table : Tensor of shape (N, c)
     rows : integers of shape (n, k)
-        The numbers of each query's rows. They may repeat.
+        The indices of each query's rows. They may repeat.
 
     Returns
     -------
@@ -5286,7 +5298,7 @@ def sampled_products(queries: spiraltorch.typing.TensorLike, table: spiraltorch.
     Raises
     ------
     OutOfRange
-        If a number is no row of the table.
+        If an index is outside the table.
     InvalidArgument
         If the shapes do not fit.
     """
@@ -5304,9 +5316,9 @@ def sampled_dist(queries: spiraltorch.typing.TensorLike, table: spiraltorch.typi
     queries : Tensor of shape (n, c)
     table : Tensor of shape (N, c)
     rows : integers of shape (n, k)
-        The numbers of each query's rows. They may repeat.
+        The indices of each query's rows. They may repeat.
     manifold : PoincareBall, Lorentz or nn.Euclidean
-        Where the queries and the rows lie. For a learnable curvature, pass ``to_unit`` of both and a
+        The space of the queries and rows. For a learnable curvature, pass ``to_unit`` of both and a
         manifold of curvature -1, and apply ``from_unit`` to the distances.
     squared : bool, default=False
         Whether to return the squares.
@@ -5318,7 +5330,7 @@ def sampled_dist(queries: spiraltorch.typing.TensorLike, table: spiraltorch.typi
     Raises
     ------
     OutOfRange
-        If a number is no row of the table.
+        If an index is outside the table.
     InvalidArgument
         If the shapes do not fit.
     """
@@ -5340,7 +5352,7 @@ def filtered_ranks(score: Callable[[IndexTensor], spiraltorch.typing.TensorLike]
     known : integers of shape (p, m + 1), default=None
         True examples, whose rows do not compete with the true row of the same query.
     batch_size : int, default=64
-        The most queries in a call of `score`.
+        The maximum number of queries in a call of `score`.
 
     Returns
     -------
@@ -5909,13 +5921,15 @@ class DataLoader:
 
     @property
     def encoding(self) -> TableEncoding | None:
-        """How the rows of a table became these samples; None for other sources."""
+        """
+        The encoding that turned a table's rows into these samples; None for other sources.
+        """
 
     def encoded_as(self, encoding: TableEncoding) -> DataLoader:
         """
-        The same rows of a table in another encoding, such as that of a trained model.
+        Returns a loader of this table's rows in another encoding, such as a trained model's.
 
-        Trainers do this themselves, so it is for loops of your own. It raises InvalidArgument
+        Trainers do this themselves, so it is for custom training loops. It raises InvalidArgument
         for a missing column or an unknown class.
         """
 
@@ -5997,7 +6011,7 @@ class EncodedColumn:
     @property
     def indices(self) -> bool:
         """
-        One input column with the number of the category, from 1; 0: any other value.
+        Whether the category is encoded as one column of indices, from 1. Any other value gets 0.
         """
 
     def __repr__(self) -> str: ...
@@ -6054,7 +6068,7 @@ class TableEncoding:
 
     def encode(self, rows: spiraltorch.typing.TableRows, *, encoding: str | None = None, decimal: str | None = None) -> Tensor:
         """
-        New rows as an input: a path, a data frame, a dict of columns or a list of dicts, in any order of columns, the target left out or not. `encoding` and `decimal` describe the rows if they differ from the training data.
+        Encodes new rows as a model's input. `rows` is a path, a data frame, a dict of columns or a list of dicts, with the columns in any order, and with or without the target. `encoding` and `decimal` describe the rows if they differ from the training data.
         """
 
     def with_decimal(self, mark: str) -> TableEncoding:
@@ -6095,7 +6109,7 @@ class TableColumn:
 
     @property
     def examples(self) -> list[str]:
-        """Its first distinct values."""
+        """The column's first distinct values."""
 
     @property
     def why(self) -> str: ...
@@ -6108,11 +6122,11 @@ class TableColumn:
 
 class Table:
     """
-    A table that was read once. print() shows what its columns were found to be.
+    A table that was read once. print() shows the detected types of its columns.
     """
 
     def __len__(self) -> int:
-        """Rows with a target."""
+        """The number of rows that have a target."""
 
     @property
     def left_out(self) -> int:
@@ -6133,10 +6147,10 @@ class Table:
 
     @property
     def classes(self) -> list[str]:
-        """Names of the classes; none where the target is a number."""
+        """The names of the classes; empty if the target is a number."""
 
     def loader(self) -> DataLoader:
-        """All rows, with an encoding fitted to all of them."""
+        """Returns a loader of all rows, with an encoding fitted to all of them."""
 
     def holdout(self, share: float, seed: int = 0, stratify: bool | None = None) -> tuple[DataLoader, DataLoader]:
         """
@@ -6150,8 +6164,8 @@ class Table:
         seed : int, default 0
             The seed of the split.
         stratify : bool, optional
-            Whether each class gives the same fraction. By default it does if the target
-            has classes.
+            Whether to hold out the same fraction of each class. This is the default if
+            the target has classes.
 
         Returns
         -------
@@ -6161,8 +6175,8 @@ class Table:
 
     def parts(self, train: Sequence[int]) -> tuple[DataLoader, DataLoader]:
         """
-        Returns loaders of the rows whose numbers `train` lists, and of all others. The
-        encoding is fitted to the first.
+        Returns two loaders: the rows whose indices are in `train`, and all other rows.
+        The encoding is fitted to the first loader's rows.
         """
 
     def __repr__(self) -> str: ...
@@ -6183,7 +6197,7 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
     Parameters
     ----------
     rows : path, data frame, dict of columns or list of dicts
-        The unnamed index of a frame is no feature. A dict of Series or of dicts is
+        The unnamed index of a frame is not a feature. A dict of Series or of dicts is
         joined by row label.
     target : str or int
         The column to predict, by name or position. An integer is always a position.
@@ -6192,11 +6206,11 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
         'skip'. By default a categorical column is a category. So are integers in an id
         column such as parent_id, and in a column with three to six distinct values.
     skip : list of str, optional
-        Columns that are no inputs.
+        Columns to exclude from the inputs.
     weight : str, optional
         The column of sample weights. `fit_table` divides them by their training mean.
     task : {'classes', 'number'}, optional
-        What an integer target is. A categorical one has classes by default.
+        How an integer target is read. A categorical target has classes by default.
     categories : {'indicators', 'indices'}, default 'indicators'
         One-hot columns, or one column of indices for an `Embedding`.
     points : dict, optional
@@ -6207,7 +6221,7 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
         How 03/04/2021 is read. A column that contains 25.12.2021 is day-first in
         either case.
     most_columns : int, default 4096
-        The most columns that sparse rows may have.
+        The maximum number of columns of sparse rows.
     delimiter, header, encoding : optional
         How a file is read; detected by default.
     decimal : {',', '.'}, optional
@@ -6237,7 +6251,7 @@ class Metric:
 
     @property
     def higher_is_better(self) -> bool:
-        """Whether early stopping waits for larger values."""
+        """Whether larger values are better. Early stopping uses this."""
 
     def fresh(self) -> Metric:
         """A new, empty metric of the same kind."""
@@ -6279,7 +6293,7 @@ def class_weights(targets: spiraltorch.typing.ArrayLike | DataLoader, classes: i
     Parameters
     ----------
     targets : array or DataLoader
-        Class numbers, also (B, T) of tokens, or rows of probabilities.
+        Class indices, which may be a (B, T) array of tokens, or rows of probabilities.
     classes : int, optional
         The number of classes. By default it is taken from the targets.
     ignore_index : int, default -100
@@ -6535,7 +6549,9 @@ class History:
     def __setstate__(self, arg: tuple[Sequence[tuple[EpochStats, EvalStats | None]], int | None, str], /) -> None: ...
 
     def curve(self) -> LearningCurve:
-        """The learning curve: str() for a terminal, view() a file."""
+        """
+        The learning curve. str() draws it for a terminal, and view() writes it to a file.
+        """
 
     def to_pandas(self) -> Any:
         """
@@ -6546,7 +6562,7 @@ class History:
     def to_columns(self) -> dict[str, list[Any]]:
         """
         The table of `to_pandas` as a dict of lists, with None for missing values. It
-        needs no pandas. A hierarchy's takes the same `layout`.
+        needs no pandas. For a hierarchy, `layout` is as in `to_pandas`.
         """
 
 class FitState:
@@ -6791,7 +6807,7 @@ class ModuleTrainer:
 
     @property
     def traffic(self) -> Traffic:
-        """The gradients that this rank has sent."""
+        """The volume of gradients that this rank has sent."""
 
 class Prediction:
     """
@@ -6827,7 +6843,7 @@ class Prediction:
 
     @property
     def classes(self) -> list[int]:
-        """The number of each row's most likely class."""
+        """The index of each row's most likely class."""
 
     @property
     def labels(self) -> list[str]:
@@ -6841,7 +6857,7 @@ class Prediction:
 
     @property
     def values(self) -> list[float]:
-        """The number that a regression gives each row."""
+        """The predicted value of each row, for a regression."""
 
     def top(self, count: int = 3) -> list[list[tuple[str | int, float]]]:
         """
@@ -6942,8 +6958,8 @@ def confusion_matrix(prediction: Prediction, targets: spiraltorch.typing.ArrayLi
     prediction : Prediction
         As from `predict`.
     targets : array, list of str or DataLoader
-        The true class numbers, also (B, T) of tokens, or names, or the loader that
-        was predicted.
+        The true class indices, which may be a (B, T) array of tokens, or the class
+        names, or the loader that was predicted.
     ignore_index : int, default -100
         Rows with this class number are left out.
 
@@ -6971,7 +6987,7 @@ class LearningCurve:
     @property
     def series(self) -> dict[str, tuple[list[float], list[float]]]:
         """
-        (training, validation) by name, a number an epoch; NaN where there is none.
+        The (training, validation) values of each series by name, one per epoch; NaN where a value is missing.
         """
 
     def __str__(self) -> str: ...
@@ -6997,7 +7013,7 @@ class TableModel(Module):
     hidden : int or list of int or None, default (64,)
         The sizes of the hidden layers. None gives a linear model.
     dropout : float, default 0.5
-        Their dropout probability.
+        The dropout probability of the hidden layers.
     """
 
     def __init__(self, encoding: TableEncoding, *, hidden: int | spiraltorch.typing.ListLike[int] | None = (64,), dropout: float = 0.5) -> None: ...
@@ -7039,7 +7055,7 @@ class TableModel(Module):
 
     @property
     def classes(self) -> list[str]:
-        """Names of the classes; none where the target is a number."""
+        """The names of the classes; empty if the target is a number."""
 
     load: Load
 
@@ -7067,7 +7083,7 @@ class TableReport:
     @property
     def baseline(self) -> float | None:
         """
-        The accuracy of always predicting their most frequent class, by weight if any.
+        The accuracy of always predicting the held-out rows' most frequent class, weighted if the rows have weights.
         """
 
     @property
@@ -7143,7 +7159,7 @@ def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | No
         The sizes of the layers beside the linear part. None gives logistic or ridge
         regression.
     dropout : float, default 0.5
-        Their dropout probability.
+        The dropout probability of the hidden layers.
     epochs : int, optional
         By default as many as make 2,000 steps, from 10 to 200.
     batch_size : int, optional
@@ -7176,7 +7192,7 @@ class SpiralSession:
 
     def __init__(self, device: str | None = None, curvature: float = -1.0, hyper_learning_rate: float = 0.05, fallback_learning_rate: float = 0.01, entropy_weight: float = 0.1, beta_j: float = 0.0, topos: OpenTopos | None = None, coupling: spiraltorch.typing.TensorLike | None = None, seed: int | None = None, strict: bool = False) -> None:
         """
-        An absent device becomes the CPU with one warning, or with strict=True an error.
+        An absent device becomes the CPU with a warning, or with strict=True an error.
 
         - `device`: 'cpu', 'gpu', 'cuda', 'hip', 'wgpu', or the first usable of them by default.
         - `curvature`: that of the ball, below 0.
@@ -7356,9 +7372,9 @@ class Hierarchy:
         """
 
     @staticmethod
-    def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath] | spiraltorch.typing.Frame | Mapping[Any, Any], columns: Sequence[int | str | tuple[int | str, int | str]] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False, layout: str | None = None, *, id: int | str | None = None, label: int | str | Sequence[int | str] | None = None, definition: int | str | None = None, children: str | Sequence[str] | None = None, language: str | None = None, quotechar: str | None = None) -> Hierarchy:
+    def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath] | spiraltorch.typing.Frame | Mapping[Any, Any], columns: Sequence[int | str | tuple[int | str, int | str]] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False, layout: str | None = None, *, id: int | str | None = None, label: int | str | Sequence[int | str] | None = None, definition: int | str | None = None, children: str | Sequence[str] | None = None, language: str | None = None, quotechar: str | None = None, parents: int | str | Sequence[int | str] | None = None) -> Hierarchy:
         """
-        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples', 'parent_rows', 'closure' or 'prefixed_paths', whose columns columns= then names. A level may be a pair of a code and a label column. id, label, definition: the columns of these roles; several label columns are joined, and label=[] reads none. children: the key or keys of the children in nested JSON and YAML. language: that of the labels and definitions. Columns such as prefLabel@fr, altLabel and notation are read too. report()['options'] repeats a reading. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: edges are joined, and tables of ids and names give labels. In place of a path it takes a data frame, a dict of parents as from_edges does, a tree as a dict of lists of children, or nested dicts as in JSON.
+        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples', 'parent_rows', 'closure' or 'prefixed_paths', whose columns columns= then names. parents: the columns of parents, such as ['mum', 'dad']; columns= then omits the parent. A level may be a pair of a code and a label column. id, label, definition: the columns of these roles; several label columns are joined, and label=[] reads none. children: the key or keys of the children in nested JSON and YAML. language: that of the labels and definitions. Columns such as prefLabel@fr, altLabel and notation are read too. report()['options'] repeats a reading. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: edges are joined, and tables of ids and names give labels. In place of a path it takes a data frame, a dict of parents as from_edges does, a tree as a dict of lists of children, or nested dicts as in JSON.
         """
 
     @staticmethod
@@ -7476,7 +7492,7 @@ class Hierarchy:
     def to_columns(self, layout: str = 'edges') -> dict[str, list[Any]]:
         """
         The table of `to_pandas` as a dict of lists, with None for missing values. It
-        needs no pandas. A hierarchy's takes the same `layout`.
+        needs no pandas. For a hierarchy, `layout` is as in `to_pandas`.
         """
 
     def embed(self, dim: int = 10, *, method: str = 'auto', progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None, **options: Any) -> HierarchyEmbedding:
@@ -7494,7 +7510,7 @@ class Hierarchy:
         progress : bool or callable, optional
             True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.
         **options
-            Those of `HierarchyEmbedding`.
+            The options of `HierarchyEmbedding`.
 
         Returns
         -------
@@ -7527,8 +7543,8 @@ class Hierarchy:
 
     def distance(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
         """
-        The number of edges on the shortest way from a to b through a common ancestor.
-        Without one it is None, or inf in arrays. Also takes arrays of nodes, or with by_index=True of their `indices`.
+        The number of edges on the shortest path from a to b through a common ancestor.
+        Without a common ancestor it is None, or inf in arrays. Also takes arrays of nodes, or with by_index=True of their `indices`.
         """
 
     def lowest_common_ancestors(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
@@ -7542,15 +7558,17 @@ class Hierarchy:
         """
 
     def indices(self, nodes: Iterable[str | int] | str | int) -> Any:
-        """`index` of many nodes, for the queries' by_index=True."""
+        """
+        Returns the `index` of each of many nodes, for queries with by_index=True.
+        """
 
     def resolve(self, text: str | int) -> list[tuple[str, str]]:
         """
-        All nodes that a text names, each with the kind of its match: 'id', 'label', 'synonym' or 'path'. Queries take the node with that id, and else need a single match.
+        Returns all nodes that match a text, each with the kind of its match: 'id', 'label', 'synonym' or 'path'. Queries prefer a match by id, and otherwise need a unique match.
         """
 
     def label(self, node: str | int) -> str:
-        """The label beside a node's name, else the name."""
+        """Returns a node's label, or its name if it has no label."""
 
     def definition(self, node: str | int) -> str:
         """The node's definition where the file has one, else an empty string."""
@@ -7570,7 +7588,7 @@ class Hierarchy:
 
     def concept_of(self, node: str | int) -> spiraltorch.hierarchy.Concept:
         """
-        All that the source says about a node: labels and definitions in all languages, notations, schemes and other statements.
+        Returns the source's full description of a node: labels and definitions in all languages, notations, schemes and other statements.
         """
 
     def schemes(self) -> list[spiraltorch.hierarchy.Concept]:
@@ -7583,7 +7601,7 @@ class Hierarchy:
 
     def with_language(self, language: str) -> Hierarchy:
         """
-        A copy with labels and definitions in this language. A node without it gets English, else an untagged text, else another.
+        A copy with labels and definitions in this language. A node without that language falls back to English, then to an untagged text, then to any other language.
         """
 
     def diff(self, new: Hierarchy | spiraltorch.typing.AnyPath | Any) -> HierarchyDiff:
@@ -7625,14 +7643,14 @@ class Hierarchy:
 
     def most_similar(self, node: str | int, k: int = 10, among: Iterable[str | int] | str | None = None, method: str = 'wu_palmer') -> list[tuple[str, float]]:
         """
-        The nodes that are most similar to one, by `similarity`.
+        The nodes that are most similar to a given node, by `similarity`.
 
         Parameters
         ----------
         node : str or int
             An id, a label or a path.
         k : int, default 10
-            The most results.
+            The maximum number of results.
         among : 'leaves' or list of nodes, optional
             The candidates; by default all other nodes.
         method : {'wu_palmer', 'path', 'jaccard', 'lin', 'resnik'}, default 'wu_palmer'
@@ -7936,7 +7954,7 @@ class HierarchyEmbedding:
         Returns
         -------
         EmbeddingReport
-            Print it.
+            The report. Print it for a summary.
         """
 
     @overload
@@ -7981,7 +7999,7 @@ class HierarchyEmbedding:
         name : str or int
             The node, by id, label or path.
         k : int, default 10
-            Their number.
+            The number of parents to return.
         hierarchy : Hierarchy, optional
             The true edges. `in_hierarchy` then flags each correct node, and `missing`
             lists those that were not found.
@@ -8088,8 +8106,8 @@ class HierarchyEmbedding:
 
     def extend(self, hierarchy: Hierarchy | spiraltorch.typing.AnyPath | Any, refine: str | None = None, epochs: int | None = None, *, add: bool = False) -> EmbeddingGrowth:
         """
-        Follows a hierarchy that has changed: new nodes get points, and others keep
-        theirs.
+        Updates the embedding for a changed hierarchy. New nodes get points, and existing
+        nodes keep their points.
 
         Parameters
         ----------
@@ -8098,7 +8116,7 @@ class HierarchyEmbedding:
         refine : {'near', 'all'}, optional
             Also moves the new nodes' relatives, or every node, where ranks improve.
         epochs : int, default 3
-            The passes of that refinement.
+            The number of refinement passes.
         add : bool, default False
             Whether `hierarchy` holds only new edges, so that no node is removed.
 
@@ -8122,7 +8140,7 @@ class HierarchyEmbedding:
         Returns
         -------
         int
-            Its row.
+            The row of the new node.
         """
 
     def place(self, parents: Iterable[str | int] | str | int = (), children: Iterable[str | int] | str | int = ()) -> Tensor:
@@ -8145,12 +8163,12 @@ class HierarchyEmbedding:
         names : list of str
             The name of each row.
         points : array of shape (nodes, dim)
-            They are stored in float64 if float32 would move them.
+            They are stored in float64 if float32 would change them.
         manifold : {'poincare', 'lorentz'}, default 'poincare'
             The model in which the points are given.
         curvature : float, default -1.0
-            Its negative curvature. The manifold of a Parameter replaces both defaults.
-            A stated value that differs from it gets a warning.
+            The curvature, which is negative. The manifold of a Parameter replaces both defaults.
+            An explicit value that differs from it causes a warning.
         """
 
     @staticmethod
@@ -8171,8 +8189,8 @@ class HierarchyEmbedding:
         manifold : {'poincare', 'lorentz'}, default 'poincare'
             The model in which the points are given.
         curvature : float, default -1.0
-            Its negative curvature. A space that the file records replaces both defaults.
-            A stated value that differs from it gets a warning.
+            The curvature, which is negative. A space that the file records replaces both defaults.
+            An explicit value that differs from it causes a warning.
         """
 
     @staticmethod
@@ -8186,7 +8204,7 @@ class HierarchyEmbedding:
         Parameters
         ----------
         path : str or path
-            The file. Text has up to 17 digits, and is read back exactly.
+            The file. Text has as many digits as the precision of the points needs.
         format : {'csv', 'tsv', 'parquet', 'feather'}, optional
             By default the extension selects it.
         guard_formulas : bool, default False
@@ -8216,7 +8234,7 @@ class HierarchyEmbedding:
 
     def numpy(self) -> spiraltorch.typing.FloatArray:
         """
-        The coordinates as a NumPy array of float64, a copy. Queries are computed from these.
+        A copy of the coordinates that queries use, as a NumPy array of float64.
         """
 
     def to_torch(self, *, freeze: bool = False) -> spiraltorch.torch.HyperbolicEmbedding:
@@ -8267,14 +8285,14 @@ class HierarchyEmbedding:
 
     def most_similar(self, node: str | int, k: int = 10, among: Iterable[str | int] | str | None = None, method: str = 'wu_palmer') -> list[tuple[str, float]]:
         """
-        The nodes that are most similar to one, by `similarity`.
+        The nodes that are most similar to a given node, by `similarity`.
 
         Parameters
         ----------
         node : str or int
             An id, a label or a path.
         k : int, default 10
-            The most results.
+            The maximum number of results.
         among : 'leaves' or list of nodes, optional
             The candidates; by default all other nodes.
         method : {'wu_palmer', 'path', 'jaccard', 'lin', 'resnik'}, default 'wu_palmer'
@@ -8318,7 +8336,7 @@ class ComparedSetting:
     def __setstate__(self, arg: tuple[int, str, float, float], /) -> None: ...
 
 class SettingsComparison:
-    """Settings, each trained on the same nodes."""
+    """A comparison of settings that were each trained on the same nodes."""
 
     @property
     def settings(self) -> list[ComparedSetting]:
@@ -8326,7 +8344,7 @@ class SettingsComparison:
 
     @property
     def nodes(self) -> int:
-        """The number of nodes that they were trained on."""
+        """The number of nodes that each setting was trained on."""
 
     @property
     def sampled(self) -> bool:
@@ -8334,7 +8352,7 @@ class SettingsComparison:
 
     @property
     def finished(self) -> bool:
-        """False where a callback stopped it."""
+        """False if a callback stopped the comparison."""
 
     @property
     def advice(self) -> str:
@@ -8371,11 +8389,11 @@ def compare_settings(hierarchy: Hierarchy, dims: Sequence[int] = [2, 3, 5, 10, 2
     objectives : list of str
         The objectives to try.
     sample : int
-        The most nodes, which are drawn with their ancestors.
+        The maximum number of nodes. Nodes are sampled with their ancestors.
     seed : int
         The seed of the sample.
     like : HierarchyEmbedding, optional
-        An embedding that has the other options.
+        An embedding from which the other options are taken.
     progress : bool or callable, optional
         True shows the progress. A callable gets an `EmbeddingProgress`, as in `fit`.
 
@@ -8423,11 +8441,11 @@ class ReportedBranch:
 
     @property
     def size(self) -> int:
-        """The number of its nodes."""
+        """The number of nodes in the branch."""
 
     @property
     def nodes(self) -> int:
-        """The number of its nodes that were ranked."""
+        """The number of the branch's nodes that were ranked."""
 
     @property
     def pairs(self) -> int: ...
@@ -8445,11 +8463,15 @@ class ReportedBranch:
     def __setstate__(self, arg: tuple[str, str, int, int, int, float, float], /) -> None: ...
 
 class EmbeddingReport:
-    """Where an embedding is weak; print it."""
+    """A report on an embedding's weak spots. Print it for a summary."""
 
     @property
     def evaluation(self) -> EmbeddingEvaluation:
         """The result of `evaluate`."""
+
+    @property
+    def ancestors_f1(self) -> float | None:
+        """The micro-averaged F1 of `ancestors`; None for a Euclidean embedding."""
 
     @property
     def worst_nodes(self) -> list[ReportedNode]:
@@ -8476,8 +8498,12 @@ class EmbeddingReport:
         Dicts, lists, strings and numbers, as the command line's --json has them.
         """
 
-    def __getstate__(self) -> tuple[EmbeddingEvaluation, list[ReportedNode], list[ReportedBranch], SettingsComparison | None]: ...
+    def __getstate__(self) -> tuple[EmbeddingEvaluation, list[ReportedNode], list[ReportedBranch], SettingsComparison | None, float | None]: ...
 
+    @overload
+    def __setstate__(self, arg: tuple[EmbeddingEvaluation, Sequence[ReportedNode], Sequence[ReportedBranch], SettingsComparison | None, float | None], /) -> None: ...
+
+    @overload
     def __setstate__(self, arg: tuple[EmbeddingEvaluation, Sequence[ReportedNode], Sequence[ReportedBranch], SettingsComparison | None], /) -> None: ...
 
 class EmbeddingNeighbours:
@@ -8502,7 +8528,7 @@ class EmbeddingGuess:
 
     @property
     def question(self) -> str:
-        """"ancestors", "closest parents", …"""
+        """The kind of query, such as "ancestors" or "closest parents"."""
 
     @property
     def of(self) -> list[str]:
@@ -8538,7 +8564,7 @@ class EmbeddingGuess:
 
     @property
     def names(self) -> list[str]:
-        """The names alone."""
+        """The names, without the distances."""
 
     @property
     def best(self) -> str | None:
@@ -8594,7 +8620,7 @@ def smallest_exact_dim(hierarchy: Hierarchy, *, dtype: str = 'float32', seed: in
     """
 
 class EmbeddingGrowth:
-    """What `extend` changed, by name."""
+    """The names of the nodes that `extend` changed."""
 
     @property
     def added(self) -> list[str]: ...
@@ -8613,7 +8639,9 @@ class EmbeddingGrowth:
     def __setstate__(self, arg: tuple[Sequence[str], Sequence[str], Sequence[str]], /) -> None: ...
 
 class VectorGuide:
-    """How a vector database ranks exported points; print it."""
+    """
+    Describes how to search exported points in a vector database. Print it for instructions.
+    """
 
     @property
     def engine(self) -> str: ...
@@ -8624,7 +8652,7 @@ class VectorGuide:
 
     @property
     def shrink(self) -> float:
-        """Queries of 'l2' are divided by 1 + shrink."""
+        """With the metric 'l2', queries are divided by 1 + shrink."""
 
     @property
     def vectors(self) -> int: ...
@@ -8640,7 +8668,7 @@ class VectorGuide:
     @property
     def recall(self) -> float:
         """
-        The recall of the true ten neighbours among them, with an exhaustive search.
+        The recall of the true ten neighbours among the candidates, with an exhaustive search.
         """
 
     def queries(self, points: spiraltorch.typing.Points) -> Tensor:
@@ -8667,22 +8695,22 @@ class HierarchyDiff:
 
     @property
     def moved(self) -> list[str]:
-        """Nodes with other parents, without their descendants."""
+        """Reparented nodes, without their descendants."""
 
     @property
     def renamed(self) -> list[str]:
-        """Nodes with another label."""
+        """Nodes whose label changed."""
 
     @property
     def edited(self) -> list[str]:
         """
-        Nodes with other statements, such as synonyms, translations, notes or mappings.
+        Nodes whose other statements changed, such as synonyms, translations, notes or mappings.
         """
 
     @property
     def edited_schemes(self) -> dict[str, list[str]]:
         """
-        Of two SKOS files, each concept scheme whose own statements differ, with their properties.
+        For two SKOS files, each concept scheme or collection whose own statements differ, with the properties of those statements.
         """
 
     @property
@@ -8707,7 +8735,7 @@ class HierarchyDiff:
     def to_columns(self) -> dict[str, list[Any]]:
         """
         The table of `to_pandas` as a dict of lists, with None for missing values. It
-        needs no pandas. A hierarchy's takes the same `layout`.
+        needs no pandas. For a hierarchy, `layout` is as in `to_pandas`.
         """
 
     def to_csv(self, guard_formulas: bool = False) -> str:
@@ -8748,7 +8776,7 @@ class Index:
     def __init__(self, embedding: HierarchyEmbedding) -> None: ...
 
     @overload
-    def __init__(self, points: spiraltorch.typing.Points, names: Sequence[str] | None = None, manifold: str = 'poincare', curvature: float = -1.0) -> None:
+    def __init__(self, points: spiraltorch.typing.Points, names: Iterable[str | int] | str | int | None = None, manifold: str = 'poincare', curvature: float = -1.0) -> None:
         """
         Indexes any points.
 
@@ -8756,30 +8784,30 @@ class Index:
         ----------
         points : array of shape (n, dim)
             One point in each row.
-        names : list of str, optional
+        names : list of str or int, optional
             By default points are named by their rows.
         manifold : {'poincare', 'lorentz'}, default 'poincare'
             The model in which the points are given.
         curvature : float, default -1.0
-            Its negative curvature. The manifold of a Parameter replaces both defaults.
-            A stated value that differs from it gets a warning.
+            The curvature, which is negative. The manifold of a Parameter replaces both defaults.
+            An explicit value that differs from it causes a warning.
         """
 
     @overload
     def nearest(self, name: str, k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> list[tuple[str, float]]:
         """
-        The nearest other points of a named one.
+        Finds the nearest neighbours of a named point, excluding the point itself.
 
         Parameters
         ----------
         name : str
             The query.
         k : int, default 10
-            The most results.
+            The maximum number of results.
         ancestors : bool, default False
-            Whether only points nearer to the origin than the query count.
+            Whether to search only points that are nearer to the origin than the query.
         rows : list of int or Boolean mask, optional
-            The only rows that count. -1 is ignored.
+            Restricts the search to these rows. -1 is ignored.
 
         Returns
         -------
@@ -8789,12 +8817,15 @@ class Index:
 
     @overload
     def nearest(self, row: int, k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> list[tuple[str, float]]:
-        """The k nearest other points of the point in this row."""
+        """
+        Finds the neighbours of the point whose name is this integer. In an index without
+        names, that is its row. With names, pass `index.name(row)` for a row.
+        """
 
     @overload
     def nearest(self, points: spiraltorch.typing.Points | Sequence[str], k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> tuple[IndexTensor, Tensor]:
         """
-        (rows, distances), each (queries, k), of the k nearest of each point, nearest first; or of each of several names, without these.
+        Returns (rows, distances), each of shape (queries, k), of the k nearest neighbours, nearest first. Queries are points or names; a named point is not its own neighbour.
         """
 
     def within(self, point: str | int | spiraltorch.typing.Points, radius: float, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> list[tuple[str, float]]:
@@ -8808,9 +8839,9 @@ class Index:
         radius : float
             The largest hyperbolic distance.
         ancestors : bool, default False
-            Whether only points nearer to the origin than the query count.
+            Whether to search only points that are nearer to the origin than the query.
         rows : list of int or Boolean mask, optional
-            The only rows that count. -1 is ignored.
+            Restricts the search to these rows. -1 is ignored.
 
         Returns
         -------
@@ -8818,7 +8849,7 @@ class Index:
             Names and distances, the nearest first.
         """
 
-    def add(self, points: spiraltorch.typing.Points, names: Sequence[str] | None = None) -> int:
+    def add(self, points: spiraltorch.typing.Points, names: Iterable[str | int] | str | int | None = None) -> int:
         """
         Inserts (n, dim) `points` with their optional `names`, and returns the row of the
         first. Other threads may query meanwhile.
@@ -8839,7 +8870,7 @@ class Index:
 
     @property
     def nbytes(self) -> int:
-        """Memory of coordinates and tree."""
+        """Memory of the coordinates and the tree, in bytes."""
 
     def __len__(self) -> int: ...
 
@@ -8867,18 +8898,20 @@ class Index:
 
 class Communicator:
     """
-    The processes of a group, its ranks. Every rank makes the same calls in the same order.
+    A group of processes, called ranks. Every rank makes the same calls in the same order.
 
     A rank that dies, a timeout, or calls that differ abort the group: every rank gets a
     DeviceError, and tensors keep their contents.
     """
 
     def __init__(self) -> None:
-        """This process alone: every collective is the identity."""
+        """
+        Creates a group of only this process, in which every collective is the identity.
+        """
 
     @property
     def rank(self) -> int:
-        """This process' number, from 0."""
+        """The rank of this process, counted from 0."""
 
     @property
     def world_size(self) -> int:
@@ -8886,7 +8919,7 @@ class Communicator:
 
     @property
     def local_rank(self) -> int:
-        """This process' number among those of its host."""
+        """The rank of this process among the processes on its host."""
 
     @property
     def backend(self) -> str:
@@ -8894,12 +8927,12 @@ class Communicator:
 
     @property
     def device(self) -> str:
-        """Where this rank should keep its model."""
+        """The device on which this rank should keep its model."""
 
     @property
     def bytes_sent(self) -> int:
         """
-        What this rank has sent so far; collectives are counted as rings send them.
+        The bytes that this rank has sent so far. Collectives are counted as ring algorithms.
         """
 
     def all_reduce(self, tensor: spiraltorch.typing.TensorLike, op: str = 'sum') -> None:
@@ -8909,20 +8942,18 @@ class Communicator:
         Parameters
         ----------
         tensor : Tensor
-            Of the same shape on every rank.
+            Must have the same shape on every rank.
         op : {'sum', 'mean', 'max', 'min'}, default 'sum'
             How the ranks' elements are combined.
         """
 
     def broadcast(self, tensor: spiraltorch.typing.TensorLike, root: int = 0) -> None:
         """
-        Overwrites `tensor` with that of the rank `root`, which has the same shape.
+        Overwrites `tensor` with the tensor of rank `root`, which must have the same shape.
         """
 
     def all_gather(self, tensor: spiraltorch.typing.TensorLike) -> Tensor:
-        """
-        Returns the `tensor` of every rank, below each other in the order of the ranks.
-        """
+        """Returns the `tensor` of every rank, stacked vertically in rank order."""
 
     def reduce_scatter(self, tensor: spiraltorch.typing.TensorLike, op: str = 'sum') -> Tensor:
         """
@@ -8934,7 +8965,7 @@ class Communicator:
 
     def split(self, color: int) -> Communicator:
         """
-        A new group of the ranks that give the same color >= 0, in their order here.
+        Returns a new group of the ranks that pass the same color >= 0, in their current order.
         """
 
     def abort(self, reason: str = 'by the program') -> None:
@@ -8943,13 +8974,15 @@ class Communicator:
         """
 
     def close(self) -> None:
-        """This rank makes no further call. The end of the process closes, too."""
+        """
+        Closes the communicator, so that this rank makes no further calls. It is also closed at process exit.
+        """
 
     def __enter__(self) -> Self:
         """The communicator itself."""
 
     def __exit__(self, *args: Any) -> None:
-        """Closes it. An exception aborts the group first."""
+        """Closes the communicator. An exception aborts the group first."""
 
     def __repr__(self) -> str: ...
 
@@ -8958,7 +8991,7 @@ def init(backend: str = 'auto', *, rank: int | None = None, world_size: int | No
     Joins the processes that mpirun, srun or torchrun has started.
 
     Until `close`, trainers and `fit` of embeddings use all ranks. Without a launcher
-    there is one.
+    there is a single rank.
 
     Parameters
     ----------
@@ -8968,7 +9001,7 @@ def init(backend: str = 'auto', *, rank: int | None = None, world_size: int | No
     rank, world_size, local_rank : int, optional
         By default those of the launcher.
     device : str, optional
-        The device of this rank. A GPU without a number is that of `local_rank`.
+        The device of this rank. A GPU without an index gets the index `local_rank`.
     timeout : float
         The seconds that a rank waits for another.
 
@@ -8994,10 +9027,10 @@ class Scope:
     def __init__(self, comm: Communicator | None = None) -> None: ...
 
     def __enter__(self) -> Communicator:
-        """Makes the communicator the current one, and gives it."""
+        """Makes the communicator the current one, and returns it."""
 
     def __exit__(self, *args: Any) -> None:
-        """The former communicator is the current one again."""
+        """Restores the previous communicator."""
 
 class AboveBand:
     """
@@ -9020,7 +9053,7 @@ class AboveBand:
 
     @property
     def warmup_steps(self) -> int:
-        """A trainer's first steps send all entries."""
+        """The number of a trainer's first steps that send all entries."""
 
     def __repr__(self) -> str: ...
 
@@ -9057,20 +9090,20 @@ class Traffic:
 
 class Cluster:
     """
-    What one rank and its link can do. The defaults are one core with AVX2 and 10 Gbit/s.
+    The performance of one rank and its network link. The defaults are one core with AVX2 and 10 Gbit/s.
     """
 
     def __init__(self, *, latency: float = 3e-05, message_seconds: float = 2e-06, bandwidth: float = 1250000000.0, flops: float = 90000000000.0, memory_bandwidth: float = 16000000000.0, host_bandwidth: float = 16000000000.0, tile_pairs: float = 180000000.0, ranked_pairs: float = 1300000000.0, ranks_per_core: float = 1.0) -> None:
         """
         - `latency`: Seconds for a short message to arrive.
-        - `message_seconds`: What a rank spends on each further message.
-        - `bandwidth`: Bytes a second that a rank sends while it receives as many.
-        - `flops`: Floating-point operations a second in a network's training.
-        - `memory_bandwidth`: Bytes a second of a pass over a tensor.
+        - `message_seconds`: The time that a rank spends on each further message.
+        - `bandwidth`: Bytes per second that a rank sends while it receives at the same rate.
+        - `flops`: Floating-point operations per second in a network's training.
+        - `memory_bandwidth`: Bytes per second in a pass over a tensor.
         - `host_bandwidth`: The bandwidth of host memory, where embeddings are stored.
-        - `tile_pairs`: Pairs a second that tiles train, at 10 dimensions.
-        - `ranked_pairs`: Pairs a second of an evaluation, at 10 dimensions.
-        - `ranks_per_core`: Above 1 where ranks take turns on fewer cores.
+        - `tile_pairs`: Pairs per second in training with mode='tiles', at 10 dimensions.
+        - `ranked_pairs`: Pairs per second in an evaluation, at 10 dimensions.
+        - `ranks_per_core`: The oversubscription factor: above 1 if there are more ranks than cores.
         """
 
     @property
@@ -9079,19 +9112,19 @@ class Cluster:
 
     @property
     def message_seconds(self) -> float:
-        """What a rank spends on each further message."""
+        """The time that a rank spends on each further message."""
 
     @property
     def bandwidth(self) -> float:
-        """Bytes a second that a rank sends while it receives as many."""
+        """Bytes per second that a rank sends while it receives at the same rate."""
 
     @property
     def flops(self) -> float:
-        """Floating-point operations a second in a network's training."""
+        """Floating-point operations per second in a network's training."""
 
     @property
     def memory_bandwidth(self) -> float:
-        """Bytes a second of a pass over a tensor."""
+        """Bytes per second in a pass over a tensor."""
 
     @property
     def host_bandwidth(self) -> float:
@@ -9099,15 +9132,17 @@ class Cluster:
 
     @property
     def tile_pairs(self) -> float:
-        """Pairs a second that tiles train, at 10 dimensions."""
+        """Pairs per second in training with mode='tiles', at 10 dimensions."""
 
     @property
     def ranked_pairs(self) -> float:
-        """Pairs a second of an evaluation, at 10 dimensions."""
+        """Pairs per second in an evaluation, at 10 dimensions."""
 
     @property
     def ranks_per_core(self) -> float:
-        """Above 1 where ranks take turns on fewer cores."""
+        """
+        The oversubscription factor: above 1 if there are more ranks than cores.
+        """
 
     def __repr__(self) -> str: ...
 
@@ -9121,16 +9156,16 @@ class Workload:
     def __init__(self, *, nodes: int = 10000000, ancestors: float = 15.0, dim: int = 10, negatives: int = 200, dtype: str = 'float32', sample: int = 10000, parameters: int = 25000000, batch: int = 65536, density: float = 0.001, rows: int = 1024, cols: int = 10000000, k: int = 100) -> None:
         """
         - `nodes`: Nodes of the hierarchy.
-        - `ancestors`: Mean ancestors of a node.
+        - `ancestors`: The mean number of ancestors per node.
         - `dim`: Dimensions of the points.
         - `negatives`: Negative samples per tile.
         - `dtype`: 'float32' or 'float64'.
         - `sample`: Nodes that an evaluation ranks.
         - `parameters`: Parameters of the network.
-        - `batch`: Rows of a step.
+        - `batch`: The number of rows in a training step.
         - `density`: Density of compressed gradients.
         - `rows`: Rows of the matrix to select from.
-        - `cols`: Its columns, divided among the ranks.
+        - `cols`: Columns of the matrix to select from, which are divided among the ranks.
         - `k`: Elements to select in each row.
         """
 
@@ -9140,7 +9175,7 @@ class Workload:
 
     @property
     def ancestors(self) -> float:
-        """Mean ancestors of a node."""
+        """The mean number of ancestors per node."""
 
     @property
     def dim(self) -> int:
@@ -9164,7 +9199,7 @@ class Workload:
 
     @property
     def batch(self) -> int:
-        """Rows of a step."""
+        """The number of rows in a training step."""
 
     @property
     def density(self) -> float:
@@ -9176,7 +9211,9 @@ class Workload:
 
     @property
     def cols(self) -> int:
-        """Its columns, divided among the ranks."""
+        """
+        Columns of the matrix to select from, which are divided among the ranks.
+        """
 
     @property
     def k(self) -> int:
@@ -9272,7 +9309,7 @@ def simulate(work: Workload | None = None, cluster: Cluster | None = None, most_
 
 def sharded_topk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: Communicator | None = None, shard: str = 'cols', sorted: bool = True, nan: str = 'last') -> RankResult:
     """
-    The k largest elements of each row of a matrix in shards.
+    The k largest elements of each row of a sharded matrix.
 
     The result is that of one process on the whole matrix.
 
@@ -9281,19 +9318,19 @@ def sharded_topk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: C
     local : Tensor or None
         This rank's part of the matrix.
     k : int
-        The number of elements of each row.
+        The number of elements to select in each row.
     comm : Communicator, optional
         The ranks; by default the current ones.
     shard : {'cols', 'rows'}, default 'cols'
         With 'cols' the ranks hold consecutive columns, and each gets the whole
-        result. With 'rows' each gets that of its own rows.
+        result. With 'rows' each gets the result for its own rows.
     sorted, nan
         As in `spiraltorch.topk`.
     """
 
 def sharded_midk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: Communicator | None = None, shard: str = 'cols', sorted: bool = True, nan: str = 'last') -> RankResult:
     """
-    The k central elements of each row of a matrix in shards.
+    The k central elements of each row of a sharded matrix.
 
     The result is that of one process on the whole matrix.
 
@@ -9302,19 +9339,19 @@ def sharded_midk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: C
     local : Tensor or None
         This rank's part of the matrix.
     k : int
-        The number of elements of each row.
+        The number of elements to select in each row.
     comm : Communicator, optional
         The ranks; by default the current ones.
     shard : {'cols', 'rows'}, default 'cols'
         With 'cols' the ranks hold consecutive columns, and each gets the whole
-        result. With 'rows' each gets that of its own rows.
+        result. With 'rows' each gets the result for its own rows.
     sorted, nan
         As in `spiraltorch.topk`.
     """
 
 def sharded_bottomk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: Communicator | None = None, shard: str = 'cols', sorted: bool = True, nan: str = 'last') -> RankResult:
     """
-    The k smallest elements of each row of a matrix in shards.
+    The k smallest elements of each row of a sharded matrix.
 
     The result is that of one process on the whole matrix.
 
@@ -9323,12 +9360,12 @@ def sharded_bottomk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm
     local : Tensor or None
         This rank's part of the matrix.
     k : int
-        The number of elements of each row.
+        The number of elements to select in each row.
     comm : Communicator, optional
         The ranks; by default the current ones.
     shard : {'cols', 'rows'}, default 'cols'
         With 'cols' the ranks hold consecutive columns, and each gets the whole
-        result. With 'rows' each gets that of its own rows.
+        result. With 'rows' each gets the result for its own rows.
     sorted, nan
         As in `spiraltorch.topk`.
     """
@@ -9383,8 +9420,8 @@ class ShardedHierarchy:
         decided for each file. A prefixed parent, such as t1_x2 for the record x2, is a
         separate name.
 
-        Labels are stored and synonyms dropped. Training ignores weights, but each other
-        than 1 takes 16 bytes on one rank.
+        Labels are stored and synonyms dropped. Training ignores weights, but each weight
+        other than 1 takes 16 bytes on one rank.
 
         Parameters
         ----------
@@ -9397,7 +9434,7 @@ class ShardedHierarchy:
             Child, parent and perhaps weight, by number or name. By default they are
             detected in the first file, which may have only a header.
         header : bool, optional
-            Whether the first file has one. The others may repeat it in any column order,
+            Whether the first file has a header. Others may repeat it in any column order,
             also as the last comment before the first record. A first record of known
             column names that no edge connects to an unambiguous name is an error if it is
             the header in another spelling, and otherwise an edge, with a warning. With
@@ -9414,7 +9451,7 @@ class ShardedHierarchy:
 
     @property
     def pairs(self) -> int:
-        """Pairs of a node and an ancestor, of all ranks."""
+        """The number of (node, ancestor) pairs on all ranks together."""
 
     def local_names(self) -> list[str]:
         """This rank's nodes."""
@@ -9447,7 +9484,7 @@ class ShardedEmbedding:
 
     def fit(self, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> bool:
         """
-        Trains from the start, and returns whether it ran to the end. Any rank's `progress` stops all.
+        Trains from the start, and returns whether it ran to the end. The `progress` callback of any rank can stop all ranks.
         """
 
     def resume(self, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> bool:
@@ -9458,7 +9495,7 @@ class ShardedEmbedding:
 
     def evaluate(self, sample: int | None = None, seed: int = 0) -> EmbeddingEvaluation:
         """
-        Ranks exactly the ancestors of all nodes, or of `sample` nodes that `seed`
+        Computes the exact ancestor ranks of all nodes, or of `sample` nodes that `seed`
         selects.
         """
 
@@ -9493,7 +9530,7 @@ class ShardedEmbedding:
 
     @property
     def options(self) -> dict[str, Any]:
-        """As HierarchyEmbedding has them."""
+        """The options of the embedding, as in `HierarchyEmbedding.options`."""
 
     @property
     def epochs_done(self) -> int:
@@ -9548,7 +9585,7 @@ class SentenceEncoder(TextEncoder):
         """Encodes `texts` with the model's prompt for documents, if it has one."""
 
     def without_prompts(self) -> SentenceEncoder:
-        """A copy that ignores these two prompts, as 0.2.0 did."""
+        """A copy that ignores the query and document prompts, as 0.2.0 did."""
 
     def with_prompts(self, query: str, document: str) -> SentenceEncoder:
         """
@@ -9562,7 +9599,7 @@ class SentenceEncoder(TextEncoder):
 
     @property
     def document_prompt(self) -> str:
-        """That of `encode_document`."""
+        """The prompt of `encode_document`."""
 
     def tokenize(self, text: str) -> list[int]:
         """
@@ -9579,7 +9616,7 @@ class SentenceEncoder(TextEncoder):
 
     @property
     def max_length(self) -> int:
-        """The most tokens of a text."""
+        """The maximum number of tokens in a text."""
 
     @property
     def fingerprint(self) -> str:
@@ -9597,7 +9634,7 @@ class SentenceEncoder(TextEncoder):
 
 class HierarchyMapping:
     """
-    For each node, ranked pairs of counterpart and score. `dict(mapping)` has all.
+    For each node, ranked pairs of counterpart and score. `dict(mapping)` converts it to a dict.
     """
 
     def to_pandas(self) -> Any:
@@ -9608,7 +9645,7 @@ class HierarchyMapping:
     def to_columns(self) -> dict[str, list[Any]]:
         """
         The table of `to_pandas` as a dict of lists, with None for missing values. It
-        needs no pandas. A hierarchy's takes the same `layout`.
+        needs no pandas. For a hierarchy, `layout` is as in `to_pandas`.
         """
 
     def tier(self, node: str | int) -> str | None:
@@ -9692,14 +9729,14 @@ class SemanticIndex:
         """
         Finds the nodes that fit a text.
 
-        A node counts with its best text, and gains a little if its parent fits too.
+        A node is scored by its best-matching text, plus a little if its parent matches too.
 
         Parameters
         ----------
         texts : str or list of str
             One query or several.
         k : int, default 10
-            The most results of a query.
+            The maximum number of results per query.
 
         Returns
         -------
@@ -9718,7 +9755,7 @@ class SemanticIndex:
             One name or several. One that is much longer than the nodes' names is read as
             name and definition if it has a colon, a dash, a parenthesis or "is".
         k : int, default 5
-            The most suggestions for a name.
+            The maximum number of suggestions per name.
         definitions : list of str or None, optional
             One for each name. They help most if the nodes have definitions too.
 
@@ -9736,7 +9773,7 @@ class SemanticIndex:
         Parameters
         ----------
         k : int, default 20
-            The most entries of each list.
+            The maximum length of each list.
         view : str or path, optional
             An HTML page to write, which marks them on the map.
 
@@ -9755,7 +9792,7 @@ class SemanticIndex:
         other : SemanticIndex, Hierarchy, path or list of edges
             The other hierarchy.
         k : int, default 1
-            The most counterparts of a node.
+            The maximum number of counterparts per node.
         confirmed : dict, pairs, path or DataFrame, optional
             Reviewed pairs, which are taken as given and guide their relatives. A table
             needs the columns source and target; a column tier without any known word is
@@ -9769,7 +9806,7 @@ class SemanticIndex:
             empty list. Otherwise a node that shares its parent's counterpart under
             another name is a broad match, and others are close.
         threshold : float, default 0.75
-            The least score of an equivalence. It trades recall for precision.
+            The minimum score of an equivalence. It trades recall for precision.
         rejected : pairs, optional
             Pairs that must not match. (node, None) gives a node no counterpart.
 
@@ -9792,7 +9829,7 @@ class SemanticIndex:
         Returns
         -------
         dict
-            With top1, top5 and mrr.
+            The scores top1, top5 and mrr.
         """
 
     def evaluate_suggestions(self, seed: int = 0, *, definitions: bool = False) -> dict[str, Any]:
@@ -9810,7 +9847,7 @@ class SemanticIndex:
         Returns
         -------
         dict
-            With top1, top5 and mrr.
+            The scores top1, top5 and mrr.
         """
 
     def evaluate_audit(self, seed: int = 0) -> dict[str, Any]:
@@ -9844,7 +9881,7 @@ class SemanticIndex:
         Returns
         -------
         dict
-            With top1, top5 and mrr.
+            The scores top1, top5 and mrr.
         """
 
     @property
@@ -9875,7 +9912,9 @@ class PathAnswer:
 
     @property
     def path(self) -> tuple[str, ...]:
-        """The nodes from the top; empty if no level reaches the threshold."""
+        """
+        The predicted nodes, from the top level down; empty if no level reaches the threshold.
+        """
 
     @property
     def labels(self) -> tuple[str, ...]:
@@ -9888,7 +9927,7 @@ class PathAnswer:
     @property
     def confidence(self) -> float:
         """
-        The confidence of the class if `complete`, else of the last level; 0 without one.
+        The confidence of the class if `complete`, otherwise that of the last level; 0 for an empty path.
         """
 
     @property
@@ -9916,15 +9955,15 @@ class PathAnswers:
 
     @property
     def paths(self) -> list[tuple[str, ...]]:
-        """For each text its path."""
+        """The predicted path of each text."""
 
     @property
     def confidences(self) -> list[float]:
-        """For each text its prediction's `confidence`."""
+        """The `confidence` of each text's prediction."""
 
     @property
     def nodes(self) -> list[int]:
-        """For each text a number of its path; the empty path has 0."""
+        """An integer id of each text's path; the empty path has id 0."""
 
     def __getitem__(self, row: int) -> PathAnswer: ...
 
@@ -9938,7 +9977,7 @@ class PathAnswers:
     def to_columns(self) -> dict[str, list[Any]]:
         """
         The table of `to_pandas` as a dict of lists, with None for missing values. It
-        needs no pandas. A hierarchy's takes the same `layout`.
+        needs no pandas. For a hierarchy, `layout` is as in `to_pandas`.
         """
 
     def __getstate__(self) -> tuple[Any, ...]: ...
@@ -9988,7 +10027,9 @@ class PathReport:
 
     @property
     def unknown_labels(self) -> int:
-        """Tested texts whose label is no class; they count as errors."""
+        """
+        Evaluated texts whose label is not a known class. They count as errors.
+        """
 
     @property
     def weighted_training(self) -> bool:
@@ -10005,28 +10046,30 @@ class PathReport:
     @property
     def calibration_error(self) -> float | None:
         """
-        How far confidence and accuracy are apart, on average over ten ranges of confidence.
+        The mean gap between confidence and accuracy, over ten confidence bins.
         """
 
     @property
     def levels(self) -> list[float]:
-        """Accuracy down to each level, of labels that reach it."""
+        """
+        The accuracy down to each level, among the labels that reach that level.
+        """
 
     @property
     def precision_at(self) -> list[float]:
-        """With several labels: precision at k = 1 to 10."""
+        """For a multi-label classifier, the precision at k = 1 to 10."""
 
     @property
     def recall_at(self) -> list[float]:
-        """With several labels: recall at k = 1 to 10."""
+        """For a multi-label classifier, the recall at k = 1 to 10."""
 
     @property
     def f1(self) -> float | None:
-        """With several labels: the micro-averaged F1 at the threshold."""
+        """For a multi-label classifier, the micro-averaged F1 at the threshold."""
 
     @property
     def labels(self) -> dict[str, str]:
-        """By id, the labels of the hierarchy's nodes."""
+        """The labels of the hierarchy's nodes, keyed by id."""
 
     @property
     def sure(self) -> list[dict[str, Any]]:
@@ -10036,7 +10079,9 @@ class PathReport:
 
     @property
     def confusions(self) -> list[dict[str, Any]]:
-        """Classes most mixed up: `first`, `second`, `texts`."""
+        """
+        The most often confused pairs of classes, with the keys `first`, `second`, `texts`.
+        """
 
     @property
     def suspects(self) -> list[dict[str, Any]]:
@@ -10111,7 +10156,7 @@ class PathClassifier:
         feature_weight : float
             The weight of all features, relative to the texts.
         separator : str
-            Between the levels of a label that is one string. The spacing around '>' is
+            Separates the levels of a label given as one string. The spacing around '>' is
             free, but '->', '>=', 'age >50' and 'C>T' are not split.
         seed, random_state : int
             The random seed, under either name.
@@ -10122,11 +10167,11 @@ class PathClassifier:
         multilabel : bool, default False
             Whether a text may have several labels.
         label_separator : str, optional
-            Between the labels of one string; by default ';' or '|'. Labels that look like
+            Separates the labels in one string; by default ';' or '|'. Labels that look like
             lists with commas cause a warning.
         reject_off_topic : bool, default True
-            With `multilabel`, whether an empty text, or one of which much less is
-            recognised than of the labelled ones, gets no label. Empty columns do not
+            With `multilabel`, whether to give no label to a text that is empty, or of
+            which much less is recognised than of the labelled texts. Empty columns do not
             count against a text, nor do unknown words beside a known name.
 
         Examples
@@ -10139,7 +10184,7 @@ class PathClassifier:
 
     @property
     def options(self) -> dict[str, Any]:
-        """The options of its constructor."""
+        """The options that were passed to the constructor."""
 
     @property
     def classes(self) -> list[tuple[str, ...]]:
@@ -10152,8 +10197,14 @@ class PathClassifier:
         """
 
     @property
+    def hierarchy(self) -> Hierarchy | None:
+        """
+        The hierarchy that it was last trained with, or None. It includes the classes that an update's hierarchy lacked.
+        """
+
+    @property
     def is_fitted(self) -> bool:
-        """Whether it is trained."""
+        """Whether the classifier is trained."""
 
     @property
     def temperature(self) -> float:
@@ -10168,12 +10219,14 @@ class PathClassifier:
     @property
     def threshold(self) -> float | None:
         """
-        Of a multi-label classifier: the confidence from which a label is predicted.
+        The lowest confidence at which a multi-label classifier predicts a label.
         """
 
     @property
     def reject_off_topic(self) -> bool:
-        """That option, which can be changed without a new training."""
+        """
+        The constructor's option `reject_off_topic`. It can be changed without retraining.
+        """
 
     @reject_off_topic.setter
     def reject_off_topic(self, arg: bool, /) -> None: ...
@@ -10216,7 +10269,7 @@ class PathClassifier:
         checkpoint_seconds : float, default 30
             The time between two checkpoints.
         suspects : int, default 20
-            The most suspected label errors in the report.
+            The maximum number of suspected label errors in the report.
         unlabelled : iterable, optional
             Texts without labels, to which a classifier with an encoder adapts.
         inner_nodes : bool, optional
@@ -10238,9 +10291,9 @@ class PathClassifier:
         path : str or path
             The table, with a header.
         text, label : str or list of str, optional
-            Its columns; by default those of the training.
+            The table's columns; by default those used in training.
         suspects : int, default 20
-            The most suspected label errors in the report.
+            The maximum number of suspected label errors in the report.
         """
 
     def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, features: str | Sequence[str] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None, inner_nodes: bool | None = None) -> PathReport:
@@ -10334,7 +10387,7 @@ class PathClassifier:
             Strings, or rows with one for each column of text. The columns of a data frame
             are matched by name.
         threshold : float, optional
-            The least confidence of a label; by default the model's.
+            The minimum confidence of a label; by default the model's.
         features : array, optional
             A row of numbers for each text, if the training had them.
 
@@ -10367,11 +10420,11 @@ class PathClassifier:
             Strings, or rows with one for each column of text. The columns of a data frame
             are matched by name.
         labels : iterable
-            As in `fit`. A label that is no class counts as an error.
+            As in `fit`. A label that is not a known class counts as an error.
         features : array, optional
             A row of numbers for each text, if the training had them.
         suspects : int, default 20
-            The most suspected label errors in the report.
+            The maximum number of suspected label errors in the report.
 
         Returns
         -------
@@ -10471,11 +10524,11 @@ class Server:
     encoder : SentenceEncoder, optional
         Makes search and suggestions use the meaning of names.
     max_body : int, default 1048576
-        The most bytes of a request's body.
+        The maximum size of a request's body, in bytes.
     max_batch : int, default 1000
-        The most texts or queries of a batch.
+        The maximum number of texts or queries in a batch.
     max_connections : int, default 256
-        The most connections at once.
+        The maximum number of concurrent connections.
     timeout : float, default 10
         The seconds in which a client must send its request.
     reload_interval : float, default 1
@@ -10487,7 +10540,7 @@ class Server:
     def __init__(self, *files: spiraltorch.typing.AnyPath, host: str = '127.0.0.1', port: int = 8000, token: str | None = None, no_auth: bool = False, allow_origins: Sequence[str] = (), allow_hosts: Sequence[str] = (), encoder: SentenceEncoder | None = None, max_body: int = 1048576, max_batch: int = 1000, max_connections: int = 256, timeout: float = 10.0, reload_interval: float = 1.0, access_log: bool = False) -> None: ...
 
     def start(self) -> None:
-        """Listens and returns."""
+        """Starts listening in the background, and returns."""
 
     def stop(self) -> None:
         """Stops listening, and returns when the requests in flight are answered."""
@@ -10498,7 +10551,7 @@ class Server:
         """
 
     def summary(self) -> str:
-        """One line on the served hierarchy."""
+        """A one-line summary of the served hierarchy."""
 
     @property
     def port(self) -> int:
@@ -10506,7 +10559,7 @@ class Server:
 
     @property
     def url(self) -> str:
-        """Such as 'http://127.0.0.1:8000'."""
+        """The server's URL, such as 'http://127.0.0.1:8000'."""
 
     def __enter__(self) -> Server: ...
 
