@@ -321,10 +321,9 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
   list("renamed", &Diff::renamed, &Diff::newer, "Nodes whose label changed.");
   list("edited", &Diff::edited, &Diff::newer,
        "Nodes whose other statements changed, such as synonyms, translations, notes or mappings.");
-  c.def_ro(
-      "edited_schemes", &Diff::edited_schemes,
-      "For two SKOS files, each concept scheme or collection whose own statements differ, with the "
-      "properties of those statements.");
+  c.def_ro("edited_schemes", &Diff::edited_schemes,
+           "For two SKOS files, each scheme or collection whose own statements differ, with the "
+           "properties of those statements.");
   c.def_prop_ro(
       "replaced_by", [](const Diff& d) -> Result<"dict[str, list[str]]"> {
         nb::dict out;

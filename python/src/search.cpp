@@ -148,6 +148,19 @@ Index::Found within(const Index& index, Given<"str | int | spiraltorch.typing.Po
   return index.within(point, radius, among);
 }
 
+void bind_properties(nb::class_<Index>& c) {
+  c.def(
+      "row",
+      [](const Index& index, const NodeArgument& name) { return index.row(name.text("row")); },
+      "name"_a, "The row of a name.");
+  c.def("name", &Index::name, "row"_a, "The name of a row.");
+  c.def_prop_ro("curvature", &Index::curvature);
+  c.def_prop_ro("width", &Index::width, "The number of coordinates of a point.");
+  c.def_prop_ro("nbytes", &Index::bytes, "Memory of the coordinates and the tree, in bytes.");
+  c.def("__len__", &Index::size);
+  c.def("__repr__", &Index::repr);
+}
+
 void bind_files(nb::class_<Index>& c) {
   c.def("save", on_file(&Index::save), "path"_a,
         "Writes the points, their names and the tree to `path`, as safetensors.");
@@ -265,15 +278,6 @@ void bind_search(nb::module_& m) {
       "points"_a, "names"_a = nb::none(),
       "Inserts (n, dim) `points` with their optional `names`, and returns the row of the\n"
       "first. Other threads may query meanwhile.");
-  c.def(
-      "row",
-      [](const Index& index, const NodeArgument& name) { return index.row(name.text("row")); },
-      "name"_a, "The row of a name.");
-  c.def("name", &Index::name, "row"_a, "The name of a row.");
-  c.def_prop_ro("curvature", &Index::curvature);
-  c.def_prop_ro("width", &Index::width, "The number of coordinates of a point.");
-  c.def_prop_ro("nbytes", &Index::bytes, "Memory of the coordinates and the tree, in bytes.");
-  c.def("__len__", &Index::size);
-  c.def("__repr__", &Index::repr);
+  bind_properties(c);
   bind_files(c);
 }

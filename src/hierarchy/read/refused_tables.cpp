@@ -102,13 +102,11 @@ void offer_layouts(ReadingSearch& search) {
   });
   const auto name = names.empty() ? std::nullopt : std::optional(names[0]);
 
-  // Try paths, as in "/1/4/" and "Assets:Cash".
+  // Try paths such as "/1/4/" and "Assets:Cash", then codes, then depths.
   for (const std::size_t c : e.compared()) {
     if (!e.any_value(c, is_no_id_path)) add("paths", {c}, "these are paths of ids", name);
     if (is_text(c) && has_colon_paths(e, c)) add("paths", {c}, "these are paths");
   }
-
-  // Try codes, or depths.
   if (const auto code = find_code_column(e, false)) {
     const auto other = std::ranges::find_if(names, [&](std::size_t c) { return c != code; });
     const auto label = e.find_label(*code);
