@@ -4,7 +4,12 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
   # These cases compile the most kernels, and cheaper tests cover their operations. The runs at full size have them.
   set(slowest "lorentz: row-wise operations*" "ball: gradients of row-wise*" "elementwise: random operands"
     "*rank: layouts of rows*" "*rank: families by radix")
-  spiraltorch_test(unit_gpu unit SPLIT points=ball:*,lorentz:* WITHOUT ${slowest} SOURCES
+  # These cases repeat operations of cheaper ones with further variants of their kernels. .ci/run runs them.
+  set(variants "ball: row-wise operations" "ball: repeated rows*" "ball: gradients of repeated rows*"
+    "lorentz: repeated rows*" "attention: ragged*" "optim: rules on the ball*" "parts: sums*" "parts: softmax*"
+    "elementwise: special values" "*rank: many rows" "*rank: the sort of many*" "*rank: repeats give*"
+    "matmul: large tiles" "layer norm and its gradients: shapes*" "softmax: shapes")
+  spiraltorch_test(unit_gpu unit SPLIT points=ball:*,lorentz:* WITHOUT ${slowest} ${variants} SOURCES
     "attention.cpp elementwise.cpp"
     "ball.cpp ball_tiles.cpp gather.cpp layers.cpp"
     "ball_grad.cpp embed.cpp linear.cpp reduce.cpp"
@@ -25,7 +30,9 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
   endforeach()
   set(adapter "SPIRALTORCH_WGPU_SOFTWARE=1;SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_DEVICE=wgpu;\
 SPIRALTORCH_LIB_WGPU_NATIVE=${SPIRALTORCH_TEST_WGPU_LIBRARY}")
-  set_tests_properties(unit_gpu unit_gpu.points unit_geometry.wgpu unit_zspace.wgpu PROPERTIES
+  list(JOIN variants "," variants)
+  spiraltorch_case(unit_gpu.variants long-ci unit_gpu "-tc=${variants}")
+  set_tests_properties(unit_gpu unit_gpu.points unit_gpu.variants unit_geometry.wgpu unit_zspace.wgpu PROPERTIES
     COST 100 TIMEOUT ${patience} ENVIRONMENT "${adapter}")
 
   # at_full_size(name environment): all cases with all their inputs, in two halves.
