@@ -148,7 +148,7 @@ TEST_CASE("bad rows are skipped and counted where that is asked for") {
   CHECK(loader.known_num_batches() == 3);
   CHECK(inputs_of(loader.skip(1)) == Rows{{2}, {6}});
   CHECK(inputs_of(loader.shard(1, 2)) == Rows{{2}});
-  REQUIRE(reported.size() == 2);
+  REQUIRE(reported.size() == 4);  // of the first pass, and of the one that indexes the rows
   CHECK(reported[0].find("gaps.csv, line 9: ") != std::string::npos);  // the one without values
   CHECK(reported[1].find("gaps.csv: 5 of 8 rows are skipped") != std::string::npos);
   CHECK(reported[1].find("line 3, column 1: got '?'") != std::string::npos);

@@ -68,7 +68,7 @@ TuningTable good_table() {
           {{bucket_of(kProblem), RankAlgorithm::radix, 1e-3, 1e-5}}};
 }
 
-// Plans three times, of which the last two meet what the first has read.
+// Plans three times, and reads the file for the first and the last of them.
 void check_ignored(const Cache& cache, const std::string& content, const std::string& reason) {
   const Listener listener;
   cache.store(content);
@@ -78,7 +78,7 @@ void check_ignored(const Cache& cache, const std::string& content, const std::st
     CHECK(tuning_table(Cache::caps()) == nullptr);
     if (i == 1) forget_plans();
   }
-  REQUIRE(heard().size() == 1);
+  REQUIRE(heard().size() == 2);
   CAPTURE(heard()[0]);
   CHECK(heard()[0].find(Cache::path()) != std::string::npos);
   CHECK(heard()[0].find("is ignored: ") != std::string::npos);

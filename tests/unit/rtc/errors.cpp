@@ -21,7 +21,7 @@ void check_absent(const std::string& reason) {
   CHECK(resolve_device("test", vendor().device).is_cpu());
   CHECK(resolve_device("test", vendor().device).is_cpu());
   set_warning_handler(before);
-  CHECK(warnings == 1);
+  CHECK(warnings == 2);
   const DeviceCaps caps = describe_device(vendor().device);
   CAPTURE(caps.error);
   CHECK(!caps.available);

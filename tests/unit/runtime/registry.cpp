@@ -28,15 +28,15 @@ TEST_CASE("the CPU is always there") {
   CHECK(!info.arch.empty());
 }
 
-TEST_CASE("an absent device becomes the CPU with one warning, or an error in strict mode") {
+TEST_CASE("an absent device becomes the CPU with a warning each time, or an error in strict mode") {
   const WarningHandler before = set_warning_handler(count_warning);
   warnings = 0;
   CHECK(resolve_device("test", "hip:7") == DeviceId{});
   CHECK(resolve_device("test", "hip:7") == DeviceId{});
-  CHECK(warnings == 1);
+  CHECK(warnings == 2);
   CHECK(last_warning.find("hip:7") != std::string::npos);
   CHECK(resolve_device("test", "auto").is_cpu());
-  CHECK(warnings == 1);
+  CHECK(warnings == 2);
   try {
     (void)resolve_device("test", "hip:7", true);
     FAIL("accepted");

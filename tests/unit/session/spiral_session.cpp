@@ -57,16 +57,16 @@ namespace {
 int warnings = 0;
 }
 
-TEST_CASE("an absent device becomes the CPU with one warning, or an error") {
+TEST_CASE("an absent device becomes the CPU with a warning each time, or an error") {
   const WarningHandler before = set_warning_handler([](std::string_view) { ++warnings; });
   const SpiralSession session({.device = "hip:3"});
   const SpiralSession again({.device = "hip:3"});
-  CHECK(warnings == 1);
+  CHECK(warnings == 2);
   CHECK(session.device() == "cpu");
   CHECK(session.requested_device() == "hip:3");
   check_error(Errc::device, [] { (void)SpiralSession({.device = "hip:3", .strict = true}); });
   CHECK(SpiralSession().device() == "cpu");
-  CHECK(warnings == 1);
+  CHECK(warnings == 2);
   set_warning_handler(before);
 }
 

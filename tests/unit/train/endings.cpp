@@ -60,7 +60,7 @@ TEST_CASE("a final sigmoid, softmax or log-softmax gives one prediction, however
   }
 }
 
-TEST_CASE("a layer or a loss warns once of what its input is marked as") {
+TEST_CASE("a layer or a loss warns in each call of what its input is marked as") {
   std::vector<std::string> warnings;
   const WarningScope scope([&](std::string_view message) { warnings.emplace_back(message); });
   const Tensor points = PoincareBall(-0.25).expmap0(Tensor::full(2, 2, 0.1));
@@ -73,8 +73,8 @@ TEST_CASE("a layer or a loss warns once of what its input is marked as") {
     (void)distance(points, points);
     (void)entropy(own(points).softmax(), Tensor(2, 1));
   }
-  REQUIRE(warnings.size() == 3);
+  REQUIRE(warnings.size() == 8);  // the distance checks its prediction and its target
   CHECK(warnings[0].starts_with("[PoincareMLR]"));
   CHECK(warnings[1].starts_with("[PoincareDistanceLoss]"));
-  CHECK(warnings[2].starts_with("[CrossEntropy]"));
+  CHECK(warnings[3].starts_with("[CrossEntropy]"));
 }

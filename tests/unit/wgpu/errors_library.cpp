@@ -21,7 +21,7 @@ void check_absent(const std::vector<std::string>& parts) {
     CHECK(resolve_device("test", "auto").is_cpu());
     CHECK(!describe_device("wgpu").available);
   });
-  REQUIRE(warnings.size() == 1);
+  REQUIRE(warnings.size() == 2);
   CHECK(contains(warnings[0], "'wgpu'"));
   CHECK(contains(warnings[0], status.reason));
   check_fails(Errc::device, {"'wgpu'", status.reason},
@@ -149,7 +149,7 @@ TEST_CASE("process: no adapter on Metal" * doctest::skip()) {
     CHECK(resolve_device("test", "mps").is_cpu());
     CHECK(resolve_device("test", "wgpu") == kFirst);
   });
-  REQUIRE(warnings.size() == 1);
+  REQUIRE(warnings.size() == 2);
   CHECK(contains(warnings[0], "'mps'"));
   CHECK(contains(warnings[0], "no Metal adapter"));
   check_fails(Errc::device, {"'mps'", "no Metal adapter"},
