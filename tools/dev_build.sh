@@ -100,6 +100,8 @@ update_package() {
 current_package() { prepare; build python_package; update_package; }
 
 cpp_tests() { ctest --output-on-failure --no-tests=error -j "$(nproc)" "$@"; }
+# cpp_tier PART: the C++ tests with the label long-PART.
+cpp_tier() { cpp_tests --test-dir build/dev -L "^long-$1\$"; }
 python_tests() {
   build tests/fakes/all >/dev/null
   SPIRALTORCH_TEST_FAKES=$PWD/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \

@@ -48,8 +48,7 @@ changed_paths() { git diff --name-only --no-renames --merge-base "$SINCE" -- && 
 # is_affected PATTERN: whether the run is a full one, or a changed path matches.
 is_affected() { [ -z "${SINCE:-}" ] || grep -qE "$1" <<<"$(changed_paths)"; }
 
-# The tests that are marked as this part's: in CTest by the label long-PART, in Python by tier("PART").
-cpp_tier() { cpp_tests --test-dir build/dev -L "^long-$1\$"; }
+# The Python tests that are marked as this part's by tier("PART").
 python_tier() { current_package; python_tests --tier "$1" tests/python; }
 
 check_lint() {
