@@ -132,12 +132,12 @@ def test_lone_surrogates_are_invalid_unicode():
     assert caught.value.code == "invalid_value"
 
 
-def test_an_absent_device_warns_once_and_says_so():
+def test_an_absent_device_warns_each_time_and_says_so():
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
         first = st.SpiralSession(device="cuda:9")
         second = st.SpiralSession(device="cuda:9")
-    assert [w.category for w in caught] == [RuntimeWarning]
+    assert [w.category for w in caught] == [st.DeviceWarning] * 2
     assert "cuda:9" in str(caught[0].message)
     assert first.device == second.device == "cpu"
     assert first.requested_device == "cuda:9"

@@ -321,7 +321,7 @@ def test_an_absent_device_computes_on_the_cpu_with_one_warning():
         "print([st.topk(x, 1, device='hip:7').indices.item() for _ in range(3)])"
     )
     done = run_python(code, SPIRALTORCH_STRICT="0")
-    assert done.stdout.strip() == "[1, 1, 1]" and done.stderr.count("RuntimeWarning") == 1
+    assert done.stdout.strip() == "[1, 1, 1]" and done.stderr.count("DeviceWarning") == 1
     strict = code.replace("print(", "st.set_strict(True); print(")
     with pytest.raises(subprocess.CalledProcessError) as caught:
         run_python(strict)
@@ -354,8 +354,8 @@ def test_tuning_is_stored_used_and_guarded(tmp_path):
     assert run_python(planned, **env).stdout.strip() == "tuned"
     path.write_text(json.dumps({**table, "fingerprint": "0" * 16}))
     foreign = run_python(planned, **env)
-    assert foreign.stdout.strip() == "rule" and foreign.stderr.count("RuntimeWarning") == 1
+    assert foreign.stdout.strip() == "rule" and foreign.stderr.count("DeviceWarning") == 1
     path.write_text("{")
     broken = run_python(planned, **env)
-    assert broken.stdout.strip() == "rule" and broken.stderr.count("RuntimeWarning") == 1
+    assert broken.stdout.strip() == "rule" and broken.stderr.count("DeviceWarning") == 1
     assert run_python(planned, SPIRALTORCH_CACHE_DIR="").stderr == ""

@@ -67,7 +67,7 @@ def test_session_programs_with_an_adapter_and_without(root, wgpu, execute, name)
         assert here.stderr == there.stderr == ""
         return
     assert here.stderr == "wgpu wgpu\n"
-    assert there.stderr.count("RuntimeWarning") == 1
+    assert there.stderr.count("DeviceWarning") == 1
     assert there.stderr.endswith("cpu wgpu\n")
 
 

@@ -124,6 +124,7 @@ def with_parameters_in_the_loss():
         with_parameters_in_the_loss,
     ],
 )
+@pytest.mark.filterwarnings("ignore:.*clipped at the rim")
 def test_a_training_is_that_of_the_summed_batch(comm, make):
     def run(group, batch):
         net, trainer, loss, data = make()

@@ -45,7 +45,7 @@ def test_an_import_that_works_warns_once(site, name):
     (site / "spiraltorch_cpp-0.1.0.dist-info").mkdir()
     (site / name).mkdir()
     done = imported(site)
-    assert done.stdout == "fine\n" and done.stderr.count("RuntimeWarning") == 1
+    assert done.stdout == "fine\n" and done.stderr.count("UsageWarning") == 1
     assert done.stderr.startswith("<string>:2: ")  # the line that imports
     assert name in done.stderr and "pip uninstall spiraltorch spiraltorch-cpp" in done.stderr
 

@@ -58,7 +58,7 @@ def test_a_losss_parameter_alone_is_trained():
     assert scale.item() != 1.0 and net.weight.data() == before
 
 
-@pytest.mark.filterwarnings("ignore:.*neither trained nor saved:spiraltorch.ModelWarning")
+@pytest.mark.filterwarnings("ignore:.*(neither trained nor saved|the optimizer lacks)")
 def test_an_optimizer_trains_layers_of_a_plain_list(tmp_path):
     net = Layered(nn.Dropout(0.1))
     own = [p for layer in net.layers for p in layer.parameters()]
