@@ -8710,7 +8710,7 @@ class HierarchyDiff:
     @property
     def edited_schemes(self) -> dict[str, list[str]]:
         """
-        For two SKOS files, each concept scheme or collection whose own statements differ, with the properties of those statements.
+        For two SKOS files, each scheme or collection whose own statements differ, with the properties of those statements.
         """
 
     @property

@@ -370,7 +370,7 @@ def outcome(side, expression, instead=None):
             found = observed(side, instead or expression)
         except (TypeError, ValueError, st.Error) as error:
             return "raises", str(error)
-    if ours := [one for one in caught if one.category is RuntimeWarning]:
+    if ours := [one for one in caught if issubclass(one.category, st.SpiralTorchWarning)]:
         return "warns", str(ours[0].message)
 
     if is_same(found, expected) and (gradient := of_reference(expression, True)) is not None:
