@@ -10,6 +10,9 @@ import pytest
 import spiraltorch as st
 from spiraltorch import dist, nn, optim
 
+# `with_tapes` gives plain features to a hyperbolic layer.
+pytestmark = pytest.mark.filterwarnings("ignore:.*clipped at the rim")
+
 X = st.Tensor.randn(131, 4, seed=1)
 CLASSES = st.Tensor(131, 1, [float(np.argmax(row[:3])) for row in X.tolist()])
 DATA = st.dataset.from_tensors(X, CLASSES)
@@ -124,7 +127,6 @@ def with_parameters_in_the_loss():
         with_parameters_in_the_loss,
     ],
 )
-@pytest.mark.filterwarnings("ignore:.*clipped at the rim")
 def test_a_training_is_that_of_the_summed_batch(comm, make):
     def run(group, batch):
         net, trainer, loss, data = make()

@@ -159,7 +159,7 @@ TEST_CASE("bad rows are skipped and counted where that is asked for") {
                    "{\"input\": null, \"target\": 0}\n{\"input\": 2, \"target\": 0}\n");
   CHECK(inputs_of(dataset::from_jsonl(lines, "input", "target", dataset::BadRows::skip)) ==
         Rows{{1}, {2}});
-  CHECK(reported.size() == 3);
+  CHECK(reported.back().find("gaps.jsonl: 2 of 4 rows are skipped") != std::string::npos);
   check_error(Errc::io, [&] { (void)dataset::from_jsonl(lines).batched(9).iter().next(); });
 }
 
