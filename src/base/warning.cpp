@@ -86,7 +86,12 @@ void pass_to_handler(WarningCategory category, std::string_view message) {
     WarningCategory former;
     ~Restore() { current_category = former; }
   } const restore{std::exchange(current_category, category)};
-  if (const auto handler = handler_slot.load()) handler(printable_lines(message));
+  const WarningHandler handler = handler_slot.load();
+  if (handler == nullptr) return;
+
+  // Escaping is most of a warning's cost in a loop, and plain ASCII needs none.
+  const bool is_plain = std::ranges::all_of(message, [](char c) { return c >= ' ' && c <= '~'; });
+  is_plain ? handler(message) : handler(printable_lines(message));
 }
 }  // namespace
 
