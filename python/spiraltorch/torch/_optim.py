@@ -294,13 +294,13 @@ class RiemannianAdam(_Riemannian, torch.optim.Adam):
         """Loads `state_dict`. Points whose moments come from a Euclidean Adam start afresh."""
         super().load_state_dict(state_dict)
         for x in (x for group in self.param_groups for x in group["params"] if x in self.state):
-            manifold, moment = getattr(x, "manifold", None), self.state[x].get("exp_avg_sq")
-            is_ours = self._is_curved(x) and steps_by_kernels(manifold.__class__)
+            moment = self.state[x].get("exp_avg_sq")
+            is_ours = self._is_curved(x) and steps_by_kernels(x.manifold.__class__)
             if is_ours and moment is not None and _differs_by_coordinate(moment):
                 del self.state[x]
                 warn(
-                    f"[load_state_dict] the state of points of {manifold} has a second moment for "
-                    "each coordinate, as a Euclidean Adam has. Their moments start from zero",
+                    f"[load_state_dict] the state of points of {x.manifold} has a second moment "
+                    "for each coordinate, as a Euclidean Adam has. Their moments start from zero",
                     ModelWarning,
                 )
 
