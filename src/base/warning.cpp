@@ -5,12 +5,12 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <shared_mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/message_set.hpp"
 #include "base/per_process.hpp"
 #include "base/shown.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -18,23 +18,8 @@
 
 namespace spiraltorch {
 namespace {
-// A set of messages. Beyond `kMost` it starts again, so that a long process does not grow.
-template <std::size_t kMost>
-struct Messages {
-  std::mutex mutex;
-  std::set<std::string, std::less<>> all;
-  bool survives_fork() { return is_free_after_fork(mutex); }
-
-  bool is_new(std::string_view message) {
-    const std::lock_guard lock(mutex);
-    if (all.contains(message)) return false;
-    if (all.size() == kMost) all.clear();
-    return all.emplace(message).second;
-  }
-};
-
 void to_standard_error(std::string_view message) {
-  if (!PerProcess<Messages<10'000>>::get().is_new(message)) return;
+  if (!PerProcess<MessageSet<10'000>>::get().insert(message)) return;
   const std::string line = text("spiraltorch: warning: ", message, '\n');
   (void)system::write(system::kError, line.data(), line.size());
 }
@@ -138,7 +123,7 @@ void warn_device(std::string_view message) { pass_to_handler(WarningCategory::de
 void warn(std::string_view message) { pass_to_handler(WarningCategory::other, message); }
 
 bool warn_once(std::string_view message) {
-  if (!PerProcess<Messages<SIZE_MAX>>::get().is_new(message)) return false;
+  if (!PerProcess<MessageSet<>>::get().insert(message)) return false;
   warn(message);
   return true;
 }

@@ -1,9 +1,8 @@
 #include "spiraltorch/command/run.hpp"
 
-#include <mutex>
 #include <new>
-#include <set>
 
+#include "base/message_set.hpp"
 #include "base/per_process.hpp"
 #include "command/commands.hpp"
 #include "command/interrupt.hpp"
@@ -15,18 +14,10 @@ namespace spiraltorch::command {
 namespace {
 
 // The warnings that have been printed. A command may train several times, and prints each once.
-struct Printed {
-  std::mutex mutex;
-  std::set<std::string> messages;
-  bool survives_fork() { return is_free_after_fork(mutex); }
-};
+struct Printed : MessageSet<> {};
 
 void print_once(std::string_view message) {
-  Printed& printed = PerProcess<Printed>::get();
-  std::unique_lock lock(printed.mutex);
-  if (!printed.messages.emplace(message).second) return;
-  lock.unlock();
-  complain(text("warning: ", message));
+  if (PerProcess<Printed>::get().insert(message)) complain(text("warning: ", message));
 }
 
 int run_parsed(Parser& parser, const std::vector<std::string>& arguments) {
@@ -49,11 +40,7 @@ int failed(std::string_view message) {
 
 }  // namespace
 
-void forget_warnings() {
-  Printed& printed = PerProcess<Printed>::get();
-  const std::lock_guard lock(printed.mutex);
-  printed.messages.clear();
-}
+void forget_warnings() { PerProcess<Printed>::get().clear(); }
 
 }  // namespace spiraltorch::command
 
