@@ -151,16 +151,23 @@ EdgeEnds draw_negatives(const GraphToSplit& graph, std::int64_t count, bool dire
   return out;
 }
 
+// Counts the pairs with a node that is in none of the `known` edges.
+std::int64_t count_unknown_pairs(const GraphToSplit& graph, const EdgeEnds& known,
+                                 const EdgeEnds& pairs) {
+  std::vector<bool> is_known(at(graph.nodes), false);
+  for (const std::int64_t node : known) is_known[at(node)] = true;
+  std::int64_t count = 0;
+  for (std::size_t i = 0; i < pairs.size(); i += 2) {
+    count += is_known[at(pairs[i])] && is_known[at(pairs[i + 1])] ? 0 : 1;
+  }
+  return count;
+}
+
 // Warns if many negatives contain node numbers that no edge uses, since those are too easy to
 // distinguish from edges. A few are normal in a graph with isolated nodes.
 void warn_of_unused_numbers(const GraphToSplit& graph, const EdgeEnds& negatives) {
-  std::vector<bool> is_used(at(graph.nodes), false);
-  for (const std::int64_t node : graph.ends) is_used[at(node)] = true;
-  std::size_t count = 0;
-  for (std::size_t i = 0; i < negatives.size(); i += 2) {
-    count += is_used[at(negatives[i])] && is_used[at(negatives[i + 1])] ? 0U : 1U;
-  }
-  if (10 * count <= negatives.size() / 2) return;
+  const std::int64_t count = count_unknown_pairs(graph, graph.ends, negatives);
+  if (10 * count <= std::ssize(negatives) / 2) return;
   warn_data(
       text("[split_edges] ", count, " of ", negatives.size() / 2,
            " negatives end at a number that is in no edge, which inflates the score. Number the "
@@ -215,13 +222,8 @@ EdgeSplit split_edges(const IndexTensor& edges, const EdgeSplitOptions& options)
   }
 
   // Count the held-out edges with a node that has no training edge.
-  std::vector<bool> is_trained(at(graph.nodes), false);
-  for (const std::int64_t node : train) is_trained[at(node)] = true;
-  std::int64_t isolated = 0;
-  for (const EdgeEnds* part : {&test, &validation}) {
-    for (std::size_t i = 0; i < part->size(); i += 2)
-      isolated += is_trained[at((*part)[i])] && is_trained[at((*part)[i + 1])] ? 0 : 1;
-  }
+  const std::int64_t isolated =
+      count_unknown_pairs(graph, train, test) + count_unknown_pairs(graph, train, validation);
   if (isolated > 0) {
     warn_data(
         text("[split_edges] ", isolated, " of ", wanted,
