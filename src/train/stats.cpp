@@ -1,6 +1,7 @@
 #include "spiraltorch/train/stats.hpp"
 
 #include <algorithm>
+#include <optional>
 
 #include "base/type.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -80,9 +81,11 @@ void train::Gathered::add(const Tensor& output, const Batch& batch) {
   const auto* entropy = find_type<const nn::CrossEntropy>(&loss_);
   if (entropy != nullptr && entropy->ignore_index() && mass_of(loss_, batch) == 0) return;
   any_ = true;
+  std::optional<Tensor> logits;  // computed for the first metric of classes
   for (const auto& metric : metrics_) {
     const bool takes_logits = find_type<ClassMetric>(metric.get()) != nullptr;
-    metric->update(takes_logits ? detail::LossLogits::of(loss_, output) : output, batch);
+    if (takes_logits && !logits) logits = detail::LossLogits::of(loss_, output);
+    metric->update(takes_logits && logits ? *logits : output, batch);
   }
 }
 
