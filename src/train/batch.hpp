@@ -26,9 +26,8 @@ struct StepResult {
   std::int64_t batches = 1;    ///< one per rank
   /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
-  bool is_hyperbolic = false;  ///< whether the model has a hyperbolic layer
-  bool is_bounded = false;     ///< whether a hyperbolic model took the default step
-  bool lacks_tapes = false;    ///< whether a default step left some parameters unbounded
+  bool is_bounded = false;   ///< whether a hyperbolic model took the default step
+  bool lacks_tapes = false;  ///< whether a default step left some parameters unbounded
 };
 
 /// Moves a tensor to a device, detached from the graph.

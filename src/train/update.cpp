@@ -145,9 +145,8 @@ void Update::apply(StepResult& result) {
     check_reached();
   }
 
-  result.is_hyperbolic = is_of_hyperbolic_model();
   if (options_.optimizer == nullptr) {
-    const bool is_default_step = result.is_hyperbolic && !options_.clip_norm;
+    const bool is_default_step = is_of_hyperbolic_model() && !options_.clip_norm;
     result.is_bounded = is_default_step && has_tapes();
     result.lacks_tapes = is_default_step && fallback_ != nullptr;
     step_tapes(result.is_bounded);
