@@ -77,7 +77,7 @@ void copy_if_shared(Tensor& x) {
   if (x.impl().use_count() > 1 || storage.use_count() > 1 || storage->writers > 0) x = x.clone();
 }
 
-// A shuffle buffer keeps samples while the stream goes on.
+// Copies shared samples, because a shuffle buffer holds them while the stream produces more.
 class UnsharedStream final : public SampleStream {
  public:
   explicit UnsharedStream(std::unique_ptr<SampleStream> stream) : stream_(std::move(stream)) {}
