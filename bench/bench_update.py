@@ -78,17 +78,17 @@ def measure(rows: Rows, head: str, seed: int) -> dict[str, float]:
     more = [row for row in more if row[1] in known][:1200]
     old_test, new_test = ([row for row in test if row[1] in some] for some in (known, late))
 
-    model, anew = trained(old, head), trained(old + more + new, head)
+    model, retrained = trained(old, head), trained(old + more + new, head)
     grown = updated(model, more + new)
     return {
         "before": accuracy(model, old_test),
         "1 update": accuracy(updated(model, more), old_test),
         "12 updates": accuracy(updated(model, more, 12), old_test),
-        "anew": accuracy(trained(old + more, head), old_test),
+        "retrained": accuracy(trained(old + more, head), old_test),
         "with new classes: old": accuracy(grown, old_test),
         "new": accuracy(grown, new_test),
-        "anew: old": accuracy(anew, old_test),
-        "anew: new": accuracy(anew, new_test),
+        "retrained: old": accuracy(retrained, old_test),
+        "retrained: new": accuracy(retrained, new_test),
     }
 
 

@@ -47,14 +47,14 @@ def test_more_texts_of_known_classes_do_no_harm(head, seed):
 
 @HEADS
 def test_new_classes_are_learnt_beside_known_ones(head):
-    titles, model, anew = Titles(0), PathClassifier(head=head), PathClassifier(head=head)
+    titles, model, retrained = Titles(0), PathClassifier(head=head), PathClassifier(head=head)
     late = range(200, 220)
     old, known, new = titles.draw(3000), titles.draw(300), titles.draw(300, late)
     model.fit(*old)
     model.fit(known[0] + new[0], known[1] + new[1], update=True)
-    anew.fit(old[0] + known[0] + new[0], old[1] + known[1] + new[1])
+    retrained.fit(old[0] + known[0] + new[0], old[1] + known[1] + new[1])
     test = titles.draw(2000, late)
-    assert model.evaluate(*test).accuracy >= anew.evaluate(*test).accuracy
+    assert model.evaluate(*test).accuracy >= retrained.evaluate(*test).accuracy
 
 
 @HEADS
