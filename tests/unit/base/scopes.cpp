@@ -1,6 +1,8 @@
 #include <doctest/doctest.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <csignal>
 #include <memory>
@@ -317,4 +319,21 @@ TEST_CASE("the newest of scopes and process-wide handlers gets a warning") {
     CHECK(heard == "s1");
   }
   set_warning_handler(before);
+}
+
+TEST_CASE("the default handler writes each distinct message once") {
+  std::array<int, 2> ends{};
+  REQUIRE(::pipe(ends.data()) == 0);
+  const int standard_error = ::dup(STDERR_FILENO);
+  ::dup2(ends[1], STDERR_FILENO);
+  for (const char* message : {"repeated", "other", "repeated"}) warn_data(message);
+  ::dup2(standard_error, STDERR_FILENO);
+  ::close(standard_error);
+  ::close(ends[1]);
+
+  std::array<char, 256> written{};
+  CHECK(::read(ends[0], written.data(), written.size() - 1) > 0);
+  ::close(ends[0]);
+  CHECK(std::string(written.data()) ==
+        "spiraltorch: warning: repeated\nspiraltorch: warning: other\n");
 }
