@@ -11,7 +11,7 @@ from conftest import ROOT
 
 # The scripts that build and test only say how they were called.
 STAND_INS = ["build_wheels.py", "check_wheels.sh", "check_sdist.sh", "check_compilers.sh"]
-SILENCED = ["say", "prepare", "current_package", "cpp_tests", "python_tests"]
+SILENCED = ["say", "prepare", "current_package", "cpp_tests", "cpp_tier", "python_tests"]
 
 
 class Checkout:
