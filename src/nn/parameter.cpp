@@ -157,9 +157,15 @@ bool is_gradient_used(const Parameter& parameter) {
   return state_of(parameter).stores_when_used == state_of(parameter).stores;
 }
 
-void record_loading(const Parameter& parameter) {
-  detail::set_steps_taken(parameter,
-                          std::max(detail::steps_taken(parameter), detail::kStepsToLeastBound));
+bool has_initial_values(const Tensor& tensor) {
+  const auto parameter = Parameter::of(tensor);
+  return parameter ? detail::steps_taken(*parameter) == 0
+                   : tensor.impl()->storage->has_initial_values();
+}
+
+void record_loading(const Parameter& parameter, bool is_initial) {
+  const std::int64_t trained = std::max(detail::steps_taken(parameter), detail::kStepsToLeastBound);
+  detail::set_steps_taken(parameter, is_initial ? 0 : trained);
 }
 
 }  // namespace spiraltorch::nn

@@ -15,7 +15,10 @@ namespace spiraltorch::nn {
 void record_steps(std::span<const Parameter* const> parameters, std::int64_t count);
 /// Returns whether the gradient has not changed since an optimiser used or refused it.
 [[nodiscard]] bool is_gradient_used(const Parameter& parameter);
-/// Records that the values were loaded, so that the default step treats them as trained.
-void record_loading(const Parameter& parameter);
+/// Returns whether a tensor is a parameter that has taken no step, or a state's copy of one.
+[[nodiscard]] bool has_initial_values(const Tensor& tensor);
+/// Records that values were loaded. The default step treats them as trained, unless they are
+/// initial ones.
+void record_loading(const Parameter& parameter, bool is_initial);
 
 }  // namespace spiraltorch::nn

@@ -202,30 +202,35 @@ LoadReport load_state(const Module& module, const StateDict& state, bool strict,
       compare_names(kName, "names", OwnNames(module), names_below(kName, prefix, names), strict);
 
   // A parameter without memory gets it here, so that nothing can fail after the first change.
-  std::vector<std::pair<Tensor, Tensor>> changes;
+  struct Change {
+    Tensor own, value;
+    bool is_initial = false;
+  };
+  std::vector<Change> changes;
   for (const auto& [name, parameter] : module.named_parameters()) {
     const auto found = given.find(name);
     if (found == given.end()) continue;
     const Tensor value = checked_value(name, parameter, *found->second);
     const bool needs_copy = ops::is_placeholder(parameter) && source == Source::shared;
-    changes.emplace_back(parameter, needs_copy ? value.clone() : value);
+    changes.push_back(
+        {parameter, needs_copy ? value.clone() : value, has_initial_values(*found->second)});
   }
   for (const auto& [name, buffer] : module.named_buffers()) {
     const auto found = given.find(name);
     if (found == given.end()) continue;
     check_same_shape(kName, name, found->second->shape(), buffer.shape());
     check_inplace(kName, buffer);
-    changes.emplace_back(buffer, found->second->detach().to(buffer.device()));
+    changes.push_back({buffer, found->second->detach().to(buffer.device())});
   }
 
   const NoInterrupt whole;
-  for (auto& [own, value] : changes) {
+  for (auto& [own, value, is_initial] : changes) {
     if (ops::is_placeholder(own)) {
       own.impl()->storage->buffer = value.buffer();
     } else {
       own.copy_(value);
     }
-    if (const auto parameter = Parameter::of(own)) record_loading(*parameter);
+    if (const auto parameter = Parameter::of(own)) record_loading(*parameter, is_initial);
   }
   return left;
 }
@@ -235,7 +240,8 @@ LoadReport load_state(const Module& module, const StateDict& state, bool strict,
 constexpr const char* kManifolds = "manifolds";
 constexpr const char* kHyperboloids = "hyperboloids";
 constexpr const char* kRims = "rims";
-constexpr const char* kModules = "modules";  // texts by module and key
+constexpr const char* kModules = "modules";      // texts by module and key
+constexpr const char* kUntrained = "untrained";  // the names of parameters that have taken no step
 
 std::string to_json(const std::map<std::string, double>& numbers) {
   std::string out = "{";
@@ -340,6 +346,7 @@ StateDict Module::state_dict() const {
   for (const auto& [name, parameter] : named_parameters()) {
     ops::check_loaded("state_dict", name, parameter);
     out.emplace_back(name, parameter.clone());
+    out.back().second.impl()->storage->is_untrained = has_initial_values(parameter);
   }
   for (const auto& [name, buffer] : named_buffers()) out.emplace_back(name, buffer.clone());
   return out;
@@ -484,6 +491,12 @@ void Module::save(const std::string& path) const {
   file.modules = metadata_of(*this);
   file.hyperboloids = hyperboloids_of(named);
   store_description(*this, named, file.metadata);
+
+  std::vector<std::string> untrained;
+  for (const auto& [name, parameter] : named) {
+    if (has_initial_values(parameter)) untrained.push_back(name);
+  }
+  if (!untrained.empty()) file.metadata[kUntrained] = Json(untrained).dump();
   write_state_file("save", path, "state_dict", file);
 }
 
@@ -542,6 +555,12 @@ LoadReport load_stored_state(std::string_view op, const std::string& path,
     if (foreign.contains(name)) return {};
     return add_entry(op, entry, name, options.cast, state);
   });
+  const auto listed =
+      json_in<std::vector<std::string>>(op, path, raw.metadata, kUntrained, "a list of names");
+  const Names untrained(listed.begin(), listed.end());
+  for (const auto& [name, value] : state) {
+    value.impl()->storage->is_untrained = untrained.contains(scope + name);
+  }
   const MetadataByPlace texts =
       json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
   if (options.compares_settings) {

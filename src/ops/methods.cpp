@@ -2,6 +2,7 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 // Tensor's methods and operators: the same functions under the names users expect.
@@ -16,7 +17,11 @@ Tensor constant_like(const Tensor& x, double value) {
 
 Tensor Tensor::cat_rows(List<Tensor> parts) { return ops::cat(parts, Axis::rows); }
 Tensor Tensor::cat_cols(List<Tensor> parts) { return ops::cat(parts, Axis::cols); }
-Tensor Tensor::clone() const { return ops::clone(*this); }
+Tensor Tensor::clone() const {
+  Tensor out = ops::clone(*this);
+  if (impl()->storage->has_initial_values()) out.impl()->storage->is_untrained = true;
+  return out;
+}
 Tensor Tensor::to(DeviceId device) const { return ops::to_device(*this, device); }
 Tensor Tensor::transpose() const { return ops::transpose(*this); }
 Tensor Tensor::reshape(std::int64_t r, std::int64_t c) const { return ops::reshape(*this, r, c); }

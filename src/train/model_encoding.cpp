@@ -1,10 +1,12 @@
 #include "train/model_encoding.hpp"
 
+#include <algorithm>
 #include <exception>
 #include <optional>
 #include <utility>
 
 #include "data/table/reencoding.hpp"
+#include "nn/parameter_history.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -86,6 +88,12 @@ bool is_head_for(std::optional<std::int64_t> outputs, const TableEncoding& encod
   return classes > 0 && (outputs == classes || (outputs == 1 && classes == 2));
 }
 
+// Returns whether the module has only initial weights, which know nothing of an earlier table.
+bool is_untrained(const nn::Module& module) {
+  const auto parameters = module.parameters();
+  return !parameters.empty() && std::ranges::all_of(parameters, nn::has_initial_values);
+}
+
 // Rejects a table with more classes than the module has outputs. Otherwise training would fail only
 // after some steps.
 void check_room_for_classes(std::string_view op, nn::Module& module, const Encodings& both,
@@ -151,7 +159,7 @@ EpochSource to_train(std::string_view op, nn::Module& module, const EpochSource&
 
   // Continue the module's task.
   const auto both = is_new_encoding ? std::nullopt : encodings_of(module, batches);
-  if (both && table::has_same_task(*batches.loader(), both->of_module)) {
+  if (both && !is_untrained(module) && table::has_same_task(*batches.loader(), both->of_module)) {
     if (const auto loader = to_continue(op, module, *both, *batches.loader())) {
       // The encoding may come from a submodule, or from the model that this one is a slice of.
       if (!module.metadata().contains("classes")) describe_table(module, both->of_module);

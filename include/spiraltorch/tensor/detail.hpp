@@ -33,6 +33,7 @@ struct Storage {
       result;                     ///< the recorded operation's result that lies here, if one does
   std::function<void()> explain;  ///< called by a reader on the host who finds a NaN
   std::atomic<bool> is_of_parameter{false};  ///< whether changes in place keep the mark
+  bool is_untrained = false;  ///< whether it was copied from a parameter that had taken no step
 
   // Copy on write: see `reshaped`.
   std::mutex lending;               ///< guards changes of these members
@@ -40,6 +41,9 @@ struct Storage {
   std::atomic<bool> pinned{false};  ///< its address is known outside, so it never lends again
   std::shared_ptr<Buffer> own;      ///< a copy made by `pin`, while others may be reading `buffer`
   std::atomic<bool> is_in_own{false};  ///< the elements are in that copy from now on
+
+  /// Returns whether it still has the values of a parameter that had taken no step.
+  [[nodiscard]] bool has_initial_values() const { return is_untrained && changes == 0 && !pinned; }
 };
 
 /// Returns x's elements in another shape, as a constant that no later change of x reaches. A large
