@@ -8,6 +8,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/nn/hyperbolic.hpp"
 
 namespace spiraltorch::train {
 namespace {
@@ -151,6 +152,22 @@ std::string advice_on_tapes(std::string_view op, const nn::Module& module) {
   return text("[", op, "] the model has a hyperbolic layer, but no tape for ", listed(names),
               ". Steps without a tape are unbounded, and can ruin it. Call a session's "
               "prepare_module, also on a copy of a prepared model, or use an optimizer");
+}
+
+std::string advice_on_statistics(std::string_view op, const nn::Module& module) {
+  for (const auto& [name, part] : module.named_descendants()) {
+    const auto* norm = dynamic_cast<const nn::PoincareBatchNorm*>(part.get());
+    if (norm == nullptr) continue;
+    const bool is_frozen = !norm->weight().requires_grad() && !norm->bias().requires_grad();
+    if ((!is_frozen && norm->training()) || norm->running_variance().item() != 1.0F) continue;
+    return text("[", op, "] the batch norm '", name, "' ",
+                is_frozen ? "is frozen" : "is in evaluation mode",
+                " and has its initial running statistics, so it does not normalise. To use each "
+                "batch's statistics, ",
+                is_frozen ? "unfreeze it, and leave its parameters out of the optimizer instead"
+                          : "call the model's train() first");
+  }
+  return {};
 }
 
 void ClassCounts::add(const Tensor& target) {

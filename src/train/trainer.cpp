@@ -378,6 +378,7 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   advise_on_epoch(hooks.op, trained, source, schedule);
   has_roundtable = schedule != nullptr;
   set_training_mode(*trained);
+  train::advise(train::advice_on_statistics(hooks.op, *trained));
   adopt(hooks.op, trained);
   const InterruptScope interruptible(interrupt_check);
   train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));

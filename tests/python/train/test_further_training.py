@@ -204,8 +204,69 @@ def test_a_trained_model_continues_at_the_least_bound(way, tmp_path):
 def test_a_new_head_beside_loaded_weights_starts_at_the_first_bound():
     model = nn.Sequential(nn.Linear(4, 4, name="body"), nn.Linear(4, 1, name="head"))
     st.SpiralSession(device="cpu").prepare_module(model)
-    model.load_state_dict(model[0].state_dict(), strict=False)
+    body = {name: st.Tensor(value.tolist()) for name, value in model[0].state_dict().items()}
+    model.load_state_dict(body, strict=False)
     assert [parameter.tape.step_count() for parameter in model.parameters()] == [600, 600, 0, 0]
+
+
+@pytest.mark.parametrize("way", ["load", "open", "state", "copied state", "parameters", "reset"])
+def test_loaded_initial_weights_train_as_if_they_had_not_been_loaded(way, tmp_path):
+    def make():
+        return nn.Sequential(nn.Linear(4, 4), st.PoincareBall().expmap0, nn.PoincareMLR(4, 1))
+
+    def train(model):
+        session = st.SpiralSession(device="cpu", seed=0)
+        session.trainer().fit(session.prepare_module(model), MSE, BATCHES, 3, progress=False)
+        return [parameter.data() for parameter in model.parameters()]
+
+    first, model = make(), make()
+    first.save(tmp_path / "model")
+    if way == "load":
+        model.load(tmp_path / "model")
+    elif way == "open":
+        model = nn.open(tmp_path / "model")
+    else:
+        if way == "reset":
+            train(model)
+        state = dict(first.named_parameters()) if way == "parameters" else first.state_dict()
+        model.load_state_dict(copy.deepcopy(state) if way == "copied state" else state)
+    np.testing.assert_array_equal(np.concatenate(train(model)), np.concatenate(train(first)))
+
+
+def test_a_model_that_is_reset_to_its_initial_weights_takes_the_new_encoding():
+    model = nn.Linear(1, 1)
+    initial = {name: value.detach().clone() for name, value in model.state_dict().items()}
+    for offset in 0, 1000:
+        x = np.linspace(0, 1, 20)
+        loader = st.dataset.from_table({"x": x + offset, "y": x}, "y").loader()
+        model.load_state_dict(initial)
+        trainer = st.ModuleTrainer(optimizer=optim.Adam(model.parameters()))
+        trainer.fit(model, MSE, loader.batched(10), 1, progress=False)
+        assert model.metadata()["table"] == loader.encoding.to_json()
+
+
+@pytest.mark.parametrize("state", ["is frozen", "is in evaluation mode"])
+def test_a_batch_norm_that_never_gets_statistics_causes_a_warning(state):
+    ball, norm = st.PoincareBall(), nn.PoincareBatchNorm(4)
+    model = nn.Sequential(ball.expmap0, norm, ball.logmap0, nn.Linear(4, 1))
+    trainer = st.ModuleTrainer(optimizer=optim.Adam(model.parameters()))
+    stop = norm.eval if "mode" in state else lambda: norm.requires_grad_(False)
+    stop()
+    with pytest.warns(st.ModelWarning, match=f"{state} and has its initial running statistics"):
+        trainer.train_epoch(model, MSE, BATCHES)
+
+    trainer.train_epoch(model.train().requires_grad_(True), MSE, BATCHES)
+    stop()
+    trainer.train_epoch(model, MSE, BATCHES)
+
+
+@pytest.mark.parametrize("fill", [lambda x: x.copy_(x + 1), lambda x: np.from_dlpack(x).fill(1)])
+def test_a_state_that_was_overwritten_counts_as_trained(fill):
+    model = st.SpiralSession(device="cpu").prepare_module(nn.Linear(4, 1))
+    state = model.state_dict()
+    fill(next(iter(state.values())))
+    model.load_state_dict(state)
+    assert [parameter.tape.step_count() for parameter in model.parameters()] == [600, 0]
 
 
 @pytest.mark.parametrize("has_tapes", [False, True])
