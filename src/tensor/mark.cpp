@@ -1,11 +1,24 @@
 #include "spiraltorch/tensor/mark.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
+#include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 
 namespace spiraltorch::detail {
+namespace {
+
+// Returns whether one of the first values lies outside [0, 1], as after a logarithm.
+bool begins_outside_unit_range(const Tensor& x) {
+  constexpr std::int64_t kValuesChecked = 256;
+  const auto* first = static_cast<const float*>(host_view(*x.buffer()));
+  return std::any_of(first, first + std::min(x.size(), kValuesChecked),
+                     [](float value) { return value < 0.0F || value > 1.0F; });
+}
+
+}  // namespace
 
 Mark Mark::joined(const Mark& other) const noexcept {
   if (has_space() && other.has_space() && space == other.space) {
@@ -21,7 +34,12 @@ Mark mark_of(const Tensor& x) noexcept {
     return impl.mark;
   }
   const bool is_changed = static_cast<std::uint32_t>(storage.changes) != impl.changes_at_mark;
-  return is_changed ? Mark{} : impl.mark;
+  if (is_changed) return {};
+
+  // An array that shares the memory may have turned probabilities into other values.
+  const bool is_in_doubt =
+      impl.mark.content == Content::probabilities && storage.pinned && x.device().is_cpu();
+  return is_in_doubt && begins_outside_unit_range(x) ? Mark{} : impl.mark;
 }
 
 Tensor marked(Tensor x, const Mark& mark) {

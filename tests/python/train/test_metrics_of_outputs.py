@@ -92,6 +92,12 @@ def test_a_change_through_an_array_keeps_the_mark(row):
     np.testing.assert_allclose(found[1 - row], softmax(Z[:2])[1 - row], atol=1e-6)
 
 
+def test_probabilities_that_an_array_turns_into_logits_are_read_as_logits():
+    scores = st.Tensor(Z).softmax()
+    np.log(np.asarray(scores), out=np.asarray(scores))
+    np.testing.assert_allclose(st.Prediction(scores).probabilities, softmax(Z), atol=1e-6)
+
+
 def test_log_probabilities_with_priors_are_normalised():
     scores, priors = st.Tensor(Z).log_softmax(), np.log([1, 3, 5], dtype="f4")
     np.asarray(scores)[:] += priors
