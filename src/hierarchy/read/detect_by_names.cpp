@@ -269,8 +269,16 @@ void add_iris_as_aliases(const Evidence& e, TableLayout& layout) {
 void mark_records(const Evidence& e, TableLayout& layout, bool has_ids) {
   const std::size_t above = layout.parents[0];
   const ColumnTitle &child = e.words[layout.child], &parent = e.words[above];
-  // Numbered nodes with only a weight or a row index beside them are still a list of edges.
-  const bool edges = child.role == Role::child && e[layout.child].whole;
+  // Numbered nodes with only a weight or a row index beside them are still a list of edges, unless
+  // no edge to 0 has a weight.
+  const auto is_weighted_edge_to_zero = [&](std::size_t r) {
+    const std::string_view weight = e.value(r, *layout.weight);
+    return e.value(r, above) == "0" && holds_name(weight) &&
+           weight.find_first_not_of("0.") != std::string_view::npos;
+  };
+  const bool edges =
+      child.role == Role::child && e[layout.child].whole &&
+      (!layout.weight || e.count(above, "0") == 0 || e.any_row(is_weighted_edge_to_zero));
   const auto is_index = [](const auto& name) {
     return name.empty() || name == "index" || io::is_frame_index(name);
   };

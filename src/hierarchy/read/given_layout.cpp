@@ -8,6 +8,7 @@
 #include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 // Builds the layout that the options `layout` and `columns` specify, and applies the column roles
 // that other options give.
@@ -142,10 +143,16 @@ std::string_view default_layout(const Evidence& e, const ReadOptions& options, c
   const auto refers = [&](std::size_t p) { return e.found(p, c[0]) >= 0.5; };
   if (c.size() == 3 && (is_third_text || e.states(c[2], Role::parent)) && !options.reverse &&
       options.level_labels.empty() && e.is_key(c[0]) && refers(c[1]) && refers(c[2])) {
-    e.refuse_ambiguous(text("a third column, ", e.describe(c[2]), ", of further parents or of ",
-                            is_third_text ? "a level" : "weights"),
-                       text(parents_option(e, c[0], {c[1], c[2]}), " for the first, layout='",
-                            is_third_text ? "levels" : "edges", "' for the second"));
+    const std::string option = parents_option(e, c[0], {c[1], c[2]});
+    if (is_third_text) {
+      e.refuse_ambiguous(
+          text("a third column, ", e.describe(c[2]), ", of further parents or of a level"),
+          option + " for the first, layout='levels' for the second");
+    }
+    warn_data(text("[", e.sample.op(), "] the third column, ", e.describe(c[2]),
+                   ", is read as weights, "
+                   "although its values name nodes. Pass ",
+                   option, " for further parents, or layout='edges' for weights"));
   }
   if (is_third_text && e.states(c[1], Role::parent) && e.found(c[1], c[0]) >= 0.5) {
     ReadOptions meant{.columns = {e.column(c[0]), e.column(c[1])}, .label = {e.column(c[2])}};
@@ -184,11 +191,16 @@ void check_columns(const Evidence& e, const NamedLayout& named, Columns columns,
   }
 }
 
-// Enables root markers such as 0, as for a detected layout. They stay disabled if the table has
-// only numbered nodes and a weight or a relation: that is a list of edges, in which 0 is a node.
+// Enables root markers such as 0, as for a detected layout. They stay disabled in a list of
+// numbered edges, in which 0 is a node. Such a list has only a weight or a relation beside the
+// edges, or it has no labels and its child column has no title, or one such as "source".
 void mark_given_records(const Evidence& e, TableLayout& layout) {
-  const bool is_list = e.sample.columns() == 3 && layout.parents.size() == 1 &&
-                       (layout.weight || layout.relation || (e.titles.empty() && e[2].numbers));
+  const bool has_only_edges = e.sample.columns() == 3 && (layout.weight || layout.relation ||
+                                                          (e.titles.empty() && e[2].numbers));
+  const Role role = e.words[layout.child].role;
+  const bool is_end = e.titles.empty() || role == Role::child || role == Role::parent;
+  const bool is_list =
+      layout.parents.size() == 1 && (has_only_edges || (is_end && !e.find_label(layout.child)));
   if (is_list && e[layout.child].whole && !e.words[layout.child].is_id() &&
       e.count(layout.parents[0], "NA") == 0) {
     return;
@@ -292,7 +304,10 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
   const Match written = find_written_table(e, options, named, columns);
   TableLayout out = written ? *written : named.make(e, columns);
   out.given = true;
-  out.is_closed = options.layout != "levels";
+  const auto is_short = [&](std::size_t r) {
+    return e.sample.cell(r, e.sample.columns() - 1).kind == io::Cell::Kind::absent;
+  };
+  out.is_closed = options.layout != "levels" && !e.any_row(is_short);  // lineages differ in length
   out.is_lenient = !parents.empty();
   if (parents.size() > 1) {
     if (out.has_children) out = {.child = columns[0], .given = true, .is_lenient = true};

@@ -146,6 +146,19 @@ def test_further_columns_are_levels_only_with_the_layout(write):
     assert len(levels) == 2 + 4 + 4 + 4 and "and any further columns" in levels.summary()
 
 
+def test_lineages_of_unequal_length_continue_after_the_given_columns(write):
+    path = write([list("abc"), list("abde"), list("afghi"), list("afj")])
+    assert sorted(Hierarchy.read(path, columns=(0, 1, 2), header=False).nodes) == list("abcdefghij")
+
+
+def test_small_integer_weights_stay_weights_under_a_title_like_a_parent(write):
+    titles = ["node", "parent", "distance_to_parent"]
+    path = write([titles, [1, "", ""], [2, 1, 1], [3, 1, 2], [4, 2, 1], [5, 2, 3], [6, 3, 2]])
+    with pytest.warns(RuntimeWarning, match="is read as weights"):
+        assert len(Hierarchy.read(path, columns=titles).edges) == 5
+    assert len(Hierarchy.read(path, columns=titles, layout="edges").edges) == 5
+
+
 @pytest.mark.parametrize("more", [[], ["Credits"]])
 def test_an_error_names_the_cycle_and_no_other_layout(write, more):
     pairs = [(i, i // 2) for i in range(2, 38)] + [(38, 39), (39, 38), (20, 7)]
@@ -189,6 +202,14 @@ def test_zero_is_a_node_beside_weights_that_are_not_read(write, index):
     rows = [[*[i] * len(index), *edge, 1.5] for i, edge in enumerate(edges)]
     path = write([[*index, "child", "parent", "weight"], *rows])
     assert sorted(Hierarchy.read(path, columns=("child", "parent")).edges_by_name()) == edges
+
+
+@pytest.mark.parametrize("titles", [("child", "parent"), ("source", "target"), ("dst", "src")])
+@pytest.mark.parametrize("further", [["t"], ["weight", "t"]])
+def test_zero_is_a_node_in_given_columns_of_edges_with_attributes(write, titles, further):
+    edges = [("1", "0"), ("2", "0"), ("3", "1"), ("4", "1")]
+    path = write([[*titles, *further], *[[*edge, *[1.5] * len(further)] for edge in edges]])
+    assert sorted(Hierarchy.read(path, columns=titles).edges_by_name()) == edges
 
 
 @pytest.mark.parametrize(
