@@ -6,7 +6,6 @@ import importlib
 from numbers import Integral
 from typing import Any
 
-from ._core import InvalidArgument
 from ._warnings import DataWarning, warn
 
 _UNNAMED_INDEX = "__index_level_"  # pandas' prefix for an unnamed index in Arrow
@@ -17,7 +16,10 @@ def _is_pandas_frame(given: Any) -> bool:
 
 
 def label_order(op: str, what: str, series: Any, may_ascend: bool) -> list[int]:
-    """Returns the positions of a Series sorted by its labels, which are class or node indices."""
+    """Returns the positions of a Series sorted by its labels, if these are class or node indices.
+
+    A Series with other labels is read by position.
+    """
     index = series.index
     positions = {label: i for i, label in enumerate(index.tolist())}
     if all(number in positions for number in range(len(index))):
@@ -30,18 +32,22 @@ def label_order(op: str, what: str, series: Any, may_ascend: bool) -> list[int]:
                 DataWarning,
             )
         return order
-    if may_ascend and index.is_unique and index.tolist() == _sorted(index.tolist()):
-        return list(range(len(index)))
-    labels = ", ".join(map(repr, index[:3].tolist())) + (" …" if len(index) > 3 else "")
-    remedy = (
-        "call sort_index() if the classes are numbered in the order of their labels"
-        if may_ascend
-        else "pass to_dict() as edges if the labels are ids"
-    )
-    raise InvalidArgument(
-        f"[{op}] {what}: got a Series with the labels {labels}, expected the labels 0 to "
-        f"{len(index) - 1} in any order: {remedy}, or tolist() to read it by position"
-    )
+
+    # The positions are in doubt if the weights' labels are unsorted, or if a parent is a label.
+    if may_ascend:
+        is_clear = index.is_unique and index.tolist() == _sorted(index.tolist())
+        remedy = "Call sort_index() if the classes are numbered in the order of their labels"
+    else:
+        is_clear = positions.keys().isdisjoint(series.tolist())
+        remedy = "Pass to_dict() as edges if the labels are ids"
+    if not is_clear:
+        labels = ", ".join(map(repr, index[:3].tolist())) + (" …" if len(index) > 3 else "")
+        warn(
+            f"[{op}] {what}: the Series is read by position, because its labels {labels} are not "
+            f"the numbers 0 to {len(index) - 1}. {remedy}, or call tolist() for the same result",
+            DataWarning,
+        )
+    return list(range(len(index)))
 
 
 def _sorted(labels: list[Any]) -> list[Any] | None:
@@ -110,19 +116,29 @@ def with_named_index(frame: Any) -> Any:
     return out
 
 
-def _is_categorical(column: Any) -> bool:
-    kind = type(column.dtype if hasattr(column, "dtype") else getattr(column, "type", None))
-    return kind.__name__ in ("CategoricalDtype", "Categorical", "Enum", "DictionaryType")
+def _is_category(column: Any) -> bool:
+    """Returns whether a column's type declares it a category, so that its values need not decide.
+
+    An ordered type leaves that open, and so does one that only compresses mostly distinct texts.
+    """
+    kind = column.dtype if hasattr(column, "dtype") else getattr(column, "type", None)
+    if type(kind).__name__ not in ("CategoricalDtype", "Categorical", "Enum", "DictionaryType"):
+        return False
+    if getattr(kind, "ordered", False):
+        return False
+    distinct = column.unique()
+    values = distinct.to_pylist() if hasattr(distinct, "to_pylist") else list(distinct)
+    return 2 * sum(isinstance(value, str) for value in values) <= len(column)
 
 
 def categorical_columns(table: Any) -> list[str]:
-    """The names of the categorical columns of a frame, or of a dict of columns."""
+    """The names of the columns of a frame, or of a dict of columns, whose type is a category."""
     if isinstance(table, dict):
-        return [str(name) for name, column in table.items() if _is_categorical(column)]
+        return [str(name) for name, column in table.items() if _is_category(column)]
     if not hasattr(table, "columns"):
         return []
     table = with_named_index(table)
-    return [str(name) for name in table.columns if _is_categorical(table[name])]
+    return [str(name) for name in table.columns if _is_category(table[name])]
 
 
 def with_python_times(values: Any) -> Any:

@@ -176,8 +176,9 @@ Table from_table(GivenTable rows, GivenColumn target,
                  const std::optional<std::string>& delimiter, std::optional<bool> header,
                  const std::optional<std::string>& decimal,
                  const std::optional<std::string>& encoding, std::optional<bool> default_gaps) {
+  const nb::object skipped = is_frame(skip) ? nb::object(skip.attr("columns")) : nb::borrow(skip);
   TableChoices choices{.kinds = kinds ? kinds_of(*kinds) : std::map<std::string, ColumnKind>(),
-                       .skip = texts_of("skip", skip),
+                       .skip = texts_of("skip", skipped),
                        .weight = weight,
                        .task = task,
                        .categories = categories,

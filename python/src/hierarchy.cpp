@@ -369,7 +369,7 @@ void bind_hierarchy(nb::module_& m) {
                   "strings, integers or dictionaries of either.")
       .def_static("from_parents", from_parents<std::int64_t>, nb::arg("parents").noconvert(),
                   "Node i is named by its number, and parents[i] is its parent, or -1 for a root. "
-                  "A pandas Series is read by label, so its labels must be the nodes' numbers.")
+                  "A pandas Series is read by label if its labels are the nodes' numbers.")
       .def_static("from_parents", from_parents<std::int32_t>, nb::arg("parents").noconvert())
       .def_static(
           "from_parents",

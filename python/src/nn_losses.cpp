@@ -52,8 +52,8 @@ void bind_nn_losses(nb::module_& m) {
       "Of softmax(prediction) and a column of class numbers, or rows of probabilities. Rows of the "
       "class ignore_index are left out.\n\n"
       "`class_weights` has a weight for each class. A pandas Series, such as\n"
-      "`1 / y.value_counts()`, is read by label: its labels must be the class numbers, or\n"
-      "else be in ascending order.")
+      "`1 / y.value_counts()`, is read by label if its labels are the class numbers, and\n"
+      "otherwise by position.")
       .def(
           "__init__",
           [](st::nn::CrossEntropy* self, const std::optional<ByLabel<double>>& given,

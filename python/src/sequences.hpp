@@ -22,14 +22,14 @@
 /// Returns the first item that iteration yields, or None.
 [[nodiscard]] nb::object first_item(nb::handle sequence);
 
-/// The labels that a Series is allowed to have.
+/// The labels that a Series is expected to have.
 enum class Labels : std::uint8_t {
   numbers,              ///< 0, 1, 2 … in any order
   numbers_or_ascending  ///< `numbers`, or any labels in ascending order
 };
 
-/// Returns the positions of a Series in the order of its labels. Throws `invalid_value` if the
-/// labels are not of the allowed kind.
+/// Returns the positions of a Series in the order of its labels. With labels of another kind it
+/// keeps the order of the rows, and warns if the labels suggest another one.
 [[nodiscard]] std::vector<std::size_t> label_order(const char* op, const char* what,
                                                    nb::handle series, Labels allowed);
 

@@ -91,6 +91,8 @@ def test_a_weight_does_not_delete_the_root_0(tmp_path, has_index):
     [
         "id,parent_id\n1,0\n2,1\n3,1\n",
         "id,parent_id,weight\n1,0,1\n2,1,1\n3,1,1\n",
+        "child,parent,weight\n1,0,\n2,1,1\n3,1,1\n",
+        "child,parent,weight\n1,0,0\n2,1,1\n3,1,1\n",
         "child,parent,name\n1,0,all\n2,1,dog\n3,1,cat\n",
         "child,parent,weight\nall,0,1\ndog,all,1\ncat,all,1\n",
     ],
@@ -111,9 +113,10 @@ def test_class_weights_are_read_by_label():
     by_number = [pd.Series(classes, dtype=t).value_counts() for t in (int, bool, "category")]
     for counts in *by_number, names.sort_index():
         assert nn.CrossEntropy(1 / counts)(logits, classes).item() == pytest.approx(balanced)
-    with pytest.raises(st.InvalidArgument, match=r"labels 'yes', 'no'.*sort_index"):
-        nn.CrossEntropy(1 / names)
-    with pytest.raises(st.InvalidArgument, match="labels '1', '10', '2'"):
+    with pytest.warns(st.DataWarning, match=r"by position.*labels 'yes', 'no'.*sort_index"):
+        by_position = nn.CrossEntropy(1 / names)(logits, classes).item()
+    assert by_position == pytest.approx((losses[:3].sum() + losses[3] / 3) / (3 + 1 / 3))
+    with pytest.warns(st.DataWarning, match="labels '1', '10', '2'"):
         nn.CrossEntropy(pd.Series({"1": 1.0, "2": 2.0, "10": 3.0}).sort_index())
 
 
@@ -130,8 +133,13 @@ def test_parents_are_read_by_label(read):
     assert set(read(pd.Series(parents).rename_axis("id")).edges_by_name()) == expected
     with pytest.warns(RuntimeWarning, match="read by its labels"):
         assert set(read(pd.Series(parents)).edges_by_name()) == expected
-    with pytest.raises(st.InvalidArgument, match=r"labels 1, 2, 3 …, expected the labels 0 to 3"):
-        read(pd.Series([-1, 1, 1, 2], index=[1, 2, 3, 4]))
+
+    # Other labels are read by position, with a warning if a parent is among them.
+    rows, edges = [-1, 0, 0, 1], {("1", "0"), ("2", "0"), ("3", "1")}
+    for index in list("dcba"), range(100, 104):
+        assert set(read(pd.Series(rows, index=index)).edges_by_name()) == edges
+    with pytest.warns(st.DataWarning, match="labels 1, 2, 3 … are not the numbers 0 to 3"):
+        assert set(read(pd.Series(rows, index=[1, 2, 3, 4])).edges_by_name()) == edges
 
 
 MASK = [False, False, True, False, True, True]
@@ -193,6 +201,23 @@ def test_a_categorical_column_is_a_category_and_such_a_target_has_classes(holder
     assert from_table(rows, "y", skip=["code"]).columns[0].kind == "skip"
     assert from_table(rows, "code", task="number").classes == []
     assert from_table(rows, 0, task="number").classes == []
+
+
+@pytest.mark.parametrize(
+    ("values", "is_ordered"),
+    [(CODES, True), ([f"the parcel number {i} came late again" for i in range(90)], False)],
+)
+def test_ordered_categories_and_distinct_texts_are_read_by_their_values(values, is_ordered):
+    plain = pd.DataFrame({"x": values, "y": [i / 7 for i in range(90)]})
+    typed = plain.assign(x=pd.Categorical(values, ordered=is_ordered))
+    assert from_table(typed, "y").columns[0].kind == from_table(plain, "y").columns[0].kind
+    assert from_table(typed, "y").columns[0].kind != "category"
+
+
+def test_a_frame_names_the_columns_to_skip():
+    frame = pd.DataFrame({"id_a": CODES, "x": CODES, "y": [i / 7 for i in range(90)]})
+    table = from_table(frame, "y", skip=frame.filter(like="id_"))
+    assert [column.kind == "skip" for column in table.columns[:2]] == [True, False]
 
 
 def test_the_bins_of_cut_are_categories():

@@ -118,11 +118,12 @@ def test_every_holder_gives_the_result_of_lists_or_an_error(parameter):
             with contextlib.suppress(TypeError, st.Error):
                 found = outcome(parameter, holder)
                 accepted.add(name)
-                if str(parameter) in BY_LABEL and isinstance(holder, pd.Series):
+                is_by_label = str(parameter) in BY_LABEL and isinstance(holder, pd.Series)
+                if is_by_label and set(holder.index) == set(range(len(holder))):
                     wanted = outcome(parameter, holder.sort_index().tolist())
                 wrong += [name] if found != wanted else []
     assert not wrong
 
     # An index decides nothing, not even whether the call is accepted.
-    if "pandas" in accepted and str(parameter) not in BY_LABEL:
+    if "pandas" in accepted:
         assert accepted >= set(with_indexes(pd.Series([0])))
