@@ -4,9 +4,10 @@
     tools/compare_releases.py OLD NEW --programs CHECKOUT [--only WORD ...] [--report FILE]
 
 OLD and NEW are wheels, or folders that contain the package. CHECKOUT is that of the last release,
-whose benchmarks at small sizes, examples and README run with both, in turns and on one thread. The
-Python that runs this needs PyTorch, ONNX Runtime and scikit-learn. `tools/long_checks.sh released`
-provides all of that.
+whose benchmarks at small sizes, examples and README run with both, in turns and on one thread. A
+program that CHECKOUT lacks is taken from this checkout, so it may use only the last release's API.
+The Python that runs this needs PyTorch, ONNX Runtime and scikit-learn.
+`tools/long_checks.sh released` provides all of that.
 
 The figures are each program's CPU time and peak memory, and the times and scores that it prints.
 Each counts as the best of its rounds, and a program with a worse figure gets further rounds. The
@@ -29,6 +30,7 @@ import zipfile
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+ROOT = pathlib.Path(__file__).resolve().parents[1]
 LARGEST_RATIO = 1.3
 ROUNDS, FURTHER_ROUNDS = 2, 2
 NUMBER = r"(-?\d+(?:\.\d+)?)"
@@ -113,6 +115,18 @@ PROGRAMS = [
 
 # A measurement's key is its output line without the varying numbers, and its position in the line.
 Figures = dict[tuple[str, Kind], float]
+
+
+def link_programs(checkout: pathlib.Path, folder: pathlib.Path) -> None:
+    """Links the release's programs and data into the folder, and ours where it lacks them.
+
+    Python follows a script's link, so each program imports the modules of its own checkout.
+    """
+    for part in ("bench", "data", "examples"):
+        (folder / part).mkdir()
+        paths = {path.name: path for root in (ROOT, checkout) for path in (root / part).glob("*")}
+        for name, path in paths.items():
+            (folder / part / name).symlink_to(path)
 
 
 def readme_programs(checkout: pathlib.Path, folder: pathlib.Path) -> Iterator[Program]:
@@ -254,8 +268,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as name:
         folder, checkout = pathlib.Path(name), options.programs.resolve()
         packages = [unpacked(options.old, folder / "old"), unpacked(options.new, folder / "new")]
-        for part in ("bench", "data", "examples"):
-            (folder / part).symlink_to(checkout / part)
+        link_programs(checkout, folder)
         programs = [*readme_programs(checkout, folder), *PROGRAMS]
         chosen = [one for one in programs if any(word in one.command for word in options.only)]
         if not chosen:

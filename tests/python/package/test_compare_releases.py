@@ -18,19 +18,27 @@ print(f"graph_accuracies: no model 0.390, Adam 0.724, tapes {st.ACCURACY}")
 print(f"transformer_losses: no model 3.032, Adam 2.377, tapes {st.LOSS}")
 """
 OLD = {"MEGABYTES": 40, "RATIO": 1.0, "ACCURACY": 0.9, "LOSS": 2.0}
+TOOL = "tools/compare_releases.py"
 
 
-def compare(folder, **changes):
+def write(path, text):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text, encoding="utf-8")
+
+
+def compare(folder, programs=None, only="tapes", **changes):
+    """Runs a copy of the tool in the checkout `here`, with the last release's in `released`."""
     for name, values in (("old", OLD), ("new", OLD | changes)):
-        (folder / name).mkdir()
         text = "".join(f"{key} = {value}\n" for key, value in values.items())
-        (folder / name / "spiraltorch.py").write_text(text, encoding="utf-8")
-    (folder / "bench").mkdir()
-    (folder / "bench" / "bench_tapes.py").write_text(BENCHMARK, encoding="utf-8")
-    (folder / "README.md").touch()
-    command = [sys.executable, ROOT / "tools" / "compare_releases.py", "old", "new"]
+        write(folder / name / "spiraltorch.py", text)
+    for name, text in (programs or {"released/bench/bench_tapes.py": BENCHMARK}).items():
+        write(folder / name, text)
+    write(folder / "released" / "README.md", "")
+    write(folder / "here" / TOOL, (ROOT / TOOL).read_text(encoding="utf-8"))
+
+    command = [sys.executable, f"here/{TOOL}", "old", "new", "--programs", "released"]
     options = {"cwd": folder, "capture_output": True, "text": True}
-    return subprocess.run([*command, "--programs", ".", "--only", "tapes"], check=False, **options)
+    return subprocess.run([*command, "--only", only], check=False, **options)
 
 
 def listed(report):
@@ -55,3 +63,17 @@ def test_it_lists_what_is_clearly_worse(tmp_path, changes, kinds):
 def test_a_program_that_fails_is_no_success(tmp_path):
     done = compare(tmp_path, RATIO="1 / 0")
     assert done.returncode == 1 and "ZeroDivisionError" in done.stdout
+
+
+@pytest.mark.parametrize(
+    ("checkouts", "used"),
+    [(["released"], "released"), (["here", "released"], "released"), (["here"], "here")],
+)
+def test_only_a_program_that_the_release_lacks_is_taken_from_here(tmp_path, checkouts, used):
+    """The program imports the shared module of its own checkout."""
+    programs = {f"{name}/bench/timing.py": f"HOME = {name!r}" for name in ("here", "released")}
+    for name in checkouts:
+        check = f"import timing\nassert timing.HOME == {name!r} == {used!r}"
+        programs[f"{name}/bench/bench_tapes.py"] = check + BENCHMARK
+    done = compare(tmp_path, programs, RATIO=1.4)
+    assert (done.returncode, listed(done.stdout)) == (0, ["time"])
