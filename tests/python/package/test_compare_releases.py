@@ -77,3 +77,25 @@ def test_only_a_program_that_the_release_lacks_is_taken_from_here(tmp_path, chec
         programs[f"{name}/bench/bench_tapes.py"] = check + BENCHMARK
     done = compare(tmp_path, programs, RATIO=1.4)
     assert (done.returncode, listed(done.stdout)) == (0, ["time"])
+
+
+@pytest.mark.parametrize(
+    ("program", "found"), [("bench_train.py", []), ("bench_tapes.py", ["jax", "numpy", "torch"])]
+)
+def test_hidden_libraries_are_missing_for_their_program_alone(tmp_path, program, found):
+    source = f"""
+import importlib, site, sys
+sys.path.insert(sys.path.index(site.getsitepackages()[0]), {str(tmp_path / "peers")!r})
+found = []
+for name in "jax", "numpy", "torch":
+    try:
+        found.append(importlib.import_module(name).__name__)
+    except ImportError:
+        pass
+assert found == {found}, found
+print("spiraltorch 1.0 M samples/s, 1.0 times")
+"""
+    # Empty modules stand in for the libraries. They precede those that are installed.
+    programs = {f"peers/{name}.py": "" for name in ("jax", "numpy", "torch")}
+    done = compare(tmp_path, programs | {f"released/bench/{program}": source}, program)
+    assert done.returncode == 0, done.stdout
