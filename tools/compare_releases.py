@@ -86,6 +86,8 @@ PROGRAMS = [
         "bench_tapes.py --rehearse",
         {r"# times": TIME, r"accuracies.*tapes #": SCORE, r"losses.*tapes #": LOSS},
     ),
+    benchmark("bench_many_tensors.py parameters", {": # ms": TIME}),
+    benchmark("bench_many_tensors.py memory", {": # MB": MEMORY}),
     benchmark("bench_read.py formats --nodes 100000 --runs 1", {"read #": TIME}),
     benchmark(
         "bench_fit.py data/wordnet_mammals.tsv --threads 1", {r"\| # \(": TIME, "/ #": SCORE}

@@ -99,3 +99,18 @@ print("spiraltorch 1.0 M samples/s, 1.0 times")
     programs = {f"peers/{name}.py": "" for name in ("jax", "numpy", "torch")}
     done = compare(tmp_path, programs | {f"released/bench/{program}": source}, program)
     assert done.returncode == 0, done.stdout
+
+
+MANY_TENSORS = """
+import sys, spiraltorch as st
+if sys.argv[1] == "parameters":
+    print(f"Adam: {100 * st.RATIO:.1f} ms a step\\nsave: 90.0 ms\\nload: {200 * st.RATIO:.1f} ms")
+else:
+    print(f"large tensors after small ones: {300 * st.RATIO:.0f} MB")
+"""
+
+
+def test_it_compares_the_times_and_the_peak_of_many_tensors(tmp_path):
+    programs = {"here/bench/bench_many_tensors.py": MANY_TENSORS}
+    done = compare(tmp_path, programs, "many_tensors", RATIO=1.4)
+    assert (done.returncode, listed(done.stdout)) == (0, ["time", "time", "memory"])
