@@ -86,6 +86,7 @@ PROGRAMS = [
         "bench_tapes.py --rehearse",
         {r"# times": TIME, r"accuracies.*tapes #": SCORE, r"losses.*tapes #": LOSS},
     ),
+    benchmark("bench_further_training.py", {r"\| #, #": LOSS}),
     benchmark("bench_many_tensors.py parameters", {": # ms": TIME}),
     benchmark("bench_many_tensors.py memory", {": # MB": MEMORY}),
     benchmark("bench_read.py formats --nodes 100000 --runs 1", {"read #": TIME}),

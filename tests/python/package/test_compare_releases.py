@@ -114,3 +114,15 @@ def test_it_compares_the_times_and_the_peak_of_many_tensors(tmp_path):
     programs = {"here/bench/bench_many_tensors.py": MANY_TENSORS}
     done = compare(tmp_path, programs, "many_tensors", RATIO=1.4)
     assert (done.returncode, listed(done.stdout)) == (0, ["time", "time", "memory"])
+
+
+def test_it_compares_each_loss_of_further_training(tmp_path):
+    source = """
+import spiraltorch as st
+print("| loaded weights | as loaded | with a count of 0 | with Adam |")
+print(f"| trained | {st.LOSS}, 0.073 | 0.412, 0.058 | 0.083, 0.053 |")
+print(f"| initial | 2.230, 0.249 | 1.520, 0.126 | 2.179, {st.LOSS} |")
+"""
+    done = compare(tmp_path, {"here/bench/bench_further_training.py": source}, "further", LOSS=2.2)
+    assert (done.returncode, listed(done.stdout)) == (0, ["loss", "loss"])
+    assert "| trained (1) |" in done.stdout and "| initial (6) |" in done.stdout
