@@ -76,11 +76,17 @@ def benchmark(command: str, figures: dict[str, Kind], hidden: Sequence[str] = ()
 
 PROGRAMS = [
     benchmark("bench_operations.py --rounds 2", {r"(?<= )(\d+) +\d+\.\d\d\b": WHOLE_MICROSECONDS}),
-    benchmark("bench_rank.py --threads 1 --rows 1 6 7 --kinds topk", {r"auto +# ms": TIME}),
-    benchmark("bench_layers.py 1", {r"spiraltorch +# us": TIME}),
-    benchmark("bench_optim.py 1", {r"spiraltorch +# ms": TIME}),
+    benchmark(
+        "bench_rank.py --threads 1 --rows 1 6 7 --kinds topk",
+        {r"auto +# ms": TIME},
+        hidden=("torch", "faiss", "onnx", "onnxruntime", "jax"),
+    ),
+    benchmark("bench_layers.py 1", {r"spiraltorch +# us": TIME}, hidden=("torch",)),
+    benchmark("bench_optim.py 1", {r"spiraltorch +# ms": TIME}, hidden=("torch",)),
     benchmark("bench_loops.py", {r": # µs": TIME, r" # µs$": TIME}),
-    benchmark("bench_data.py", {r"^spiraltorch(?: +| map in Python +)# ms": TIME}),
+    benchmark(
+        "bench_data.py", {r"^spiraltorch(?: +| map in Python +)# ms": TIME}, hidden=("torch",)
+    ),
     benchmark("bench_train.py 1", {r"spiraltorch +# M": SPEED}, hidden=("torch", "numpy", "jax")),
     benchmark(
         "bench_tapes.py --rehearse",
@@ -91,23 +97,24 @@ PROGRAMS = [
     benchmark("bench_many_tensors.py memory", {": # MB": MEMORY}),
     benchmark("bench_read.py formats --nodes 100000 --runs 1", {"read #": TIME}),
     benchmark(
-        "bench_fit.py data/wordnet_mammals.tsv --threads 1", {r"\| # \(": TIME, "/ #": SCORE}
+        "bench_fit.py data/wordnet_mammals.tsv --threads 1 --runs 1",
+        {r"\| # \(": TIME, "/ #": SCORE},
     ),
     benchmark("bench_construction.py fit data/wordnet_mammals.tsv", {"MAP #": SCORE}),
     benchmark("bench_torch_price.py time --rounds 3", {r"\| # \|$": TIME}),
     benchmark("bench_torch_inference.py --rounds 30", {r"\| # \| # \| \de": TIME}),
-    benchmark("bench_torch_onnx.py --only narrow blocks", {r"\| # \| \de": TIME}),
+    benchmark("bench_torch_onnx.py --rounds 50 --only narrow blocks", {r"\| # \| \de": TIME}),
     Program("examples/hello_session.py"),
     Program("examples/breeds.py", {r"rows each +#": SCORE, "new species +#": SCORE}),
     Program("examples/counterfactual.py", {"mean change #": LOSS}),
-    Program("examples/digits.py", {"dimensions: # %": PERCENT}),
+    Program("examples/digits.py 3", {"dimensions: # %": PERCENT}),
     Program("examples/entailment_cones.py", {"test F1 #": SCORE}),
     Program("examples/graph_network.py", {"nodes: accuracy #": SCORE}),
     Program("examples/knowledge_graph.py", {"^MRR #, hits@10 #": SCORE}),
     Program("examples/language_model.py", {"projector: loss #": LOSS}),
     Program("examples/mammals_links.py", {"ball.*reciprocal rank #": SCORE}),
     Program("examples/why_digit.py"),
-    Program("examples/wrong_targets.py"),
+    Program("examples/wrong_targets.py 1"),
     Program("-m spiraltorch view data/wordnet_mammals.tsv -o mammals.html"),
     Program("-m spiraltorch diff examples/shop.csv examples/shop_v2.csv"),
     Program(
