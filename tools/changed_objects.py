@@ -5,7 +5,8 @@
 
 These are the changed sources, one source that includes each changed header, and all that include a
 header which lost an #include. A changed public header adds the benchmarks, which no other check
-compiles. Run from the repository root. BUILD is configured without units.
+compiles. A change of only comments or formatting does not count. Run from the repository root.
+BUILD is configured without units.
 """
 
 import json
@@ -14,6 +15,8 @@ import shlex
 import subprocess
 import sys
 from pathlib import Path
+
+from changed_code import changed_paths
 
 
 def git(*arguments: str) -> str:
@@ -38,8 +41,7 @@ def includes_of(source: str) -> list[str]:
 
 def affected_sources(sources: list[str], base: str) -> set[str]:
     differences = ("diff", "--no-renames", "--merge-base", base)
-    changed = git(*differences, "--name-only").splitlines()
-    changed += git("ls-files", "--others", "--exclude-standard").splitlines()
+    changed = changed_paths(Path.cwd(), base)
     affected = set(changed) & set(sources)
 
     includes = {source: includes_of(source) for source in sources}

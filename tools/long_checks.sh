@@ -43,7 +43,8 @@ mutations  ^tools/check_tests'
 # And PyTorch changes whether or not we do.
 release_parts="threads stack fuzz newest"
 
-changed_paths() { git diff --name-only --no-renames --merge-base "$SINCE" -- && git ls-files --others --exclude-standard; }
+# A change of only comments, docstrings or formatting does not count.
+changed_paths() { python3 tools/changed_code.py "$SINCE"; }
 
 # is_affected PATTERN: whether the run is a full one, or a changed path matches.
 is_affected() { [ -z "${SINCE:-}" ] || grep -qE "$1" <<<"$(changed_paths)"; }

@@ -382,7 +382,7 @@ def test_long_checks_are_picked_by_what_changed(root, clone):
         return set(subprocess.check_output(command, text=True).split())
 
     pathlib.Path("tools").mkdir()
-    for name in "long_checks.sh", "dev_build.sh", "setup.sh":
+    for name in "long_checks.sh", "changed_code.py", "dev_build.sh", "setup.sh":
         shutil.copy(root / "tools" / name, "tools")
     write("src/dist/group.cpp", "docs/page.md")
     clone("add", "."), clone("commit", "-qm", "first")

@@ -42,7 +42,8 @@ def checkout(tmp_path):
     checkout.write("tools/dev_build.sh", "".join(f"{name}() {{ :; }}\n" for name in SILENCED))
     checkout.write("build/long_checks.log", "")
     checkout.write("tools/check_last_release.sh", "release=v1 # 0.1.0\n")
-    shutil.copy(ROOT / "tools" / "long_checks.sh", tmp_path / "tools")
+    for name in "long_checks.sh", "changed_code.py":
+        shutil.copy(ROOT / "tools" / name, tmp_path / "tools")
     for name in STAND_INS:
         checkout.write(f"tools/{name}", f'#!/bin/sh\necho called {name} "$@"\n').chmod(0o755)
     checkout.commit()
@@ -120,6 +121,8 @@ SOURCES = {
     [
         ("docs/page.md", "", ""),
         ("src/ops/other.cpp", "", "src/ops/other.cpp"),
+        ("src/ops/other.cpp", "#include <vector>  // A comment.\n", ""),
+        (HEADER, "// A comment.\n#include <span>\n", ""),
         ("src/nn/own.hpp", "int own();", "src/nn/user.cpp"),
         (HEADER, "#include <span>\nint sum();\n", "bench/bench.cpp src/ops/sum.cpp"),
         (HEADER, "int sum();\n", "bench/bench.cpp src/nn/user.cpp src/ops/sum.cpp"),
@@ -137,3 +140,45 @@ def test_alone_compiles_the_sources_that_may_lack_an_include(checkout, changed, 
     checkout.write(changed, text)
     printed = checkout.run(sys.executable, ROOT / "tools" / "changed_objects.py", "build", "HEAD")
     assert printed.split() == [f"{source}.o" for source in expected.split()]
+
+
+@pytest.mark.parametrize(
+    ("name", "before", "after", "counts"),
+    [
+        (
+            "a.cpp",
+            "int f(int a){return a;} // old",
+            "/* new */ int f(int a) {\n return a;\n}",
+            False,
+        ),
+        ("a.cuh", "int a = 1'000; // it's old", "int a = 1'000; // it's new", False),
+        ("a.hpp", "#define A 1 + \\\n  2", "#define A 1 + 2  // three\n", False),
+        ("a.wgsl", "let a = 1u; // old", "// new\nlet a=1u;", False),
+        ("a.wgsl", "let a = 1u;", "let a = 2u;", True),
+        ("a.cpp", 'f("http://old");', 'f("http://new");', True),
+        ("a.cpp", 'f(R"x(")\n// old\n)x");', 'f(R"x(")\n// new\n)x");', True),
+        ("a.cpp", """f('"', "// old");""", """f('"', "// new");""", True),
+        ("a.cpp", "a = b - -c;", "a = b--c;", True),
+        ("a.hpp", "#define A(x) x", "#define A (x) x", True),
+        ("a.hpp", "#define A\nint a;", "#define A int a;", True),
+        ("a.py", "def f():\n  'Old.'\n  return 'a'", '"""New."""\ndef f(): return "a"  # b', False),
+        ("a.py", "def f():\n  return 'old'", "def f():\n  return 'new'", True),
+        ("a.py", "if a:\n  b()\n  c()", "if a:\n  b()\nc()", True),
+        ("a.py", "a = 1", "a = (", True),
+        ("a.sh", "# old", "# new", True),
+    ],
+)
+def test_comments_docstrings_and_formatting_are_no_change(checkout, name, before, after, counts):
+    checkout.write(name, before)
+    checkout.commit()
+    checkout.write(name, after)
+    assert checkout.run(sys.executable, "tools/changed_code.py", "HEAD").split() == [name] * counts
+
+
+def test_a_comment_picks_no_part_but_a_removed_file_does(checkout):
+    source = checkout.write("src/backend/gpu/wgsl/sum.wgsl", "// old\n")
+    checkout.commit()
+    source.write_text("// new\n")
+    assert checkout.run("tools/long_checks.sh", "--list", "--changed").split() == []
+    source.unlink()
+    assert checkout.run("tools/long_checks.sh", "--list", "--changed").split() == ["gpu"]
