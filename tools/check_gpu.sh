@@ -16,7 +16,8 @@ ensure_venv build/cuda12 nvidia-cuda-nvrtc-cu12==12.9.86
 [ -e build/rocm/lib/libhiprtc.so.6 ] || micromamba create -y -q -p "$PWD/build/rocm" -c conda-forge hip-runtime-amd=6.3.3
 ensure_venv build/cuda11 nvidia-cuda-nvrtc-cu11==11.7.99
 
-export SPIRALTORCH_LONG_TESTS=1
+# Where tools/long_checks.sh checks only a change or a release, every operation runs with few sizes, and the compilers get a sample.
+if [ -z "${SINCE:-}" ]; then export SPIRALTORCH_LONG_TESTS=1; fi
 texts=$PWD/build/cuda13/texts
 fake=$PWD/build/dev/tests/fakes/libfake_hip.so
 rm -rf "$texts" && mkdir -p "$texts"
@@ -26,8 +27,7 @@ FAKE_GPU_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=hip SPIRALTOR
 FAKE_GPU_TEXTS=$texts FAKE_GPU_VENDOR=hip build/dev/tests/unit/rtc/unit_rtc -ns -tc='*of another library'
 nvrtc_of() { find "$1" -name 'libnvrtc.so.*' | head -n 1; }
 check=(build/cuda13/bin/python tools/check_kernels.py "$texts")
-"${check[@]}" --hiprtc build/rocm/lib/libhiprtc.so.6 --nvrtc "$(nvrtc_of build/cuda13)"
-# Where tools/long_checks.sh checks only a change or a release, the older compilers get a sample.
+"${check[@]}" --hiprtc build/rocm/lib/libhiprtc.so.6 --nvrtc "$(nvrtc_of build/cuda13)" ${SINCE:+--since "$SINCE"}
 "${check[@]}" --hiprtc libamdhip64.so.5 --nvrtc "$(nvrtc_of build/cuda12)" ${SINCE:+--every 15}
 "${check[@]}" --nvrtc "$(nvrtc_of build/cuda11)" --every 15  # the oldest that serves
 
@@ -40,5 +40,5 @@ FAKE_GPU_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=cuda SPIRALTO
   SPIRALTORCH_LIB_CUDA=$fake SPIRALTORCH_LIB_NVRTC=$fake FAKE_GPU_SHARED=232448 \
   build/dev/tests/unit/gpu/unit_gpu -tc='*rank: native*,ball: tiles in*,ball: *by the formula'
 for compilers in build/cuda13 build/cuda12 build/cuda11; do
-  "${check[@]}" --nvrtc "$(nvrtc_of $compilers)" --oldest 80
+  "${check[@]}" --nvrtc "$(nvrtc_of $compilers)" --oldest 80 ${SINCE:+--since "$SINCE"}
 done

@@ -2,6 +2,7 @@
 """Compiles the kernels' sources with NVRTC and hipRTC. No GPU is needed.
 
     check_kernels.py FOLDER [--nvrtc LIBRARY] [--hiprtc LIBRARY] [--every N] [--oldest SM]
+                     [--since BASE]
 
 FOLDER holds what an emulated GPU had to compile (FAKE_GPU_TEXTS, tests/fakes/gpu/gpu.hpp).
 """
@@ -14,6 +15,9 @@ from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
+
+from changed_code import merge_base
+from sampling import Case, changed_kernels, sample, summary
 
 
 @dataclass(frozen=True)
@@ -72,6 +76,15 @@ def compilers(nvrtc: str | None, hiprtc: str | None, oldest: int = 0) -> list[Co
     return found
 
 
+def sampled(texts: list[Path], base: str) -> list[Path]:
+    """Returns a sample of the sources, named KERNEL-HASH.cu, that has each kernel at least once."""
+    root = Path.cwd()
+    cases = [Case(text.name, subject=text.stem.rpartition("-")[0]) for text in texts]
+    kept = sample(cases, merge_base(root, base), changed_kernels(root, base, cases))
+    print(summary(len(kept), len(cases), base), flush=True)
+    return [text for text in texts if text.name in kept]
+
+
 def main() -> int:
     """Returns 1 if any source fails to compile or there are none, and otherwise 0."""
     parser = argparse.ArgumentParser(description=__doc__)
@@ -80,8 +93,11 @@ def main() -> int:
     parser.add_argument("--hiprtc", help="libhiprtc.so, or a libamdhip64.so that has it")
     parser.add_argument("--every", type=int, default=1, help="only each N-th text")
     parser.add_argument("--oldest", type=int, default=0, help="such as 80: no GPU before sm_80")
+    parser.add_argument("--since", help="only a sample, for the changes since this commit")
     options = parser.parse_args()
     texts = sorted(options.folder.glob("*.cu"))[:: options.every]
+    if options.since:
+        texts = sampled(texts, options.since)
     refused = 0
     with ProcessPoolExecutor() as pool:
         for compiler in compilers(options.nvrtc, options.hiprtc, options.oldest):

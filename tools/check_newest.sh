@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The tests of spiraltorch.torch, those of the check `deployment` too, on PyPI's newest PyTorch in build/newest.
 # Needs the wheel of test.sh, and 7 GB for PyTorch's libraries for CUDA. Arguments go to pytest.
+# With SINCE=BASE, the tests of `deployment` are sampled (tools/sampling.py).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh

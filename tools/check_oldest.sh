@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The oldest versions of PyTorch that the manual names, each in an environment of its own below build/oldest.
 # Needs micromamba and the wheel of test.sh. Arguments go to pytest.
+# With SINCE=BASE, the tests of `deployment` are sampled (tools/sampling.py).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh

@@ -31,7 +31,7 @@ browser    ^src/(view|serve)/|^tests/python/(view/|view_|test_view)|^tools/(webd
 sanitizers ^(src|include|tests/unit)/.*pp$
 threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/|^src/zspace/(hypergrad|tape_)|^src/tensor/leaf_gradients
 fuzz       ^src/(io|data|hierarchy|embed/files)/|^src/base/(json|safetensors)|^src/nn/(open|description|layer_types|other_settings)|^tests/fuzz/
-gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)
+gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)|^tools/sample_gpu
 ranks      ^src/(dist|train/ranks|sharded)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/files)/
@@ -213,7 +213,7 @@ check_gpu() {
   say "Every operation on emulated NVIDIA and AMD GPUs, and every kernel through their compilers"
   current_package
   build tests/unit/gpu/all tests/unit/rtc/all tests/fakes/all
-  cpp_tier gpu
+  if [ -n "${SINCE:-}" ]; then "$python" tools/sample_gpu_tests.py build/dev "$SINCE"; else cpp_tier gpu; fi
   python_tier gpu
   tools/check_gpu.sh --emulated
   # With PyTorch, so that the rehearsal skips none of the parts that can use the CPU.

@@ -18,6 +18,8 @@ from reading_invariants import check_invariants
 import spiraltorch as st
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+SAMPLED_TIERS = ("deployment", "gpu")
+SAMPLE_SUMMARY = pytest.StashKey[str]()
 
 
 def pytest_addoption(parser):
@@ -34,6 +36,9 @@ def pytest_configure(config):
     config.addinivalue_line(
         "markers", "tier(name): where a test runs; by default 'test', or 'browser' if it uses one"
     )
+    config.addinivalue_line(
+        "markers", "subject(name): the layer or operation that a case compiles; a sample has each"
+    )
 
 
 def tier_of(item):
@@ -42,6 +47,53 @@ def tier_of(item):
     marks = [*of_parameters, *item.iter_markers("tier")]
     unmarked = "browser" if "browser" in item.fixturenames else "test"
     return next((mark.args[0] for mark in marks if mark.name == "tier"), unmarked)
+
+
+def keep_sample(config, items, base):
+    """Deselects the cases of the sampled tiers that the rule of tools/sampling.py leaves out."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(ROOT / "tools")
+        from changed_code import merge_base
+        from sampling import Case, changed_definitions, sample, summary
+
+    cases = {}
+    for item in items:
+        if tier_of(item) in SAMPLED_TIERS:
+            test, mark = f"{item.path.name}::", item.get_closest_marker("subject")
+            subject = mark.args[0] if mark else ""
+            cases[item] = Case(test + item.name, test + item.originalname, subject)
+
+    changed = changed_definitions(ROOT, base, list(cases.values()))
+    kept = sample(list(cases.values()), merge_base(ROOT, base), changed)
+    left_out = {item for item, case in cases.items() if case.name not in kept}
+    config.hook.pytest_deselected(items=[item for item in items if item in left_out])
+    items[:] = [item for item in items if item not in left_out]
+
+    config.stash[SAMPLE_SUMMARY] = summary(len(kept), len(cases), base)
+    if hasattr(config, "workeroutput"):
+        config.workeroutput["sample"] = config.stash[SAMPLE_SUMMARY]
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_testnodedown(node):
+    """Under pytest-xdist only the workers collect tests, and only the controller prints."""
+    if line := getattr(node, "workeroutput", {}).get("sample"):
+        node.config.stash[SAMPLE_SUMMARY] = line
+
+
+def pytest_terminal_summary(terminalreporter, config):
+    if SAMPLE_SUMMARY in config.stash:
+        terminalreporter.write_line(config.stash[SAMPLE_SUMMARY])
+
+
+@pytest.hookimpl(wrapper=True, specname="pytest_collection_modifyitems")
+def pytest_collection_modifyitems_last(config, items):
+    """With SINCE=BASE in the environment, samples the cases that remain after --tier and -k."""
+    result = yield
+    base = os.environ.get("SINCE")
+    if base and any(tier_of(item) in SAMPLED_TIERS for item in items):
+        keep_sample(config, items, base)
+    return result
 
 
 def pytest_collection_modifyitems(config, items):

@@ -46,10 +46,12 @@ def table(*quick):
     """CI runs the cells (name, whether the curvature is learnable, back end) that are given."""
     cells = [(name, name in LAYERS, "aot_eager") for name in ROWS]
     cells += [(name, False, "inductor") for name in LAYERS]
-    return pytest.mark.parametrize(
-        ("name", "learnable", "backend"),
-        [*quick, *(pytest.param(*cell, marks=LONG) for cell in cells if cell not in quick)],
-    )
+    others = [
+        pytest.param(*cell, marks=[LONG, pytest.mark.subject(cell[0].split()[0])])
+        for cell in cells
+        if cell not in quick
+    ]
+    return pytest.mark.parametrize(("name", "learnable", "backend"), [*quick, *others])
 
 
 def with_other_settings(model):

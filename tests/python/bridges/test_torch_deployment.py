@@ -57,12 +57,22 @@ REFUSED = {("LorentzBatchNorm in training", "`torch.func`"): "call eval"}
 
 def column(title):
     """Runs a test for each row that the column supports, with a fixed and a learnable curvature."""
+    is_compiled = title in ("`torch.compile`", "`torch.export`", "ONNX")
+
+    def marks_of(name, learnable):
+        if name in QUICK[title] and not learnable:
+            return []
+        return [
+            pytest.mark.tier("deployment"),
+            *[pytest.mark.subject(name.split()[0])] * is_compiled,
+        ]
+
     cells = [
         pytest.param(
             ROWS[name],
             learnable,
             id=f"{name}-{'learnable' if learnable else 'fixed'}",
-            marks=[] if name in QUICK[title] and not learnable else pytest.mark.tier("deployment"),
+            marks=marks_of(name, learnable),
         )
         for name in ROWS
         for learnable in (False, True)

@@ -114,7 +114,13 @@ def test_the_guide_has_these_columns(root):
 
 
 CELLS = [
-    pytest.param(name, way, marks=[] if name in QUICK and way == "module" else LONG)
+    pytest.param(
+        name,
+        way,
+        marks=[]
+        if name in QUICK and way == "module"
+        else [LONG, pytest.mark.subject(name.split()[0])],
+    )
     for name in ROWS
     for way in ("module", "learnable program")
     if (name, way) != ("topk", "learnable program")  # it needs SpiralTorch

@@ -1,5 +1,7 @@
 """The long checks of a change or a release do what those changes need, and no more."""
 
+import collections
+import importlib
 import json
 import os
 import shutil
@@ -182,3 +184,62 @@ def test_a_comment_picks_no_part_but_a_removed_file_does(checkout):
     assert checkout.run("tools/long_checks.sh", "--list", "--changed").split() == []
     source.unlink()
     assert checkout.run("tools/long_checks.sh", "--list", "--changed").split() == ["gpu"]
+
+
+@pytest.fixture
+def sampling(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "tools")
+    return importlib.import_module("sampling")
+
+
+def test_a_sample_has_each_test_and_subject_and_more_of_a_changed_one(sampling):
+    cases = [sampling.Case(f"{s} {i}", "table", s) for s in "ab" for i in range(60)]
+    cases += [sampling.Case("c 0", "table", "c"), sampling.Case("d 0", "single")]
+    kept = sampling.sample(cases, "commit", changed={"a"})
+    counts = collections.Counter(name[0] for name in kept)
+    assert counts == {"a": 60 // 5, "b": 60 // 12, "c": 1, "d": 1}
+    assert sampling.sample(cases[::-1], "commit", changed={"a"}) == kept
+
+    in_any_release = set().union(*(sampling.sample(cases, str(n), ()) for n in range(300)))
+    assert len(in_any_release) == len(cases)
+
+
+def test_a_changed_kernel_keeps_more_of_its_sources(checkout, sampling, monkeypatch):
+    checkout.write("src/backend/gpu/wgsl/ball_rows.wgsl")
+    monkeypatch.chdir(checkout.folder)
+    texts = [checkout.folder / f"{name}-{i}.cu" for name in ("ball_sum", "fill") for i in range(10)]
+    kept = importlib.import_module("check_kernels").sampled(texts, "v1")
+    assert [text.name.split("-")[0] for text in kept] == ["ball_sum", "ball_sum", "fill"]
+
+
+def test_the_sample_of_the_gpu_tests_knows_every_case(sampling):
+    sources = (ROOT / "tests" / "unit" / "gpu").glob("*.cpp")
+    count = sum(source.read_text(encoding="utf-8").count("TEST_CASE") for source in sources)
+    assert len(importlib.import_module("sample_gpu_tests").cases_of(ROOT)) == count
+
+
+LAYER_TESTS = """
+import pytest
+
+@pytest.mark.parametrize("size", range(3))
+def test_quick(size): pass
+
+@pytest.mark.tier("deployment")
+@pytest.mark.parametrize("mode", [*range(10), "unwanted"])
+@pytest.mark.parametrize("layer", [pytest.param(x, marks=pytest.mark.subject(x)) for x in "AB"])
+def test_compiles(layer, mode): pass
+"""
+
+
+def test_pytest_samples_the_long_cases_only_with_a_base(checkout):
+    for name in "tools/sampling.py", "tests/python/conftest.py":
+        checkout.write(name, (ROOT / name).read_text(encoding="utf-8"))
+    checkout.write("tests/python/reading_invariants.py", "check_invariants = None\n")
+    checkout.write("tests/python/test_layers.py", LAYER_TESTS)
+    checkout.write("python/spiraltorch/torch/layer.py", "class A: pass\n")
+
+    command = sys.executable, "-m", "pytest", "-q", "-k", "not unwanted", "tests/python"
+    assert "23 passed" in checkout.run(*command)
+    printed = checkout.run("env", "SINCE=v1", *command)
+    assert "leaves out 17 of 20 cases" in printed  # A keeps two, and B one
+    assert "6 passed" in printed
