@@ -43,11 +43,12 @@ mutations  ^tools/check_tests'
 # And PyTorch changes whether or not we do.
 release_parts="threads stack fuzz newest"
 
-# A change of only comments, docstrings or formatting does not count.
-changed_paths() { python3 tools/changed_code.py "$SINCE"; }
+# Sets $changed_paths, once, because that parses every modified source. Comments, docstrings and formatting do not count.
+unset changed_paths
+find_changes() { [ -v changed_paths ] || changed_paths=$(python3 tools/changed_code.py "$SINCE"); }
 
 # is_affected PATTERN: whether the run is a full one, or a changed path matches.
-is_affected() { [ -z "${SINCE:-}" ] || grep -qE "$1" <<<"$(changed_paths)"; }
+is_affected() { [ -z "${SINCE:-}" ] || grep -qE "$1" <<<"$changed_paths"; }
 
 # The Python tests that are marked as this part's by tier("PART").
 python_tier() { current_package; python_tests --tier "$1" tests/python; }
@@ -286,7 +287,7 @@ check_mutations() {
 
 # changed_parts [PATTERN]: those that the changed paths pick, but for the paths that match.
 changed_parts() {
-  paths=$(changed_paths | sed -E "\\#${1:-^$}#d") || return
+  paths=$(sed -E "\\#${1:-^$}#d" <<<"$changed_paths") || return
   while read -r part pattern; do
     if grep -qE "$pattern" <<<"$paths"; then echo "$part"; fi
   done <<<"$table"
@@ -303,12 +304,14 @@ case ${1:-} in
   --changed)
     export SINCE=${2:-$(git rev-parse -q --verify '@{upstream}' 2>/dev/null || git rev-parse -q --verify main || echo HEAD)}
     COMPILERS=${COMPILERS:-clang++-14}
+    find_changes
     parts=$(changed_parts)
     ;;
   --release)
     SINCE=$(sed -n 's/^release=\([^ ]*\).*/\1/p' tools/check_last_release.sh)
     export SINCE
     COMPILERS=${COMPILERS:-clang++-14 clang++-19 g++-14}
+    find_changes
     touched=$(changed_parts '^tools/check_') # a release does not contain the scripts that check it
     parts=$(xargs -n 1 <<<"$release_parts $touched" | awk '!seen[$0]++')
     if [ $# -gt 1 ]; then parts=$(named_parts "${@:2}"); fi
@@ -316,7 +319,7 @@ case ${1:-} in
   "") parts=${all/ workflow/} ;;
   *) parts=$(named_parts "$@") ;;
 esac
-if [ -n "${SINCE:-}" ]; then changed_paths >/dev/null; fi # an unknown commit must not look as if nothing had changed
+if [ -n "${SINCE:-}" ]; then find_changes; fi # an unknown commit must not look as if nothing had changed
 for part in $parts; do
   if [[ " $all " != *" $part "* ]]; then
     echo "got the part '$part', expected some of: $all" >&2
