@@ -8,7 +8,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
-#include "spiraltorch/nn/hyperbolic.hpp"
+#include "spiraltorch/nn/poincare_batch_norm.hpp"
 
 namespace spiraltorch::train {
 namespace {
