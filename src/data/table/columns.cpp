@@ -248,7 +248,9 @@ void Finder::find_out(FoundColumn& column) const {
     column.provisional = !rows_.complete();
     return;
   }
-  if (rows_.declared(column.place).is_categorical) {
+  // A categorical type only compresses texts that are mostly distinct.
+  const bool is_compressed = !look.mostly_numbers() && 2 * different > look.filled();
+  if (rows_.declared(column.place).is_categorical && !is_compressed) {
     column.why = "a categorical column";
     return settle(column, ColumnKind::category);
   }

@@ -127,7 +127,8 @@ std::vector<DeclaredType> declared_types(const io::Table& source, const io::Titl
     const ArrowSchema& field = arrow->field(i);
     const char* written = (field.dictionary != nullptr ? *field.dictionary : field).format;
     const std::string_view format = written != nullptr ? written : "";
-    by_name[source.names()[i]] = {.is_categorical = field.dictionary != nullptr,
+    const bool is_ordered = (field.flags & ARROW_FLAG_DICTIONARY_ORDERED) != 0;
+    by_name[source.names()[i]] = {.is_categorical = field.dictionary != nullptr && !is_ordered,
                                   .has_zone = format.starts_with("ts") && !format.ends_with(':')};
   }
   std::vector<DeclaredType> out;

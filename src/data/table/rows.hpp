@@ -33,8 +33,8 @@ void select_columns(io::Table& table, F&& wanted) {
 
 /// Type information that a data frame declares for a column, and that the cells' texts do not show.
 struct DeclaredType {
-  bool is_categorical = false;
-  bool has_zone = false;  ///< the column has a time zone, and its cells' texts are in UTC
+  bool is_categorical = false;  ///< the column has unordered categories
+  bool has_zone = false;        ///< the column has a time zone, and its cells' texts are in UTC
 };
 
 /// The rows of an `io::FlatTable` below its header. The first records can be examined before

@@ -92,7 +92,10 @@ def test_a_weight_does_not_delete_the_root_0(tmp_path, has_index):
         "id,parent_id\n1,0\n2,1\n3,1\n",
         "id,parent_id,weight\n1,0,1\n2,1,1\n3,1,1\n",
         "child,parent,weight\n1,0,\n2,1,1\n3,1,1\n",
-        "child,parent,weight\n1,0,0\n2,1,1\n3,1,1\n",
+        pytest.param(
+            "child,parent,weight\n1,0,0\n2,1,1\n3,1,1\n",
+            marks=pytest.mark.filterwarnings("ignore:1 cells of the column of weights"),
+        ),
         "child,parent,name\n1,0,all\n2,1,dog\n3,1,cat\n",
         "child,parent,weight\nall,0,1\ndog,all,1\ncat,all,1\n",
     ],

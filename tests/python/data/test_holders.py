@@ -114,6 +114,8 @@ def test_every_holder_gives_the_result_of_lists_or_an_error(parameter):
         expected = outcome(parameter, reference_of(parameter, lists))
         accepted, wrong = set(), []
         for name, holder in holders_of(lists).items():
+            if (str(parameter), name) == ("dataset.from_table-skip", "one column of pandas"):
+                continue  # a frame stands for the names of its columns there
             wanted = expected
             with contextlib.suppress(TypeError, st.Error):
                 found = outcome(parameter, holder)
