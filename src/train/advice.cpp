@@ -160,7 +160,9 @@ std::string advice_on_statistics(std::string_view op, const nn::Module& module) 
     if (norm == nullptr) continue;
     const bool is_frozen = !norm->weight().requires_grad() && !norm->bias().requires_grad();
     if ((!is_frozen && norm->training()) || norm->running_variance().item() != 1.0F) continue;
-    return text("[", op, "] the batch norm '", name, "' ",
+    const std::string_view path =
+        std::string_view(name).substr(0, name.size() - 1);  // without its dot
+    return text("[", op, "] the batch norm '", path, "' ",
                 is_frozen ? "is frozen" : "is in evaluation mode",
                 " and has its initial running statistics, so it does not normalise. To use each "
                 "batch's statistics, ",

@@ -327,10 +327,15 @@ class Life:
     def continue_with_loaded(self, model):
         assert self.predictions(model) == self.predictions(self.model), self.log
         assert values_of(model) == values_of(self.model), self.log
-        self.model, self.evaluated = model, set()
+        earlier, self.model, self.evaluated = self.model, model, set()
         self.new_trainer()
-        for parameter in model.parameters() if self.rule == "tapes" else ():
-            assert parameter.tape.step_count() >= STEPS_TO_LEAST_BOUND, self.log
+        if self.rule != "tapes":
+            return
+
+        # A file says which parameters have taken no step, and a checkpoint need not.
+        for old, new in zip(earlier.parameters(), model.parameters(), strict=True):
+            is_initial = old.tape.step_count() == new.tape.step_count() == 0
+            assert is_initial or new.tape.step_count() >= STEPS_TO_LEAST_BOUND, self.log
 
     def save_and_open(self):
         generator = st.rng_state()

@@ -24,7 +24,9 @@ MANIFOLDS = [nn.Euclidean(), st.PoincareBall(), st.Lorentz()]
 
 def with_batch_norm():
     body = nn.Sequential(nn.Linear(4, 4), nn.Dropout(0.5), st.PoincareBall().expmap0)
-    return nn.Sequential(body, nn.PoincareBatchNorm(4), nn.PoincareMLR(4, 1))
+    model = nn.Sequential(body, nn.PoincareBatchNorm(4), nn.PoincareMLR(4, 1))
+    model(X)  # gives the batch norm its first statistics
+    return model
 
 
 def fit(model, epochs=1, batches=BATCHES, **options):
@@ -252,7 +254,7 @@ def test_a_batch_norm_that_never_gets_statistics_causes_a_warning(state):
     trainer = st.ModuleTrainer(optimizer=optim.Adam(model.parameters()))
     stop = norm.eval if "mode" in state else lambda: norm.requires_grad_(False)
     stop()
-    with pytest.warns(st.ModelWarning, match=f"{state} and has its initial running statistics"):
+    with pytest.warns(st.ModelWarning, match=f"'1' {state} and has its initial running statistics"):
         trainer.train_epoch(model, MSE, BATCHES)
 
     trainer.train_epoch(model.train().requires_grad_(True), MSE, BATCHES)
