@@ -4498,8 +4498,8 @@ class CrossEntropy(Loss):
     Of softmax(prediction) and a column of class numbers, or rows of probabilities. Rows of the class ignore_index are left out.
 
     `class_weights` has a weight for each class. A pandas Series, such as
-    `1 / y.value_counts()`, is read by label: its labels must be the class numbers, or
-    else be in ascending order.
+    `1 / y.value_counts()`, is read by label if its labels are the class numbers, and
+    otherwise by position.
     """
 
     def __init__(self, class_weights: Sequence[float] | None = None, label_smoothing: float = 0.0, ignore_index: int | None = None) -> None: ...
@@ -7387,7 +7387,7 @@ class Hierarchy:
     @staticmethod
     def from_parents(parents: Annotated[NDArray[numpy.int64], dict(shape=(None,), device='cpu', writable=False)]) -> Hierarchy:
         """
-        Node i is named by its number, and parents[i] is its parent, or -1 for a root. A pandas Series is read by label, so its labels must be the nodes' numbers.
+        Node i is named by its number, and parents[i] is its parent, or -1 for a root. A pandas Series is read by label if its labels are the nodes' numbers.
         """
 
     @overload

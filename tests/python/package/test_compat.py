@@ -40,6 +40,8 @@ from conftest import skip_without
         ("check_api.py", "--include", "include", "--api", "tests/compat/0.8.0/api.json"),
         ("0.9.0/further_training.py",),
         ("0.9.0/time_zones.py",),
+        ("0.9.0/initial_weights.py",),
+        ("check_api.py", "--include", "include", "--api", "tests/compat/0.9.0/api.json"),
     ],
     ids=[
         *("997f6e4-files", "997f6e4-api", "997f6e4-program"),
@@ -56,6 +58,8 @@ from conftest import skip_without
         "0.8.0-api",
         "0.9.0-further-training",
         "0.9.0-time-zones",
+        "0.9.0-initial-weights",
+        "0.9.0-api",
     ],
 )
 def test_released_api_still_works(root, check):
