@@ -11,24 +11,14 @@ import pytest
     "check",
     [
         ("fa39b4c3/files.py",),
-        ("check_api.py", "--bridges", "--api", "tests/compat/fa39b4c3/bridges.json"),
         ("0.4.0/files.py",),
         ("0.4.0/pickles.py",),
-        ("check_api.py", "--bridges", "--api", "tests/compat/0.4.0/bridges.json"),
         ("0.5.0/files.py",),
-        ("check_api.py", "--bridges", "--api", "tests/compat/0.5.0/bridges.json"),
         ("0.6.0/files.py",),
-        ("check_api.py", "--bridges", "--api", "tests/compat/0.6.0/bridges.json"),
         ("0.7.0/inference_head.py",),
-        ("check_api.py", "--bridges", "--api", "tests/compat/0.7.0/bridges.json"),
-        ("check_api.py", "--bridges", "--api", "tests/compat/0.8.0/bridges.json"),
-        ("check_api.py", "--bridges", "--api", "tests/compat/0.9.0/bridges.json"),
+        ("check_api.py", "--all", "--bridges"),
     ],
-    ids=[
-        *("fa39b4c3-files", "fa39b4c3-api", "0.4.0-files", "0.4.0-pickles", "0.4.0-api"),
-        *("0.5.0-files", "0.5.0-api", "0.6.0-files", "0.6.0-api"),
-        *("0.7.0-inference-head", "0.7.0-api", "0.8.0-api", "0.9.0-api"),
-    ],
+    ids=lambda check: check[0],
 )
 def test_released_bridges_still_work(root, check):
     for library in ("torch", "jax", "sklearn"):
