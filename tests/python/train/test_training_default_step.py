@@ -291,6 +291,7 @@ def test_a_gradient_that_is_cleared_and_assigned_again_keeps_its_bound():
     check_step(parts, before, expected_values(make, loss, CLASSES, 0.05))
 
 
+@pytest.mark.filterwarnings("ignore:.*is frozen and has its initial running statistics")
 @pytest.mark.parametrize("loop", LOOPS)
 @pytest.mark.parametrize("layer", LAYERS)
 def test_layers_behind_a_frozen_hyperbolic_one_take_the_same_step(layer, loop):
