@@ -142,14 +142,12 @@ void set_plain(nb::handle self, nb::handle name, nb::handle value) {
 }
 
 // Pickled: as a tensor, then the curvature and the rim of its ball. A curvature of 0 is flat space,
-// and a rim of 1, which no ball has, is the hyperboloid. The count of its steps follows, unless 0.
+// and a rim of 1, which no ball has, is the hyperboloid. The count of its steps follows.
 AnyTuple parameter_state(const Parameter& p) {
   const auto values = p.data();
-  const nb::tuple state =
-      nb::make_tuple(p.rows(), p.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
-                     p.requires_grad(), st::curvature_of(p.manifold()), st::rim_of(p.manifold()));
-  const std::int64_t steps = st::detail::steps_taken(p);
-  return steps == 0 ? state : nb::tuple(state + nb::make_tuple(steps));
+  return nb::make_tuple(p.rows(), p.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
+                        p.requires_grad(), st::curvature_of(p.manifold()), st::rim_of(p.manifold()),
+                        st::detail::steps_taken(p));
 }
 
 Parameter restored_parameter(const Tensor& values, const st::Manifold& manifold, bool requires_grad,
@@ -179,7 +177,8 @@ void set_parameter_state(Parameter& self, const AnyTuple& state) {
     const auto rim = nb::cast<double>(state[5]);
     manifold = rim == 1.0 ? st::Manifold(st::Lorentz(curvature)) : st::PoincareBall(curvature, rim);
   }
-  const std::int64_t steps = state.size() > 6 ? nb::cast<std::int64_t>(state[6]) : 0;
+  // A pickle without a count may have trained values, so they must not pass for initial ones.
+  const std::int64_t steps = state.size() > 6 ? nb::cast<std::int64_t>(state[6]) : 1;
   new (&self) Parameter(restored_parameter(tensor, manifold, nb::cast<bool>(state[3]), steps));
 }
 

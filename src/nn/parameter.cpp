@@ -61,7 +61,8 @@ class State final : public detail::GradientSink {
 
   Manifold manifold;
   std::shared_ptr<Hypergrad> tape;
-  std::int64_t steps = 0;  // taken so far; a tape counts them while there is one
+  std::int64_t steps = 0;              // taken so far; a tape counts them while there is one
+  std::uint64_t changes_at_count = 0;  // the storage's changes when the count was last set
   std::optional<std::uint64_t> stores_when_used;  // by the last step of an optimiser
 };
 
@@ -158,9 +159,13 @@ bool is_gradient_used(const Parameter& parameter) {
 }
 
 bool has_initial_values(const Tensor& tensor) {
+  const detail::Storage& storage = *tensor.impl()->storage;
   const auto parameter = Parameter::of(tensor);
-  return parameter ? detail::steps_taken(*parameter) == 0
-                   : tensor.impl()->storage->has_initial_values();
+  if (!parameter) return storage.has_initial_values();
+
+  // One change in place may be an initialiser's. Several are updates, as of a moving average.
+  return detail::steps_taken(*parameter) == 0 &&
+         storage.changes <= state_of(*parameter).changes_at_count + 1;
 }
 
 void record_loading(const Parameter& parameter, bool is_initial) {
@@ -178,6 +183,7 @@ std::int64_t steps_taken(const nn::Parameter& parameter) {
 }
 
 void set_steps_taken(const nn::Parameter& parameter, std::int64_t count) {
+  nn::state_of(parameter).changes_at_count = parameter.impl()->storage->changes;
   if (const auto& tape = parameter.tape()) return tape->set_step_count(count);
   if (count < 0 || count > kMostTapeSteps)
     check_count("Parameter", "steps", count, 0, kMostTapeSteps);

@@ -127,7 +127,6 @@ optim::OptimizerState optimizer_state(Reader& reader, const CheckpointFacts& fac
 struct StoredTape {
   std::shared_ptr<Hypergrad> tape;
   double rate;
-  std::int64_t step_count;
 };
 
 // What resume will write, gathered and checked before anything changes.
@@ -135,7 +134,7 @@ struct Changes {
   std::vector<std::pair<nn::Parameter, Tensor>> values{};
   std::vector<std::pair<Tensor, Tensor>> buffers{};
   std::vector<StoredTape> tapes{};
-  std::vector<std::pair<nn::Parameter, std::int64_t>> steps{};  ///< of parameters without a tape
+  std::vector<std::pair<nn::Parameter, std::int64_t>> steps{};
   std::vector<std::pair<nn::Parameter, train::PendingGradient>> gradients{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, std::vector<BarycenterIntermediate>>> targets{};
   std::optional<optim::OptimizerState> optimizer{};
@@ -254,7 +253,8 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
     return;
   }
 
-  changes.tapes.push_back({parameter.tape(), rate->second, facts.tape_steps.at(name)});
+  changes.tapes.push_back({parameter.tape(), rate->second});
+  changes.steps.emplace_back(parameter, facts.tape_steps.at(name));
   for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
     auto& stages = changes.targets.emplace_back(parameter.tape(), 0).second;
     while (reader.has(target_name(i, stages.size(), name))) {
@@ -333,9 +333,8 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
     parameter.copy_(value);
   }
   for (auto [buffer, value] : changes.buffers) buffer.copy_(value);
-  for (const auto& [tape, rate, step_count] : changes.tapes) {
+  for (const auto& [tape, rate] : changes.tapes) {
     tape->reset();
-    tape->set_step_count(step_count);
     tape->schedule_rate(facts.scheduler ? tape->base_rate() : rate, rate);
   }
   for (const auto& [parameter, count] : changes.steps) detail::set_steps_taken(parameter, count);

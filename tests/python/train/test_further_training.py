@@ -262,6 +262,24 @@ def test_a_batch_norm_that_never_gets_statistics_causes_a_warning(state):
     trainer.train_epoch(model, MSE, BATCHES)
 
 
+@pytest.mark.parametrize(("changes", "count"), [(1, 0), (5, 600)])
+def test_an_initialiser_leaves_weights_untrained_and_updates_in_place_do_not(changes, count):
+    source, model = nn.Linear(4, 1, bias=False), nn.Linear(4, 1, bias=False)
+    with st.no_grad():
+        for _ in range(changes):
+            source.weight.copy_(0.9 * source.weight)
+    st.SpiralSession(device="cpu").prepare_module(model).load_state_dict(source.state_dict())
+    assert model.weight.tape.step_count() == count
+
+
+def test_a_pickle_without_a_count_does_not_pass_for_initial_weights():
+    model = st.SpiralSession(device="cpu").prepare_module(nn.Linear(4, 1, bias=False))
+    released = nn.Parameter.__new__(nn.Parameter)
+    released.__setstate__(model.weight.__getstate__()[:6])  # as 0.8.0 pickled it
+    model.load_state_dict({name: released for name, _ in model.named_parameters()})
+    assert model.weight.tape.step_count() == 600
+
+
 @pytest.mark.parametrize("fill", [lambda x: x.copy_(x + 1), lambda x: np.from_dlpack(x).fill(1)])
 def test_a_state_that_was_overwritten_counts_as_trained(fill):
     model = st.SpiralSession(device="cpu").prepare_module(nn.Linear(4, 1))
