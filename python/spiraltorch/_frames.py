@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import importlib
+import re
 from numbers import Integral
 from typing import Any
 
 from ._warnings import DataWarning, warn
 
+_NUMBER = re.compile(r"[-+]?[\d.,]+")
 _UNNAMED_INDEX = "__index_level_"  # pandas' prefix for an unnamed index in Arrow
 
 
@@ -119,16 +121,18 @@ def with_named_index(frame: Any) -> Any:
 def _is_category(column: Any) -> bool:
     """Returns whether a column's type declares it a category, so that its values need not decide.
 
-    An ordered type leaves that open, and so does one that only compresses mostly distinct texts.
+    An ordered type, such as Polars' Enum, leaves that open. So does one that only compresses mostly
+    distinct texts.
     """
     kind = column.dtype if hasattr(column, "dtype") else getattr(column, "type", None)
-    if type(kind).__name__ not in ("CategoricalDtype", "Categorical", "Enum", "DictionaryType"):
+    if type(kind).__name__ not in ("CategoricalDtype", "Categorical", "DictionaryType"):
         return False
     if getattr(kind, "ordered", False):
         return False
     distinct = column.unique()
     values = distinct.to_pylist() if hasattr(distinct, "to_pylist") else list(distinct)
-    return 2 * sum(isinstance(value, str) for value in values) <= len(column)
+    words = [value for value in values if isinstance(value, str) and not _NUMBER.fullmatch(value)]
+    return 2 * len(words) <= len(column)
 
 
 def categorical_columns(table: Any) -> list[str]:

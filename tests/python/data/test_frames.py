@@ -217,6 +217,16 @@ def test_ordered_categories_and_distinct_texts_are_read_by_their_values(values, 
     assert from_table(typed, "y").columns[0].kind != "category"
 
 
+@pytest.mark.parametrize("dtype", [pl.Categorical, pl.Enum([str(i) for i in range(90)])])
+def test_a_frame_and_a_dict_of_its_columns_have_the_same_categories(dtype):
+    columns = {
+        "x": pl.Series(map(str, range(10, 90)), dtype=dtype),
+        "y": [i / 7 for i in range(80)],
+    }
+    kinds = {from_table(rows, "y").columns[0].kind for rows in (columns, pl.DataFrame(columns))}
+    assert len(kinds) == 1
+
+
 def test_a_frame_names_the_columns_to_skip():
     frame = pd.DataFrame({"id_a": CODES, "x": CODES, "y": [i / 7 for i in range(90)]})
     table = from_table(frame, "y", skip=frame.filter(like="id_"))
