@@ -89,10 +89,21 @@ check_alone() {
   cmake --preset dev -B build/alone -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG= \
     -DSPIRALTORCH_UNITS=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON -DSPIRALTORCH_NATIVE=ON \
     -DSPIRALTORCH_BUILD_BENCH=ON -DSPIRALTORCH_BUILD_PYTHON=ON "${options[@]}" "${checks[@]}"
-  local objects=all
-  if [ -n "${SINCE:-}" ]; then objects=$("$python" tools/changed_objects.py build/alone "$SINCE"); fi
+  if [ -z "${SINCE:-}" ]; then
+    cmake --build build/alone -- -k 0
+    return
+  fi
+
+  # The commands run without Ninja, which would first build the whole library for some of the objects.
+  local objects
+  objects=$("$python" tools/changed_objects.py build/alone "$SINCE")
+  [ -n "$objects" ] || return 0
+  cd build/alone
+  ninja cmake_object_order_depends_target_spiraltorch # the generated sources
   # shellcheck disable=SC2086 # these are several words
-  [ -z "$objects" ] || cmake --build build/alone --target $objects -- -k 0
+  ninja -t commands -s $objects | sed -E 's/ -MD -MT \S+ -MF \S+ -o \S+ -c / -fsyntax-only /' |
+    xargs -d '\n' -n 1 -P "$(nproc)" sh -c
+  echo "$(wc -l <<<"$objects") sources compile alone."
 }
 
 check_stack() {
