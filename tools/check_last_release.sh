@@ -13,6 +13,7 @@ here=$PWD
 old=$here/build/last_release
 failed=0
 export PIP_ROOT_USER_ACTION=ignore # the environments are ours alone
+unset SINCE                        # the release's tests of its own scripts would take it as their base
 
 say "The release $release, with this build's headers and library"
 tools/check_libraries.sh --install

@@ -1,94 +1,115 @@
 """A pytest plug-in that marks the tests of the last release which this build is expected to fail.
 
-The only reasons are an inventory of names, a corrected result, a new warning, a lifted refusal, a
-further entry in a file and a private function. Any other failure is a break.
+The reasons are an inventory of names, a corrected result, a new or changed warning, a further entry
+in a report, a private mechanism and a removed detector. Any other failure is a break.
 `tools/check_last_release.sh` uses it.
 """
 
 import gc
-from collections.abc import Sequence
+from collections.abc import Generator, Sequence
 from fnmatch import fnmatchcase
 
 import pytest
 
-NO_TAPE = r".* the model has a hyperbolic layer, but no tape for"
-LARGE_TARGETS = r".* the targets have a root mean square of"
+CLIPPED_ROWS = r".* most rows that \w+ got in the sampled batches"
+NO_STATISTICS = r".* is frozen and has its initial running statistics"
 
 # New warnings that are ignored in these tests. The patterns match the beginning of a message.
 NEW_WARNINGS = {
-    "test_training_default_step.py::test_other_steps_are_those_of_sgd*": NO_TAPE,
-    "test_training_default_step.py::test_tapes_fit_a_regression_on_skewed_*": LARGE_TARGETS,
-    "test_training_default_step.py::test_the_advice_on_a_diverging_*": LARGE_TARGETS,
-    "test_embed_construction.py::test_auto_keeps_the_better_result*": (
-        r".*the embedding is approximate"
-    ),
+    "test_training_defaults.py::test_a_layer_trains_as_well_as_linear?LearnableBall*": CLIPPED_ROWS,
+    "test_training_default_step.py::test_layers_behind_a_frozen_*": NO_STATISTICS,
 }
 
 Errors = tuple[type[BaseException], ...]
 FAILED_ASSERTIONS: Errors = AssertionError, pytest.fail.Exception  # `pytest.raises` throws the last
-LACKING_ENTRIES: Errors = KeyError, TypeError
 
 NEW_NAMES = "inventory of names: its table lacks the new ones"
-DEFAULT_STEP = "corrected result: the default step depended on how a model was written"
-SECOND_DERIVATIVES = "lifted refusal: all layers and operations have second derivatives"
-FATAL_WARNING = "new warning, which the test's module turns into an error"
-LEADING_SPACE = "lifted refusal: spaces may precede the header of a safetensors file"
-TRIED_CONSTRUCTION = "corrected result: the construction is tried, and the warning has both scores"
+REPEATED = "corrected result: a warning came once, although Python's filter asked for each"
+CATEGORY = "changed warning: its class is now a subclass of RuntimeWarning"
+REWORDED = "changed warning: it states a fact, without a count or a guess"
+LOADED_WEIGHTS = "corrected result: a tape's first steps disturbed loaded weights"
+REMOVED = "removed detector: it kept a hidden history, or tested a proxy"
 OTHER_ERRORS: dict[str, Errors] = {
-    NEW_NAMES: LACKING_ENTRIES,
-    FATAL_WARNING: (RuntimeWarning,),
-    LEADING_SPACE: (ValueError,),  # the file is read, but has other tensors than the module
-    TRIED_CONSTRUCTION: (RuntimeWarning,),
+    NEW_NAMES: (KeyError,),
+    REPEATED: (RuntimeWarning, ValueError),  # the test unpacks a list of one warning
+    REMOVED: (ValueError,),
 }
 
-# Each of these tests must fail in an assertion, or with another error that is listed for its
-# reason.
+# The tests that fail, by their reason. Each must fail in an assertion, or with another error that
+# is listed for its reason. Only a test that counts repetitions may also have cases that pass.
 FAILURES = {
-    "test_array_arguments.py::test_every_argument_has_a_case": NEW_NAMES,
-    "test_array_arguments.py::test_arrays_and_lists_give_equal_results?from_text?": NEW_NAMES,
-    "test_array_arguments.py::test_arrays_and_lists_give_equal_results?LogSoftmax.*": NEW_NAMES,
-    "test_gpu_launches.py::test_every_operation_and_layer_has_a_case*": NEW_NAMES,
-    "test_package.py::test_stubs_are_current": NEW_NAMES,
-    "test_round_trips.py::test_every_plain_result_can_be_pickled": NEW_NAMES,
-    "test_training_defaults.py::test_every_layer_has_a_model": NEW_NAMES,
-    "test_package.py::test_the_wheel_declares_no_dependency_and_its_version": (
-        "inventory of names: the version is new"
+    NEW_NAMES: (
+        "test_boolean_parameters.py::test_a_flag_takes_nothing_else_silently?RecordedModule.*",
+        "test_gpu_launches.py::test_every_operation_and_layer_has_a_case*",
+        "test_nn_curvatures.py::test_every_layer_and_loss_with_a_curvature_is_given_points",
+        "test_nn_curvatures.py::test_every_layer_with_a_curvature_has_a_row",
+        "test_nn_skip_init.py::test_every_layer_has_a_row",
+        "test_package.py::test_stubs_are_current",
+        "test_package.py::test_the_wheel_declares_no_dependency_and_its_version",
+        "test_random_programs.py::test_no_random_program_finds_a_fault?calls-*",
+        "test_round_trips.py::test_every_class_that_is_stored_has_an_example",
+        "test_training_defaults.py::test_every_layer_has_a_model",
     ),
-    **{
-        f"test_training_default_step.py::test_{name}*": DEFAULT_STEP
-        for name in (
-            "every_way_of_writing_takes_the_step_of_the_rule",
-            "a_sum_at_the_matching_rate_",
-            "accumulated_parts_",
-            "a_chain_of_backward_calls_",
-            "the_hyperbolic_layer_may_belong_to_the_loss",
-            "each_part_may_take_its_step_alone",
-            "a_gradient_that_is_cleared_and_assigned_again_",
-            "layers_behind_a_frozen_",
-            "a_checkpoint_between_backward_and_the_step_",
-            "other_rates_follow_the_same_rule",
-            "a_schedule_shortens_bounded_steps",
-            "ignored_rows_do_not_change_the_step",
-        )
-    },
-    "test_training_row_gradients.py::test_the_default_step_does_not_*read?Embedding?": DEFAULT_STEP,
-    # These releases' checkpoints with tapes resume training with the new default step.
-    "test_compat.py::test_released_api_still_works?0.[57].0-files?": DEFAULT_STEP,
-    "test_torch_compat.py::test_released_bridges_still_work?0.5.0-files?": DEFAULT_STEP,
-    "test_prediction.py::test_a_class_that_gives_probabilities_is_pointed_out*": (
-        "corrected result: probabilities are read as such, so there is nothing to warn of"
+    REPEATED: (
+        "test_nn_cache.py::test_a_call_without_attention_warns_once*",
+        "test_nn_curvatures.py::test_a_chain_warns_once_*",
+        "test_nn_curvatures.py::test_a_layer_with_a_learnable_ball_takes_any_curvature",
+        "test_nn_curvatures.py::test_a_loss_sees_the_curvature_of_a_loaders_targets",
+        "test_nn_curvatures.py::test_every_layer_marks_its_points*",
+        "test_nn_curvatures.py::test_points_of_another_space_get_one_warning*",
+        "test_nn_curvatures.py::test_the_pairs_of_a_table_have_its_curvature",
+        "test_nn_loading.py::test_a_plain_collection_of_modules_warns_*",
+        "test_prediction_endings.py::test_a_loss_that_takes_logits_warns_once_*",
+        "test_prediction_endings.py::test_probabilities_without_a_mark_are_pointed_out*",
+        "test_schedules.py::test_a_softmax_too_many_warns_once",
+        "test_trainer_edges.py::test_an_optimizer_trains_layers_of_a_plain_list",
+        "test_training_default_step.py::test_a_hyperbolic_model_without_tapes_warns_once*",
+        "test_training_defaults.py::test_divergence_warns_once",
+        "test_training_faults.py::test_a_layer_that_was_added_later_is_named_once",
+        "test_training_faults.py::test_a_schedule_that_has_ended_warns",
+        "test_training_lost_parameters.py::test_a_lost_parameter_warns_once*",
+        "test_wgpu_errors.py::test_mps_without_an_adapter_on_metal",
     ),
-    "test_embed_construction.py::test_auto_falls_back_to_training_and_says_why?dense?": (
-        TRIED_CONSTRUCTION
+    CATEGORY: (
+        "test_errors.py::test_an_absent_device_warns_once_and_says_so",
+        "test_namesake.py::test_an_import_that_works_warns_once*",
+        "test_rank.py::test_an_absent_device_computes_on_the_cpu_with_one_warning",
+        "test_rank.py::test_tuning_is_stored_used_and_guarded",
+        "test_torch_spellings.py::test_taking_a_pair_apart_is_never_silent?{}*",
+        "test_wgpu.py::test_session_programs_with_an_adapter_and_without?barycenter?",
+        "test_wgpu.py::test_session_programs_with_an_adapter_and_without?trace?",
+        "test_wgpu_errors.py::test_an_absent_device_becomes_the_cpu_with_one_warning*",
     ),
-    "test_hierarchy_layouts.py::test_labelled_texts_are_not_records": FATAL_WARNING,
-    "test_state_files.py::test_golden_malformed_files_are_rejected": LEADING_SPACE,
-    "test_state_files.py::test_golden_files_are_written_to_the_byte*": (
-        "further entry: a module's file describes its layers"
+    REWORDED: (
+        "test_boolean_parameters.py::test_the_warning_names_the_parameter_that_was_probably_meant*",
+        "test_nn_adapters.py::test_an_inverse_projector_warns_once_of_rows_that_were_clipped*",
+        "test_torch_arguments.py::test_one_warning_names_the_parameter_that_was_probably_meant*",
     ),
-    "test_torch.py::test_bad_arguments_are_refused": SECOND_DERIVATIVES,
-    "test_torch.py::test_a_second_derivative_by_the_curvature_is_refused*": SECOND_DERIVATIVES,
-    "test_torch_nn.py::test_second_derivatives_raise_an_error*": SECOND_DERIVATIVES,
+    LOADED_WEIGHTS: (
+        "test_training_default_step.py::test_a_schedule_shortens_bounded_steps*",
+        "test_training_row_gradients.py::test_the_default_step_does_not_*read?PoincareEmbedding?",
+    ),
+    REMOVED: (
+        "test_dataset_repeated_order.py::test_new_loaders_in_a_loop_get_one_warning*",
+        "test_search_spaces.py::test_a_copy_that_is_rescaled_through_shared_memory_*",
+        "test_tensor_marks.py::test_only_operations_on_whole_rows_*?a view that is scaled-p*",
+        "test_training_default_step.py::test_large_targets_get_advice_*",
+    ),
+    "corrected result: a frozen batch norm uses its running statistics": (
+        "test_training_default_step.py::test_layers_behind_a_frozen_*?PoincareBatchNorm-*",
+    ),
+    "corrected result: a later table is given in the model's encoding, so nothing is invalid": (
+        "test_table_rules.py::test_rows_and_classes_with_names_are_joined_by_name",
+    ),
+    "corrected result: a float32 label has the name of the equal float64 label": (
+        "test_cells.py::test_a_value_as_a_name?np.float32(7.0)*",
+    ),
+    "further entry: a report lists the root mark 0": (
+        "test_hierarchy_accounting.py::test_each_idle_row_is_counted_once?two parents?",
+    ),
+    "private mechanism: a file is read instead of mapped": (
+        "test_safetensors_parts.py::test_an_unchanged_file_is_verified_once*",
+    ),
 }
 
 
@@ -98,18 +119,32 @@ def pytest_collection_modifyitems(items: Sequence[pytest.Item]) -> None:
         for tests, message in NEW_WARNINGS.items():
             if fnmatchcase(name, tests):
                 item.add_marker(pytest.mark.filterwarnings(f"ignore:{message}"))
-        for tests, reason in FAILURES.items():
-            if fnmatchcase(name, tests):
+        for reason, patterns in FAILURES.items():
+            if any(fnmatchcase(name, tests) for tests in patterns):
                 raises = FAILED_ASSERTIONS + OTHER_ERRORS.get(reason, ())
-                item.add_marker(pytest.mark.xfail(reason=reason, raises=raises, strict=True))
+                is_strict = reason != REPEATED
+                item.add_marker(pytest.mark.xfail(reason=reason, raises=raises, strict=is_strict))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(collector: pytest.Collector) -> Generator[None, object, object]:
+    """Hides the new layers from the module that makes an example of each layer at its import."""
+    with pytest.MonkeyPatch.context() as patch:
+        if collector.path.name == "test_nn_open.py":
+            patch.delattr("spiraltorch._core.RecordedModule")
+            patch.delattr("spiraltorch._core.ManifoldMap")
+        return (yield)
 
 
 @pytest.fixture(autouse=True)
-def new_warnings_of_ranks(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Ignores a new warning in the ranks, which run their tests in separate processes."""
+def new_inputs(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Ignores a new warning in the ranks, which are separate processes, and gives the test of all
+    options a value for the new one."""
     if request.node.name.startswith("test_every_rank_passes_its_tests"):
-        message = "[train_epoch] the targets have a root mean square of"
+        message = "[fit] most rows that PoincareLinear got"
         monkeypatch.setenv("PYTEST_ADDOPTS", f"-W 'ignore:{message}'")
+    if request.path.name == "test_unused_options.py":
+        monkeypatch.setitem(request.module.VALUES, "--parent-columns", "absent")
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
