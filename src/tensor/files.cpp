@@ -26,6 +26,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/tensor/exchange.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 #include "tensor/stored_numbers.hpp"

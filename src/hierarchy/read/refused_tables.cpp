@@ -75,7 +75,7 @@ bool is_no_id_path(std::string_view value) {
 bool has_colon_paths(const Evidence& e, std::size_t column) {
   return e.any_value(column, [&](std::string_view v) {
     const std::size_t colon = v.rfind(':');
-    return colon != v.npos && colon > 0 && e.count(column, stripped(v.substr(0, colon))) > 0;
+    return colon != v.npos && colon > 0 && e.count(column, io::stripped(v.substr(0, colon))) > 0;
   });
 }
 
