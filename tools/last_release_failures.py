@@ -6,6 +6,7 @@ in a report, a private mechanism and a removed detector. Any other failure is a 
 """
 
 import gc
+import importlib
 from collections.abc import Generator, Sequence
 from fnmatch import fnmatchcase
 
@@ -32,6 +33,7 @@ REMOVED = "removed detector: it kept a hidden history, or tested a proxy"
 OTHER_ERRORS: dict[str, Errors] = {
     NEW_NAMES: (KeyError,),
     REPEATED: (RuntimeWarning, ValueError),  # the test unpacks a list of one warning
+    REWORDED: (RuntimeWarning,),  # pytest repeats a warning that does not match
     REMOVED: (ValueError,),
 }
 
@@ -83,6 +85,7 @@ FAILURES = {
     REWORDED: (
         "test_boolean_parameters.py::test_the_warning_names_the_parameter_that_was_probably_meant*",
         "test_nn_adapters.py::test_an_inverse_projector_warns_once_of_rows_that_were_clipped*",
+        "test_nn_open.py::test_the_maps_of_a_ball_are_opened_as_projectors*",
         "test_torch_arguments.py::test_one_warning_names_the_parameter_that_was_probably_meant*",
     ),
     LOADED_WEIGHTS: (
@@ -91,9 +94,10 @@ FAILURES = {
     ),
     REMOVED: (
         "test_dataset_repeated_order.py::test_new_loaders_in_a_loop_get_one_warning*",
-        "test_search_spaces.py::test_a_copy_that_is_rescaled_through_shared_memory_*",
+        "test_search_spaces.py::test_a_copy_that_is_rescaled_*_space?[!d]*",  # all but `detach`
         "test_tensor_marks.py::test_only_operations_on_whole_rows_*?a view that is scaled-p*",
-        "test_training_default_step.py::test_large_targets_get_advice_*",
+        "test_training_default_step.py::test_large_targets_get_advice_after_*",
+        "test_training_default_step.py::test_large_targets_get_advice_once?*-targets[01]-*",
     ),
     "corrected result: a frozen batch norm uses its running statistics": (
         "test_training_default_step.py::test_layers_behind_a_frozen_*?PoincareBatchNorm-*",
@@ -131,8 +135,9 @@ def pytest_make_collect_report(collector: pytest.Collector) -> Generator[None, o
     """Hides the new layers from the module that makes an example of each layer at its import."""
     with pytest.MonkeyPatch.context() as patch:
         if collector.path.name == "test_nn_open.py":
-            patch.delattr("spiraltorch._core.RecordedModule")
-            patch.delattr("spiraltorch._core.ManifoldMap")
+            core = importlib.import_module("spiraltorch._core")
+            patch.delattr(core, "RecordedModule")
+            patch.delattr(core, "ManifoldMap")
         return (yield)
 
 
@@ -141,8 +146,8 @@ def new_inputs(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) 
     """Ignores a new warning in the ranks, which are separate processes, and gives the test of all
     options a value for the new one."""
     if request.node.name.startswith("test_every_rank_passes_its_tests"):
-        message = "[fit] most rows that PoincareLinear got"
-        monkeypatch.setenv("PYTEST_ADDOPTS", f"-W 'ignore:{message}'")
+        options = (f"-W 'ignore:[{op}] most rows that'" for op in ("fit", "train_epoch"))
+        monkeypatch.setenv("PYTEST_ADDOPTS", " ".join(options))
     if request.path.name == "test_unused_options.py":
         monkeypatch.setitem(request.module.VALUES, "--parent-columns", "absent")
 
