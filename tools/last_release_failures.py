@@ -28,7 +28,7 @@ NEW_NAMES = "inventory of names: its table lacks the new ones"
 REPEATED = "corrected result: a warning came once, although Python's filter asked for each"
 CATEGORY = "changed warning: its class is now a subclass of RuntimeWarning"
 REWORDED = "changed warning: it states a fact, without a count or a guess"
-LOADED_WEIGHTS = "corrected result: a tape's first steps disturbed loaded weights"
+LOADED_WEIGHTS = "corrected result: a tape's count did not follow the loaded weights"
 REMOVED = "removed detector: it kept a hidden history, or tested a proxy"
 OTHER_ERRORS: dict[str, Errors] = {
     NEW_NAMES: (KeyError,),

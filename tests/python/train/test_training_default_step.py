@@ -403,7 +403,7 @@ def test_a_schedule_shortens_bounded_steps(loop):
     model.load_state_dict(start)
     scheduler.step()
     loop(trainer, model, loss, [(X, CLASSES)])
-    whole = expected_values(make, loss, CLASSES, 0.05, step=601) - before  # after loading
+    whole = expected_values(make, loss, CLASSES, 0.05, step=1) - before  # the weights are initial
     check_step(parts, before, before + whole / 4)
 
 
