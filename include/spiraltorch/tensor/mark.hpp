@@ -24,7 +24,8 @@ enum class Content : std::uint8_t {
 /// Records what a tensor's rows represent. The operation that produces the values sets the mark.
 /// Operations that select, join or move whole rows keep it, and all other results are unmarked. An
 /// in-place change clears the mark, unless the tensor is a parameter. A change through shared
-/// memory, such as a NumPy array's, does not clear it.
+/// memory, such as a NumPy array's, does not clear it. But probabilities count as unmarked while
+/// one of their first 256 values lies outside [0, 1].
 struct Mark {
   Content content = Content::unknown;
   /// The space of points and coordinates. A learnable curvature is stored as 0.
