@@ -10,6 +10,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/layers.hpp"
 #include "spiraltorch/nn/poincare_batch_norm.hpp"
 #include "spiraltorch/nn/poincare_fc.hpp"
@@ -184,6 +185,18 @@ void PoincareBatchNorm::follow(const Tensor& mean, const Tensor& variance) const
                         ops::scale(variance, options_.momentum)));
 }
 
+void PoincareBatchNorm::warn_of_initial_statistics() const {
+  if (*has_statistics_) return;
+  if (running_variance().item() != 1.0F) {
+    *has_statistics_ = true;
+    return;
+  }
+  warn_model(text('[', kBatchNorm, "] the layer '", name_,
+                  "' is frozen and has its initial running statistics, so it does not normalise. "
+                  "To use each batch's statistics, unfreeze it, and leave its parameters out of "
+                  "the optimizer instead"));
+}
+
 Tensor PoincareBatchNorm::forward(const Tensor& input) {
   check_columns(kBatchNorm, input, bias_.cols());
   check_same_device(kBatchNorm, {&input, &bias_});
@@ -194,6 +207,7 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
               ", expected at least 2 rows in training: leave out a smaller last batch (drop_last), "
               "or call eval()"));
   }
+  if (training() && !uses_batch && !is_tracing()) warn_of_initial_statistics();
   const Tensor mean = uses_batch ? ball_.frechet_mean(input) : running_mean();
   const Tensor variance =
       uses_batch ? ops::mean(ball_.dist(mean, input, true)) : running_variance();

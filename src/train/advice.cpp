@@ -157,17 +157,12 @@ std::string advice_on_tapes(std::string_view op, const nn::Module& module) {
 std::string advice_on_statistics(std::string_view op, const nn::Module& module) {
   for (const auto& [name, part] : module.named_descendants()) {
     const auto* norm = dynamic_cast<const nn::PoincareBatchNorm*>(part.get());
-    if (norm == nullptr) continue;
-    const bool is_frozen = !norm->weight().requires_grad() && !norm->bias().requires_grad();
-    if ((!is_frozen && norm->training()) || norm->running_variance().item() != 1.0F) continue;
+    if (norm == nullptr || norm->training() || norm->running_variance().item() != 1.0F) continue;
     const std::string_view path =
         std::string_view(name).substr(0, name.size() - 1);  // without its dot
-    return text("[", op, "] the batch norm '", path, "' ",
-                is_frozen ? "is frozen" : "is in evaluation mode",
-                " and has its initial running statistics, so it does not normalise. To use each "
-                "batch's statistics, ",
-                is_frozen ? "unfreeze it, and leave its parameters out of the optimizer instead"
-                          : "call the model's train() first");
+    return text("[", op, "] the batch norm '", path,
+                "' is in evaluation mode and has its initial running statistics, so it does not "
+                "normalise. To use each batch's statistics, call the model's train() first");
   }
   return {};
 }

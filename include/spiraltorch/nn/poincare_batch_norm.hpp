@@ -1,10 +1,13 @@
 // Batch normalisation in the Poincaré ball.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "spiraltorch/base/api.hpp"
+#include "spiraltorch/base/kept.hpp"
 #include "spiraltorch/nn/module.hpp"
 
 namespace spiraltorch::nn {
@@ -47,11 +50,14 @@ class SPIRALTORCH_API PoincareBatchNorm final : public Module {
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_, &bias_}; }
   [[nodiscard]] Tensor buffer(std::string_view name) const;
   void follow(const Tensor& mean, const Tensor& variance) const;
+  void warn_of_initial_statistics() const;
   PoincareBall ball_;
   std::string name_;
   PoincareBatchNormOptions options_;
   Parameter weight_;
   Parameter bias_;
+  // It is cached, because reading the statistics makes a GPU wait.
+  detail::Kept<std::atomic<bool>> has_statistics_{std::make_shared<std::atomic<bool>>(false)};
 };
 
 }  // namespace spiraltorch::nn

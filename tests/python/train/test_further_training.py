@@ -254,12 +254,19 @@ def test_a_batch_norm_that_never_gets_statistics_causes_a_warning(state):
     trainer = st.ModuleTrainer(optimizer=optim.Adam(model.parameters()))
     stop = norm.eval if "mode" in state else lambda: norm.requires_grad_(False)
     stop()
-    with pytest.warns(st.ModelWarning, match=f"'1' {state} and has its initial running statistics"):
+    with pytest.warns(st.ModelWarning, match=f"{state} and has its initial running statistics"):
         trainer.train_epoch(model, MSE, BATCHES)
 
     trainer.train_epoch(model.train().requires_grad_(True), MSE, BATCHES)
     stop()
     trainer.train_epoch(model, MSE, BATCHES)
+
+
+def test_a_frozen_batch_norm_without_statistics_also_warns_in_a_loop_of_ones_own():
+    norm, points = nn.PoincareBatchNorm(4).requires_grad_(False), st.PoincareBall().expmap0(X)
+    with pytest.warns(st.ModelWarning, match="is frozen and has its initial running statistics"):
+        norm(points)
+    norm.eval()(points)
 
 
 @pytest.mark.parametrize(("changes", "count"), [(1, 0), (5, 600)])
