@@ -17,6 +17,7 @@
 #include "drawing.hpp"
 #include "lists.hpp"
 #include "objects.hpp"
+#include "sequences.hpp"
 #include "stated.hpp"
 #include "tables.hpp"
 #include "train.hpp"
@@ -68,6 +69,15 @@ Result<"list[list[tuple[str | int, float]]]"> choices_of(const Prediction& predi
   return out;
 }
 
+using GivenClassNames = Given<"collections.abc.Sequence[str]">;
+
+std::vector<std::string> class_names(nb::handle given) {
+  const nb::object listed = is_frame(given) ? nb::object(given.attr("columns")) : nb::borrow(given);
+  std::vector<std::string> out;
+  if (!nb::try_cast(listed, out)) fail_type("Prediction", given, "a sequence of str", "names");
+  return out;
+}
+
 void bind_prediction(nb::module_& m) {
   nb::class_<Prediction>(
       m, "Prediction",
@@ -77,7 +87,7 @@ void bind_prediction(nb::module_& m) {
       "outputs : array\n"
       "    One row for each sample, and for classes one column for each class.\n"
       "names : list of str, optional\n"
-      "    The names of the classes.\n"
+      "    The names of the classes. A data frame gives those of its columns.\n"
       "scores : {'logits', 'probabilities', 'log_probabilities'}, default 'logits'\n"
       "    What the outputs are. If it is left out, the result of a tensor's `sigmoid`,\n"
       "    `softmax` or `log_softmax` is read as what it is.\n\n"
@@ -86,17 +96,16 @@ void bind_prediction(nb::module_& m) {
       "['dog', 'cat']")
       .def(
           "__init__",
-          [](Prediction* self, GivenArray outputs, std::vector<std::string> names,
+          [](Prediction* self, GivenArray outputs, GivenClassNames names,
              const Stated<std::string>& scores) {
             st::Tensor rows = rows_or_column(outputs);
             if (scores.value) {
               rows = st::detail::marked(rows.detach(), {});
             }
             new (self)
-                Prediction(rows, std::move(names), scores_of(scores.value.value_or("logits")));
+                Prediction(rows, class_names(names), scores_of(scores.value.value_or("logits")));
           },
-          "outputs"_a, "names"_a = std::vector<std::string>(),
-          "scores"_a = unstated(std::string("logits")))
+          "outputs"_a, "names"_a = nb::list(), "scores"_a = unstated(std::string("logits")))
       .def_prop_ro("outputs", &Prediction::outputs, "The module's raw outputs, on the CPU.")
       .def_prop_ro("names", by_ref(&Prediction::names),
                    "The names of the classes; empty if they are not known.")

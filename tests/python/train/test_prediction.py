@@ -235,3 +235,8 @@ def test_numbers_for_classes_with_numbers_as_names():
             st.confusion_matrix(prediction, targets)
     places = st.Prediction(np.eye(2, dtype=np.float32), ["0", "1"])
     assert st.confusion_matrix(places, [0, 1]).accuracy == 1.0
+
+
+def test_a_frame_names_the_classes_by_its_columns():
+    frame = pytest.importorskip("pandas").DataFrame({"cat": [0.0, 3.0], "dog": [2.0, 1.0]})
+    assert st.Prediction(frame.to_numpy(), frame).labels == ["dog", "cat"]
