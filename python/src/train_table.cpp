@@ -1,8 +1,10 @@
+#include <algorithm>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/train/fit_table.hpp>
 #include <spiraltorch/train/text_model.hpp>
 #include <string>
+#include <utility>
 
 #include "aliases.hpp"
 #include "arrays.hpp"
@@ -248,13 +250,28 @@ bool has_columns(nb::handle rows) {
          PyDict_Check(nb::object(rows[0]).ptr()) != 0;
 }
 
+// Whether a frame has the width of encoded rows, and lacks a column of the table. A container
+// without an encoding of its own takes such a frame as an array, as it did before version 0.9.0.
+bool is_encoded_frame(nb::handle frame, const TableEncoding& encoding) {
+  const nb::object columns = frame.attr("columns");
+  nb::set names;
+  for (const nb::handle name : columns) names.add(nb::str(name));
+  const auto is_missing = [&](const auto& column) { return !names.contains(column.name.c_str()); };
+  return std::cmp_equal(nb::len(columns), encoding.width()) &&
+         std::ranges::any_of(encoding.columns(), is_missing);
+}
+
 }  // namespace
 
 std::optional<st::Tensor> encoded_rows(const st::nn::Module& module, nb::handle object) {
   // A numeric frame is read as a table if the module has a table encoding, otherwise as an array.
   const bool frame = nb::hasattr(object, "columns") && st::detail::has_table_encoding(module);
   if (!frame && !has_columns(object)) return {};
-  return encode_table_rows("predict", st::table_encoding_of(module), object, {}, {});
+  const TableEncoding encoding = st::table_encoding_of(module);
+  if (frame && !module.metadata().contains("table") && is_encoded_frame(object, encoding)) {
+    return {};
+  }
+  return encode_table_rows("predict", encoding, object, {}, {});
 }
 
 void bind_train_table(nb::module_& m) {
