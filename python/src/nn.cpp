@@ -610,6 +610,11 @@ nb::object call_module(nb::handle self, const nb::args& args, nb::kwargs kwargs)
     const Module* module = nb::inst_ptr<Module>(self);
     step.emplace(nb::cast<st::KVCache&>(cache), module, module->instance_number());
   }
+  if (is_ready && args.size() > 0 && !nb::inst_ptr<Module>(self)->metadata().empty()) {
+    if (const st::Tensor* rows = tensor_in(args[0])) {
+      st::detail::warn_of_other_encoding(*nb::inst_ptr<Module>(self), *rows);
+    }
+  }
   const bool is_nested = is_ready && !step && st::KVCache::active() != nullptr &&
                          dynamic_cast<PyModule*>(nb::inst_ptr<Module>(self)) != nullptr;
   nb::object out =

@@ -41,16 +41,34 @@ TypedCell real_cell(const char* op, nb::handle value) {
   return {utf8_of(op, nb::int_(value)), true};
 }
 
+bool is_numpy_time(nb::handle given) {
+  if (!nb::hasattr(given.type(), "__array_interface__")) return false;
+  const nb::object kind = nb::getattr(nb::getattr(given, "dtype", nb::none()), "kind", nb::none());
+  return nb::str("m").equal(kind) || nb::str("M").equal(kind);
+}
+
+// Converts NumPy's times in a dict to nanoseconds, for the columns that were trained as such.
+nb::object in_stored_units(nb::handle rows, const st::dataset::TableEncoding& encoding) {
+  nb::object out = nb::borrow(rows);
+  if (PyDict_Check(rows.ptr()) == 0) return out;
+  for (const auto& [name, may_be_date] : st::detail::nanosecond_columns(encoding)) {
+    const nb::object column = rows.attr("get")(name);
+    if (!is_numpy_time(column)) continue;
+    const bool is_date = nb::str("M").equal(column.attr("dtype").attr("kind"));
+    if (is_date && !may_be_date) continue;
+    if (out.is(rows)) out = rows.attr("copy")();
+    out[name.c_str()] = column.attr("astype")(is_date ? "M8[ns]" : "m8[ns]").attr("tolist")();
+  }
+  return out;
+}
+
 // The Python values of an array, a column or one of their scalars; any other object as it is.
 nb::object python_values(nb::handle given) {
   if (!nb::hasattr(given, "tolist")) return without_arrow(given);
   const nb::object dtype = nb::getattr(given, "dtype", nb::none());
   if (class_name(dtype) == "CategoricalDtype") return frames_function("category_values")(given);
-  const nb::object kind = nb::getattr(dtype, "kind", nb::none());
-  const bool has_times = nb::str("m").equal(kind) || nb::str("M").equal(kind);
-  const bool is_numpy = has_times && nb::hasattr(given.type(), "__array_interface__");
   const nb::object values =
-      is_numpy ? frames_function("with_python_times")(given) : nb::borrow(given);
+      is_numpy_time(given) ? frames_function("with_python_times")(given) : nb::borrow(given);
   return values.attr("tolist")();
 }
 
@@ -205,7 +223,8 @@ st::Tensor encode_table_rows(const char* op, const st::dataset::TableEncoding& e
   if (text_encoding && !is_path) {
     st::warn_usage(st::text("[", op, "] encoding has no effect: the rows are not a text file"));
   }
-  return with_rows(rows_of(op, rows), [&](const auto& from) {
+  const nb::object given = in_stored_units(rows, encoding);
+  return with_rows(rows_of(op, given), [&](const auto& from) {
     if constexpr (std::is_same_v<std::decay_t<decltype(from)>, std::string>) {
       return rules.encode(from, text_encoding);
     } else {

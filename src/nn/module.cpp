@@ -385,3 +385,14 @@ bool Module::unregister(std::string_view name) {
 spiraltorch::nn::StateDict spiraltorch::detail::own_buffers(const nn::Module& module) {
   return ModuleParts::buffers(module);
 }
+
+void spiraltorch::detail::warn_of_other_encoding(const nn::Module& module, const Tensor& rows) {
+  const auto json = module.metadata().find("table");
+  if (json == module.metadata().end() || !rows.defined()) return;
+  const Mark mark = mark_of(rows);
+  if (mark.encoding == nullptr || !mark.encoding->conflicts_with(json->second)) return;
+  warn_data(
+      "[forward] input: the rows were encoded with other scales or categories than the module's "
+      "own encoding, metadata()[\"table\"]. Convert their loader with encoded_as, or train the "
+      "module with new_encoding=True");
+}

@@ -1,7 +1,9 @@
 #include "spiraltorch/tensor/mark.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
+#include <span>
 #include <utility>
 
 #include "spiraltorch/runtime/buffer.hpp"
@@ -10,12 +12,40 @@
 namespace spiraltorch::detail {
 namespace {
 
-// Returns whether one of the first values lies outside [0, 1], as after a logarithm.
-bool begins_outside_unit_range(const Tensor& x) {
-  constexpr std::int64_t kValuesChecked = 256;
-  const auto* first = static_cast<const float*>(host_view(*x.buffer()));
-  return std::any_of(first, first + std::min(x.size(), kValuesChecked),
-                     [](float value) { return value < 0.0F || value > 1.0F; });
+// Returns whether a row lies outside its space by more than the rounding of half precision.
+bool is_outside(const RecordedSpace& space, std::span<const float> row) {
+  constexpr double kTolerance = 0.02;
+  double squares = 0.0;
+  for (const double value : row) squares -= space.curvature * value * value;
+  if (!space.is_lorentz) return squares > 1.0 + kTolerance;
+  const double time = -space.curvature * row[0] * row[0];
+  return std::abs(2.0 * time - squares - 1.0) > kTolerance * time;
+}
+
+bool contradicts(const Mark& mark, std::span<const float> row) {
+  switch (mark.content) {
+    case Content::probabilities:
+      return std::ranges::any_of(row, [](float value) { return value < 0.0F || value > 1.0F; });
+    case Content::log_probabilities:
+      return std::ranges::any_of(row, [](float value) { return value > 0.0F; });
+    case Content::points:
+    case Content::computed_points:
+      return is_outside(mark.space, row);
+    default:
+      return false;
+  }
+}
+
+// Checks only some rows, because selecting a batch from a large tensor also reads its mark.
+bool has_contradicting_row(const Tensor& x, const Mark& mark) {
+  constexpr std::int64_t kRowsChecked = 64;
+  const auto* values = static_cast<const float*>(host_view(*x.buffer()));
+  const std::int64_t count = x.size() > 0 ? std::min(x.rows(), kRowsChecked) : 0;
+  for (std::int64_t i = 0; i < count; ++i) {
+    const float* row = values + i * x.rows() / count * x.cols();
+    if (contradicts(mark, {row, row + x.cols()})) return true;
+  }
+  return false;
 }
 
 }  // namespace
@@ -24,7 +54,7 @@ Mark Mark::joined(const Mark& other) const noexcept {
   if (has_space() && other.has_space() && space == other.space) {
     return {std::max({content, other.content, Content::computed_points}), space};
   }
-  return !has_space() && content == other.content ? *this : Mark{};
+  return !has_space() && content == other.content && encoding == other.encoding ? *this : Mark{};
 }
 
 Mark mark_of(const Tensor& x) noexcept {
@@ -36,10 +66,9 @@ Mark mark_of(const Tensor& x) noexcept {
   const bool is_changed = static_cast<std::uint32_t>(storage.changes) != impl.changes_at_mark;
   if (is_changed) return {};
 
-  // An array that shares the memory may have turned probabilities into other values.
-  const bool is_in_doubt =
-      impl.mark.content == Content::probabilities && storage.pinned && x.device().is_cpu();
-  return is_in_doubt && begins_outside_unit_range(x) ? Mark{} : impl.mark;
+  // An array that shares the memory may have converted or rescaled the values.
+  const bool is_in_doubt = storage.pinned && x.device().is_cpu();
+  return is_in_doubt && has_contradicting_row(x, impl.mark) ? Mark{} : impl.mark;
 }
 
 Tensor marked(Tensor x, const Mark& mark) {

@@ -1,5 +1,7 @@
 #include "train/batch.hpp"
 
+#include <utility>
+
 #include "base/type.hpp"
 #include "nn/token_rows.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -10,6 +12,12 @@ namespace spiraltorch::train {
 
 Tensor brought_to(const Tensor& x, DeviceId device) {
   return x.device() == device ? x.detach() : x.detach().to(device);
+}
+
+Tensor input_on(DeviceId device, const Batch& batch) {
+  Tensor input = brought_to(batch.input, device);
+  const bool is_of_table = detail::mark_of(input).content == detail::Content::table_rows;
+  return is_of_table ? detail::marked(std::move(input), {}) : input;
 }
 
 Batch beside(const Tensor& output, const Tensor& input, const Batch& batch) {

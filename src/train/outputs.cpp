@@ -98,7 +98,7 @@ void train::each_output_on(std::optional<DeviceId> device, nn::Module& module,
   Evaluated evaluated(module);
   const NextBatch next = batches.for_evaluation();
   while (const auto batch = next()) {
-    const Tensor input = brought_to(batch->input, device.value_or(batch->input.device()));
+    const Tensor input = input_on(device.value_or(batch->input.device()), *batch);
     const Tensor output = module.forward(input);
     visit(output, beside(output, input, *batch));
     LongCall::step();

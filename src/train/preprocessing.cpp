@@ -1,13 +1,12 @@
 #include "train/preprocessing.hpp"
 
-#include <algorithm>
-#include <list>
-#include <mutex>
-#include <utility>
+#include <memory>
+#include <optional>
 
-#include "base/per_process.hpp"
+#include "base/parsed_encodings.hpp"
 #include "base/shown.hpp"
 #include "data/table/raw_numbers.hpp"
+#include "data/table/reencoding.hpp"
 #include "data/text_encoding.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -21,39 +20,6 @@ namespace spiraltorch {
 namespace {
 
 constexpr const char* kTextEncodingKey = "text_encoding";
-
-// A cache of recently parsed encodings, keyed by their text. A change of a module's metadata
-// therefore takes effect at once, and copies of a model share an entry.
-template <class Encoding>
-class ParsedEncodings {
- public:
-  template <class Parse>
-  static Encoding get(std::string_view key, const Parse& parse) {
-    ParsedEncodings& self = PerProcess<ParsedEncodings>::get();
-    std::unique_lock lock(self.mutex_);
-    auto& entries = self.entries_;
-    const auto found = std::ranges::find(entries, key, &Entry::first);
-    if (found != entries.end()) {
-      entries.splice(entries.begin(), entries, found);
-      return found->second;
-    }
-
-    lock.unlock();
-    Encoding parsed = parse();
-    lock.lock();
-    entries.emplace_front(key, parsed);
-    if (entries.size() > kKept) entries.pop_back();
-    return parsed;
-  }
-
-  bool survives_fork() { return is_free_after_fork(mutex_); }
-
- private:
-  using Entry = std::pair<std::string, Encoding>;
-  static constexpr std::size_t kKept = 32;
-  std::mutex mutex_;
-  std::list<Entry> entries_;
-};
 
 const data::TextEncoding* text_encoding_in(const EpochSource& batches) {
   return batches.loader() ? data::text_encoding_of(*batches.loader()) : nullptr;
@@ -76,11 +42,6 @@ const std::string* train::input_metadata(const nn::Module& module, const std::st
   }
   const auto* chain = as_layer<nn::Sequential>(module);
   return chain != nullptr && chain->size() > 0 ? input_metadata(*(*chain)[0], key) : nullptr;
-}
-
-dataset::TableEncoding train::parsed_table_encoding(const std::string& json) {
-  return ParsedEncodings<dataset::TableEncoding>::get(
-      json, [&] { return dataset::TableEncoding::from_json(json); });
 }
 
 void train::describe_text(nn::Module& module, const EpochSource& batches) {
@@ -106,12 +67,13 @@ void train::warn_of_other_text_encoding(std::string_view op, const nn::Module& m
                  "with, so its results are not valid. Pass the texts themselves to predict"));
 }
 
-void train::warn_of_raw_numbers(const nn::Module& module, const Tensor& rows) {
+void train::warn_of_unfit_rows(const nn::Module& module, const Tensor& rows) {
+  detail::warn_of_other_encoding(module, rows);
   const std::string* json = input_metadata(module, "table");
   if (json == nullptr) return;
   std::optional<std::string> column;
   try {
-    column = table::column_of_raw_numbers(parsed_table_encoding(*json), rows);
+    column = table::column_of_raw_numbers(table::parsed_encoding(*json), rows);
   } catch (const FormatError&) {
     return;  // the user stores something else under this key
   }

@@ -7,6 +7,7 @@
 
 #include "base/json.hpp"
 #include "base/stream_path.hpp"
+#include "data/table/reencoding.hpp"
 #include "nn/modes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -240,7 +241,7 @@ TableEncoding table_encoding_of(const nn::Module& module) {
   require(json != nullptr, Errc::unsupported, "predict",
           "the module was not trained with a loader of from_table, so it takes a Tensor, not a "
           "table");
-  return train::parsed_table_encoding(*json);
+  return table::parsed_encoding(*json);
 }
 
 Prediction predict(const nn::ModulePtr& module, const std::string& path) {

@@ -169,3 +169,12 @@ class SPIRALTORCH_API TableEncoding {
 };
 
 }  // namespace spiraltorch::dataset
+
+namespace spiraltorch::detail {
+
+/// Before version 0.9.0, NumPy's times and durations in nanoseconds were read as plain numbers.
+/// Returns the columns whose numbers are too large for seconds, and whether they may be dates.
+[[nodiscard]] SPIRALTORCH_API std::vector<std::pair<std::string, bool>> nanosecond_columns(
+    const dataset::TableEncoding& encoding);
+
+}  // namespace spiraltorch::detail

@@ -20,15 +20,21 @@
 #include "spiraltorch/tensor/mark.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
+namespace spiraltorch::nn {
+class Module;
+}  // namespace spiraltorch::nn
+
 namespace spiraltorch::detail {
 struct BuiltInLayers;
 struct ModeAccess;
 struct ModuleParts;
+
+/// Warns if the rows come from a table with other scales or categories than the module's table.
+SPIRALTORCH_API void warn_of_other_encoding(const nn::Module& module, const Tensor& rows);
 }  // namespace spiraltorch::detail
 
 namespace spiraltorch::nn {
 
-class Module;
 /// How modules are held and passed on.
 using ModulePtr = std::shared_ptr<Module>;
 /// Parameters with their names, in definition order.
@@ -87,6 +93,7 @@ class SPIRALTORCH_API Module {
   virtual Tensor forward(const Tensor& input) = 0;
   Tensor operator()(const Tensor& input) {
     check_not_moved_from();
+    if (!metadata_.empty()) detail::warn_of_other_encoding(*this, input);
     return forward(input);
   }
 

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <string>
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/tensor/recorded_space.hpp"
@@ -13,7 +15,8 @@ enum class Content : std::uint8_t {
   unknown,
   probabilities,
   log_probabilities,
-  points,  ///< the points of a parameter, an embedding or a file
+  table_rows,  ///< the encoded rows of a table
+  points,      ///< the points of a parameter, an embedding or a file
   computed_points,
   /// Values that belong to a space, although their rows are not points of a fixed space. Examples
   /// are concatenated points, points after a dropout, and points of a learnable curvature. Only
@@ -21,15 +24,30 @@ enum class Content : std::uint8_t {
   coordinates,
 };
 
+/// The encoding that produced a table's rows. It lets modules check their input without depending
+/// on tables.
+class RowEncoding {
+ public:
+  /// Returns whether the encoding with this JSON gives the same columns other scales or categories.
+  [[nodiscard]] virtual bool conflicts_with(const std::string& json) const = 0;
+
+ protected:
+  RowEncoding() = default;
+  RowEncoding(const RowEncoding&) = default;
+  RowEncoding& operator=(const RowEncoding&) = default;
+  ~RowEncoding() = default;
+};
+
 /// Records what a tensor's rows represent. The operation that produces the values sets the mark.
 /// Operations that select, join or move whole rows keep it, and all other results are unmarked. An
 /// in-place change clears the mark, unless the tensor is a parameter. A change through shared
-/// memory, such as a NumPy array's, does not clear it. But probabilities count as unmarked while
-/// one of their first 256 values lies outside [0, 1].
+/// memory, such as a NumPy array's, does not clear it. But such a tensor counts as unmarked while
+/// one of 64 evenly spaced rows contradicts the mark, as a point outside its ball does.
 struct Mark {
   Content content = Content::unknown;
   /// The space of points and coordinates. A learnable curvature is stored as 0.
   RecordedSpace space{};
+  std::shared_ptr<const RowEncoding> encoding{};  ///< of `table_rows`
 
   [[nodiscard]] bool has_space() const noexcept { return content >= Content::points; }
   /// Returns the mark of these rows joined with rows that have the mark `other`.

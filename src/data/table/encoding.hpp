@@ -13,6 +13,7 @@
 #include "data/table/columns.hpp"
 #include "data/table/packed.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
+#include "spiraltorch/tensor/mark.hpp"
 
 namespace spiraltorch::table {
 
@@ -106,7 +107,7 @@ class Encoder {
 
 namespace spiraltorch::dataset {
 
-struct TableEncoding::State {
+struct TableEncoding::State final : detail::RowEncoding {
   std::vector<table::LearntColumn> learnt;  ///< the columns that produce inputs
   EncodedTarget target;
   bool positional = false;      ///< the table's columns are unnamed, and are identified by position
@@ -121,6 +122,7 @@ struct TableEncoding::State {
 
   /// Fills `columns` and `width`.
   void count();
+  [[nodiscard]] bool conflicts_with(const std::string& json) const override;
 };
 
 }  // namespace spiraltorch::dataset

@@ -19,6 +19,9 @@ struct Reencoding {
   std::string obstacle{};
 };
 
+/// Parses a table's encoding, or returns it from a cache of recent ones.
+[[nodiscard]] dataset::TableEncoding parsed_encoding(const std::string& json);
+
 /// Returns the encoding that a loader applies to its table, even if the loader has a `map`.
 [[nodiscard]] std::optional<dataset::TableEncoding> encoding_of_rows(const DataLoader& loader);
 

@@ -37,7 +37,8 @@ class TableSource final : public SampleSource {
     for (std::int64_t i = 0; i < records.count; ++i, to += width_) {
       encoder_.encode(records.at(i), to);
     }
-    Batch out{std::move(input), target(records)};
+    Batch out{detail::marked(std::move(input), {detail::Content::table_rows, {}, encoding_}),
+              target(records)};
     if (state_->weight) {
       out.weight = column(records, [&](const char* record) {
         return load<double>(record + state_->weight->offset);

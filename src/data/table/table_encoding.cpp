@@ -6,9 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/parsed_encodings.hpp"
 #include "base/shown.hpp"
 #include "data/table/batch.hpp"
 #include "data/table/encoding.hpp"
+#include "data/table/reencoding.hpp"
 #include "data/table/rows.hpp"
 #include "io/bytes.hpp"
 #include "io/delimiter.hpp"
@@ -228,7 +230,19 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
   }
 }
 
+bool have_same_inputs(const TableEncoding::State& a, const TableEncoding::State& b) {
+  const auto facts = [](const LearntColumn& c) {
+    return std::tie(c.name, c.format.kind, c.median, c.centre, c.spread, c.mean, c.deviation,
+                    c.missing_values, c.years, c.weeks, c.days, c.categories, c.others, c.indices);
+  };
+  return a.width == b.width && std::ranges::equal(a.learnt, b.learnt, {}, facts, facts);
+}
+
 }  // namespace
+
+TableEncoding parsed_encoding(const std::string& json) {
+  return ParsedEncodings<TableEncoding>::get(json, [&] { return TableEncoding::from_json(json); });
+}
 
 Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
                    std::unique_ptr<io::Table> opened, const std::string& path) {
@@ -253,7 +267,7 @@ Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
   for (std::int64_t row = 0; row < records.rows(); ++row, to += encoding->width) {
     encoder.encode(records.row(row), to);
   }
-  return out;
+  return detail::marked(std::move(out), {detail::Content::table_rows, {}, encoding});
 }
 
 }  // namespace table
@@ -286,6 +300,17 @@ void TableEncoding::State::count() {
                        .indices = column.indices});
     width += column.width();
   }
+}
+
+bool TableEncoding::State::conflicts_with(const std::string& json) const try {
+  const TableEncoding parsed = table::parsed_encoding(json);
+  const State& other = parsed.state();
+  if (target.name != other.target.name || width != other.width) return false;
+  const auto name = &table::LearntColumn::name;
+  return !table::have_same_inputs(*this, other) &&
+         std::ranges::is_permutation(learnt, other.learnt, {}, name, name);
+} catch (const FormatError&) {
+  return false;  // the user stores something else under the module's key
 }
 
 TableEncoding::TableEncoding(std::shared_ptr<const State> state) noexcept
@@ -336,13 +361,7 @@ TableEncoding TableEncoding::with_decimal(char mark) const {
 }
 
 bool TableEncoding::agrees_with(const TableEncoding& other) const {
-  const auto facts = [](const table::LearntColumn& c) {
-    return std::tie(c.name, c.format.kind, c.median, c.centre, c.spread, c.mean, c.deviation,
-                    c.missing_values, c.years, c.weeks, c.days, c.categories, c.others, c.indices);
-  };
-  const auto same = [&facts](const auto& a, const auto& b) { return facts(a) == facts(b); };
-  return classes() == other.classes() && width() == other.width() &&
-         std::ranges::equal(state_->learnt, other.state_->learnt, same);
+  return classes() == other.classes() && table::have_same_inputs(*state_, *other.state_);
 }
 
 Tensor TableEncoding::encode(const ColumnBatch& rows) const {
@@ -361,5 +380,21 @@ std::string TableEncoding::repr() const {
 }
 
 }  // namespace dataset
+
+std::vector<std::pair<std::string, bool>> detail::nanosecond_columns(
+    const dataset::TableEncoding& encoding) {
+  constexpr double kLeastDuration = 1e10;  // 317 years in seconds
+  constexpr double kLeastDate = 1e17;      // the year 1973 in nanoseconds, or 5138 in microseconds
+  std::vector<std::pair<std::string, bool>> out;
+  for (const table::LearntColumn& column : encoding.state().learnt) {
+    double largest =
+        column.format.kind == dataset::ColumnKind::number ? column.format.largest : 0.0;
+    if (column.format.numeric && !column.categories.empty()) {
+      largest = io::number_of(column.categories.front()).value_or(0.0);
+    }
+    if (largest >= kLeastDuration) out.emplace_back(column.name, largest >= kLeastDate);
+  }
+  return out;
+}
 
 }  // namespace spiraltorch

@@ -48,14 +48,17 @@ void put_tensor(Packet& packet, const Tensor& x) {
   packet.put(x.defined());
   if (!x.defined()) return;
   packet.put(x.shape());
-  packet.put(detail::mark_of(x));
+  const detail::Mark mark = detail::mark_of(x);
+  packet.put(mark.content);
+  packet.put(mark.space);
   packet.put(x.host().get(), static_cast<std::size_t>(x.size()));
 }
 
 Tensor take_tensor(Packet& packet) {
   if (!packet.take<bool>()) return {};
   const auto shape = packet.take<Shape>();
-  Tensor out = detail::marked(Tensor::empty(shape.rows, shape.cols), packet.take<detail::Mark>());
+  const detail::Mark mark{packet.take<detail::Content>(), packet.take<detail::RecordedSpace>()};
+  Tensor out = detail::marked(Tensor::empty(shape.rows, shape.cols), mark);
   std::copy_n(packet.take<float>(static_cast<std::size_t>(out.size())), out.size(),
               static_cast<float*>(out.buffer()->native()));
   return out;

@@ -124,21 +124,18 @@ def test_copies_and_rows_keep_the_manifold_and_computed_tensors_do_not() -> None
     "view",
     [np.asarray, np.from_dlpack, st.Tensor.numpy, st.Tensor.detach, lambda x: x.detach().numpy()],
 )
-def test_a_copy_loses_its_space_in_place_but_not_through_an_array(view: Any) -> None:
+def test_a_copy_that_is_rescaled_through_shared_memory_loses_its_space(view: Any) -> None:
     points = table_at(-4.0).detach().clone()
     shared = view(points)
     assert first_distance(Index(points)) == distance_at(-4.0)
 
-    # Twice the coordinates at a quarter of the curvature are twice as far apart, and a reflection
-    # keeps all distances.
+    # Twice the coordinates at a quarter of the curvature are twice as far apart.
     if isinstance(shared, st.Tensor):
         shared.copy_(2 * shared)
-        factor = 2
     else:
-        shared *= -1
-        factor = 1
+        shared *= 2
     for changed in (points, points.clone(), points[[0, 1]]):
-        assert first_distance(Index(changed)) / factor == distance_at(-4.0)
+        assert first_distance(Index(changed)) / 2 == distance_at(-4.0)
 
 
 def test_views_of_a_parameter_keep_its_space_while_it_trains() -> None:

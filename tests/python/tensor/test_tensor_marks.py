@@ -91,6 +91,21 @@ def test_only_operations_on_whole_rows_keep_the_mark(name, kind):
     assert is_marked((KEEPING | CLEARING)[name](make())) == (name in KEEPING)
 
 
+@pytest.mark.parametrize(
+    ("name", "space"), [("poincare", st.PoincareBall(-4.0)), ("lorentz", st.Lorentz(-4.0))]
+)
+@pytest.mark.parametrize("shape", [(1, 3), (1000, 8)])
+def test_points_that_an_array_moves_out_of_their_space_lose_the_mark(name, space, shape):
+    vectors = st.Tensor.randn(*shape, seed=0).numpy()
+    points = space.expmap0(st.Tensor(0.5 * vectors / np.linalg.norm(vectors, axis=1)[:, None]))
+    array = points.numpy()
+    assert st.search.Index(points).curvature == -4
+
+    # Twice the coordinates are points of the curvature -1, which is the default.
+    array *= 2
+    assert st.search.Index(points, manifold=name).curvature == -1
+
+
 def test_no_other_method_keeps_a_mark():
     found = set()
     for name, method in inspect.getmembers(st.Tensor, callable):

@@ -319,3 +319,71 @@ def test_class_weights_say_whose_classes_they_number():
         st.class_weights(loader, 3)
     weights = st.class_weights(loader.encoded_as(encoding_of(trained(FIRST))), 3)
     assert weights[1] == 2 * weights[2]
+
+
+class Own(nn.Module):
+    def __init__(self, width):
+        super().__init__()
+        self.layer = nn.Linear(width, 3)
+
+    def forward(self, x):
+        return self.layer(x)
+
+
+MODELS = [lambda width: nn.Linear(width, 3), lambda width: nn.Sequential(nn.Linear(width, 3)), Own]
+CALLS = {
+    "a batch": lambda model, loader, _: model(next(iter(loader.shuffle(0).batched(8)))[0]),
+    "some rows": lambda model, loader, rows: model(loader.encoding.encode(rows)[2:5].to("cpu")),
+    "predict": lambda model, loader, rows: st.ModuleTrainer().predict(
+        model, loader.encoding.encode(rows)
+    ),
+}
+
+
+@pytest.mark.parametrize("make", MODELS)
+@pytest.mark.parametrize("call", CALLS.values(), ids=CALLS)
+def test_rows_in_a_later_tables_own_encoding_cause_a_warning(make, call):
+    first, later = (rows_with(list(np.arange(60.0) + shift)) for shift in (0.5, 100.5))
+    loader, other = (from_table(rows, "y").loader() for rows in (first, later))
+    model = make(loader.encoding.width)
+    fit(model, loader)
+    fit(model, other)
+    with pytest.warns(st.DataWarning, match="encoded with other scales or categories"):
+        call(model, other, later)
+
+    # Both remedies of the warning work.
+    call(model, other.encoded_as(encoding_of(model)), later)
+    fit(model, other, new_encoding=True)
+    call(model, other, later)
+
+
+def test_rows_of_an_equal_table_or_of_another_task_cause_no_warning():
+    rows = rows_with(list(np.arange(60.0) + 0.5))
+    model = pickle.loads(pickle.dumps(trained(rows)))
+    model(from_table(rows, "y").loader().encoding.encode(rows))
+
+    shifted = rows_with(list(np.arange(60.0) + 100.5))
+    shifted["z"] = shifted.pop("y")
+    model(from_table(shifted, "z").loader().encoding.encode(shifted))
+
+
+def test_a_container_takes_a_frame_of_encoded_rows_as_an_array():
+    pandas = pytest.importorskip("pandas")
+    rows = rows_with(WORDS[:3] * 20)
+    model, predict = trained(rows), st.ModuleTrainer().predict
+    x = encoding_of(model).encode(rows)
+    for frame in pandas.DataFrame(x.numpy()), pandas.DataFrame(rows):
+        assert predict(nn.Sequential(model), frame).outputs.tolist() == model(x).tolist()
+
+
+@pytest.mark.parametrize("distinct", [4, 60])
+@pytest.mark.parametrize(("kind", "start"), [("M8", 1_700_000_000), ("m8", 60)])
+@pytest.mark.parametrize("unit", ["ns", "s"])
+def test_a_column_that_was_trained_on_nanoseconds_gets_times_in_that_unit(
+    distinct, kind, start, unit
+):
+    seconds = start + 3600 * (np.arange(120) % distinct)
+    numbers = rows_with((seconds * 10**9).tolist())
+    times = rows_with(seconds.astype(f"{kind}[s]").astype(f"{kind}[{unit}]"))
+    encoding = from_table(numbers, "y").loader().encoding
+    assert encoding.encode(times).tolist() == encoding.encode(numbers).tolist()

@@ -2,6 +2,7 @@
 #include <random>
 
 #include "check_error.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/points.hpp"
 #include "spiraltorch/train/fit_table.hpp"
 #include "spiraltorch/train/outputs.hpp"
@@ -238,6 +239,14 @@ TEST_CASE("a model keeps its encoding for a later table, unless a new one is ask
   each_output(model, later, [&](const Tensor&, const Batch& batch) {
     CHECK(batch.input.data() == inputs.data());
   });
+
+  // Only rows in the later table's own encoding cause a warning.
+  Texts warnings;
+  const WarningScope scope([&](std::string_view message) { warnings.emplace_back(message); });
+  (*model)(inputs);
+  CHECK(warnings.empty());
+  (*model)(later.iter().next()->input);
+  CHECK(warnings.size() == 1);
 
   trainer.fit(model, nn::CrossEntropy(), later, 1, {}, {.progress = {}, .new_encoding = true});
   CHECK(table_encoding_of(*model).agrees_with(*later.encoding()));
