@@ -36,14 +36,18 @@ bool contradicts(const Mark& mark, std::span<const float> row) {
   }
 }
 
-// Checks only some rows, because selecting a batch from a large tensor also reads its mark.
+// Checks only some rows, because selecting a batch from a large tensor also reads its mark. Of a
+// long row, only points need all values.
 bool has_contradicting_row(const Tensor& x, const Mark& mark) {
-  constexpr std::int64_t kRowsChecked = 64;
+  constexpr std::int64_t kMostRows = 64, kValuesChecked = 1024;
+  if (x.size() == 0 || mark.content == Content::table_rows) return false;
+  const std::int64_t width = mark.has_space() ? x.cols() : std::min(x.cols(), kValuesChecked);
+  const std::int64_t count =
+      std::clamp(kValuesChecked / width, std::int64_t{1}, std::min(x.rows(), kMostRows));
   const auto* values = static_cast<const float*>(host_view(*x.buffer()));
-  const std::int64_t count = x.size() > 0 ? std::min(x.rows(), kRowsChecked) : 0;
   for (std::int64_t i = 0; i < count; ++i) {
-    const float* row = values + i * x.rows() / count * x.cols();
-    if (contradicts(mark, {row, row + x.cols()})) return true;
+    const float* row = values + (2 * i + 1) * x.rows() / (2 * count) * x.cols();
+    if (contradicts(mark, {row, row + width})) return true;
   }
   return false;
 }
